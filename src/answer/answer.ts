@@ -23,7 +23,7 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   /** Ranks its worst problem, if it has one. Among several clusters, the lowest leads. */
   readonly priority?: SortKey | undefined;
   /** A guest's verdict in a word or two, such as `running`. An answer about several guests groups them by it. */
-  readonly inShort?: string | undefined;
+  readonly shortVerdict?: string | undefined;
   /** The answer's sections, in the order that the tool declares them. Sections that weren't requested are absent. */
   readonly sections: SectionsOf<O>;
   /** Replaces some of the sections in the text form only, to make it shorter. The data forms stay complete. */
@@ -47,7 +47,7 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   /** Cluster outages to mention before the headline. By default, they are derived from `gaps.problems`. */
   readonly broken?: readonly Outage[] | undefined;
   /** True if a server that doesn't respond is among its findings. Otherwise a call fails if none of its servers responded. */
-  readonly judgesSilence?: boolean | undefined;
+  readonly reportsUnreachable?: boolean | undefined;
   /** One-sentence notes that help the reader interpret the data. */
   readonly notes?: readonly string[] | undefined;
   /** Overrides the tool's output declaration. For example, an answer about several guests has different columns. */

@@ -62,7 +62,7 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
 
 /** For example, `: 2 running (100, 101) and 1 stopped (107)`. */
 function verdictsOf(answered: readonly { readonly vmid: number; readonly answer: Answer }[]): string {
-  const groups = [...groupBy(answered, ({ answer }) => answer.inShort)].flatMap(([verdict, same]) =>
+  const groups = [...groupBy(answered, ({ answer }) => answer.shortVerdict)].flatMap(([verdict, same]) =>
     verdict === undefined ? [] : `${same.length} ${verdict} (${shortList(same.map(({ vmid }) => vmid))})`,
   );
   return groups.length === 0 ? '' : `: ${inSentence(groups)}`;

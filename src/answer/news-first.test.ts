@@ -81,7 +81,7 @@ describe('news', () => {
   });
 
   test('leaves a read that was made up for to its own line', () => {
-    const stale = failed({ where: { node: 'pve1' }, kind: 'timeout', isMadeUpFor: true });
+    const stale = failed({ where: { node: 'pve1' }, kind: 'timeout', hasFallback: true });
     expect(linesOf(answerWith(stale))).toEqual(['Fine.', 'Problem: pve1 (timeout): no']);
   });
 

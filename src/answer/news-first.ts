@@ -62,7 +62,7 @@ export function lagSentences(outages: readonly Outage[]): readonly string[] {
 function newsSentences(news: Gaps, outages: readonly Outage[], product: Pick<Product, 'filtersBy'>): readonly string[] {
   const silent = nodesLostTo(outages);
   const isTold = ({ broken, where }: ReadProblem): boolean => broken !== undefined || silent.has(where.node);
-  const failed = news.problems.filter((problem) => !isTold(problem) && !problem.isMadeUpFor && !isNotApplicable(problem));
+  const failed = news.problems.filter((problem) => !isTold(problem) && !problem.hasFallback && !isNotApplicable(problem));
   const named = [...failureSentences(failed), ...hiddenSentences(news.hidden, product)];
   const reason = coverageReason(news);
   if (reason === undefined) return named;

@@ -1,7 +1,7 @@
 /** Sorts an answer's gaps into news, which belongs in its first line, and standing gaps, which share its last. */
 
-import { deniedAsHidden, type Gaps, type Hidden, isLimit, type Limit, NO_GAPS, problemGaps } from '../api/reading.ts';
-import { isStanding } from '../api/standing.ts';
+import { deniedAsHidden, type ExpectedGap, type Gaps, type Hidden, isLimit, NO_GAPS, problemGaps } from '../api/reading.ts';
+import { isExpectedGap } from '../api/standing.ts';
 import { unique } from '../util/collections/unique.ts';
 import type { Answer } from './answer.ts';
 import { groupHidden } from './gap-groups.ts';
@@ -19,8 +19,8 @@ interface Weighed {
 export function weighGaps({ gaps, asked = NO_GAPS, aside = NO_GAPS, subject }: AnswerGaps): Weighed {
   const { why = [], limits = [] } = gaps;
   const [isAsked, isAside] = [hiddenIn(asked), hiddenIn(aside)];
-  const isUsual = (needs: Hidden): boolean => isStanding({ needs, isAsked: isAsked(needs) });
-  const usual = why.filter((clause) => isStanding({ isLimit: isLimit(gaps, clause), isAsked: asked.why?.includes(clause) }));
+  const isUsual = (needs: Hidden): boolean => isExpectedGap({ needs, isAsked: isAsked(needs) });
+  const usual = why.filter((clause) => isExpectedGap({ isLimit: isLimit(gaps, clause), isAsked: asked.why?.includes(clause) }));
   const hidden = gaps.hidden.filter((needs) => isUsual(needs) && !isAside(needs));
   const reached = limits.filter((limit) => limit.why === undefined || usual.includes(limit.why));
   const bearing = reached.filter(({ what }) => !aside.limits?.some((other) => other.what === what));
@@ -36,7 +36,7 @@ export function hasNews(gaps: Gaps): boolean {
 }
 
 export function withoutMadeUpFor(gaps: Gaps): Gaps {
-  return { ...without(gaps, problemGaps(gaps.problems.filter(({ isMadeUpFor }) => isMadeUpFor))), limits: gaps.limits };
+  return { ...without(gaps, problemGaps(gaps.problems.filter(({ hasFallback }) => hasFallback))), limits: gaps.limits };
 }
 
 /** The gaps that aren't among `others`. */
@@ -80,7 +80,7 @@ export function clearerName(data: string): string {
 }
 
 /** @param own the guest that the answer is about, which needs no naming */
-function asLimits(hidden: readonly Hidden[], own: string | undefined): readonly Limit[] {
+function asLimits(hidden: readonly Hidden[], own: string | undefined): readonly ExpectedGap[] {
   const guestAt = new Map(hidden.map(({ path, vmid }) => [path, vmid]));
   return groupHidden(hidden).map(({ what, paths }) => {
     const vmids = paths.flatMap((path) => guestAt.get(path) ?? []).filter((vmid) => vmid !== own);
@@ -90,8 +90,8 @@ function asLimits(hidden: readonly Hidden[], own: string | undefined): readonly 
 }
 
 /** Names no privilege, which would read as advice to grant it. */
-function standingText(limits: readonly Limit[]): string | undefined {
-  const listed = (those: readonly Limit[]): string => unique(those.flatMap(({ what }) => what ?? [])).join('; ');
+function standingText(limits: readonly ExpectedGap[]): string | undefined {
+  const listed = (those: readonly ExpectedGap[]): string => unique(those.flatMap(({ what }) => what ?? [])).join('; ');
   const ours = listed(limits.filter(({ isOfToken }) => !isOfToken));
   const ofToken = listed(limits.filter(({ isOfToken }) => isOfToken));
   if (ofToken === '') return ours === '' ? undefined : `${LABELS.standing}: ${ours}.`;

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { stubCall } from '../../test/support/stub-call.ts';
-import { createCall, remembering } from '../pve/api/call.ts';
+import { createCall, withCache } from '../pve/api/call.ts';
 import { oncePerCall, sharingResponses } from './ask-once.ts';
 import { ApiError } from './errors.ts';
 
@@ -20,7 +20,7 @@ function served(chars: number, ageMs = 0) {
 test('a call sends each request once, also through a copy of it', async () => {
   const call = stubCall(() => []);
   await call.get(STATUS, n1);
-  await remembering(call, 1_000).get(STATUS, n1, {});
+  await withCache(call, 1_000).get(STATUS, n1, {});
   expect(call.stats.requests).toBe(1);
   await call.get(STATUS, { node: 'n2' });
   expect(call.stats.requests).toBe(2);
@@ -49,7 +49,7 @@ test.each([
 
 test.each([
   ['/cluster/resources', {}, {}],
-  ['/nodes/{node}/time', n1, { isAnew: true }],
+  ['/nodes/{node}/time', n1, { bypassCache: true }],
   ['/nodes/{node}/dns', n1, { keep: 'never' }],
 ])('%s is read anew', async (path, params, options) => {
   const call = stubCall(() => []);
@@ -116,7 +116,7 @@ test("a report's sessions share no responses", async () => {
 test('a response that has grown large replaces the small one', async () => {
   const { ask, get } = served(1);
   ask.mockResolvedValueOnce({ ...(await get(STATUS, n1)), chars: 100_000 });
-  await get(STATUS, n1, {}, { isAnew: true });
+  await get(STATUS, n1, {}, { bypassCache: true });
   expect((await get(STATUS, n1)).chars).toBe(100_000);
 });
 

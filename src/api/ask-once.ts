@@ -69,7 +69,7 @@ export function sharingResponses<E extends Endpoints>(
     const refusal = errors.get(key);
     if (refusal !== undefined && askedAt - refusal.at <= LIMIT_MS.call) throw refusal.error;
     function find(): ApiResponse | undefined {
-      const known = options.isAnew ? undefined : (small.get(key) ?? large.get(key));
+      const known = options.bypassCache ? undefined : (small.get(key) ?? large.get(key));
       const isOutdated = known !== undefined && askedAt - known.at > LIMIT_MS.call && isLive(path, query);
       return isOutdated ? undefined : known;
     }

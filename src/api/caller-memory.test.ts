@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { openHarness } from '../../test/support/harness.ts';
 import { type CallOptions, createCallContext } from './call.ts';
-import { createCallerMemory } from './caller-memory.ts';
+import { createCallerCache } from './caller-memory.ts';
 import type { Session } from './session.ts';
 
 const h = await openHarness({ backupServer: {} });
@@ -14,7 +14,7 @@ function asker(servers: readonly Session[], options: CallOptions = {}) {
 
 test('what was kept for one caller is served only to callers with the same tokens, clusters, tools and excerpts', () => {
   const servers = h.runtime.backupServers();
-  const memory = createCallerMemory<string>();
+  const memory = createCallerCache<string>();
   memory.set(asker(servers), 'kept');
   expect(memory.get(asker(servers))).toBe('kept');
   expect(memory.get(asker([]))).toBeUndefined();

@@ -10,12 +10,12 @@ interface Asker extends Pick<CallContext, 'access'> {
 }
 
 /** Holds one value for each session and kind of access, and forgets it with the session. */
-export interface CallerMemory<T> {
+export interface CallerCache<T> {
   get(call: Asker): T | undefined;
   set(call: Asker, value: T): void;
 }
 
-export function createCallerMemory<T>(): CallerMemory<T> {
+export function createCallerCache<T>(): CallerCache<T> {
   const bySession = new WeakMap<Session, Map<string, T>>();
   return {
     get: ({ session, access }) => bySession.get(session)?.get(access),

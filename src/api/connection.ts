@@ -50,7 +50,7 @@ export interface Connection {
   readonly address: { readonly urls: readonly string[]; readonly fingerprints: readonly string[] };
   readonly stateFolder: ConnectionSettings['stateFolder'];
   readonly ledger: NodeLedger;
-  readonly isUnhurried: boolean;
+  readonly isForReport: boolean;
   /** What must not appear in a response, besides the token that it was read with. */
   readonly secrets: KnownSecrets;
   readonly clock: Clock;
@@ -67,8 +67,8 @@ export function createConnection(
   open: OpenSender = createSender,
   secrets: KnownSecrets = knownSecrets(headerSecrets(settings)),
 ): Connection {
-  const { name, urls, tls, headers, timeoutMs, stateFolder, isUnhurried = false } = settings;
-  const stretch = isUnhurried ? UNHURRIED : 1;
+  const { name, urls, tls, headers, timeoutMs, stateFolder, isForReport = false } = settings;
+  const stretch = isForReport ? UNHURRIED : 1;
   const limits = createLimits();
   const breaker = createBreaker(product, clock.now);
   const usualConnectMs = urls.length > 1 ? LIMIT_MS.connect.several : LIMIT_MS.connect.only;
@@ -95,8 +95,8 @@ export function createConnection(
     if (blocking === undefined) return sendQueued(request, route, entryNodes.ask);
     const { clearance = { node: route.node ?? '', despite: [] }, pathAndQuery: key, signal, leavesQueue } = request;
     // A report waits for the outcome, because only that tells a hang from a slow disk. Other reads depend on a retry's.
-    const usualMs = isUnhurried || clearance.isRetry ? LIMIT_MS.listen + timeoutMs : timeoutMs;
-    const overdueMs = request.isImpatient ? LIMIT_MS.impatient : usualMs * QUEUE_PATIENCE;
+    const usualMs = isForReport || clearance.isRetry ? LIMIT_MS.listen + timeoutMs : timeoutMs;
+    const overdueMs = request.failsFast ? LIMIT_MS.impatient : usualMs * QUEUE_PATIENCE;
     const waitMs = Math.min(usualMs * (route.timeouts ?? 1), overdueMs);
     const inSecondSlot = clearance.despite.length > 0 ? request.inSecondSlot : undefined;
     const claim = { blocking, clearance, key, signal, overdueMs, leavesQueue, inSecondSlot };
@@ -186,7 +186,7 @@ export function createConnection(
     address: { urls, fingerprints: tls.fingerprints },
     stateFolder,
     ledger,
-    isUnhurried,
+    isForReport,
     secrets,
     clock,
     send,

@@ -1,7 +1,7 @@
 /** Tests how much the program asks of a node, using a fake clock and no network. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { clusterAt } from '../../test/support/small-server.ts';
-import { createCall, remembering } from '../pve/api/call.ts';
+import { createCall, withCache } from '../pve/api/call.ts';
 import { pve } from '../pve/api/product.ts';
 import { systemClock } from '../util/time/clock.ts';
 import { createConnection } from './connection.ts';
@@ -102,28 +102,28 @@ test('a request that is always dropped is sent only twice', async () => {
 
 test('a remembering call reuses a response until it is too old, and tells its age', async () => {
   const { asked, call } = clusterThat(() => ({}));
-  const { at } = await remembering(call(), 60_000).get(CONFIG, GUEST);
+  const { at } = await withCache(call(), 60_000).get(CONFIG, GUEST);
   await sleep(50_000);
-  const later = remembering(call(), 60_000);
+  const later = withCache(call(), 60_000);
   await later.get(CONFIG, GUEST);
   expect({ requests: asked.length, at: later.oldestResponseAt() }).toEqual({ requests: 1, at });
   await sleep(11_000);
-  await remembering(call(), 60_000).get(CONFIG, GUEST);
+  await withCache(call(), 60_000).get(CONFIG, GUEST);
   expect(asked).toHaveLength(2);
 });
 
 test('other calls read anew, and what they read replaces the remembered response', async () => {
   const { asked, call } = clusterThat(() => ({}));
-  await remembering(call(), 60_000).get(CONFIG, GUEST);
+  await withCache(call(), 60_000).get(CONFIG, GUEST);
   await call().get(CONFIG, GUEST);
   const fresh = await call().get(CONFIG, GUEST);
-  expect(await remembering(call(), 60_000).get(CONFIG, GUEST)).toBe(fresh);
+  expect(await withCache(call(), 60_000).get(CONFIG, GUEST)).toBe(fresh);
   expect(asked).toHaveLength(3);
 });
 
 test('the inventory is never remembered', async () => {
   const { asked, call } = clusterThat(() => ({}));
-  for (const pause of [0, 3_000]) await sleep(pause).then(() => remembering(call(), 60_000).get('/cluster/resources', {}));
+  for (const pause of [0, 3_000]) await sleep(pause).then(() => withCache(call(), 60_000).get('/cluster/resources', {}));
   expect(asked).toHaveLength(2);
 });
 
@@ -132,7 +132,7 @@ test.each([
   ['something else', 2],
 ])('after the failure "%s", two remembering calls send %i requests', async (reason, requests) => {
   const { asked, call } = clusterThat(() => ({ status: 500, reason }));
-  const ask = () => outcome(remembering(call(), 60_000).get('/nodes/{node}/qemu/{vmid}/agent/get-fsinfo', GUEST));
+  const ask = () => outcome(withCache(call(), 60_000).get('/nodes/{node}/qemu/{vmid}/agent/get-fsinfo', GUEST));
   expect(await ask()).toBe(await ask());
   expect(asked).toHaveLength(requests);
 });

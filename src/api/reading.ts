@@ -38,7 +38,7 @@ export interface ReadProblem {
   /** Names the kinds of data that weren't read. */
   readonly about?: readonly string[] | undefined;
   /** True if the answer got what it needed in another way. */
-  readonly isMadeUpFor?: boolean;
+  readonly hasFallback?: boolean;
 }
 
 /** Something that the token can't see. */
@@ -62,7 +62,7 @@ export interface Hidden extends Requirement {
 type Completeness = 'complete' | 'partial' | 'unknown';
 
 /** Something that is left out on an ordinary day too. */
-export interface Limit {
+export interface ExpectedGap {
   /** Names the data, to follow "Not checked:". */
   readonly what?: string | undefined;
   /** The clause of `Gaps.why` that reports it, if any does. */
@@ -80,7 +80,7 @@ export interface Gaps {
   readonly why?: readonly string[] | undefined;
   /** The places that `why` is about. Set only if that is known for every clause. */
   readonly whyAt?: readonly Where[] | undefined;
-  readonly limits?: readonly Limit[] | undefined;
+  readonly limits?: readonly ExpectedGap[] | undefined;
   /** True if one reason in `why` is that the call's time ran out. */
   readonly isLate?: true | undefined;
 }

@@ -2,7 +2,7 @@ import type { Clock } from '../util/time/clock.ts';
 import { cancelledError, outOfTimeError } from './errors.ts';
 
 /** How long a caller is willing to wait. */
-export interface Patience {
+export interface WaitLimit {
   readonly signal: AbortSignal;
   /** In epoch milliseconds. */
   readonly deadline: number;
@@ -18,7 +18,7 @@ interface InFlight<T> {
  * Joins the request that is in flight under `key`, or starts one. Each caller gives up on its own; the request is cancelled only
  * when no callers are left waiting.
  */
-export type ShareRequest<T> = (key: string, patience: Patience, start: (signal: AbortSignal) => Promise<T>) => Promise<T>;
+export type ShareRequest<T> = (key: string, patience: WaitLimit, start: (signal: AbortSignal) => Promise<T>) => Promise<T>;
 
 export function createSharedRequests<T>(clock: Clock): ShareRequest<T> {
   const inFlight = new Map<string, InFlight<T>>();
@@ -42,7 +42,7 @@ export function createSharedRequests<T>(clock: Clock): ShareRequest<T> {
   };
 }
 
-function waitFor<T>(request: InFlight<T>, { signal, deadline }: Patience, clock: Clock): Promise<T> {
+function waitFor<T>(request: InFlight<T>, { signal, deadline }: WaitLimit, clock: Clock): Promise<T> {
   request.waiting += 1;
   return new Promise<T>((resolve, reject) => {
     const stopWatching = (): void => {

@@ -13,7 +13,7 @@ interface Gap {
  * Whether a healthy cluster has this gap too, with the recommended token. Any other gap is news. The two are kept apart, because
  * a caveat that is always there hides the one that matters.
  */
-export function isStanding({ needs, isLimit = false, isAsked = false }: Gap): boolean {
+export function isExpectedGap({ needs, isLimit = false, isAsked = false }: Gap): boolean {
   if (isAsked) return false;
   return needs === undefined ? isLimit : !isRecommended(needs);
 }

@@ -48,7 +48,7 @@ export interface ConnectionSettings {
   /** Request timeout in milliseconds (1,000 to 120,000). */
   readonly timeoutMs: number;
   /** True for a report, which nobody waits for. No setting gives it. */
-  readonly isUnhurried?: boolean | undefined;
+  readonly isForReport?: boolean | undefined;
   /** Where this user's processes tell each other of requests to it. The demo has none. */
   readonly stateFolder?: string | undefined;
 }

@@ -2,7 +2,7 @@
 
 import type { Acceptance, SkippedEntry } from '../config/settings.ts';
 import { type AppliedEntries, hasExpired } from './accepting.ts';
-import type { CheckInfo, Found } from './check.ts';
+import type { CheckFinding, CheckInfo } from './check.ts';
 import { CLUSTER, type FindingTarget } from './finding.ts';
 
 interface EntryInForce {
@@ -13,7 +13,7 @@ interface EntryInForce {
 
 export interface BroadEntry extends EntryInForce {
   /** What it accepts today. */
-  readonly covers: readonly Found[];
+  readonly covers: readonly CheckFinding[];
 }
 
 export interface EntryStates {

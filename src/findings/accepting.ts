@@ -3,7 +3,7 @@
 import type { Acceptance, AcceptedCause, AcceptedEntries, GuestIdentity, HealthSettings } from '../config/settings.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { isoDay } from '../util/time/typed-times.ts';
-import type { Found } from './check.ts';
+import type { CheckFinding } from './check.ts';
 import { codeOf, type FindingTarget, vmidsOf } from './finding.ts';
 import { rankOf } from './severity.ts';
 
@@ -22,7 +22,7 @@ export interface ClusterObjects {
 
 export const NO_OBJECTS: ClusterObjects = { guests: new Map(), nodes: [], places: new Set() };
 
-export interface Accepted extends Found {
+export interface Accepted extends CheckFinding {
   /** The first entry that accepts it. */
   readonly entry: Acceptance;
   readonly reason: string;
@@ -37,11 +37,11 @@ export interface LapsedEntry {
 }
 
 export interface AppliedEntries {
-  readonly open: readonly Found[];
+  readonly open: readonly CheckFinding[];
   readonly accepted: readonly Accepted[];
   readonly lapsed: readonly LapsedEntry[];
   /** The findings that each entry accepts. */
-  readonly covered: ReadonlyMap<Acceptance, readonly Found[]>;
+  readonly covered: ReadonlyMap<Acceptance, readonly CheckFinding[]>;
 }
 
 /** Returns the entries of the configuration and of the file, as they are right now. */
@@ -58,12 +58,12 @@ export async function entriesFor(health: HealthSettings, cluster: string | undef
 }
 
 /** A finding's fault as entries write it: an entry that leaves it out accepts every fault. */
-export function faultOf({ finding }: Pick<Found, 'finding'>): string {
+export function faultOf({ finding }: Pick<CheckFinding, 'finding'>): string {
   return finding.fault ?? '';
 }
 
 /** The fault as any guest can have it: `qmigrate <vmid>` for `qmigrate 100`. Entries for a tag name it so. */
-export function faultOfAnyGuest(found: Pick<Found, 'finding'>): string {
+export function faultOfAnyGuest(found: Pick<CheckFinding, 'finding'>): string {
   const vmids = vmidsOf(found.finding.on).map(String);
   const words = faultOf(found).split(' ');
   return words.map((word) => (vmids.includes(word) ? '<vmid>' : word)).join(' ');
@@ -71,18 +71,18 @@ export function faultOfAnyGuest(found: Pick<Found, 'finding'>): string {
 
 /** @param now in seconds since the epoch */
 export function applyEntries(
-  findings: readonly Found[],
+  findings: readonly CheckFinding[],
   entries: readonly Acceptance[],
   around: ClusterObjects,
   now: number,
 ): AppliedEntries {
   const meantBy = matcherAmong(findings, around);
-  const acceptedBy = new Map<Found, Acceptance>();
-  const covered = new Map<Acceptance, readonly Found[]>();
+  const acceptedBy = new Map<CheckFinding, Acceptance>();
+  const covered = new Map<Acceptance, readonly CheckFinding[]>();
   const lapsed: LapsedEntry[] = [];
   const stands = (cause: AcceptedCause): boolean =>
     meantBy({ ...cause, exact: true }).some((found) => acceptedBy.has(found) && acceptedBy.get(found)?.cause === undefined);
-  const lapseFor = (entry: Acceptance, found: Found): Lapse | undefined =>
+  const lapseFor = (entry: Acceptance, found: CheckFinding): Lapse | undefined =>
     entry.cause === undefined || stands(entry.cause) ? lapseOf(entry, found, around, now) : 'cause-gone';
   const causesFirst = entries.toSorted((a, b) => Number(a.cause !== undefined) - Number(b.cause !== undefined));
   for (const entry of causesFirst) {
@@ -106,7 +106,7 @@ export function applyEntries(
 type Subject = Pick<Acceptance, 'id' | 'on' | 'exact' | 'fault' | 'tag' | 'server'>;
 
 /** Returns a function that gives the findings which an entry is about, whether or not it still accepts them. */
-function matcherAmong(findings: readonly Found[], around: ClusterObjects): (entry: Subject) => readonly Found[] {
+function matcherAmong(findings: readonly CheckFinding[], around: ClusterObjects): (entry: Subject) => readonly CheckFinding[] {
   const byCheck = groupBy(findings, ({ check }) => check.id);
   const keyOf = (id: string, name: string, fault: string | undefined): string => JSON.stringify([id, name, fault]);
   const keyed = findings.flatMap((found) =>
@@ -116,13 +116,13 @@ function matcherAmong(findings: readonly Found[], around: ClusterObjects): (entr
     ]),
   );
   const byKey = groupBy(keyed, ({ key }) => key);
-  const moving = findings.filter(({ finding }) => finding.movesAbout === true);
+  const moving = findings.filter(({ finding }) => finding.movesBetweenObjects === true);
   const byCode = groupBy(moving, ({ check, finding }) => `${check.id} ${codeOf(finding)}`);
-  const named = ({ id, on, exact, fault }: Subject): readonly Found[] => {
+  const named = ({ id, on, exact, fault }: Subject): readonly CheckFinding[] => {
     const ofCode = byCode.get(`${id} ${codeOf({ fault })}`);
     if (exact === true && ofCode !== undefined) return ofCode;
     if (exact === true && on !== undefined) return byKey.get(keyOf(id, on, fault))?.map(({ found }) => found) ?? [];
-    const hasFault = (found: Found): boolean =>
+    const hasFault = (found: CheckFinding): boolean =>
       fault === undefined || [...faultsOf(found), faultOfAnyGuest(found)].includes(fault);
     const own = byCheck.get(id) ?? [];
     const asWritten = namedBy({ on }, own, around);
@@ -140,7 +140,7 @@ function respelt(name: string, { places, guests }: ClusterObjects): string {
   });
 }
 
-function faultsOf(found: Found): readonly string[] {
+function faultsOf(found: CheckFinding): readonly string[] {
   const { formerFault } = found.finding;
   return formerFault === undefined ? [faultOf(found)] : [faultOf(found), formerFault];
 }
@@ -150,7 +150,7 @@ function wholeNamesOf({ name, formerNames = [] }: FindingTarget): readonly strin
 }
 
 /** The findings that a name stands for. A guest's name counts only if nothing else is called that. */
-export function namedBy<F extends Found>(
+export function namedBy<F extends CheckFinding>(
   { on }: Pick<Acceptance, 'on'>,
   findings: readonly F[],
   around: ClusterObjects,
@@ -189,7 +189,7 @@ export function guestOf({ vmid }: FindingTarget, { guests }: ClusterObjects): Ta
 }
 
 /** The guest that a finding is on, or that its fault ends with, as in `vzdump 100`. In other areas, a number may be a port. */
-export function guestAtFault(found: Found, around: ClusterObjects): TaggedGuest | undefined {
+export function guestAtFault(found: CheckFinding, around: ClusterObjects): TaggedGuest | undefined {
   const { on } = found.finding;
   if (on.vmid !== undefined) return guestOf(on, around);
   const number = Number(faultOf(found).split(' ').at(-1));
@@ -202,7 +202,7 @@ export function hasExpired({ until }: Acceptance, now: number): boolean {
   return until !== undefined && until < isoDay(now * 1000);
 }
 
-function lapseOf(entry: Acceptance, found: Found, around: ClusterObjects, now: number): Lapse | undefined {
+function lapseOf(entry: Acceptance, found: CheckFinding, around: ClusterObjects, now: number): Lapse | undefined {
   if (hasExpired(entry, now)) return 'expired';
   if (isOtherGuest(entry.identity, guestAtFault(found, around))) return 'other-guest';
   if (entry.severity !== undefined && rankOf(found.severity) < rankOf(entry.severity)) return 'worse';

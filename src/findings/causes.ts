@@ -2,14 +2,14 @@
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { unique } from '../util/collections/unique.ts';
-import type { Found, Judged } from './check.ts';
+import type { CheckFinding, RankedFinding } from './check.ts';
 import { type Cause, type Finding, vmidsOf } from './finding.ts';
 import { rankOf } from './severity.ts';
 
-type Lookup = (found: Found) => readonly Found[];
+type Lookup = (found: CheckFinding) => readonly CheckFinding[];
 
 /** Like `linksAmong`, but without the findings that are merely related: accepting one of these says nothing about the other. */
-export function causesAmong(all: readonly Found[]): Lookup {
+export function causesAmong(all: readonly CheckFinding[]): Lookup {
   const linksOf = linksAmong(all);
   return (found) => linksOf(found).filter((other) => pointersTo(other, found).some(explains));
 }
@@ -19,11 +19,11 @@ export function explains({ isOnlyRelated, isSameFault }: Cause): boolean {
 }
 
 /** Returns a function that finds what a finding's `causedBy` points to among `all`, the likeliest cause first. */
-export function linksAmong(all: readonly Found[]): Lookup {
+export function linksAmong(all: readonly CheckFinding[]): Lookup {
   const byCheck = groupBy(all, ({ check }) => check.id);
   const ofGuests = all.flatMap((found) => vmidsOf(found.finding.on).map((vmid) => ({ key: `${found.check.id} ${vmid}`, found })));
   const byGuest = groupBy(ofGuests, ({ key }) => key);
-  const candidates = ({ check, vmid }: Cause): readonly Found[] =>
+  const candidates = ({ check, vmid }: Cause): readonly CheckFinding[] =>
     (vmid === undefined ? byCheck.get(check) : byGuest.get(`${check} ${vmid}`)?.map(({ found }) => found)) ?? [];
   return ({ finding: own }) =>
     (own.causedBy ?? []).flatMap((cause) => candidates(cause).filter(({ finding }) => finding !== own && fits(finding, cause)));
@@ -41,12 +41,12 @@ function fits({ on, fault: own, at }: Finding, { name, object, node, storage, fa
 }
 
 /** Whether a finding follows from one of its `causes`, and is not merely related to it. */
-function followsFrom(found: Found, other: Found): boolean {
+function followsFrom(found: CheckFinding, other: CheckFinding): boolean {
   return pointersTo(other, found).some(({ isOnlyRelated }) => isOnlyRelated !== true);
 }
 
 /** The ids of the checks whose findings explain these, and of those whose findings are merely related. */
-export function linkedChecks(findings: readonly Judged[]): Readonly<Record<'causes' | 'related', readonly string[]>> {
+export function linkedChecks(findings: readonly RankedFinding[]): Readonly<Record<'causes' | 'related', readonly string[]>> {
   const idsOf = (isCause: boolean): readonly string[] => {
     const others = findings.flatMap((found) => found.causes.filter((other) => followsFrom(found, other) === isCause));
     return unique(others.map(({ check }) => check.id));
@@ -54,31 +54,31 @@ export function linkedChecks(findings: readonly Judged[]): Readonly<Record<'caus
   return { causes: idsOf(true), related: idsOf(false) };
 }
 
-export function pointersTo({ check, finding }: Found, from: Found): readonly Cause[] {
+export function pointersTo({ check, finding }: CheckFinding, from: CheckFinding): readonly Cause[] {
   const vmids = vmidsOf(finding.on);
   const isOfGuest = ({ vmid }: Cause): boolean => vmid === undefined || vmids.includes(vmid);
   return (from.finding.causedBy ?? []).filter((cause) => cause.check === check.id && isOfGuest(cause) && fits(finding, cause));
 }
 
 /** One cause and all that follows from it. The most severe of these findings stands for them, so that each keeps its own severity. */
-export interface Problem extends Judged {
+export interface Problem extends RankedFinding {
   /** The finding that holds the problem together, if that is less severe than this one. */
-  readonly cause: Judged | undefined;
+  readonly cause: RankedFinding | undefined;
   /** The other findings of the problem. */
-  readonly consequences: readonly Judged[];
+  readonly consequences: readonly RankedFinding[];
 }
 
-export function findingsOf(problem: Problem): readonly Judged[] {
+export function findingsOf(problem: Problem): readonly RankedFinding[] {
   return [problem, ...(problem.cause === undefined ? [] : [problem.cause]), ...problem.consequences];
 }
 
 /** How a problem's other findings stand to the one that heads it. */
 export interface Relations {
   /** The first cause of the head, if it has one. */
-  readonly causes: readonly Judged[];
+  readonly causes: readonly RankedFinding[];
   /** What follows from the head or from that cause. */
-  readonly effects: readonly Judged[];
-  readonly related: readonly Judged[];
+  readonly effects: readonly RankedFinding[];
+  readonly related: readonly RankedFinding[];
 }
 
 export function relationsOf(problem: Problem): Relations {
@@ -89,7 +89,11 @@ export function relationsOf(problem: Problem): Relations {
   return sorted([], all.slice(1), effectsOf(problem, all));
 }
 
-function sorted(causes: readonly Judged[], others: readonly Judged[], following: readonly Judged[]): Relations {
+function sorted(
+  causes: readonly RankedFinding[],
+  others: readonly RankedFinding[],
+  following: readonly RankedFinding[],
+): Relations {
   const effects = new Set(following);
   return {
     causes,
@@ -99,7 +103,7 @@ function sorted(causes: readonly Judged[], others: readonly Judged[], following:
 }
 
 /** The findings that follow from `origin`, directly or through others. */
-function effectsOf(origin: Judged, all: readonly Judged[]): readonly Judged[] {
+function effectsOf(origin: RankedFinding, all: readonly RankedFinding[]): readonly RankedFinding[] {
   const links = all.flatMap((effect) =>
     effect.causes.filter((cause) => followsFrom(effect, cause)).map(({ finding }) => ({ cause: finding, effect })),
   );
@@ -114,9 +118,9 @@ function effectsOf(origin: Judged, all: readonly Judged[]): readonly Judged[] {
  * Gathers the findings that have the same first cause. A cause that
  * isn't among `findings`, because it is accepted or out of focus, takes nothing with it.
  */
-export function problemsIn(findings: readonly Judged[]): readonly Problem[] {
+export function problemsIn(findings: readonly RankedFinding[]): readonly Problem[] {
   const shown = new Map(findings.map((found) => [found.finding, found]));
-  const rootOf = (start: Judged): Judged => {
+  const rootOf = (start: RankedFinding): RankedFinding => {
     const passed = new Set([start]);
     let root = start;
     for (;;) {

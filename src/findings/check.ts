@@ -3,7 +3,7 @@ import type { HealthSettings } from '../config/settings.ts';
 import type { Words } from '../util/words/phrase.ts';
 import type { CheckId } from './check-ids.ts';
 import type { Advice, Finding } from './finding.ts';
-import type { ReadingName } from './readings.ts';
+import type { ValueName } from './readings.ts';
 import type { Severity, Stake } from './severity.ts';
 
 export const AREAS = [
@@ -50,19 +50,19 @@ export interface CheckInfo extends Advice {
   readonly about: 'cluster' | 'node' | 'guest';
   readonly thresholds: readonly ThresholdName[];
   /** The readings that a pass needs besides the object's state. By default, it needs all that its facts can hold. */
-  readonly reads?: readonly ReadingName[];
+  readonly reads?: readonly ValueName[];
   /** Set if removing the object is no repair, although it is for the other checks of the same fact. */
   readonly mustList?: 'object';
   /** True if even its mildest findings can be why a guest is slow, or doesn't start, boot, respond or have a network. */
-  readonly bearsOnRunning?: boolean | undefined;
+  readonly affectsRunningGuest?: boolean | undefined;
   /** True if no evidence of its findings quotes a log, a task's status or a server's error, so that the mail can have it. */
-  readonly quotesNothing?: boolean | undefined;
+  readonly isFreeOfLogText?: boolean | undefined;
   /** Set if its findings name a `fault`. An entry that accepts them without one is broad, even on a day when there are none. */
   readonly hasSeveralFaults?: true;
   /** Set for events, loads, delays and outages. Each passes and the next is news, so `--all-warnings` accepts them only for a while. */
   readonly isTransient?: true;
   /** Set for a state that often ends within minutes, as during a reboot. A report looks again before it tells of it. */
-  readonly mayPass?: true;
+  readonly recheckBeforeAlert?: true;
   /**
    * How a report treats a finding that has gone, if not as resolved:
    * - `silently`: the check covers a period, and that a finding has left it doesn't mean that it was fixed
@@ -99,18 +99,18 @@ export interface CheckOn<Facts> extends CheckInfo {
 }
 
 /** A finding with the check that made it. */
-export interface Found {
+export interface CheckFinding {
   readonly check: CheckInfo;
   readonly finding: Finding;
   readonly severity: Severity;
 }
 
 /** A finding, seen among the others. */
-export interface Judged extends Found {
+export interface RankedFinding extends CheckFinding {
   /** Among findings of equal severity, the lowest number comes first. */
   readonly priority: number;
   /** The findings that explain this one, accepted or not. */
-  readonly causes: readonly Found[];
+  readonly causes: readonly CheckFinding[];
 }
 
 /** The context passed to every check, in addition to its facts. */

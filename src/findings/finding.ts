@@ -156,7 +156,7 @@ export interface Finding extends Advice {
    */
   readonly fault?: string | undefined;
   /** True if it moves from object to object while it lasts. Reports and entries then know it by its fault's code alone. */
-  readonly movesAbout?: boolean | undefined;
+  readonly movesBetweenObjects?: boolean | undefined;
   /** What can end it without a repair: a `reboot` resets its counters, or its `age` does while its guest stays off. */
   readonly fadesWith?: Fading | undefined;
   /** What entries and reports of earlier releases may have as its fault; empty if they have none. */

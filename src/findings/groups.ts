@@ -1,11 +1,11 @@
 import { byText } from '../api/lenient.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Problem, problemsIn } from './causes.ts';
-import type { CheckInfo, Judged } from './check.ts';
+import type { CheckInfo, RankedFinding } from './check.ts';
 import { rankOf, type Severity } from './severity.ts';
 
 /** Findings that share the same check and severity, combined into one row. */
-export interface FindingGroup<F extends Judged = Judged> {
+export interface FindingGroup<F extends RankedFinding = RankedFinding> {
   readonly check: CheckInfo;
   readonly severity: Severity;
   readonly priority: number;
@@ -14,7 +14,10 @@ export interface FindingGroup<F extends Judged = Judged> {
 }
 
 /** Combines findings into rows, worst first. Leaves out those below the `minimum` severity. */
-export function groupsOf<F extends Judged>(findings: readonly F[], minimum: Severity = 'info'): readonly FindingGroup<F>[] {
+export function groupsOf<F extends RankedFinding>(
+  findings: readonly F[],
+  minimum: Severity = 'info',
+): readonly FindingGroup<F>[] {
   const shown = findings.filter(({ severity }) => rankOf(severity) <= rankOf(minimum));
   return [...groupBy(shown, ({ check, severity }) => `${check.id} ${severity}`).values()]
     .map((members) => ({
@@ -27,7 +30,7 @@ export function groupsOf<F extends Judged>(findings: readonly F[], minimum: Seve
 }
 
 /** One group for each row of a text: the problems that share a check and a severity. */
-export function problemGroups(findings: readonly Judged[], minimum: Severity = 'info'): readonly FindingGroup<Problem>[] {
+export function problemGroups(findings: readonly RankedFinding[], minimum: Severity = 'info'): readonly FindingGroup<Problem>[] {
   return groupsOf(problemsIn(findings), minimum);
 }
 

@@ -5,12 +5,12 @@ import type { Acceptance, SkippedEntry } from '../config/settings.ts';
 import { type EntryStates, statesOf } from './accepted-entries.ts';
 import { type Accepted, applyEntries, type ClusterObjects, type LapsedEntry, NO_OBJECTS } from './accepting.ts';
 import { linksAmong } from './causes.ts';
-import type { CheckContext, CheckInfo, CheckOn, Found, Judged } from './check.ts';
+import type { CheckContext, CheckFinding, CheckInfo, CheckOn, RankedFinding } from './check.ts';
 import type { Finding } from './finding.ts';
 import { prioritiesAmong } from './priority.ts';
 
 export interface Judgement<C> {
-  readonly findings: readonly Judged[];
+  readonly findings: readonly RankedFinding[];
   readonly accepted: readonly Accepted[];
   /** The entries of the checks that were run which accept nothing. */
   readonly lapsed: readonly LapsedEntry[];
@@ -30,7 +30,7 @@ export interface JudgeOptions {
   /** All checks that an entry can name, if only some are run. */
   readonly allChecks?: readonly CheckInfo[];
   /** Limits the findings to some objects. The others can still be causes. */
-  readonly isInFocus?: (found: Found) => boolean;
+  readonly isInFocus?: (found: CheckFinding) => boolean;
   readonly around?: ClusterObjects;
   /** The guests that are off. */
   readonly idle?: ReadonlySet<number>;
@@ -58,7 +58,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
   const ids = new Set(run.map(({ id }) => id));
   const unasked = causeChecks.flatMap((check) => foundIn(resultOf(check, facts, by)));
   const applied = applyEntries([...all, ...unasked], acceptances, around, by.now);
-  const isReported = (found: Found): boolean => ids.has(found.check.id) && isInFocus(found);
+  const isReported = (found: CheckFinding): boolean => ids.has(found.check.id) && isInFocus(found);
   const open = applied.open.filter(isReported);
   const causesOf = linksAmong(all);
   const priorityOf = prioritiesAmong(open, idle);
@@ -81,7 +81,13 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
   };
 }
 
-function foundIn({ check, findings = [] }: { check: CheckInfo; findings: readonly Finding[] | undefined }): readonly Found[] {
+function foundIn({
+  check,
+  findings = [],
+}: {
+  check: CheckInfo;
+  findings: readonly Finding[] | undefined;
+}): readonly CheckFinding[] {
   return findings.map((finding) => ({ check, finding, severity: finding.severity ?? check.severity }));
 }
 

@@ -1,6 +1,6 @@
 /** Orders findings of equal severity by what would be lost. */
 
-import type { Area, CheckInfo, Found } from './check.ts';
+import type { Area, CheckFinding, CheckInfo } from './check.ts';
 import { vmidsOf } from './finding.ts';
 import { rankOf, STAKES, type Stake } from './severity.ts';
 
@@ -27,12 +27,12 @@ export function bySeverity(a: CheckInfo, b: CheckInfo): number {
 }
 
 /** Returns a function that gives each finding its priority, judging a guest by all of its findings in `all`. Lowest comes first. */
-export function prioritiesAmong(all: readonly Found[], idle: ReadonlySet<number>): (found: Found) => number {
+export function prioritiesAmong(all: readonly CheckFinding[], idle: ReadonlySet<number>): (found: CheckFinding) => number {
   const lost = new Map<number, Set<Area>>();
   for (const { check, finding } of all.filter(breaksSafeguard))
     for (const vmid of vmidsOf(finding.on)) lost.set(vmid, (lost.get(vmid) ?? new Set<Area>()).add(check.area));
 
-  function reachOf(found: Found): number {
+  function reachOf(found: CheckFinding): number {
     const vmids = vmidsOf(found.finding.on);
     if (vmids.length === 0) return found.check.about === 'cluster' ? REACH.cluster : REACH.shared;
     const inUse = vmids.filter((vmid) => !idle.has(vmid));
@@ -52,7 +52,7 @@ export function prioritiesAmong(all: readonly Found[], idle: ReadonlySet<number>
   };
 }
 
-function breaksSafeguard({ check, severity }: Found): boolean {
+function breaksSafeguard({ check, severity }: CheckFinding): boolean {
   return severity !== 'info' && SAFEGUARDS.has(check.area);
 }
 

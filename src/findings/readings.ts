@@ -15,7 +15,7 @@ export const READING_NAMES = [
   'counts',
   'address',
 ] as const;
-export type ReadingName = (typeof READING_NAMES)[number];
+export type ValueName = (typeof READING_NAMES)[number];
 
 /** The name for readings that all objects of a fact depend on. */
 export const EVERY_OBJECT = '*';
@@ -24,16 +24,16 @@ export interface ListedObject {
   /** As in a finding's target. The readings of a node, guest or backup server also count for its parts. */
   readonly name: string;
   readonly device?: string | undefined;
-  readonly missing: readonly ReadingName[];
+  readonly missing: readonly ValueName[];
   /** Set if each fault has a reading of its own: the faults that were measured. */
   readonly faults?: readonly string[] | undefined;
 }
 
 /** An object with its values. A reading is missing if it is undefined, false or `unknown`, or is a list that holds one of these. */
-export type ObjectReadings = Omit<ListedObject, 'missing'> & { readonly [K in ReadingName]?: unknown };
+export type ObjectValues = Omit<ListedObject, 'missing'> & { readonly [K in ValueName]?: unknown };
 
 /** What one fact holds about its objects. */
-export interface FactReadings {
+export interface FactValues {
   /** Ids of the checks that need the fact. */
   readonly checks: readonly string[];
   /** What a pass needs to find among `objects`. Unset where removal is a repair; complete objects may then be left out. */

@@ -3,10 +3,10 @@
 import { shortList } from '../answer/units.ts';
 import { unique } from '../util/collections/unique.ts';
 import { withNames } from './advice.ts';
-import type { Found } from './check.ts';
+import type { CheckFinding } from './check.ts';
 import { titleOf } from './finding.ts';
 
-type Titled = Pick<Found, 'check' | 'finding'>;
+type Titled = Pick<CheckFinding, 'check' | 'finding'>;
 
 const MAX_NAMED = 2;
 const MAX_TITLES = 3;

@@ -8,7 +8,7 @@ import { clusterFacts } from './cluster/facts.ts';
 import { linkFacts } from './cluster/links-facts.ts';
 import { peerFacts } from './cluster/peers-facts.ts';
 import { diskFacts } from './disks/facts.ts';
-import { ABSENT, type Fact, type FactEntry, type ReadContext } from './engine/define-fact.ts';
+import { ABSENT, type Fact, type FactDefinition, type ReadContext } from './engine/define-fact.ts';
 import { firewallFacts } from './firewall/facts.ts';
 import { guestFacts } from './guests/facts.ts';
 import { fileSystemFacts } from './guests/file-systems-facts.ts';
@@ -66,8 +66,8 @@ export function withOnly(facts: Partial<HealthFacts>): HealthFacts {
 }
 
 /** Looks up a `FactEntry` by name, with its data typed as unknown. */
-export function entryOf(name: FactName): FactEntry<unknown> {
+export function entryOf(name: FactName): FactDefinition<unknown> {
   // The type holds each fact's readings against its data.
-  const entries: { readonly [K in FactName]: FactEntry<FactData[K]> } = FACTS;
+  const entries: { readonly [K in FactName]: FactDefinition<FactData[K]> } = FACTS;
   return entries[name];
 }

@@ -137,7 +137,7 @@ export interface Digest extends LoggedStates {
   /** The number of the period's lines that were read. */
   readonly linesRead: number;
   /** False if too little was read, in the period and before it, to say what ordinary days have. */
-  readonly hasOrdinaryDays: boolean;
+  readonly hasBaseline: boolean;
 }
 
 /** An attempt to send a notification. */

@@ -36,7 +36,7 @@ const KINDS = [
 ] as const;
 
 /** Trouble that begins within this time of other trouble is taken for the same incident. */
-export const AT_ONCE = 2 * MINUTE;
+export const SAME_INCIDENT_S = 2 * MINUTE;
 /** So is trouble within this time, if the earlier trouble goes on or the same daemon reports both. */
 const SLOWLY = 15 * MINUTE;
 const LINKS_TRIED = 10;
@@ -77,7 +77,7 @@ export function rankOfIncident(incident: Symptoms<Symptom>): number {
 }
 
 /** The first of each list, then the second of each, and so on, so that the effects of one incident don't hide another. */
-export function inTurns<T>(lists: readonly (readonly T[])[]): readonly T[] {
+export function interleave<T>(lists: readonly (readonly T[])[]): readonly T[] {
   const all = lists.flatMap((list) => list.map((item, turn) => ({ item, turn })));
   return all.sort((a, b) => a.turn - b.turn).map(({ item }) => item);
 }
@@ -140,9 +140,10 @@ function isEffect(lines: LineGroup): boolean {
 function leadsTo(earlier: Symptom, later: Symptom): boolean {
   if (isChronic(earlier.lines) !== isChronic(later.lines) || !canReach(earlier, later)) return false;
   // Old trouble that goes on would take in everything. A job's last failure still belongs with the lines of its earlier ones.
-  if (later.from - earlier.from > SLOWLY) return isOfOneGuest(earlier, later) && Math.abs(later.from - earlier.to) <= AT_ONCE;
+  if (later.from - earlier.from > SLOWLY)
+    return isOfOneGuest(earlier, later) && Math.abs(later.from - earlier.to) <= SAME_INCIDENT_S;
   const isLate = faultTypeOf(later.lines)?.course === 'late';
-  return later.from - earlier.to <= (isLate ? 2 * AT_ONCE : AT_ONCE) || isSameDaemon(earlier, later);
+  return later.from - earlier.to <= (isLate ? 2 * SAME_INCIDENT_S : SAME_INCIDENT_S) || isSameDaemon(earlier, later);
 }
 
 /** A node's trouble can hit any of its guests. That of a guest or a task stays its own, unless it comes with a fault of the node. */
@@ -153,7 +154,7 @@ function canReach(earlier: Symptom, later: Symptom): boolean {
   if (isGuestFault(earlier.lines)) return later.lines?.fault === undefined && earlier.vmid === undefined;
   if (earlier.lines?.fault !== undefined || later.lines?.fault !== undefined) return true;
   // A line that goes on and on would take in whatever happens to any guest meanwhile.
-  if (later.isOutage === true || (later.vmid !== undefined && later.from - earlier.from > AT_ONCE)) return false;
+  if (later.isOutage === true || (later.vmid !== undefined && later.from - earlier.from > SAME_INCIDENT_S)) return false;
   return earlier.vmid === undefined && (!earlier.isOfTask || later.isOfTask);
 }
 

@@ -113,7 +113,7 @@ describe('what is news', () => {
 
   test('without earlier days nothing is called new, and the counts say so', () => {
     const alone = digestOfRows([[500, 'pvestatd[9]: mount error: refused']]);
-    expect(alone).toMatchObject({ news: [{ category: 'rare' }], hasOrdinaryDays: false, linesRead: 1 });
+    expect(alone).toMatchObject({ news: [{ category: 'rare' }], hasBaseline: false, linesRead: 1 });
   });
 });
 

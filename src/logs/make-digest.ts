@@ -23,7 +23,7 @@ import { stuckMailIn } from './stuck-mail.ts';
 import type { Bucket } from './tally.ts';
 import { withTasks } from './task-workers.ts';
 import { isRefusal, WARNING_PRIORITY } from './tone.ts';
-import { type Candidate, hasOrdinaryDays, type Scope, unusualIn } from './unusual-lines.ts';
+import { type Candidate, findUnusualLines, hasBaseline, type Scope } from './unusual-lines.ts';
 import { usbPortsIn } from './usb-ports.ts';
 
 /** The kernel retries a command, or resets a link, several times within this many seconds before it gives up. */
@@ -45,11 +45,11 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
   ]);
   const echoes = echoesOfPlannedWork(buckets);
   const atEveryBoot = new Set(classified.flatMap(({ repeated }) => repeated));
-  const unusual = unusualIn(
+  const unusual = findUnusualLines(
     judged.filter((bucket) => !echoes.has(bucket) && !bucket.isProvoked),
     scope,
   ).map((line) => (atEveryBoot.has(line.bucket) ? { ...line, group: { ...line.group, isOld: true } } : line));
-  const doubtful = unusualIn(
+  const doubtful = findUnusualLines(
     [...classified.flatMap((boot) => boot.doubtful), ...judged.filter((bucket) => echoes.has(bucket))].sort(
       (a, b) => a.place - b.place,
     ),
@@ -81,7 +81,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     settingChanges: settingChangesIn(ofPeriod),
     usbPorts: usbPortsIn(buckets),
     linesRead: linesIn(ofPeriod),
-    hasOrdinaryDays: hasOrdinaryDays(read),
+    hasBaseline: hasBaseline(read),
   };
 }
 

@@ -56,7 +56,7 @@ export function historyOf(buckets: readonly Bucket[], period: Period, read: Peri
 }
 
 /** Whether the lines have come at least three times since the last boot, and the next isn't overdue at `end`. */
-export function keepsComing(buckets: readonly Bucket[], end: number): boolean {
+export function isRecurring(buckets: readonly Bucket[], end: number): boolean {
   const ofBoot = buckets.filter(({ boot }) => boot === 0);
   const pauses = ofBoot.slice(1).map(({ first }, at) => first - (ofBoot[at]?.last ?? first));
   // One long pause only parts two events. It takes a second to make a rhythm.

@@ -4,7 +4,7 @@ import { groupBy } from '../util/collections/group-by.ts';
 import { MINUTE } from '../util/time/durations.ts';
 import type { LineGroup } from './digest.ts';
 import { inOrder } from './fold-lines.ts';
-import { groupIntoIncidents, inTurns, rankOfIncident } from './incidents.ts';
+import { groupIntoIncidents, interleave, rankOfIncident } from './incidents.ts';
 import type { Candidate } from './unusual-lines.ts';
 
 /** An upgrade or an administrator at work has more programs than this say something new within minutes. */
@@ -28,7 +28,7 @@ export function ranked(candidates: readonly Candidate[]): readonly LineGroup[] {
     ...infos,
   ]);
   return [
-    ...inTurns(incidents).map(({ lines }) => lines),
+    ...interleave(incidents).map(({ lines }) => lines),
     ...[...infosInOrder].map((line) => (unexplained.includes(line) ? { ...line.group, isUnexplained: true } : line.group)),
   ];
 }

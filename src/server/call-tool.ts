@@ -7,7 +7,7 @@ import { dispatch } from './dispatch.ts';
 import type { Runtime } from './runtime.ts';
 import { TOOL_INDEX } from './tool-index.ts';
 
-export interface CallContext {
+export interface ToolCallOptions {
   readonly caller: Caller;
   readonly signal: AbortSignal;
   readonly progress: ((done: number, total: number) => void) | undefined;
@@ -21,7 +21,7 @@ export async function callTool(
   runtime: Runtime,
   name: string,
   args: unknown,
-  context: CallContext,
+  context: ToolCallOptions,
 ): Promise<CallToolResult | undefined> {
   const { caller, signal, progress, audit, forCard } = context;
   const { settings, clock } = runtime;

@@ -12,7 +12,7 @@ import { guarded, onePage } from './guarded.ts';
 import { instructionsFor } from './instructions.ts';
 import { CONTEXT_CAPABILITIES, registerContext } from './register-context.ts';
 import type { Runtime } from './runtime.ts';
-import { type Report, throttled } from './throttled.ts';
+import { type ProgressReporter, throttled } from './throttled.ts';
 import { VERSION } from './version.ts';
 
 /** How long a client can cache the tool list, which only changes with the configuration. */
@@ -85,7 +85,7 @@ export function createMcpServer({
   return server;
 }
 
-function progressOf(ctx: ServerContext): Report | undefined {
+function progressOf(ctx: ServerContext): ProgressReporter | undefined {
   const progressToken = ctx.mcpReq._meta?.progressToken;
   if (progressToken === undefined) return undefined;
   return throttled((done, total) => {

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { type CallOptions, within } from '../api/call.ts';
+import { type CallOptions, withTimeout } from '../api/call.ts';
 import { attempt } from '../api/reading.ts';
 import { ENVIRONMENT_CLUSTER, type Settings } from '../config/settings.ts';
 import { createCall } from '../pve/api/call.ts';
@@ -58,7 +58,7 @@ async function readSubject(runtime: Runtime): Promise<Subject> {
   if (subject.name !== '') return subject;
   const call = createCall(runtime.session());
   const read = attempt({}, () => readClusterStatus(call));
-  const status = (await within(call, LIMIT_MS.clusterName).wait(read))?.data;
+  const status = (await withTimeout(call, LIMIT_MS.clusterName).wait(read))?.data;
   return { ...subject, name: (status?.clustered ? status.name : status?.members[0]?.node) ?? '' };
 }
 

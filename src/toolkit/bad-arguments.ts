@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import { ApiError } from '../api/errors.ts';
 import { quoted } from '../config/quoted.ts';
 import { closest } from '../config/suggest.ts';
-import { joinWords, see } from '../util/words/phrase.ts';
+import { joinWords, suggestCall } from '../util/words/phrase.ts';
 
 /** Maximum number of validation issues listed in the error, to keep it short. */
 const MAX_ISSUES = 4;
@@ -29,7 +29,7 @@ export function badArguments(tool: string, known: readonly string[], given: unkn
   // List the accepted parameters only if an argument was unknown or missing; the list doesn't help with an invalid value.
   const named = issues.every((issue) => issue.path.length > 0 && !isMissing(issue, given));
   const hint = [
-    ...[...tools].map((by) => see(by, 'lists them.')),
+    ...[...tools].map((by) => suggestCall(by, 'lists them.')),
     ...(named ? [] : [`Accepted: ${known.length === 0 ? 'no arguments' : known.join(', ')}.`]),
   ];
   return new ApiError('bad-argument', `${tool}: ${messages.join(' ')}`, hint.length === 0 ? {} : { hint: joinWords(hint, ' ') });

@@ -1,7 +1,7 @@
 import { ApiError } from '../api/errors.ts';
 import { NO_GAPS, type Reading } from '../api/reading.ts';
 import { closest } from '../config/suggest.ts';
-import { see } from '../util/words/phrase.ts';
+import { suggestCall } from '../util/words/phrase.ts';
 
 /** Maximum number of known names to list when there is no close match. */
 const MAX_NAMES = 20;
@@ -33,8 +33,8 @@ export function noSuch(
         ? `Did you mean ${plain(near)}?`
         : names.length === 0
           ? all
-            ? see('search_inventory', 'shows what exists.')
-            : see('check_token_access', 'shows what this token can see.')
+            ? suggestCall('search_inventory', 'shows what exists.')
+            : suggestCall('check_token_access', 'shows what this token can see.')
           : `${all && names.length === 1 ? 'The only valid value is' : 'Use one of these:'} ${some}${names.length > MAX_NAMES ? ', ...' : '.'}`,
   });
 }

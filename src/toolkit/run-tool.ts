@@ -90,7 +90,7 @@ export async function runTool(
       read: async (position) => {
         const answer = await prepared.run(context, position);
         const failure = totalFailure();
-        if (failure !== undefined && answer.judgesSilence !== true) throw failure;
+        if (failure !== undefined && answer.reportsUnreachable !== true) throw failure;
         return answer;
       },
     };

@@ -100,7 +100,7 @@ test.each<[string, Record<string, State>, (path: string) => number, string[]]>([
   const { call, base } = nodeWith(shared, msFor);
   const { verdict, facts } = await examine(call, base, { checks: selectChecks({ area: ['storage'] }), isAboutAll: true });
   expect(verdict.findings.filter(({ check }) => check.id === 'PVE-S20').map(({ finding }) => finding.on.name)).toEqual(blamed);
-  expect(facts.silentStorages.omissions).toHaveLength(name.startsWith('only the list') ? 0 : 1);
+  expect(facts.silentStorages.factGaps).toHaveLength(name.startsWith('only the list') ? 0 : 1);
 });
 
 test.each<[Record<string, State>, Record<string, string>]>([

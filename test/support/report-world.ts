@@ -59,7 +59,7 @@ export class ReportWorld extends BackupWorld {
   /** Lets a night pass, and returns the morning's report. */
   async morning(options = {}) {
     this.nights();
-    const session = { ...this.connect(), isUnhurried: true };
+    const session = { ...this.connect(), isForReport: true };
     const runtime = { ...createRuntime(await load({ env: VALID_ENV }), session.clock), session: () => session };
     const data = await readForReport(runtime, false, { budgetMs: 300_000 });
     if ('error' in data) throw new Error(data.error);

@@ -256,7 +256,7 @@ test('a request that follows from an answer goes before those of a later rank', 
 test('a request that was queued when another got lost is judged again', async () => {
   const lab = await openWorkers();
   lab.hang(/disks/);
-  const { send, ask } = lab.start({ isUnhurried: true });
+  const { send, ask } = lab.start({ isForReport: true });
   void send('disks/lvm');
   await lab.pass(25);
   expect([await ask('disks/lvmthin'), lab.held()]).toMatchObject([HELD_BACK, 1]);

@@ -25,7 +25,7 @@ const TURN_MS = 4_000;
 /** What a caller can ask for if its request can block. */
 export interface SlotOptions {
   /** Whether the answer can do without the request, which then gets less time. */
-  readonly isImpatient?: boolean | undefined;
+  readonly failsFast?: boolean | undefined;
   /** Is asked while the request is queued. True has it refused, so that the caller can ask another node. */
   readonly leavesQueue?: (() => boolean) | undefined;
   /** Collects the caller's requests that use a node's second slot. */

@@ -4,7 +4,7 @@ import type { Acceptance, AcceptedCause } from '../../config/settings.ts';
 import { entryKey } from '../../findings/accepted-entries.ts';
 import { type ClusterObjects, faultOf, faultOfAnyGuest, guestAtFault } from '../../findings/accepting.ts';
 import { causesAmong, findingsOf, problemsIn } from '../../findings/causes.ts';
-import type { Found } from '../../findings/check.ts';
+import type { CheckFinding } from '../../findings/check.ts';
 import { vmidsOf } from '../../findings/finding.ts';
 import { rankOf } from '../../findings/severity.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -13,7 +13,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 export type Terms = Pick<Acceptance, 'reason' | 'until' | 'cluster' | 'clusterIdentity' | 'cause' | 'allWarnings'>;
 
 /** One entry for each fault, which holds only while it is the same object and the finding gets no worse. */
-export function entriesAccepting(findings: readonly Found[], around: ClusterObjects, terms: Terms): readonly Acceptance[] {
+export function entriesAccepting(findings: readonly CheckFinding[], around: ClusterObjects, terms: Terms): readonly Acceptance[] {
   const { cluster, clusterIdentity, ...rest } = terms;
   const byFault = groupBy(findings, (found) => JSON.stringify([found.check.id, found.finding.on.name, faultOf(found)]));
   return [...byFault.values()].map((same) => {
@@ -40,11 +40,12 @@ export function entriesAccepting(findings: readonly Found[], around: ClusterObje
  */
 export function entriesForTag(
   tag: string,
-  findings: readonly Found[],
+  findings: readonly CheckFinding[],
   around: ClusterObjects,
   terms: Terms,
 ): readonly Acceptance[] {
-  const countGuests = (some: readonly Found[]): number => new Set(some.map(({ finding }) => vmidsOf(finding.on).join())).size;
+  const countGuests = (some: readonly CheckFinding[]): number =>
+    new Set(some.map(({ finding }) => vmidsOf(finding.on).join())).size;
   const guests = countGuests(findings);
   return [...groupBy(findings, faultOfAnyGuest)].flatMap(([fault, same]) =>
     countGuests(same) === guests
@@ -53,17 +54,17 @@ export function entriesForTag(
   );
 }
 
-function worstOf(findings: readonly Found[]): Found['severity'] | undefined {
+function worstOf(findings: readonly CheckFinding[]): CheckFinding['severity'] | undefined {
   return findings.map(({ severity }) => severity).sort((a, b) => rankOf(a) - rankOf(b))[0];
 }
 
 /** A finding that no other explains, and those that follow from it. */
 export interface Chain {
-  readonly cause: Found;
-  readonly consequences: readonly Found[];
+  readonly cause: CheckFinding;
+  readonly consequences: readonly CheckFinding[];
 }
 
-export function chainsIn(findings: readonly Found[]): readonly Chain[] {
+export function chainsIn(findings: readonly CheckFinding[]): readonly Chain[] {
   const causesOf = causesAmong(findings);
   return problemsIn(findings.map((found) => ({ ...found, causes: causesOf(found), priority: 0 }))).map((problem) => {
     const cause = problem.cause ?? problem;
@@ -72,7 +73,7 @@ export function chainsIn(findings: readonly Found[]): readonly Chain[] {
 }
 
 /** How the entry of a consequence refers to its cause. */
-export function asCause(found: Found, tag?: string): AcceptedCause {
+export function asCause(found: CheckFinding, tag?: string): AcceptedCause {
   return { id: found.check.id, on: found.finding.on.name, fault: faultOf(found), tag };
 }
 

@@ -1,7 +1,7 @@
 /** Decides which findings a person means by what they typed. */
 
 import { type ClusterObjects, directNamesOf, faultOf, guestNamesOf, isWithin, namedBy } from '../../findings/accepting.ts';
-import type { Found } from '../../findings/check.ts';
+import type { CheckFinding } from '../../findings/check.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { guestInLabel } from '../../util/words/guest-label.ts';
@@ -44,12 +44,12 @@ function plainly(name: string): string {
   return oneLine(name, Number.POSITIVE_INFINITY).toLowerCase();
 }
 
-export function findingsNamed(name: string, findings: readonly Found[], around: ClusterObjects): readonly Found[] {
+export function findingsNamed(name: string, findings: readonly CheckFinding[], around: ClusterObjects): readonly CheckFinding[] {
   return itemsNamed(name, (object) => findingsOn(object, findings, around), faultOf);
 }
 
 /** A name that is the whole name of an object means only that one. */
-function findingsOn(typed: string, findings: readonly Found[], around: ClusterObjects): readonly Found[] {
+function findingsOn(typed: string, findings: readonly CheckFinding[], around: ClusterObjects): readonly CheckFinding[] {
   const known = new Set(findings.flatMap(({ finding: { on } }) => [...directNamesOf(on), ...guestNamesOf(on, around)]));
   const asTyped = speltLike(typed, [...known], (name) => [name]);
   const names = asTyped.length > 0 ? asTyped : [...known].filter((name) => name === guestInLabel(typed)?.vmid.toString());
@@ -62,11 +62,11 @@ function findingsOn(typed: string, findings: readonly Found[], around: ClusterOb
 }
 
 /** Includes those that are accepted already, so that an entry can get another reason or end. */
-export function findingsOfCheck({ findings, accepted }: HealthVerdict, id: string): readonly Found[] {
+export function findingsOfCheck({ findings, accepted }: HealthVerdict, id: string): readonly CheckFinding[] {
   return [...findings, ...accepted].filter(({ check }) => check.id === id);
 }
 
-export function findingsMeant(verdict: HealthVerdict, { id, names, tag }: Wanted): readonly Found[] {
+export function findingsMeant(verdict: HealthVerdict, { id, names, tag }: Wanted): readonly CheckFinding[] {
   const { around } = verdict;
   const own = findingsOfCheck(verdict, id).filter(({ finding }) => isWithin({ tag }, finding.on, around));
   return names.length === 0 ? own : [...new Set(names.flatMap((name) => findingsNamed(name, own, around)))];

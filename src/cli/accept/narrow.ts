@@ -5,7 +5,7 @@ import type { Acceptance } from '../../config/settings.ts';
 import { entryText } from '../../findings/accept-text.ts';
 import type { BroadEntry } from '../../findings/accepted-entries.ts';
 import { nodeInName } from '../../findings/finding.ts';
-import { hasFailed, type Unchecked } from '../../health/engine/missing-data.ts';
+import { type CheckGap, hasFailed } from '../../health/engine/missing-data.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
@@ -32,7 +32,7 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
 }
 
 /** What didn't answer, and may hold findings that the entry accepts. Narrowing it now would bring them back. */
-function silenceOver({ id, on = '' }: Acceptance, { unchecked, around }: HealthVerdict): Unchecked | undefined {
+function silenceOver({ id, on = '' }: Acceptance, { unchecked, around }: HealthVerdict): CheckGap | undefined {
   const node = around.guests.get(Number(on))?.node ?? nodeInName(on, around.nodes);
   return unchecked
     .filter((gap) => gap.check.id === id && (gap.isDown === true || hasFailed(gap)))

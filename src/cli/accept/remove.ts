@@ -5,7 +5,7 @@ import { ApiError } from '../../api/errors.ts';
 import type { Acceptance } from '../../config/settings.ts';
 import { entryText, faultName } from '../../findings/accept-text.ts';
 import type { ClusterObjects } from '../../findings/accepting.ts';
-import { type Found, shortId } from '../../findings/check.ts';
+import { type CheckFinding, shortId } from '../../findings/check.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
 import { nameOf } from './finding-line.ts';
@@ -85,7 +85,7 @@ async function entriesByName(
 /** An entry for a whole object is meant only if all of the object's faults are. */
 function entriesOfFindings(
   name: string,
-  all: readonly Found[],
+  all: readonly CheckFinding[],
   around: ClusterObjects,
   entries: readonly Acceptance[],
 ): readonly Acceptance[] {

@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { ConfigErrors } from '../../config/config-error.ts';
 import type { ConnectionSettings, Settings } from '../../config/settings.ts';
-import { mayPass } from '../../report/compare/compare-findings.ts';
+import { recheckBeforeAlert } from '../../report/compare/compare-findings.ts';
 import { hasAlarm } from '../../report/compare/news.ts';
 import { makeReport, type Report, type ReportOptions } from '../../report/make-report.ts';
 import { readForReport } from '../../report/read-for-report.ts';
@@ -31,7 +31,7 @@ import {
 import { type EarlierReport, failedSince, forgetFailure, noteFailure, readPrevious, updateOutbox, writePage } from './files.ts';
 import { planOf, type ReportFlags, type ReportPlan } from './flags.ts';
 import { type Delivery, deliver, EMPTY_OUTBOX, type Outbox, withinLimit, withOutbox } from './outbox.ts';
-import { lookUntilSettled } from './second-look.ts';
+import { retryUntilSettled } from './second-look.ts';
 import { retrying, type Send, type SendFailure, senderFor } from './send-command.ts';
 
 const printLine = linePrinter('report');
@@ -221,14 +221,14 @@ function settledReport(settings: Settings, options: ReportOptions, flags: Report
     // Without an earlier report nothing is news, and the demo's problems stay as they are.
     if (options.previous === undefined || demo) return false;
     if ('error' in seen) return options.failedSince === undefined && SILENCES.has(seen.kind);
-    return seen.news.comparison !== undefined && mayPass(seen.news.comparison);
+    return seen.news.comparison !== undefined && recheckBeforeAlert(seen.news.comparison);
   }
   const restoreSignals = closeOnSignal(runtime.close);
-  return lookUntilSettled(runtime.clock, look, isUnsettled, budgetMs).finally(runtime.close).finally(restoreSignals);
+  return retryUntilSettled(runtime.clock, look, isUnsettled, budgetMs).finally(runtime.close).finally(restoreSignals);
 }
 
 function unhurried<C extends ConnectionSettings>(connections: ReadonlyMap<string, C>): ReadonlyMap<string, C> {
-  return new Map([...connections].map(([name, connection]) => [name, { ...connection, isUnhurried: true }]));
+  return new Map([...connections].map(([name, connection]) => [name, { ...connection, isForReport: true }]));
 }
 
 function exitCodeOf({ worst, isBadNews, news }: Report, failOn: NonNullable<ReportFlags['failOn']>): ExitCode {

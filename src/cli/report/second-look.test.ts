@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
 import { expect, test, vi } from 'vitest';
-import { lookUntilSettled } from './second-look.ts';
+import { retryUntilSettled } from './second-look.ts';
 
 /** Returns the seconds at which the looks began, for a state that ends at `ends` and looks that take `takes`. */
 async function looksAt(ends: number, takes: number): Promise<readonly number[]> {
@@ -13,7 +13,7 @@ async function looksAt(ends: number, takes: number): Promise<readonly number[]> 
     await clock.sleep(takes * 1000);
     return start;
   };
-  expect(await lookUntilSettled(clock, look, (start) => start < ends, 300_000)).toBe(starts.at(-1));
+  expect(await retryUntilSettled(clock, look, (start) => start < ends, 300_000)).toBe(starts.at(-1));
   return starts;
 }
 
@@ -43,11 +43,11 @@ test.each<[string, (signal: AbortSignal) => string]>([
     await clock.run(once(signal, 'abort'));
     return end(signal);
   };
-  expect(await lookUntilSettled(clock, look, () => true, 300_000)).toBe('whole');
+  expect(await retryUntilSettled(clock, look, () => true, 300_000)).toBe('whole');
 });
 
 test("a later look that fails while there is time isn't taken for one that was cancelled", async () => {
   const clock = createSimulatedClock(0);
   const look = vi.fn<() => Promise<string>>().mockResolvedValueOnce('whole').mockRejectedValue(new RangeError());
-  await expect(lookUntilSettled(clock, look, () => true, 300_000)).rejects.toThrow(RangeError);
+  await expect(retryUntilSettled(clock, look, () => true, 300_000)).rejects.toThrow(RangeError);
 });

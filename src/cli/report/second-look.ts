@@ -14,10 +14,10 @@ type Look<T> = (signal?: AbortSignal) => Promise<T>;
  * Returns the first look that shows nothing that may pass, or else the last that there is time for. Looks never overlap, and they
  * must share their sessions: these know which requests may still hold a worker, and don't repeat them.
  */
-export async function lookUntilSettled<T>(
+export async function retryUntilSettled<T>(
   clock: Clock,
   look: Look<T>,
-  mayPass: (seen: T) => boolean,
+  recheckBeforeAlert: (seen: T) => boolean,
   budgetMs: number,
 ): Promise<T> {
   const deadline = clock.now() + budgetMs;
@@ -27,7 +27,7 @@ export async function lookUntilSettled<T>(
     const took = clock.now() - started;
     // A server that is back has more to read.
     const pause = Math.min(longest, deadline - clock.now() - 2 * took);
-    if (!mayPass(seen) || pause < MIN_PAUSE_MS) break;
+    if (!recheckBeforeAlert(seen) || pause < MIN_PAUSE_MS) break;
     if (process.stderr.isTTY)
       linePrinter('report')(`found a problem that may be temporary, such as a reboot: retrying in ${Math.round(pause / 1000)} s`);
     await clock.sleep(pause);

@@ -8,7 +8,7 @@ import { systemClock } from '../../util/time/clock.ts';
 import { absolute } from '../configure-client.ts';
 import { inspectTls, type Leaf, type TlsState } from '../inspect-tls.ts';
 import { type Dialog, SKIP, Skipped } from './dialog.ts';
-import type { Subject } from './subjects.ts';
+import type { SetupTarget } from './subjects.ts';
 
 /** How the certificate is verified. The keys are variables' names without the product's prefix. */
 interface TlsAnswers {
@@ -19,7 +19,7 @@ interface TlsAnswers {
 
 export interface ConnectionAnswers {
   /** What the address belongs to. */
-  readonly subject: Subject;
+  readonly subject: SetupTarget;
   readonly variables: TlsAnswers & { readonly URL: string };
   /** False if the user chose to go on although nothing responded. */
   readonly responds: boolean;
@@ -41,7 +41,7 @@ interface InspectedNode {
 const SYSTEM_TRUST: TlsSettings = { verify: true, fingerprints: [] };
 
 /** Prompts for the URL, and asks again until a trusted connection can be made. Only TLS handshakes are sent. */
-export async function askConnection(ui: Dialog, asked: Subject, proposal?: Proposal): Promise<ConnectionAnswers> {
+export async function askConnection(ui: Dialog, asked: SetupTarget, proposal?: Proposal): Promise<ConnectionAnswers> {
   let initial = proposal?.url;
   for (;;) {
     const typed = await ui.text({
@@ -60,7 +60,7 @@ export async function askConnection(ui: Dialog, asked: Subject, proposal?: Propo
   }
 }
 
-async function subjectAt(ui: Dialog, address: string, asked: Subject): Promise<Subject> {
+async function subjectAt(ui: Dialog, address: string, asked: SetupTarget): Promise<SetupTarget> {
   if (asked.orElse === undefined) return asked;
   if (!(await isBackupServer(address, (url) => inspectTls(url, SYSTEM_TRUST)))) return asked;
   ui.info('This is a Proxmox Backup Server. It works without a cluster.');
@@ -70,7 +70,7 @@ async function subjectAt(ui: Dialog, address: string, asked: Subject): Promise<S
 /** Works out the TLS settings for these URLs, unless the user wants to enter others or to go on without a connection. */
 async function trust(
   ui: Dialog,
-  subject: Subject,
+  subject: SetupTarget,
   urls: readonly string[],
   proposal: Proposal | undefined,
 ): Promise<TlsAnswers | 'url' | 'untested'> {
@@ -107,7 +107,7 @@ async function trust(
 
 async function askAfterFailure(
   ui: Dialog,
-  subject: Subject,
+  subject: SetupTarget,
   proposal: Proposal | undefined,
 ): Promise<'url' | 'again' | 'untested'> {
   const trusting =
@@ -156,7 +156,7 @@ function certificateLines(leaf: Leaf, now: number): readonly string[] {
  * Without a CA file, fingerprint pinning replaces all other checks, so every node must be pinned, even one with a trusted
  * certificate.
  */
-async function pin(ui: Dialog, subject: Subject, seen: readonly InspectedNode[]): Promise<TlsAnswers | undefined> {
+async function pin(ui: Dialog, subject: SetupTarget, seen: readonly InspectedNode[]): Promise<TlsAnswers | undefined> {
   ui.show(`Compare the SHA-256 fingerprint with the one that the ${subject.host} shows:`, subject.fingerprintPlaces);
   const same = await ui.confirm('Is it the same? If not, someone may be intercepting the connection.', false);
   if (!same) {
@@ -167,7 +167,7 @@ async function pin(ui: Dialog, subject: Subject, seen: readonly InspectedNode[])
   return { TLS_FINGERPRINT: [...pins].join(',') };
 }
 
-async function certificateAuthority(ui: Dialog, subject: Subject, urls: readonly string[]): Promise<TlsAnswers | undefined> {
+async function certificateAuthority(ui: Dialog, subject: SetupTarget, urls: readonly string[]): Promise<TlsAnswers | undefined> {
   const path = await ui.text({
     message: 'Path of the CA file',
     placeholder: subject.exampleCaFile,

@@ -9,7 +9,7 @@ import { EXIT } from '../exit-codes.ts';
 import { askConnection, type ConnectionAnswers, type Proposal } from './ask-connection.ts';
 import { type Dialog, SKIP, Skipped } from './dialog.ts';
 import { hasUrls, keptIn, type SettingsFile } from './settings-file.ts';
-import type { Subject } from './subjects.ts';
+import type { SetupTarget } from './subjects.ts';
 import { askAboutSystemLog, tellIfNotAsChosen } from './system-log.ts';
 import { SYSTEM_LOG_WEB_STEPS } from './token-steps.ts';
 import { type Checked, isWorking, verify } from './verify.ts';
@@ -21,7 +21,7 @@ interface ConnectOptions {
 }
 
 interface Connected {
-  readonly subject: Subject;
+  readonly subject: SetupTarget;
   readonly variables: Environment;
   /** Undefined if the user went on without a test. */
   readonly checked: Checked | undefined;
@@ -32,7 +32,7 @@ interface Connected {
  *
  * @throws Skipped only if the subject is optional
  */
-export async function connect(ui: Dialog, asked: Subject, options: ConnectOptions): Promise<Connected> {
+export async function connect(ui: Dialog, asked: SetupTarget, options: ConnectOptions): Promise<Connected> {
   let connection = await askConnection(ui, asked, options.proposal);
   let token = await askToken(ui, connection.subject);
   for (;;) {
@@ -59,7 +59,7 @@ export async function connect(ui: Dialog, asked: Subject, options: ConnectOption
   }
 }
 
-async function test(ui: Dialog, { product }: Subject, variables: Environment, { saved }: ConnectOptions): Promise<Checked> {
+async function test(ui: Dialog, { product }: SetupTarget, variables: Environment, { saved }: ConnectOptions): Promise<Checked> {
   // A proxy's credentials are sent only to the address for which they were saved.
   const proxy = saved !== undefined && hasUrls(saved, product, variables) ? keptIn(saved, product) : {};
   try {
@@ -78,7 +78,7 @@ function likelyCure({ exit, isRefused, hasNoPermissions }: Checked): Next {
   return isRefused === true ? 'secret' : 'connection';
 }
 
-function askNext(ui: Dialog, { host, isOptional, orElse }: Subject, checked: Checked): Promise<Next> {
+function askNext(ui: Dialog, { host, isOptional, orElse }: SetupTarget, checked: Checked): Promise<Next> {
   const works = isWorking(checked);
   const isIdentified = checked.exit === EXIT.failed;
   return ui.choose<Next>(
@@ -97,7 +97,7 @@ function askNext(ui: Dialog, { host, isOptional, orElse }: Subject, checked: Che
   );
 }
 
-function variablesOf({ product }: Subject, { variables }: ConnectionAnswers, token: TokenAnswers): Environment {
+function variablesOf({ product }: SetupTarget, { variables }: ConnectionAnswers, token: TokenAnswers): Environment {
   const values = { ...variables, TOKEN_ID: token.id, TOKEN_SECRET: token.secret.reveal() };
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [`${product.prefix}_${name}`, value]));
 }
@@ -109,7 +109,7 @@ export interface TokenAnswers {
 }
 
 /** Asks for the token, and shows how to create one. */
-export async function askToken(ui: Dialog, subject: Subject, initial = subject.suggestedToken): Promise<TokenAnswers> {
+export async function askToken(ui: Dialog, subject: SetupTarget, initial = subject.suggestedToken): Promise<TokenAnswers> {
   const id = await ui.text({
     message: 'API token ID (an existing one, or one that you create now)',
     initial,

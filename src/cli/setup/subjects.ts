@@ -3,14 +3,14 @@ import { createTokenLines, SHOW_FINGERPRINT, SUGGESTED_TOKEN } from '../../model
 import { pveumLines, serverWebSteps, webSteps } from './token-steps.ts';
 
 /** What differs between connecting a cluster and connecting a backup server. */
-export interface Subject {
+export interface SetupTarget {
   readonly product: ProductSettings;
   /** If true, the user can skip it, or save it while it is switched off. */
   readonly isOptional: boolean;
   /** One machine that serves the API. */
   readonly host: string;
   /** What the address may turn out to belong to instead. */
-  readonly orElse?: Subject;
+  readonly orElse?: SetupTarget;
   readonly whereQuestion: string;
   readonly exampleUrl: string;
   readonly fingerprintPlaces: readonly string[];
@@ -25,7 +25,7 @@ export interface Subject {
   webSteps(tokenId: string): readonly string[];
 }
 
-export const SERVER: Subject = {
+export const SERVER: SetupTarget = {
   product: BACKUP_SERVER,
   isOptional: true,
   host: 'server',
@@ -42,9 +42,9 @@ export const SERVER: Subject = {
 };
 
 /** A backup server that is the whole set-up. */
-const SERVER_ALONE: Subject = { ...SERVER, isOptional: false };
+const SERVER_ALONE: SetupTarget = { ...SERVER, isOptional: false };
 
-export const CLUSTER: Subject = {
+export const CLUSTER: SetupTarget = {
   product: PROXMOX_VE,
   isOptional: false,
   host: 'node',

@@ -1,4 +1,4 @@
-import { type Report, throttled } from '../../server/throttled.ts';
+import { type ProgressReporter, throttled } from '../../server/throttled.ts';
 import { systemClock } from '../../util/time/clock.ts';
 
 /** The part of a stream, such as `process.stderr`, that is needed to show progress. */
@@ -9,7 +9,7 @@ export interface ProgressScreen {
 
 /** Shows the progress of a call; `end` clears the line. */
 export interface ProgressLine {
-  readonly report: Report;
+  readonly report: ProgressReporter;
   end(): void;
 }
 

@@ -6,11 +6,11 @@ import { accessFindings } from '../../models/access/access-findings.ts';
 import { type AccessFacts, factsOf } from '../../models/access/holders.ts';
 import { knownObjects } from '../../models/access/read-known-objects.ts';
 import { readAccess } from '../../pve/access/read-access.ts';
-import { clusterFact, derivedFact, type Facts, omissionsOf, type ReadContext } from '../engine/define-fact.ts';
+import { clusterFact, derivedFact, type Facts, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
 import { EXTRA, LISTING } from '../engine/readings.ts';
 
 const access = clusterFact('users, tokens, permissions and second factors', 5, readAccessReview, {
-  quotesNothing: true,
+  isFreeOfLogText: true,
   ...LISTING,
 });
 
@@ -19,11 +19,11 @@ export const accessFacts = {
   /** Only set if the token can list users. */
   users: derivedFact(access, ({ facts }) => facts.users, LISTING),
   pools: {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     ...EXTRA,
     async read({ call, base }: ReadContext) {
       const gaps = await call.rights.canSeeAll({ privilege: 'Pool.Audit', under: '/pool', what: 'pools' });
-      return { data: base.inventory.pools, omissions: omissionsOf(gaps) };
+      return { data: base.inventory.pools, factGaps: toFactGaps(gaps) };
     },
   },
 } as const satisfies Facts;

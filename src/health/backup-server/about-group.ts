@@ -4,12 +4,12 @@ import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
 import { groupText } from '../../pbs/snapshots/read-groups.ts';
 import { isUsable } from '../../pbs/snapshots/read-snapshots.ts';
 import { shorten } from '../../util/words/cut.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { ageText, type Limits, type ServerFinding } from './check.ts';
 
 export function about({ group, name }: GroupVerdict, evidence: string): ServerFinding {
   const which = group.type === 'host' ? `name=${group.id}` : `vmid=${group.id}`;
-  const next = see('list_backup_snapshots', `datastore=${group.datastore} namespace=${group.namespace || '/'} ${which}`);
+  const next = suggestCall('list_backup_snapshots', `datastore=${group.datastore} namespace=${group.namespace || '/'} ${which}`);
   return { on: groupText(group), group, evidence: name === undefined ? evidence : `${shorten(name, 40)}: ${evidence}`, next };
 }
 

@@ -12,7 +12,7 @@ import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { reasonText } from '../../pbs/tasks/reasons.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { about, fallbackText } from './about-group.ts';
 import { ageText, causedBySpace, type Limits, type ServerCheck, type ServerFinding } from './check.ts';
 
@@ -32,7 +32,7 @@ export const backupChecks: readonly ServerCheck[] = [
     why: 'damage to them would be noticed only during a restore',
     remark: "add a verify job, or widen a job's namespace and depth",
     parts: ['backups', 'jobs'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: (report, by) => [...unverifiedFindings(report, by), ...report.groups.flatMap(inheritedFindings)],
   },
   {
@@ -65,7 +65,7 @@ export const backupChecks: readonly ServerCheck[] = [
     headline: 'The last backup of <label> did not finish',
     why: "an unfinished snapshot is listed like any other, but can't be restored",
     remark: 'read why it was interrupted, then run the backup again',
-    next: see('list_backup_server_tasks', 'type=backup state=failed'),
+    next: suggestCall('list_backup_server_tasks', 'type=backup state=failed'),
     parts: ['backups'],
     reads: ['result'],
     judge: ({ groups }, by) => groups.flatMap((verdict) => unfinishedFindings(verdict, by)),
@@ -82,7 +82,7 @@ export const backupChecks: readonly ServerCheck[] = [
     remark:
       "check the client's backup job; if the guest is gone, protect its last backup, or remove the group, which deletes all its backups",
     parts: ['backups'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: ({ groups, survey }, by) =>
       groups.flatMap((verdict) => {
         const { group, state, interval, hasOtherOwner, usable } = verdict;
@@ -127,7 +127,7 @@ export const backupChecks: readonly ServerCheck[] = [
     remark:
       "see which clock is wrong; if it is the client's, set it, save what only that snapshot holds, remove it for good, and back up again at once",
     parts: ['backups'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: ({ groups }, by) =>
       groups.flatMap((verdict) => {
         const { lastFinished = 0 } = verdict.group;
@@ -225,7 +225,7 @@ function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFi
       on: datastore,
       evidence: `never verified here: ${counted(countMarks(members, 'never', 'elsewhere'), 'snapshot')}${where}`,
       severity: members.some((verdict) => isNobodyVerifying(verdict, by)) && !isNew(store, report, by) ? 'warning' : 'info',
-      next: see('list_backup_snapshots', `datastore=${datastore} state=unverified`),
+      next: suggestCall('list_backup_snapshots', `datastore=${datastore} state=unverified`),
     });
     const hasJob = verifyJobs?.some((job) => job.datastore === datastore && isScheduled(job));
     if (!hasJob)

@@ -7,7 +7,7 @@ import { placeText } from '../../pbs/datastores/place.ts';
 import { groupText } from '../../pbs/snapshots/read-groups.ts';
 import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { about, fallbackText } from './about-group.ts';
 import type { Limits, ServerCheck, ServerFinding } from './check.ts';
 import { onJob } from './jobs.ts';
@@ -29,7 +29,7 @@ export const damageChecks: readonly ServerCheck[] = [
     remark:
       "verify the whole datastore without skipping verified snapshots, back up each group that fails without pruning, verify again, and check the server's disks and memory",
     parts: ['backups'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     reads: [],
     judge: ({ groups }, by) => groups.flatMap((verdict) => damageFindings(verdict, by)),
   },
@@ -41,9 +41,9 @@ export const damageChecks: readonly ServerCheck[] = [
     what: 'Verify job reports OK over a failed backup',
     why: 'it skips every snapshot that has a result, even a failed one',
     remark: "make new backups of the groups that failed, and go by the snapshots' own results, not by the job's",
-    next: see('list_backup_snapshots', 'state=failed'),
+    next: suggestCall('list_backup_snapshots', 'state=failed'),
     parts: ['jobs', 'backups'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: ({ jobs }, by) =>
       jobs.flatMap(({ job, state, damaged }) => {
         if (state !== 'misleading-ok') return [];

@@ -10,7 +10,7 @@ import { isReadable } from '../../pbs/datastores/read-datastores.ts';
 import { isSameFileSystem, type Space } from '../../pbs/datastores/read-space.ts';
 import { isScheduled } from '../../pbs/jobs/job.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { ageText, type Limits, type ServerCause, type ServerCheck, type ServerFinding } from './check.ts';
 import { jobName, lackedSpace } from './jobs.ts';
 
@@ -24,7 +24,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     hasSeveralFaults: true,
     isTransient: true,
     stake: 'copy',
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: "Datastore can't be opened or has lost its backups",
     why: 'its backups can neither be restored nor added to',
     remark: "check on the backup server that the datastore's file system is mounted and responds",
@@ -59,7 +59,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     remark: DATASTORE_FILLING.remark,
     parts: ['datastores'],
     thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     reads: ['space'],
     judge: (report, by) => report.datastores.flatMap((store) => fillFindings(store, report, by)),
   },
@@ -72,7 +72,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     why: 'pruning frees no space; only garbage collection does',
     remark: "give it a schedule under the datastore's Prune & GC Jobs",
     parts: ['datastores'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: ({ datastores, survey }, by) =>
       datastores.flatMap((store): ServerFinding[] => {
         const job = store.collection?.job;
@@ -175,7 +175,7 @@ function fillFindings(store: DatastoreReport, { survey, datastores }: ServerRepo
       evidence: facts.filter(Boolean).join(', '),
       remark: space.free === 0 ? NO_ROOM_TO_COLLECT : undefined,
       causedBy,
-      next: see('get_backup_server', `datastore=${datastore}`),
+      next: suggestCall('get_backup_server', `datastore=${datastore}`),
     },
   ];
 }

@@ -19,7 +19,7 @@ export const hostChecks: readonly ServerCheck[] = [
     command: 'zpool status -v',
     remark: POOL_DEGRADED,
     parts: ['host'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     reads: [],
     judge: ({ host }) =>
       (host?.zfsPools ?? []).flatMap(({ name, health }) =>
@@ -45,7 +45,7 @@ export const hostChecks: readonly ServerCheck[] = [
     command: 'du -xsh /var/log /var/cache',
     remark: 'on the backup server, clear old logs, and look for a datastore whose own file system is not mounted',
     parts: ['host'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     thresholds: ['root-warning', 'root-critical'],
     reads: ['space'],
     judge: ({ host, datastores }, by) => {
@@ -70,12 +70,12 @@ export const hostChecks: readonly ServerCheck[] = [
     id: 'PBS-H03',
     severity: 'warning',
     stake: 'service',
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'Service down on the backup server',
     why: 'the server runs without it',
     remark: "read the service's log on the backup server, remove the cause, and start it again",
     parts: ['host'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     reads: [],
     judge: ({ host }) =>
       (host?.services ?? []).flatMap(({ name, state, isDown }) =>
@@ -93,7 +93,7 @@ export const hostChecks: readonly ServerCheck[] = [
     why: 'clients that verify it by its authority, not by its fingerprint, will refuse to back up',
     remark: 'renew it, then update the fingerprint in every storage and remote that pins it',
     parts: ['host'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     thresholds: ['certificate-warning'],
     reads: ['age'],
     judge: ({ host }, by) => {

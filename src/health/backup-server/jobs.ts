@@ -13,7 +13,7 @@ import { failedGroupIn, onlyUnfinished, reasonText } from '../../pbs/tasks/reaso
 import { groupBy } from '../../util/collections/group-by.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { ageText, causedBySpace, type Limits, type ServerCause, type ServerCheck, type ServerFinding } from './check.ts';
 
 export function jobName({ kind, id }: Pick<Job, 'kind' | 'id'>): string {
@@ -37,7 +37,7 @@ export function allJobs({ jobs, datastores }: ServerReport): readonly JobVerdict
 
 /** The call that shows a task's log, if the token can read it. */
 export function seeTask(upid: string | undefined, { survey }: ServerReport): Words | undefined {
-  return upid !== undefined && seesAllTasks(survey.rights) ? see('list_backup_server_tasks', `upid=${upid}`) : undefined;
+  return upid !== undefined && seesAllTasks(survey.rights) ? suggestCall('list_backup_server_tasks', `upid=${upid}`) : undefined;
 }
 
 export const jobChecks: readonly ServerCheck[] = [
@@ -50,7 +50,7 @@ export const jobChecks: readonly ServerCheck[] = [
     what: 'Backup server job failed or warned',
     why: 'its backups were not all verified, copied, pruned or collected',
     remark: 'read its log, remove the cause, and run the job again',
-    next: see('list_backup_server_tasks', 'state=failed'),
+    next: suggestCall('list_backup_server_tasks', 'state=failed'),
     parts: ['jobs', 'datastores'],
     mustList: 'object',
     judge: (report, by) => allJobs(report).flatMap((verdict) => failureFindings(verdict, report, by)),
@@ -63,7 +63,7 @@ export const jobChecks: readonly ServerCheck[] = [
     why: 'it leaves no task and keeps its last result, so it looks fine',
     remark: 'make its datastore usable again, or remove its schedule',
     parts: ['jobs', 'datastores'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     reads: [],
     mustList: 'object',
     judge: (report, by) =>
@@ -91,7 +91,7 @@ export const jobChecks: readonly ServerCheck[] = [
     remark:
       'run the job again and read its log, and give it a schedule if it has none; the user of a remote sees only the groups that it is allowed to',
     parts: ['jobs', 'backups'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: behindFindings,
   },
   {
@@ -208,7 +208,7 @@ function filterFindings(report: ServerReport): readonly ServerFinding[] {
       8,
     )}`,
     causedBy: related({ check: 'PBS-S02', on: jobName(members[0].job) }),
-    next: see('list_backup_snapshots', 'state=uncopied'),
+    next: suggestCall('list_backup_snapshots', 'state=uncopied'),
   }));
 }
 
@@ -234,7 +234,7 @@ function behindFindings(report: ServerReport, by: Limits): readonly ServerFindin
       evidence: facts.join('; '),
       causedBy: [...ofJob.map((check) => ({ check, on: jobName(job) })), ...unverified],
       remark: obstacle && "have the source's backups verified or encrypted again, or let the job copy them as they are",
-      next: see('list_backup_snapshots', 'state=uncopied'),
+      next: suggestCall('list_backup_snapshots', 'state=uncopied'),
     };
   });
 }

@@ -4,7 +4,7 @@ import type { ServerReport } from '../../models/backup-server/read-reports.ts';
 import { hangOfJob } from '../../models/backup-server/stuck-jobs.ts';
 import { datastoreOf, groupOf, type Task } from '../../pbs/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import type { ServerCheck, ServerFinding } from './check.ts';
 import { allJobs, onJob, seeTask } from './jobs.ts';
 
@@ -17,7 +17,7 @@ export const stuckTaskCheck: ServerCheck = {
   why: 'it never fails, so nobody is notified; a job starts no further run, and a restore keeps its snapshot locked',
   remark:
     'see whether data still moves, as a very large disk or a mounted backup logs nothing either; if not, check the disks, tape or remote before you stop the task',
-  next: see('list_backup_server_tasks', 'state=running'),
+  next: suggestCall('list_backup_server_tasks', 'state=running'),
   parts: ['jobs', 'datastores'],
   reads: [],
   judge: (report) => [...stuckJobs(report), ...stuckTasks(report)],

@@ -15,7 +15,7 @@ export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>>
   severity: 'critical',
   isTransient: true,
   stake: 'copy',
-  mayPass: true,
+  recheckBeforeAlert: true,
   what: "Backup server can't be read",
   headline: "Backup server <label> can't be read",
   why: 'damaged backups and failed jobs on it go unnoticed, and while it is down nothing can be backed up to it or restored',

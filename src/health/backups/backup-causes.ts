@@ -8,7 +8,7 @@ import type { Node } from '../../pve/inventory/read-inventory.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { onJob } from './judged-backups.ts';
 
 export function causedByJob(job: BackupJob, ...checks: readonly CheckId[]): readonly Cause[] {
@@ -40,7 +40,7 @@ export function isBackingUp(
   { node, vmid }: Pick<FindingTarget, 'node' | 'vmid'>,
   helps: (job: BackupJob) => boolean,
 ): boolean {
-  const backups = running.filter((task) => does(task, 'backup') && task.node === node);
+  const backups = running.filter((task) => isTaskType(task, 'backup') && task.node === node);
   const here = jobs.filter((job) => job.enabled && (job.node ?? node) === node);
   return backups.some((task) => {
     if (task.id !== undefined && taskVmid(task) !== vmid) return false;

@@ -8,7 +8,7 @@ import { type GuestMirror, missedBy, type Safety } from '../../models/backups/sa
 import type { ServerListing } from '../../models/backups/servers/listing.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { findingName, placeName } from '../backup-server/check.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { backupNow } from './backup-advice.ts';
@@ -28,10 +28,10 @@ export const backupCopyChecks: readonly Check[] = [
     what: "Guest's newest backup failed verification",
     headline: 'The newest backup of <label> failed verification',
     why: "Proxmox VE made it without an error, but it is damaged and can't be restored",
-    next: see('check_backup_coverage', 'vmid=<vmid>'),
+    next: suggestCall('check_backup_coverage', 'vmid=<vmid>'),
     remark:
       'back it up again without pruning, then verify the whole datastore without skipping verified snapshots, and check its disks',
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: (facts, by) =>
       judged(facts, by).flatMap((coverage) => {
         const { guest, copies, best } = coverage;
@@ -54,7 +54,7 @@ export const backupCopyChecks: readonly Check[] = [
     what: 'Sync job leaves out guests',
     why: 'it ends without an error, but their backups are not copied',
     remark: "change the job's group filter on the backup server",
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: (facts, by) =>
       mirrorsOf(judged(facts, by), missedBy).map(({ on, fault, mirror, safety }) => {
         const finding = { on, fault, evidence: `not copied to ${mirror.label}: ${fault}` };
@@ -74,7 +74,7 @@ export const backupCopyChecks: readonly Check[] = [
     what: 'Synced copy lacks recent backups',
     why: "if the first datastore is lost, so are the guests' recent backups",
     remark: "read the log of the job's last run on the backup server, remove the cause, and run it again",
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: (facts, by) =>
       mirrorsOf(judged(facts, by), ({ mirrors }) => mirrors.filter(({ state }) => state === 'behind')).map(
         ({ on, fault, mirror: { label, server, isScheduled }, safety }) => ({
@@ -99,7 +99,7 @@ export const backupCopyChecks: readonly Check[] = [
     why: "the server refuses new backups from this cluster, and the existing ones may be another cluster's",
     remark:
       "give each cluster a namespace of its own or, if the backups are this guest's, change their owner, which lets this cluster prune them",
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: (facts, by) =>
       judged(facts, by).flatMap(({ guest, copies, targets = [] }) => {
         const foreign = copies.filter(

@@ -7,7 +7,7 @@ import { errorsThatStand, latestRuns, recentRunsOf } from '../../models/backups/
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { defineCheck } from '../engine/define-check.ts';
 
 const QUOTED_CHARS = 100;
@@ -45,6 +45,6 @@ function findingsOn(on: FindingTarget, task: Task, errors: readonly SurvivedErro
     figures: `${when}: ${error.means}`,
     severity: isHarmful(error) ? 'warning' : 'info',
     command: overSsh(task.node, 'pvenode', 'task', 'log', task.upid),
-    next: see('get_task', `upid=${task.upid}`),
+    next: suggestCall('get_task', `upid=${task.upid}`),
   }));
 }

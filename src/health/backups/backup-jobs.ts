@@ -6,7 +6,7 @@ import { keepsAll, retentionOf } from '../../pve/backups/retention.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { causedByFull, causedByJob } from './backup-causes.ts';
 import { unavailableTargetCheck } from './backup-targets.ts';
@@ -29,7 +29,7 @@ export const backupJobChecks: readonly Check[] = [
       "if it should run, enable it under Datacenter > Backup; each run then deletes the backups that its retention doesn't keep",
     needs: ['jobs'],
     uses: TO_JUDGE,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     // The logs of its last runs may be gone.
     unknown: ({ jobs, backups }) => {
       const unlisted = backups?.places.filter(({ state }) => state === 'logs') ?? [];
@@ -79,7 +79,7 @@ export const backupJobChecks: readonly Check[] = [
     severity: 'info',
     what: 'Backups without a retention policy',
     why: 'the storage fills up until backups fail, unless the backup server or /etc/vzdump.conf prunes them',
-    next: see('list_storage_content', 'storage=<storage> content=backup'),
+    next: suggestCall('list_storage_content', 'storage=<storage> content=backup'),
     remark:
       "give the job a retention; its next run then deletes all older backups that it doesn't keep, unless they are protected",
     needs: ['jobs', 'definitions'],

@@ -9,7 +9,7 @@ import { nearMissOf, nearMissText } from '../../models/backups/near-miss.ts';
 import { jobCoverage, undecidedJob, unknownJobText } from '../../pve/backups/job-coverage.ts';
 import { targetsOf } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { usageOf } from '../guests/guest-intent.ts';
 import { coverageByVmid } from './judged-backups.ts';
@@ -27,7 +27,7 @@ export const withoutJobChecks: readonly Check[] = [
     remark: "under Datacenter > Backup, add it to a job or its pool, or take it off a job's exclusions",
     needs: ['jobs', 'guests'],
     uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details', 'guestAddresses'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     undecided: ({ jobs, guests }) =>
       guests.flatMap((guest) => {
         const job = guest.template ? undefined : undecidedJob(jobs, guest);
@@ -85,11 +85,11 @@ export const withoutJobChecks: readonly Check[] = [
     headline: 'There is no active backup job',
     why: 'no guest is backed up automatically, unless a script or another product does it',
     command: 'pvesh get /cluster/backup --output-format yaml',
-    next: see('check_backup_coverage', 'shows the last backup of each guest'),
+    next: suggestCall('check_backup_coverage', 'shows the last backup of each guest'),
     remark: 'add a job for all guests under Datacenter > Backup, with a storage on other disks than theirs',
     needs: ['jobs', 'guests'],
     uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: (facts, by) => {
       const { jobs, details } = facts;
       const guests = facts.guests.filter(({ template }) => !template);

@@ -11,7 +11,7 @@ import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { type GuestUsage, usageOf } from '../guests/guest-intent.ts';
 import { sameDisksCheck } from '../storage/storage-same-disks.ts';
@@ -52,11 +52,11 @@ export const backupChecks: readonly Check[] = [
     why: 'its backup job should have made a newer one',
     remark: "find out why its job failed or didn't run, then back the guest up now",
     command: 'ssh <node> pvenode task list --typefilter vzdump --errors 1',
-    next: see('check_backup_coverage', 'vmid=<vmid>'),
+    next: suggestCall('check_backup_coverage', 'vmid=<vmid>'),
     needs: FOR_JUDGE.needs,
     uses: [...FOR_JUDGE.uses, 'running'],
     also: ['backupDetails'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     unknown: unprovenGuests,
     judge: (facts, by) =>
       judged(facts, by)
@@ -81,11 +81,11 @@ export const backupChecks: readonly Check[] = [
     why: 'there may be nothing to restore the guest from',
     remark: 'back the guest up now, and find out why its job has left no usable backup',
     command: 'ssh <node> pvenode task list --typefilter vzdump --errors 1',
-    next: see('check_backup_coverage', 'vmid=<vmid>'),
+    next: suggestCall('check_backup_coverage', 'vmid=<vmid>'),
     needs: FOR_JUDGE.needs,
     uses: [...FOR_JUDGE.uses, 'details', 'running'],
     also: ['backupDetails'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     unknown: unprovenGuests,
     judge: (facts, by) =>
       judged(facts, by)
@@ -106,10 +106,10 @@ export const backupChecks: readonly Check[] = [
     what: 'Backup failed verification or is suspiciously small',
     why: "it can't be restored",
     remark: 'make a new backup and verify it, and keep the older ones until then',
-    next: see('check_backup_coverage', 'vmid=<vmid>'),
+    next: suggestCall('check_backup_coverage', 'vmid=<vmid>'),
     needs: ['guests', 'backups', 'backupDetails'],
     uses: ['jobs', 'nodes', 'definitions', 'allStorages'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: (facts, by) => {
       const { guests, backups } = facts;
       const copiesOf = copiesByGuest([...backups.backups, ...backups.server.backups], backups.creationTimes);
@@ -142,7 +142,7 @@ export const backupChecks: readonly Check[] = [
     severity: 'info',
     what: 'Backups with no matching guest in this cluster',
     why: 'no job prunes them, so they keep taking up space',
-    next: see('list_storage_content', 'storage=<storage> content=backup'),
+    next: suggestCall('list_storage_content', 'storage=<storage> content=backup'),
     needs: ['allGuests', 'backups'],
     also: ['allBackups'],
     unknown: ({ backups }) => backups.places.filter(({ state }) => state === 'logs').map(({ storage }) => onStorage(storage)),
@@ -167,7 +167,7 @@ export const backupChecks: readonly Check[] = [
     remark: 'make sure that the job still selects these guests and can reach its storage, then run it',
     command: 'pvesh get /cluster/backup --output-format yaml',
     ...FOR_JUDGE,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     unknown: (facts, by) =>
       judged(facts, by).flatMap((coverage) => {
         const { targets = [] } = coverage;

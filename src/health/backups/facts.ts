@@ -33,19 +33,19 @@ import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import {
   ABSENT,
-  audited,
   clusterFact,
   denied,
   type Fact,
   type Facts,
   nodesInScope,
-  omissionsOf,
   onlineOnly,
   RECENT_S,
   type ReadContext,
   SOURCE_ONLY,
+  sysAuditFact,
+  toFactGaps,
 } from '../engine/define-fact.ts';
-import type { Omission } from '../engine/missing-data.ts';
+import type { FactGap } from '../engine/missing-data.ts';
 import { EXTRA, LISTING } from '../engine/readings.ts';
 import { configsOf, details } from '../guests/facts.ts';
 import { LISTS_KEPT_S, withFreshLists } from './fresh-lists.ts';
@@ -54,8 +54,8 @@ import { readOpensGroup, serverOmissions } from './server-facts.ts';
 /** Maximum number of guests to look up individually on backup servers. */
 const MAX_ASKED = 60;
 
-const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory), {
-  quotesNothing: true,
+const jobs = sysAuditFact('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory), {
+  isFreeOfLogText: true,
   ...LISTING,
 });
 
@@ -68,7 +68,7 @@ const backups = clusterFact('backups on storages', 4 + MAX_ASKED + MAX_LOOKUPS, 
 });
 
 export const backupHistory = onlineOnly(
-  audited('logs of the latest backups', 0, readHistory, { node: 6, from: [jobs], ...SOURCE_ONLY }),
+  sysAuditFact('logs of the latest backups', 0, readHistory, { node: 6, from: [jobs], ...SOURCE_ONLY }),
 );
 
 export const backupFacts = {
@@ -76,9 +76,9 @@ export const backupFacts = {
   /** Backup jobs whose last run failed. */
   failedRuns: { from: [backupHistory], ...LISTING, read: readFailedRuns },
   /** The ids of the jobs whose last run worked. It is empty, and costs nothing, while no job's storage is away. */
-  workingJobs: audited('last runs of backup jobs', 0, readWorkingJobs, { from: [jobs], ...EXTRA }),
+  workingJobs: sysAuditFact('last runs of backup jobs', 0, readWorkingJobs, { from: [jobs], ...EXTRA }),
   /** It costs nothing while no container has a mount point in its backups. */
-  nodePatterns: audited('paths that vzdump.conf excludes', 0, readExcludedPaths, {
+  nodePatterns: sysAuditFact('paths that vzdump.conf excludes', 0, readExcludedPaths, {
     from: [jobs, details],
     keep: RECENT_S,
     ...EXTRA,
@@ -90,17 +90,17 @@ export const backupFacts = {
     from: [backups],
     ...LISTING,
     async read(context: ReadContext): Promise<Fact<true>> {
-      const { data, omissions } = await context.once(backups.read);
-      if (data === undefined) return { data, omissions };
+      const { data, factGaps } = await context.once(backups.read);
+      if (data === undefined) return { data, factGaps };
       const all = [...data.backups, ...data.server.backups];
       const hidden = await hiddenDetails(context.call, all);
-      const missing = omissionsOf(hidden).map((omission) => ({
+      const missing = toFactGaps(hidden).map((omission) => ({
         ...omission,
         why: "backup sizes and verification state can't be read",
       }));
       const unseen = [...missing, ...unlistedOmissions(data)];
       const hasNoData = unseen.length > 0 && all.every(({ source }) => source === 'dry-run' || source === 'log');
-      return { data: hasNoData ? undefined : true, omissions: unseen };
+      return { data: hasNoData ? undefined : true, factGaps: unseen };
     },
   },
   /** Only set if every storage listed all its backups, those of deleted guests too. */
@@ -111,8 +111,8 @@ export const backupFacts = {
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data } = await context.once(backups.read);
       const byGuest = (data?.places ?? []).flatMap(({ state, needs }) => (state === 'guests' && needs ? [denied(needs)] : []));
-      const omissions = [...byGuest, ...unlistedOmissions(data)];
-      return { data: omissions.length === 0 || undefined, omissions };
+      const factGaps = [...byGuest, ...unlistedOmissions(data)];
+      return { data: factGaps.length === 0 || undefined, factGaps };
     },
   },
   /** Only set if a configured backup server has listed one of the cluster's storages. */
@@ -122,16 +122,16 @@ export const backupFacts = {
     ...LISTING,
     async read(context: ReadContext): Promise<Fact<true>> {
       if (backupServersOf(context.call).length === 0) return ABSENT;
-      const { data, omissions } = await context.once(backups.read);
-      if (data === undefined) return { data, omissions };
+      const { data, factGaps } = await context.once(backups.read);
+      if (data === undefined) return { data, factGaps };
       if (data.listing === undefined) return ABSENT;
-      return { data: data.listing.joined.length > 0 || undefined, omissions: serverOmissions(data.listing.gaps) };
+      return { data: data.listing.joined.length > 0 || undefined, factGaps: serverOmissions(data.listing.gaps) };
     },
   },
 } as const satisfies Facts;
 
 /** It names no privilege, because those that list backups can also delete them. */
-function unlistedOmissions(found: ClusterBackups | undefined): readonly Omission[] {
+function unlistedOmissions(found: ClusterBackups | undefined): readonly FactGap[] {
   const places = found?.places.filter(({ state }) => state === 'logs').map(({ storage }) => ({ storage })) ?? [];
   const why = "this token can't list them, and task logs only show that they were made";
   return places.length === 0
@@ -245,9 +245,9 @@ function readHistory(context: ReadContext): Promise<Reading<BackupHistory>> {
 }
 
 async function readFailedRuns(context: ReadContext): Promise<Fact<readonly FailedRuns[]>> {
-  const [known, { data, omissions }] = await Promise.all([context.once(jobs.read), context.once(backupHistory.read)]);
+  const [known, { data, factGaps }] = await Promise.all([context.once(jobs.read), context.once(backupHistory.read)]);
   const failed = known.data && data && failedRunsIn(data);
-  return { data: failed, omissions: [...known.omissions, ...omissions] };
+  return { data: failed, factGaps: [...known.factGaps, ...factGaps] };
 }
 
 async function readWorkingJobs({ call, base: { inventory }, once }: ReadContext): Promise<Reading<ReadonlySet<string>>> {

@@ -1,10 +1,10 @@
 /** A health check remembers the lists of backups for a while, but someone who has just made or deleted one must see that. */
 
-import { createCallerMemory } from '../../api/caller-memory.ts';
+import { createCallerCache } from '../../api/caller-memory.ts';
 import { attempt } from '../../api/reading.ts';
-import { type Call, remembering } from '../../pve/api/call.ts';
+import { type Call, withCache } from '../../pve/api/call.ts';
 import { readClusterTasks } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { RECENT_S, type ReadContext } from '../engine/define-fact.ts';
 
@@ -13,7 +13,7 @@ export const LISTS_KEPT_S = 2 * MINUTE;
 const MARGIN_S = 2;
 
 /** Identifies the session's first call that listed backups. That one has nothing to remember. */
-const firstListing = createCallerMemory<WeakRef<Call['started']>>();
+const firstListing = createCallerCache<WeakRef<Call['started']>>();
 
 /**
  * Returns a call that accepts no list from before the last backup, deletion or prune ended.
@@ -25,8 +25,8 @@ export async function withFreshLists({ call, base, deep }: ReadContext): Promise
   if (firstListing.get(call)?.deref() === call.started) return call;
   const { data: tasks } = await attempt({}, () => readClusterTasks(call));
   // Without the tasks, any list may be out of date.
-  if (tasks === undefined) return remembering(call, 0);
-  const ends = tasks.filter((task) => does(task, 'backup', 'delete-volume', 'prune')).map(({ end = 0 }) => end);
+  if (tasks === undefined) return withCache(call, 0);
+  const ends = tasks.filter((task) => isTaskType(task, 'backup', 'delete-volume', 'prune')).map(({ end = 0 }) => end);
   const quietFor = call.now() / 1000 + base.inventory.clockAhead - Math.max(0, ...ends) - MARGIN_S;
-  return quietFor >= (deep ? RECENT_S : LISTS_KEPT_S) ? call : remembering(call, 1000 * Math.max(0, quietFor));
+  return quietFor >= (deep ? RECENT_S : LISTS_KEPT_S) ? call : withCache(call, 1000 * Math.max(0, quietFor));
 }

@@ -1,11 +1,11 @@
 /** What the backup servers know by themselves. One read serves all these facts; each reports only what its own part lacks. */
 
 import { addToBacklog, backlogFirst } from '../../api/backlog.ts';
-import { isOutOfTime, within } from '../../api/call.ts';
+import { isOutOfTime, withTimeout } from '../../api/call.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { isLimit } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
-import type { ObjectReadings } from '../../findings/readings.ts';
+import type { ObjectValues } from '../../findings/readings.ts';
 import { readUrgentFirst, sampleOf } from '../../models/backup-server/choose-groups.ts';
 import { withLosses } from '../../models/backup-server/lost-backups.ts';
 import {
@@ -24,13 +24,13 @@ import { datastoreReadings, groupReadings, hostReadings, jobReadings } from '../
 import {
   ABSENT,
   type Fact,
-  type FactEntry,
+  type FactDefinition,
   type FactUse,
   FULLY_CHECKED,
   type ReadContext,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
-import type { Omission } from '../engine/missing-data.ts';
+import type { FactGap } from '../engine/missing-data.ts';
 import { EXTRA, LISTING } from '../engine/readings.ts';
 
 /** The part of the call's time that the backup servers get, so that a slow one doesn't hold up the answer about the cluster. */
@@ -38,7 +38,7 @@ const SHARE = { brief: 1 / 2, whole: 3 / 4 };
 
 function readWholeSurvey({ call, brief }: ReadContext): Promise<Survey> {
   const ms = call.remaining() * (brief ? SHARE.brief : SHARE.whole);
-  return readSurvey(backupServersOf(call).map((server) => within(server, ms)));
+  return readSurvey(backupServersOf(call).map((server) => withTimeout(server, ms)));
 }
 
 /** The groups whose snapshots the overview reads. The guests of a cluster that is small enough to be checked in full come on top. */
@@ -69,7 +69,7 @@ export const GROUP_PAGES = 1_000_000_000;
 
 interface ServerReading extends Reports {
   /** What the overview left out on purpose. */
-  readonly spared: readonly Omission[];
+  readonly spared: readonly FactGap[];
   /** Where the next page goes on, if time ran out. */
   readonly stoppedAt: number | undefined;
 }
@@ -79,7 +79,7 @@ async function readAll(context: ReadContext): Promise<ServerReading> {
   if (context.brief) {
     const opened = await context.once(readSample);
     const what = `the backup server's ${unopenedText(whole, opened)}`;
-    const omission: Omission = { what, why: 'check_health reads them all', skipped: 'spared' };
+    const omission: FactGap = { what, why: 'check_health reads them all', skipped: 'spared' };
     return {
       ...withLosses(await readReportsOn(whole, opened)),
       spared: opened.length < whole.groups.length ? [omission] : [],
@@ -112,9 +112,9 @@ function lateGroupsOf({ survey, groups }: ServerReport): readonly ServerGroup[] 
 function partFact(
   what: string,
   part: ReportPart,
-  readingsOf: (report: ServerReport) => readonly ObjectReadings[],
+  readingsOf: (report: ServerReport) => readonly ObjectValues[],
   mustList?: 'object',
-): FactEntry<readonly ServerReport[]> {
+): FactDefinition<readonly ServerReport[]> {
   return {
     when: 'at once',
     readings: { mustList, objects: (reports) => reports.flatMap(readingsOf) },
@@ -127,11 +127,11 @@ function partFact(
 }
 
 function partOf({ reports, gaps, spared }: ServerReading, part: ReportPart): Fact<readonly ServerReport[]> {
-  return unknownIfEmpty({ data: reports, omissions: [...serverOmissions(gaps[part]), ...(part === 'backups' ? spared : [])] });
+  return unknownIfEmpty({ data: reports, factGaps: [...serverOmissions(gaps[part]), ...(part === 'backups' ? spared : [])] });
 }
 
 /** A backup server's troubles are never the cluster's, so none counts as an outage or as a privilege of the cluster's token. */
-export function serverOmissions(gaps: Gaps): readonly Omission[] {
+export function serverOmissions(gaps: Gaps): readonly FactGap[] {
   const { problems, hidden, why = [], whyAt } = gaps;
   return [
     ...problems.map(({ where, kind, message, needs }) => ({
@@ -149,12 +149,12 @@ export function serverOmissions(gaps: Gaps): readonly Omission[] {
 }
 
 /** A fact that is never incomplete. */
-function wholeFact<T>(pick: (reading: ServerReading) => T | undefined, use: NoInfer<FactUse<T>>): FactEntry<T> {
+function wholeFact<T>(pick: (reading: ServerReading) => T | undefined, use: NoInfer<FactUse<T>>): FactDefinition<T> {
   return {
     ...use,
     async read(context) {
       if (backupServersOf(context.call).length === 0) return ABSENT;
-      return { data: pick(await context.once(readAll)), omissions: [] };
+      return { data: pick(await context.once(readAll)), factGaps: [] };
     },
   };
 }
@@ -174,8 +174,8 @@ type ServerFacts = { readonly [K in keyof typeof backupServerFacts]: Awaited<Ret
 export async function readServerFacts(servers: readonly ServerCall[], position: number): Promise<ServerFacts> {
   const reading = await readPage(await readSurvey(servers), position);
   return {
-    unreadServers: { data: reading.unread, omissions: [] },
-    nextGroupPage: { data: reading.stoppedAt, omissions: [] },
+    unreadServers: { data: reading.unread, factGaps: [] },
+    nextGroupPage: { data: reading.stoppedAt, factGaps: [] },
     serverDatastores: partOf(reading, 'datastores'),
     serverJobs: partOf(reading, 'jobs'),
     serverSnapshots: partOf(reading, 'backups'),

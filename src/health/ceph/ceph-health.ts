@@ -16,7 +16,7 @@ import {
 import { type CephCheck, isAboutOldKeys } from '../../pve/ceph-map/parse-ceph.ts';
 import { withJournal } from '../../pve/inventory/steps.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { adviceOn, type CodeAdvice, damagedGroups } from './ceph-codes.ts';
 import {
   affecting,
@@ -31,7 +31,7 @@ import {
   whatWasLogged,
   writesStoppedBy,
 } from './ceph-parts.ts';
-import { movesAbout } from './moving-checks.ts';
+import { movesBetweenObjects } from './moving-checks.ts';
 
 /** Ceph's own checks that only restate a finding of ours, or follow from it. */
 const EXPLAINED_BY: Readonly<Record<string, CheckId>> = {
@@ -88,7 +88,7 @@ export function findingsOf(map: CephInUse, check: CephCheck): readonly Finding[]
   return [...ofParts, ...whole].map((finding) => ({
     ...finding,
     next,
-    movesAbout: movesAbout(check),
+    movesBetweenObjects: movesBetweenObjects(check),
     stopsWrites: writesStoppedBy(map, check, finding.on),
   }));
 }
@@ -106,10 +106,10 @@ function adviceOf(map: CephInUse, check: CephCheck, lines?: readonly string[]): 
 export function stepFor(map: CephInUse, check: CephCheck): Words | undefined {
   if (OF_FILE_SYSTEMS.test(check.check)) return whatWasLogged(map, 'mds');
   const [skewed] = skewedNodes(map, check);
-  if (skewed !== undefined) return see('get_node_status', `node=${skewed} shows its clock and time service.`);
+  if (skewed !== undefined) return suggestCall('get_node_status', `node=${skewed} shows its clock and time service.`);
   const [node] = scrubbingNodes(map, check.check === 'OSD_SCRUB_ERRORS' ? damagedGroups(map) : check.details);
   if (node === undefined) return undefined;
-  const step = see('get_incident_timeline', `node=${node} grep=shard since=7d shows the bad copy: shard N is on osd.N.`);
+  const step = suggestCall('get_incident_timeline', `node=${node} grep=shard since=7d shows the bad copy: shard N is on osd.N.`);
   return withJournal(node, step);
 }
 

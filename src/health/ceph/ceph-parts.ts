@@ -11,7 +11,7 @@ import type { CephCheck, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 import { stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';
 import type { CephParts } from './facts.ts';
 
@@ -110,7 +110,7 @@ export function osdUsage({ osds = [] }: CephMap, name: string): string | undefin
 /** Ceph says that a daemon is down, and only the journal of its node says why. Without a name, all of its kind are meant. */
 export function whatWasLogged({ nodes }: Pick<CephInUse, 'nodes'>, kind: string, name?: string, host?: string): Words {
   if (name === undefined || host === undefined)
-    return withJournal(undefined, see('get_incident_timeline', `service=ceph-${kind} since=24h shows what they logged.`));
+    return withJournal(undefined, suggestCall('get_incident_timeline', `service=ceph-${kind} since=24h shows what they logged.`));
   if (nodes === undefined || isOnline(nodes, host)) return serviceStep(host, `ceph-${kind}@${name}`);
-  return withJournal(undefined, see('get_incident_timeline', 'since=24h shows what Ceph logged'));
+  return withJournal(undefined, suggestCall('get_incident_timeline', 'since=24h shows what Ceph logged'));
 }

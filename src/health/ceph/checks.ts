@@ -12,7 +12,7 @@ import { FEW_COPIES, MGR_DOWN, MON_DOWN, OSD_DOWN, OSD_OUT } from './ceph-codes.
 import { findingsOf, fullnessUnder, oldKeyFindings } from './ceph-health.ts';
 import { affecting, CEPH, type CephInUse, hostOf, naming, onCephPart, whatWasLogged } from './ceph-parts.ts';
 import type { CephFacts } from './facts.ts';
-import { movesAbout } from './moving-checks.ts';
+import { movesBetweenObjects } from './moving-checks.ts';
 
 /** Flags that affect the data or its redundancy; the others only pause background work such as scrubbing. */
 const DATA_FLAGS: ReadonlySet<string> = new Set(['noup', 'nodown', 'noin', 'noout', 'norecover', 'nobackfill', 'norebalance']);
@@ -24,7 +24,7 @@ export const cephChecks: readonly Check[] = [
     severity: 'critical',
     hasSeveralFaults: true,
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     resolves: 'with its code',
     what: 'Ceph not healthy',
     why: "Ceph's own health check reports problems",
@@ -59,7 +59,7 @@ export const cephChecks: readonly Check[] = [
     severity: 'warning',
     hasSeveralFaults: true,
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'OSDs down',
     headline: '<label> is down',
     ...OSD_DOWN,
@@ -135,7 +135,7 @@ export const cephChecks: readonly Check[] = [
     severity: 'critical',
     hasSeveralFaults: true,
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'Ceph monitors out of quorum',
     headline: '<label> is out of quorum',
     ...MON_DOWN,
@@ -293,7 +293,7 @@ export const cephChecks: readonly Check[] = [
     area: 'ceph',
     severity: 'critical',
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: "Ceph doesn't answer",
     why: 'without a majority of its monitors, guests on Ceph hang and none can start',
     remark:
@@ -378,7 +378,7 @@ function cephCheck({ command, judge, hasParts, lacksNames, ...info }: CephCheckD
       if (ceph === 'absent') return [];
       if (lacksNames?.({ ...ceph, ...cephParts }) === true) return [CEPH];
       // A pool's finding may only have gone into the one about all of Ceph.
-      const isCut = ceph.status.checks.some((check) => !movesAbout(check) && partsOf(check, cephPools).isCut);
+      const isCut = ceph.status.checks.some((check) => !movesBetweenObjects(check) && partsOf(check, cephPools).isCut);
       return isCut ? cephPools.map(({ name }) => onPool(name)) : [];
     },
   });

@@ -18,8 +18,8 @@ import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { audited, type Facts, nodesInScope, type ReadContext, withSources } from '../engine/define-fact.ts';
-import { COMPLETE, NO_READINGS, whole } from '../engine/readings.ts';
+import { type Facts, nodesInScope, type ReadContext, sysAuditFact, withSources } from '../engine/define-fact.ts';
+import { COMPLETE, NO_PASS_EVIDENCE, whole } from '../engine/readings.ts';
 import { onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 import { configsOf, guestFacts } from '../guests/facts.ts';
 import { nodeFacts } from '../nodes/facts.ts';
@@ -34,8 +34,8 @@ export interface CephFacts {
   readonly versions: readonly CephVersion[] | undefined;
 }
 
-const ceph = audited('Ceph', 3, readCeph, {
-  quotesNothing: true,
+const ceph = sysAuditFact('Ceph', 3, readCeph, {
+  isFreeOfLogText: true,
   when: ifOnCeph,
   readings: whole((ceph) => {
     if (ceph === 'absent') return { state: undefined };
@@ -52,9 +52,9 @@ export interface CephParts extends Pick<CephMap, 'osds' | 'rules'> {
   readonly unreadGuests?: number;
 }
 
-const cephPools = audited('Ceph pools', 1, readPools, {
+const cephPools = sysAuditFact('Ceph pools', 1, readPools, {
   from: [ceph],
-  quotesNothing: true,
+  isFreeOfLogText: true,
   when: ifOnCeph,
   readings: {
     objects: (pools) => pools.map(({ name, size, minSize }) => ({ name: `Ceph pool ${name}`, state: [size, minSize] })),
@@ -66,16 +66,16 @@ export const cephFacts = {
   /** Empty without Ceph. */
   cephPools,
   /** It has OSDs, rules and guests only while Ceph has a problem that they could place. */
-  cephParts: audited('Ceph OSDs', 2, readParts, {
+  cephParts: sysAuditFact('Ceph OSDs', 2, readParts, {
     from: [ceph, cephPools, storageFacts.definitions],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ifOnCeph,
-    readings: NO_READINGS,
+    readings: NO_PASS_EVIDENCE,
   }),
   /** All monitors if Ceph doesn't answer, or else none. */
-  silentMonitors: audited('Ceph', 1, readSilentMonitors, {
+  silentMonitors: sysAuditFact('Ceph', 1, readSilentMonitors, {
     from: [ceph],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ifOnCeph,
     readings: COMPLETE,
   }),
@@ -154,8 +154,8 @@ async function readCeph(context: ReadContext): Promise<Reading<CephFacts | 'abse
  */
 async function isUninstalled({ wanted, once, node }: ReadContext): Promise<boolean> {
   if (node !== undefined || !wanted.includes(nodeFacts.versions)) return false;
-  const { data, omissions } = await once(nodeFacts.versions.read);
-  if (data === undefined || omissions.length > 0) return false;
+  const { data, factGaps } = await once(nodeFacts.versions.read);
+  if (data === undefined || factGaps.length > 0) return false;
   return [...data.values()].every(({ packages }) => {
     const installed = packages.filter((one) => one.installed !== undefined).map(({ name }) => name);
     return installed.includes('ceph-fuse') && !installed.includes('ceph');

@@ -8,7 +8,7 @@ const OF_THE_MOMENT =
 const OF_LOST_DATA: ReadonlySet<string> = new Set(['PG_AVAILABILITY', 'PG_DAMAGED', 'OBJECT_UNFOUND']);
 
 /** Whether one of Ceph's checks names other parts from day to day, although it stays the same problem. */
-export function movesAbout({ check, details }: CephCheck): boolean {
+export function movesBetweenObjects({ check, details }: CephCheck): boolean {
   if (OF_LOST_DATA.has(check)) return false;
   return OF_THE_MOMENT.test(check) || check.startsWith('PG_') || details.some((line) => line.startsWith('pg '));
 }

@@ -14,9 +14,9 @@ import {
   type Votes,
 } from '../../pve/inventory/read-cluster-status.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
-import type { Connection } from './link-states.ts';
+import type { CorosyncLink } from './link-states.ts';
 
 /**
  * An offline node without guests is a fault of its own, so that accepting it doesn't cover the node once it has some. An entry or
@@ -31,7 +31,7 @@ export const clusterChecks: readonly Check[] = [
     area: 'cluster',
     about: 'cluster',
     severity: 'critical',
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'No quorum',
     headline: 'The cluster has no quorum',
     why: "the configuration is read-only, and HA can't start anything",
@@ -46,7 +46,7 @@ export const clusterChecks: readonly Check[] = [
     area: 'cluster',
     severity: 'critical',
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'Node offline',
     headline: 'Node <label> is offline',
     why: "its guests are down or can't be checked, and its vote may be missing",
@@ -108,7 +108,7 @@ export const clusterChecks: readonly Check[] = [
     about: 'cluster',
     severity: 'critical',
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'QDevice not connected',
     headline: 'The QDevice is not connected',
     why: 'its vote is missing, so losing one node may break quorum',
@@ -245,14 +245,14 @@ export const clusterChecks: readonly Check[] = [
     severity: 'warning',
     hasSeveralFaults: true,
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     stake: 'redundancy',
     what: 'Corosync link down',
     headline: 'A corosync link of <label> is down',
     why: 'if its remaining link fails too, the node drops out of the cluster, and with HA it is fenced',
     remark: "check that link's cable, switch port and interface, and leave the remaining link alone until it is back",
     command: 'ssh <node> corosync-cfgtool -n',
-    next: see('get_incident_timeline', 'node=<node> service=corosync since=7d'),
+    next: suggestCall('get_incident_timeline', 'node=<node> service=corosync since=7d'),
     needs: ['links'],
     judge: ({ links }, { now }) => [...groupBy(links, ({ link }) => link).values()].flatMap((same) => downLinks(same, now)),
   }),
@@ -263,7 +263,7 @@ export const clusterChecks: readonly Check[] = [
  *
  * @param connections all of one link
  */
-function downLinks(connections: readonly Connection[], now: number): readonly Finding[] {
+function downLinks(connections: readonly CorosyncLink[], now: number): readonly Finding[] {
   const down = connections.filter(({ state }) => state === 'down');
   const peersLostBy = (node: CorosyncNode): number => down.filter(({ ends }) => ends.includes(node)).length;
   const blamed = down.flatMap((one) => {

@@ -2,11 +2,11 @@
 
 import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { type ClusterStatus, type Quorum, readClusterStatus, readQuorum } from '../../pve/inventory/read-cluster-status.ts';
-import { audited, baseFact, type Facts, type ReadContext } from '../engine/define-fact.ts';
+import { baseFact, type Facts, type ReadContext, sysAuditFact } from '../engine/define-fact.ts';
 import { LISTING, whole } from '../engine/readings.ts';
 import { onlyIf } from '../engine/when.ts';
 
-export const membership = audited(
+export const membership = sysAuditFact(
   'cluster membership',
   2,
   async ({ call }) => {
@@ -14,7 +14,7 @@ export const membership = audited(
     return withGaps(status, status.unconfirmed ?? NO_GAPS);
   },
   {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ({ isNode, isClustered, inventory }) =>
       onlyIf(isClustered && (isNode || inventory.nodes.some(({ status }) => status !== 'online'))),
     readings: whole<ClusterStatus>(({ clustered, quorate, members }) => ({
@@ -26,7 +26,7 @@ export const membership = audited(
 
 export const clusterFacts = {
   nodes: {
-    ...baseFact(({ inventory }) => ({ data: inventory.nodes, omissions: [] }), {
+    ...baseFact(({ inventory }) => ({ data: inventory.nodes, factGaps: [] }), {
       when: 'at once',
       readings: { mustList: 'node', objects: (nodes) => nodes.map(({ node }) => ({ name: node })) },
     }),
@@ -35,35 +35,35 @@ export const clusterFacts = {
   },
   release: {
     ...LISTING,
-    read: async ({ call }: ReadContext) => ({ data: await call.release(), omissions: [] }),
-    quotesNothing: true,
+    read: async ({ call }: ReadContext) => ({ data: await call.release(), factGaps: [] }),
+    isFreeOfLogText: true,
   },
   /** A precondition for checks that compare nodes. Only set if the call covers all nodes. */
   everyNode: baseFact<true>(
     ({ inventory }, { node }) =>
       node === undefined || inventory.nodes.length === 1
-        ? { data: true, omissions: [] }
+        ? { data: true, factGaps: [] }
         : {
             data: undefined,
-            omissions: [{ why: 'these checks compare nodes; omit node= and vmid= to run them', skipped: 'asked' }],
+            factGaps: [{ why: 'these checks compare nodes; omit node= and vmid= to run them', skipped: 'asked' }],
           },
     LISTING,
   ),
   membership,
-  quorum: audited(
+  quorum: sysAuditFact(
     'votes and links',
     2,
     async (context) => {
-      const { data, omissions } = await context.once(membership.read);
+      const { data, factGaps } = await context.once(membership.read);
       if (data === undefined)
-        return { data: undefined, ...NO_GAPS, coverage: 'partial', why: omissions.slice(0, 1).map(({ why }) => String(why)) };
+        return { data: undefined, ...NO_GAPS, coverage: 'partial', why: factGaps.slice(0, 1).map(({ why }) => String(why)) };
       // A standalone node has no votes to count, so return a complete but empty result.
       if (!data.clustered) return complete<Quorum>({ nodes: [], qdevice: undefined, votes: undefined });
       return readQuorum(context.call, data);
     },
     {
       from: [membership],
-      quotesNothing: true,
+      isFreeOfLogText: true,
       when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
       readings: whole<Quorum>(({ nodes, votes, tooFewVotes }) => ({ counts: nodes.length === 0 || (votes ?? tooFewVotes) })),
     },

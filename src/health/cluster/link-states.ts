@@ -6,7 +6,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 /** One link between two members of the cluster. */
-export interface Connection {
+export interface CorosyncLink {
   readonly link: number;
   readonly ends: readonly [CorosyncNode, CorosyncNode];
   readonly state: 'up' | 'down' | 'unknown';
@@ -25,7 +25,7 @@ interface Sighting {
  * @param members those that are in the cluster now
  * @param journals by node
  */
-export function connectionsOf(members: readonly CorosyncNode[], journals: ReadonlyMap<string, Journal>): readonly Connection[] {
+export function connectionsOf(members: readonly CorosyncNode[], journals: ReadonlyMap<string, Journal>): readonly CorosyncLink[] {
   return members.flatMap((one, at) => members.slice(at + 1).flatMap((other) => connectionsBetween(one, other, journals)));
 }
 
@@ -33,12 +33,12 @@ function connectionsBetween(
   one: CorosyncNode,
   other: CorosyncNode,
   journals: ReadonlyMap<string, Journal>,
-): readonly Connection[] {
+): readonly CorosyncLink[] {
   const ends = [one, other] as const;
   const links = [...one.links.keys()].filter((link) => other.links.has(link));
   // Members reach each other, so their only link is up.
   if (links.length === 1) return links.map((link) => ({ link, ends, state: 'up' }));
-  const connections = links.map((link): Connection => {
+  const connections = links.map((link): CorosyncLink => {
     const seen = [...sightingOf(journals.get(one.node), other, link), ...sightingOf(journals.get(other.node), one, link)];
     const [newest, older] = seen.sort((a, b) => b.time - a.time);
     if (newest === undefined) return { link, ends, state: 'unknown' };
@@ -66,7 +66,7 @@ function sightingOf(journal: Journal | undefined, peer: CorosyncNode, link: numb
 }
 
 /** For each node, the links that are known to be up towards every peer. */
-export function linksUp(connections: readonly Connection[]): readonly (readonly [node: string, links: readonly number[]])[] {
+export function linksUp(connections: readonly CorosyncLink[]): readonly (readonly [node: string, links: readonly number[]])[] {
   const ofEnds = connections.flatMap(({ ends, link, state }) => ends.map(({ node }) => ({ node, link, state })));
   return [...groupBy(ofEnds, ({ node }) => node)].map(([node, own]) => {
     const others = own.filter(({ state }) => state !== 'up').map(({ link }) => link);

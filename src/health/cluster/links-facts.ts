@@ -4,11 +4,11 @@ import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type Fact, type Facts, nodesInScope, type ReadContext } from '../engine/define-fact.ts';
-import type { Omission } from '../engine/missing-data.ts';
+import type { FactGap } from '../engine/missing-data.ts';
 import { onlyIf } from '../engine/when.ts';
 import { journalFacts } from '../journal/facts.ts';
 import { clusterFacts } from './facts.ts';
-import { type Connection, connectionsOf, linksUp } from './link-states.ts';
+import { type CorosyncLink, connectionsOf, linksUp } from './link-states.ts';
 
 const WHAT = "corosync's links";
 
@@ -17,11 +17,11 @@ export const linkFacts = {
     what: WHAT,
     from: [clusterFacts.quorum],
     isLast: true,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
     readings: {
       mustList: 'node',
-      objects: (all: readonly Connection[]) =>
+      objects: (all: readonly CorosyncLink[]) =>
         linksUp(all).map(([name, links]) => ({ name, faults: links.map((link) => `link ${link}`) })),
     },
     read: readLinks,
@@ -29,19 +29,19 @@ export const linkFacts = {
 } as const satisfies Facts;
 
 /** It shares the journals with the fact `journal`, and needs none if the cluster has only one link. */
-async function readLinks(context: ReadContext): Promise<Fact<readonly Connection[]>> {
+async function readLinks(context: ReadContext): Promise<Fact<readonly CorosyncLink[]>> {
   const { call, base, brief, node, once } = context;
-  const { data: quorum, omissions } = await once(clusterFacts.quorum.read);
-  if (quorum === undefined) return { data: undefined, omissions };
+  const { data: quorum, factGaps } = await once(clusterFacts.quorum.read);
+  if (quorum === undefined) return { data: undefined, factGaps };
   const members = quorum.nodes.filter((one) => isOnline(base.inventory.nodes, one.node));
-  const isInScope = ({ ends }: Connection): boolean => node === undefined || ends.some((end) => end.node === node);
+  const isInScope = ({ ends }: CorosyncLink): boolean => node === undefined || ends.some((end) => end.node === node);
   const unread = connectionsOf(members, new Map()).filter(isInScope);
-  if (!unread.some(isUnknown)) return { data: unread, omissions: [] };
+  if (!unread.some(isUnknown)) return { data: unread, factGaps: [] };
   const whyClosed = await journalFacts.journal.whyAbsent(call);
   if (whyClosed !== undefined)
-    return { data: unread, omissions: [cannotTell(`only the journal shows their state, and ${whyClosed}`)] };
-  if (brief === true) return { data: undefined, omissions: [{ why: 'check_health reads them', skipped: 'spared' }] };
-  const readFrom = async (nodes: readonly string[]): Promise<readonly Connection[]> => {
+    return { data: unread, factGaps: [cannotTell(`only the journal shows their state, and ${whyClosed}`)] };
+  if (brief === true) return { data: undefined, factGaps: [{ why: 'check_health reads them', skipped: 'spared' }] };
+  const readFrom = async (nodes: readonly string[]): Promise<readonly CorosyncLink[]> => {
     const digests = await readLastDayDigests(call, nodes);
     return connectionsOf(members, new Map(digests.data.map((one) => [one.node, one])));
   };
@@ -50,13 +50,13 @@ async function readLinks(context: ReadContext): Promise<Fact<readonly Connection
   const peers = own.flatMap(({ state, ends }) => (state === 'down' ? ends.map((end) => end.node) : []));
   const data = await readFrom(unique([...nodesInScope(context), ...peers]));
   const why = "what was read of the journals doesn't show the state of every link";
-  return { data, omissions: data.filter(isInScope).some(isUnknown) ? [cannotTell(why)] : [] };
+  return { data, factGaps: data.filter(isInScope).some(isUnknown) ? [cannotTell(why)] : [] };
 }
 
-function isUnknown({ state }: Connection): boolean {
+function isUnknown({ state }: CorosyncLink): boolean {
   return state === 'unknown';
 }
 
-function cannotTell(why: string): Omission {
+function cannotTell(why: string): FactGap {
   return { what: WHAT, why: `${why}; corosync-cfgtool -n shows it on a node`, skipped: 'unable' };
 }

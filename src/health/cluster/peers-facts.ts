@@ -4,7 +4,7 @@ import { attemptReading, capGaps, withGaps } from '../../api/reading.ts';
 import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { type Fact, type Facts, offlineOmissions, omissionsOf, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
+import { type Fact, type Facts, offlineOmissions, RECENT_S, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
 import { guestsToScan, readFullScan } from '../engine/read-guests.ts';
 import { COMPLETE } from '../engine/readings.ts';
 import { IF_UNEXPLAINED, onlyIf } from '../engine/when.ts';
@@ -20,7 +20,7 @@ export const peerFacts = {
     what: 'configurations of other guests',
     from: [details],
     keep: RECENT_S,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ({ guest }) => onlyIf(guest !== undefined, IF_UNEXPLAINED),
     readings: COMPLETE,
     read: readPeers,
@@ -32,10 +32,10 @@ async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs
   const { call, base, node, vmid } = context;
   const own = base.inventory.guests.find((guest) => guest.vmid === vmid);
   if (own === undefined) {
-    const { data, omissions } = await readFullScan(context, details);
+    const { data, factGaps } = await readFullScan(context, details);
     const isOneOfMany = node !== undefined && base.inventory.nodes.length > 1;
     const elsewhere = { why: 'guests of other nodes were not compared; omit node=', skipped: 'asked' } as const;
-    return { data: data && [], omissions: isOneOfMany ? [...omissions, elsewhere] : omissions };
+    return { data: data && [], factGaps: isOneOfMany ? [...factGaps, elsewhere] : factGaps };
   }
   const others = guestsToScan({ base, node: undefined }).filter((guest) => guest !== own);
   const asked = others
@@ -48,7 +48,7 @@ async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs
     const cut = capGaps(asked.length < others.length, 'the other guests', why);
     return withGaps(scan.data, scan, cut);
   });
-  return { data, omissions: [...omissionsOf(gaps), ...offlineOmissions({ ...context, node: undefined })] };
+  return { data, factGaps: [...toFactGaps(gaps), ...offlineOmissions({ ...context, node: undefined })] };
 }
 
 /** A restored or copied guest keeps its name and size. */

@@ -14,9 +14,9 @@ import {
   type Facts,
   nodeFact,
   nodesInScope,
-  omissionsOf,
   type PerNode,
   type ReadContext,
+  toFactGaps,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import { perPart } from '../engine/readings.ts';
@@ -29,7 +29,7 @@ const disks = {
   what: 'disk SMART status and wear',
   node: 1,
   ...SMART_READS,
-  quotesNothing: true,
+  isFreeOfLogText: true,
   when: ofDisks,
   readings: perPart<CheckedDisk>((disk, node) => ({
     ...onDisk(node, disk),
@@ -42,7 +42,7 @@ const disks = {
 export const diskFacts = {
   disks,
   thinPools: nodeFact('thin pools', readThinPools, {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'at once',
     // Proxmox VE reports zeros for a pool that isn't active. An active one always uses some metadata.
     readings: perPart(({ name, used, size, metadataUsed }, node) => ({
@@ -54,7 +54,7 @@ export const diskFacts = {
   zfsPools: {
     what: 'ZFS pools',
     node: 3,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'at once',
     readings: perPart<ZfsPool>(({ name, health, detail }, node) => ({
       ...onPart(node, name),
@@ -66,7 +66,7 @@ export const diskFacts = {
   },
   volumeGroups: nodeFact('volume groups', readVolumeGroups, {
     keep: 60,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'at once',
     readings: perPart(({ name, devices }, node) => ({ ...onPart(node, name), state: devices.length > 0 })),
   }),
@@ -76,7 +76,7 @@ export const diskFacts = {
     node: 6,
     from: [disks],
     ...SMART_READS,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ofDisks,
     readings: perPart<CheckedDisk>((disk, node) => ({
       ...onDisk(node, disk),
@@ -88,12 +88,12 @@ export const diskFacts = {
       const listed = await context.once(disks.read);
       const { data: byNode } = listed;
       if (byNode === undefined || sparesDisks(context)) return listed;
-      const { data = [], omissions } = await readNodes(context, [...byNode.keys()], (call, node) =>
+      const { data = [], factGaps } = await readNodes(context, [...byNode.keys()], (call, node) =>
         withSmart(call, node, byNode.get(node) ?? []),
       );
       // If the time has run out, the values that came with the disks' health still count.
       const known = [...byNode].filter(([, list]) => list.some(({ smart }) => smart !== undefined));
-      return unknownIfEmpty({ data: new Map([...known, ...data]), omissions: [...listed.omissions, ...omissions] });
+      return unknownIfEmpty({ data: new Map([...known, ...data]), factGaps: [...listed.factGaps, ...factGaps] });
     },
   },
 } as const satisfies Facts;
@@ -115,11 +115,11 @@ async function readDiskHealth(context: ReadContext): Promise<Fact<PerNode<readon
   const nodes = nodesInScope(context);
   const from = Math.max(0, (context.after ?? 0) - DISK_PAGES);
   if (!sparesDisks(context)) return readNodes(context, nodes, (call, node) => readAllDisks(call, node, from));
-  const { data, omissions } = await readNodes(context, nodes, readAwakeDisks);
+  const { data, factGaps } = await readNodes(context, nodes, readAwakeDisks);
   const spared = [...(data ?? [])].flatMap(([node, list]) => (list.some(canSleep) ? [node] : []));
-  if (spared.length === 0) return { data, omissions };
+  if (spared.length === 0) return { data, factGaps };
   const why = 'check_health reads it, which wakes them';
-  return { data, omissions: [...omissions, { why, what: 'SMART of hard disks', nodes: spared, skipped: 'spared' }] };
+  return { data, factGaps: [...factGaps, { why, what: 'SMART of hard disks', nodes: spared, skipped: 'spared' }] };
 }
 
 type NodeReader<T> = (call: Call, node: string) => Promise<Reading<T>>;
@@ -127,12 +127,12 @@ type NodeReader<T> = (call: Call, node: string) => Promise<Reading<T>>;
 /** Like `askNodes`, for a reader whose result may be incomplete. */
 async function readNodes<T>(context: ReadContext, nodes: readonly string[], read: NodeReader<T>): Promise<Fact<PerNode<T>>> {
   const gaps: Gaps[] = [];
-  const { data, omissions } = await askNodes(context, nodes, async (node) => {
+  const { data, factGaps } = await askNodes(context, nodes, async (node) => {
     const reading = await read(context.call, node);
     gaps.push(reading);
     return reading.data;
   });
-  return { data, omissions: [...omissions, ...omissionsOf(mergeGaps(...gaps))] };
+  return { data, factGaps: [...factGaps, ...toFactGaps(mergeGaps(...gaps))] };
 }
 
 function ofDisks(subject: SubjectOutline): When {

@@ -9,7 +9,7 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { healthChecks } from '../all-checks.ts';
 import { entryOf } from '../all-facts.ts';
 import type { Check } from './define-check.ts';
-import { type Budget, type FactEntry, FULLY_CHECKED, withSources } from './define-fact.ts';
+import { type Budget, type FactDefinition, FULLY_CHECKED, withSources } from './define-fact.ts';
 
 /** In a cluster with more guests than that and more nodes than this, nodes are asked only for what critical checks need. */
 const MANY_NODES = 16;
@@ -20,23 +20,23 @@ export { FULLY_CHECKED };
 export const NO_BUDGET: Budget = { guests: [], limits: new Map(), leftOut: new Set() };
 
 /** Returns the facts of these checks that cost requests for each guest, with their sources. */
-function guestFactsOf(checks: readonly Check[]): readonly FactEntry<unknown>[] {
+function guestFactsOf(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
   return entriesOf(checks).filter(({ guest = 0 }) => guest > 0);
 }
 
-function entriesOf(checks: readonly Check[]): readonly FactEntry<unknown>[] {
+function entriesOf(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
   const entries = checks.flatMap(({ needs, also, uses }) => [...needs, ...also, ...uses]).map(entryOf);
   return [...new Set(entries.flatMap(withSources))];
 }
 
 /** Returns the facts that cost requests on each node, but that no critical check needs. */
-function nonCriticalNodeFacts(): readonly FactEntry<unknown>[] {
+function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
   // A node's status also shows whether its figures in the inventory are current.
   const vital = new Set([entryOf('nodeStatus'), ...entriesOf(healthChecks.filter(({ severity }) => severity === 'critical'))]);
   return entriesOf(healthChecks).filter((entry) => entry.node !== undefined && !vital.has(entry));
 }
 
-function costOf(facts: readonly FactEntry<unknown>[]): number {
+function costOf(facts: readonly FactDefinition<unknown>[]): number {
   return facts.reduce((sum, { guest = 0 }) => sum + guest, 0);
 }
 
@@ -48,7 +48,7 @@ export function requestsPerGuest(checks: readonly Check[]): number {
 /** Shares the budget among the kinds of data, starting with those that the most severe checks need. */
 export function budgetFor(checks: readonly Check[], guests: readonly Guest[], nodes: number): Budget {
   const unbudgeted = new Set(guestFactsOf([...checks].sort(bySeverity)));
-  const limits = new Map<FactEntry<unknown>, number>();
+  const limits = new Map<FactDefinition<unknown>, number>();
   let left = FULLY_CHECKED * requestsPerGuest(healthChecks);
   for (const fact of unbudgeted) {
     // Data that only leads to other data, such as whether an agent answers, is useless alone, so both are paid for together.

@@ -89,7 +89,7 @@ export function defineCheck<const N extends FactName, const A extends FactName =
     also,
     uses,
     thresholds: definition.thresholds ?? [],
-    quotesNothing: definition.quotesNothing ?? [...needs, ...also, ...uses].every((name) => entryOf(name).quotesNothing),
+    isFreeOfLogText: definition.isFreeOfLogText ?? [...needs, ...also, ...uses].every((name) => entryOf(name).isFreeOfLogText),
     judge: (facts, by) => (canRun(facts) ? definition.judge(dataIn(facts), by) : undefined),
     undecided: (facts) => (canRun(facts) ? (definition.undecided?.(dataIn(facts)) ?? []) : []),
     unknown: (facts, by) => (canRun(facts) ? (definition.unknown?.(dataIn(facts), by) ?? []) : []),

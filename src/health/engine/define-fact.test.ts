@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { omissionsOf } from './define-fact.ts';
+import { toFactGaps } from './define-fact.ts';
 
 describe('omissionsOf', () => {
   test('reports missing privileges, failed nodes and unavailable storages', () => {
-    const omissions = omissionsOf({
+    const factGaps = toFactGaps({
       problems: [
         {
           where: { node: 'n1' },
@@ -17,7 +17,7 @@ describe('omissionsOf', () => {
       coverage: 'partial',
       hidden: [{ what: 'guests', privilege: 'VM.Audit', path: '/vms' }],
     });
-    expect(omissions.map((omission) => ({ ...omission, why: String(omission.why) }))).toEqual([
+    expect(factGaps.map((omission) => ({ ...omission, why: String(omission.why) }))).toEqual([
       { why: 'needs Sys.Audit on /nodes/n1', needs: { privilege: 'Sys.Audit', path: '/nodes/n1' }, nodes: ['n1'] },
       { why: 'node n2: no answer', nodes: ['n2'], places: [{ node: 'n2' }], kind: 'timeout' },
       {
@@ -32,14 +32,14 @@ describe('omissionsOf', () => {
   });
 
   test('unknown coverage counts as a gap, too', () => {
-    expect(omissionsOf({ problems: [], coverage: 'unknown', hidden: [], why: ['entries on /pool/x'] })).toEqual([
+    expect(toFactGaps({ problems: [], coverage: 'unknown', hidden: [], why: ['entries on /pool/x'] })).toEqual([
       { why: 'entries on /pool/x' },
     ]);
-    expect(omissionsOf({ problems: [], coverage: 'complete', hidden: [] })).toEqual([]);
+    expect(toFactGaps({ problems: [], coverage: 'complete', hidden: [] })).toEqual([]);
   });
 
   test('a feature that the release does not have is not a failure', () => {
-    const [lack] = omissionsOf({
+    const [lack] = toFactGaps({
       problems: [{ where: {}, kind: 'unsupported-by-this-release', message: 'x' }],
       coverage: 'partial',
       hidden: [],

@@ -11,19 +11,19 @@ import type { Call } from '../../pve/api/call.ts';
 import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
 import { type Guest, type Inventory, type Node, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { asClause, phrase } from '../../util/words/phrase.ts';
-import type { Omission } from './missing-data.ts';
-import { NO_READINGS, type Readings } from './readings.ts';
+import type { FactGap } from './missing-data.ts';
+import { NO_PASS_EVIDENCE, type PassEvidence } from './readings.ts';
 import type { WhenToRead } from './when.ts';
 
 export interface Fact<T> {
   /** Undefined if the data was skipped or couldn't be read at all. */
   readonly data: T | undefined;
   /** Empty if the data is complete. */
-  readonly omissions: readonly Omission[];
+  readonly factGaps: readonly FactGap[];
 }
 
 /** The fact of a product that isn't configured. A check that needs it counts neither as a check nor as not looked at. */
-export const ABSENT: Fact<never> = { data: undefined, omissions: [{ why: 'not configured', skipped: 'absent' }] };
+export const ABSENT: Fact<never> = { data: undefined, factGaps: [{ why: 'not configured', skipped: 'absent' }] };
 
 export type PerNode<T> = ReadonlyMap<string, T>;
 
@@ -48,9 +48,9 @@ export interface Budget {
   /** The guests in scope, those with the most to lose first. */
   readonly guests: readonly Guest[];
   /** For how many of these guests each fact is read. */
-  readonly limits: ReadonlyMap<FactEntry<unknown>, number>;
+  readonly limits: ReadonlyMap<FactDefinition<unknown>, number>;
   /** Facts about nodes that aren't read at all. */
-  readonly leftOut: ReadonlySet<FactEntry<unknown>>;
+  readonly leftOut: ReadonlySet<FactDefinition<unknown>>;
 }
 
 /** What the call covers, and how much data to read for it. */
@@ -81,26 +81,26 @@ export interface HealthScope {
 export interface ReadContext extends HealthScope {
   readonly call: Call;
   /** All the data sources that this health check will read. */
-  readonly wanted: readonly FactEntry<unknown>[];
+  readonly wanted: readonly FactDefinition<unknown>[];
   /** Runs a read function only once, however many checks need its result. */
   once<T>(read: (context: ReadContext) => Promise<T>): Promise<T>;
   /** Returns `base`, corrected by all that this health check reads live. It waits for those reads. */
   currentBase(): Promise<HealthBase>;
   /** Returns the call with which to read another fact. */
-  callFor(fact: FactEntry<unknown>): Call;
+  callFor(fact: FactDefinition<unknown>): Call;
 }
 
 /** What every fact has to declare. */
 export interface FactUse<T> {
   /** When an answer about one guest, node, task or storage reads it. check_health doesn't ask. */
   readonly when: WhenToRead;
-  readonly readings: Readings<NoInfer<T>>;
+  readonly readings: PassEvidence<NoInfer<T>>;
 }
 
 /** For data that checks get only through other facts. */
-export const SOURCE_ONLY: FactUse<unknown> = { when: 'never', readings: NO_READINGS };
+export const SOURCE_ONLY: FactUse<unknown> = { when: 'never', readings: NO_PASS_EVIDENCE };
 
-export interface FactEntry<T> extends FactUse<T> {
+export interface FactDefinition<T> extends FactUse<T> {
   /** Human-readable description of the data, used in messages. */
   readonly what?: string | undefined;
   /** Maximum number of requests: `cluster` for the whole cluster, `node` for each node, `guest` for each guest. */
@@ -108,7 +108,7 @@ export interface FactEntry<T> extends FactUse<T> {
   readonly node?: number | undefined;
   readonly guest?: number | undefined;
   /** The facts that this one depends on. They are also read. */
-  readonly from?: readonly FactEntry<unknown>[] | undefined;
+  readonly from?: readonly FactDefinition<unknown>[] | undefined;
   /** Set if the read queries disks, lists a storage (both can wake sleeping disks) or enters guests. A setting switches such reads off. */
   readonly disturbs?: 'disks' | 'storages' | 'guests' | undefined;
   /** How long responses from nodes are reused, in seconds. For data that is costly to read and slow to change. */
@@ -116,20 +116,20 @@ export interface FactEntry<T> extends FactUse<T> {
   /** True if it is read after all others, in the time that they leave, so that no other check loses anything to it. */
   readonly isLast?: boolean | undefined;
   /** True if it holds no text from a log, a task's status or a server's error, so that evidence made from it can go into the mail. */
-  readonly quotesNothing?: boolean | undefined;
+  readonly isFreeOfLogText?: boolean | undefined;
   /** Says why this call can never have the data, if so. The fact is then absent: see `ABSENT`. */
   whyAbsent?(call: Call): Promise<string | undefined>;
   read(context: ReadContext): Promise<Fact<T>>;
 }
 
-export type Facts = Readonly<Record<string, FactEntry<unknown>>>;
+export type Facts = Readonly<Record<string, FactDefinition<unknown>>>;
 
 /** Returns a `FactEntry` and all its transitive dependencies. */
-export function withSources(entry: FactEntry<unknown>): readonly FactEntry<unknown>[] {
+export function withSources(entry: FactDefinition<unknown>): readonly FactDefinition<unknown>[] {
   return [...(entry.from ?? []).flatMap(withSources), entry];
 }
 
-type FactOptions<T> = FactUse<T> & Pick<FactEntry<unknown>, 'node' | 'from' | 'disturbs' | 'keep' | 'quotesNothing'>;
+type FactOptions<T> = FactUse<T> & Pick<FactDefinition<unknown>, 'node' | 'from' | 'disturbs' | 'keep' | 'isFreeOfLogText'>;
 
 /** Defines a `Fact` that is read once for the whole cluster. */
 export function clusterFact<T>(
@@ -137,26 +137,26 @@ export function clusterFact<T>(
   requests: number,
   read: (context: ReadContext) => Promise<Reading<T | undefined>>,
   rest: NoInfer<FactOptions<T>>,
-): FactEntry<T> {
+): FactDefinition<T> {
   return {
     what,
     cluster: requests,
     ...rest,
     read: async (context) => {
       const { data, ...gaps } = await attemptReading(() => read(context));
-      return { data, omissions: omissionsOf(gaps) };
+      return { data, factGaps: toFactGaps(gaps) };
     },
   };
 }
 
 /** Data that is missing because the token lacks a privilege. */
-export function denied(needs: Requirement, nodes?: readonly string[]): Omission {
+export function denied(needs: Requirement, nodes?: readonly string[]): FactGap {
   return { why: `needs ${requirementText(needs)}`, needs, nodes };
 }
 
-export function audited<T>(...definition: Parameters<typeof clusterFact<T>>): FactEntry<T> {
+export function sysAuditFact<T>(...definition: Parameters<typeof clusterFact<T>>): FactDefinition<T> {
   const entry = clusterFact(...definition);
-  const refused = { data: undefined, omissions: [denied({ privilege: 'Sys.Audit', path: '/' })] };
+  const refused = { data: undefined, factGaps: [denied({ privilege: 'Sys.Audit', path: '/' })] };
   return { ...entry, read: async (context) => (context.base.seesCluster ? entry.read(context) : refused) };
 }
 
@@ -165,7 +165,7 @@ export function nodeFact<T>(
   what: string,
   read: (call: Call, node: string) => Promise<T>,
   rest: NoInfer<FactOptions<PerNode<T>>>,
-): FactEntry<PerNode<T>> {
+): FactDefinition<PerNode<T>> {
   return {
     what,
     node: 1,
@@ -175,10 +175,13 @@ export function nodeFact<T>(
 }
 
 /** Defines a `Fact` that is computed from `HealthBase` and needs no extra requests. It sees what other facts have read live. */
-export function baseFact<T>(compute: (base: HealthBase, scope: HealthScope) => Fact<T>, use: NoInfer<FactUse<T>>): FactEntry<T> {
+export function baseFact<T>(
+  compute: (base: HealthBase, scope: HealthScope) => Fact<T>,
+  use: NoInfer<FactUse<T>>,
+): FactDefinition<T> {
   return {
     ...use,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     async read(context) {
       const base = await context.currentBase();
       return unknownIfEmpty(compute(base, { ...context, base }));
@@ -187,50 +190,50 @@ export function baseFact<T>(compute: (base: HealthBase, scope: HealthScope) => F
 }
 
 /** Marks the data as missing for offline nodes. */
-export function onlineOnly<T>(entry: FactEntry<T>): FactEntry<T> {
+export function onlineOnly<T>(entry: FactDefinition<T>): FactDefinition<T> {
   return {
     ...entry,
     async read(context) {
       const offline = offlineOmissions(context);
-      if (nodesInScope(context).length === 0) return { data: undefined, omissions: offline };
-      const { data, omissions } = await entry.read(context);
-      return { data, omissions: [...omissions, ...offline] };
+      if (nodesInScope(context).length === 0) return { data: undefined, factGaps: offline };
+      const { data, factGaps } = await entry.read(context);
+      return { data, factGaps: [...factGaps, ...offline] };
     },
   };
 }
 
 export function derivedFact<S, T>(
-  source: FactEntry<S>,
+  source: FactDefinition<S>,
   make: (data: S) => T | undefined,
   use: NoInfer<FactUse<T>>,
-): FactEntry<T> {
+): FactDefinition<T> {
   return {
     ...use,
     from: [source],
-    quotesNothing: source.quotesNothing,
+    isFreeOfLogText: source.isFreeOfLogText,
     async read(context) {
-      const { data, omissions } = await context.once(source.read);
-      return { data: data === undefined ? undefined : make(data), omissions };
+      const { data, factGaps } = await context.once(source.read);
+      return { data: data === undefined ? undefined : make(data), factGaps };
     },
   };
 }
 
 /** The same data as `source`, for a detail that neither names nor grades a finding. Without it, no finding is in doubt. */
-export function detailOnly<T>(source: FactEntry<T>): FactEntry<T> {
-  const read = async (context: ReadContext): Promise<Fact<T>> => ({ ...(await context.once(source.read)), omissions: [] });
-  return { from: [source], quotesNothing: source.quotesNothing, when: 'never', readings: NO_READINGS, read };
+export function detailOnly<T>(source: FactDefinition<T>): FactDefinition<T> {
+  const read = async (context: ReadContext): Promise<Fact<T>> => ({ ...(await context.once(source.read)), factGaps: [] });
+  return { from: [source], isFreeOfLogText: source.isFreeOfLogText, when: 'never', readings: NO_PASS_EVIDENCE, read };
 }
 
 /** The same data as `source`, but only set if none of it is missing. */
-export function completeOnly<T>(source: FactEntry<T>): FactEntry<T> {
+export function completeOnly<T>(source: FactDefinition<T>): FactDefinition<T> {
   return {
     when: source.when,
     readings: source.readings,
     from: [source],
-    quotesNothing: source.quotesNothing,
+    isFreeOfLogText: source.isFreeOfLogText,
     async read(context) {
-      const { data, omissions } = await context.once(source.read);
-      return { data: omissions.length === 0 ? data : undefined, omissions };
+      const { data, factGaps } = await context.once(source.read);
+      return { data: factGaps.length === 0 ? data : undefined, factGaps };
     },
   };
 }
@@ -248,7 +251,7 @@ export async function askNodes<T>(
   const out = await fanOut(context.call, nodes, (node) => ({ node }), read);
   return unknownIfEmpty({
     data: out.byItem,
-    omissions: [
+    factGaps: [
       ...offlineOmissions(context),
       ...out.gaps.problems.map(omissionOf),
       ...(out.left.length === 0 ? [] : [{ why: 'not read in time', nodes: out.left, isLate: true }]),
@@ -257,39 +260,39 @@ export async function askNodes<T>(
 }
 
 /** Reports any requested node that isn't online as not checked. */
-export function offlineOmissions({ base, node }: HealthScope, among?: ReadonlySet<string>): readonly Omission[] {
+export function offlineOmissions({ base, node }: HealthScope, among?: ReadonlySet<string>): readonly FactGap[] {
   return base.inventory.nodes
     .filter((n) => !isReachable(n) && (node === undefined || n.node === node) && among?.has(n.node) !== false)
     .map((n) => ({ why: `${n.node} is ${stateText(n)}`, nodes: [n.node] }));
 }
 
 /** Reports those of these nodes whose part of the inventory is too old to conclude anything from. */
-export function staleOmissions(nodes: readonly Node[]): readonly Omission[] {
+export function staleOmissions(nodes: readonly Node[]): readonly FactGap[] {
   return nodes
     .filter(({ reportedAgo }) => reportedAgo !== undefined)
     .map(({ node }) => ({ why: `${node} reports no current data`, nodes: [node] }));
 }
 
 /** Treats an empty result as unknown if the read was incomplete: there may be items in the part that wasn't read. */
-export function unknownIfEmpty<T>({ data, omissions }: Fact<T>): Fact<T> {
+export function unknownIfEmpty<T>({ data, factGaps }: Fact<T>): Fact<T> {
   const isEmpty = data instanceof Map ? data.size === 0 : Array.isArray(data) && data.length === 0;
-  return { data: isEmpty && omissions.length > 0 ? undefined : data, omissions };
+  return { data: isEmpty && factGaps.length > 0 ? undefined : data, factGaps };
 }
 
 /** Converts the `Gaps` from a read into the format that health checks use for missing data. */
-export function omissionsOf(gaps: Gaps): readonly Omission[] {
-  const omissions: Omission[] = [
+export function toFactGaps(gaps: Gaps): readonly FactGap[] {
+  const factGaps: FactGap[] = [
     ...gaps.problems.map(omissionOf),
     ...gaps.hidden.map(({ what, ...needs }) => ({ why: `reading ${what} needs ${requirementText(needs)}`, needs })),
   ];
-  if (gaps.coverage === 'complete') return omissions;
+  if (gaps.coverage === 'complete') return factGaps;
   const isByDesign = gaps.why?.every((clause) => isLimit(gaps, clause)) || undefined;
-  return omissions.length > 0 && gaps.why === undefined
-    ? omissions
-    : [...omissions, { why: gaps.why?.join('; ') ?? "this token can't see all of it", isByDesign, isLate: gaps.isLate }];
+  return factGaps.length > 0 && gaps.why === undefined
+    ? factGaps
+    : [...factGaps, { why: gaps.why?.join('; ') ?? "this token can't see all of it", isByDesign, isLate: gaps.isLate }];
 }
 
-function omissionOf(problem: ReadProblem): Omission {
+function omissionOf(problem: ReadProblem): FactGap {
   const nodes = problem.where.node === undefined ? undefined : [problem.where.node];
   const { storage } = problem.where;
   if (problem.needs !== undefined) return denied(problem.needs, nodes);

@@ -2,7 +2,7 @@
 
 import pLimit, { type LimitFunction } from 'p-limit';
 import { addToBacklog, type BacklogKind, backlogFirst } from '../../api/backlog.ts';
-import { isOutOfTime, within } from '../../api/call.ts';
+import { isOutOfTime, withTimeout } from '../../api/call.ts';
 import { outOfTimeError } from '../../api/errors.ts';
 import { type FanOut, fanOut } from '../../api/fan-out.ts';
 import type { ReadProblem } from '../../api/reading.ts';
@@ -25,8 +25,8 @@ export interface Pass {
 /** Agents come last, so that the silent ones hold up nothing else. Returns the problems of guests that couldn't be read at all. */
 export async function readInTurns(call: Call, outside: Pass, agents: Pass): Promise<readonly ReadProblem[]> {
   const { backlog } = call;
-  const whole = backlog === undefined ? call : within(call, call.remaining() * OF_REPORT);
-  const early = backlog === undefined ? call : within(call, whole.remaining() * BEFORE_AGENTS);
+  const whole = backlog === undefined ? call : withTimeout(call, call.remaining() * OF_REPORT);
+  const early = backlog === undefined ? call : withTimeout(call, whole.remaining() * BEFORE_AGENTS);
   const first = await readPass(early, 'guests', outside);
   const inside = await readPass(whole, 'agents', agents);
   const rest = await readPass(whole, 'guests', { ...outside, guests: first.left });

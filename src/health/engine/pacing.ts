@@ -5,7 +5,7 @@
 
 import pLimit, { type LimitFunction } from 'p-limit';
 import type { Params } from '../../api/allow-list.ts';
-import { within } from '../../api/call.ts';
+import { withTimeout } from '../../api/call.ts';
 import { lateError } from '../../api/errors.ts';
 import { dataAt } from '../../api/product.ts';
 import type { ApiResponse } from '../../api/response.ts';
@@ -78,7 +78,7 @@ export function paced(call: Call, patient: boolean): Call {
     while (!isGivenUp(read)) {
       open.add(read);
       request ??= send().finally(() => open.delete(read));
-      const response = await within(call, stallsAt - call.now()).wait(request);
+      const response = await withTimeout(call, stallsAt - call.now()).wait(request);
       if (response !== undefined) {
         answering.add(read.node);
         extend();

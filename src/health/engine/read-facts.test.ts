@@ -25,23 +25,23 @@ describe('if the entry node has no Ceph', () => {
     });
     const scope = scopeOf(['a', 'b', 'c']);
     const { ceph } = (await readHealthFacts(call, new Set(['ceph']), { ...scope, base: { ...scope.base, storages } })).facts;
-    return { asked, data: ceph.data, omissions: ceph.omissions.map((l) => l.why).join() };
+    return { asked, data: ceph.data, factGaps: ceph.factGaps.map((l) => l.why).join() };
   };
 
   test('Ceph is considered absent if all storages are visible and none uses it', async () => {
-    expect(await read(NO_GAPS)).toEqual({ asked: [], data: 'absent', omissions: '' });
+    expect(await read(NO_GAPS)).toEqual({ asked: [], data: 'absent', factGaps: '' });
   });
   test('queries other nodes if storages may be hidden, and reports the nodes it skipped', async () => {
-    const { asked, omissions } = await read({ ...NO_GAPS, coverage: 'unknown' });
+    const { asked, factGaps } = await read({ ...NO_GAPS, coverage: 'unknown' });
     expect(asked).toEqual(['a', 'b']);
-    expect(omissions).toContain('only 2 of 3 nodes were checked for Ceph');
+    expect(factGaps).toContain('only 2 of 3 nodes were checked for Ceph');
   });
 });
 
 test("if the storage definitions can't be read, disabled storages may be missing", async () => {
   const call = stubCall((path) => (path === '/access/permissions' ? {} : 'not a list'));
   const { facts } = await readHealthFacts(call, new Set(['storages', 'definitions']), scopeOf(['n0']));
-  expect(facts.storages.omissions.map((l) => l.kind)).toContain('malformed-answer');
+  expect(facts.storages.factGaps.map((l) => l.kind)).toContain('malformed-answer');
 });
 
 test.each(['fillings', 'silentStorages'] as const)('%s is incomplete if storages are hidden from the token', async (name) => {
@@ -50,5 +50,5 @@ test.each(['fillings', 'silentStorages'] as const)('%s is incomplete if storages
   const storages: Gaps = { problems: [], coverage: 'partial', hidden: [{ ...needs, what: 'storages' }] };
   const call = stubCall((path) => (path === '/access/permissions' ? {} : []));
   const { facts } = await readHealthFacts(call, new Set([name]), { ...scope, base: { ...scope.base, storages } });
-  expect(facts[name].omissions).toMatchObject([{ needs }]);
+  expect(facts[name].factGaps).toMatchObject([{ needs }]);
 });

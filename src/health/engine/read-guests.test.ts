@@ -28,7 +28,7 @@ test.each(['bad-argument', 'forbidden', 'timeout'] as const)(
     );
     expect(scan?.stoppedAfter).toBeUndefined();
     expect(scan?.read).toBe(2);
-    for (const fact of [facts.details, facts.snapshots]) expect(fact.omissions.map((l) => l.why).join()).toContain('guest 101');
+    for (const fact of [facts.details, facts.snapshots]) expect(fact.factGaps.map((l) => l.why).join()).toContain('guest 101');
   },
 );
 
@@ -51,20 +51,20 @@ describe('comparing guests', () => {
 
   test.each([{ after: 100 }, { upTo: 101 }])('if only some guests were read (%j), says how to get the rest', async (scope) => {
     const facts = await look(scope, ...COMPARED);
-    for (const { data, omissions } of [facts.fullScan, facts.everyFirewall])
-      expect([data, omissions]).toEqual([undefined, [{ why: 'only 2 of 3 guests could be read in one call: ask' }]]);
+    for (const { data, factGaps } of [facts.fullScan, facts.everyFirewall])
+      expect([data, factGaps]).toEqual([undefined, [{ why: 'only 2 of 3 guests could be read in one call: ask' }]]);
   });
 
   test('guests of one node are compared, but not checked for unused security groups', async () => {
     const facts = await look({ node: home }, ...COMPARED);
     expect(facts.fullScan.data).toBe(true);
-    expect(facts.everyFirewall).toMatchObject({ data: undefined, omissions: [{ skipped: 'asked' }] });
+    expect(facts.everyFirewall).toMatchObject({ data: undefined, factGaps: [{ skipped: 'asked' }] });
   });
 
   test('a single guest is not compared', async () => {
     const facts = await look({ vmid: 100 }, ...COMPARED);
     for (const fact of [facts.fullScan, facts.everyFirewall])
-      expect(fact).toMatchObject({ data: undefined, omissions: [{ skipped: 'asked' }] });
+      expect(fact).toMatchObject({ data: undefined, factGaps: [{ skipped: 'asked' }] });
   });
 
   test('reads only the requested facts', async () => {
@@ -93,8 +93,8 @@ test('disk usage inside a VM is read if its agent responds, and reported as miss
     ['silent', undefined],
     [undefined, undefined],
   ]);
-  expect(facts.fileSystems.omissions).toEqual([
+  expect(facts.fileSystems.factGaps).toEqual([
     { why: 'guests 101, 102: Guest agent not enabled or not responding', skipped: 'unable' },
   ]);
-  expect(facts.agents.omissions).toEqual([]);
+  expect(facts.agents.factGaps).toEqual([]);
 });

@@ -18,29 +18,29 @@ import { unique } from '../../util/collections/unique.ts';
 import { asClause, withBlanks } from '../../util/words/phrase.ts';
 import {
   type Fact,
-  type FactEntry,
+  type FactDefinition,
   type FactUse,
   type HealthScope,
   offlineOmissions,
-  omissionsOf,
   RECENT_S,
   type ReadContext,
   staleOmissions,
+  toFactGaps,
   unknownIfEmpty,
   withSources,
 } from './define-fact.ts';
 import type { GuestDetail } from './guest-detail.ts';
 import { type Pass, readInTurns } from './guest-turns.ts';
-import type { Omission } from './missing-data.ts';
+import type { FactGap } from './missing-data.ts';
 
 /** Keyed by vmid, in ascending order. Excludes templates and guests on offline nodes. */
 type Details = ReadonlyMap<number, GuestDetail>;
 
 /** One kind of per-guest data, such as snapshots. */
-interface GuestFact extends FactEntry<Details> {
-  readonly from: readonly FactEntry<unknown>[];
+interface GuestFact extends FactDefinition<Details> {
+  readonly from: readonly FactDefinition<unknown>[];
   /** Facts that it waits for if they are read anyway. */
-  readonly after?: readonly FactEntry<unknown>[];
+  readonly after?: readonly FactDefinition<unknown>[];
   /** The guests that have such data, if not all do. Coverage counts only these. */
   readonly isOf?: (guest: Guest) => boolean;
   /** Checks for the privilege needed to read this data. If the token lacks it, no guests are queried. */
@@ -57,7 +57,7 @@ export function guestFact(
     from = [],
     right,
     ...rest
-  }: FactUse<Details> & Partial<Pick<GuestFact, 'from' | 'after' | 'isOf' | 'right' | 'disturbs' | 'keep' | 'quotesNothing'>>,
+  }: FactUse<Details> & Partial<Pick<GuestFact, 'from' | 'after' | 'isOf' | 'right' | 'disturbs' | 'keep' | 'isFreeOfLogText'>>,
 ): GuestFact {
   const fact: GuestFact = {
     what,
@@ -70,18 +70,18 @@ export function guestFact(
     async read(context) {
       const scan = await context.once(scanGuests);
       const denial = scan.denied.get(fact);
-      if (denial !== undefined) return { data: undefined, omissions: [denial] };
+      if (denial !== undefined) return { data: undefined, factGaps: [denial] };
       const { details, problems, unread } = scan.resultOf(fact);
       const failed = new Set(problems.map(({ where }) => where.vmid));
       return unknownIfEmpty({
         // If every guest failed to load, report the data as missing rather than incomplete.
         data: [...details.keys()].every((vmid) => failed.has(vmid)) ? new Map() : details,
-        omissions: [
+        factGaps: [
           ...unread,
           ...(entersGuests(fact) ? sparedOmissions(details) : []),
           ...problemOmissions(problems),
           ...offlineGuestOmissions(context),
-          ...omissionsOf(context.base.guests),
+          ...toFactGaps(context.base.guests),
         ],
       });
     },
@@ -89,11 +89,11 @@ export function guestFact(
   return fact;
 }
 
-function isGuestFact(fact: FactEntry<unknown>): fact is GuestFact {
+function isGuestFact(fact: FactDefinition<unknown>): fact is GuestFact {
   return 'readPart' in fact;
 }
 
-export function entersGuests(fact: FactEntry<unknown>): boolean {
+export function entersGuests(fact: FactDefinition<unknown>): boolean {
   return withSources(fact).some(({ disturbs }) => disturbs === 'guests');
 }
 
@@ -101,7 +101,7 @@ function sparedAmong(details: Details): readonly Guest[] {
   return [...details.values()].filter(({ agent }) => agent === 'spared').map(({ guest }) => guest);
 }
 
-function sparedOmissions(details: Details): readonly Omission[] {
+function sparedOmissions(details: Details): readonly FactGap[] {
   const vmids = sparedAmong(details).map(({ vmid }) => vmid);
   if (vmids.length === 0) return [];
   return [{ why: `${AGENT_SPARED}: ${shortList(vmids)}`, places: vmids.map((vmid) => ({ vmid })), skipped: 'unable' }];
@@ -115,14 +115,14 @@ export interface GuestScan {
   /** The last vmid that was read, if a deep check ran out of time. */
   readonly stoppedAfter: number | undefined;
   /** Data that the token lacks the privilege to read. */
-  readonly denied: ReadonlyMap<GuestFact, Omission>;
+  readonly denied: ReadonlyMap<GuestFact, FactGap>;
   /** Tries the agents again that were left alone. False if there were none. */
   retrySpared(): Promise<boolean>;
   resultOf(fact: GuestFact): {
     readonly details: Details;
     readonly problems: readonly ReadProblem[];
     /** Set if the budget or the time didn't reach every guest. The later pages of a deep check don't count. */
-    readonly unread: readonly Omission[];
+    readonly unread: readonly FactGap[];
   };
 }
 
@@ -182,7 +182,7 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
 
 /** Sorts the wanted facts into those that the token can read and those that it can't. */
 async function splitByPrivilege({ call, wanted }: ReadContext) {
-  const denied = new Map<GuestFact, Omission>();
+  const denied = new Map<GuestFact, FactGap>();
   const allowed = new Set<GuestFact>();
   for (const sources of wanted.map((fact) => withSources(fact).filter(isGuestFact))) {
     for (const fact of sources) {
@@ -201,7 +201,7 @@ type GuestReader = ReturnType<typeof createGuestReader>;
 function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
   const details = new Map<number, GuestDetail>();
   const done = new Map(facts.map((fact) => [fact, new Set<number>()]));
-  const problems = new Map<FactEntry<unknown>, ReadProblem[]>(facts.map((fact) => [fact, []]));
+  const problems = new Map<FactDefinition<unknown>, ReadProblem[]>(facts.map((fact) => [fact, []]));
   const readers = new Map(
     facts.map((fact) => [fact, { call: context.callFor(fact), started: new Map<number, Promise<void>>() }]),
   );
@@ -223,7 +223,7 @@ function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
     done.get(fact)?.add(vmid);
   }
 
-  async function read(guest: Guest, wanted: readonly FactEntry<unknown>[]): Promise<void> {
+  async function read(guest: Guest, wanted: readonly FactDefinition<unknown>[]): Promise<void> {
     const reads = [...readers].flatMap(([fact, { call, started }]) => {
       if (!wanted.includes(fact)) return [];
       const reading = started.get(guest.vmid) ?? readPart(call, guest, fact);
@@ -270,7 +270,7 @@ async function readWithinBudget(call: Call, { guests, limits }: NonNullable<Heal
 }
 
 /** Explains why checks that compare all guests can't run, if `fact` wasn't read for all of them in this call. */
-async function whyNotAllRead(context: ReadContext, fact: GuestFact, advice: string): Promise<Omission | undefined> {
+async function whyNotAllRead(context: ReadContext, fact: GuestFact, advice: string): Promise<FactGap | undefined> {
   const { stoppedAfter, read, resultOf } = await context.once(scanGuests);
   const [unread] = resultOf(fact).unread;
   if (unread !== undefined) return unread;
@@ -289,7 +289,7 @@ export async function readFullScan(context: ReadContext, configurations: GuestFa
   if (context.vmid !== undefined)
     return missingFact({ why: 'only one guest was checked; omit vmid= to compare guests', skipped: 'asked' });
   const shortfall = await whyNotAllRead(context, configurations, context.advice.fullScan);
-  return shortfall === undefined ? { data: true, omissions: [] } : missingFact(shortfall);
+  return shortfall === undefined ? { data: true, factGaps: [] } : missingFact(shortfall);
 }
 
 /**
@@ -313,21 +313,21 @@ export async function readEveryFirewall(
     why: `needs every guest's firewall rules; ${why}`,
     needs,
   }));
-  const omissions = [...omissionsOf(base.guests), ...unread];
-  if (omissions.length > 0) return missingFact(...omissions);
+  const factGaps = [...toFactGaps(base.guests), ...unread];
+  if (factGaps.length > 0) return missingFact(...factGaps);
   const readable = new Set(readableGuests(base.inventory));
   return {
     data: { unreachable: base.inventory.guests.filter((g) => !g.template && !readable.has(g)).map((g) => g.vmid) },
-    omissions,
+    factGaps,
   };
 }
 
-function missingFact(...omissions: readonly Omission[]): Fact<never> {
-  return { data: undefined, omissions };
+function missingFact(...factGaps: readonly FactGap[]): Fact<never> {
+  return { data: undefined, factGaps };
 }
 
 /** Reports missing data for each offline node that has guests in scope. */
-function offlineGuestOmissions(scope: HealthScope): readonly Omission[] {
+function offlineGuestOmissions(scope: HealthScope): readonly FactGap[] {
   const homes = new Set(scope.base.inventory.guests.filter((g) => isAbout(g, scope)).map((g) => g.node));
   return offlineOmissions(scope, homes);
 }
@@ -341,7 +341,7 @@ export function guestsWithKnownState(scope: HealthScope): Fact<readonly Guest[]>
   const unknownOn = inventory.nodes.filter(({ node }) => asked.some((g) => g.node === node && !isKnown(g)));
   return {
     data: asked.map((guest) => (stale.has(guest.node) ? withoutStaleFigures(guest) : guest)),
-    omissions: [...offlineGuestOmissions(scope), ...staleOmissions(unknownOn), ...omissionsOf(guests)],
+    factGaps: [...offlineGuestOmissions(scope), ...staleOmissions(unknownOn), ...toFactGaps(guests)],
   };
 }
 
@@ -352,9 +352,9 @@ function withoutStaleFigures(guest: Guest): Guest {
 }
 
 /** Groups guests that couldn't be read for the same reason into one entry. */
-function problemOmissions(problems: readonly ReadProblem[]): readonly Omission[] {
+function problemOmissions(problems: readonly ReadProblem[]): readonly FactGap[] {
   const reasonOf = ({ kind, needs, message }: ReadProblem): string => `${kind} ${needs?.privilege ?? withBlanks(message)}`;
-  return [...groupBy(problems, reasonOf).values()].map((same): Omission => {
+  return [...groupBy(problems, reasonOf).values()].map((same): FactGap => {
     const vmids = [...new Set(same.flatMap(({ where }) => where.vmid ?? []))].sort((a, b) => a - b);
     const who = vmids.length === 0 ? '' : `${vmids.length === 1 ? 'guest' : 'guests'} ${shortList(vmids, 3)}: `;
     const [problem] = same.sort((a, b) => (a.where.vmid ?? 0) - (b.where.vmid ?? 0));

@@ -10,13 +10,13 @@ import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
  * - `infrastructure`: in its node or its storages
  * - `unexplained`: anywhere, also in another guest
  */
-export type Symptom = 'self-evident' | 'clock' | 'infrastructure' | 'unexplained';
+export type SuspectedCause = 'self-evident' | 'clock' | 'infrastructure' | 'unexplained';
 
 /**
  * A list has the symptoms for which the fact is read. `never` is for a fact that can't lead to a finding here, or that costs too
  * much. A check that has found something gets its facts anyway.
  */
-export type When = 'at once' | readonly Symptom[] | 'never';
+export type When = 'at once' | readonly SuspectedCause[] | 'never';
 
 export const IF_UNEXPLAINED = ['unexplained'] as const;
 export const IF_INFRASTRUCTURE = [...IF_UNEXPLAINED, 'infrastructure'] as const;
@@ -36,14 +36,14 @@ export interface SubjectOutline extends Dependencies {
 
 export type WhenToRead = When | ((subject: SubjectOutline) => When);
 
-export function isDue(rule: WhenToRead, subject: SubjectOutline, symptoms: readonly Symptom[]): boolean {
+export function isDue(rule: WhenToRead, subject: SubjectOutline, symptoms: readonly SuspectedCause[]): boolean {
   const when = typeof rule === 'function' ? rule(subject) : rule;
   if (typeof when === 'string') return when === 'at once';
   return when.some((symptom) => symptoms.includes(symptom));
 }
 
 /** Whether a fact isn't due with these symptoms, but would be with others. */
-export function awaitsSymptom(rule: WhenToRead, subject: SubjectOutline, symptoms: readonly Symptom[]): boolean {
+export function awaitsSymptom(rule: WhenToRead, subject: SubjectOutline, symptoms: readonly SuspectedCause[]): boolean {
   return isDue(rule, subject, IF_WRONG) && !isDue(rule, subject, symptoms);
 }
 

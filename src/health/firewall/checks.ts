@@ -7,7 +7,7 @@ import { openLogins } from '../../models/firewall/open-logins.ts';
 import { publicUplinks } from '../../models/firewall/reach.ts';
 import { type FirewallRule, levelEnabled } from '../../pve/firewall/read-rules.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { GUEST_OPTIONS, GUEST_RULES, LOCKS_OUT, STARTS_FILTERING, SWITCH_ON, switchToNftables } from './firewall-advice.ts';
 import { exposureChecks } from './firewall-exposure.ts';
@@ -152,7 +152,7 @@ export const firewallChecks: readonly Check[] = [
             fault: node,
             evidence: `nftables is off on: ${node}; the VNet has ${counted(rules, 'rule')}`,
             severity: without.length === nodeFirewalls.size || mayUse(node, vnet) ? 'warning' : 'info',
-            next: see('get_firewall_rules', `vnet=${vnet} shows them`),
+            next: suggestCall('get_firewall_rules', `vnet=${vnet} shows them`),
             change: switchToNftables(node),
           }),
         );

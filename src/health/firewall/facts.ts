@@ -15,7 +15,7 @@ import {
   readSecurityGroups,
 } from '../../pve/firewall/read-rules.ts';
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
-import { audited, clusterFact, type Facts, nodeFact, type PerNode, type ReadContext } from '../engine/define-fact.ts';
+import { clusterFact, type Facts, nodeFact, type PerNode, type ReadContext, sysAuditFact } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact, readEveryFirewall } from '../engine/read-guests.ts';
 import { COMPLETE, EXTRA, LISTING, NODE_SETTINGS, perGuest } from '../engine/readings.ts';
@@ -24,12 +24,12 @@ import { IF_UNEXPLAINED, ofSafeguards, onlyIf } from '../engine/when.ts';
 /** Maximum number of VNets whose firewall is read. */
 const MAX_VNETS = 24;
 
-const clusterFirewall = audited(
+const clusterFirewall = sysAuditFact(
   "the datacenter's firewall",
   2,
   async ({ call }) => complete(await readLevelRules(call, { scope: 'cluster' })),
   {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     // It only grades what the rules of a guest's firewall show.
     when: ({ isNode }) => onlyIf(isNode, IF_UNEXPLAINED),
     readings: COMPLETE,
@@ -37,7 +37,7 @@ const clusterFirewall = audited(
 );
 const guestFirewalls = guestFact('guest firewalls', 2, readGuestFirewall, {
   from: [clusterFirewall],
-  quotesNothing: true,
+  isFreeOfLogText: true,
   when: ({ guest }) => onlyIf(guest !== undefined),
   readings: perGuest(() => ({})),
 });
@@ -46,20 +46,24 @@ export const firewallFacts = {
   clusterFirewall,
   nodeFirewalls: nodeFact('node firewalls', (call, node) => readLevelRules(call, { scope: 'node', node }), {
     node: 2,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ofSafeguards,
     readings: NODE_SETTINGS,
   }),
-  vnetFirewalls: clusterFact('VNet firewalls', 25, readVnetFirewalls, { quotesNothing: true, when: 'never', readings: COMPLETE }),
-  securityGroups: audited('security groups', 31, ({ call }) => readSecurityGroups(call), {
-    quotesNothing: true,
+  vnetFirewalls: clusterFact('VNet firewalls', 25, readVnetFirewalls, {
+    isFreeOfLogText: true,
+    when: 'never',
+    readings: COMPLETE,
+  }),
+  securityGroups: sysAuditFact('security groups', 31, ({ call }) => readSecurityGroups(call), {
+    isFreeOfLogText: true,
     when: ({ isNode }) => (isNode ? IF_UNEXPLAINED : 'at once'),
     readings: COMPLETE,
   }),
   /** The datacenter's aliases and IP sets. */
-  firewallNames: audited("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, {
+  firewallNames: sysAuditFact("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, {
     from: [clusterFirewall],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     ...EXTRA,
   }),
   guestFirewalls,
@@ -69,7 +73,7 @@ export const firewallFacts = {
    */
   everyFirewall: {
     from: [guestFirewalls],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     ...LISTING,
     read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls),
   },

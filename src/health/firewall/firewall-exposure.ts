@@ -16,7 +16,7 @@ import {
 import { mayBePublic, type Reach, reachOf } from '../../models/firewall/reach.ts';
 import { type FirewallRule, insertedBy, levelEnabled } from '../../pve/firewall/read-rules.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { eachGuest, guestOn, undecidedBy } from './firewall-state.ts';
@@ -154,7 +154,8 @@ function onNodes({ on, command, rules }: RuleList, { names, networks, hasSecondF
   const node = on.node ?? nodes[0]?.[0];
   return faultsIn(openings).map(({ same, ...fault }): Finding => {
     const next =
-      node && see('explain_firewall_path', `node=${node} source=any port=${same[0].ports[0]} names the rule that decides`);
+      node &&
+      suggestCall('explain_firewall_path', `node=${node} source=any port=${same[0].ports[0]} names the rule that decides`);
     if (same.some(isAlarming)) return { on, ...fault, severity: 'warning', command, next };
     // Under the policy ACCEPT, these ports are the least of what is open.
     return { on, ...fault, severity: 'info', command, next, causedBy: related({ check: 'PVE-F07' }) };

@@ -7,10 +7,10 @@ import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { canHaveLeftLock, hasLeftOverLock, isBackupLock } from '../../pve/tasks/left-over-lock.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
-import { onlyWith, phrase, see } from '../../util/words/phrase.ts';
+import { onlyWith, phrase, suggestCall } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck, type Usage } from '../engine/define-check.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
@@ -61,7 +61,7 @@ export const guestChecks: readonly Check[] = [
     // A backup of several guests is no task of any of them.
     command:
       'ssh <node> pvenode task list --vmid <vmid> --source all; ssh <node> pvenode task list --typefilter vzdump --source all',
-    quotesNothing: true,
+    isFreeOfLogText: true,
     needs: ['guestStates', 'running'],
     uses: ['jobs', 'latestTasks', 'deadTasks'],
     reads: [],
@@ -87,7 +87,7 @@ export const guestChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G02',
     area: 'guests',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'critical',
     hasSeveralFaults: true,
     isTransient: true,
@@ -98,7 +98,7 @@ export const guestChecks: readonly Check[] = [
     needs: ['guestStates'],
     also: ['liveStatus'],
     uses: ['details', 'storageMap', 'latestTasks'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     reads: [],
     // A VM that was stuck may have died.
     unknown: ({ guestStates }) => guestStates.filter(({ status }) => status !== 'running').map(onGuest),
@@ -123,12 +123,12 @@ export const guestChecks: readonly Check[] = [
     severity: 'warning',
     isTransient: true,
     gauge: 'memory',
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'Guest near its memory limit',
     headline: 'Guest <label> is near its memory limit',
     why: "a container may have processes killed; in a VM it may just be file cache (the host can't tell without the balloon driver)",
     remark: 'give the guest more memory, or find the process that uses it up',
-    next: see('get_guest_status', 'vmid=<vmid>'),
+    next: suggestCall('get_guest_status', 'vmid=<vmid>'),
     needs: ['guestStates'],
     uses: ['liveStatus'],
     limits: ['guest-memory'],
@@ -137,11 +137,11 @@ export const guestChecks: readonly Check[] = [
   limitCheck({
     id: 'PVE-G05',
     area: 'guests',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'info',
     what: 'Guest at its CPU limit',
     why: phrase`it may need more cores${onlyWith('get_metrics', '; get_metrics shows whether the load persists')}`,
-    next: see('get_metrics', 'vmid=<vmid>'),
+    next: suggestCall('get_metrics', 'vmid=<vmid>'),
     needs: ['guestStates'],
     limits: ['guest-cpu'],
     measure: ({ guestStates }) =>
@@ -217,10 +217,10 @@ function resetting({ haState }: Guest): Pick<Finding, 'change' | 'remark'> {
 function isPausedOnPurpose(guest: Guest, detail: GuestDetail | undefined, tasks: readonly Task[]): boolean {
   const own = tasks.filter((task) => taskVmid(task) === guest.vmid);
   // These pause a VM for a moment, and can leave it so if they fail.
-  const leftPaused = (task: Task): boolean => does(task, 'snapshot', 'migrate', 'backup') && task.state === 'failed';
-  const order = own.find((task) => does(task, 'pause', 'suspend', 'resume', 'start') || leftPaused(task));
+  const leftPaused = (task: Task): boolean => isTaskType(task, 'snapshot', 'migrate', 'backup') && task.state === 'failed';
+  const order = own.find((task) => isTaskType(task, 'pause', 'suspend', 'resume', 'start') || leftPaused(task));
   if (order?.state === 'failed') return false;
-  if (order?.state === 'ok' && does(order, 'pause', 'suspend')) return true;
+  if (order?.state === 'ok' && isTaskType(order, 'pause', 'suspend')) return true;
   const config = detail?.config;
   return config !== undefined && (config.values.get('freeze') === '1' || !startsByItself(config, guest));
 }

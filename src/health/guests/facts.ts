@@ -15,9 +15,9 @@ import {
   clusterFact,
   completeOnly,
   type Facts,
-  omissionsOf,
   RECENT_S,
   type ReadContext,
+  toFactGaps,
 } from '../engine/define-fact.ts';
 import { guestFact, guestsWithKnownState, readFullScan } from '../engine/read-guests.ts';
 import { COMPLETE, EXTRA, LISTING, perGuest } from '../engine/readings.ts';
@@ -30,7 +30,7 @@ const GUEST_STATE = perGuest(({ status, disk, maxDisk }: Guest) => ({
   space: disk !== 0 && shareOf(disk, maxDisk),
 }));
 
-const guests = baseFact(({ inventory, guests: gaps }) => ({ data: inventory.guests, omissions: omissionsOf(gaps) }), LISTING);
+const guests = baseFact(({ inventory, guests: gaps }) => ({ data: inventory.guests, factGaps: toFactGaps(gaps) }), LISTING);
 
 export const details = guestFact(
   'guest configurations',
@@ -39,7 +39,7 @@ export const details = guestFact(
     const { running, changes } = await readPending(call, guest);
     return { config: parseGuestConfig(running, guest.type), changes };
   },
-  { quotesNothing: true, when: 'at once', readings: perGuest(({ guest, config }) => ({ state: [guest.status, config] })) },
+  { isFreeOfLogText: true, when: 'at once', readings: perGuest(({ guest, config }) => ({ state: [guest.status, config] })) },
 );
 
 export const agents = guestFact(
@@ -56,7 +56,7 @@ export const agents = guestFact(
     right: agentPrivilege,
     disturbs: 'guests',
     keep: 300,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'at once',
     readings: perGuest(({ guest, agent }) => ({ state: guest.status === 'running' && agent !== 'spared' })),
   },
@@ -74,7 +74,7 @@ export const guestFacts = {
   allGuests: completeOnly(guests),
   details,
   snapshots: guestFact('snapshots', 1, async (call, { guest }) => ({ snapshots: await readSnapshots(call, guest) }), {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'at once',
     readings: perGuest(({ snapshots }) => ({ state: snapshots })),
   }),
@@ -83,9 +83,9 @@ export const guestFacts = {
     'ISO images',
     2,
     async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
-    { node: 1, from: [details], disturbs: 'storages', keep: RECENT_S, quotesNothing: true, ...EXTRA },
+    { node: 1, from: [details], disturbs: 'storages', keep: RECENT_S, isFreeOfLogText: true, ...EXTRA },
   ),
-  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, { from: [details], quotesNothing: true, ...EXTRA }),
+  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, { from: [details], isFreeOfLogText: true, ...EXTRA }),
   /** The stopped guests that start at boot and whose last order was to start. */
   lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, { from: [details], ...LISTING }),
   /** It costs nothing unless a node has booted lately. */
@@ -93,7 +93,7 @@ export const guestFacts = {
   /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
   fullScan: {
     from: [details],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'never',
     readings: COMPLETE,
     read: (context: ReadContext) => readFullScan(context, details),

@@ -7,7 +7,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { agentPrivilege, type FileSystem, fullness, readFileSystems } from '../../pve/guests/read-agent.ts';
 import { AGENT_SPARED, AgentSpared } from '../../pve/guests/spare-agent.ts';
 import { isRunningVm } from '../../pve/inventory/guest-state.ts';
-import { type Fact, type Facts, omissionsOf, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
+import { type Fact, type Facts, RECENT_S, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/read-guests.ts';
 import { EXTRA, perGuest } from '../engine/readings.ts';
@@ -18,7 +18,7 @@ export const fileSystemFacts = {
     from: [details, agents],
     isOf: isRunningVm,
     right: agentPrivilege,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'at once',
     readings: perGuest(({ fileSystems }) => ({
       state: fileSystems,
@@ -61,5 +61,5 @@ async function readLeftOutFileSystems(context: ReadContext): Promise<Fact<Readon
   const postponed = guests
     .filter(({ guest, agent }) => agent === 'spared' && gaps.problems.some(({ where }) => where.vmid === guest.vmid))
     .map(({ guest }) => ({ why: AGENT_SPARED, nodes: [guest.node], isLate: true }));
-  return { data, omissions: [...omissionsOf(gaps), ...postponed] };
+  return { data, factGaps: [...toFactGaps(gaps), ...postponed] };
 }

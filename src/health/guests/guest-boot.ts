@@ -29,7 +29,7 @@ export const startAtBootCheck = defineCheck({
   },
   needs: ['details'],
   uses: ['nodes', 'neighbours'],
-  quotesNothing: true,
+  isFreeOfLogText: true,
   // A guest that is off may be just what the finding warned of.
   unknown: ({ details }) =>
     [...details.values()].flatMap(({ guest, config }) =>

@@ -10,7 +10,7 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { hasLeftOverLock, isBackupLock } from '../../pve/tasks/left-over-lock.ts';
 import { taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, MINUTE } from '../../util/time/durations.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
@@ -75,7 +75,7 @@ export const guestConfigChecks: readonly Check[] = [
     command: 'ssh <node> <qm> listsnapshot <vmid>',
     needs: ['snapshots'],
     also: ['running'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: ({ snapshots: guests, running }) =>
       each(guests, ({ snapshots }, guest) => {
         const { vmid } = guest;
@@ -84,7 +84,7 @@ export const guestConfigChecks: readonly Check[] = [
           .map(({ name, state }) => ({ fault: name, evidence: `"${name}" in the ${state} state` }));
         if (running === undefined)
           return stuck.map((one) => ({ ...one, evidence: `${one.evidence}; its task may still be running` }));
-        if (running.some((task) => taskVmid(task) === vmid && does(task, 'snapshot', 'delete-snapshot'))) return undefined;
+        if (running.some((task) => taskVmid(task) === vmid && isTaskType(task, 'snapshot', 'delete-snapshot'))) return undefined;
         // The backup of a container takes a snapshot of its own.
         if (isBackupLock(guest) && !hasLeftOverLock(guest, running)) return undefined;
         return stuck.map((one) => ({
@@ -97,7 +97,7 @@ export const guestConfigChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G14',
     area: 'guests',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'info',
     what: 'Guest agent enabled but not responding',
     why: "its file systems aren't frozen for backups, and its IP addresses are unknown; if it used to respond, the VM may hang",
@@ -196,7 +196,7 @@ export const guestConfigChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G39',
     area: 'guests',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'warning',
     hasSeveralFaults: true,
     what: "Guest's VLAN is not allowed on its bridge",
@@ -286,7 +286,7 @@ export const guestConfigChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G34',
     area: 'guests',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'info',
     what: 'Running guest with every NIC disconnected',
     why: "it can't be reached over the network",

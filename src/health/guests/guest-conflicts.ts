@@ -9,7 +9,7 @@ import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { ownerOf } from '../../pve/storage/read-guest-volumes.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { usageOf } from './guest-intent.ts';
@@ -67,7 +67,7 @@ export const guestConflictChecks: readonly Check[] = [
     what: 'Duplicate IP address in guest configurations',
     why: 'connections reach the wrong guest or are interrupted',
     remark: 'give one of the guests another address',
-    next: see('search_inventory', 'query=<name>'),
+    next: suggestCall('search_inventory', 'query=<name>'),
     needs: ['details', 'peers'],
     uses: ['networks', 'sdn'],
     judge: ({ details, peers, ...wiring }) =>

@@ -8,7 +8,7 @@ import type { Severity } from '../../findings/severity.ts';
 import { fullness } from '../../pve/guests/read-agent.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck, whenFull } from '../engine/define-check.ts';
 import { withAmpleRoom } from '../storage/ample-room.ts';
 
@@ -57,7 +57,7 @@ export const guestFileSystemChecks: readonly Check[] = [
     headline: 'VM <label> is running out of disk space',
     why: 'services in the guest fail when it is full',
     remark: "delete what isn't needed inside the VM, or enlarge the disk and then its file system",
-    next: see('get_guest', 'vmid=<vmid>'),
+    next: suggestCall('get_guest', 'vmid=<vmid>'),
     needs: ['fileSystems'],
     thresholds: ['guest-disk-warning', 'guest-disk-critical'],
     judge: ({ fileSystems: guests }, by) =>

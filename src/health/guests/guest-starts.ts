@@ -12,8 +12,8 @@ import { isIsoImage } from '../../pve/guests/guest-disks.ts';
 import { type GuestConfig, hasHookScript } from '../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { does } from '../../pve/tasks/task-types.ts';
-import { see } from '../../util/words/phrase.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { eachConfig, type GuestFault, guestsWithDisk } from './each-guest.ts';
 import { leftOffFinding, startAtBootCheck } from './guest-boot.ts';
@@ -28,7 +28,7 @@ export const guestStartChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G22',
     area: 'guests',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'warning',
     hasSeveralFaults: true,
     atBoot: 'blocks a guest',
@@ -58,7 +58,7 @@ export const guestStartChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G24',
     area: 'guests',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'critical',
     hasSeveralFaults: true,
     isTransient: true,
@@ -117,7 +117,7 @@ export const guestStartChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G30',
     area: 'guests',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'critical',
     hasSeveralFaults: true,
     atBoot: 'clashes',
@@ -125,7 +125,7 @@ export const guestStartChecks: readonly Check[] = [
     headline: "VM <label> can't start",
     why: 'it lacks an ISO image, a device, memory or CPUs; while it is stopped, its backups can fail too',
     remark: 'eject the missing image, free the device, or give the VM no more memory and CPUs than its node has',
-    next: see('get_guest', 'vmid=<vmid>'),
+    next: suggestCall('get_guest', 'vmid=<vmid>'),
     needs: ['details', 'nodes'],
     also: ['missingImages', 'takenDevices', 'figures'],
     uses: ['jobs'],
@@ -153,7 +153,7 @@ export const guestStartChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G33',
     area: 'guests',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'info',
     atBoot: 'may matter',
     what: 'No disk in the boot order',
@@ -210,7 +210,7 @@ export const guestStartChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G37',
     area: 'guests',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'critical',
     hasSeveralFaults: true,
     isTransient: true,
@@ -218,7 +218,7 @@ export const guestStartChecks: readonly Check[] = [
     headline: 'Guest <label> is down',
     why: 'nobody has stopped it since its last start',
     remark: "find out from its tasks and its node's journal why it is down, then start it",
-    next: see('get_guest', 'vmid=<vmid>'),
+    next: suggestCall('get_guest', 'vmid=<vmid>'),
     needs: ['lastStarts', 'details'],
     also: ['leftOff'],
     judge: ({ lastStarts, details, leftOff = [] }, { now }) => [
@@ -227,7 +227,7 @@ export const guestStartChecks: readonly Check[] = [
         const ago = `${formatDuration(Math.max(0, now - start))} ago`;
         const on = onGuest(guest);
         if (why === undefined) {
-          const evidence = does({ type }, 'reboot')
+          const evidence = isTaskType({ type }, 'reboot')
             ? `it went down during or after a reboot ${ago}`
             : `started ${ago}; since then it was shut down from inside, crashed or was killed`;
           const severity = gradeOfDeath(guest, details.get(guest.vmid)?.config);

@@ -17,7 +17,7 @@ export const liveStatus = guestFact(
   {
     isOf: needsLiveStatus,
     keep: undefined,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'at once',
     readings: perGuest(({ guest: { status, uptime, vitals } }) => ({
       state: [status, uptime, vitals?.isMonitorSilent === false],
@@ -54,18 +54,18 @@ async function liveGuests({ once }: ReadContext): Promise<readonly Guest[]> {
 async function readUnconfirmed(context: ReadContext): Promise<Fact<true>> {
   const late = (await liveGuests(context)).filter((guest) => guest.vitals?.isMonitorSilent && !isFrozen(guest));
   const why = `QEMU didn't answer in time, so "running" is unconfirmed for ${shortList(late.map(({ vmid }) => vmid))}`;
-  return { data: true, omissions: late.length === 0 ? [] : [{ why, skipped: 'unable' }] };
+  return { data: true, factGaps: late.length === 0 ? [] : [{ why, skipped: 'unable' }] };
 }
 
 async function readClocksIfNeeded(context: ReadContext): Promise<Fact<PerNode<number>>> {
   const { nodes, clockAhead } = context.base.inventory;
   // The inventory's response has shown the clock of a single node.
-  if (nodes.length === 1) return { data: new Map(nodes.map(({ node }) => [node, clockAhead])), omissions: [] };
+  if (nodes.length === 1) return { data: new Map(nodes.map(({ node }) => [node, clockAhead])), factGaps: [] };
   const seemsOld = ({ vitals }: Guest): boolean =>
     vitals?.reportedAt !== undefined && Math.abs(vitals.readAt + clockAhead - vitals.reportedAt) >= LONG_SILENCE;
-  if (!(await liveGuests(context)).some(seemsOld)) return { data: new Map(), omissions: [] };
+  if (!(await liveGuests(context)).some(seemsOld)) return { data: new Map(), factGaps: [] };
   // An answer about one guest skips the clocks until it has found a fault, but this fault can't be found without them.
   const clocks = context.subject === undefined ? context.once(nodeFacts.clocks.read) : nodeFacts.clocks.read(context);
-  const { data = [], omissions } = await clocks;
-  return { data: new Map([...data].map(([node, { ahead = clockAhead }]) => [node, ahead])), omissions };
+  const { data = [], factGaps } = await clocks;
+  return { data: new Map([...data].map(([node, { ahead = clockAhead }]) => [node, ahead])), factGaps };
 }

@@ -6,7 +6,7 @@ import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { clusterFact, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
 import { guestsToScan } from '../engine/read-guests.ts';
-import { NO_READINGS } from '../engine/readings.ts';
+import { NO_PASS_EVIDENCE } from '../engine/readings.ts';
 import { IF_UNEXPLAINED } from '../engine/when.ts';
 
 const MAX_NEIGHBOURS = 12;
@@ -28,7 +28,7 @@ export function tenureOf({ node, uptime = 0 }: Guest, nodes: readonly Node[]): '
 export const neighbours = clusterFact('configurations of other running guests', MAX_NEIGHBOURS, readNeighbours, {
   keep: RECENT_S,
   when: IF_UNEXPLAINED,
-  readings: NO_READINGS,
+  readings: NO_PASS_EVIDENCE,
 });
 
 async function readNeighbours({ call, base, vmid }: ReadContext): Promise<Reading<ConfigScan['configs']>> {

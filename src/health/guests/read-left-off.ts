@@ -7,7 +7,7 @@ import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
 import { readTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { HOUR } from '../../util/time/durations.ts';
 
@@ -69,7 +69,7 @@ async function readOnNode(
 
 /** When the node's first task after that shutdown began. The node may have been off for long, or have rebooted again since. */
 function backAfter(stop: Task | undefined, around: readonly Task[]): number | undefined {
-  const { end = 0 } = around.find((task) => does(task, 'stop-all') && (task.start ?? 0) <= (stop?.start ?? 0)) ?? {};
+  const { end = 0 } = around.find((task) => isTaskType(task, 'stop-all') && (task.start ?? 0) <= (stop?.start ?? 0)) ?? {};
   return around.findLast(({ start = 0 }) => start > end)?.start;
 }
 

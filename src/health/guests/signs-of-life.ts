@@ -25,7 +25,7 @@ interface Silence {
  *
  * @param clockAhead how far the node's clock, which dates the reports, is ahead of ours; in seconds
  */
-export function silenceOf({ vitals, uptime = 0 }: Guest, clockAhead: number): Silence | undefined {
+export function balloonSilenceOf({ vitals, uptime = 0 }: Guest, clockAhead: number): Silence | undefined {
   if (vitals?.reportedAt === undefined) return undefined;
   const { readAt, reportedAt, disksIdle = 0 } = vitals;
   const seconds = readAt + clockAhead - reportedAt;

@@ -19,7 +19,7 @@ import { inMaintenance } from '../../pve/inventory/node-state.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { serviceVerdict } from '../../pve/inventory/read-services.ts';
 import { taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
@@ -48,7 +48,7 @@ export const haChecks: readonly Check[] = [
     remark:
       'fix what made it fail, then set the resource to disabled, which clears the error but stops the guest if it still runs, and start it again',
     command: 'ha-manager status',
-    next: see('get_guest', 'vmid=<vmid> shows any failed tasks, and why they failed'),
+    next: suggestCall('get_guest', 'vmid=<vmid> shows any failed tasks, and why they failed'),
     needs: ['ha'],
     judge: ({ ha: { status } }) => inStates(status, ['error']).map((r) => ({ ...stateOf(r), change: clearError(r) })),
   }),
@@ -57,7 +57,7 @@ export const haChecks: readonly Check[] = [
     area: 'ha',
     severity: 'critical',
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'HA resource being fenced or recovered',
     why: 'its node was lost, so the guest stays down until HA can start it on another node',
     remark: 'leave the guest to HA for a few minutes; if it stays down, make sure that another node can run it',
@@ -94,7 +94,7 @@ export const haChecks: readonly Check[] = [
     about: 'node',
     severity: 'critical',
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'HA LRM dead on a running node',
     headline: "HA's LRM is dead on <label>",
     why: 'HA can neither start nor stop anything there, and may fence the node',
@@ -114,7 +114,7 @@ export const haChecks: readonly Check[] = [
     about: 'node',
     severity: 'critical',
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'No working HA master',
     headline: 'HA has no working master',
     why: 'if a node fails, HA recovers nothing',
@@ -201,11 +201,11 @@ export const haChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PVE-H10',
-    quotesNothing: true,
+    isFreeOfLogText: true,
     area: 'ha',
     severity: 'warning',
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'HA resource unexpectedly stopped',
     headline: 'HA resource <label> is stopped, but should be running',
     why: 'its requested state is "started", but it isn\'t running',

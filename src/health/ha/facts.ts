@@ -7,12 +7,12 @@ import type { Recovery } from '../../models/placement/node-loss.ts';
 import { readHa } from '../../pve/ha/read-ha.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import { membership } from '../cluster/facts.ts';
-import { audited, type Facts, RECENT_S } from '../engine/define-fact.ts';
+import { type Facts, RECENT_S, sysAuditFact } from '../engine/define-fact.ts';
 import { IF_UNEXPLAINED, onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 
 export const haFacts = {
   /** This takes three requests, but one of them is already counted under `membership`. */
-  ha: audited(
+  ha: sysAuditFact(
     'HA status and rules',
     2,
     async ({ call }) => {
@@ -21,7 +21,7 @@ export const haFacts = {
     },
     {
       from: [membership],
-      quotesNothing: true,
+      isFreeOfLogText: true,
       when: ({ isClustered, isNode, guest }) => onlyIf((isClustered && isNode) || guest?.haState !== undefined),
       readings: {
         objects: ({ status }) => [
@@ -33,7 +33,7 @@ export const haFacts = {
     },
   ),
   /** The placement model. Most of its requests are those of other facts; each HA guest's configuration takes one more. */
-  placement: audited(
+  placement: sysAuditFact(
     'HA failover paths',
     4,
     async ({ call, base: { inventory }, node, vmid, judgeReplicas }) => {
@@ -51,7 +51,7 @@ export const haFacts = {
       node: 3,
       from: [membership],
       keep: RECENT_S,
-      quotesNothing: true,
+      isFreeOfLogText: true,
       when: whenToPlace,
       // Nothing is predicted for a guest that HA keeps stopped.
       readings: {

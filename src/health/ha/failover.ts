@@ -19,7 +19,7 @@ import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import { maintenanceText } from '../../pve/inventory/node-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck, type Undecided } from '../engine/define-check.ts';
 
 const HARDWARE: readonly Topic[] = ['host devices', 'devices', 'host drive'];
@@ -35,7 +35,7 @@ export const failoverChecks: readonly Check[] = [
     headline: "HA can't recover <label> if its node fails",
     why: 'if its node fails, it stays down or runs without its network',
     remark: 'give another node the storage, network and devices that the guest needs, and let its HA rules allow that node',
-    next: see('get_guest', 'vmid=<vmid> sections=migration'),
+    next: suggestCall('get_guest', 'vmid=<vmid> sections=migration'),
     needs: ['placement'],
     undecided: underUnknownRules,
     judge: ({ placement }) =>
@@ -56,7 +56,7 @@ export const failoverChecks: readonly Check[] = [
     headline: 'HA would start <label> from a stale replica',
     why: 'if its node fails, everything written since then is lost',
     remark: "get the guest's replication running again, and don't power off its node until the replica is current",
-    next: see('get_guest', 'vmid=<vmid> sections=replication'),
+    next: suggestCall('get_guest', 'vmid=<vmid> sections=replication'),
     needs: ['placement'],
     undecided: underUnknownRules,
     judge: ({ placement }) =>
@@ -73,7 +73,7 @@ export const failoverChecks: readonly Check[] = [
     what: "HA may pick a node where the guest can't run",
     headline: "HA may pick a node where <label> can't run",
     why: "HA doesn't look at disks, devices or networks when it picks a node",
-    next: see('get_guest', 'vmid=<vmid> sections=migration'),
+    next: suggestCall('get_guest', 'vmid=<vmid> sections=migration'),
     remark: 'restrict the guest to the nodes that can run it, with a strict rule or a restricted group',
     needs: ['placement'],
     undecided: underUnknownRules,
@@ -88,7 +88,7 @@ export const failoverChecks: readonly Check[] = [
     headline: 'The other nodes lack the memory for the HA guests of <label>',
     why: 'HA starts them anyway, and the other node may then kill guests',
     remark: 'add memory to the other nodes, give the guests less, or take the less important ones out of HA',
-    next: see('check_capacity', 'node=<node>'),
+    next: suggestCall('check_capacity', 'node=<node>'),
     needs: ['placement'],
     undecided: (facts) => underUnknownRules(facts, ({ node }) => onNode(node)),
     judge: ({ placement }) =>
@@ -103,7 +103,7 @@ export const failoverChecks: readonly Check[] = [
     headline: 'HA guest <label> is not on its preferred node',
     why: 'guests that were meant to run on different nodes may now fail together',
     remark: 'migrate the guest back once its preferred node can take it, or change its HA rule',
-    next: see('get_guest', 'vmid=<vmid> sections=migration'),
+    next: suggestCall('get_guest', 'vmid=<vmid> sections=migration'),
     needs: ['placement'],
     undecided: underUnknownRules,
     judge: ({ placement }) => straysOf(placement).map((stray) => ({ on: onGuest(stray.guest), evidence: describeStray(stray) })),
@@ -145,7 +145,7 @@ export const failoverChecks: readonly Check[] = [
     what: "Guest's VLAN missing on another node",
     why: 'Proxmox VE migrates the guest there without a warning, and it loses its network',
     remark: 'add the VLAN to the bridge on the other node before you migrate the guest there',
-    next: see('get_guest', 'vmid=<vmid> sections=migration'),
+    next: suggestCall('get_guest', 'vmid=<vmid> sections=migration'),
     needs: ['placement', 'details'],
     unknown: ({ details }) => [...details.values()].flatMap(({ guest }) => (isActive(guest) ? [] : onGuest(guest))),
     judge: ({ placement, details }) => {

@@ -33,7 +33,7 @@ export const replicationFacts = {
       const canReplicate = inventory.nodes.length > 1 && inventory.storages.some(({ plugin }) => plugin === 'zfspool');
       return withGaps(canReplicate ? await readReplicationJobs(call, inventory) : []);
     },
-    { quotesNothing: true, ...EXTRA },
+    { isFreeOfLogText: true, ...EXTRA },
   ),
   /** The logs of the jobs whose own error doesn't say why they fail. */
   replicationLogs: clusterFact(

@@ -11,7 +11,7 @@ import {
   runningFor,
 } from '../../pve/ha/replication-status.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { failureAdvice, lostSourceAdvice, RETRIED } from './replication-states.ts';
 
@@ -29,12 +29,12 @@ export const replicationChecks: readonly Check[] = [
     area: 'replication',
     severity: 'critical',
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'Replication failing',
     headline: 'Replication <label> is failing',
     why: 'the replica on the target node is missing or falling behind',
     remark: `read in the job's log what failed, and on which of the two nodes; ${RETRIED}`,
-    next: see('list_replication', 'job=<name>'),
+    next: suggestCall('list_replication', 'job=<name>'),
     needs: ['replication'],
     uses: ['replicationLogs', 'storageSettings'],
     thresholds: ['replication-intervals'],
@@ -62,18 +62,18 @@ export const replicationChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PVE-R02',
-    quotesNothing: true,
+    isFreeOfLogText: true,
     area: 'replication',
     severity: 'warning',
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'Replication behind schedule',
     headline: 'Replication <label> is behind schedule',
     why: 'after a failover, the guest would start with old data',
     remark: 'see whether another run holds it up, and make sure that both nodes are up and that pvescheduler runs',
     command: 'ssh <node> pvesr status; ssh <node> systemctl status pvescheduler',
     change: RUN_NOW,
-    next: see('list_replication', 'shows whether a run in progress delays job <name>'),
+    next: suggestCall('list_replication', 'shows whether a run in progress delays job <name>'),
     needs: ['replication'],
     thresholds: ['replication-intervals'],
     unknown: ({ replication }) => active(replication.jobs).flatMap((r) => (r.interval === undefined ? onJob(r) : [])),
@@ -99,7 +99,7 @@ export const replicationChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PVE-R03',
-    quotesNothing: true,
+    isFreeOfLogText: true,
     area: 'replication',
     severity: 'warning',
     isTransient: true,
@@ -119,7 +119,7 @@ export const replicationChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PVE-R04',
-    quotesNothing: true,
+    isFreeOfLogText: true,
     area: 'replication',
     severity: 'warning',
     hasSeveralFaults: true,
@@ -150,7 +150,7 @@ export const replicationChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PVE-R05',
-    quotesNothing: true,
+    isFreeOfLogText: true,
     area: 'replication',
     severity: 'warning',
     isTransient: true,

@@ -2,7 +2,7 @@ import { type Finding, onNode, onObject } from '../../findings/finding.ts';
 import type { Fault } from '../../logs/digest.ts';
 import { FAULTS } from '../../logs/faults.ts';
 import type { StorageMap } from '../../models/storage-map/storage-map.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { adviceOnFault } from './journal-advice.ts';
 import { diskFindings, faultKey, isOfDisk, whenText } from './journal-disks.ts';
@@ -22,10 +22,10 @@ export const journalChecks: readonly Check[] = [
     remark: "read the node's journal around that time, and remove the cause before it strikes again",
     // The kernel logs a thin pool's change of mode and a degraded array's start with the priority info.
     command: 'ssh <node> journalctl -t kernel --since yesterday --no-pager',
-    next: see('get_incident_timeline', 'node=<node> since=24h'),
+    next: suggestCall('get_incident_timeline', 'node=<node> since=24h'),
     needs: ['journal'],
     uses: ['storageMap'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: ({ journal, storageMap }, { now }) =>
       [...journal].flatMap(([node, logged]) => {
         const states = stateFindings(node, logged, storageMap, now);

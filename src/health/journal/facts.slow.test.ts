@@ -76,9 +76,9 @@ test('a list of disks for which no time is left is a gap', async () => {
     { node: 'pve1', faults: [{ kind: 'disk', device: 'sdx', vmid: undefined, count: 1, occasions: 1, first: 1, last: 1 }] },
   ] as const;
   const late = await withDisks({ ...call, remaining: () => 0 }, digests);
-  expect(late.omissions).toMatchObject([{ nodes: ['pve1'], isLate: true }]);
+  expect(late.factGaps).toMatchObject([{ nodes: ['pve1'], isLate: true }]);
   expect(late.data?.get('pve1')?.isLate).toBe(true);
-  expect((await withDisks(call, digests)).omissions).toEqual([]);
+  expect((await withDisks(call, digests)).factGaps).toEqual([]);
 });
 
 test('the overview reads no journal', async () => {

@@ -22,13 +22,13 @@ import {
   type Facts,
   nodesInScope,
   offlineOmissions,
-  omissionsOf,
   type PerNode,
   type ReadContext,
+  toFactGaps,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
-import type { Omission } from '../engine/missing-data.ts';
-import { COMPLETE, NO_READINGS } from '../engine/readings.ts';
+import type { FactGap } from '../engine/missing-data.ts';
+import { COMPLETE, NO_PASS_EVIDENCE } from '../engine/readings.ts';
 import { IF_WRONG } from '../engine/when.ts';
 import { taskFacts } from '../tasks/facts.ts';
 
@@ -69,9 +69,9 @@ export const journalFacts = {
   crashCauses: {
     from: [taskFacts.crashes],
     isLast: true,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'never',
-    readings: NO_READINGS,
+    readings: NO_PASS_EVIDENCE,
     read: readCrashCauses,
   },
 } as const satisfies Facts;
@@ -86,22 +86,22 @@ async function whyUnreadable(call: Call): Promise<string | undefined> {
 }
 
 async function readFaults(context: ReadContext): Promise<Fact<PerNode<LoggedFaults>>> {
-  const { data: digests, omissions } = await readLastDay(context, nodesInScope(context));
-  if (digests === undefined) return { data: undefined, omissions };
+  const { data: digests, factGaps } = await readLastDay(context, nodesInScope(context));
+  if (digests === undefined) return { data: undefined, factGaps };
   const logged = await withDisks(context.call, digests);
-  return unknownIfEmpty({ data: logged.data, omissions: [...offlineOmissions(context), ...omissions, ...logged.omissions] });
+  return unknownIfEmpty({ data: logged.data, factGaps: [...offlineOmissions(context), ...factGaps, ...logged.factGaps] });
 }
 
 export async function readLastDay({ call, brief }: ReadContext, wanted: readonly string[]): Promise<Fact<readonly NodeDigest[]>> {
-  if (brief === true) return { data: undefined, omissions: [{ why: 'check_health reads them', skipped: 'spared' }] };
+  if (brief === true) return { data: undefined, factGaps: [{ why: 'check_health reads them', skipped: 'spared' }] };
   const now = call.now() / 1000;
   const { data: digests, ...gaps } = await readLastDayDigests(call, wanted);
-  const omissions = [...omissionsOf({ ...gaps, coverage: 'complete' }), ...digests.flatMap((digest) => unreadPart(digest, now))];
-  const accountedFor = new Set([...digests.map(({ node }) => node), ...omissions.flatMap(({ nodes = [] }) => nodes)]);
+  const factGaps = [...toFactGaps({ ...gaps, coverage: 'complete' }), ...digests.flatMap((digest) => unreadPart(digest, now))];
+  const accountedFor = new Set([...digests.map(({ node }) => node), ...factGaps.flatMap(({ nodes = [] }) => nodes)]);
   const late = gaps.hidden.length > 0 ? [] : wanted.filter((node) => !accountedFor.has(node));
   if (late.length > 0)
-    omissions.push({ why: 'the other checks left no time; check=N18 reads them', nodes: late, skipped: 'unable', isLate: true });
-  return { data: digests, omissions };
+    factGaps.push({ why: 'the other checks left no time; check=N18 reads them', nodes: late, skipped: 'unable', isLate: true });
+  return { data: digests, factGaps };
 }
 
 async function readCrashCauses({ call, base, brief, once }: ReadContext): Promise<Fact<readonly CrashCause[]>> {
@@ -122,7 +122,7 @@ async function readCrashCauses({ call, base, brief, once }: ReadContext): Promis
     const wasFenced = signs.some(({ step }) => step === 'watchdog' || (step === 'quorum' && usesHa));
     return [{ node, boot, problems, wasQuiet: logged.wasQuiet === true, wasFenced }];
   });
-  return { data: (await Promise.all(causes)).flat(), omissions: [] };
+  return { data: (await Promise.all(causes)).flat(), factGaps: [] };
 }
 
 /** Adds the list of a node's disks where a fault concerns one. */
@@ -156,12 +156,12 @@ export async function withDisks(
         },
       ]),
     ),
-    omissions: left.length === 0 ? [] : [{ why, what: 'disks', nodes: left, isLate: true }],
+    factGaps: left.length === 0 ? [] : [{ why, what: 'disks', nodes: left, isLate: true }],
   };
 }
 
 /** How much a node logs changes from day to day, so a report mustn't take a shorter reach for lost visibility. */
-function unreadPart({ node, from, isWhole }: NodeDigest, now: number): readonly Omission[] {
+function unreadPart({ node, from, isWhole }: NodeDigest, now: number): readonly FactGap[] {
   // A journal that is kept in memory is whole, but begins at the last boot.
   const isShort = now - from < DAY - HOUR;
   if (isWhole && !isShort) return [];

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { digestOfRows, NOW, type Row } from '../../../test/support/digest.ts';
 import { factsOf } from '../../../test/support/health-facts.ts';
 import { applyEntries, NO_OBJECTS } from '../../findings/accepting.ts';
-import { checkContext, type Found } from '../../findings/check.ts';
+import { type CheckFinding, checkContext } from '../../findings/check.ts';
 import { currentFindingsOf } from '../../findings/current-findings.ts';
 import { parseDisks } from '../../pve/nodes/read-disks.ts';
 import { hasNews, newsOf } from '../../report/compare/news.ts';
@@ -49,14 +49,14 @@ function rowsAt(ago: number, step: Step): readonly Row[] {
   return [step].flat().map((line, at) => [ago - at / 10, /^\w+\[/.test(line) ? line : `kernel: ${line}`]);
 }
 
-function foundIn(journal: Pick<ReturnType<typeof digestOfRows>, 'faults' | 'histories'>, now = NOW): readonly Found[] {
+function foundIn(journal: Pick<ReturnType<typeof digestOfRows>, 'faults' | 'histories'>, now = NOW): readonly CheckFinding[] {
   const findings =
     check.judge(factsOf({ journal: new Map([['n1', { ...journal, disks }]]) }), checkContext(now * 1000, {})) ?? [];
   return findings.map((finding) => ({ check, finding, severity: finding.severity ?? check.severity }));
 }
 
 /** The steps are an hour apart, and the last one was an hour ago. */
-function foundAfter(steps: readonly Step[]): readonly Found[] {
+function foundAfter(steps: readonly Step[]): readonly CheckFinding[] {
   return foundIn(digestOfRows(steps.flatMap((step, at) => rowsAt((steps.length - at) * HOUR, step))));
 }
 

@@ -11,9 +11,9 @@ import {
   type Fact,
   type Facts,
   nodesInScope,
-  omissionsOf,
   type PerNode,
   type ReadContext,
+  toFactGaps,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import { COMPLETE, perNode } from '../engine/readings.ts';
@@ -22,19 +22,19 @@ import { onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 export const networkFacts = {
   zones: {
     what: 'SDN zones and VNets',
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'at once',
     readings: { objects: (zones: Inventory['networks']) => zones.map(({ node, status }) => ({ name: node, state: status })) },
     read: async ({ call, base }: ReadContext) => {
       // The cluster silently leaves out zones that the token can't see.
       const needs = (await call.rights.has('SDN.Audit', '/sdn')) ? undefined : { privilege: 'SDN.Audit', path: '/sdn' };
-      return unknownIfEmpty({ data: base.inventory.networks, omissions: needs === undefined ? [] : [denied(needs)] });
+      return unknownIfEmpty({ data: base.inventory.networks, factGaps: needs === undefined ? [] : [denied(needs)] });
     },
   },
   networks: {
     what: 'node network configuration',
     node: 1,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ({ isNode, parts }) => onlyIf(isNode || parts.network !== undefined),
     readings: perNode<NodeNetwork>(({ interfaces }) => ({ state: interfaces.length > 0 })),
     read: readNetworks,
@@ -48,19 +48,19 @@ export const networkFacts = {
       const { zones, vnets } = data;
       return { data: zones === undefined || vnets === undefined ? undefined : { zones, vnets }, ...gaps };
     },
-    { quotesNothing: true, when: ifBridgeIsUnlisted, readings: COMPLETE },
+    { isFreeOfLogText: true, when: ifBridgeIsUnlisted, readings: COMPLETE },
   ),
 } as const satisfies Facts;
 
 /** The API silently omits bridges that the token can't see, so also report what may be hidden on each node. */
 async function readNetworks(context: ReadContext): Promise<Fact<PerNode<NodeNetwork>>> {
   const hidden: Gaps[] = [];
-  const { data, omissions } = await askNodes(context, nodesInScope(context), async (node) => {
+  const { data, factGaps } = await askNodes(context, nodesInScope(context), async (node) => {
     const { data, ...gaps } = await readNodeNetwork(context.call, node);
     hidden.push(gaps);
     return data;
   });
-  return { data, omissions: [...omissions, ...omissionsOf(mergeGaps(...hidden))] };
+  return { data, factGaps: [...factGaps, ...toFactGaps(mergeGaps(...hidden))] };
 }
 
 /** A bridge that its node doesn't list may be a VNet. */

@@ -9,7 +9,7 @@ import { CRASH_SPAN } from '../../pve/tasks/read-crashes.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { isoDay } from '../../util/time/typed-times.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
 import type { CrashCause } from '../journal/facts.ts';
 
@@ -52,16 +52,16 @@ export const nodeChecks: readonly Check[] = [
   limitCheck({
     id: 'PVE-N03',
     area: 'nodes',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'warning',
     isTransient: true,
     gauge: 'cpu',
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'High CPU usage on a node',
     headline: 'Node <label> has high CPU usage',
     why: 'its guests slow each other down',
     remark: 'find the busiest guests, and limit or move them',
-    next: see('list_guests', 'node=<node> sort=cpu shows the busiest guests'),
+    next: suggestCall('list_guests', 'node=<node> sort=cpu shows the busiest guests'),
     needs: ['figures'],
     uses: ['cpuUse'],
     limits: ['cpu-warning'],
@@ -77,7 +77,7 @@ export const nodeChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-N06',
     area: 'nodes',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'warning',
     isTransient: true,
     what: 'Load higher than the CPUs can handle',
@@ -102,10 +102,10 @@ export const nodeChecks: readonly Check[] = [
   limitCheck({
     id: 'PVE-N07',
     area: 'nodes',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'warning',
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'High IO delay on a node',
     headline: 'Node <label> has a high IO delay',
     why: 'disk latency slows down every guest on the node',
@@ -246,7 +246,7 @@ export const nodeChecks: readonly Check[] = [
     why: 'it crashed, lost power, or was reset or fenced, and its guests stopped in the middle of their work',
     remark: 'read the end of the journal before that boot; if it just stops, suspect the power, the memory or a watchdog',
     command: 'ssh <node> journalctl -b -1 -n 50',
-    next: see('get_incident_timeline', 'node=<node> since=7d'),
+    next: suggestCall('get_incident_timeline', 'node=<node> since=7d'),
     needs: ['crashes'],
     uses: ['crashCauses'],
     judge: ({ crashes, crashCauses = [] }, { now }) =>

@@ -1,7 +1,7 @@
 /** Facts about the state of each node. */
 
 import { shareOf, sum } from '../../answer/units.ts';
-import { type Inventory, type Node, withAges } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, markStaleNodes, type Node } from '../../pve/inventory/read-inventory.ts';
 import { readServices } from '../../pve/inventory/read-services.ts';
 import { isBuiltIn, readCertificates, readUsesAcme } from '../../pve/maintenance/read-certificates.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
@@ -15,7 +15,7 @@ import {
   denied,
   derivedFact,
   type Fact,
-  type FactEntry,
+  type FactDefinition,
   type Facts,
   type FactUse,
   nodeFact,
@@ -27,21 +27,21 @@ import {
   staleOmissions,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
-import type { Omission } from '../engine/missing-data.ts';
-import { EXTRA, NO_READINGS, NODE_SETTINGS, perNode } from '../engine/readings.ts';
+import type { FactGap } from '../engine/missing-data.ts';
+import { EXTRA, NO_PASS_EVIDENCE, NODE_SETTINGS, perNode } from '../engine/readings.ts';
 import { IF_CLOCK, IF_INFRASTRUCTURE, ifWithNode, ofNode } from '../engine/when.ts';
 
 const history = nodeFact('node histories', (call, node) => readMetrics(call, { kind: 'node', node }, 'hour'), {
-  quotesNothing: true,
+  isFreeOfLogText: true,
   ...SOURCE_ONLY,
 });
 const nodeStatus = nodeFact('node swap and load', readNodeStatus, {
-  quotesNothing: true,
+  isFreeOfLogText: true,
   when: ifWithNode,
   readings: perNode(({ swap, load, cpus }) => ({ memory: [swap.used, swap.total], load: shareOf(load[2], cpus) })),
 });
 const certificates = nodeFact('certificates', readCertificates, {
-  quotesNothing: true,
+  isFreeOfLogText: true,
   when: 'at once',
   readings: perNode((list) => ({ state: list.length > 0, age: list.map(({ notAfter }) => notAfter) })),
 });
@@ -49,7 +49,7 @@ const certificates = nodeFact('certificates', readCertificates, {
 export const nodeFacts = {
   /** Nodes that report CPU, memory and root file system usage. */
   figures: {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'at once',
     readings: {
       mustList: 'node',
@@ -59,7 +59,7 @@ export const nodeFacts = {
     read: readFigures,
   },
   services: nodeFact('system services', readServices, {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     // The list of services holds one of the node's three workers for seconds. The time service is in doubt only if the
     // cluster's clock differs from ours too.
     when: (subject) => ofNode(subject, isClockOff(subject.inventory.clockAhead) ? IF_CLOCK : IF_INFRASTRUCTURE),
@@ -70,14 +70,14 @@ export const nodeFacts = {
   }),
   certificates,
   /** Whether ACME is set up, for the nodes that have a certificate of their own. */
-  usesAcme: { what: 'ACME settings', node: 1, from: [certificates], quotesNothing: true, ...EXTRA, read: readAcme },
+  usesAcme: { what: 'ACME settings', node: 1, from: [certificates], isFreeOfLogText: true, ...EXTRA, read: readAcme },
   clocks: nodeFact('clocks', readNodeClock, {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: (subject) => ofNode(subject, subject.isClustered ? IF_CLOCK : IF_INFRASTRUCTURE),
     readings: perNode(({ aheadOfEntry, timezone }) => ({ state: [aheadOfEntry, timezone] })),
   }),
   versions: nodeFact('installed versions', readNodeVersions, {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'at once',
     readings: perNode(({ packages }) => ({ state: packages.some(({ installed }) => installed !== undefined) })),
   }),
@@ -85,16 +85,16 @@ export const nodeFacts = {
   /** Averaged over the last hour, because the value in a node's status depends on which API worker handles the request. */
   ioWait: hourlyMean('iowait', { when: ifWithNode, readings: perNode((mean) => ({ state: mean })) }),
   /** Averaged over the last hour. */
-  cpuUse: hourlyMean('cpu', { when: ifWithNode, readings: NO_READINGS }),
+  cpuUse: hourlyMean('cpu', { when: ifWithNode, readings: NO_PASS_EVIDENCE }),
   /** Costs nothing more, because it comes from the same response as `history`. */
   zfsCaches: clusterFact('ZFS caches', 0, (context) => readZfsCaches(context.call, nodesInScope(context)), {
     from: [history],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ifWithNode,
-    readings: NO_READINGS,
+    readings: NO_PASS_EVIDENCE,
   }),
   dns: nodeFact('name servers', readDns, {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: (subject) => ofNode(subject, IF_INFRASTRUCTURE),
     readings: NODE_SETTINGS,
   }),
@@ -105,7 +105,7 @@ async function readFigures(context: ReadContext): Promise<Fact<readonly Node[]>>
   const asked = inventory.nodes.filter((n) => nodesInScope(context).includes(n.node));
   const withoutMetrics = asked
     .filter((n) => !n.hasMetrics)
-    .map(({ node, reports }): Omission => {
+    .map(({ node, reports }): FactGap => {
       const needs = { privilege: 'Sys.Audit', path: `/nodes/${node}` };
       return reports ? denied(needs, [node]) : { why: `${node} reports no data`, nodes: [node] };
     });
@@ -114,7 +114,7 @@ async function readFigures(context: ReadContext): Promise<Fact<readonly Node[]>>
   const statuses = isStale ? (await context.once(nodeStatus.read)).data : undefined;
   const data = measured.flatMap((n) => (n.reportedAgo === undefined ? n : (withOwnFigures(n, statuses?.get(n.node)) ?? [])));
   const unread = staleOmissions(measured.filter(({ node }) => statuses?.has(node) !== true));
-  return unknownIfEmpty({ data, omissions: [...offlineOmissions(context), ...withoutMetrics, ...unread] });
+  return unknownIfEmpty({ data, factGaps: [...offlineOmissions(context), ...withoutMetrics, ...unread] });
 }
 
 /** Replaces stale figures with those that the node itself reports. A full root disk is one reason for pvestatd to stall. */
@@ -129,7 +129,7 @@ export async function readAgedInventory({ call, base, wanted, once }: ReadContex
   if (!wanted.includes(nodeStatus)) return base.inventory;
   const { data = [] } = await once(nodeStatus.read);
   const uptimes = [...data].flatMap(([node, { uptime }]) => (uptime === undefined ? [] : [[node, uptime] as const]));
-  return withAges(call.session, base.inventory, new Map(uptimes));
+  return markStaleNodes(call.session, base.inventory, new Map(uptimes));
 }
 
 interface HourlyMean {
@@ -138,7 +138,10 @@ interface HourlyMean {
   readonly minutes: number;
 }
 
-function hourlyMean(series: string, use: FactUse<PerNode<HourlyMean | undefined>>): FactEntry<PerNode<HourlyMean | undefined>> {
+function hourlyMean(
+  series: string,
+  use: FactUse<PerNode<HourlyMean | undefined>>,
+): FactDefinition<PerNode<HourlyMean | undefined>> {
   const mean = (values: readonly number[]) =>
     values.length === 0 ? undefined : { share: sum(values) / values.length, minutes: values.length };
   return derivedFact(

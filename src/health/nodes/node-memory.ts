@@ -11,11 +11,11 @@ export const nodeMemoryChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-N01',
     area: 'nodes',
-    bearsOnRunning: true,
+    affectsRunningGuest: true,
     severity: 'critical',
     isTransient: true,
     gauge: 'memory',
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'Node low on memory',
     headline: 'Node <label> is low on memory',
     why: 'guests start swapping, or the kernel kills one',

@@ -39,7 +39,7 @@ export const nodeServiceChecks: readonly Check[] = [
     area: 'nodes',
     severity: 'critical',
     hasSeveralFaults: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'Core service not running',
     why: 'what it does has stopped on the node, such as scheduled backups, HA or status reports',
     remark: "find out why the service was stopped, then start it under the node's System",

@@ -7,7 +7,7 @@ import { type Condition, conditionText, expressionText, plainValue, unknownIn } 
 import type { NotificationMatcher, Notifications } from '../../pve/tasks/read-notifications.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck, type Undecided } from '../engine/define-check.ts';
@@ -120,7 +120,7 @@ export const notificationChecks: readonly Check[] = [
     remark: 'add a matcher that passes on errors under Datacenter > Notifications',
     needs: ['notifications'],
     also: ['jobs', 'replication', 'guests'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     undecided: (facts) => [
       ...withUnknownMode(facts.jobs ?? [], (job) => backupFailure(job).fault),
       ...failuresIn(facts).flatMap((failure) =>
@@ -162,7 +162,7 @@ export const notificationChecks: readonly Check[] = [
     },
     needs: ['notifications', 'jobs'],
     uses: ['failedRuns'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     undecided: ({ jobs }) => withUnknownMode(jobs, ({ id }) => id),
     judge: ({ notifications, jobs, failedRuns }) =>
       jobs
@@ -206,9 +206,9 @@ export const notificationChecks: readonly Check[] = [
     why: "the node's own mail server is the only notification target, so failures go unnoticed",
     remark: 'fix what Postfix reports, often its relay, or add another target under Datacenter > Notifications, and send a test',
     command: 'ssh <node> journalctl -t postfix/smtp -t postfix/local --since yesterday --no-pager',
-    next: see('get_incident_timeline', 'node=<node> service=postfix since=24h'),
+    next: suggestCall('get_incident_timeline', 'node=<node> service=postfix since=24h'),
     needs: ['journal', 'onlyLocalMail'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: ({ journal, onlyLocalMail }) => {
       if (!onlyLocalMail) return [];
       return [...journal].flatMap(([node, { stuckMail }]) => {

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { finds } from '../../../test/support/findings.ts';
-import type { Unchecked } from '../engine/missing-data.ts';
+import type { CheckGap } from '../engine/missing-data.ts';
 import { hiddenData, missingData } from './data-names.ts';
 
 const check = finds('D01', 'disks', 'warning');
-const gap = (part: Partial<Unchecked>): Unchecked => ({ check, why: '', whole: false, what: 'disks', isUnread: false, ...part });
+const gap = (part: Partial<CheckGap>): CheckGap => ({ check, why: '', whole: false, what: 'disks', isUnread: false, ...part });
 const datastore = (name: string, server = 'a') => [{ server, datastore: name }];
 
-test.each<[Partial<Unchecked>[], string[]]>([
+test.each<[Partial<CheckGap>[], string[]]>([
   [[{ isUnread: true, nodes: ['n1'] }], ['disks']],
   [[{ nodes: ['n1'] }, { nodes: ['n2', 'n1'] }], ['disks (n1, n2)']],
   [[{ nodes: ['n1'], places: [{ node: 'n1', storage: 'nas' }] }], ['disks (nas)']],
@@ -18,7 +18,7 @@ test.each<[Partial<Unchecked>[], string[]]>([
   expect(missingData(gaps.map(gap))).toEqual(names);
 });
 
-test.each<Partial<Unchecked>>([{}, { needs: { privilege: 'VM.Audit', path: '/vms' } }])(
+test.each<Partial<CheckGap>>([{}, { needs: { privilege: 'VM.Audit', path: '/vms' } }])(
   'no places are named if the data may be missing elsewhere too: %j',
   (anywhere) => {
     expect(missingData([gap({ nodes: ['n1'] }), gap(anywhere)])).toEqual(['disks (partly)']);

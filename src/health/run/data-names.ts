@@ -4,19 +4,19 @@ import { counted, shortList } from '../../answer/units.ts';
 import type { Where } from '../../api/reading.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
-import type { Unchecked } from '../engine/missing-data.ts';
+import type { CheckGap } from '../engine/missing-data.ts';
 
 const MAX_NAMED = 3;
 /** Only this list has no name of its own. */
 export const INVENTORY = 'nodes, guests or storages';
 
 /** For a `Hidden:` line, which goes on with the privilege and its paths. */
-export function hiddenData(hidden: readonly Unchecked[]): string {
+export function hiddenData(hidden: readonly CheckGap[]): string {
   return shortList(unique(hidden.map(({ what = INVENTORY }) => what)), MAX_NAMED);
 }
 
 /** One name for each kind of data, in their order: `certificates`, `backups on storages (nas)`, `2 datastores (cold, usb)`. */
-export function missingData(unchecked: readonly Unchecked[]): readonly string[] {
+export function missingData(unchecked: readonly CheckGap[]): readonly string[] {
   // All kinds of data are missing from a datastore that can't be read, so it stands for them.
   const kinds = groupBy(unchecked, (gap) => (isInDatastores(gap) ? DATASTORES : gap.what));
   return [...kinds].flatMap(([what, same]) => {
@@ -27,11 +27,11 @@ export function missingData(unchecked: readonly Unchecked[]): readonly string[] 
 
 const DATASTORES = Symbol('datastores');
 
-function isInDatastores({ places }: Unchecked): boolean {
+function isInDatastores({ places }: CheckGap): boolean {
   return places?.every(({ datastore }) => datastore !== undefined) === true;
 }
 
-function datastoresOf(gaps: readonly Unchecked[]): string {
+function datastoresOf(gaps: readonly CheckGap[]): string {
   const places = gaps.flatMap(({ places = [] }) => places);
   const isOneServer = unique(places.map(({ server }) => server)).length === 1;
   const names = unique(places.map(({ server, datastore }) => (isOneServer ? datastore : `${datastore} on ${server}`) ?? ''));
@@ -40,7 +40,7 @@ function datastoresOf(gaps: readonly Unchecked[]): string {
     : `${counted(names.length, 'datastore')} (${shortList(names, MAX_NAMED)})`;
 }
 
-function withPlaces(what: string, gaps: readonly Unchecked[]): string {
+function withPlaces(what: string, gaps: readonly CheckGap[]): string {
   if (gaps.every(({ isUnread }) => isUnread)) return what;
   const places = gaps.map(placesOf);
   if (places.some(({ length }) => length === 0)) return `${what} (partly)`;
@@ -48,7 +48,7 @@ function withPlaces(what: string, gaps: readonly Unchecked[]): string {
 }
 
 /** Empty if it can't be told where the data is missing. */
-function placesOf({ places, nodes = [], needs }: Unchecked): readonly string[] {
+function placesOf({ places, nodes = [], needs }: CheckGap): readonly string[] {
   const named = places?.flatMap(placeName) ?? [];
   if (named.length > 0) return named;
   const [, kind, id] = needs?.path.split('/') ?? [];

@@ -9,7 +9,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
 import { outageOf } from '../../pve/inventory/outage.ts';
 import { readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
-import { type Inventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, staleInventoryGaps } from '../../pve/inventory/read-inventory.ts';
 import type { FactName } from '../all-facts.ts';
 import { budgetFor, NO_BUDGET, wholeBudget } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';
@@ -75,8 +75,8 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
     skipped,
   });
   const { verdict, acceptedFault } = shownTo(call, { verdict: judged, acceptedFault: fault });
-  const gaps = mergeGaps(base.guests, base.storages, reportGaps(inventory));
-  const observed = brokenIn([...Object.values(facts).flatMap(({ omissions }) => omissions), ...gaps.problems]);
+  const gaps = mergeGaps(base.guests, base.storages, staleInventoryGaps(inventory));
+  const observed = brokenIn([...Object.values(facts).flatMap(({ factGaps }) => factGaps), ...gaps.problems]);
   const inFocus = { ...inventory, nodes: inventory.nodes.filter((n) => n.node === host || n.lacksCorosync) };
   const blind = (await lacksPrivileges(call, base)) ? [NO_PRIVILEGES] : [];
   const outages = request.isAboutAll

@@ -182,7 +182,7 @@ describe('checks that were not run', () => {
   const needs = { privilege: 'Sys.Audit', path: '/' };
 
   test('checks that lack the same privilege share a row and a Hidden line', () => {
-    const refused = { data: undefined, omissions: [denied(needs)] };
+    const refused = { data: undefined, factGaps: [denied(needs)] };
     const { unchecked, run, total } = judge(['PVE-Q01', 'PVE-H01', 'PVE-H02'], {
       ...given({}),
       membership: refused,
@@ -196,7 +196,7 @@ describe('checks that were not run', () => {
   test('no data is named on two Hidden lines, and no privilege that the answer names already', () => {
     const [check = expect.unreachable()] = judge(['PVE-Q01'], {
       ...given({}),
-      membership: { data: undefined, omissions: [denied(needs)] },
+      membership: { data: undefined, factGaps: [denied(needs)] },
     }).unchecked;
     const gap = (what: string, path: string) => ({ ...check, what, needs: { privilege: 'VM.Audit', path } });
     const unchecked = [gap('a', '/vms/100'), gap('a', '/vms/101'), gap('b', '/vms/101'), gap('c', '/vms/102')];
@@ -209,13 +209,13 @@ describe('checks that were not run', () => {
 
   test('a check runs partly if some nodes are missing, and a node that is down is the reason for its own errors', () => {
     const clocks = new Map([['n1', { timezone: 'UTC', time: NOW, ahead: 0, aheadOfEntry: 0 }]]);
-    const omissions = [
+    const factGaps = [
       ...['n2', 'n3'].map((name) => denied({ ...needs, path: `/nodes/${name}` }, [name])),
       { why: 'Node n4 cannot be asked for this', nodes: ['n4'], kind: 'node-unreachable' as const },
     ];
     const { unchecked, run } = judge(['PVE-N11'], {
       ...given({ nodes: [node('n1'), node('n4', { status: 'offline' })] }),
-      clocks: { data: clocks, omissions },
+      clocks: { data: clocks, factGaps },
     });
     expect(run).toHaveLength(1);
     expect(uncheckedRows(unchecked)).toEqual([
@@ -242,10 +242,10 @@ describe('checks that were not run', () => {
   test('a check that compares nodes is not run if only one node was read', () => {
     const versions = new Map([['n1', { manager: '9', runningKernel: '6', newestKernel: '6', packages: [] }]]);
     const why = 'only n1 was asked';
-    const facts = { ...given({ nodes: [node('n1'), node('n2')] }), versions: { data: versions, omissions: [] } };
+    const facts = { ...given({ nodes: [node('n1'), node('n2')] }), versions: { data: versions, factGaps: [] } };
     const { run, total, unchecked } = judge(['PVE-V01', 'PVE-V03'], {
       ...facts,
-      everyNode: { data: undefined, omissions: [{ why, skipped: 'asked' }] },
+      everyNode: { data: undefined, factGaps: [{ why, skipped: 'asked' }] },
     });
     expect([run.length, total]).toEqual([1, 2]);
     expect(unchecked).toMatchObject([{ whole: true, why, skipped: 'asked', check: { id: 'PVE-V01' } }]);

@@ -5,7 +5,7 @@ import type { GuestIdentity } from '../../config/settings.ts';
 import type { ClusterMarks } from '../../findings/accepted-cluster.ts';
 import { isOtherGuest } from '../../findings/accepting.ts';
 import { creationTimeOf } from '../../models/backups/read-creation-times.ts';
-import { type Call, remembering } from '../../pve/api/call.ts';
+import { type Call, withCache } from '../../pve/api/call.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { parseClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
@@ -25,7 +25,7 @@ export async function readClusterMarks(
   inventory: Inventory,
   meant: ReadonlyMap<number, GuestIdentity> = new Map(),
 ): Promise<ClusterMarks> {
-  const lasting = remembering(call, HOUR * 1000);
+  const lasting = withCache(call, HOUR * 1000);
   const [{ identity, addresses }, guests] = await Promise.all([
     readNames(lasting, inventory),
     readGuests(lasting, inventory, meant),

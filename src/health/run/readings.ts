@@ -1,13 +1,7 @@
 /** Collects the evidence for a pass: which objects the checks' facts list, and which of their readings are missing. */
 
 import type { CheckContext } from '../../findings/check.ts';
-import {
-  EVERY_OBJECT,
-  type FactReadings,
-  type ListedObject,
-  type ObjectReadings,
-  READING_NAMES,
-} from '../../findings/readings.ts';
+import { EVERY_OBJECT, type FactValues, type ListedObject, type ObjectValues, READING_NAMES } from '../../findings/readings.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { entryOf, type FactName, type HealthFacts } from '../all-facts.ts';
@@ -18,7 +12,7 @@ interface Around {
   readonly guests: readonly Guest[];
 }
 
-export function readingsOf(checks: readonly Check[], around: Around, by: CheckContext): readonly FactReadings[] {
+export function readingsOf(checks: readonly Check[], around: Around, by: CheckContext): readonly FactValues[] {
   // A check's findings are about the objects of its first fact.
   const needs = checks.flatMap(({ id, needs, mustList }) =>
     needs.map((fact, index) => ({ id, fact, mustList: index === 0 ? (mustList ?? entryOf(fact).readings.mustList) : undefined })),
@@ -32,13 +26,13 @@ export function readingsOf(checks: readonly Check[], around: Around, by: CheckCo
   return [...ofFacts, ...checks.flatMap((check) => unknownTo(check, around.facts, by))];
 }
 
-function objectsIn(fact: FactName, { facts, guests }: Around): readonly ObjectReadings[] {
+function objectsIn(fact: FactName, { facts, guests }: Around): readonly ObjectValues[] {
   const { data } = facts[fact];
   if (data === undefined) return [{ name: EVERY_OBJECT, state: undefined }];
   return entryOf(fact).readings.objects(data, { guests, storages: facts.storages.data ?? [] });
 }
 
-function withMissing(object: ObjectReadings): ListedObject {
+function withMissing(object: ObjectValues): ListedObject {
   const { name, device, faults } = object;
   return { name, device, faults, missing: READING_NAMES.filter((reading) => reading in object && isMissing(object[reading])) };
 }
@@ -48,7 +42,7 @@ function isMissing(value: unknown): boolean {
   return value === undefined || value === false || value === 'unknown';
 }
 
-function unknownTo(check: Check, facts: HealthFacts, by: CheckContext): readonly FactReadings[] {
+function unknownTo(check: Check, facts: HealthFacts, by: CheckContext): readonly FactValues[] {
   const targets = [...check.unknown(facts, by), ...check.undecided(facts).map(({ on }) => on)];
   const objects = targets.map(({ name, device }): ListedObject => ({ name, device, missing: ['state'] }));
   return objects.length === 0 ? [] : [{ checks: [check.id], objects }];

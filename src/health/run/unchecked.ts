@@ -11,13 +11,13 @@ import { unique } from '../../util/collections/unique.ts';
 import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import { withSources } from '../engine/define-fact.ts';
-import { hasFailed, type Omission, type Unchecked } from '../engine/missing-data.ts';
+import { type CheckGap, type FactGap, hasFailed } from '../engine/missing-data.ts';
 import { idRanges } from './id-ranges.ts';
 
-export function uncheckedOf(checks: readonly Check[], facts: HealthFacts): readonly Unchecked[] {
+export function uncheckedOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const down = new Map((facts.nodes.data ?? []).filter((n) => !isReachable(n)).map((n) => [n.node, stateText(n)]));
   // All errors from a node that is down have the same cause.
-  const blamed = (omission: Omission): Omission => {
+  const blamed = (omission: FactGap): FactGap => {
     const [node = '', another] = omission.nodes ?? [];
     const status = another === undefined && omission.needs === undefined ? down.get(node) : undefined;
     return status === undefined ? omission : { why: `${node} is ${status}`, nodes: [node], isDown: true };
@@ -27,8 +27,8 @@ export function uncheckedOf(checks: readonly Check[], facts: HealthFacts): reado
     const missing = check.needs.filter((name) => facts[name].data === undefined);
     // A check that wasn't run at all must not also be listed as partly run.
     return (missing.length > 0 ? missing : [...check.needs, ...check.also]).flatMap((name) => {
-      const { data, omissions } = facts[name];
-      return (data === undefined && omissions.length === 0 ? [{ why: 'not reported' }] : omissions)
+      const { data, factGaps } = facts[name];
+      return (data === undefined && factGaps.length === 0 ? [{ why: 'not reported' }] : factGaps)
         .map(blamed)
         .filter(({ skipped }) => skipped !== 'absent')
         .map(({ what = nameOf(name), ...omission }) => ({
@@ -49,17 +49,17 @@ export function undecidedOf(
   checks: readonly Check[],
   facts: HealthFacts,
   isInFocus: (on: FindingTarget) => boolean,
-): readonly Unchecked[] {
+): readonly CheckGap[] {
   return checks.flatMap((check) => {
     const reasons = check.undecided(facts).flatMap(({ on, why }) => (isInFocus(on) ? why : []));
     return unique(reasons).map(
-      (why): Unchecked => ({ check, why, what: UNKNOWN_RULES, skipped: 'unable', whole: false, isUnread: true }),
+      (why): CheckGap => ({ check, why, what: UNKNOWN_RULES, skipped: 'unable', whole: false, isUnread: true }),
     );
   });
 }
 
 /** The failed reads of data that the checks can do without. It can still decide a finding's name or grade. */
-export function unsureOf(checks: readonly Check[], facts: HealthFacts): readonly Unchecked[] {
+export function unsureOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const failed = optionalGapsOf(checks, facts).filter((omission) => hasFailed(omission) || omission.isDown === true);
   return [...failed, ...unsureOfFailover(checks, facts)];
 }
@@ -71,13 +71,13 @@ export function withheldFrom(checks: readonly Check[], facts: HealthFacts): read
   return [...byData].map(([id, same]) => ({ id, checks: unique(same.map(({ check }) => check.id)) }));
 }
 
-function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly Unchecked[] {
+function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const optional = checks.map((check) => ({ ...check, needs: [], also: check.uses }));
   return uncheckedOf(optional, facts);
 }
 
 /** While a node is down, where HA could start a guest is judged without it, also for the guests of the other nodes. */
-function unsureOfFailover(checks: readonly Check[], facts: HealthFacts): readonly Unchecked[] {
+function unsureOfFailover(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const ofSetUp = checks.filter(({ needs, isTransient }) => needs.includes('placement') && isTransient !== true);
   const down = (facts.nodes.data ?? []).filter((node) => !isReachable(node));
   return ofSetUp.flatMap((check) =>
@@ -90,19 +90,19 @@ function nameOf(name: FactName): string | undefined {
 }
 
 /** Whether trouble could hide behind this omission. Something that doesn't apply hides nothing. */
-export function hidesProblem({ skipped, whole }: Unchecked): boolean {
+export function hidesProblem({ skipped, whole }: CheckGap): boolean {
   return skipped !== 'asked' || whole;
 }
 
 /** Names the data that the same missing privileges hide. */
-type Label = (hidden: readonly Unchecked[]) => string;
+type Label = (hidden: readonly CheckGap[]) => string;
 
 /**
  * Reports missing privileges as `hidden` and failed reads as `problems`.
  *
  * @param told the missing privileges that the answer names already
  */
-export function gapsOf(unchecked: readonly Unchecked[], label: Label, told: readonly Hidden[] = []): Gaps {
+export function gapsOf(unchecked: readonly CheckGap[], label: Label, told: readonly Hidden[] = []): Gaps {
   const problems = unchecked.flatMap(({ needs, kind, skipped, nodes, why, about, problem }): ReadProblem[] => {
     if (needs !== undefined || kind === undefined || skipped !== undefined) return [];
     if (problem?.where.node !== undefined && kind !== 'node-unreachable') return [problem];
@@ -114,7 +114,7 @@ export function gapsOf(unchecked: readonly Unchecked[], label: Label, told: read
 }
 
 /** Each kind of data is named once, together with those that need the same privileges. */
-function hiddenOf(unchecked: readonly Unchecked[], label: Label, told: readonly Hidden[]): readonly Hidden[] {
+function hiddenOf(unchecked: readonly CheckGap[], label: Label, told: readonly Hidden[]): readonly Hidden[] {
   const known = new Set(told.map(requirementText));
   const denied = unchecked.flatMap(({ needs, ...gap }) => (needs === undefined ? [] : [{ ...gap, needs }]));
   const unlisted = denied.filter(({ needs }) => !known.has(requirementText(needs)));
@@ -138,14 +138,14 @@ export function explainedBy(clause: string, gaps: Gaps): Gaps {
 }
 
 /** Whether the answer's outages, problems or missing privileges already give the reason. */
-export function isReportedElsewhere({ needs, kind, isDown }: Unchecked): boolean {
+export function isReportedElsewhere({ needs, kind, isDown }: CheckGap): boolean {
   return isDown === true || needs !== undefined || kind !== undefined;
 }
 
 /** Builds one row for each reason. */
-export function uncheckedRows(unchecked: readonly Unchecked[]) {
+export function uncheckedRows(unchecked: readonly CheckGap[]) {
   // The same privilege missing on several nodes is one reason.
-  const reasonOf = ({ needs, nodes, why }: Unchecked): string =>
+  const reasonOf = ({ needs, nodes, why }: CheckGap): string =>
     needs !== undefined && nodes !== undefined ? `needs ${privilegesText(needs)}` : String(why);
   const rows = [...groupBy(unchecked, (u) => `${u.whole} ${reasonOf(u)}`).values()].map((same) => {
     const nodes = [...new Set(same.flatMap(({ nodes = [] }) => nodes))].sort();

@@ -58,7 +58,7 @@ export const storageChecks: readonly Check[] = [
     area: 'storage',
     severity: 'critical',
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'Storage not reachable',
     headline: "Storage <label> can't be reached",
     why: 'guests and jobs that use it stop or fail',
@@ -67,7 +67,7 @@ export const storageChecks: readonly Check[] = [
     command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager; pvesh get /storage/<storage>',
     needs: ['storages'],
     uses: ['allGuests', 'storageMap', 'jobs', 'workingJobs', 'absences'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     reads: [],
     judge: (facts) => {
       const { storages, storageMap } = facts;
@@ -111,7 +111,7 @@ export const storageChecks: readonly Check[] = [
     severity: 'critical',
     hasSeveralFaults: true,
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: 'Shared storage unreachable from some nodes',
     headline: "Some nodes can't reach the shared storage <label>",
     why: "guests that use it stop on those nodes, and can't start there or migrate to them",

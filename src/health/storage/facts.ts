@@ -35,7 +35,7 @@ const FORECAST_S = 300;
 
 const { jobs } = backupFacts;
 const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call), {
-  quotesNothing: true,
+  isFreeOfLogText: true,
   ...LISTING,
 });
 
@@ -60,7 +60,7 @@ const fillings = clusterFact(
     node: 4,
     from: [definitions],
     keep: FORECAST_S,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ofStorage,
     readings: perStorage((all: readonly StorageForecast[], { storage, nodes }) => {
       const trend = all.find((one) => one.storage.storage === storage && one.storage.nodes[0] === nodes[0])?.forecast?.trend;
@@ -73,7 +73,7 @@ export const storageFacts = {
   /** The inventory's storages plus the disabled ones, which appear only in the storage definitions. */
   storages: onlineOnly({
     from: [definitions],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'at once',
     readings: perStorage((_, { state, used, total }) => ({
       state,
@@ -81,8 +81,8 @@ export const storageFacts = {
       space: state === 'available' && shareOf(used, total),
     })),
     async read(context: ReadContext) {
-      const { data, omissions } = await context.once(definitions.read);
-      return { data: mergeStorages(context.base.inventory, data ?? []), omissions };
+      const { data, factGaps } = await context.once(definitions.read);
+      return { data: mergeStorages(context.base.inventory, data ?? []), factGaps };
     },
   }),
   definitions,
@@ -106,7 +106,7 @@ export const storageFacts = {
   containerOutlooks: detailOnly(
     clusterFact('history of full containers', MAX_CONTAINER_HISTORIES, readFullContainers, {
       keep: FORECAST_S,
-      quotesNothing: true,
+      isFreeOfLogText: true,
       ...SOURCE_ONLY,
     }),
   ),
@@ -118,7 +118,7 @@ export const storageFacts = {
     node: 4,
     disturbs: 'storages',
     keep: RECENT_S,
-    quotesNothing: true,
+    isFreeOfLogText: true,
     // It hangs on a dead mount.
     when: 'never',
     readings: STORAGE_STATE,
@@ -127,7 +127,7 @@ export const storageFacts = {
   replicas: completeOnly(
     clusterFact('replication jobs', 1, ({ call, base }) => readReplication(call, base.inventory, undefined), {
       node: 1,
-      quotesNothing: true,
+      isFreeOfLogText: true,
       ...EXTRA,
     }),
   ),

@@ -14,7 +14,7 @@ export const silentStorageChecks: readonly Check[] = [
     severity: 'critical',
     hasSeveralFaults: true,
     isTransient: true,
-    mayPass: true,
+    recheckBeforeAlert: true,
     what: "Storage doesn't answer",
     headline: "Storage <label> doesn't answer",
     why: 'guests and jobs that use it hang; the cluster goes on calling it available for about five minutes',
@@ -22,7 +22,7 @@ export const silentStorageChecks: readonly Check[] = [
     command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager',
     needs: ['silentStorages'],
     uses: ['definitions'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: ({ silentStorages, definitions }) => silentStorages.map((silent) => findingFor(silent, definitions)),
   }),
 ];

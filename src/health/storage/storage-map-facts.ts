@@ -23,7 +23,7 @@ export const storageMapFacts = {
   /** A part that couldn't be read is left out, so the map is for `uses`: it adds to a finding, and proves no absence. */
   storageMap: {
     from: [definitions, zfsPools, volumeGroups, details, membership, networks],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     ...EXTRA,
     read: readMap,
   },
@@ -55,7 +55,7 @@ async function readMap(context: ReadContext): Promise<Fact<StorageMap>> {
     volumeGroups: groups.data,
     addresses: addressesByNode(members.data?.members, interfaces),
   };
-  return { data, omissions: defined.omissions };
+  return { data, factGaps: defined.factGaps };
 }
 
 async function readAddresses(context: ReadContext): Promise<Reading<GuestAddresses>> {

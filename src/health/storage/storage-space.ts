@@ -27,7 +27,7 @@ import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck, whenFull } from '../engine/define-check.ts';
 import { disksOf } from '../guests/each-guest.ts';
@@ -113,7 +113,7 @@ export const storageSpaceChecks: readonly Check[] = [
     headline: 'Storage <label> will soon be full',
     why: "at the last month's rate it runs out of space; guests on it then stop, and backups fail",
     remark: 'find out what is growing, and free or add space before that date',
-    next: see('check_capacity', 'storage=<storage>'),
+    next: suggestCall('check_capacity', 'storage=<storage>'),
     needs: ['fillings', 'nodes'],
     uses: ['definitions'],
     thresholds: ['forecast-warning', 'forecast-critical'],
@@ -232,7 +232,7 @@ export const storageSpaceChecks: readonly Check[] = [
     what: 'Disks that no guest uses',
     headline: 'Storage <label> holds disks that no guest uses',
     why: 'they take up space, and a leftover copy makes a migration to its node fail',
-    next: see('list_storage_content', 'storage=<storage>'),
+    next: suggestCall('list_storage_content', 'storage=<storage>'),
     remark:
       "make sure that no snapshot or other cluster uses them, and that none holds a guest's newest data; then delete those that you don't need",
     stake: 'other',

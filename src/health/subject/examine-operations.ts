@@ -1,7 +1,7 @@
 /** Runs the health checks on what a task, a replication job or HA uses, which can be on several nodes. */
 
 import { capGaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
-import type { Judged } from '../../findings/check.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { type Needs, needsOfGuest } from '../../models/needs/needs.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -60,7 +60,7 @@ function joined(examinations: readonly SubjectExamination[], home: string): Exam
 }
 
 /** Worst first. A finding about a shared storage or the cluster is made for each node. */
-export function distinctFindings(findings: readonly Judged[]): readonly Judged[] {
+export function distinctFindings(findings: readonly RankedFinding[]): readonly RankedFinding[] {
   const same = groupBy(findings, ({ check, finding }) => `${check.id} ${finding.on.name} ${finding.fault}`);
   return groupsOf([...same.values()].map(([first]) => first)).flatMap(({ members }) => members);
 }

@@ -1,7 +1,7 @@
 /** Runs the health checks on a list of storages. While their figures show nothing wrong, only the pools under them are read. */
 
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
-import { checkContext, type Judged } from '../../findings/check.ts';
+import { checkContext, type RankedFinding } from '../../findings/check.ts';
 import { type Dependencies, readDependencies } from '../../models/needs/read-dependencies.ts';
 import type { WriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -21,7 +21,7 @@ import { readAcceptedEntries } from '../run/read-accepted.ts';
 import { compareAdvice } from '../run/select-checks.ts';
 import { distinctFindings, examineOperations } from './examine-operations.ts';
 import { type Examined, poolFacts } from './examine-subject.ts';
-import { readWithLoggedStates } from './logged-states.ts';
+import { readStoragesWithJournalFaults } from './logged-states.ts';
 import { isAbout } from './subject.ts';
 import { storagesAffectedBy, writeStopsOf } from './write-stops.ts';
 
@@ -75,7 +75,7 @@ export async function examineStorages(
 ): Promise<Reading<ExaminedStorages>> {
   const { storages, silent = [], node } = list;
   const nodesOf = (storage: Storage) => storage.nodes.filter((name) => (node ?? name) === name);
-  const concerns = (found: Judged, storage: Storage, from: string): boolean =>
+  const concerns = (found: RankedFinding, storage: Storage, from: string): boolean =>
     isAbout(found, { kind: 'storage', name: storage.storage, node: from, isOnRoot: isOnRoot(storage, inventory.nodes) });
   // A node that hangs on a storage has few workers left.
   const canBeAsked = (name: string): boolean =>
@@ -85,7 +85,7 @@ export async function examineStorages(
   const pools = await readPools(call, inventory, available, unique(available.flatMap(nodesOf)).filter(canBeAsked));
   const [verdict, logged] = await Promise.all([
     screen(call, inventory, list, pools.data),
-    readWithLoggedStates(call, pools.data),
+    readStoragesWithJournalFaults(call, pools.data),
   ]);
   const screened = distinctFindings(verdict.findings);
   const findings = screened.filter((found) => storages.some((one) => nodesOf(one).some((from) => concerns(found, one, from))));
@@ -149,7 +149,7 @@ async function screen(
   const needed = new Set([...AT_HAND].filter((name) => hasCeph || !OF_CEPH.includes(name)));
   const scope = { ...focus, base, subject, deep: false, budget: NO_BUDGET, advice: compareAdvice([], undefined) };
   const outlooks = [...(free ?? [])].map(([storage, bytes]) => ({ storage, free: bytes, forecast: undefined }));
-  const live = { silentStorages: { data: silent, omissions: [] }, fillings: { data: outlooks, omissions: [] } };
+  const live = { silentStorages: { data: silent, factGaps: [] }, fillings: { data: outlooks, factGaps: [] } };
   const [{ facts }, { entries: acceptances }] = await Promise.all([
     readHealthFacts(call, needed, scope, { ...poolFacts(pools), ...live }),
     readAcceptedEntries(call, inventory),

@@ -1,19 +1,19 @@
 /** Runs the health checks on one guest, node, task or storage, and on what it rests on. No answer about one thing has another judge. */
 
 import { attempt, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
-import { checkContext, type Judged } from '../../findings/check.ts';
+import { checkContext, type RankedFinding } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { type Dependencies, readDependencies } from '../../models/needs/read-dependencies.ts';
-import { type Call, impatient } from '../../pve/api/call.ts';
+import { type Call, failingFast } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import { guestCoverage, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';
 import { NO_BUDGET } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { Fact, HealthBase, PerNode } from '../engine/define-fact.ts';
-import type { Unchecked } from '../engine/missing-data.ts';
+import type { CheckGap } from '../engine/missing-data.ts';
 import { readHealthFacts } from '../engine/read-facts.ts';
-import { awaitsSymptom, isDue, type SubjectOutline, type Symptom } from '../engine/when.ts';
+import { awaitsSymptom, isDue, type SubjectOutline, type SuspectedCause } from '../engine/when.ts';
 import { causeChecksOf, factsOf, type HealthVerdict, judgeHealth } from '../run/judge.ts';
 import { readAcceptedEntries } from '../run/read-accepted.ts';
 import { compareAdvice } from '../run/select-checks.ts';
@@ -26,9 +26,9 @@ export interface SubjectExamination {
   readonly subject: Subject;
   readonly dependencies: readonly JudgedDependency[];
   /** Those that haven't been accepted, worst first. */
-  readonly findings: readonly Judged[];
+  readonly findings: readonly RankedFinding[];
   readonly accepted: HealthVerdict['accepted'];
-  readonly symptoms: readonly Symptom[];
+  readonly symptoms: readonly SuspectedCause[];
   /** Whether it has any symptom. */
   readonly isWrong: boolean;
   /** The checks that ran. */
@@ -38,7 +38,7 @@ export interface SubjectExamination {
   /** What couldn't be read of its storages, pools and network. */
   readonly dependencyGaps: Gaps;
   /** What the checks tried to read, and couldn't. `uncheckedGaps` words it. */
-  readonly unchecked: readonly Unchecked[];
+  readonly unchecked: readonly CheckGap[];
 }
 
 export type Examined = Pick<SubjectExamination, 'subject' | 'dependencies' | 'findings' | 'isWrong'> &
@@ -48,7 +48,7 @@ export type Examined = Pick<SubjectExamination, 'subject' | 'dependencies' | 'fi
 const FREE: readonly FactName[] = ['nodes', 'guests', 'storageMap', 'cpuUse'];
 /** Without these, a fault in any part of Ceph would concern every subject. */
 const PLACING: readonly FactName[] = ['cephPools', 'cephParts'];
-export const NOT_READ: Fact<never> = { data: undefined, omissions: [{ why: 'not needed for this answer', skipped: 'asked' }] };
+export const NOT_READ: Fact<never> = { data: undefined, factGaps: [{ why: 'not needed for this answer', skipped: 'asked' }] };
 
 /**
  * A first look runs the checks with the facts that they can't do without, and each new symptom adds those that can explain it.
@@ -59,7 +59,7 @@ export async function examineSubject(
   inventory: Inventory,
   subject: Subject,
 ): Promise<Reading<SubjectExamination>> {
-  const call = impatient(wholeCall);
+  const call = failingFast(wholeCall);
   const [dependencies, { entries: acceptances }, sees] = await Promise.all([
     readDependencies(assumingFullView(wholeCall), inventory, subject.needs),
     readAcceptedEntries(call, inventory),
@@ -81,7 +81,7 @@ export async function examineSubject(
     return { ...verdict, unchecked, findings: verdict.findings.filter((found) => concerns(found, subject, list)) };
   }
 
-  async function look(symptoms: readonly Symptom[]): Promise<HealthVerdict & Pick<SubjectExamination, 'symptoms'>> {
+  async function look(symptoms: readonly SuspectedCause[]): Promise<HealthVerdict & Pick<SubjectExamination, 'symptoms'>> {
     const skipped = FACT_NAMES.filter((name) => !(name in known) && !isDue(entryOf(name).when, outline, symptoms));
     const checks = checksFor(subject).filter((check) => essentialFacts(check).every((name) => !skipped.includes(name)));
     const needed = [...FREE, ...PLACING, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
@@ -161,7 +161,7 @@ export function poolFacts(byNode: ReadonlyMap<string, Dependencies>): Partial<He
       const data = pick(parts);
       return data === undefined ? [] : [[node, data] as const];
     });
-    return read.length === 0 ? NOT_READ : { data: new Map(read), omissions: [] };
+    return read.length === 0 ? NOT_READ : { data: new Map(read), factGaps: [] };
   }
   return {
     zfsPools: factOf(({ zfs }) => zfs),
@@ -196,5 +196,5 @@ async function readFacts(call: Call, names: readonly FactName[], { base, subject
     subject: { storages: needs.storages, isFirstLook },
   };
   // `withOtherGuests` fills in the peers.
-  return (await readHealthFacts(call, new Set(names), scope, { ...given, peers: { data: [], omissions: [] } })).facts;
+  return (await readHealthFacts(call, new Set(names), scope, { ...given, peers: { data: [], factGaps: [] } })).facts;
 }

@@ -1,13 +1,13 @@
 /** Once something is wrong, the other guests' configurations show who else it hurts, and who has the same address or disk. */
 
 import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
-import type { Judged } from '../../findings/check.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ConfigScan, readableGuests, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
-import { FULLY_CHECKED, omissionsOf } from '../engine/define-fact.ts';
+import { FULLY_CHECKED, toFactGaps } from '../engine/define-fact.ts';
 import { factsOf } from '../run/judge.ts';
 import { isFault, type Subject } from './subject.ts';
 
@@ -17,7 +17,7 @@ export const MAX_OTHER_GUESTS = 30;
 type Configs = ConfigScan['configs'];
 
 /** The guests whose configurations these checks need, if any. */
-export function otherGuestsFor(checks: readonly Check[], findings: readonly Judged[], inventory: Inventory) {
+export function otherGuestsFor(checks: readonly Check[], findings: readonly RankedFinding[], inventory: Inventory) {
   const guests = readableGuests(inventory);
   if (factsOf(checks).has('peers')) return guests;
   const graded = findings.filter((found) => checks.some((check) => check === found.check && gradesByUsers(check)));
@@ -33,7 +33,7 @@ function gradesByUsers(check: Check): boolean {
 }
 
 /** A node's disks, pools and local space serve only its own guests. */
-function canUse({ node }: Guest, { check, finding: { on } }: Judged, { storages }: Inventory): boolean {
+function canUse({ node }: Guest, { check, finding: { on } }: RankedFinding, { storages }: Inventory): boolean {
   const isShared = storages.some(({ storage, shared }) => shared && storage === on.storage);
   const isLocal = check.area === 'disks' || (check.gauge === 'space' && !isShared);
   return !isLocal || (on.node ?? node) === node;
@@ -66,6 +66,6 @@ export function withOtherGuests(facts: HealthFacts, others: Reading<Configs>): H
     ...facts,
     details: { ...details, data: new Map(all.map((detail) => [detail.guest.vmid, detail])) },
     storageMap: { ...storageMap, data: map },
-    peers: { data: [], omissions: omissionsOf(others) },
+    peers: { data: [], factGaps: toFactGaps(others) },
   };
 }

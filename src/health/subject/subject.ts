@@ -1,6 +1,6 @@
 /** The one thing that an answer is about, and which checks and findings concern it. */
 
-import type { Area, CheckInfo, Found } from '../../findings/check.ts';
+import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { CLUSTER, type FindingTarget, vmidsOf } from '../../findings/finding.ts';
 import type { Dependency } from '../../models/needs/dependencies.ts';
@@ -10,7 +10,7 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { healthChecks } from '../all-checks.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
-import type { Symptom } from '../engine/when.ts';
+import type { SuspectedCause } from '../engine/when.ts';
 
 export interface Subject {
   /** What it rests on. A task or a storage has nothing else. */
@@ -20,7 +20,7 @@ export interface Subject {
   /** True if it is the node itself. */
   readonly isNode?: boolean | undefined;
   /** What the answer has seen besides the checks' findings, such as a failed task. */
-  readonly symptoms?: readonly Symptom[] | undefined;
+  readonly symptoms?: readonly SuspectedCause[] | undefined;
   /** The facts that the answer has read in its own way. It reports their gaps itself. */
   readonly known?: Partial<HealthFacts> | undefined;
   /** For a guest's failover. It is passed in, because it examines storages as subjects. */
@@ -70,22 +70,22 @@ export function isOfInfrastructure({ area, about }: CheckInfo): boolean {
 }
 
 /** Whether something is broken or about to break, as opposed to a missing backup or another safeguard. */
-export function isFault({ finding, check, severity }: Found): boolean {
+export function isFault({ finding, check, severity }: CheckFinding): boolean {
   const stake = finding.stake ?? check.stake;
   return severity !== 'info' && !FAILOVER.has(check) && (stake === 'service' || stake === 'data');
 }
 
 /** Whether a fault stops or slows what depends on its object. Lost redundancy doesn't, however grave it is. */
-export function hinders(found: Found): boolean {
+export function hinders(found: CheckFinding): boolean {
   const { check, finding } = found;
   if (!isFault(found)) return false;
   return (
-    finding.stopsWrites !== undefined || finding.hindersIo === true || check.bearsOnRunning === true || OUTAGES.has(check.id)
+    finding.stopsWrites !== undefined || finding.hindersIo === true || check.affectsRunningGuest === true || OUTAGES.has(check.id)
   );
 }
 
 /** Ceph lies under almost everything, so its findings explain nothing about a subject whose I/O they leave alone. */
-export function isBackground(found: Found, subject: Subject): boolean {
+export function isBackground(found: CheckFinding, subject: Subject): boolean {
   if (found.check.area !== 'ceph' || hinders(found) || isOwn(found, subject)) return false;
   const isAboutStorages = subject.guest === undefined && subject.isNode !== true;
   // A pool's space is its storage's.
@@ -93,18 +93,18 @@ export function isBackground(found: Found, subject: Subject): boolean {
 }
 
 /** Whether a fault is a reason to look closer. A storage that is filling up, for one, leaves its guests healthy. */
-export function isPressing(found: Found, subject: Subject): boolean {
+export function isPressing(found: CheckFinding, subject: Subject): boolean {
   if (!isFault(found) || isBackground(found, subject)) return false;
   return subject.guest === undefined || isOwn(found, subject) || found.severity === 'critical' || hinders(found);
 }
 
 /** Whether a backup or a replica that should have been made wasn't. The cause can be a service of the node. */
-function isOverdue({ check, severity }: Found): boolean {
+function isOverdue({ check, severity }: CheckFinding): boolean {
   return severity !== 'info' && check.stake === 'copy' && check.isTransient === true;
 }
 
 /** Undefined if the finding is no reason to read further. */
-export function symptomOf(found: Found, subject: Subject): Symptom | undefined {
+export function symptomOf(found: CheckFinding, subject: Subject): SuspectedCause | undefined {
   if (isOverdue(found)) return 'infrastructure';
   if (!isPressing(found, subject)) return undefined;
   const { id, area, gauge } = found.check;
@@ -114,12 +114,16 @@ export function symptomOf(found: Found, subject: Subject): Symptom | undefined {
 }
 
 /** Whether a finding is about the subject itself, or a part of it. One about a pool also names the guests on it, but isn't theirs. */
-export function isOwn({ finding: { on }, check }: Found, { guest, isNode = false, needs }: Subject): boolean {
+export function isOwn({ finding: { on }, check }: CheckFinding, { guest, isNode = false, needs }: Subject): boolean {
   if (guest === undefined) return isNode && (on.node ?? on.runsOn) === needs.node;
   return on.vmid === guest.vmid || (!INFRASTRUCTURE.has(check.area) && vmidsOf(on).includes(guest.vmid));
 }
 
-export function concerns(found: Found, { guest, isNode = false, needs }: Subject, dependencies: readonly Dependency[]): boolean {
+export function concerns(
+  found: CheckFinding,
+  { guest, isNode = false, needs }: Subject,
+  dependencies: readonly Dependency[],
+): boolean {
   const { on } = found.finding;
   if (guest !== undefined && vmidsOf(on).includes(guest.vmid)) return true;
   if (isNode && (on.node !== undefined || on.nodes !== undefined)) return isOn(on, needs.node);
@@ -128,7 +132,7 @@ export function concerns(found: Found, { guest, isNode = false, needs }: Subject
 }
 
 /** Whether a finding is about one of the things that the subject rests on. */
-export function isAbout(found: Found, { kind, name, node = '', devices = [], isOnRoot, storage }: Dependency): boolean {
+export function isAbout(found: CheckFinding, { kind, name, node = '', devices = [], isOnRoot, storage }: Dependency): boolean {
   const { on, fault } = found.finding;
   const { area } = found.check;
   if (kind === 'Ceph')

@@ -1,16 +1,16 @@
 import { inSentence } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, truncationGaps, unreadGaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { isNews, type Unchecked } from '../engine/missing-data.ts';
+import { type CheckGap, isUnexpectedGap } from '../engine/missing-data.ts';
 import { hiddenData, INVENTORY, missingData } from '../run/data-names.ts';
 import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../run/unchecked.ts';
 
 /** What the checks couldn't read, besides what the answer reports already. */
-export function uncheckedGaps(unchecked: readonly Unchecked[], told: Gaps): Gaps {
+export function uncheckedGaps(unchecked: readonly CheckGap[], told: Gaps): Gaps {
   const lacking = new Set(
     [...told.hidden, ...told.problems.flatMap(({ needs }) => needs ?? [])].map(({ privilege }) => privilege),
   );
-  const isTold = ({ places = [], broken, needs, kind, nodes = [] }: Unchecked): boolean =>
+  const isTold = ({ places = [], broken, needs, kind, nodes = [] }: CheckGap): boolean =>
     (needs !== undefined && lacking.has(needs.privilege)) ||
     told.problems.some(
       (problem) =>
@@ -22,7 +22,7 @@ export function uncheckedGaps(unchecked: readonly Unchecked[], told: Gaps): Gaps
     (one) => [undefined, 'spared'].includes(one.skipped) && one.isByDesign !== true && !isTold(one),
   );
   const unexplained = unreported.filter((one) => !isReportedElsewhere(one));
-  const [news, usual] = [unexplained.filter((one) => isNews(one)), unexplained.filter((one) => !isNews(one))];
+  const [news, usual] = [unexplained.filter((one) => isUnexpectedGap(one)), unexplained.filter((one) => !isUnexpectedGap(one))];
   const rules = unique(unchecked.filter(({ what }) => what === UNKNOWN_RULES).map(({ why }) => String(why)));
   return mergeGaps(
     unreadGaps(rules.length > 0, inSentence(rules, 'and', 2)),
@@ -32,6 +32,6 @@ export function uncheckedGaps(unchecked: readonly Unchecked[], told: Gaps): Gaps
   );
 }
 
-function namesOf(unchecked: readonly Unchecked[]): string {
+function namesOf(unchecked: readonly CheckGap[]): string {
   return inSentence(missingData(unchecked)) || `${INVENTORY} (${inSentence(unique(unchecked.map(({ why }) => String(why))))})`;
 }

@@ -1,6 +1,6 @@
 /** Whether a storage takes writes. Proxmox VE calls it available as long as it reports its size, whatever has happened beneath it. */
 
-import type { Found } from '../../findings/check.ts';
+import type { CheckFinding } from '../../findings/check.ts';
 import { type Dependency, dependenciesOf } from '../../models/needs/dependencies.ts';
 import type { Dependencies } from '../../models/needs/read-dependencies.ts';
 import { STOPPED_STATES, stopOf, type WriteStop } from '../../models/storage/write-stop.ts';
@@ -15,7 +15,7 @@ export interface JudgedDependency extends Dependency {
  *
  * @param findings the accepted ones too, because accepting a fault doesn't end it
  */
-export function withWriteStops(dependencies: Dependencies, findings: readonly Found[]): readonly JudgedDependency[] {
+export function withWriteStops(dependencies: Dependencies, findings: readonly CheckFinding[]): readonly JudgedDependency[] {
   const stops = writeStopsOf(dependencies, findings);
   return dependencies.list.map((one) => {
     const writeStop = one.kind === 'storage' ? stopOf({ storage: one.name, nodes: [one.node ?? ''] }, stops) : undefined;
@@ -23,7 +23,7 @@ export function withWriteStops(dependencies: Dependencies, findings: readonly Fo
   });
 }
 
-export function writeStopsOf(dependencies: Dependencies, findings: readonly Found[]): readonly WriteStop[] {
+export function writeStopsOf(dependencies: Dependencies, findings: readonly CheckFinding[]): readonly WriteStop[] {
   return findings.flatMap((found) => {
     const extent = found.finding.stopsWrites;
     if (extent === undefined) return [];
@@ -32,7 +32,10 @@ export function writeStopsOf(dependencies: Dependencies, findings: readonly Foun
 }
 
 /** The active storages that a finding is about, or that rest on what it is about. */
-export function storagesAffectedBy(found: Found, { list, parts }: Dependencies): readonly Pick<WriteStop, 'storage' | 'node'>[] {
+export function storagesAffectedBy(
+  found: CheckFinding,
+  { list, parts }: Dependencies,
+): readonly Pick<WriteStop, 'storage' | 'node'>[] {
   return list.flatMap(({ kind, name, node, isMissing }) => {
     if (kind !== 'storage' || node === undefined || isMissing === true) return [];
     const beneath = dependenciesOf({ node, storages: [name], withoutNode: true }, parts);

@@ -4,14 +4,14 @@ import { type Cause, type Finding, onNode, onObject, related, sameFault } from '
 import { shortenError } from '../../logs/error-line.ts';
 import { refusedPlace } from '../../models/backups/history/build-history.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
-import { newestTaskFirst, runsSince, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { hadStartedBy, newestTaskFirst, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { type Streak, streaksOf } from '../../pve/tasks/streaks.ts';
 import { failedAsOne, type GuestOutcome } from '../../pve/tasks/task-failure.ts';
-import { actionName, does, isBackupJob, locksOf, movesData } from '../../pve/tasks/task-types.ts';
+import { actionName, isMultiGuestBackup, isTaskType, locksOf, movesData } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { HOUR } from '../../util/time/durations.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';
 import { backupErrorsCheck } from '../backups/backup-errors.ts';
 import { onJob } from '../backups/judged-backups.ts';
@@ -47,7 +47,7 @@ export const taskChecks: readonly Check[] = [
     what: 'Tasks failed in the last 24 h',
     why: 'a backup, start or migration may not have happened',
     remark: "read why in the task's log, remove the cause, and run the task again if it is still needed",
-    next: see('list_recent_tasks', 'node=<node> state=failed since=24h'),
+    next: suggestCall('list_recent_tasks', 'node=<node> state=failed since=24h'),
     needs: ['ended'],
     uses: ['latestTasks', 'taskCauses', 'guestOutcomes', 'guests', 'allGuests', 'failedRuns', 'lastRuns'],
     judge: ({ ended, taskCauses, guestOutcomes, ...since }) =>
@@ -66,7 +66,7 @@ export const taskChecks: readonly Check[] = [
     resolves: 'silently',
     what: 'Tasks ended with warnings in the last 24 h',
     why: 'they finished, but reported problems',
-    next: see('list_recent_tasks', 'node=<node> state=warning since=24h'),
+    next: suggestCall('list_recent_tasks', 'node=<node> state=warning since=24h'),
     needs: ['ended'],
     judge: ({ ended }) => findingsOf(streaksOf(ended, [], 'warning').map((streak) => faultOf(streak))),
   }),
@@ -81,10 +81,10 @@ export const taskChecks: readonly Check[] = [
     remark: 'see in its log whether it still makes progress, and check its storage before you stop it',
     needs: ['running'],
     thresholds: ['task-hours'],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     judge: ({ running }, by) => {
       const ageOf = ({ start = by.now }: Task): number => by.now - start;
-      const long = running.filter((task) => runsSince(task, by.now - by.threshold('task-hours') * HOUR));
+      const long = running.filter((task) => hadStartedBy(task, by.now - by.threshold('task-hours') * HOUR));
       const namesakes = groupBy(long.sort(newestTaskFirst).reverse(), (task) => `${nameOf(task)} ${task.node}`);
       return [...namesakes.values()].flatMap((tasks) =>
         tasks.map((task, earlier) => ({
@@ -107,13 +107,13 @@ export const taskChecks: readonly Check[] = [
     what: 'Backup, migration or other copy died in the last 24 h',
     why: 'it did not finish, sent no notification, and may have left its guest locked',
     remark: 'see whether it left its guest locked or a partial copy behind, then run it again',
-    next: see('list_recent_tasks', 'node=<node> state=unknown since=24h'),
+    next: suggestCall('list_recent_tasks', 'node=<node> state=unknown since=24h'),
     needs: ['ended'],
     uses: ['latestTasks', 'taskCauses', 'guestOutcomes'],
     judge: ({ ended, latestTasks = [], taskCauses, guestOutcomes }) => {
       const died = streaksOf(ended, latestTasks, 'unknown').filter(
         // A later backup of a guest may have gone to another storage.
-        ({ last, recovery }) => movesData(last) && (recovery === undefined || does(last, 'backup')),
+        ({ last, recovery }) => movesData(last) && (recovery === undefined || isTaskType(last, 'backup')),
       );
       const faults = died.flatMap((streak) => byGuest(faultOf(streak, taskCauses), guestOutcomes));
       return findingsOf(faults.map((fault) => ({ ...fault, causedBy: locksLeftBy(fault.streak.last) })));
@@ -158,7 +158,7 @@ function byGuest(whole: TaskFault, outcomes: FactData['guestOutcomes'] | undefin
   const { upid, id, type } = last;
   const all = outcomes?.get(upid) ?? [];
   const missed = all.filter(({ result }) => result !== 'ok');
-  if (!isBackupJob({ type, id })) return [whole];
+  if (!isMultiGuestBackup({ type, id })) return [whole];
   if (missed.length === 0 || failedAsOne(all)) return [{ ...whole, fault: nameOfRun(last, all) }];
   return missed.map(({ vmid, why }) => ({ ...whole, fault: `vzdump ${vmid}`, reason: why ?? whole.reason }));
 }
@@ -174,12 +174,12 @@ function nameOfRun(task: Task, [first]: readonly GuestOutcome[]): string {
 function causesOf({ streak: { last }, reason = '' }: TaskFault): readonly Cause[] {
   const { type, node, status = '' } = last;
   const vmid = taskVmid(last);
-  if (does(last, 'backup') && status.includes('vzdump.lock')) return [hangingBackup(node)];
+  if (isTaskType(last, 'backup') && status.includes('vzdump.lock')) return [hangingBackup(node)];
   if (vmid !== undefined && /\bis locked\b/.test(status)) return [{ check: 'PVE-G01', vmid }];
-  if (does(last, 'start'))
+  if (isTaskType(last, 'start'))
     return [...sameFault({ check: 'PVE-G37', vmid }), ...START_OBSTACLES.map((check) => ({ check, vmid }))];
   if (type === 'acmerenew') return related({ check: 'PVE-C01', node });
-  if (does(last, 'update-packages') && /enterprise\.proxmox\.com.* 401 /.test(reason)) return [{ check: 'PVE-U07', node }];
+  if (isTaskType(last, 'update-packages') && /enterprise\.proxmox\.com.* 401 /.test(reason)) return [{ check: 'PVE-U07', node }];
   return locksLeftBy(last);
 }
 
@@ -188,7 +188,7 @@ function locksLeftBy(task: Task): readonly Cause[] {
   const vmid = taskVmid(task);
   if (vmid !== undefined) return related(...locksOf(task).map((fault): Cause => ({ check: 'PVE-G01', vmid, fault })));
   // A backup of several guests unlocks each of them, unless it dies.
-  const isDeadJob = isBackupJob(task) && task.state === 'unknown';
+  const isDeadJob = isMultiGuestBackup(task) && task.state === 'unknown';
   return isDeadJob ? related<Cause>({ check: 'PVE-G01', node: task.node, fault: 'backup' }) : [];
 }
 

@@ -15,12 +15,11 @@ import { readLastDayTasks } from '../../pve/tasks/read-last-day-tasks.ts';
 import { readNotifications } from '../../pve/tasks/read-notifications.ts';
 import { FAILURES, newestTaskFirst, readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { taskStreaks } from '../../pve/tasks/streaks.ts';
-import { isBackupJob } from '../../pve/tasks/task-types.ts';
+import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { backupHistory } from '../backups/facts.ts';
 import {
-  audited,
   clusterFact,
   derivedFact,
   type Fact,
@@ -29,6 +28,7 @@ import {
   onlineOnly,
   type ReadContext,
   SOURCE_ONLY,
+  sysAuditFact,
 } from '../engine/define-fact.ts';
 import { COMPLETE, EXTRA, LISTING } from '../engine/readings.ts';
 import { IF_INFRASTRUCTURE, ofNode } from '../engine/when.ts';
@@ -43,10 +43,13 @@ const LOCK_SPAN = 30 * DAY;
 const MAX_DEAD_TASKS = 50;
 
 const tasks = onlineOnly(
-  audited('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node), { node: 1, ...SOURCE_ONLY }),
+  sysAuditFact('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node), {
+    node: 1,
+    ...SOURCE_ONLY,
+  }),
 );
 
-const failureLogs = audited(
+const failureLogs = sysAuditFact(
   'logs of failed tasks',
   MAX_CAUSES,
   async ({ call, base, once }) => {
@@ -65,9 +68,9 @@ async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: Re
     nodes.slice(0, capFor(call, MAX_LOCKED_NODES)).map((name) => readTasks(call, inventory, { ...query, node: name })),
   );
   const dead = readings.flatMap(({ data }) => data.tasks).sort(newestTaskFirst);
-  const logs = await eachOnItsNode(call, dead.filter(isBackupJob).slice(0, MAX_CAUSES), readBackupLog);
+  const logs = await eachOnItsNode(call, dead.filter(isMultiGuestBackup).slice(0, MAX_CAUSES), readBackupLog);
   return withGaps(
-    dead.flatMap((task) => (isBackupJob(task) ? atLastGuest(task, logs.byItem.get(task)) : task)),
+    dead.flatMap((task) => (isMultiGuestBackup(task) ? atLastGuest(task, logs.byItem.get(task)) : task)),
     ...readings,
     logs.gaps,
   );
@@ -79,7 +82,7 @@ function atLastGuest(task: Task, log: BackupLog | undefined): readonly Task[] {
 }
 
 const notifications = clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false), {
-  quotesNothing: true,
+  isFreeOfLogText: true,
   ...LISTING,
 });
 const onlyLocalMail = derivedFact(notifications, reliesOnLocalMail, { when: 'never', readings: COMPLETE });
@@ -90,7 +93,7 @@ export const taskFacts = {
   ended: derivedFact(tasks, (day) => day.problemTasks, LISTING),
   latestTasks: derivedFact(tasks, (day) => day.latest, EXTRA),
   /** The tasks that died on the nodes of guests with a stale lock, newest first. It costs nothing until there is one. */
-  deadTasks: audited('tasks that died', 0, readDeadTasks, { from: [tasks], ...EXTRA }),
+  deadTasks: sysAuditFact('tasks that died', 0, readDeadTasks, { from: [tasks], ...EXTRA }),
   taskCauses: derivedFact(failureLogs, ({ causes }) => causes, EXTRA),
   guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes, EXTRA),
   /** The last run of each backup job, with what its log says. */
@@ -103,9 +106,9 @@ export const taskFacts = {
   }),
   /** When each node booted after a crash, newest first. */
   crashes: onlineOnly(
-    audited('recent boots', 0, (context) => readCrashes(context.call, context.base.inventory, nodesInScope(context)), {
+    sysAuditFact('recent boots', 0, (context) => readCrashes(context.call, context.base.inventory, nodesInScope(context)), {
       node: 1,
-      quotesNothing: true,
+      isFreeOfLogText: true,
       when: (subject) => ofNode(subject, IF_INFRASTRUCTURE),
       readings: COMPLETE,
     }),
@@ -116,12 +119,12 @@ export const taskFacts = {
     async read(context: ReadContext): Promise<Fact<boolean>> {
       const { data: release } = await attempt({}, () => context.call.release());
       // Before 8.1, there are no targets, and all notifications go through Postfix.
-      if (release !== undefined && !atLeast(release, '8.1')) return { data: true, omissions: [] };
+      if (release !== undefined && !atLeast(release, '8.1')) return { data: true, factGaps: [] };
       return onlyLocalMail.read(context);
     },
   },
-  metricServers: audited('metric servers', 1, async ({ call }) => complete(await readMetricServers(call)), {
-    quotesNothing: true,
+  metricServers: sysAuditFact('metric servers', 1, async ({ call }) => complete(await readMetricServers(call)), {
+    isFreeOfLogText: true,
     ...LISTING,
   }),
 } as const satisfies Facts;

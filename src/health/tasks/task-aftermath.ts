@@ -4,7 +4,7 @@ import { recoveryOf } from '../../models/backups/history/job-results.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { newestTaskFirst, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import type { Streak } from '../../pve/tasks/streaks.ts';
-import { type Action, does, isHaRequest } from '../../pve/tasks/task-types.ts';
+import { type Action, isHaRequest, isTaskType } from '../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { FactData } from '../all-facts.ts';
 
@@ -30,24 +30,24 @@ export interface Aftermath {
 /** Says why a failure needs no action any more; undefined if it may. */
 export function outcomeOf(streak: Streak, { guests, allGuests, latestTasks = [], lastRuns }: Aftermath): string | undefined {
   const { last, recovery } = streak;
-  if (does(last, 'backup')) return lastRuns && recoveryOf(lastRuns, streak) ? 'succeeded later' : undefined;
+  if (isTaskType(last, 'backup')) return lastRuns && recoveryOf(lastRuns, streak) ? 'succeeded later' : undefined;
   if (recovery !== undefined) return 'succeeded later';
   if (INTERRUPTED.test(last.status ?? '') && !endedInShutdown(last, latestTasks)) return 'cancelled';
-  if (does(last, 'transfer')) return 'only a file transfer';
+  if (isTaskType(last, 'transfer')) return 'only a file transfer';
   const vmid = taskVmid(last);
   if (vmid === undefined) return undefined;
   const isThis = (guest: Guest): boolean => guest.vmid === vmid;
   const later = latestTasks.filter((task) => taskVmid(task) === vmid && task.state === 'ok' && newestTaskFirst(task, last) < 0);
-  if (allGuests?.some(isThis) === false && later.some((task) => does(task, 'destroy'))) return 'removed since';
-  const [alike, aim] = AIMS.find(([actions]) => does(last, ...actions)) ?? [];
+  if (allGuests?.some(isThis) === false && later.some((task) => isTaskType(task, 'destroy'))) return 'removed since';
+  const [alike, aim] = AIMS.find(([actions]) => isTaskType(last, ...actions)) ?? [];
   if (alike === undefined) return undefined;
   if (guests?.find(isThis)?.status === aim) return `${aim} now`;
   // HA's own task only leaves a request, so its success proves nothing.
-  return later.some((next) => does(next, ...alike) && !isHaRequest(next)) ? 'succeeded later' : undefined;
+  return later.some((next) => isTaskType(next, ...alike) && !isHaRequest(next)) ? 'succeeded later' : undefined;
 }
 
 /** A task that its node's shutdown cut off has the same status as one that its user stopped. */
 function endedInShutdown({ upid, node, end = 0 }: Task, latest: readonly Task[]): boolean {
-  const shutdowns = latest.filter((task) => does(task, 'stop-all') && task.node === node && task.upid !== upid);
+  const shutdowns = latest.filter((task) => isTaskType(task, 'stop-all') && task.node === node && task.upid !== upid);
   return shutdowns.some(({ start = 0, end: done = start }) => end >= start - SHUTDOWN_S && end <= done + SHUTDOWN_S);
 }

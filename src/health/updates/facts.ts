@@ -5,7 +5,7 @@ import { isDebianFix, readRepositories, readUpdates } from '../../pve/maintenanc
 import { readSubscription } from '../../pve/nodes/read-node-status.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { askNodes, type Fact, type Facts, nodeFact, type PerNode, type ReadContext } from '../engine/define-fact.ts';
-import { NO_READINGS, NODE_SETTINGS, perNode } from '../engine/readings.ts';
+import { NO_PASS_EVIDENCE, NODE_SETTINGS, perNode } from '../engine/readings.ts';
 import { ofSafeguards } from '../engine/when.ts';
 
 /** Updates and new kernels arrive every week. Within a monthly round of maintenance, waiting for it is routine. */
@@ -14,7 +14,7 @@ export const MAINTENANCE_INTERVAL = 45 * DAY;
 export const BACKLOG = 10;
 
 const updates = nodeFact('available updates', readUpdates, {
-  quotesNothing: true,
+  isFreeOfLogText: true,
   // It needs a privilege that can write.
   when: 'never',
   readings: NODE_SETTINGS,
@@ -22,12 +22,12 @@ const updates = nodeFact('available updates', readUpdates, {
 
 export const updateFacts = {
   subscriptions: nodeFact('subscriptions', readSubscription, {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ofSafeguards,
     readings: perNode(({ status }) => ({ state: status })),
   }),
   repositories: nodeFact('package sources', readRepositories, {
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: ofSafeguards,
     readings: NODE_SETTINGS,
   }),
@@ -37,9 +37,9 @@ export const updateFacts = {
     what: 'past package updates',
     node: 2,
     from: [updates],
-    quotesNothing: true,
+    isFreeOfLogText: true,
     when: 'never',
-    readings: NO_READINGS,
+    readings: NO_PASS_EVIDENCE,
     read: readRecentUpgrades,
   },
 } as const satisfies Facts;
@@ -47,7 +47,7 @@ export const updateFacts = {
 async function readRecentUpgrades(context: ReadContext): Promise<Fact<PerNode<number>>> {
   const { data = [] } = await context.once(updates.read);
   const behind = [...data].filter(([, list]) => list.filter(isDebianFix).length >= BACKLOG).map(([node]) => node);
-  if (behind.length === 0) return { data: new Map(), omissions: [] };
+  if (behind.length === 0) return { data: new Map(), factGaps: [] };
   const to = context.base.inventory.readAt;
   return askNodes(context, behind, async (node) => {
     const runs = await readAptRuns(context.call, node, { from: to - MAINTENANCE_INTERVAL, to });

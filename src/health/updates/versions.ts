@@ -3,7 +3,7 @@ import { overSsh } from '../../findings/advice.ts';
 import { CLUSTER, type Finding, onNode, onObject } from '../../findings/finding.ts';
 import { type Drift, findDrift } from '../../pve/maintenance/read-updates.ts';
 import { kernelPending } from '../../pve/nodes/read-node-versions.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { KEEP_CONNECTED, overdueUptime, upgradeOf } from './upgrading.ts';
 
@@ -52,7 +52,7 @@ export const versionChecks: readonly Check[] = [
     remark:
       "at a quiet time, check that its storage is healthy and that any cluster keeps quorum without it, then move or shut down the node's guests and reboot it",
     command: 'ssh <node> proxmox-boot-tool kernel list',
-    next: see('get_node_status', 'node=<node> sections=reboot shows what a reboot would stop, and whether quorum holds'),
+    next: suggestCall('get_node_status', 'node=<node> sections=reboot shows what a reboot would stop, and whether quorum holds'),
     needs: ['versions'],
     uses: ['nodes'],
     unknown: ({ versions }) => [...versions].flatMap(([node, v]) => (v.runningKernel && v.newestKernel ? [] : onNode(node))),

@@ -1,4 +1,4 @@
-import { withinUnlessReport } from '../../api/call.ts';
+import { withTimeoutUnlessReport } from '../../api/call.ts';
 import { attemptPart, attemptReading, complete, type Reading } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { queryableStorages, readInventory } from '../../pve/inventory/read-inventory.ts';
@@ -27,5 +27,5 @@ export async function readIsListRefused(call: Call): Promise<Reading<boolean | u
     }
     return complete(false);
   });
-  return attemptPart(withinUnlessReport(call, LIMIT_MS.optionalPart), 'a list of backups', read);
+  return attemptPart(withTimeoutUnlessReport(call, LIMIT_MS.optionalPart), 'a list of backups', read);
 }

@@ -3,9 +3,9 @@
 import { jobSelects, knownSettingsSelect, undecidedJob } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { type Guest, isOnline } from '../../pve/inventory/read-inventory.ts';
-import { FAILURES, ranSince } from '../../pve/tasks/read-tasks.ts';
+import { FAILURES, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
-import { isBackupJob } from '../../pve/tasks/task-types.ts';
+import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
@@ -14,7 +14,7 @@ import { bestCopy } from './best-copy.ts';
 import { type BackupCopy, type BackupSource, type CreationTimes, copiesByGuest, otherNameOn, sourceOf } from './copy.ts';
 import { formerMaxAge, recentDump } from './former-schedule.ts';
 import { awaitsFirstRun } from './history/first-run.ts';
-import { type BackupHistory, errorsThatStand, type GuestRun, isUnknown, ownRunsOf, runsOn } from './history/history.ts';
+import { type BackupHistory, errorsThatStand, type GuestRun, lacksWholeLog, ownRunsOf, runsOn } from './history/history.ts';
 import { copyOfRun, logStateOf, runThatMade } from './history/log-evidence.ts';
 import {
   type BackupSearch,
@@ -162,7 +162,11 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       mayHaveMoreFailures: history !== undefined && runs[0]?.ok === false && hasUnreadFailures(history, guest),
       lastRun: runs[0],
       lastLogged: unchecked[0],
-      vanished: vanishedRun(runs, copies, ({ storage, task }) => isAllRead(guest, facts, storage) && !ranSince(task, listedAt)),
+      vanished: vanishedRun(
+        runs,
+        copies,
+        ({ storage, task }) => isAllRead(guest, facts, storage) && !wasActiveAfter(task, listedAt),
+      ),
       ...evidence,
       ...verdict,
     };
@@ -207,8 +211,10 @@ function uncheckedBackups(runs: readonly GuestRun[], targets: readonly JobTarget
 }
 
 function hasUnreadFailures(history: BackupHistory, { node }: Guest): boolean {
-  const unread = runsOn(history, node).filter(isUnknown);
-  return history.listedSince.get(node) !== 0 || unread.some(({ task }) => isBackupJob(task) && FAILURES.includes(task.state));
+  const unread = runsOn(history, node).filter(lacksWholeLog);
+  return (
+    history.listedSince.get(node) !== 0 || unread.some(({ task }) => isMultiGuestBackup(task) && FAILURES.includes(task.state))
+  );
 }
 
 /** Where a guest's backups were looked for in vain. The weakest source counts. */

@@ -8,8 +8,8 @@ import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type StorageDefinition, storageAt } from '../../pve/storage/read-storage.ts';
-import { ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { dataPathOn } from './data-paths.ts';
 import type { GuestRun } from './history/history.ts';
 
@@ -79,7 +79,9 @@ export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks
   const { included = [] } = today;
   const matched = matchVolumes(held, [...included, ...today.volumes]);
   // These tasks number the disks anew, so that one can get another's id. Two then match the same, and only the keys are sure.
-  const mayBeRenumbered = tasks.some((task) => does(task, 'restore', 'migrate', 'move-disk') && ranSince(task, run.time));
+  const mayBeRenumbered = tasks.some(
+    (task) => isTaskType(task, 'restore', 'migrate', 'move-disk') && wasActiveAfter(task, run.time),
+  );
   const saved = mayBeRenumbered && matched.size < held.length ? new Set(held.map(({ key }) => key)) : matched;
   const added = included.filter(({ key }) => !saved.has(key)).map(({ key }) => ({ key, isNew: true }));
   // The log lists a volume as included even if the job skips its path.

@@ -8,7 +8,7 @@ import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.
 import { nodesWaitingFor } from '../../pve/storage/ask-storage.ts';
 import { listedGuests } from '../../pve/storage/read-backups.ts';
 import { mergeStorages, readStorageDefinitions, type Storage } from '../../pve/storage/read-storage.ts';
-import { ranSince } from '../../pve/tasks/read-tasks.ts';
+import { wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { isOftenAway, readAbsences } from '../metrics/read-absences.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
@@ -110,7 +110,7 @@ function hasRefusedJob({ runs }: BackupHistory, storage: string): boolean {
   const last = runs.find((run) => run.target === storage && (run.log?.command !== undefined || isScheduled(run)));
   if (last === undefined) return false;
   // Another node may have reached it in the same night.
-  return !runs.some(({ task, target, log }) => target === storage && log?.command && ranSince(task, last.task.start ?? 0));
+  return !runs.some(({ task, target, log }) => target === storage && log?.command && wasActiveAfter(task, last.task.start ?? 0));
 }
 
 /** The inventory doesn't list a disabled storage, so that has no place yet. */
@@ -124,8 +124,8 @@ function withSleeping(places: readonly LocationReading[], asleep: readonly Stora
   );
 }
 
-function gapsOf({ problems = [] }: LocationReading, isMadeUpFor: boolean): Gaps {
-  return problemGaps(problems.map((problem) => (isMadeUpFor ? { ...problem, isMadeUpFor } : problem)));
+function gapsOf({ problems = [] }: LocationReading, hasFallback: boolean): Gaps {
+  return problemGaps(problems.map((problem) => (hasFallback ? { ...problem, hasFallback } : problem)));
 }
 
 function loggedCopy(run: GuestRun, places: readonly LocationReading[]): BackupCopy | undefined {

@@ -3,8 +3,8 @@
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, onlineNodes, storageCoverage } from '../../pve/inventory/read-inventory.ts';
-import { hasSucceeded, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { hasSucceeded, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { flawOf, flawsOf } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
@@ -61,7 +61,7 @@ export async function readRemovedGuest(
   });
   const { history, backups, places, listing } = logged.data;
 
-  const removal = history.tasksByGuest.get(vmid)?.find((task) => does(task, 'destroy') && hasSucceeded(task));
+  const removal = history.tasksByGuest.get(vmid)?.find((task) => isTaskType(task, 'destroy') && hasSucceeded(task));
   const runs = history.byGuest.get(vmid)?.filter(({ fate }) => fate !== undefined) ?? [];
   const copies = [...backups, ...server.backups]
     .filter((copy) => copy.vmid === vmid)
@@ -91,7 +91,7 @@ function isOfRemoved({ time = 0, type, otherOwner }: BackupCopy, created: number
   if (time < created || otherOwner !== undefined) return false;
   if (removal === undefined) return true;
   const otherType = removal.type === 'qmdestroy' ? 'lxc' : 'qemu';
-  return type !== otherType && ranSince(removal, time);
+  return type !== otherType && wasActiveAfter(removal, time);
 }
 
 function isUnreachable({ storage, task }: GuestRun, places: readonly LocationReading[]): boolean {

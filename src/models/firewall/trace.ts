@@ -12,7 +12,7 @@ import type { GuestFirewall, NodeFirewall, NodePathReading, PathReading, VnetFir
 import { type GuestEnd, routersOn } from './routing.ts';
 
 /** The connection to trace, apart from its target. */
-export interface Connection {
+export interface TracedConnection {
   /** A guest in this cluster, or an address range. */
   readonly source: { readonly guest: Guest } | { readonly range: IpRange };
   readonly nic: string | undefined;
@@ -20,7 +20,7 @@ export interface Connection {
   readonly port: number | undefined;
 }
 
-export interface PathQuestion extends Connection {
+export interface PathQuestion extends TracedConnection {
   readonly target: Guest;
 }
 
@@ -80,7 +80,7 @@ export function traceAll(question: PathQuestion, world: PathReading): TracedPath
 }
 
 /** Traces the packet to each of the node's interfaces that has an address, as if it arrived on that interface. */
-export function traceToNode(connection: Connection, world: NodePathReading): TracedPath {
+export function traceToNode(connection: TracedConnection, world: NodePathReading): TracedPath {
   const { node, interfaces, own, datacenter } = world.to;
   const sender = world.from?.firewall;
   const family = 'range' in connection.source ? connection.source.range.family : 4;
@@ -203,7 +203,7 @@ function factsFor(
  * @param target undefined for a node
  */
 function leaving(
-  { source, proto, port }: Connection,
+  { source, proto, port }: TracedConnection,
   world: Omit<PathReading, 'to'>,
   family: Family,
   sender: GuestNic | undefined,

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { DAY, guest, HOUR, NOW, task } from '../../../test/support/health-facts.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { describeLastChange, endedUnasked, lastChangeOf, wentDownUnasked, withStopTime } from './last-change.ts';
-import { standingStart } from './read-last-starts.ts';
+import { describeLastChange, endedUnasked, lastChangeOf, stoppedUnexpectedly, withStopTime } from './last-change.ts';
+import { findUnfulfilledStart } from './read-last-starts.ts';
 
 /** A task of guest 100 that began so many seconds ago and took five, or `part.end`. */
 function ran(type: string, ago: number, part: Partial<Task> = {}): Task {
@@ -110,7 +110,7 @@ test.each([
   [true, HOUR],
 ])('after a shutdown that failed a day ago, it went down unasked: %s, if that was %d s ago', (expected, ago) => {
   const failed = change(DOWN, [ran('qmshutdown', DAY, { state: 'failed' }), ran('qmstart', 2 * DAY)]);
-  expect(wentDownUnasked(withStopTime(failed, NOW - ago))).toBe(expected);
+  expect(stoppedUnexpectedly(withStopTime(failed, NOW - ago))).toBe(expected);
 });
 
 test("a stop in the journal from before its last start doesn't date its end", () => {
@@ -119,10 +119,10 @@ test("a stop in the journal from before its last start doesn't date its end", ()
 
 test('a container that a backup holds has not crashed, here or for the health check', () => {
   const tasks = [ofAll('vzdump', 600, { state: 'running' }), ran('vzstart', DAY)];
-  expect(wentDownUnasked(change({ ...DOWN, lock: 'backup' }, tasks))).toBe(false);
-  expect(standingStart(guest(100, { ...DOWN, lock: 'backup' }), tasks, NOW)).toBeUndefined();
-  expect(wentDownUnasked(change(DOWN, tasks))).toBe(true);
-  expect(standingStart(guest(100, DOWN), tasks, NOW)).toBe(tasks[1]);
+  expect(stoppedUnexpectedly(change({ ...DOWN, lock: 'backup' }, tasks))).toBe(false);
+  expect(findUnfulfilledStart(guest(100, { ...DOWN, lock: 'backup' }), tasks, NOW)).toBeUndefined();
+  expect(stoppedUnexpectedly(change(DOWN, tasks))).toBe(true);
+  expect(findUnfulfilledStart(guest(100, DOWN), tasks, NOW)).toBe(tasks[1]);
 });
 
 test.each([
@@ -134,7 +134,7 @@ test.each([
   [false, UNDER_HA, [ran('qmstart', HOUR), ran('qmstop', 2 * HOUR), ran('qmstart', DAY)]],
   [false, UNDER_HA, [ran('qmstart', HOUR), ran('qmstart', 2 * HOUR, { state: 'failed' })]],
 ])('going down without a task is %s for %j (%#)', (expected, state, tasks) => {
-  expect(wentDownUnasked(change(state, tasks))).toBe(expected);
+  expect(stoppedUnexpectedly(change(state, tasks))).toBe(expected);
 });
 
 test("a start by HA doesn't tell of the stop before it", () => {

@@ -7,7 +7,7 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { MAX_GUEST_TASKS, RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { requestBehind } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { type Action, does, isHaRequest, stopsGuest } from '../../pve/tasks/task-types.ts';
+import { type Action, isHaRequest, isTaskType, stopsGuest } from '../../pve/tasks/task-types.ts';
 import { HOUR, MINUTE } from '../../util/time/durations.ts';
 
 export interface PowerFacts {
@@ -81,8 +81,8 @@ export function lastChangeOf(facts: PowerFacts): LastChange | undefined {
 
 function lastPause(facts: PowerFacts): LastChange | undefined {
   if (!HALTED.has(facts.guest.status)) return undefined;
-  const order = facts.tasks.find((task) => does(task, 'pause', 'suspend', 'resume', 'start') && hasSucceeded(task));
-  if (order === undefined || !does(order, 'pause', 'suspend')) return undefined;
+  const order = facts.tasks.find((task) => isTaskType(task, 'pause', 'suspend', 'resume', 'start') && hasSucceeded(task));
+  if (order === undefined || !isTaskType(order, 'pause', 'suspend')) return undefined;
   return { event: 'paused', time: order.start, by: { kind: 'user', user: order.user }, task: order };
 }
 
@@ -92,26 +92,27 @@ function lastStart(facts: PowerFacts): LastChange | undefined {
   const time = now - guest.uptime;
   const done = tasks.filter((task) => task.state === 'running' || hasSucceeded(task));
   // A reset keeps the VM's process, and with it the uptime.
-  const reset = done.find(({ type, start = 0 }) => does({ type }, 'reset') && start > time);
+  const reset = done.find(({ type, start = 0 }) => isTaskType({ type }, 'reset') && start > time);
   if (reset !== undefined) return { event: 'reset', time: reset.start, by: { kind: 'user', user: reset.user }, task: reset };
-  const start = done.find((task) => does(task, 'start') && spans(task, time, TOLERANCE));
+  const start = done.find((task) => isTaskType(task, 'start') && spans(task, time, TOLERANCE));
   const isAround = (task: Task): boolean =>
     start === undefined ? spans(task, time, TOLERANCE) : spans(task, start.start, HANDOVER);
   for (const [action, event] of RESTARTS) {
-    const task = done.find((one) => does(one, action) && isAround(one));
+    const task = done.find((one) => isTaskType(one, action) && isAround(one));
     if (task !== undefined) return { event, time, by: actorOf(task, facts), task };
   }
   if (start !== undefined) {
     const by = actorOf(start, facts);
     const before = now - time < RECENT ? changeBeforeStart(start, tasks) : undefined;
-    const earlierStart = before !== undefined && does(before, 'start') ? before : undefined;
+    const earlierStart = before !== undefined && isTaskType(before, 'start') ? before : undefined;
     const earlierStop = by.kind === 'user' && isStopByAnother(before, by.user) ? before : undefined;
     return { event: 'started', time, by, task: start, earlierStart, earlierStop };
   }
   // A backup in stop mode starts the guest again without a task.
   const backup = backupAt(time, facts);
   const isItsOwn =
-    backup !== undefined && (backup.id !== undefined || done.some((t) => does(t, 'stop', 'shutdown') && spans(backup, t.start)));
+    backup !== undefined &&
+    (backup.id !== undefined || done.some((t) => isTaskType(t, 'stop', 'shutdown') && spans(backup, t.start)));
   if (isItsOwn) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
   if (now - time >= RECENT || isCutAfter(time, facts)) return undefined;
   return { event: 'started', time, by: undefined, task: undefined, beside: backup && 'backup' };
@@ -126,11 +127,13 @@ function isCutAfter(time: number, { guest, tasks }: PowerFacts): boolean {
 /** The task that ended the run before this start or, without one, that began it. */
 function changeBeforeStart(start: Task, tasks: readonly Task[]): Task | undefined {
   const earlier = tasks.slice(tasks.indexOf(start) + 1);
-  return earlier.find((task) => (stopsGuest(task) && !does(task, 'ha-stop')) || (does(task, 'start') && hasSucceeded(task)));
+  return earlier.find(
+    (task) => (stopsGuest(task) && !isTaskType(task, 'ha-stop')) || (isTaskType(task, 'start') && hasSucceeded(task)),
+  );
 }
 
 function isStopByAnother(task: Task | undefined, user: string | undefined): boolean {
-  return task !== undefined && does(task, 'stop', 'shutdown') && hasSucceeded(task) && task.user !== user;
+  return task !== undefined && isTaskType(task, 'stop', 'shutdown') && hasSucceeded(task) && task.user !== user;
 }
 
 function lastStop(facts: PowerFacts): LastChange | undefined {
@@ -138,18 +141,18 @@ function lastStop(facts: PowerFacts): LastChange | undefined {
   // A container's reboot starts it again without a task.
   const last = tasks
     .filter(hasSucceeded)
-    .find((task) => does(task, 'start', 'stop', 'shutdown', 'suspend', 'rollback', 'restore') || task.type === 'qmreboot');
+    .find((task) => isTaskType(task, 'start', 'stop', 'shutdown', 'suspend', 'rollback', 'restore') || task.type === 'qmreboot');
   if (last === undefined) return undefined;
   const later = tasks.slice(0, tasks.indexOf(last));
   if (mayHaveRunUnseen(last, later, facts)) return undefined;
   // The earlier tasks are those of another guest with this VMID.
-  if (later.some((task) => does(task, 'create', 'destroy') && hasSucceeded(task))) return undefined;
-  if (does(last, 'start')) return stopWithoutTask(last, later, facts);
+  if (later.some((task) => isTaskType(task, 'create', 'destroy') && hasSucceeded(task))) return undefined;
+  if (isTaskType(last, 'start')) return stopWithoutTask(last, later, facts);
   const stop = { time: last.end ?? last.start, task: last };
-  if (does(last, 'reboot')) return { ...stop, event: 'stopped', by: actorOf(last, facts), beside: 'reboot' };
-  if (does(last, 'restore')) return { ...stop, event: 'restored', by: actorOf(last, facts) };
-  if (does(last, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(last, facts) };
-  if (does(last, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(last, facts) };
+  if (isTaskType(last, 'reboot')) return { ...stop, event: 'stopped', by: actorOf(last, facts), beside: 'reboot' };
+  if (isTaskType(last, 'restore')) return { ...stop, event: 'restored', by: actorOf(last, facts) };
+  if (isTaskType(last, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(last, facts) };
+  if (isTaskType(last, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(last, facts) };
   const backup = last.type === 'qmshutdown' && last.user === SYSTEM ? backupAt(last.start, facts) : undefined;
   if (backup === undefined) return { ...stop, event: 'stopped', by: actorOf(last, facts) };
   const isLeftOff = backup.state === 'running' ? guest.lock === 'backup' : backup.id !== undefined && !hasSucceeded(backup);
@@ -161,20 +164,20 @@ const UNEXPLAINED = { event: 'stopped', time: undefined, by: undefined, task: un
 
 /** Of the other nodes, only the recent tasks are known, and only if they answered. */
 function mayHaveRunUnseen(last: Task, later: readonly Task[], { guest, now }: PowerFacts): boolean {
-  const moves = later.filter((task) => does(task, 'migrate') && hasSucceeded(task));
+  const moves = later.filter((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
   const [newest] = moves;
   if (newest === undefined) return false;
   // A migration is listed on the node that the guest left.
   const isReturnUnseen = newest.node === guest.node;
-  return does(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT);
+  return isTaskType(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT);
 }
 
 function stopWithoutTask(earlierStart: Task | undefined, later: readonly Task[], { guest, boot = 0 }: PowerFacts): LastChange {
   const change = { ...UNEXPLAINED, earlierStart };
-  const stopsFirst = (task: Task): boolean => does(task, 'reboot', 'rollback') || task.type === 'vzmigrate';
-  const attempt = later.find((task) => does(task, 'stop', 'shutdown') || (stopsFirst(task) && !hasSucceeded(task)));
+  const stopsFirst = (task: Task): boolean => isTaskType(task, 'reboot', 'rollback') || task.type === 'vzmigrate';
+  const attempt = later.find((task) => isTaskType(task, 'stop', 'shutdown') || (stopsFirst(task) && !hasSucceeded(task)));
   if (attempt !== undefined) return { ...change, task: attempt, beside: 'failed shutdown' };
-  const isInBackup = guest.lock === 'backup' && later.some((task) => does(task, 'backup') && task.state === 'running');
+  const isInBackup = guest.lock === 'backup' && later.some((task) => isTaskType(task, 'backup') && task.state === 'running');
   if (isInBackup) return { ...change, beside: 'running backup' };
   const hasBooted = earlierStart?.node === guest.node && boot > (earlierStart.start ?? 0) + TOLERANCE;
   return { ...change, beside: hasBooted ? 'boot' : undefined };
@@ -190,20 +193,20 @@ export function withStopTime(change: LastChange | undefined, time: number | unde
 
 function backupAt(time: number | undefined, { guest, tasks, around }: PowerFacts): Task | undefined {
   return [...tasks, ...around].find(
-    (task) => does(task, 'backup') && (task.id === undefined || taskVmid(task) === guest.vmid) && spans(task, time),
+    (task) => isTaskType(task, 'backup') && (task.id === undefined || taskVmid(task) === guest.vmid) && spans(task, time),
   );
 }
 
 function actorOf(task: Task, { guest, tasks, around, boot = 0 }: PowerFacts): Actor {
   const { user, node, start = 0 } = task;
   const bulk = around.find(
-    (one) => does(one, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') && one.user === user && spans(one, start),
+    (one) => isTaskType(one, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') && one.user === user && spans(one, start),
   );
-  if (user === SYSTEM && does(bulk, 'start-all') && start >= boot && (bulk?.start ?? 0) - boot < HOUR)
+  if (user === SYSTEM && isTaskType(bulk, 'start-all') && start >= boot && (bulk?.start ?? 0) - boot < HOUR)
     return { kind: 'boot', node };
-  if (user === SYSTEM && does(bulk, 'stop-all') && boot > start) return { kind: 'shutdown', node };
+  if (user === SYSTEM && isTaskType(bulk, 'stop-all') && boot > start) return { kind: 'shutdown', node };
   if (bulk !== undefined) return { kind: 'bulk action', user };
-  if (user !== SYSTEM || does(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
+  if (user !== SYSTEM || isTaskType(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
   const request = requestBehind(task, tasks);
   if (request !== undefined) return { kind: 'HA', user: request.user };
   if (!isManaged(guest.haState)) return { kind: 'user', user };
@@ -219,7 +222,7 @@ function spans({ start, end = Number.POSITIVE_INFINITY }: Task, time: number | u
  * Whether the guest is down without a task that stopped it, or was until HA or a boot brought it back. One that a user has started
  * again was most likely shut down from inside.
  */
-export function wentDownUnasked(change: LastChange | undefined): boolean {
+export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
   if (change === undefined) return false;
   const { event, by, earlierStart, beside } = change;
   if (event === 'stopped') return by === undefined && beside !== 'failed shutdown' && beside !== 'running backup';
@@ -235,10 +238,10 @@ export function wentDownUnasked(change: LastChange | undefined): boolean {
  */
 export function endedUnasked({ time, began, beganAgain }: GuestEnd, facts: PowerFacts, readTo = facts.now): boolean {
   const { guest, tasks, around, now } = facts;
-  const isStart = (task: Task): boolean => does(task, 'start') && hasSucceeded(task);
-  const canEndRun = (task: Task): boolean => stopsGuest(task) || (does(task, 'start') && !isStart(task));
+  const isStart = (task: Task): boolean => isTaskType(task, 'start') && hasSucceeded(task);
+  const canEndRun = (task: Task): boolean => stopsGuest(task) || (isTaskType(task, 'start') && !isStart(task));
   if (tasks.some((task) => canEndRun(task) && spans(task, time, HANDOVER))) return false;
-  if (around.some((task) => does(task, 'stop-all') && spans(task, time, HANDOVER))) return false;
+  if (around.some((task) => isTaskType(task, 'stop-all') && spans(task, time, HANDOVER))) return false;
   // A backup starts a stopped VM for as long as it reads its disks, and in stop mode it restarts a running guest.
   const backup = backupAt(time, facts);
   if (backup !== undefined && (spans(backup, began) || spans(backup, beganAgain, HANDOVER))) return false;
@@ -248,12 +251,12 @@ export function endedUnasked({ time, began, beganAgain }: GuestEnd, facts: Power
   if (outlastsJournal && guest.type === 'lxc' && beganAgain === undefined) return false;
   // A container that reboots from inside is started again at once, without a task.
   const isBackAtOnce = beganAgain !== undefined && beganAgain - time <= TOLERANCE;
-  if (isBackAtOnce && !tasks.some((task) => does(task, 'start') && spans(task, beganAgain, HANDOVER))) return false;
+  if (isBackAtOnce && !tasks.some((task) => isTaskType(task, 'start') && spans(task, beganAgain, HANDOVER))) return false;
 
   const before = tasks.filter(({ start = 0 }) => start < Math.floor(time));
   const start = before.find(isStart);
   const later = start === undefined ? before : before.slice(0, before.indexOf(start));
-  return wentDownUnasked(withStopTime(stopWithoutTask(start, later, facts), time));
+  return stoppedUnexpectedly(withStopTime(stopWithoutTask(start, later, facts), time));
 }
 
 export function wentDownWithNode(change: LastChange | undefined): boolean {

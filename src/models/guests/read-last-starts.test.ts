@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { guest, NOW, task } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
-import { readLastStarts, standingStart } from './read-last-starts.ts';
+import { findUnfulfilledStart, readLastStarts } from './read-last-starts.ts';
 
 const DOWN = guest(100, { status: 'stopped' });
 
@@ -19,7 +19,7 @@ test.each([
   [[], undefined],
 ])('after %j, newest first, the standing start is %s', (types, expected) => {
   expect(
-    standingStart(
+    findUnfulfilledStart(
       DOWN,
       types.map((type) => task(type)),
       NOW,
@@ -28,7 +28,7 @@ test.each([
 });
 
 test('a start that is under way has no result yet', () => {
-  expect(standingStart(DOWN, [task('qmstart', { state: 'running' }), task('qmstart')], NOW)).toBeUndefined();
+  expect(findUnfulfilledStart(DOWN, [task('qmstart', { state: 'running' }), task('qmstart')], NOW)).toBeUndefined();
 });
 
 test.each([
@@ -37,11 +37,11 @@ test.each([
   ['qmrollback', undefined],
   ['qmshutdown', undefined],
 ])('after a failed %s, the standing start is %s', (type, expected) => {
-  expect(standingStart(DOWN, [task(type, { state: 'failed' }), task('qmstart')], NOW)?.type).toBe(expected);
+  expect(findUnfulfilledStart(DOWN, [task(type, { state: 'failed' }), task('qmstart')], NOW)?.type).toBe(expected);
 });
 
 test("a backup job's lock explains a stop, though the job is no task of the guest", () => {
-  expect(standingStart({ ...DOWN, lock: 'backup' }, [task('vzstart')], NOW)).toBeUndefined();
+  expect(findUnfulfilledStart({ ...DOWN, lock: 'backup' }, [task('vzstart')], NOW)).toBeUndefined();
 });
 
 test("among many stopped guests, a start in the node's list counts only for its own guest", async () => {

@@ -3,7 +3,7 @@
 import { shortList } from '../../answer/units.ts';
 import { quotablePartOf } from '../../logs/quoted-programs.ts';
 import { type Task, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { TimelineEvent } from './timeline.ts';
 
@@ -21,7 +21,7 @@ export function isEchoOfTask(event: TimelineEvent, tasks: readonly Task[]): bool
     const task = tasks.find(({ upid }) => line.includes(upid));
     return [task?.start, task?.end].some((at) => at !== undefined && Math.abs(at - lines.first) <= SAME_MOMENT);
   }
-  const starts = tasks.filter((task) => does(task, 'start') && task.node === node && taskVmid(task) === vmid);
+  const starts = tasks.filter((task) => isTaskType(task, 'start') && task.node === node && taskVmid(task) === vmid);
   return starts.map(timeOfTask).some(({ from, to }) => from <= time && time <= to);
 }
 

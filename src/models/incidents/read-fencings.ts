@@ -11,7 +11,7 @@ import { migrationBehind, type Takeover, takeoversIn } from '../../pve/tasks/gue
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { canBeOfHa, readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { DAY, MINUTE } from '../../util/time/durations.ts';
@@ -59,7 +59,7 @@ export async function readTakeovers(
 
 function wasRequested({ id, start = 0 }: Task, tasks: readonly Task[]): boolean {
   const isShortlyBefore = ({ start: asked = 0 }: Task): boolean => asked <= start && start - asked < MINUTE;
-  return tasks.some((task) => does(task, 'ha-start') && task.id === id && isShortlyBefore(task));
+  return tasks.some((task) => isTaskType(task, 'ha-start') && task.id === id && isShortlyBefore(task));
 }
 
 /** The tasks of a node that hasn't come back can't be read, but its last heartbeat tells when it was lost. */
@@ -76,11 +76,13 @@ async function readTakeoversFromOffline(
     const after = tasks.filter(({ start = 0 }) => heartbeat + FENCE_DELAY < start && start - heartbeat < FENCING_SPAN);
     return [...groupBy(after, taskVmid)].flatMap(([vmid, own]) => {
       const start = own.at(-1);
-      if (vmid === undefined || start === undefined || !does(start, 'start') || migrationBehind(start, tasks) !== undefined)
+      if (vmid === undefined || start === undefined || !isTaskType(start, 'start') || migrationBehind(start, tasks) !== undefined)
         return [];
       // A guest that was already there has only been restarted.
-      const before = tasks.slice(tasks.indexOf(start) + 1).find((task) => task.id === start.id && does(task, 'start', 'migrate'));
-      const wasThere = does(before, 'start') && before?.node !== from;
+      const before = tasks
+        .slice(tasks.indexOf(start) + 1)
+        .find((task) => task.id === start.id && isTaskType(task, 'start', 'migrate'));
+      const wasThere = isTaskType(before, 'start') && before?.node !== from;
       return wasThere ? [] : [{ vmid, from, to: start.node, time: start.start ?? heartbeat, start }];
     });
   });

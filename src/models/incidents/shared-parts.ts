@@ -1,7 +1,7 @@
 /** Incidents have one cause if they concern the same part at the same time: a storage, an OSD, corosync, a guest or a boot. */
 
 import type { LineGroup } from '../../logs/digest.ts';
-import { AT_ONCE, spanOf } from '../../logs/incidents.ts';
+import { SAME_INCIDENT_S, spanOf } from '../../logs/incidents.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Period } from '../../util/time/period.ts';
@@ -84,7 +84,7 @@ function overlapping<T extends Period>(periods: readonly T[]): readonly [T, ...T
   const groups: [T, ...T[]][] = [];
   let end = Number.NEGATIVE_INFINITY;
   for (const period of periods.toSorted((a, b) => a.from - b.from)) {
-    if (period.from > end + AT_ONCE) groups.push([period]);
+    if (period.from > end + SAME_INCIDENT_S) groups.push([period]);
     else groups.at(-1)?.push(period);
     end = Math.max(end, period.to);
   }

@@ -2,7 +2,7 @@
 
 import { intervalsOf, type MetricsTarget, type Point } from '../../pve/metrics/read-metrics.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { does, movesData, stopsGuest } from '../../pve/tasks/task-types.ts';
+import { isTaskType, movesData, stopsGuest } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import { during, lengthOf, overlapOf, type Period, widened } from '../../util/time/period.ts';
@@ -133,7 +133,7 @@ export function beganAt(observation: Observation, start: number | undefined): bo
 }
 
 function canAffect(task: Task, target: MetricsTarget, observation: Observation): boolean {
-  if (does(task, 'console', 'update-packages')) return false;
+  if (isTaskType(task, 'console', 'update-packages')) return false;
   // A task that failed leaves no new level behind.
   if (observation.kind === 'step' && task.state === 'failed') return false;
   if (target.kind !== 'guest') return true;
@@ -148,7 +148,7 @@ function ranAt(task: Task, moment: Period, observation: Observation, target: Met
   if (covers(task, moment)) return true;
   if (isGap(observation)) {
     // Recording can have stopped in the last interval that has a measurement.
-    const from = moment.from - interval - (does(task, 'stop-all') ? LAG : 0);
+    const from = moment.from - interval - (isTaskType(task, 'stop-all') ? LAG : 0);
     return stops(task, target) && overlapOf(run, { from, to: moment.to }) >= 0;
   }
   // A change late in a long interval hardly moves its average, and shows only in the next.
@@ -158,7 +158,7 @@ function ranAt(task: Task, moment: Period, observation: Observation, target: Met
 
 /** Whether a task is an order after which a node or guest records nothing, or next to nothing. */
 export function stops(task: Task, target: MetricsTarget): boolean {
-  return target.kind === 'guest' ? stopsGuest(task) || does(task, 'pause') : does(task, 'stop-all');
+  return target.kind === 'guest' ? stopsGuest(task) || isTaskType(task, 'pause') : isTaskType(task, 'stop-all');
 }
 
 function covers(task: Task, moment: Period): boolean {

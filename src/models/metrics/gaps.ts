@@ -3,14 +3,14 @@ import { type Period, periodOf } from '../../util/time/period.ts';
 import { runsOf } from './shape/samples.ts';
 
 /** A time without measurements. It is an `end` if the history had some before, and has none since. */
-export interface Gap extends Period {
+export interface MetricsHole extends Period {
   readonly kind: 'gap' | 'end';
   /** True if it reaches back to the start of the history, and so may have begun earlier. */
   readonly isFirst: boolean;
 }
 
 /** Finds all gaps, oldest first. A stopped guest's size is still recorded, so it is the load that counts, or a storage's use. */
-export function gapsOf(points: readonly Point[]): readonly Gap[] {
+export function gapsOf(points: readonly Point[]): readonly MetricsHole[] {
   const intervals = intervalsOf(points);
   const whole = periodOf(intervals);
   return runsOf(intervals, ({ point }) => !isMeasured(point)).map((run) => {

@@ -2,7 +2,7 @@
 
 import { intervalsOf, type MetricsTarget, type Point } from '../../pve/metrics/read-metrics.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
-import { does, stopsGuest } from '../../pve/tasks/task-types.ts';
+import { isTaskType, stopsGuest } from '../../pve/tasks/task-types.ts';
 import { DAY, MINUTE } from '../../util/time/durations.ts';
 import { during, lengthOf, overlapOf } from '../../util/time/period.ts';
 import { isCpuRise } from './cpu-rise.ts';
@@ -159,12 +159,12 @@ export function slowedGuest(ofNode: Observation, ofGuest: readonly Point[]): boo
 export function isOrdinary({ observation, target, tasks = [] }: Explained, earlier: readonly Task[]): boolean {
   if (observation.kind === 'gap' || observation.kind === 'end') {
     const isOver = observation.kind === 'gap';
-    if (target.kind === 'node') return isOver && tasks.some((task) => does(task, 'stop-all'));
+    if (target.kind === 'node') return isOver && tasks.some((task) => isTaskType(task, 'stop-all'));
     // A backup in stop mode leaves a gap. One that leaves the guest off isn't ordinary.
     return tasks.some((task) => stopsGuest(task) || (isOver && isUsualBackup(task, earlier)));
   }
   if (observation.kind === 'plateau') {
-    if (observation.ceiling === undefined) return tasks.some((task) => does(task, 'pause', 'suspend'));
+    if (observation.ceiling === undefined) return tasks.some((task) => isTaskType(task, 'pause', 'suspend'));
     // A limit that a backup reaches is doing its job, but only while the backup runs.
     return tasks.some((task) => task.state === 'running' && isUsualBackup(task, earlier));
   }
@@ -175,7 +175,7 @@ export function isOrdinary({ observation, target, tasks = [] }: Explained, earli
 }
 
 function isUsualBackup(task: Task, tasks: readonly Task[]): boolean {
-  if (!does(task, 'backup') || task.state === 'failed') return false;
+  if (!isTaskType(task, 'backup') || task.state === 'failed') return false;
   const { id, start = 0 } = task;
   const before = tasks.filter((t) => t.type === task.type && t.id === id && hasSucceeded(t) && (t.start ?? 0) < start - DAY / 2);
   // Only a job's task names no guest. A single guest's first backup was somebody's idea.

@@ -9,7 +9,7 @@ import { nodeAt } from '../../pve/tasks/guest-moves.ts';
 import { readTasks } from '../../pve/tasks/read-tasks.ts';
 import { stopsGuest } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { isLoad } from './busy-guests.ts';
 import { type Explained, type Found, hostAt, tasksAt, withTasks } from './explain.ts';
 import { isMeasured } from './gaps.ts';
@@ -94,7 +94,7 @@ export function historyNext(lines: readonly Explained[]): readonly Words[] {
   const subject = target.kind === 'guest' ? `vmid=${target.vmid}` : `node=${target.node}`;
   const timeframe = first.isOfWeek ? ' timeframe=week' : '';
   const shows = target.kind === 'node' && isLoad(observation) ? 'names the guests that were busy then' : 'shows its history';
-  return [see('get_metrics', `${subject}${timeframe} ${shows}.`)];
+  return [suggestCall('get_metrics', `${subject}${timeframe} ${shows}.`)];
 }
 
 async function readPoints(call: Call, target: MetricsTarget, timeframe: Timeframe): Promise<Reading<readonly Point[]>> {

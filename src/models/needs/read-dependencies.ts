@@ -1,7 +1,7 @@
 /** Reads what a guest, a task, a storage or a node rests on. It lists no storage, and wakes no disk. */
 
 import { attempt, attemptReading, deniedAsHidden, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
-import { type Call, impatient } from '../../pve/api/call.ts';
+import { type Call, failingFast } from '../../pve/api/call.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readThinPools, readVolumeGroups } from '../../pve/nodes/read-lvm.ts';
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
@@ -23,7 +23,7 @@ export async function readDependencies(call: Call, inventory: Inventory, needs: 
   if (!isOnline(inventory.nodes, node)) return withGaps({ list: dependenciesOf(needs, known), parts: known }, defined);
   const usesNetwork = bridges.length > 0 || serversToReach(needs, known).length > 0;
   const { data, ...gaps } = await gather({
-    pools: readPools(impatient(call), needs, known),
+    pools: readPools(failingFast(call), needs, known),
     network: usesNetwork ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
   });
   const parts = { ...known, ...data.pools, network: data.network };

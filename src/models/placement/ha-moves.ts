@@ -7,7 +7,7 @@ import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
 import { canBeOfHa, requestBehind } from '../../pve/tasks/read-ha-tasks.ts';
 import { FAILURES, newestTaskFirst, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { type HaReview, straysOf } from './ha-review.ts';
@@ -50,7 +50,7 @@ export async function readRecentMoves(call: Call, review: HaReview): Promise<Rea
 /** Newest first. */
 export function movesIn(tasks: readonly Task[], since: number): readonly Move[] {
   return tasks
-    .filter((task) => does(task, 'migrate') && (task.start ?? 0) >= since)
+    .filter((task) => isTaskType(task, 'migrate') && (task.start ?? 0) >= since)
     .sort(newestTaskFirst)
     .map((task) => ({ task, askedBy: canBeOfHa(task) ? requestBehind(task, tasks)?.user : task.user }));
 }

@@ -6,7 +6,7 @@ import { neverSynced } from '../../pve/ha/read-replication.ts';
 import { votesWithout } from '../../pve/inventory/read-cluster-status.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { type SdnObject, zoneNodes } from '../../pve/sdn/read-sdn.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { describeServer } from '../storage-map/map-text.ts';
 import { addressesByNode, servedStorages } from '../storage-map/storage-servers.ts';
 import { hostsOf, plainNode } from './ha-rules.ts';
@@ -246,11 +246,11 @@ export function impactNotes(facts: ImpactFacts, configs: ConfigScan['configs']):
 export function impactNext({ target, inventory, storages }: ImpactFacts): readonly Words[] {
   const { kind, id } = target;
   if (kind === 'node' && isOnline(inventory.nodes, id))
-    return [see('get_node_status', `node=${id} sections=reboot plans a reboot`)];
+    return [suggestCall('get_node_status', `node=${id} sections=reboot plans a reboot`)];
   const content =
     storages?.find((s) => s.storage === id)?.content ?? inventory.storages.find((s) => s.storage === id)?.content ?? [];
   return kind === 'storage' && content.includes('backup')
-    ? [see('list_storage_content', `storage=${id} content=backup lists the backups on it`)]
+    ? [suggestCall('list_storage_content', `storage=${id} content=backup lists the backups on it`)]
     : [];
 }
 

@@ -1,6 +1,6 @@
 /** What goes wrong when a node starts again. Apart from the guests' start obstacles, the health checks are the judges. */
 
-import type { Found } from '../../findings/check.ts';
+import type { CheckFinding } from '../../findings/check.ts';
 import { evidenceByObject, type ObjectEvidence } from '../../findings/evidence.ts';
 import { vmidsOf } from '../../findings/finding.ts';
 import { whatHappenedTo } from '../../findings/titles.ts';
@@ -16,9 +16,9 @@ import { startObstacles } from './start-obstacles.ts';
 
 export interface BootChecks {
   /** The node's findings, of the checks that matter at boot. */
-  readonly findings: readonly Found[];
+  readonly findings: readonly CheckFinding[];
   /** Its ZFS pools that have damaged data, lack a disk or have stopped. */
-  readonly poolFaults?: readonly Found[];
+  readonly poolFaults?: readonly CheckFinding[];
   /** Set if a read failed, or time or requests ran out. */
   readonly isCutShort?: boolean;
 }
@@ -53,7 +53,9 @@ export function whyStaysOff({ model, guest, parsed, resource }: MoveOptions, fac
 }
 
 /** Words the faults that one check finds on one object together. */
-export function byCheckAndObject(findings: readonly Found[]): readonly (ObjectEvidence & Pick<Found['check'], 'id' | 'what'>)[] {
+export function byCheckAndObject(
+  findings: readonly CheckFinding[],
+): readonly (ObjectEvidence & Pick<CheckFinding['check'], 'id' | 'what'>)[] {
   return [...groupBy(findings, ({ check }) => check)].flatMap(([check, same]) =>
     evidenceByObject(same.map(({ finding }) => finding)).map((one) => ({
       ...one,
@@ -63,7 +65,7 @@ export function byCheckAndObject(findings: readonly Found[]): readonly (ObjectEv
   );
 }
 
-export interface BootFinding extends Found {
+export interface BootFinding extends CheckFinding {
   /** Whether it makes the reboot unsafe. */
   readonly isHarmful: boolean;
 }

@@ -17,7 +17,7 @@ import { parseVolumes } from '../../pve/storage/read-storage-content.ts';
 import { readCauses } from '../../pve/tasks/read-causes.ts';
 import { withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { isNeeded } from './guest-dependencies.ts';
 import { type StartFacts, shortMemory, type TakenDevice, volumesToStart } from './start-obstacles.ts';
@@ -41,7 +41,7 @@ export async function readStartFacts(
   tasks: readonly Task[],
 ): Promise<Reading<StartFacts>> {
   const node = inventory.nodes.find((n) => n.node === guest.node);
-  const last = withoutRefusedRequests(guest, tasks).find((task) => does(task, 'start', 'resume', 'ha-start'));
+  const last = withoutRefusedRequests(guest, tasks).find((task) => isTaskType(task, 'start', 'resume', 'ha-start'));
   const failed = last?.state === 'failed' ? last : undefined;
   const definitions = attemptReading(() => readStorageDefinitions(call));
   const { data, ...gaps } = await gather({

@@ -1,6 +1,6 @@
 /** What a reboot of a node does to its guests and to the cluster. */
 
-import type { Found } from '../../findings/check.ts';
+import type { CheckFinding } from '../../findings/check.ts';
 import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
@@ -78,7 +78,7 @@ export interface Reboot extends ClusterWithoutNode {
   readonly hasOsds: boolean;
   /** Set if the node's OSDs may hold the good copies of damaged data. */
   readonly cephDamage: string | undefined;
-  readonly poolFaults: readonly Found[];
+  readonly poolFaults: readonly CheckFinding[];
   readonly steps: readonly Step[];
   /** The running guests of other nodes that have a disk on one of `lostStorages`. */
   readonly stalled: readonly Guest[];

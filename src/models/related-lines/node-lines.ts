@@ -3,7 +3,7 @@
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { beginsOrEndsIn, problemLinesIn } from '../../logs/digest-lines.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { lengthOf, type Period, widened } from '../../util/time/period.ts';
@@ -52,7 +52,7 @@ export function echoes({ example }: LineGroup, tasks: readonly Pick<Task, 'statu
  * @param tasks the guest's on that node
  */
 export function failedStartsSince(boot: number, tasks: readonly Task[]): readonly Task[] | undefined {
-  const starts = tasks.filter((task) => does(task, 'start') && (task.start ?? 0) >= boot);
+  const starts = tasks.filter((task) => isTaskType(task, 'start') && (task.start ?? 0) >= boot);
   return starts.every(({ state }) => state === 'failed') ? starts : undefined;
 }
 

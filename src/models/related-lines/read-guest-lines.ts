@@ -3,7 +3,7 @@
 import { attempt, attemptReading, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
 import { problemLinesIn } from '../../logs/digest-lines.ts';
-import { type Call, impatient } from '../../pve/api/call.ts';
+import { type Call, failingFast } from '../../pve/api/call.ts';
 import { claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { GuestNetwork } from '../../pve/guests/read-guest-network.ts';
@@ -60,7 +60,7 @@ export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFa
     ),
     disks: hiddenAs(
       'pools and disks',
-      hasDiskById && namesDisk ? attempt({ node: guest.node }, () => readDisks(impatient(call), guest.node, false)) : NOT_ASKED,
+      hasDiskById && namesDisk ? attempt({ node: guest.node }, () => readDisks(failingFast(call), guest.node, false)) : NOT_ASKED,
     ),
     links: readLinks(call, known),
   });

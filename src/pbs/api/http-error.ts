@@ -9,7 +9,7 @@ import { shortenError } from '../../logs/error-line.ts';
 import { scrubEnds } from '../../redact/long-text.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { clusterCommand } from '../../util/words/own-command.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 
 export function errorFromResponse(
@@ -36,7 +36,7 @@ export function errorFromResponse(
   if (status === 400 && message.startsWith('parameter verification failed'))
     return new ApiError('bad-parameter', message, detail);
   if (status === 400 && /^(?:no such |ENOENT|No such file)/.test(message))
-    return new ApiError('not-found', message, { ...detail, hint: see('get_backup_server', 'shows what exists.') });
+    return new ApiError('not-found', message, { ...detail, hint: suggestCall('get_backup_server', 'shows what exists.') });
   if (status === 400) return new ApiError('upstream', message || 'The backup server gave no reason for the error.', detail);
   if (status === 404 && message.startsWith('Path ')) {
     return new ApiError('unsupported-by-this-release', `This release of Proxmox Backup Server has no ${path}.`, { status });

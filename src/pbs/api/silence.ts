@@ -1,6 +1,6 @@
 /** Notices that a datastore, or the whole server, has stopped responding. */
 import { formatDuration } from '../../answer/units.ts';
-import { isOutOfTime, within } from '../../api/call.ts';
+import { isOutOfTime, withTimeout } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
@@ -117,10 +117,10 @@ export function createWatch(call: UnguardedCall): Watch {
     awaitSpinUp(maxMs) {
       const first = [...ownWaits].filter(({ part }) => !answeredAt.has(part));
       const left = ({ since }: Wait): number => Math.min(maxMs, since + LIMIT_MS.spinUp - call.now());
-      return Promise.allSettled(first.map((wait) => within(call, left(wait)).wait(wait.response)));
+      return Promise.allSettled(first.map((wait) => withTimeout(call, left(wait)).wait(wait.response)));
     },
     async hasStopped() {
-      if (ping !== undefined && !isSilent(SERVER)) await within(call, LIMIT_MS.backupServerSilence.server).wait(ping);
+      if (ping !== undefined && !isSilent(SERVER)) await withTimeout(call, LIMIT_MS.backupServerSilence.server).wait(ping);
       return isSilent(SERVER);
     },
     throwIfSilent(store) {

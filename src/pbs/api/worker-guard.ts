@@ -10,7 +10,7 @@
 import { formatDuration } from '../../answer/units.ts';
 import { endpointIn, type Params, type PathParams, type Query } from '../../api/allow-list.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
-import { type ReadOptions, within } from '../../api/call.ts';
+import { type ReadOptions, withTimeout } from '../../api/call.ts';
 import { ApiError, lateError } from '../../api/errors.ts';
 import { textOf } from '../../api/lenient.ts';
 import type { ApiResponse } from '../../api/response.ts';
@@ -105,7 +105,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   }
 
   async function asStep<T>(step: Promise<T>): Promise<T> {
-    const ended = await within(call, stepMs).wait(Promise.allSettled([step]));
+    const ended = await withTimeout(call, stepMs).wait(Promise.allSettled([step]));
     if (ended === undefined) throw lateError('It');
     return step;
   }

@@ -5,7 +5,7 @@
 import pLimit from 'p-limit';
 import { inSentence } from '../../answer/units.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
-import { within } from '../../api/call.ts';
+import { withTimeout } from '../../api/call.ts';
 import { ApiError, cancelledError, outOfTimeError, toApiError } from '../../api/errors.ts';
 import { type Outcome, type OwnRequest, shownPath } from '../../api/workers/request-files.ts';
 import { clearingStep } from '../../api/workers/unblocking.ts';
@@ -69,7 +69,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
     );
     // Without the count, only the answer shows that a slow server is done, so a command that has finished still waits for it.
     if (!stores.every((store) => canCount(rights, store))) call.session.closeAfter(ending);
-    await within(call, turnMs).wait(ending);
+    await withTimeout(call, turnMs).wait(ending);
   }
 
   async function waitForTurn(stores: readonly string[]): Promise<OwnRequest> {

@@ -1,6 +1,6 @@
 import { oncePerCall } from '../../api/ask-once.ts';
-import { within } from '../../api/call.ts';
-import { createCallerMemory } from '../../api/caller-memory.ts';
+import { withTimeout } from '../../api/call.ts';
+import { createCallerCache } from '../../api/caller-memory.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { byText, listOf, textOf } from '../../api/lenient.ts';
 import {
@@ -38,7 +38,7 @@ export interface Datastore extends Omit<ListedDatastore, 'state'> {
 }
 
 /** By datastore. */
-const lastNamespaces = createCallerMemory<Map<string, readonly string[]>>();
+const lastNamespaces = createCallerCache<Map<string, readonly string[]>>();
 
 /**
  * Lists the datastores with their namespaces. Each one whose backups can't be listed is named in the gaps.
@@ -112,7 +112,7 @@ const readNamespaces = oncePerCall(
   async (call: ServerCall, store: string): Promise<Reading<Pick<Datastore, 'namespaces' | 'likelyNamespaces'>>> => {
     try {
       // This is the first request that opens the datastore. If it hangs, the others need the rest of the time.
-      const { data } = await within(call, call.remaining() / 2).get('/admin/datastore/{store}/namespace', { store });
+      const { data } = await withTimeout(call, call.remaining() / 2).get('/admin/datastore/{store}/namespace', { store });
       const namespaces = listOf(data, 'the namespaces')
         .map((row) => textOf(row['ns']) ?? '')
         .sort(byText);

@@ -1,4 +1,4 @@
-import { within } from '../../api/call.ts';
+import { withTimeout } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, capGaps, hiddenGaps, type Reading, withGaps } from '../../api/reading.ts';
@@ -38,7 +38,7 @@ export function isSameFileSystem(a: Pick<Space, 'used' | 'free'>, b: Pick<Space,
 
 async function readTogether(call: ServerCall): Promise<ReadonlyMap<string, Raw>> {
   // This waits for every datastore of the server, also those that the answer isn't about.
-  const { data } = await within(call, call.remaining() / 4).get('/status/datastore-usage', {});
+  const { data } = await withTimeout(call, call.remaining() / 4).get('/status/datastore-usage', {});
   const rows = listOf(data, 'the usage of datastores');
   return new Map(rows.map((row) => [textOf(row['store']) ?? '', row]));
 }

@@ -1,5 +1,5 @@
 import { oncePerCall } from '../../api/ask-once.ts';
-import { within } from '../../api/call.ts';
+import { withTimeout } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { commaList, intOf, listOf, type Raw, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
@@ -92,7 +92,7 @@ async function readGroupRows(call: ServerCall, { datastore, namespace }: Place):
     // A server that is merely slow is spared a long list.
     if (!thrown.isBlocked && !call.silence.isSmall(datastore)) throw thrown;
     // This holds no worker, but it opens every snapshot, and may hang like the request before it.
-    const { data } = await within(call, call.remaining() / 2).get('/admin/datastore/{store}/snapshots', params, query);
+    const { data } = await withTimeout(call, call.remaining() / 2).get('/admin/datastore/{store}/snapshots', params, query);
     return groupRowsFrom(listOf(data, 'the snapshots'));
   }
 }

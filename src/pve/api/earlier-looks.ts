@@ -19,8 +19,8 @@ const responsesBySession = new WeakMap<Session, LRUCache<string, ApiResponse>>()
  * Returns the same reader, except that in a report, a request that is held back gets its last response. Otherwise a disk that hangs
  * would hide another's errors. A response that can't change is reused too.
  */
-export function withEarlierLooks(session: Session, get: Get): Get {
-  if (!session.isUnhurried) return get;
+export function withEarlierAttempts(session: Session, get: Get): Get {
+  if (!session.isForReport) return get;
   const responses = responsesBySession.get(session) ?? new LRUCache<string, ApiResponse>({ maxSize: MAX_CHARS });
   responsesBySession.set(session, responses);
 

@@ -259,7 +259,7 @@ test("an error from before the mount doesn't show that an earlier listing has en
 
 test("in a report, a disk that hangs doesn't hide what an earlier look saw of another", async () => {
   const lab = await openWorkers();
-  const { session } = lab.start({ isUnhurried: true });
+  const { session } = lab.start({ isForReport: true });
   const read = (disk: string) =>
     createCall(session, { budgetMs: 300_000 }).get('/nodes/{node}/disks/smart', { node: 'pve1' }, { disk });
   const look = async () => (await lab.run(Promise.allSettled(['/dev/sda', '/dev/sdb'].map(read)))).map(({ status }) => status);
@@ -281,7 +281,7 @@ test("an answer about a node isn't lost to a list of pools that hangs", async ()
 test('a request that only waited for a worker costs one slot, until its retry', async () => {
   const lab = await openWorkers();
   lab.hang(/disks|hosts|services/);
-  const call = createCall(lab.start({ isUnhurried: true }).session, { budgetMs: 300_000 });
+  const call = createCall(lab.start({ isForReport: true }).session, { budgetMs: 300_000 });
   await lab.run(Promise.allSettled(['zfs', 'lvm'].map((list) => call.get(`/nodes/{node}/disks/${list}`, { node: 'pve1' }))));
   await lab.lose('services');
   expect([lab.files().length, lab.count(/disks/)]).toEqual([1, 1]);

@@ -7,7 +7,7 @@ import type { Requirement } from '../../api/requirement.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { cleanText, oneLine, repairMojibake } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
-import { phrase, see, variable, type Words } from '../../util/words/phrase.ts';
+import { phrase, suggestCall, variable, type Words } from '../../util/words/phrase.ts';
 import { endpointSpec, isRelayed } from './endpoints.ts';
 import { daemonDown, daemonDownText, NO_QUORUM, silentNode } from './outages.ts';
 
@@ -39,7 +39,7 @@ export function errorFromResponse(path: string, params: Params, response: HostRe
       {
         ...detail,
         needs,
-        hint: see('check_token_access', 'shows what the token can see and how to grant the missing privileges.'),
+        hint: suggestCall('check_token_access', 'shows what the token can see and how to grant the missing privileges.'),
       },
     );
   }
@@ -99,7 +99,7 @@ function applicationError(params: Params, detail: Detail): ApiError {
   if (/hostname lookup '.*' failed|address lookup for '.*' did not find/.test(apiMessage)) {
     return new ApiError('wrong-node', phrase`There is no node ${variable('node', params['node'] ?? '')} in this cluster.`, {
       ...detail,
-      hint: see('list_nodes', 'shows the names; they are case-sensitive.'),
+      hint: suggestCall('list_nodes', 'shows the names; they are case-sensitive.'),
     });
   }
   if (/No QEMU guest agent configured/i.test(apiMessage))

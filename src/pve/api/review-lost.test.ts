@@ -71,7 +71,7 @@ describe('a request that timed out', () => {
     const lab = await openWorkers();
     Object.assign(lab, { givesUpMs: 10_000, givenUp: { ...lab.givenUp, status: 599, reason: 'Gateway Timeout' } });
     lab.hang(/disks/, 25_000);
-    await lab.start({ isUnhurried: true }).ask('disks/zfs');
+    await lab.start({ isForReport: true }).ask('disks/zfs');
     expect(statusesIn(lab)).toEqual(['timed out']);
   });
 });

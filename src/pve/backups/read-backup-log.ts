@@ -2,7 +2,7 @@
 
 import { LRUCache } from 'lru-cache';
 import { oncePerCall } from '../../api/ask-once.ts';
-import { createCallerMemory } from '../../api/caller-memory.ts';
+import { createCallerCache } from '../../api/caller-memory.ts';
 import { attempt, NOT_ASKED, type Reading } from '../../api/reading.ts';
 import { quoted } from '../../logs/log-excerpt.ts';
 import type { Call } from '../api/call.ts';
@@ -11,7 +11,7 @@ import { sharingLogOf } from '../tasks/read-causes.ts';
 import { readTaskLogUpTo, type TaskLog } from '../tasks/read-task-log.ts';
 import type { Task } from '../tasks/read-tasks.ts';
 import { linesOfBackup } from '../tasks/task-failure.ts';
-import { does } from '../tasks/task-types.ts';
+import { isTaskType } from '../tasks/task-types.ts';
 import { type BackupLog, parseBackupLog } from './backup-log.ts';
 
 /** Enough for a run of a thousand VMs. */
@@ -29,7 +29,7 @@ export interface TaskRecord extends BackupLog {
 const REMOVED = /(?<=^Removed volume ')[^']+/;
 const RESTORED = /\bvzdump-(?:qemu|lxc)-\d+-[\d_-]{19}|\b(?:vm|ct)\/\d+\/[\dT:-]{19}Z/;
 
-const records = createCallerMemory<LRUCache<string, Promise<TaskRecord | undefined>>>();
+const records = createCallerCache<LRUCache<string, Promise<TaskRecord | undefined>>>();
 
 /**
  * Source: GET /nodes/{node}/tasks/{upid}/log; one request for every 5,000 lines, which is about 70 VMs.
@@ -63,11 +63,11 @@ function ifFinal(record: TaskRecord): TaskRecord | undefined {
 
 async function readRecord(call: Call, task: Task): Promise<TaskRecord> {
   const log = await readTaskLogUpTo(sharingLogOf(call, task), task.node, task.upid, MAX_BACKUP_LINES);
-  return { ...parseBackupLog(log, task), volume: does(task, 'backup') ? undefined : volumeIn(log, task) };
+  return { ...parseBackupLog(log, task), volume: isTaskType(task, 'backup') ? undefined : volumeIn(log, task) };
 }
 
 function volumeIn({ lines }: TaskLog, task: Task): string | undefined {
-  const pattern = does(task, 'restore') ? RESTORED : REMOVED;
+  const pattern = isTaskType(task, 'restore') ? RESTORED : REMOVED;
   return lines.flatMap(({ text }) => pattern.exec(text)?.[0] ?? [])[0];
 }
 

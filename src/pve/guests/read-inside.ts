@@ -4,7 +4,7 @@ import pLimit, { type LimitFunction } from 'p-limit';
 import { toApiError } from '../../api/errors.ts';
 import { type Gaps, gapFrom, type Reading, withGaps } from '../../api/reading.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
-import { type Call, remembering } from '../api/call.ts';
+import { type Call, withCache } from '../api/call.ts';
 import { isAgentSilent } from '../api/http-error.ts';
 import { statusOf } from '../inventory/guest-state.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
@@ -44,7 +44,7 @@ export type InsideReader = (guest: Guest, config: GuestConfig | undefined) => Pr
 /** A silent agent holds a worker for 3 s. From a node's first one on, its agents are asked one at a time. */
 export function insideReader(call: Call, parts: readonly InsidePart[]): InsideReader {
   const lanes = new Map<string, LimitFunction>();
-  const lasting = remembering(call, REMEMBER_MS);
+  const lasting = withCache(call, REMEMBER_MS);
   // Any command shows whether the agent responds.
   const commands = parts.length > 1 ? parts.filter((part) => part !== 'ping') : parts;
 

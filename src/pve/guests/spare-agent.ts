@@ -12,7 +12,7 @@ import { SLOTS } from '../../api/workers/limiter.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { parseTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
-import { does, isBackupJob } from '../tasks/task-types.ts';
+import { isMultiGuestBackup, isTaskType } from '../tasks/task-types.ts';
 import { parsePending } from './read-pending.ts';
 
 /** Each is the name of both a kind of task and its lock. */
@@ -53,17 +53,17 @@ async function readFreezing(call: Call, guest: Guest): Promise<Freezing | undefi
   const { data: running } = await attempt({}, () => readRunningTasks(call));
   if (running === undefined) return readLock(call, guest);
   // A clone freezes its source, but locks only the new VM.
-  const own = FREEZING.find((kind) => running.some((task) => does(task, kind) && taskVmid(task) === guest.vmid));
+  const own = FREEZING.find((kind) => running.some((task) => isTaskType(task, kind) && taskVmid(task) === guest.vmid));
   if (own !== undefined) return own;
   // Only the lock shows which guest a job has got to.
-  const isJobRunning = running.some((task) => isBackupJob(task) && task.node === guest.node);
+  const isJobRunning = running.some((task) => isMultiGuestBackup(task) && task.node === guest.node);
   return isJobRunning && (await readLock(call, guest)) === 'backup' ? 'backup' : undefined;
 }
 
 async function readRunningTasks(call: Call): Promise<readonly Task[]> {
   const path = '/cluster/tasks';
   const known = await call.get(path, {});
-  const { data } = call.now() - known.at <= FRESH_MS ? known : await call.readSign({ path }, FRESH_MS);
+  const { data } = call.now() - known.at <= FRESH_MS ? known : await call.readViaGate({ path }, FRESH_MS);
   const unended = listOf(data, 'tasks').filter((row) => row['endtime'] === undefined);
   return parseTasks(unended).filter(({ state }) => state === 'running');
 }
@@ -72,7 +72,7 @@ async function readLock(call: Call, { node, vmid }: Guest): Promise<Freezing | u
   const path = '/nodes/{node}/qemu/{vmid}/pending';
   const params = { node, vmid };
   const known = await call.get(path, params);
-  const { data } = call.now() - known.at <= FRESH_MS ? known : await call.readSign({ path, params }, FRESH_MS);
+  const { data } = call.now() - known.at <= FRESH_MS ? known : await call.readViaGate({ path, params }, FRESH_MS);
   const { lock } = parsePending(data).running;
   return FREEZING.find((kind) => kind === lock);
 }

@@ -1,6 +1,6 @@
 /** Finds out what the inventory can't know about nodes that are out of the cluster. For the rest of the call, `readInventory` has it. */
 
-import { within } from '../../api/call.ts';
+import { withTimeout } from '../../api/call.ts';
 import { attempt, type Gaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -25,7 +25,7 @@ async function askIfOut(call: Call, node: string): Promise<void> {
   // The entry node checks privileges before it relays, so a refusal would say nothing about the other node.
   const seesStatus = await attempt({}, () => call.rights.has('Sys.Audit', `/nodes/${node}`));
   const path = seesStatus.data === true ? '/nodes/{node}/status' : '/nodes/{node}/subscription';
-  const { problems } = await attempt({ node }, () => within(call, LIMIT_MS.nodeOutOfCluster).get(path, { node }));
+  const { problems } = await attempt({ node }, () => withTimeout(call, LIMIT_MS.nodeOutOfCluster).get(path, { node }));
   const [failure] = problems;
   const corrections = correctionsOf(call);
   corrections.set(node, { ...corrections.get(node), responds: failure === undefined, silence: failure && silenceOf(failure) });
@@ -42,10 +42,10 @@ function silenceOf({ kind, reason = '', message }: ReadProblem): Words {
 export async function discountSilentMembers(call: Call): Promise<Gaps> {
   const { nodes, guests } = await readInventory(call);
   const accounted = new Set(nodes.filter(({ status, reports }) => reports || status === 'offline').map(({ node }) => node));
-  return derive(guests, homesOf).every((node) => accounted.has(node)) ? NO_GAPS : discountStaleMembers(call);
+  return derive(guests, hostNodesOf).every((node) => accounted.has(node)) ? NO_GAPS : discountStaleMembers(call);
 }
 
-function homesOf(guests: Inventory['guests']): readonly string[] {
+function hostNodesOf(guests: Inventory['guests']): readonly string[] {
   return unique(guests.map(({ node }) => node));
 }
 

@@ -1,6 +1,6 @@
 import { counted } from '../../answer/units.ts';
 import type { Outage } from '../../api/outage.ts';
-import { phrase, see, type Words } from '../../util/words/phrase.ts';
+import { phrase, suggestCall, type Words } from '../../util/words/phrase.ts';
 import { NO_QUORUM } from '../api/outages.ts';
 import { isFencedWithoutQuorum } from './guest-state.ts';
 import { stateText } from './node-state.ts';
@@ -50,7 +50,7 @@ export function membershipOutages({ nodes }: Pick<Inventory, 'nodes'>): readonly
     ...nodes.filter(({ lacksCorosync }) => lacksCorosync).map(({ node }) => withoutCorosync(node)),
     ...outside.map((one) => ({
       what: `${one.node} is ${stateText(one)}`,
-      next: see('get_node_status', `node=${one.node} shows its failed services and corosync's addresses.`),
+      next: suggestCall('get_node_status', `node=${one.node} shows its failed services and corosync's addresses.`),
     })),
   ];
 }
@@ -75,7 +75,7 @@ function gone(nodes: readonly string[], guests: number, alone: string | undefine
   const doubt =
     alone !== undefined && nodes.length > 1 ? `${alone} sees no other node, so it may be the one that is cut off. ` : '';
   // Otherwise, the finding about the offline node leads there.
-  const asks = alone === undefined ? '' : see('get_node_status', `node=${nodes[0]} asks that node itself. `);
+  const asks = alone === undefined ? '' : suggestCall('get_node_status', `node=${nodes[0]} asks that node itself. `);
   return {
     offline: nodes,
     what: `${names} ${are} offline${state}`,
@@ -90,5 +90,5 @@ function guestsOn({ guests }: Pick<Inventory, 'guests'>, nodes: readonly string[
 /** A list doesn't wait for a node that is out of the cluster, so it leads to the tool that does. */
 export function stepToAbsentNode({ nodes }: Inventory, among?: ReadonlySet<string>): readonly Words[] {
   const absent = nodes.find(({ node, status }) => status !== 'online' && among?.has(node) !== false);
-  return absent === undefined ? [] : [see('get_node_status', `node=${absent.node} asks that node itself.`)];
+  return absent === undefined ? [] : [suggestCall('get_node_status', `node=${absent.node} asks that node itself.`)];
 }

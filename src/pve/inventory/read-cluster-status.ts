@@ -1,6 +1,6 @@
 import { cleaned } from '../../answer/shown-text.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
-import { within } from '../../api/call.ts';
+import { withTimeout } from '../../api/call.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, deniedAsHidden, type Gaps, gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import { awaitAll } from '../../util/await-all.ts';
@@ -60,7 +60,7 @@ export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
 const isCorosyncStopped = oncePerCall(
   async (call: Call, node: string): Promise<boolean | undefined> => {
     const read = attempt({ node }, () => readServices(call, node));
-    const services = await within(call, LIMIT_MS.services).wait(read);
+    const services = await withTimeout(call, LIMIT_MS.services).wait(read);
     const corosync = services?.data?.find(({ service }) => service === 'corosync');
     return corosync && serviceVerdict(corosync) !== 'running';
   },

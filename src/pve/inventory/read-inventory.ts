@@ -116,7 +116,7 @@ export async function readInventory(call: Call): Promise<Inventory> {
   const response = await call.get('/cluster/resources', {});
   const corrections = correctionsOf(call);
   const parsed = corrections.size === 0 ? derive(response, inventoryIn) : inventoryIn(response, corrections);
-  const inventory = withAges(call.session, parsed);
+  const inventory = markStaleNodes(call.session, parsed);
   // Every token can see the nodes, so a list with no nodes must be incomplete.
   if (inventory.nodes.length === 0) {
     throw new ApiError('malformed-answer', "The cluster's resource list contains no nodes, so it is incomplete.", {
@@ -145,7 +145,7 @@ const uptimeSamples = new WeakMap<Session, Map<string, UptimeSample>>();
  *
  * @param live uptimes read directly from the nodes; without them, stale data is detected by comparing with an earlier read
  */
-export function withAges(session: Session, inventory: Inventory, live: ReadonlyMap<string, number> = new Map()): Inventory {
+export function markStaleNodes(session: Session, inventory: Inventory, live: ReadonlyMap<string, number> = new Map()): Inventory {
   const at = inventory.readAt - inventory.clockAhead;
   const seen = uptimeSamples.get(session) ?? new Map<string, UptimeSample>();
   uptimeSamples.set(session, seen);
@@ -343,7 +343,7 @@ export function storageCoverage(call: Call): Promise<Gaps> {
 
 /** Whether the inventory has metrics for all nodes. The nodes themselves are always listed. */
 export async function nodeCoverage(call: Call, inventory: Inventory): Promise<Gaps> {
-  const unreported = reportGaps(inventory);
+  const unreported = staleInventoryGaps(inventory);
   if (inventory.nodes.every((n) => n.hasMetrics || !n.reports)) return unreported;
   return mergeGaps(unreported, await call.rights.canSeeAll({ privilege: 'Sys.Audit', under: '/nodes', what: 'node metrics' }));
 }
@@ -399,7 +399,7 @@ function notReporting(node: string, since?: string): Outage {
 }
 
 /** Reports missing or stale inventory data, and the nodes responsible. */
-export function reportGaps(inventory: Inventory, only?: ReadonlySet<string>): Gaps {
+export function staleInventoryGaps(inventory: Inventory, only?: ReadonlySet<string>): Gaps {
   const problems = inventory.nodes.flatMap(({ node, status, reports, reportedAgo }): ReadProblem[] => {
     if (status !== 'online' || (reports && reportedAgo === undefined) || only?.has(node) === false) return [];
     const [message, broken] =

@@ -1,5 +1,5 @@
 import { oncePerCall } from '../../api/ask-once.ts';
-import { within } from '../../api/call.ts';
+import { withTimeout } from '../../api/call.ts';
 import { numberOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
 import { type AskedPeriod, type PeriodArguments, parsePeriod } from '../../toolkit/time-param.ts';
@@ -24,7 +24,7 @@ export async function readNodesZone(call: Call, preferred?: string): Promise<Tim
   const online = (await readInventory(call)).nodes.filter(({ status }) => status === 'online');
   const asked = online.find(({ node }) => node === preferred) ?? online.find(({ reports }) => reports) ?? online[0];
   if (asked === undefined) return undefined;
-  return within(call, LIMIT_MS.timeZone).wait(readTimeZone(call, asked.node));
+  return withTimeout(call, LIMIT_MS.timeZone).wait(readTimeZone(call, asked.node));
 }
 
 /** @param now when the first page was requested, in seconds since the epoch */

@@ -3,7 +3,7 @@ import { ApiError, toApiError } from '../../api/errors.ts';
 import { attempt, type Gaps } from '../../api/reading.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { guestInLabel } from '../../util/words/guest-label.ts';
-import { onlyWith, phrase, see, variable } from '../../util/words/phrase.ts';
+import { onlyWith, phrase, suggestCall, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import { checkSegment } from '../api/segments.ts';
 import { isReachable } from './node-state.ts';
@@ -43,7 +43,7 @@ export async function resolveGuest(call: Call, query: GuestQuery): Promise<Resol
   if (query.node !== undefined) checkSegment('node', query.node);
   if (query.vmid === undefined && query.name === undefined) {
     throw new ApiError('bad-argument', 'Which guest? Give vmid or name.', {
-      hint: see('list_guests', 'shows the vmid and name of each guest.'),
+      hint: suggestCall('list_guests', 'shows the vmid and name of each guest.'),
     });
   }
   const inventory = await readInventory(call);
@@ -98,7 +98,7 @@ async function notFound(call: Call, inventory: Inventory, query: GuestQuery): Pr
     const vmid = variable('vmid', query.vmid);
     if (exists === undefined) {
       return new ApiError('upstream', phrase`No guest ${vmid} is visible. It may exist, but that can't be checked right now.`, {
-        hint: see('list_guests', 'shows every guest this token can see.'),
+        hint: suggestCall('list_guests', 'shows every guest this token can see.'),
       });
     }
     if (exists) {
@@ -111,7 +111,7 @@ async function notFound(call: Call, inventory: Inventory, query: GuestQuery): Pr
       ` If it was removed, check_backup_coverage vmid=${query.vmid} finds its last backup.`,
     );
     return new ApiError('not-found', phrase`There is no guest ${vmid} in this cluster.`, {
-      hint: phrase`${see('list_guests', 'shows every guest this token can see.')}${toBackups}`,
+      hint: phrase`${suggestCall('list_guests', 'shows every guest this token can see.')}${toBackups}`,
     });
   }
   const names = inventory.guests.flatMap((g) => g.name ?? []);
@@ -195,7 +195,7 @@ export function requireOnlineNode(inventory: Inventory, node: string): string {
   const down = inventory.nodes.find((n) => n.node === node && !isReachable(n));
   if (down === undefined) return node;
   throw new ApiError('node-unreachable', phrase`Node ${variable('node', node)} is ${unreachedText(down)}`, {
-    hint: see('get_node_status', `node=${node} shows its guests, and which of them have a backup or replica elsewhere.`),
+    hint: suggestCall('get_node_status', `node=${node} shows its guests, and which of them have a backup or replica elsewhere.`),
   });
 }
 

@@ -3,7 +3,7 @@
 import type { Answer } from '../../answer/answer.ts';
 import { attempt, mergeGaps } from '../../api/reading.ts';
 import { awaitAll } from '../../util/await-all.ts';
-import { type Grant, keepGranted, onlyGranted, type Phrase, see, type Words } from '../../util/words/phrase.ts';
+import { type Grant, keepGranted, onlyGranted, type Phrase, suggestCall, type Words } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import type { Inventory } from './read-inventory.ts';
 
@@ -14,10 +14,13 @@ export function withJournal(node: string | undefined, step: Words): Phrase {
 
 /** A service's state doesn't say since when it has been so, hence a whole week. */
 export function serviceStep(node: string, service: string): Phrase {
-  return withJournal(node, see('get_incident_timeline', `node=${node} service=${service} since=7d shows what it logged.`));
+  return withJournal(
+    node,
+    suggestCall('get_incident_timeline', `node=${node} service=${service} since=7d shows what it logged.`),
+  );
 }
 
-export const TO_SDN = see('get_sdn', 'shows the SDN zones, VNets and subnets.');
+export const TO_SDN = suggestCall('get_sdn', 'shows the SDN zones, VNets and subnets.');
 
 /** @param nics those of a guest; without them, the subject is the node's whole network */
 export function sdnSteps(

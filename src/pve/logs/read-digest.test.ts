@@ -27,7 +27,7 @@ test('a short read stops at 10,000 lines and says so, and the deep read goes on'
   const deep = await readDigests(createCall(h.session), ['pve1'], { from: now - DAY, to: now });
   expect(deep).toMatchObject({
     coverage: 'complete',
-    data: [{ isWhole: true, hasOrdinaryDays: true, faults: [{ device: 'sdb' }] }],
+    data: [{ isWhole: true, hasBaseline: true, faults: [{ device: 'sdb' }] }],
   });
 });
 

@@ -7,7 +7,7 @@ import type { Query } from '../../api/allow-list.ts';
 import { tooLarge } from '../../api/json-limits.ts';
 import { isFromKernel, type JournalEntry } from '../../logs/journal-entry.ts';
 import { systemClock } from '../../util/time/clock.ts';
-import { createCall, remembering } from '../api/call.ts';
+import { createCall, withCache } from '../api/call.ts';
 import { type JournalQuery, readJournal } from './read-journal.ts';
 
 const HOUR = 3_600;
@@ -266,7 +266,7 @@ describe.each(RELEASES)('%s', (_name, options) => {
   test('no page is cached, even by a call that remembers', async () => {
     await read(stream(500, 3_000, 0));
     const size = h.session.cacheSize();
-    await readJournal(remembering(createCall(h.session), 60_000), { node: 'pve1', since: 0, maxLines: 500 }, () => undefined);
+    await readJournal(withCache(createCall(h.session), 60_000), { node: 'pve1', since: 0, maxLines: 500 }, () => undefined);
     expect(h.session.cacheSize() - size).toBeLessThan(5_000);
   });
 

@@ -4,7 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises';
-import { within } from '../../api/call.ts';
+import { withTimeout } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, gapFrom, NO_GAPS } from '../../api/reading.ts';
 import { isFromKernel, type JournalEntry } from '../../logs/journal-entry.ts';
@@ -116,7 +116,7 @@ class BackwardRead {
   async run(): Promise<JournalReach> {
     try {
       const read = this.#readPeriod();
-      const stop = await within(this.#call, this.#call.remaining() * LAST_SHARE).wait(read);
+      const stop = await withTimeout(this.#call, this.#call.remaining() * LAST_SHARE).wait(read);
       if (stop !== undefined) return this.#reach(stop, NO_GAPS);
       // With nothing to lose, wait for the first page or for the reason why it doesn't come.
       if (this.#lastTime === undefined) return this.#reach(await read, NO_GAPS);

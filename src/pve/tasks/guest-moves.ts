@@ -5,7 +5,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { hasSucceeded, newestTaskFirst, type Task, taskVmid } from './read-tasks.ts';
-import { does } from './task-types.ts';
+import { isTaskType } from './task-types.ts';
 
 /** A guest turned up on another node without a migration: HA recovered it, or somebody moved its configuration. */
 export interface Takeover extends Recovery {
@@ -18,13 +18,13 @@ const FENCING_TAKES = 2 * MINUTE;
 
 /** The migration that started the guest on its target, if one did. A VM that comes so goes on running, and doesn't boot. */
 export function migrationBehind(task: Task, tasks: readonly Task[]): Task | undefined {
-  if (!does(task, 'start')) return undefined;
+  if (!isTaskType(task, 'start')) return undefined;
   const { id, node, start = 0 } = task;
   return tasks.find((move) => {
     const { start: from = 0, end = Number.POSITIVE_INFINITY } = move;
     // A task that died with its node gets the time of the next boot as its end.
     const to = move.state === 'unknown' ? from + FENCING_TAKES : end;
-    return does(move, 'migrate') && move.id === id && move.node !== node && from <= start && start <= to;
+    return isTaskType(move, 'migrate') && move.id === id && move.node !== node && from <= start && start <= to;
   });
 }
 
@@ -40,9 +40,9 @@ function takeoversOf(vmid: number, tasks: readonly Task[]): readonly Takeover[] 
   for (const task of tasks.toSorted(newestTaskFirst).reverse()) {
     const { node, start: time = 0 } = task;
     // Where a migration took it shows only at its next start.
-    if (does(task, 'migrate', 'restore', 'destroy') && (hasSucceeded(task) || task.state === 'running')) ranOn = undefined;
+    if (isTaskType(task, 'migrate', 'restore', 'destroy') && (hasSucceeded(task) || task.state === 'running')) ranOn = undefined;
     const migration = migrationBehind(task, tasks);
-    if (!does(task, 'start') || (migration !== undefined && !hasSucceeded(migration))) continue;
+    if (!isTaskType(task, 'start') || (migration !== undefined && !hasSucceeded(migration))) continue;
     if (ranOn !== undefined && node !== ranOn && node !== triedOn)
       takeovers.push({ vmid, from: ranOn, to: node, time, start: task });
     triedOn = node;
@@ -63,7 +63,7 @@ export function nodeAt(
   recoveries: readonly Recovery[] = takeoversIn(tasks.filter((task) => taskVmid(task) === guest.vmid)),
 ): string {
   const migrations = tasks
-    .filter((task) => does(task, 'migrate') && hasSucceeded(task))
+    .filter((task) => isTaskType(task, 'migrate') && hasSucceeded(task))
     .map((task) => ({ vmid: taskVmid(task), from: task.node, time: task.end ?? 0 }));
   const later = [...migrations, ...recoveries].filter((move) => move.vmid === guest.vmid && move.time > time);
   return later.sort((a, b) => a.time - b.time)[0]?.from ?? guest.node;

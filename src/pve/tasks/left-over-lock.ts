@@ -1,6 +1,6 @@
 import type { Guest } from '../inventory/read-inventory.ts';
 import { type Task, taskVmid } from './read-tasks.ts';
-import { does, isBackupJob, locksOf } from './task-types.ts';
+import { isMultiGuestBackup, isTaskType, locksOf } from './task-types.ts';
 
 /** Locks that mark a state rather than a running task: a hibernated guest stays locked until it is started. */
 const STATES: ReadonlySet<string> = new Set(['suspended']);
@@ -19,16 +19,16 @@ export function isBackupLock({ type, lock }: Guest): boolean {
 /** Whether a running task explains the guest's lock. Some locks are held by tasks with a different vmid or no vmid. */
 export function explainsLock(task: Task, guest: Guest): boolean {
   const { lock } = guest;
-  if (taskVmid(task) === guest.vmid) return !does(task, 'console');
+  if (taskVmid(task) === guest.vmid) return !isTaskType(task, 'console');
   // A backup task that covers several guests has no vmid.
-  if (isBackupLock(guest)) return isBackupJob(task) && task.node === guest.node;
+  if (isBackupLock(guest)) return isMultiGuestBackup(task) && task.node === guest.node;
   // Cloning also locks the new guest, but the task is listed under the source guest's vmid.
   if (lock === 'create') return task.type === 'vzclone';
-  return lock === 'clone' && does(task, 'clone');
+  return lock === 'clone' && isTaskType(task, 'clone');
 }
 
 /** Whether a task is of a kind that sets the guest's lock, and was at work on that guest. */
 export function canHaveLeftLock(task: Task, guest: Guest): boolean {
-  const setsIt = does(task, 'backup') ? isBackupLock(guest) : locksOf(task).includes(guest.lock ?? '');
+  const setsIt = isTaskType(task, 'backup') ? isBackupLock(guest) : locksOf(task).includes(guest.lock ?? '');
   return setsIt && explainsLock(task, guest);
 }

@@ -10,7 +10,7 @@ test.each([
   ['failed', NOW, 1],
 ])("a report's second look rereads a log only if it can grow: %s", async (state, end, total) => {
   const lines = [{ n: 1, t: 'first' }];
-  const session = { ...stubCall(() => [...lines]).session, isUnhurried: true };
+  const session = { ...stubCall(() => [...lines]).session, isForReport: true };
   const one = task('qmstart', { state, end });
   const look = () => readTaskLogForSearch(sharingLogOf(createCall(session), one), one.node, one.upid);
   await look();

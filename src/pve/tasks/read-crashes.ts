@@ -6,7 +6,7 @@ import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
 import { readTasks, startTicks, type Task } from './read-tasks.ts';
-import { does } from './task-types.ts';
+import { isTaskType } from './task-types.ts';
 
 /** How far back crashes are reported, in seconds. */
 export const CRASH_SPAN = 7 * DAY;
@@ -25,12 +25,12 @@ export function crashesIn(tasks: readonly Task[], lastBoot: number): readonly nu
   // An administrator's bulk start is a `startall` too, but doesn't come within an hour of the boot.
   const boots = tasks.flatMap(({ type, upid, start = 0 }) => {
     const boot = start >= lastBoot ? lastBoot : start - startTicks(upid) / TICKS_PER_SECOND;
-    return does({ type }, 'start-all') && start - boot < HOUR ? [Math.round(boot)] : [];
+    return isTaskType({ type }, 'start-all') && start - boot < HOUR ? [Math.round(boot)] : [];
   });
   const distinct = boots.filter((boot, at) => at === 0 || (boots[at - 1] ?? 0) - boot > 1);
   return distinct.filter((boot, at) => {
     const before = tasks.filter(({ start = 0 }) => start < boot && start >= (distinct[at + 1] ?? 0));
-    return before.length > 0 && !before.some((task) => does(task, 'stop-all'));
+    return before.length > 0 && !before.some((task) => isTaskType(task, 'stop-all'));
   });
 }
 

@@ -7,8 +7,8 @@ import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inven
 import { explainsLock, hasLeftOverLock } from './left-over-lock.ts';
 import { hasProblem, readEvidence } from './read-causes.ts';
 import { droppedTaskGaps, readKeptSince } from './read-kept-since.ts';
-import { newestTaskFirst, parseTasks, ranSince, type Task, taskVmid, withLiveStates } from './read-tasks.ts';
-import { does, isHaRequest, stopsGuest } from './task-types.ts';
+import { newestTaskFirst, parseTasks, type Task, taskVmid, wasActiveAfter, withLiveStates } from './read-tasks.ts';
+import { isHaRequest, isTaskType, stopsGuest } from './task-types.ts';
 
 /** Enough to get past the consoles and backups of a few weeks. */
 export const MAX_GUEST_TASKS = 50;
@@ -42,7 +42,7 @@ export async function readGuestTasks(
 
 /** Says so if the node has dropped the tasks that would show who started or stopped the guest lately. */
 async function readDroppedGaps(call: Call, { node, uptime = 0, template }: Guest, tasks: readonly Task[]): Promise<Gaps> {
-  const isShown = tasks.some((task) => does(task, 'start') || stopsGuest(task));
+  const isShown = tasks.some((task) => isTaskType(task, 'start') || stopsGuest(task));
   if (template || isShown || uptime >= RECENT || tasks.length >= MAX_GUEST_TASKS) return NO_GAPS;
   const since = call.now() / 1000 - (uptime || RECENT);
   const kept = await readKeptSince(call, node, since);
@@ -56,7 +56,7 @@ export async function readTasksOn(call: Call, node: string, vmid: number): Promi
 
 /** @param tasks newest first */
 export function recentTasks(tasks: readonly Task[], now: number): readonly Task[] {
-  return tasks.filter((task, at) => at < LATEST_TASKS || ranSince(task, now - RECENT));
+  return tasks.filter((task, at) => at < LATEST_TASKS || wasActiveAfter(task, now - RECENT));
 }
 
 function isRunning({ state }: Task): boolean {
@@ -65,7 +65,7 @@ function isRunning({ state }: Task): boolean {
 
 /** Whether a task is at work on its guest. An open console is a running task too. */
 export function isAtWork(task: Task): boolean {
-  return isRunning(task) && !does(task, 'console');
+  return isRunning(task) && !isTaskType(task, 'console');
 }
 
 /** The newest task whose log can explain the guest's state: one that is still at work, or that failed or warned. */

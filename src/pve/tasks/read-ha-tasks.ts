@@ -10,7 +10,7 @@ import { readCauses, sharingLogOf } from './read-causes.ts';
 import { MAX_GUEST_TASKS } from './read-guest-tasks.ts';
 import { readTaskLogUpTo } from './read-task-log.ts';
 import { hasSucceeded, newestTaskFirst, readTasks, type Task, taskVmid } from './read-tasks.ts';
-import { type Action, does } from './task-types.ts';
+import { type Action, isTaskType } from './task-types.ts';
 
 /** HA takes up a request within seconds, unless its workers are busy. */
 const REQUEST_WAITS = 10 * MINUTE;
@@ -22,12 +22,12 @@ const CARRIED_OUT_BY: readonly (readonly [request: Action, ...work: Action[]])[]
 ];
 
 export function canBeOfHa(task: Task): boolean {
-  return task.user === 'root@pam' && CARRIED_OUT_BY.some(([, ...work]) => does(task, ...work));
+  return task.user === 'root@pam' && CARRIED_OUT_BY.some(([, ...work]) => isTaskType(task, ...work));
 }
 
 /** The request that HA carried out with this task. Each is carried out once: a failback or a restart after that is HA's own doing. */
 export function requestBehind(task: Task, tasks: readonly Task[]): Task | undefined {
-  const [asks, ...work] = CARRIED_OUT_BY.find(([, ...actions]) => does(task, ...actions)) ?? [];
+  const [asks, ...work] = CARRIED_OUT_BY.find(([, ...actions]) => isTaskType(task, ...actions)) ?? [];
   if (asks === undefined || !canBeOfHa(task)) return undefined;
   const since = (task.start ?? 0) - REQUEST_WAITS;
   const earlier = tasks
@@ -35,12 +35,12 @@ export function requestBehind(task: Task, tasks: readonly Task[]): Task | undefi
     .filter(({ id, start = 0 }) => id === task.id && since <= start && start <= (task.start ?? 0))
     .sort(newestTaskFirst);
   // HA tries a failed start or stop again, but not a migration.
-  const done = earlier.find((one) => does(one, ...work) && (hasSucceeded(one) || does(one, 'migrate')));
+  const done = earlier.find((one) => isTaskType(one, ...work) && (hasSucceeded(one) || isTaskType(one, 'migrate')));
   const open = earlier.filter(({ start = 0, state }) => start > (done?.start ?? 0) && state !== 'failed');
-  const request = open.find((one) => does(one, asks));
-  if (request !== undefined || !does(task, 'start')) return request;
+  const request = open.find((one) => isTaskType(one, asks));
+  if (request !== undefined || !isTaskType(task, 'start')) return request;
   // A guest that can't move live is started after its move.
-  const move = open.find((one) => does(one, 'migrate'));
+  const move = open.find((one) => isTaskType(one, 'migrate'));
   return move && requestBehind(move, tasks);
 }
 

@@ -6,11 +6,11 @@ import { IN_CLUSTER_LIST } from './read-kept-since.ts';
 import {
   LONG_TASK_S,
   newestTaskFirst,
-  ranSince,
   readClusterTasks,
   readTasks,
   type Task,
   type TaskState,
+  wasActiveAfter,
   withLiveStates,
 } from './read-tasks.ts';
 
@@ -69,7 +69,7 @@ export async function readLastDayTasks(
   const archived = whole.flatMap(({ data }) => data.tasks);
   const known = new Set(archived.map(({ upid }) => upid));
   const problemTasks = [
-    ...recent.filter((task) => PROBLEM_STATES.includes(task.state) && ranSince(task, since) && !known.has(task.upid)),
+    ...recent.filter((task) => PROBLEM_STATES.includes(task.state) && wasActiveAfter(task, since) && !known.has(task.upid)),
     ...archived,
   ];
   const latest = recent.filter((task) => task.state !== 'running');

@@ -1,4 +1,4 @@
-import { within } from '../../api/call.ts';
+import { withTimeout } from '../../api/call.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { byText, intOf, listOf, rawOf, textOf, timeOf } from '../../api/lenient.ts';
 import { attempt, complete, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
@@ -12,7 +12,7 @@ import { type Period, widened } from '../../util/time/period.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
 import { droppedTaskGaps, keptSinceOf, reachesBack, readKeptSince } from './read-kept-since.ts';
-import { does } from './task-types.ts';
+import { isTaskType } from './task-types.ts';
 
 /**
  * A task's normalised state; the raw status is stored separately. `closed` is for console sessions, which rarely end with "OK" even
@@ -57,7 +57,7 @@ function taskState(type: string, status: string | undefined, ended: boolean): Ta
   if (!ended && (status === undefined || status === '')) return 'running';
   if (/^running$/i.test(status ?? '')) return 'running';
   if (status === 'OK') return 'ok';
-  if (does({ type }, 'console')) return 'closed';
+  if (isTaskType({ type }, 'console')) return 'closed';
   if (status === undefined || status === '') return 'unknown';
   if (/^WARNINGS: \d+$/.test(status)) return 'warning';
   return status === 'unexpected status' ? 'unknown' : 'failed';
@@ -173,7 +173,7 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
     .filter(
       (t) =>
         (query.states === undefined || query.states.includes(t.state)) &&
-        (horizon <= since ? ranSince(t, since) : (t.end ?? t.start ?? 0) >= horizon),
+        (horizon <= since ? wasActiveAfter(t, since) : (t.end ?? t.start ?? 0) >= horizon),
     )
     .sort(newestTaskFirst);
   return {
@@ -243,12 +243,12 @@ const MAX_CONFIRMED = 5;
  * that hangs; a task's own status looks at its process. Pass only the tasks of nodes that are online.
  */
 export async function withLiveStates(call: Call, tasks: readonly Task[]): Promise<readonly Task[]> {
-  const listed = tasks.filter((task) => task.state === 'running' && !does(task, 'console')).slice(0, MAX_CONFIRMED);
+  const listed = tasks.filter((task) => task.state === 'running' && !isTaskType(task, 'console')).slice(0, MAX_CONFIRMED);
   const confirm = async (task: Task): Promise<Task> => {
     if (!listed.includes(task)) return task;
     const read = attempt({}, () => readTaskStatus(call, task.node, task.upid));
     // Without an answer, the list is still the best source.
-    const live = (await within(call, LIMIT_MS.taskStatus).wait(read))?.data;
+    const live = (await withTimeout(call, LIMIT_MS.taskStatus).wait(read))?.data;
     if (live?.exitStatus === undefined) return task;
     // Proxmox VE, too, takes the time at which it notices for the end.
     return { ...task, state: live.state, status: live.exitStatus, end: Math.floor(call.now() / 1000) };
@@ -269,12 +269,12 @@ export function timeOfTask({ start = 0, end = start }: Pick<Task, 'start' | 'end
 }
 
 /** Whether a running task has been at work since a given time. A console runs for as long as it is open, so it doesn't count. */
-export function runsSince(task: Task, time: number): boolean {
-  return !does(task, 'console') && task.start !== undefined && task.start <= time;
+export function hadStartedBy(task: Task, time: number): boolean {
+  return !isTaskType(task, 'console') && task.start !== undefined && task.start <= time;
 }
 
 /** Whether a task is still running, or ended after a given time (seconds since the epoch). */
-export function ranSince(task: Task, since: number): boolean {
+export function wasActiveAfter(task: Task, since: number): boolean {
   return task.state === 'running' || (task.end ?? task.start ?? 0) >= since;
 }
 

@@ -3,7 +3,7 @@ import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { needsLog } from './failure-reason.ts';
 import { hasSucceeded, newestTaskFirst, type Task, type TaskState, taskVmid } from './read-tasks.ts';
-import { isBackupJob } from './task-types.ts';
+import { isMultiGuestBackup } from './task-types.ts';
 
 /**
  * Maximum delay between a job's scheduled and actual start, in seconds. The scheduler runs once a minute and starts jobs
@@ -68,7 +68,7 @@ function streaksOfSubject(runs: readonly Task[], states: readonly TaskState[]): 
 
 /** The streaks that only their logs can join: a node's backup jobs, if several failed. */
 export function joinable(streaks: readonly Streak[]): readonly Streak[] {
-  const ofJobs = streaks.filter(({ last }) => isBackupJob(last));
+  const ofJobs = streaks.filter(({ last }) => isMultiGuestBackup(last));
   return [...groupBy(ofJobs, ({ last }) => last.node).values()].filter((alike) => alike.length > 1).flat();
 }
 
@@ -110,7 +110,7 @@ export function streakOf(runs: readonly [Task, ...Task[]]): Streak {
  * @param runs newest first
  */
 function isNextRun(task: Task, runs: readonly [Task, ...Task[]]): boolean {
-  if (!isBackupJob(task)) return true;
+  if (!isMultiGuestBackup(task)) return true;
   return !startedTogether(task, runs[0]) && runs.some((run) => isSameTimeOfDay(task, run));
 }
 

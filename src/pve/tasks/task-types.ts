@@ -70,7 +70,7 @@ const BY_TYPE: ReadonlyMap<string, Meaning & { readonly action: string }> = new 
 );
 
 /** Whether a task does one of these things. */
-export function does(task: Typed | undefined, ...actions: readonly Action[]): boolean {
+export function isTaskType(task: Typed | undefined, ...actions: readonly Action[]): boolean {
   const own = task && BY_TYPE.get(task.type)?.action;
   return actions.some((action) => action === own);
 }
@@ -105,10 +105,10 @@ export function locksOf({ type }: Typed): readonly string[] {
 }
 
 export function isHaRequest(task: Typed): boolean {
-  return does(task, 'ha-start', 'ha-stop', 'ha-migrate');
+  return isTaskType(task, 'ha-start', 'ha-stop', 'ha-migrate');
 }
 
 /** A backup of several guests names none of them. */
-export function isBackupJob(task: Typed & { readonly id: string | undefined }): boolean {
-  return does(task, 'backup') && task.id === undefined;
+export function isMultiGuestBackup(task: Typed & { readonly id: string | undefined }): boolean {
+  return isTaskType(task, 'backup') && task.id === undefined;
 }

@@ -33,7 +33,7 @@ export function pairFindings(
   const codeKeyOf = (finding: SavedFinding): string => `${finding.check} ${codeOf(finding)}`;
   const byCode = groupBy(before, codeKeyOf);
   const findMoved = (finding: CurrentFinding): CarriedFinding | undefined =>
-    finding.movesAbout === true ? byCode.get(codeKeyOf(finding))?.[0] : undefined;
+    finding.movesBetweenObjects === true ? byCode.get(codeKeyOf(finding))?.[0] : undefined;
   const kept: (readonly [CarriedFinding, CurrentFinding])[] = [];
   const appeared: CurrentFinding[] = [];
   const unshown: CurrentFinding[] = [];

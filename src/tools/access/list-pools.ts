@@ -15,11 +15,17 @@ import {
 import type { Call } from '../../pve/api/call.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
 import { checkPoolName } from '../../pve/inventory/pools.ts';
-import { type Guest, guestCoverage, type Inventory, readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
+import {
+  type Guest,
+  guestCoverage,
+  type Inventory,
+  readInventory,
+  staleInventoryGaps,
+} from '../../pve/inventory/read-inventory.ts';
 import { mergeStorages, type Storage } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 
@@ -102,7 +108,7 @@ export const listPools = defineTool({
 });
 
 function stepToDisks(pool: string): Words {
-  return see('list_guests', `pool=${pool} list=disks adds up all of a pool's disks, not only the boot disks`);
+  return suggestCall('list_guests', `pool=${pool} list=disks adds up all of a pool's disks, not only the boot disks`);
 }
 
 async function onePool(call: Call, name: string, pools: readonly Pool[], inventory: Inventory) {
@@ -151,7 +157,7 @@ function asListed(members: readonly Guest[], inventory: Inventory): readonly Gue
 
 /** Reports missing or stale node data, but only for the nodes that host these guests. */
 function offlineOf(inventory: Inventory, guests: readonly Guest[]) {
-  return reportGaps(inventory, new Set(guests.map((g) => g.node)));
+  return staleInventoryGaps(inventory, new Set(guests.map((g) => g.node)));
 }
 
 function poolRow(pool: Pool, pools: readonly Pool[], inventory: Inventory, gaps: Gaps) {

@@ -31,7 +31,7 @@ import { type Inventory, readInventory } from '../../pve/inventory/read-inventor
 import { noSuch } from '../../toolkit/no-such.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines, namesThat } from '../common/first-lines.ts';
 import {
@@ -283,7 +283,7 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
     gaps: mergeGaps(gaps, unread, logins),
     notes: reviewNotes(facts, known),
     next: findings.some(({ change }) => change)
-      ? [see('review_access', 'fields=subject,what,change shows the fixes and their risks')]
+      ? [suggestCall('review_access', 'fields=subject,what,change shows the fixes and their risks')]
       : [],
   };
 }

@@ -3,7 +3,7 @@ import { shortList } from '../../answer/units.ts';
 import type { HealthSettings } from '../../config/settings.ts';
 import { entriesFor } from '../../findings/accepting.ts';
 import { type Problem, relationsOf } from '../../findings/causes.ts';
-import { type CheckInfo, type CheckOn, checkContext, type Judged } from '../../findings/check.ts';
+import { type CheckInfo, type CheckOn, checkContext, type RankedFinding } from '../../findings/check.ts';
 import { evidenceByObject } from '../../findings/evidence.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
 import { groupsOf } from '../../findings/groups.ts';
@@ -101,7 +101,7 @@ function cellsOf(problems: OnObject, several: boolean, naming: Naming) {
   const { on } = problems[0].finding;
   const relations = problems.map(relationsOf);
   const [cause] = relations.flatMap(({ causes }) => causes);
-  const listed = (others: readonly Judged[]): readonly string[] | undefined =>
+  const listed = (others: readonly RankedFinding[]): readonly string[] | undefined =>
     nonEmpty(
       [...groupBy(others, ({ check }) => check)].flatMap(([check, same]) =>
         naming.findings(check, [...new Set(same.map(({ finding }) => naming.object(finding.on)))]),

@@ -24,7 +24,7 @@ import { countOf, SNAPSHOT_BUDGET, type Snapshot, withinBudget } from '../../pbs
 import { clusterCallsIn } from '../../pve/api/call.ts';
 import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { guestsMeant } from '../../pve/inventory/resolve.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { chosenServers, requireAnswer } from './selection.ts';
 
 export const STATES = ['failed', 'unfinished', 'unverified', 'protected', 'stale', 'uncopied', 'any'] as const;
@@ -176,6 +176,6 @@ export async function readIdsNamed(
   const ids = found.data.verdicts.map(({ group }) => group.id);
   if (ids.length > 0) return withGaps(ids, found, guests);
   throw new ApiError('not-found', `No guest or host named ${JSON.stringify(name)} was found.`, {
-    hint: see('list_backup_snapshots', 'shows the ids of the backups; give one as vmid=.'),
+    hint: suggestCall('list_backup_snapshots', 'shows the ids of the backups; give one as vmid=.'),
   });
 }

@@ -85,7 +85,7 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
       gaps: mergeGaps(said, claims, ...failures, NEVER_READ),
       said,
       asked: { ...NO_GAPS, why: said.why },
-      judgesSilence: true,
+      reportsUnreachable: true,
       notes: [
         ...(await readFailureNotes(chosen)),
         ...noRightsNotes(survey),

@@ -3,7 +3,7 @@ import type { Answer } from '../../answer/answer.ts';
 import { duration, int, prose, type RowOf, record, table, text, time } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatTime, inSentence } from '../../answer/units.ts';
-import { within } from '../../api/call.ts';
+import { withTimeout } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
@@ -24,7 +24,7 @@ import { noSuch } from '../../toolkit/no-such.ts';
 import { type AskedPeriod, parsePeriod } from '../../toolkit/time-param.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { readIdsNamed } from './find-backups.ts';
 import { chosenServers, datastore, ownerName, requireAnswer, selectionOf, server, vmid } from './selection.ts';
 import { ledBy, unansweredClauses } from './unanswered.ts';
@@ -143,7 +143,7 @@ export const listBackupServerTasks = defineToolFor(pbs, {
       said: { ...gaps, why: undefined },
       notes: [...ofPeriod, ...(args.state === 'running' ? [] : [NO_TASK])],
       next: newest && [
-        see(
+        suggestCall(
           'list_backup_server_tasks',
           `upid=${newest.upid} shows more of ${newest.excerpt === undefined ? 'its log' : 'the log in log_excerpt'}.`,
         ),
@@ -186,7 +186,7 @@ function taskText({ type, on, state, reason }: TaskRow): string {
 
 /** In the zone of the first server. */
 async function readPeriod([call]: readonly ServerCall[], since: string, now: number): Promise<AskedPeriod> {
-  const zone = call && (await within(call, LIMIT_MS.timeZone).wait(attempt({}, () => readZone(call))));
+  const zone = call && (await withTimeout(call, LIMIT_MS.timeZone).wait(attempt({}, () => readZone(call))));
   return parsePeriod({ since }, { now, zone: zone?.data, of: call?.session.name ?? 'the server' });
 }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { prose, type SortKey } from '../../answer/spec.ts';
-import { type CallContext, within } from '../../api/call.ts';
+import { type CallContext, withTimeout } from '../../api/call.ts';
 import { mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { countMarks } from '../../health/backup-server/backups.ts';
 import { secondCopyOf } from '../../models/backup-server/copies.ts';
@@ -113,7 +113,7 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
 /** Finds the clusters' guests with the wanted name. `readClaims` reads the same list, and reports a cluster that fails. */
 async function readNamesakes(context: CallContext, { name }: Wanted): Promise<readonly Guest[]> {
   if (name === undefined) return [];
-  const reads = clusterCallsIn(context).map((call) => within(call, LIMIT_MS.clusterOfBackups).wait(readInventory(call)));
+  const reads = clusterCallsIn(context).map((call) => withTimeout(call, LIMIT_MS.clusterOfBackups).wait(readInventory(call)));
   const inventories = (await Promise.allSettled(reads)).flatMap((read) => (read.status === 'fulfilled' && read.value) || []);
   return inventories.flatMap((inventory) => guestsMeant(inventory, { name }));
 }

@@ -11,7 +11,7 @@ import { readRights } from '../../pbs/api/rights.ts';
 import { aclPathOf } from '../../pbs/datastores/place.ts';
 import { readDatastoreNames } from '../../pbs/datastores/read-datastores.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 
 export const server = z.string().min(1).max(32).optional();
@@ -126,7 +126,7 @@ function missing(
   const message = `No ${what} ${JSON.stringify(given.slice(0, 60))} is visible to this token.`;
   return new ApiError(needs === undefined ? 'not-found' : 'forbidden', message, {
     needs,
-    hint: see('get_backup_server', 'shows what it can see.'),
+    hint: suggestCall('get_backup_server', 'shows what it can see.'),
   });
 }
 

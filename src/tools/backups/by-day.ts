@@ -2,14 +2,14 @@ import { formatDuration } from '../../answer/units.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { doubtsOn, failureStreak, issuesOf, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
-import { type BackupHistory, type GuestRun, isUnknown, runsOn } from '../../models/backups/history/history.ts';
+import { type BackupHistory, type GuestRun, lacksWholeLog, runsOn } from '../../models/backups/history/history.ts';
 import { lossText } from '../../models/backups/left-out.ts';
 import { siteOf } from '../../models/backups/safety.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
 import { mayHaveUnseen, type Restorable } from '../../models/backups/verdict.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { isHarmful } from '../../pve/tasks/survived-errors.ts';
-import { isBackupJob } from '../../pve/tasks/task-types.ts';
+import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 
@@ -56,7 +56,7 @@ export function daysOf(c: GuestCoverage, today: Restorable, history: BackupHisto
 
 /** From when all of a node's runs are known. Only its log says which guests a run for several backed up. */
 function knownSince(history: BackupHistory, node: string): number {
-  const unread = runsOn(history, node).find((run) => isBackupJob(run.task) && isUnknown(run));
+  const unread = runsOn(history, node).find((run) => isMultiGuestBackup(run.task) && lacksWholeLog(run));
   const oldest = unread?.task ?? history.tasks.findLast((task) => task.node === node);
   return Math.max(history.listedSince.get(node) ?? 0, oldest?.end ?? Number.POSITIVE_INFINITY);
 }

@@ -17,7 +17,7 @@ import { type Guest, guestCoverage, offlineGaps, readInventory } from '../../pve
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { secondsIn } from '../../util/time/typed-times.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { node, vmid } from '../common/params.ts';
@@ -138,13 +138,13 @@ function outsidePool({ vmid, pool }: Filters) {
     headline: `Guest ${vmid} is not in pool ${pool}, so its backups weren't checked.`,
     sections: { guests: { rows: [], key: () => [] } },
     gaps: NO_GAPS,
-    next: [see('check_backup_coverage', `vmid=${vmid} checks them.`)],
+    next: [suggestCall('check_backup_coverage', `vmid=${vmid} checks them.`)],
   };
 }
 
 async function stepsToFailure(call: Call, shown: readonly GuestCoverage[]): Promise<readonly Words[]> {
   const failed = shown.flatMap(({ lastRun }) => (lastRun?.ok === false ? [lastRun.task] : []));
-  const toLog = failed.slice(0, 1).map(({ upid }) => see('get_task', `upid=${upid} shows the log of a failed run.`));
+  const toLog = failed.slice(0, 1).map(({ upid }) => suggestCall('get_task', `upid=${upid} shows the log of a failed run.`));
   return [...(await readServerSideSteps(call, failed)), ...toLog];
 }
 

@@ -4,7 +4,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, selectionGaps } from '../../pve/backups/job-coverage.ts';
 import { readSelections } from '../../pve/backups/read-jobs.ts';
 import { type Guest, guestCoverage } from '../../pve/inventory/read-inventory.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { vmidsText } from './freshness.ts';
 
 export interface Filters {
@@ -31,7 +31,7 @@ export async function guestsWithoutJob(call: Call, guests: readonly Guest[], unr
     said: undecided,
     next: uncovered
       .slice(0, 1)
-      .map(({ vmid }) => see('check_backup_coverage', `vmid=${vmid} shows whether that guest has any backups`)),
+      .map(({ vmid }) => suggestCall('check_backup_coverage', `vmid=${vmid} shows whether that guest has any backups`)),
   };
 }
 

@@ -16,7 +16,7 @@ import { type Guest, guestCoverage, type Inventory, readInventory, storageCovera
 import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { type Notifications, readNotifications } from '../../pve/tasks/read-notifications.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { withoutJobText } from './guests-without-job.ts';
@@ -112,8 +112,8 @@ export const listBackupJobs = defineTool({
           `Job ${backupJobTitle(job)} includes ${vmids.length === 1 ? 'VMID' : 'VMIDs'} ${inSentence(vmids)}, but no matching guest is visible.`,
       ),
       next: [
-        ...failures.slice(0, 1).map(({ last }) => see('get_task', `upid=${last.upid} shows the log of a failed run.`)),
-        ...(uncovered.length === 0 ? [] : [see('check_backup_coverage', "shows the age of each guest's latest backup")]),
+        ...failures.slice(0, 1).map(({ last }) => suggestCall('get_task', `upid=${last.upid} shows the log of a failed run.`)),
+        ...(uncovered.length === 0 ? [] : [suggestCall('check_backup_coverage', "shows the age of each guest's latest backup")]),
       ],
     };
   },

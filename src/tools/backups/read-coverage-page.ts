@@ -2,7 +2,7 @@
 
 import type { SortKey } from '../../answer/spec.ts';
 import { attemptReading, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
-import { inTurns } from '../../logs/incidents.ts';
+import { interleave } from '../../logs/incidents.ts';
 import { type BackupCopy, type CreationTimes, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
 import { backupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
 import { coverageRank } from '../../models/backups/coverage-issues.ts';
@@ -22,8 +22,8 @@ import { readVisibleJobs } from '../../pve/backups/read-jobs.ts';
 import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
-import { ranSince } from '../../pve/tasks/read-tasks.ts';
-import { isBackupJob } from '../../pve/tasks/task-types.ts';
+import { wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
+import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { RUNS_SPAN } from './by-day.ts';
@@ -135,9 +135,9 @@ export async function readCoveragePage(
 /** Each node's newest run comes before any node's second, so that one with an hourly job doesn't take all the requests. */
 function lastDaysOf(guests: readonly Guest[]): Search {
   return ({ tasks, now }) => {
-    const runs = tasks.filter((task) => isBackupJob(task) && ranSince(task, now - RUNS_SPAN));
+    const runs = tasks.filter((task) => isMultiGuestBackup(task) && wasActiveAfter(task, now - RUNS_SPAN));
     const relevant = runs.filter((task) => guests.some((guest) => mayHaveSaved(task, guest, now)));
-    return inTurns([...groupBy(relevant, ({ node }) => node).values()]).slice(0, MAX_LOGS);
+    return interleave([...groupBy(relevant, ({ node }) => node).values()]).slice(0, MAX_LOGS);
   };
 }
 

@@ -11,7 +11,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
-import { hasSucceeded, ranSince } from '../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
 import { namesThat } from '../common/first-lines.ts';
@@ -52,7 +52,7 @@ function judgeJob(job: BackupJob, history: BackupHistory, failures: readonly Fai
   const withoutRun = nodesWithGuestsOf(job, { guests }).filter((node) => tasks.every((task) => task.node !== node));
   const isUnread = (node: string): boolean =>
     (history.listedSince.get(node) ?? 0) > history.now - allowedAge(job) ||
-    runsOn(history, node).some((run) => run.jobs.includes(job) && ranSince(run.task, history.now - allowedAge(job)));
+    runsOn(history, node).some((run) => run.jobs.includes(job) && wasActiveAfter(run.task, history.now - allowedAge(job)));
   if (!tasks.every(hasSucceeded) || withoutRun.some(isUnread)) return { last_run, last_result: 'unknown' };
   if (tasks.length === 0) return { last_run, last_result: 'no recent run' };
   // It may have stopped on that node, or a guest may just have moved there.

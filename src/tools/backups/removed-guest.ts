@@ -15,7 +15,7 @@ import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { resolveGuest } from '../../pve/inventory/resolve.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import { phrase, see, variable } from '../../util/words/phrase.ts';
+import { phrase, suggestCall, variable } from '../../util/words/phrase.ts';
 import { asSentences } from '../common/first-lines.ts';
 import { orphanRow } from './orphan-rows.ts';
 
@@ -26,7 +26,7 @@ export async function answerIfRemoved(call: Call, inventory: Inventory, vmid: nu
   if (guest === undefined) {
     const unread = gaps.problems.length === 0 ? '' : ` ${unreadSentence(unreadText(gaps.problems), 'failed')}.`;
     const message = phrase`There is no guest ${variable('vmid', vmid)} in this cluster. No backup of one was found in what could be read.${unread}`;
-    throw new ApiError('not-found', message, { hint: see('list_guests', 'shows every guest this token can see.') });
+    throw new ApiError('not-found', message, { hint: suggestCall('list_guests', 'shows every guest this token can see.') });
   }
   const { copies, isByLogs } = guest;
   const orphans = groupOrphans(copies, new Set()).map((group) => ({

@@ -9,7 +9,13 @@ import type { Call } from '../../pve/api/call.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { readByGuest, remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import { type Guest, guestCoverage, type Inventory, onlineNodes, reportGaps } from '../../pve/inventory/read-inventory.ts';
+import {
+  type Guest,
+  guestCoverage,
+  type Inventory,
+  onlineNodes,
+  staleInventoryGaps,
+} from '../../pve/inventory/read-inventory.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
 import type { PageRequest } from '../common/define-tool.ts';
 import { gridOf } from '../metrics/metrics-digest.ts';
@@ -76,7 +82,7 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
         unfinished: resumePoint(SIZING, scan.stoppedAfter, 'up to two requests per guest'),
       },
     },
-    gaps: mergeGaps(guests, scan.gaps, reportGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),
+    gaps: mergeGaps(guests, scan.gaps, staleInventoryGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),
     notes: wrong.some(({ guest }) => guest.type === 'qemu')
       ? ['For VMs without a balloon driver, cache counts as used memory.']
       : [],

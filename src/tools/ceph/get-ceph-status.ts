@@ -40,7 +40,7 @@ import { idleTimeService, readServices } from '../../pve/inventory/read-services
 import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { absentAnswer } from './absent-answer.ts';
 import { type DeadDaemon, readLastErrors } from './ceph-lines.ts';
@@ -238,10 +238,10 @@ function nextSteps(map: CephInUse, dead: readonly DeadDaemon[]): readonly Words[
   ];
   return [
     ...[...groupBy(exact, String).values()].slice(0, MAX_STEPS).map(([step]) => step),
-    ...(osdsUp === osds || map.osds ? [] : [see('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]),
+    ...(osdsUp === osds || map.osds ? [] : [suggestCall('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]),
     withJournal(
       undefined,
-      see('get_incident_timeline', "since=24h shows what Ceph's daemons, the disks and the network logged."),
+      suggestCall('get_incident_timeline', "since=24h shows what Ceph's daemons, the disks and the network logged."),
     ),
   ];
 }

@@ -14,7 +14,7 @@ import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../p
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node } from '../common/params.ts';
 import { absentAnswer } from './absent-answer.ts';
@@ -98,7 +98,7 @@ export const listCephOsds = defineTool({
         .slice(0, 1)
         .flatMap(({ id, host = '' }) => [
           serviceStep(host, `ceph-osd@${id}`),
-          see('list_node_disks', `node=${host} shows its disks.`),
+          suggestCall('list_node_disks', `node=${host} shows its disks.`),
         ]),
     };
   },
@@ -156,6 +156,6 @@ function openingLines(rows: readonly OsdRow[], all: number, host: string | undef
 
 function explainTimeout(thrown: unknown): never {
   if (!isCephTimeout(toApiError(thrown))) throw thrown;
-  const hint = see('get_ceph_status', 'shows whether its monitors have a quorum, and whether a manager is active.');
+  const hint = suggestCall('get_ceph_status', 'shows whether its monitors have a quorum, and whether a manager is active.');
   throw new ApiError('upstream', "Ceph didn't answer in time.", { hint });
 }

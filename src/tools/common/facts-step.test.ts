@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Judged } from '../../findings/check.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import { optionalSteps } from './facts-step.ts';
 
 test.each([
@@ -7,5 +7,5 @@ test.each([
   ['info', 0],
 ])("only a finding that alarms leads to Ceph's tool: %s", (severity, count) => {
   // The cast leaves out what doesn't bear on the step.
-  expect(optionalSteps([{ severity, check: { area: 'ceph' } } as Judged])).toHaveLength(count);
+  expect(optionalSteps([{ severity, check: { area: 'ceph' } } as RankedFinding])).toHaveLength(count);
 });

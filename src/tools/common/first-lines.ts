@@ -64,7 +64,7 @@ export function withQuote(lead: string, label: string, quote: string): Clauses {
 }
 
 /** For a thing that has only one wording. */
-export function only(clause: string | undefined): Clauses {
+export function toClauses(clause: string | undefined): Clauses {
   return clause === undefined ? [] : [clause];
 }
 
@@ -78,7 +78,7 @@ export function asSentence(clause: string): string {
  * @param said what the first line says, which is left out here
  */
 export function asSentences(clauses: readonly (string | undefined)[], said: Clauses = []): string | undefined {
-  const unsaid = clauses.flatMap(only).filter((clause) => clause !== said[0]);
+  const unsaid = clauses.flatMap(toClauses).filter((clause) => clause !== said[0]);
   return unsaid.map(asSentence).join(' ') || undefined;
 }
 

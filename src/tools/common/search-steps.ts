@@ -2,7 +2,7 @@
 
 import { isoTime } from '../../answer/units.ts';
 import { MINUTE } from '../../util/time/durations.ts';
-import { type Phrase, see } from '../../util/words/phrase.ts';
+import { type Phrase, suggestCall } from '../../util/words/phrase.ts';
 
 export interface Search {
   readonly node?: string | undefined;
@@ -30,7 +30,7 @@ export function searchArguments({ node, vmid, service, grep, severity, from = 0,
 }
 
 export function searchStep(search: Search, effect: string): Phrase {
-  return see('get_incident_timeline', `${searchArguments(search)} ${effect}.`);
+  return suggestCall('get_incident_timeline', `${searchArguments(search)} ${effect}.`);
 }
 
 /** A cause comes before its effect, so the period reaches further back than ahead. */

@@ -5,7 +5,7 @@ import { sentences } from '../../answer/summary.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { hasNews } from '../../answer/weigh-gaps.ts';
 import type { Gaps } from '../../api/reading.ts';
-import { type Judged, shortId } from '../../findings/check.ts';
+import { type RankedFinding, shortId } from '../../findings/check.ts';
 import { evidenceByObject } from '../../findings/evidence.ts';
 import { titleOf } from '../../findings/finding.ts';
 import { groupsOf } from '../../findings/groups.ts';
@@ -15,8 +15,8 @@ import { hinders, isAbout, isBackground, isFault, isOwn, isPressing } from '../.
 import type { Dependency } from '../../models/needs/dependencies.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { names, see, type Words } from '../../util/words/phrase.ts';
-import { factsStep } from './facts-step.ts';
+import { mentionsTool, suggestCall, type Words } from '../../util/words/phrase.ts';
+import { detailsCallFor } from './facts-step.ts';
 
 export const findingsTable = table(
   { severity: text(), id: text(), what: text(), evidence: long(text()), on: text('absent for the subject itself') },
@@ -26,18 +26,18 @@ export const findingsTable = table(
 export const dependencyColumns = { what: text(), current_state: text() };
 
 /** An info finding gets a row in the text only if it can be why something doesn't work. */
-export function isNotable({ severity, check }: Judged): boolean {
-  return severity !== 'info' || check.bearsOnRunning === true;
+export function isNotable({ severity, check }: RankedFinding): boolean {
+  return severity !== 'info' || check.affectsRunningGuest === true;
 }
 
 type Findings = Pick<Examined, 'findings' | 'subject'>;
 
-export function worstFinding({ findings, subject }: Findings): Judged | undefined {
+export function worstFinding({ findings, subject }: Findings): RankedFinding | undefined {
   return findings.find((found) => found.severity !== 'info' && !isBackground(found, subject));
 }
 
 /** The worst fault that is critical or that guests feel now. Other findings can be months old, and explain little. */
-export function urgentFault({ findings, subject }: Findings): Judged | undefined {
+export function urgentFault({ findings, subject }: Findings): RankedFinding | undefined {
   const faults = findings.filter((found) => isFault(found) && !isBackground(found, subject));
   return faults.find((found) => found.severity === 'critical' || hinders(found));
 }
@@ -60,7 +60,11 @@ export function faultRows({ dependencies, findings, subject }: Examined, home?: 
 const MAX_FOLDED = 8;
 
 /** The evidence of several findings wouldn't fit into a cell. */
-function alsoText(worst: Judged, rest: readonly Judged[], nameOf: (found: Judged) => string = whatHappened): string {
+function alsoText(
+  worst: RankedFinding,
+  rest: readonly RankedFinding[],
+  nameOf: (found: RankedFinding) => string = whatHappened,
+): string {
   const titles = unique(rest.map(nameOf)).filter((title) => title !== nameOf(worst));
   if (titles.length > 0) return `; also: ${shortList(titles, MAX_FOLDED)}`;
   return rest.length === 0 ? '' : `; and ${rest.length} more`;
@@ -87,18 +91,18 @@ export function findingSections(examined: Examined) {
 }
 
 /** The subject's own findings come first, and those that leave it alone share the last row. */
-function rowsInText(findings: readonly Judged[], { subject, symptoms = [] }: Examined) {
-  const rowsOf = (some: readonly Judged[]) => foldedRows(findingRows(some, { subject })) ?? [];
+function rowsInText(findings: readonly RankedFinding[], { subject, symptoms = [] }: Examined) {
+  const rowsOf = (some: readonly RankedFinding[]) => foldedRows(findingRows(some, { subject })) ?? [];
   const own = findings.filter((found) => isOwn(found, subject));
   // Any flaw nearby may be the cause of a guest's own trouble.
   const isWell =
     subject.guest !== undefined && !symptoms.some((symptom) => symptom === 'unexplained' || symptom === 'infrastructure');
-  const isAside = (found: Judged): boolean =>
+  const isAside = (found: RankedFinding): boolean =>
     isBackground(found, subject) || (isWell && found.severity === 'warning' && !isPressing(found, subject));
   const others = findings.filter((found) => !own.includes(found));
   const below = others.filter((found) => !isAside(found));
   const [worst, ...rest] = others.filter(isAside);
-  const nameOf = (found: Judged): string => (isBackground(found, subject) ? whatHappened(found) : sentenceOf([found]));
+  const nameOf = (found: RankedFinding): string => (isBackground(found, subject) ? whatHappened(found) : sentenceOf([found]));
   const last =
     worst === undefined ? [] : rowsOf([worst]).map((row) => ({ ...row, evidence: row.evidence + alsoText(worst, rest, nameOf) }));
   return nonEmpty([...rowsOf(own), ...rowsOf(below), ...last]);
@@ -119,7 +123,7 @@ function foldedRows(rows: ReturnType<typeof findingRows>) {
 }
 
 /** Ceph's own health repeats what other findings say. */
-function isRepeated({ check, severity, causes }: Judged, all: readonly Judged[]): boolean {
+function isRepeated({ check, severity, causes }: RankedFinding, all: readonly RankedFinding[]): boolean {
   return (
     check.id === 'PVE-E01' &&
     severity !== 'critical' &&
@@ -137,7 +141,7 @@ function dependencyRow({ kind, name, node, settings }: Dependency, home: string 
 }
 
 /** One row for each check and object, however many faults it has. */
-export function findingRows(findings: readonly Judged[], { subject }: Pick<Examined, 'subject'>) {
+export function findingRows(findings: readonly RankedFinding[], { subject }: Pick<Examined, 'subject'>) {
   const itself = subject.guest === undefined ? subject.isNode && subject.needs.node : String(subject.guest.vmid);
   const rows = groupsOf(findings).flatMap(({ severity, check, members }) =>
     evidenceByObject(members.map(({ finding }) => finding)).map(({ on, evidence }) => ({
@@ -160,7 +164,7 @@ export function infoNotes({ findings, subject }: Examined): readonly string[] {
 const SUBJECT_NOUNS = ['Guest', 'VM', 'Container', 'Node'];
 
 /** For a first line, longest first: `Storage fast is running out of space: 99% of 96 GiB`. */
-export function findingClauses(found: Judged | undefined, { subject }: Pick<Examined, 'subject'>): readonly string[] {
+export function findingClauses(found: RankedFinding | undefined, { subject }: Pick<Examined, 'subject'>): readonly string[] {
   if (found === undefined) return [];
   const { on, evidence } = found.finding;
   const isItself =
@@ -179,14 +183,14 @@ function withPronoun(sentence: string, title: string): string {
 }
 
 /** Two checks can see one fault: a dead pve-ha-lrm is a service that is down, and an LRM without a heartbeat. */
-function restates({ finding, causes }: Judged, other: Judged | undefined): boolean {
+function restates({ finding, causes }: RankedFinding, other: RankedFinding | undefined): boolean {
   if (other === undefined || !causes.some((cause) => cause.finding === other.finding)) return false;
   const isOnSamePart = finding.on.vmid === undefined && finding.on.name === other.finding.on.name;
   return isOnSamePart || finding.causedBy?.some(({ check, isSameFault }) => isSameFault && check === other.check.id) === true;
 }
 
 /** For a second line: the worst of the subject's own problems that the first leaves out, and the worst of what it depends on. */
-export function otherProblems({ findings, subject }: Findings, said: readonly (Judged | undefined)[]): string {
+export function otherProblems({ findings, subject }: Findings, said: readonly (RankedFinding | undefined)[]): string {
   const problems = findings.filter(
     (found) => found.severity !== 'info' && !said.some((one) => one === found || restates(found, one)),
   );
@@ -209,20 +213,20 @@ export function allClear({ findings }: Findings, gaps: Gaps, followsFlaw = false
  *
  * @param tool the tool that is answering
  */
-export function findingSteps(found: Judged | undefined, tool: string): readonly Words[] {
-  return [...stepToFacts(found, tool), ...stepToAdvice(found)];
+export function findingSteps(found: RankedFinding | undefined, tool: string): readonly Words[] {
+  return [...stepToDetails(found, tool), ...stepToAdvice(found)];
 }
 
-export function stepToFacts(found: Judged | undefined, tool: string): readonly Words[] {
-  const step = found && factsStep(found);
-  return step === undefined || names(step, tool) ? [] : [step];
+export function stepToDetails(found: RankedFinding | undefined, tool: string): readonly Words[] {
+  const step = found && detailsCallFor(found);
+  return step === undefined || mentionsTool(step, tool) ? [] : [step];
 }
 
-export function stepToAdvice(found: Judged | undefined): readonly Words[] {
+export function stepToAdvice(found: RankedFinding | undefined): readonly Words[] {
   if (found === undefined) return [];
   const { check, finding } = found;
   const { vmid, node } = finding.on;
   const place = vmid === undefined ? node && `node=${node}` : `vmid=${vmid}`;
   const args = [`check=${shortId(check)}`, check.about !== 'cluster' && place].filter(Boolean).join(' ');
-  return [see('check_health', `${args} says what to do.`)];
+  return [suggestCall('check_health', `${args} says what to do.`)];
 }

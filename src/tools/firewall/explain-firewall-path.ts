@@ -7,7 +7,7 @@ import type { LevelResult } from '../../models/firewall/chain.ts';
 import type { PathVerdict } from '../../models/firewall/path.ts';
 import { PROTOCOL_NAMES, protoName, WITH_PORTS } from '../../models/firewall/ports.ts';
 import { readNodePath, readPath } from '../../models/firewall/read-path-facts.ts';
-import { type Connection, type TracedNic, type TracedPath, traceAll, traceToNode } from '../../models/firewall/trace.ts';
+import { type TracedConnection, type TracedNic, type TracedPath, traceAll, traceToNode } from '../../models/firewall/trace.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
 import { type Guest, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
@@ -15,7 +15,7 @@ import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts'
 import { noSuch } from '../../toolkit/no-such.ts';
 import { resolveValue } from '../../toolkit/synonyms.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { guestTitle } from '../common/guest-text.ts';
@@ -77,7 +77,7 @@ export const explainFirewallPath = defineTool({
     if (WITH_PORTS.has(proto) && args.port === undefined) throw new ApiError('bad-argument', `Which port? ${proto} needs port=.`);
     const target = await targetOf(args, call);
     const source = await sourceOf(args.source, call, target.inventory);
-    const connection: Connection = { source, nic: args.nic, proto, port: WITH_PORTS.has(proto) ? args.port : undefined };
+    const connection: TracedConnection = { source, nic: args.nic, proto, port: WITH_PORTS.has(proto) ? args.port : undefined };
     const { data: path, ...gaps } = await trace(call, connection, target);
     if (path.traces.length === 0) throw withoutNic(connection, target, path);
     const { verdict, by } = overall(path.traces);
@@ -100,8 +100,11 @@ export const explainFirewallPath = defineTool({
       notes: [...target.notes, ...notesOf(connection, target, path)],
       next: [
         target.guest === undefined
-          ? see('get_firewall_rules', `node=${target.node} shows its own rules`)
-          : see('get_firewall_rules', `vmid=${target.guest.vmid} shows all rules, and the filters on MAC and IP addresses`),
+          ? suggestCall('get_firewall_rules', `node=${target.node} shows its own rules`)
+          : suggestCall(
+              'get_firewall_rules',
+              `vmid=${target.guest.vmid} shows all rules, and the filters on MAC and IP addresses`,
+            ),
       ],
     };
   },
@@ -138,7 +141,7 @@ async function targetOf(
   return { node: requireOnlineNode(inventory, guest.node), guest, inventory, notes };
 }
 
-async function trace(call: Call, connection: Connection, { node, guest }: Destination): Promise<Reading<TracedPath>> {
+async function trace(call: Call, connection: TracedConnection, { node, guest }: Destination): Promise<Reading<TracedPath>> {
   const sender = 'guest' in connection.source ? connection.source.guest : undefined;
   if (guest === undefined) {
     const reading = await readNodePath(call, node, sender);
@@ -154,7 +157,7 @@ function titleOf({ node, guest }: Destination): string {
   return guest === undefined ? `node ${node}` : guestTitle(guest);
 }
 
-async function sourceOf(given: string, call: Call, inventory: Inventory): Promise<Connection['source']> {
+async function sourceOf(given: string, call: Call, inventory: Inventory): Promise<TracedConnection['source']> {
   const wanted = given.trim();
   const range = parseIpRange(isAnywhere(wanted, inventory) ? EVERYWHERE : wanted);
   if (range !== undefined) return { range };
@@ -173,7 +176,7 @@ function isAnywhere(wanted: string, { guests }: Inventory): boolean {
   return resolveValue(wanted, ['any']) !== undefined && !guests.some((g) => g.name === wanted);
 }
 
-function withoutNic({ source, nic }: Connection, { node, guest }: Destination, path: TracedPath): ApiError {
+function withoutNic({ source, nic }: TracedConnection, { node, guest }: Destination, path: TracedPath): ApiError {
   const names = (path.targetNics ?? []).map((n) => n.key);
   const target = guest === undefined ? `Node ${node}` : `Guest ${guest.vmid}`;
   if (names.length > 0 && nic !== undefined && !names.includes(nic))
@@ -201,7 +204,7 @@ function overall(traces: readonly TracedNic[]): {
   return { verdict: 'depends on the interface', by: `${words.join('; ')}. Use nic= to check one interface` };
 }
 
-function sourceText(given: string, source: Connection['source'], path: TracedPath): string {
+function sourceText(given: string, source: TracedConnection['source'], path: TracedPath): string {
   if ('range' in source) return resolveValue(given, ['any']) === undefined ? given.trim() : `anywhere (${EVERYWHERE})`;
   const addresses = path.sourceAddresses.length === 0 ? 'IP address unknown' : path.sourceAddresses.join(', ');
   return `${guestTitle(source.guest)} (${addresses})`;
@@ -237,7 +240,7 @@ function stepsOf(levels: readonly LevelResult[]) {
   );
 }
 
-function notesOf(question: Connection, { guest }: Destination, path: TracedPath): readonly string[] {
+function notesOf(question: TracedConnection, { guest }: Destination, path: TracedPath): readonly string[] {
   const isFiltered = path.traces.some(({ result }) => result.verdict !== 'not filtered');
   const others = [
     ...('range' in question.source ? ["a sending node's rules"] : []),

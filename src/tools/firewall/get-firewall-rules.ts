@@ -35,7 +35,7 @@ import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest, resolveNodeName } from '../../pve/inventory/resolve.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { guest, node } from '../common/params.ts';
@@ -145,7 +145,7 @@ export const getFirewallRules = defineTool({
       gaps,
       notes,
       next: [
-        ...(rules?.some(isInvalid) ? [see('check_health', 'area=firewall lists the invalid rules of all levels')] : []),
+        ...(rules?.some(isInvalid) ? [suggestCall('check_health', 'area=firewall lists the invalid rules of all levels')] : []),
         ...pathHint(level, config?.nics),
       ],
     };
@@ -154,7 +154,7 @@ export const getFirewallRules = defineTool({
 
 function pathHint(level: FirewallLevel, nics: readonly GuestNic[] = []): readonly Words[] {
   const hint = (target: string) => [
-    see('explain_firewall_path', `${target} source=any port=22 shows whether that source can reach that port`),
+    suggestCall('explain_firewall_path', `${target} source=any port=22 shows whether that source can reach that port`),
   ];
   if (level.scope === 'node') return hint(`node=${level.node}`);
   return level.scope === 'guest' && nics.length > 0 ? hint(`vmid=${level.vmid}`) : [];
@@ -183,7 +183,7 @@ function noVnet(vnet: string, [problem]: readonly ReadProblem[]): ApiError {
   });
 }
 
-const VNETS_HINT = see('get_sdn', '(in the sdn toolset) lists the VNets.');
+const VNETS_HINT = suggestCall('get_sdn', '(in the sdn toolset) lists the VNets.');
 
 const DATACENTER = 'datacenter';
 

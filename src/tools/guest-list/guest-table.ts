@@ -153,7 +153,9 @@ export async function guestRows<R extends object>(
     leadingFields: namingFields(fields),
     sections: { guests: section },
     inText:
-      times.length === 0 ? undefined : { guests: { ...section, rows: rows.map((row) => withAges(row, times, call.now())) } },
+      times.length === 0
+        ? undefined
+        : { guests: { ...section, rows: rows.map((row) => markStaleNodes(row, times, call.now())) } },
     gaps,
     asked,
     notes: [
@@ -171,7 +173,7 @@ export function namingFields({ names }: Fields): readonly string[] {
 /** These are text, because they can also say "unknown". A reader gets their age as for any time. */
 const TIMES: ReadonlySet<string> = new Set(['created', 'stopped_since', 'last_backup']);
 
-function withAges(row: Row, times: readonly string[], now: number): Row {
+function markStaleNodes(row: Row, times: readonly string[], now: number): Row {
   const known = times.filter((name) => /^\d/.test(String(row[name])));
   return { ...row, ...Object.fromEntries(known.map((name) => [name, formatTime(Date.parse(String(row[name])) / 1000, now)])) };
 }

@@ -20,14 +20,14 @@ import {
   type Inventory,
   offlineGaps,
   readInventory,
-  reportGaps,
+  staleInventoryGaps,
 } from '../../pve/inventory/read-inventory.ts';
 import { namelessNote, requireNode } from '../../pve/inventory/resolve.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { resolveValue } from '../../toolkit/synonyms.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { type Fields, resolveFields } from '../common/fields.ts';
 import { firstLines } from '../common/first-lines.ts';
@@ -114,7 +114,7 @@ export const listGuests = defineTool({
     const fields = withSortColumn(resolveFields(GUEST_FIELDS, page.fields), sort);
     const shows = (...names: string[]) => fields.names.length === 0 || fields.names.some((name) => names.includes(name));
     const shown = await guestRows(call, inventory, found, { key: (row) => keyOf(sort, row), fields }, page);
-    const gaps = mergeGaps(coverage, members, shown.gaps, reportGaps(inventory, derive(found, nodesOf)));
+    const gaps = mergeGaps(coverage, members, shown.gaps, staleInventoryGaps(inventory, derive(found, nodesOf)));
     const blind = noGuestsVisible(inventory, coverage);
     const all = counted(inventory.guests.length, `${visiblePrefix(coverage)}guest`);
     const count = blind ?? countSentence(found, all, args);
@@ -140,7 +140,7 @@ export const listGuests = defineTool({
       ],
       next:
         args.status === 'locked' && found.length > 0
-          ? [see('check_health', 'check=G01 shows which locks are stale')]
+          ? [suggestCall('check_health', 'check=G01 shows which locks are stale')]
           : [...stepToOddGuest(odd), ...stepToAbsentNode(inventory, derive(found, nodesOf))],
     };
   },
@@ -184,7 +184,7 @@ function oddGuest(listed: readonly Listed[]): Guest | undefined {
 function stepToOddGuest(odd: Guest | undefined): readonly Words[] {
   return odd === undefined
     ? []
-    : [see('get_guest', `vmid=${odd.vmid} shows why it is ${HALTED.has(odd.status) ? 'halted' : 'locked'}`)];
+    : [suggestCall('get_guest', `vmid=${odd.vmid} shows why it is ${HALTED.has(odd.status) ? 'halted' : 'locked'}`)];
 }
 
 async function fullestFirst(call: Call, guests: readonly Guest[], inventory: Inventory, coverage: Gaps) {
@@ -211,7 +211,7 @@ async function fullestFirst(call: Call, guests: readonly Guest[], inventory: Inv
         key: ({ used, vmid, mount }: RowOf<typeof fileSystemColumns>): SortKey => [-(used ?? 0), vmid ?? 0, mount ?? ''],
       },
     },
-    gaps: mergeGaps(coverage, inside, reportGaps(inventory, new Set(guests.map(({ node }) => node)))),
+    gaps: mergeGaps(coverage, inside, staleInventoryGaps(inventory, new Set(guests.map(({ node }) => node)))),
   };
 }
 

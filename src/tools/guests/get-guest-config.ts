@@ -25,7 +25,7 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { see, textFor } from '../../util/words/phrase.ts';
+import { suggestCall, textFor } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guestTitle } from '../common/guest-text.ts';
 import { guest } from '../common/params.ts';
@@ -136,7 +136,7 @@ export const getGuestConfig = defineTool({
       next:
         isMultiGuest || inheritedDnsKeys(config).length === 0
           ? []
-          : [see('get_guest', `vmid=${target.vmid} shows the values that it takes from ${target.node}`)],
+          : [suggestCall('get_guest', `vmid=${target.vmid} shows the values that it takes from ${target.node}`)],
     };
   },
 });
@@ -165,7 +165,7 @@ function checkSnapshotName(name: string): void {
   }
   if (!/^[A-Za-z][\w-]{1,39}$/.test(name))
     throw new ApiError('bad-argument', `snapshot: ${JSON.stringify(name)} is not a snapshot name.`, {
-      hint: see('list_snapshots', 'shows them.'),
+      hint: suggestCall('list_snapshots', 'shows them.'),
     });
 }
 

@@ -4,7 +4,7 @@ import { cloudInitNotes } from '../../pve/guests/read-cloud-init.ts';
 import { type GuestNetwork, networkNotes, readGuestNetwork } from '../../pve/guests/read-guest-network.ts';
 import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { sdnSteps } from '../../pve/inventory/steps.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guestAndState, guestTitle } from '../common/guest-text.ts';
 import { guest } from '../common/params.ts';
@@ -37,7 +37,7 @@ export const getGuestNetwork = defineTool({
     const subject = target.status === 'running' ? guestTitle(target) : `${guestAndState(target)}. It`;
     return {
       headline: `${subject} has ${describeAddresses(network)}.`,
-      inShort: network.addresses.length === 0 ? 'without a known IP address' : 'with an IP address',
+      shortVerdict: network.addresses.length === 0 ? 'without a known IP address' : 'with an IP address',
       sections: { addresses: network.addresses, nics: network.nics.length === 0 ? undefined : network.nics.map(nicRow) },
       gaps: reading,
       asked: reading,
@@ -45,7 +45,7 @@ export const getGuestNetwork = defineTool({
       next: isMultiGuest
         ? []
         : [
-            see(
+            suggestCall(
               'get_guest',
               `vmid=${target.vmid} sections=network,firewall,agent adds its bridges' ports, its firewall and its DNS`,
             ),

@@ -51,8 +51,8 @@ export const getGuest = defineTool({
     const more = new More(target.vmid);
     if (isBrief) {
       const brief = briefSections(review, more);
-      const inShort = hasProblem ? `${statusOf(target)} with a problem` : statusOf(target);
-      return { ...lines, inShort, sections: brief, gaps, notes: [...notes, LEFT_OUT_OF_SEVERAL, ...more.notes()] };
+      const shortVerdict = hasProblem ? `${statusOf(target)} with a problem` : statusOf(target);
+      return { ...lines, shortVerdict, sections: brief, gaps, notes: [...notes, LEFT_OUT_OF_SEVERAL, ...more.notes()] };
     }
     const shown = guestSections(call, review, migration, more);
     const missedBy = review.logged.flatMap(({ task, error }) => (error === undefined ? [task] : []));

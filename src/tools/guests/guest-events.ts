@@ -4,10 +4,10 @@ import { formatAge, formatDuration, inSentence } from '../../answer/units.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { describeLastChange, wentDownUnasked, wentDownWithNode } from '../../models/guests/last-change.ts';
+import { describeLastChange, stoppedUnexpectedly, wentDownWithNode } from '../../models/guests/last-change.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
-import { hasSucceeded, ranSince } from '../../pve/tasks/read-tasks.ts';
-import { actionName, does } from '../../pve/tasks/task-types.ts';
+import { hasSucceeded, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
+import { actionName, isTaskType } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { isNotable } from '../common/show-findings.ts';
 import { loadText } from '../nodes/node-load.ts';
@@ -48,7 +48,7 @@ function interruptionText({ interruption }: GuestReview): string | undefined {
 /** A check of its tasks reports the errors that its last backup survived. */
 function isFinding({ task, error }: LoggedProblem, { examination }: GuestReview): boolean {
   const isReported = examination?.findings.some((found) => isNotable(found) && found.check.area === 'tasks') === true;
-  return isReported && error !== undefined && does(task, 'backup');
+  return isReported && error !== undefined && isTaskType(task, 'backup');
 }
 
 /** The journal's line about the end of the guest's last run. One from before its last start says nothing about why it is down. */
@@ -63,7 +63,8 @@ export function endOfLastRun({ guest, journal, lastChange }: GuestReview): LineG
 export function lastChangeText(review: GuestReview): string | undefined {
   const { lastChange, guest, inventory } = review;
   const isRecent = lastChange?.by !== undefined && inventory.readAt - (lastChange.time ?? 0) < DAY;
-  const isWorthSaying = isRecent || guest.status !== 'running' || wentDownUnasked(lastChange) || lastChange?.event !== 'started';
+  const isWorthSaying =
+    isRecent || guest.status !== 'running' || stoppedUnexpectedly(lastChange) || lastChange?.event !== 'started';
   return isWorthSaying ? lastChangeSummary(review) : undefined;
 }
 
@@ -71,7 +72,7 @@ export function lastChangeSummary(review: GuestReview): string | undefined {
   const { lastChange, guest, inventory, details, journal, recovered, nowMs } = review;
   if (lastChange === undefined) return undefined;
   const { earlierStart } = lastChange;
-  const ranSinceTime = wentDownUnasked(lastChange) && earlierStart?.node === guest.node ? earlierStart.start : undefined;
+  const ranSinceTime = stoppedUnexpectedly(lastChange) && earlierStart?.node === guest.node ? earlierStart.start : undefined;
   const crash = ranSinceTime !== undefined && (journal?.crash?.time ?? 0) > ranSinceTime ? journal?.crash : undefined;
   const wentWithFenced = recovered !== undefined && recovered.fencing.time > (earlierStart?.start ?? Number.POSITIVE_INFINITY);
   const isExplained = crash !== undefined || endOfLastRun(review) !== undefined || wentWithFenced;
@@ -107,8 +108,8 @@ function lockText({ lockHolder, open }: GuestReview): string | undefined {
 function changesText({ details: { tasks = [] }, examination, lastChange, nowMs }: GuestReview): string | undefined {
   if (examination?.isWrong !== true) return undefined;
   const changes = tasks
-    .filter((task) => hasSucceeded(task) && ranSince(task, nowMs / 1000 - DAY) && task.upid !== lastChange?.task?.upid)
-    .filter((task) => does(task, 'snapshot', 'delete-snapshot', 'rollback', 'resume', 'move-disk', 'resize', 'configure'))
+    .filter((task) => hasSucceeded(task) && wasActiveAfter(task, nowMs / 1000 - DAY) && task.upid !== lastChange?.task?.upid)
+    .filter((task) => isTaskType(task, 'snapshot', 'delete-snapshot', 'rollback', 'resume', 'move-disk', 'resize', 'configure'))
     .map((task) => `${actionName(task)} by ${task.user ?? 'an unknown user'} ${formatAge(task.start ?? 0, nowMs)}`);
   return changes.length === 0 ? undefined : `in the last day: ${inSentence(changes, 'and', MAX_TASKS)}`;
 }

@@ -42,5 +42,5 @@ export function factsOfGuest(
 }
 
 function fact<T>(data: T | undefined): Fact<T> {
-  return data === undefined ? NOT_READ : { data, omissions: [] };
+  return data === undefined ? NOT_READ : { data, factGaps: [] };
 }

@@ -1,7 +1,7 @@
 /** A guest's live figures that stand out. They are quoted, and whether they are a fault is left to the reader. */
 
 import { formatBytes, formatDuration, formatPercent } from '../../answer/units.ts';
-import type { Symptom } from '../../health/engine/when.ts';
+import type { SuspectedCause } from '../../health/engine/when.ts';
 import { describeBalloon } from '../../models/guests/guest-memory.ts';
 import { mayRunWithoutDisks } from '../../pve/guests/read-guest-config.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
@@ -40,7 +40,7 @@ export function littleDiskTraffic({
 
 export interface Figure {
   readonly text: string;
-  readonly symptom: Symptom;
+  readonly symptom: SuspectedCause;
   /** True if guests that work well have it too, so that it leads only if nothing else does. */
   readonly isSlight?: boolean;
 }
@@ -51,7 +51,7 @@ export function notableFigures({ live, agent }: Pick<GuestDetails, 'live' | 'age
   const seen = memorySeen(live);
   const waits = live && highPressure(live);
   const ahead = agent?.clockAhead ?? 0;
-  const waitsFor = (what: string, share: number | undefined, symptom: Symptom) =>
+  const waitsFor = (what: string, share: number | undefined, symptom: SuspectedCause) =>
     share && { text: `it waits for ${what} ${formatPercent(share)} of the time`, symptom, isSlight: share < HEAVY_PRESSURE };
   const clock = `its clock is ${formatDuration(Math.abs(ahead))} ${ahead > 0 ? 'ahead of' : 'behind'} the cluster's`;
   const isSlight = Math.abs(ahead) < FAR_OFF;

@@ -3,14 +3,14 @@
 import type { Subject } from '../../answer/answer.ts';
 import { formatAge, formatDuration } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
-import type { Judged } from '../../findings/check.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import { deadVmChecks } from '../../health/guests/dead-vms.ts';
 import { hinders, isFault, isOwn } from '../../health/subject/subject.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
 import { faultTypeOf } from '../../logs/faults.ts';
 import { NOTHING_LEFT_OUT } from '../../models/backups/left-out.ts';
-import { wentDownUnasked } from '../../models/guests/last-change.ts';
+import { stoppedUnexpectedly } from '../../models/guests/last-change.ts';
 import { observationText } from '../../models/metrics/observation-text.ts';
 import type { Migration } from '../../models/placement/migration.ts';
 import { describeStartObstacles, type StartObstacle, startObstacles } from '../../models/placement/start-obstacles.ts';
@@ -18,11 +18,19 @@ import { isSymptom } from '../../models/related-lines/guest-journal.ts';
 import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { actionName, isBackupJob } from '../../pve/tasks/task-types.ts';
+import { actionName, isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { shorten } from '../../util/words/cut.ts';
 import { describeBackups, hasNoBackup } from '../backups/guest-backups-answer.ts';
-import { asSentences, type Clauses, type FirstLines, firstLines, firstToSay, only, withQuote } from '../common/first-lines.ts';
+import {
+  asSentences,
+  type Clauses,
+  type FirstLines,
+  firstLines,
+  firstToSay,
+  toClauses,
+  withQuote,
+} from '../common/first-lines.ts';
 import { guestAndState, guestTitle, onOfflineNode } from '../common/guest-text.ts';
 import { allClear, findingClauses, isNotable, otherProblems } from '../common/show-findings.ts';
 import { isOffline } from './get-guest-status.ts';
@@ -46,7 +54,7 @@ export function guestHeadline(review: GuestReview, migration: Migration | undefi
   if (review.sections === undefined) return defaultLines(review, gaps);
   const problemClauses = [strandedClauses(review), ...taskClauses(review)].flatMap((clauses) => clauses.slice(0, 1));
   const said = sectionSummaries(review, migration, problemClauses);
-  return { ...firstLines([opening(review), only(said[0])], asSentences(said.slice(1))), said };
+  return { ...firstLines([opening(review), toClauses(said[0])], asSentences(said.slice(1))), said };
 }
 
 function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
@@ -61,7 +69,7 @@ function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
   const state = guest.status === 'running' ? undefined : change;
   const ofProtection = lacksBackup ? [backups, verdict] : [verdict, backups];
   const leading = examination?.findings.filter((found) => clausesOf(found, review)[0] === problem?.[0]) ?? [];
-  const lead = firstToSay([problem ?? [], only(state), ...ofProtection.map(only)]);
+  const lead = firstToSay([problem ?? [], toClauses(state), ...ofProtection.map(toClauses)]);
   const cause = writeStopClauses(review).includes(lead[0] ?? '') ? hindrance(review) : undefined;
   const told = examination?.findings.filter((found) => isToldByState(found, review)) ?? [];
   const circumstances = [
@@ -75,14 +83,14 @@ function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
   const closing = [figure?.text, lacksBackup ? undefined : backups];
   return {
     ...firstLines([opening(review, leading), lead], asSentences(circumstances, lead), others, asSentences(closing, lead)),
-    said: [lead[0], ...circumstances, ...closing].flatMap(only),
+    said: [lead[0], ...circumstances, ...closing].flatMap(toClauses),
     hasProblem: problem !== undefined,
   };
 }
 
 export function conditionOf({ guest, examination, lastChange }: GuestReview): Subject['condition'] {
-  if (guest.status === 'stopped') return wentDownUnasked(lastChange) ? 'went down' : undefined;
-  const saysItHangs = ({ check, finding }: Judged): boolean =>
+  if (guest.status === 'stopped') return stoppedUnexpectedly(lastChange) ? 'went down' : undefined;
+  const saysItHangs = ({ check, finding }: RankedFinding): boolean =>
     finding.on.vmid === guest.vmid && deadVmChecks.some(({ id }) => id === check.id);
   return examination?.findings.some(saysItHangs) === true ? 'not responding' : undefined;
 }
@@ -90,7 +98,7 @@ export function conditionOf({ guest, examination, lastChange }: GuestReview): Su
 /** What explains its state comes first, then its own trouble, what hinders it, and only then what protects it. */
 function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
   const { examination, figures, history, journal } = review;
-  const finding = (found: Judged | undefined): Clauses => clausesOf(found, review);
+  const finding = (found: RankedFinding | undefined): Clauses => clausesOf(found, review);
   const allOwn = examination?.findings.filter((found) => isOwn(found, examination.subject)) ?? [];
   const own = allOwn.filter((found) => !isToldByState(found, review));
   const causes = allOwn.filter((found) => !own.includes(found)).flatMap((found) => found.causes);
@@ -103,18 +111,18 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
     writeStopClauses(review),
     finding(examination?.findings.find((found) => causes.some((cause) => cause.finding === found.finding))),
     finding(own.find(isFault)),
-    only(loopText(review)),
+    toClauses(loopText(review)),
     downClauses(review),
     ...taskClauses(review),
     finding(hindrance(review)),
-    only(figures.find(({ isSlight }) => isSlight !== true)?.text),
-    only(ongoing && observationText(ongoing.observation)),
+    toClauses(figures.find(({ isSlight }) => isSlight !== true)?.text),
+    toClauses(ongoing && observationText(ongoing.observation)),
     quoting('its node logged a problem', ownLine),
-    finding(own.find(({ check }) => check.bearsOnRunning)),
+    finding(own.find(({ check }) => check.affectsRunningGuest)),
     finding(own.find(isNotable)),
-    only(figures.find(({ symptom }) => symptom !== 'clock')?.text),
+    toClauses(figures.find(({ symptom }) => symptom !== 'clock')?.text),
     quoting('its node logged a problem', journal?.below.find(isSymptom)),
-    only(severe[0] && review.guest.status === 'running' ? observationText(severe[0].observation) : undefined),
+    toClauses(severe[0] && review.guest.status === 'running' ? observationText(severe[0].observation) : undefined),
     ...minorFailures(review),
   ];
 }
@@ -129,7 +137,7 @@ function minorFailures(review: GuestReview): readonly Clauses[] {
   ];
 }
 
-function clausesOf(found: Judged | undefined, { examination, isBrief }: GuestReview): Clauses {
+function clausesOf(found: RankedFinding | undefined, { examination, isBrief }: GuestReview): Clauses {
   // The opening says that it is not responding.
   if (found !== undefined && deadVmChecks.some(({ id }) => id === found.check.id)) return [found.finding.evidence];
   const clauses = examination === undefined ? [] : findingClauses(found, examination);
@@ -138,8 +146,8 @@ function clausesOf(found: Judged | undefined, { examination, isBrief }: GuestRev
 }
 
 /** That a guest is halted, or is down and why, the first line says in its own words. */
-function isToldByState({ check }: Judged, review: GuestReview): boolean {
-  if (check.id === 'PVE-G37') return wentDownUnasked(review.lastChange) || review.start?.failure !== undefined;
+function isToldByState({ check }: RankedFinding, review: GuestReview): boolean {
+  if (check.id === 'PVE-G37') return stoppedUnexpectedly(review.lastChange) || review.start?.failure !== undefined;
   if (check.id === 'PVE-G30') return obstaclesOf(review).length > 0;
   return check.id === 'PVE-G02';
 }
@@ -151,7 +159,7 @@ function obstaclesOf({ start }: GuestReview): readonly StartObstacle[] {
 function startClauses(review: GuestReview): Clauses {
   const { start, nowMs } = review;
   const stranded = strandedClauses(review);
-  return stranded.length > 0 ? stranded : only(start && describeStartObstacles(start, nowMs));
+  return stranded.length > 0 ? stranded : toClauses(start && describeStartObstacles(start, nowMs));
 }
 
 /** A guest whose writes wait or fail is still listed as running, and that matters more than its past. */
@@ -168,20 +176,20 @@ function writeStopClauses(review: GuestReview): Clauses {
 function downClauses(review: GuestReview): Clauses {
   const { guest, lastChange, recovered, nowMs } = review;
   const fencedAt = recovered?.fencing.time ?? 0;
-  if (wentDownUnasked(lastChange))
-    return fencedAt > (lastChange?.earlierStart?.start ?? nowMs) ? recoveryClauses(review) : only(lastChangeText(review));
+  if (stoppedUnexpectedly(lastChange))
+    return fencedAt > (lastChange?.earlierStart?.start ?? nowMs) ? recoveryClauses(review) : toClauses(lastChangeText(review));
   if (nowMs / 1000 - fencedAt >= DAY) return [];
-  return guest.status === 'stopped' ? only(lastChangeText(review)) : recoveryClauses(review);
+  return guest.status === 'stopped' ? toClauses(lastChangeText(review)) : recoveryClauses(review);
 }
 
 /** The worst fault in what it depends on that stops or slows it. A busy node slows only the guests that run. */
-function hindrance({ guest, examination }: GuestReview): Judged | undefined {
+function hindrance({ guest, examination }: GuestReview): RankedFinding | undefined {
   const faults = examination?.findings.filter((found) => hinders(found) && !isOwn(found, examination.subject));
-  return faults?.find(({ check }) => isActive(guest) || check.bearsOnRunning !== true);
+  return faults?.find(({ check }) => isActive(guest) || check.affectsRunningGuest !== true);
 }
 
 /** Its own worst fault, or else the worst that it feels. */
-export function worstFault(review: GuestReview): Judged | undefined {
+export function worstFault(review: GuestReview): RankedFinding | undefined {
   const { examination } = review;
   return examination?.findings.find((found) => isFault(found) && isOwn(found, examination.subject)) ?? hindrance(review);
 }
@@ -196,7 +204,7 @@ export function hasBackupFinding({ examination }: GuestReview): boolean {
 }
 
 /** @param leading the findings that follow it in the first line */
-function opening(review: GuestReview, leading: readonly Judged[] = []): string {
+function opening(review: GuestReview, leading: readonly RankedFinding[] = []): string {
   const { inventory } = review;
   const guest = { ...review.guest, name: review.guest.name && shorten(review.guest.name, NAME_CHARS) };
   if (isOffline(inventory, guest.node)) return onOfflineNode(guest);
@@ -226,9 +234,9 @@ function taskClauses(review: GuestReview): readonly Clauses[] {
   const span = formatDuration(Math.max(0, nowMs / 1000 - (atWork?.start ?? 0)));
   const serious = logged.find(isSerious);
   return [
-    only(atWork && `${nameOf(atWork)} has been running for ${span}`),
+    toClauses(atWork && `${nameOf(atWork)} has been running for ${span}`),
     ...failed.slice(0, 1).map((task) => failureClauses(task, review)),
-    only(serious && describeLogged(serious, nowMs)),
+    toClauses(serious && describeLogged(serious, nowMs)),
   ];
 }
 
@@ -240,5 +248,5 @@ function failureClauses(task: Task, { guest, causes, nowMs }: GuestReview): Clau
 }
 
 function nameOf(task: Task): string {
-  return isBackupJob(task) ? 'a backup job' : `its ${actionName(task)}`;
+  return isMultiGuestBackup(task) ? 'a backup job' : `its ${actionName(task)}`;
 }

@@ -11,8 +11,8 @@ import { MISSING_DISK } from '../../pve/tasks/explanations.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { canBeOfHa } from '../../pve/tasks/read-ha-tasks.ts';
-import { hasSucceeded, ranSince } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { hasSucceeded, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import type { Clauses } from '../common/first-lines.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
@@ -31,10 +31,11 @@ export function recoveryClauses({ recovered, nowMs }: GuestReview): Clauses {
 function formerNodeOf({ guest, recovered, details: { tasks = [] } }: GuestReview): string | undefined {
   if (guest.status !== 'stopped') return undefined;
   const last = tasks.find(
-    (task) => does(task, 'start', 'migrate', 'restore') && hasSucceeded(task) && migrationBehind(task, tasks)?.state !== 'failed',
+    (task) =>
+      isTaskType(task, 'start', 'migrate', 'restore') && hasSucceeded(task) && migrationBehind(task, tasks)?.state !== 'failed',
   );
   const isRecoveryNewer = recovered !== undefined && (last?.start ?? 0) < recovered.recovery.time;
-  const node = isRecoveryNewer ? recovered.recovery.from : does(last, 'start') ? last?.node : undefined;
+  const node = isRecoveryNewer ? recovered.recovery.from : isTaskType(last, 'start') ? last?.node : undefined;
   return node === guest.node ? undefined : node;
 }
 
@@ -91,12 +92,12 @@ function replicaText({ recovered, details: { config, replication = [] }, invento
 
 /** A start that succeeds on the next node takes the failed ones off the list of its open tasks. */
 function relocationText({ guest, details: { tasks = [] }, nowMs }: GuestReview): string | undefined {
-  const move = tasks.find((task) => does(task, 'migrate') && hasSucceeded(task));
-  if (move === undefined || !isManaged(guest.haState) || !canBeOfHa(move) || !ranSince(move, nowMs / 1000 - RECENT))
+  const move = tasks.find((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
+  if (move === undefined || !isManaged(guest.haState) || !canBeOfHa(move) || !wasActiveAfter(move, nowMs / 1000 - RECENT))
     return undefined;
   const { start: movedAt = 0 } = move;
-  const before = tasks.slice(tasks.indexOf(move) + 1).find((task) => does(task, 'start') && task.node === move.node);
-  if (before?.state !== 'failed' || !ranSince(before, movedAt - FENCING_SPAN)) return undefined;
+  const before = tasks.slice(tasks.indexOf(move) + 1).find((task) => isTaskType(task, 'start') && task.node === move.node);
+  if (before?.state !== 'failed' || !wasActiveAfter(before, movedAt - FENCING_SPAN)) return undefined;
   const reason = shortenError(before.status ?? 'no reason given', REASON_CHARS);
   return `it was moved off ${move.node} ${formatAge(movedAt, nowMs)}, after its start had failed there: ${reason}`;
 }

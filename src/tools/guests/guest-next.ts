@@ -1,16 +1,16 @@
 /** The next steps of get_guest's answer. */
 
 import { isBackground } from '../../health/subject/subject.ts';
-import { wentDownUnasked } from '../../models/guests/last-change.ts';
+import { stoppedUnexpectedly } from '../../models/guests/last-change.ts';
 import { historyNext } from '../../models/metrics/read-recent-history.ts';
 import { BOOT_SECONDS, failedStartsSince } from '../../models/related-lines/node-lines.ts';
 import { sdnSteps } from '../../pve/inventory/steps.ts';
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { widened } from '../../util/time/period.ts';
-import { asClause, see, toolOf, type Words } from '../../util/words/phrase.ts';
+import { asClause, suggestCall, toolOf, type Words } from '../../util/words/phrase.ts';
 import { optionalSteps } from '../common/facts-step.ts';
-import { findingSteps, isNotable, stepToAdvice, stepToFacts, urgentFault } from '../common/show-findings.ts';
+import { findingSteps, isNotable, stepToAdvice, stepToDetails, urgentFault } from '../common/show-findings.ts';
 import { unquotedStep } from '../common/unquoted-step.ts';
 import { timeArguments } from '../metrics/metrics-period.ts';
 import { isOffline, offlineNodeHint } from './get-guest-status.ts';
@@ -44,14 +44,14 @@ export function guestNext(review: GuestReview): readonly Words[] {
     ...downStep(review),
     ...oldBootStep(review),
     ...taskStep(review),
-    ...stepToFacts(fault, 'get_guest'),
+    ...stepToDetails(fault, 'get_guest'),
     ...historyStep(review),
     ...ofJournal,
     ...stepToAdvice(fault),
-    see('get_incident_timeline', `vmid=${guest.vmid} since=${RECENT / DAY}d shows who changed what.`),
+    suggestCall('get_incident_timeline', `vmid=${guest.vmid} since=${RECENT / DAY}d shows who changed what.`),
     ...(examination.symptoms.includes('unexplained')
       ? []
-      : [see('check_health', `vmid=${guest.vmid} compares it with other guests.`)]),
+      : [suggestCall('check_health', `vmid=${guest.vmid} compares it with other guests.`)]),
   ];
   const isFirstForItsTool = (step: Words): boolean => steps.find((other) => toolOf(other) === toolOf(step)) === step;
   const optional = [
@@ -64,18 +64,18 @@ export function guestNext(review: GuestReview): readonly Words[] {
 /** If its node made it wait, the node's history names the guests that were busy. */
 function historyStep({ guest, history, figures }: GuestReview): readonly Words[] {
   const steps = historyNext([...history.filter(({ isOfHost }) => isOfHost), ...history]);
-  return steps.length > 0 || figures.length === 0 ? steps : [see('get_metrics', `vmid=${guest.vmid} shows its history.`)];
+  return steps.length > 0 || figures.length === 0 ? steps : [suggestCall('get_metrics', `vmid=${guest.vmid} shows its history.`)];
 }
 
 function backupStep({ interruption }: GuestReview): readonly Words[] {
-  return interruption === undefined ? [] : [see('get_task', `upid=${interruption.upid} shows the log of that backup.`)];
+  return interruption === undefined ? [] : [suggestCall('get_task', `upid=${interruption.upid} shows the log of that backup.`)];
 }
 
 /** For a task whose log wasn't read for the excerpt. */
 function taskStep({ logged, failed, excerpt }: GuestReview): readonly Words[] {
   const tasks = [...logged.filter(isSerious).map(({ task }) => task), ...failed.slice(0, 1)];
   const task = tasks.find(({ upid }) => upid !== excerpt?.of.upid);
-  return task === undefined ? [] : [see('get_task', `upid=${task.upid} shows its log.`)];
+  return task === undefined ? [] : [suggestCall('get_task', `upid=${task.upid} shows its log.`)];
 }
 
 /** What is wrong today then has another cause, unless the guest has been down since. */
@@ -86,17 +86,17 @@ function isOldFencing({ guest, recovered, inventory }: GuestReview): boolean {
 function fencingStep({ guest, recovered, inventory }: GuestReview): readonly Words[] {
   if (recovered === undefined) return [];
   const days = Math.floor((inventory.readAt - recovered.fencing.from) / DAY) + 1;
-  return [see('get_incident_timeline', `vmid=${guest.vmid} since=${days}d shows the fencing on all its nodes.`)];
+  return [suggestCall('get_incident_timeline', `vmid=${guest.vmid} since=${days}d shows the fencing on all its nodes.`)];
 }
 
 function downStep({ guest, journal, lastChange, history, inventory }: GuestReview): readonly Words[] {
-  if (!wentDownUnasked(lastChange) || journal?.end !== undefined) return [];
+  if (!stoppedUnexpectedly(lastChange) || journal?.end !== undefined) return [];
   const ended = history.find(({ observation }) => observation.kind === 'end')?.observation.from;
   const time = lastChange?.time ?? ended;
   const days = time === undefined ? RECENT / DAY : Math.floor((inventory.readAt - time) / DAY) + 1;
   // The node's timeline, because what took the guest down needn't name it.
   const node = lastChange?.earlierStart?.node ?? guest.node;
-  return [see('get_incident_timeline', `node=${node} since=${days}d shows what happened when it went down.`)];
+  return [suggestCall('get_incident_timeline', `node=${node} since=${days}d shows what happened when it went down.`)];
 }
 
 /** The answer itself quotes a boot of the last day. */
@@ -107,5 +107,7 @@ function oldBootStep({ guest, inventory, details, journal }: GuestReview): reado
   const firstFailure = failedStartsSince(boot, tasksHere(guest, details))?.at(-1)?.start;
   if (firstFailure === undefined || firstFailure - boot > HOUR) return [];
   const period = timeArguments(widened({ from: boot, to: firstFailure }, BOOT_SECONDS));
-  return [see('get_incident_timeline', `node=${guest.node} ${period} shows the boot since which every start has failed.`)];
+  return [
+    suggestCall('get_incident_timeline', `node=${guest.node} ${period} shows the boot since which every start has failed.`),
+  ];
 }

@@ -1,7 +1,7 @@
 /** Shortens get_guest's sections for the text, where each fact stands once. Programs get them whole. */
 
 import type { SectionsOf } from '../../answer/spec.ts';
-import type { Judged } from '../../findings/check.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import { notableOptions } from '../../pve/storage/read-storage.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { findingSections } from '../common/show-findings.ts';
@@ -67,7 +67,7 @@ function whileHealthy(shown: Sections, isBackupSaid: boolean): TextSections {
 }
 
 /** The failed start's own row or log has its error. */
-function withoutStartError(found: Judged): Judged {
+function withoutStartError(found: RankedFinding): RankedFinding {
   const { fault, evidence, figures = evidence } = found.finding;
   return fault === 'start' ? { ...found, finding: { ...found.finding, evidence: figures } } : found;
 }

@@ -10,7 +10,7 @@ import { readAhead } from '../../pve/inventory/read-ahead.ts';
 import { type GuestType, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guestTitle } from '../common/guest-text.ts';
 import { guest } from '../common/params.ts';
@@ -52,7 +52,7 @@ export const listSnapshots = defineTool({
     const position = new Map(tree.snapshots.map((snapshot, index) => [snapshot.name, index]));
     return {
       headline: `${guestTitle(target)} has ${describeSnapshots(tree, call.now())}.`,
-      inShort: tree.snapshots.length === 0 ? 'without snapshots' : 'with snapshots',
+      shortVerdict: tree.snapshots.length === 0 ? 'without snapshots' : 'with snapshots',
       sections: { snapshots: { rows: tree.snapshots.map(snapshotRow), key: (row) => [position.get(row.name ?? '') ?? 0] } },
       gaps: NO_GAPS,
       notes: [
@@ -154,5 +154,7 @@ function snapshotRow(snapshot: Snapshot) {
 
 /** @param vmid a guest with an unfinished snapshot, if there is one */
 function stepToTasks(vmid: number | undefined): readonly Words[] {
-  return vmid === undefined ? [] : [see('list_recent_tasks', `vmid=${vmid} shows whether a snapshot task is still running`)];
+  return vmid === undefined
+    ? []
+    : [suggestCall('list_recent_tasks', `vmid=${vmid} shows whether a snapshot task is still running`)];
 }

@@ -3,7 +3,7 @@
 import type { LineGroup } from '../../logs/digest.ts';
 import { kindOf, wordsOf } from '../../logs/error-line.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
-import { FAILURES, hasSucceeded, ranSince, type Task, timeOfTask } from '../../pve/tasks/read-tasks.ts';
+import { FAILURES, hasSucceeded, type Task, timeOfTask, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
@@ -13,7 +13,7 @@ const REPLICATION_ERROR = /^(\d+-\d+): got unexpected replication job error/;
 
 export function openFailureTasks({ open, causes, details, nowMs }: GuestReview): readonly Task[] {
   return open.filter((task) => {
-    if (!ranSince(task, nowMs / 1000 - DAY)) return false;
+    if (!wasActiveAfter(task, nowMs / 1000 - DAY)) return false;
     if (task.state === 'warning') return FAILED_STEP.test(wordsOf(causes.get(task.upid) ?? ''));
     // A start that fails on a migration's target is that migration's failure.
     return FAILURES.includes(task.state) && migrationBehind(task, details.tasks ?? []) === undefined;

@@ -13,7 +13,7 @@ import { type PendingConfig, readPending } from '../../pve/guests/read-pending.t
 import { type GuestFeatures, readGuestFeatures, readSnapshots, type SnapshotTree } from '../../pve/guests/read-snapshots.ts';
 import { type GuestReplication, readGuestReplication } from '../../pve/ha/read-guest-replication.ts';
 import { type ReplicationJob, readReplicationJobs } from '../../pve/ha/read-replication.ts';
-import { type Guest, type Inventory, isOnline, offlineGaps, reportGaps } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, isOnline, offlineGaps, staleInventoryGaps } from '../../pve/inventory/read-inventory.ts';
 import { readGuestTasks } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { type AgentReport, queryAgent } from './read-guest-agent.ts';
@@ -97,10 +97,10 @@ export async function readLiveGuest(call: Call, listed: Guest, cached: Inventory
   const live = isOnline(cached.nodes, node) ? await attempt({ node, vmid }, () => readGuestStatus(call, listed)) : NOT_ASKED;
   const current = live.data === undefined ? cached : withLiveGuests(cached, new Map([[vmid, live.data]]));
   const guest = current.guests.find((one) => one.vmid === vmid) ?? listed;
-  const stale = reportGaps(current, new Set([node]));
+  const stale = staleInventoryGaps(current, new Set([node]));
   // With the live status, a stale cache is worth a line, but is no outage for this answer.
   const problems = stale.problems.map((problem) =>
-    live.data === undefined ? problem : { ...problem, broken: undefined, isMadeUpFor: true },
+    live.data === undefined ? problem : { ...problem, broken: undefined, hasFallback: true },
   );
   return withGaps({ guest, inventory: { ...cached, guests: current.guests }, live: live.data }, live, { ...stale, problems });
 }

@@ -11,7 +11,7 @@ import { type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-net
 import { type Dns, readDns } from '../../pve/nodes/read-node-status.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { recentTasks } from '../../pve/tasks/read-guest-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import type { GuestDetails, GuestSection } from './read-guest-details.ts';
 
 /** A field is undefined if it doesn't apply to the guest, or couldn't be read. */
@@ -55,8 +55,8 @@ export async function readInherited(
 function datacenterKeys({ haState }: Guest, { tasks = [] }: GuestDetails, now: number): readonly string[] {
   const types = recentTasks(tasks, now).map(({ type }) => type);
   return [
-    ...(types.some((type) => does({ type }, 'migrate', 'restore', 'clone', 'move-disk')) ? ['bwlimit'] : []),
-    ...(types.some((type) => does({ type }, 'migrate', 'ha-migrate')) ? ['migration'] : []),
+    ...(types.some((type) => isTaskType({ type }, 'migrate', 'restore', 'clone', 'move-disk')) ? ['bwlimit'] : []),
+    ...(types.some((type) => isTaskType({ type }, 'migrate', 'ha-migrate')) ? ['migration'] : []),
     // It holds what HA does with its guests when their node shuts down.
     ...(isManaged(haState) ? ['ha'] : []),
   ];

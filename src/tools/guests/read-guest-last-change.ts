@@ -5,7 +5,7 @@ import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readNodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
-import { parseTasks, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
+import { parseTasks, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 
 /** A task about all guests ends after those that it causes, so it is among the first in its node's list. */
 const TASKS_AROUND = 50;
@@ -46,7 +46,7 @@ export async function readLastChange(
 /** Only a task's log tells HA from root. */
 async function withTrueActor(call: Call, change: LastChange | undefined, now: number): Promise<Reading<LastChange | undefined>> {
   const { by, task } = change ?? {};
-  if (change === undefined || task === undefined || by?.kind !== 'HA or root' || !ranSince(task, now - RECENT))
+  if (change === undefined || task === undefined || by?.kind !== 'HA or root' || !wasActiveAfter(task, now - RECENT))
     return withGaps(change);
   const byHa = await readRunByHa(call, [task]);
   const isOfHa = byHa.data.get(task.upid);

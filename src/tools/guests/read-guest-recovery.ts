@@ -7,7 +7,7 @@ import { readFencings } from '../../models/incidents/read-fencings.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { canBeOfHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { GuestQuestion } from './read-guest-details.ts';
 
@@ -29,13 +29,13 @@ export async function readRecovery(call: Call, question: GuestQuestion): Promise
   if (last === undefined) return withGaps(undefined, gaps);
   const { to, time } = last.recovery;
   const isAfter = ({ start = 0 }: Task): boolean => Math.floor(time) <= start && start - time < FENCING_SPAN;
-  const starts = tasks.filter((task) => does(task, 'start') && task.node === to && isAfter(task));
+  const starts = tasks.filter((task) => isTaskType(task, 'start') && task.node === to && isAfter(task));
   return withGaps({ ...last, start: starts.find(hasSucceeded) ?? starts[0] }, gaps);
 }
 
 /** If its known past begins with a start by root, only the journal can tell where it came from. */
 function nodesLostBefore(oldest: Task | undefined, { guest, inventory: { nodes, readAt } }: GuestQuestion): readonly string[] {
-  if (oldest?.start === undefined || guest.haState === undefined || !does(oldest, 'start') || !canBeOfHa(oldest)) return [];
+  if (oldest?.start === undefined || guest.haState === undefined || !isTaskType(oldest, 'start') || !canBeOfHa(oldest)) return [];
   const age = readAt - oldest.start;
   const lost = nodes.filter(
     ({ node, status, uptime = DAY }) => node !== oldest.node && (status === 'offline' || uptime < age + FENCING_SPAN),

@@ -1,13 +1,13 @@
 /** What get_guest adds to a guest's details: what happened to it lately, and what the health checks find. */
 
-import { within } from '../../api/call.ts';
+import { withTimeout } from '../../api/call.ts';
 import { attemptPart, gather, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import { examineSubject, NOT_READ, type SubjectExamination } from '../../health/subject/examine-subject.ts';
 import { judgeReplicas } from '../../health/subject/judge-targets.ts';
 import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
 import type { Digest } from '../../logs/digest.ts';
-import { type LastChange, wentDownUnasked, wentDownWithNode, withStopTime } from '../../models/guests/last-change.ts';
+import { type LastChange, stoppedUnexpectedly, wentDownWithNode, withStopTime } from '../../models/guests/last-change.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
 import { ceilingsOf } from '../../models/metrics/guest-limits.ts';
 import { readGuestHistory } from '../../models/metrics/read-recent-history.ts';
@@ -70,7 +70,7 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
     ceilings: details.config && ceilingsOf(details.config, guest.maxCpu),
     isSlowOrFrozen: HALTED.has(guest.status) || figures.length > 0,
   };
-  const soon = within(call, LIMIT_MS.optionalPart);
+  const soon = withTimeout(call, LIMIT_MS.optionalPart);
   const { data, ...unread } = await gather({
     taskProblems: readTaskProblems(call, question),
     inherited: readInherited(assumingFullView(call), guest, details, (section) => wants(question, section) && !isBrief),
@@ -109,7 +109,7 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
 }
 
 function readAround(call: Call, evidence: GuestEvidence, examination: SubjectExamination) {
-  const soon = within(call, LIMIT_MS.optionalPart);
+  const soon = withTimeout(call, LIMIT_MS.optionalPart);
   return attemptPart(soon, "its node's load", readLoadsAround(call, evidence, examination));
 }
 
@@ -120,7 +120,7 @@ function examine(call: Call, evidence: GuestEvidence, journal: GuestJournal | un
     start?.failure !== undefined ||
     logged.some(isSerious) ||
     loop !== undefined ||
-    wentDownUnasked(lastChange) ||
+    stoppedUnexpectedly(lastChange) ||
     history.some(({ observation }) => observation.isSevere) ||
     [...(journal?.own ?? []), ...(journal?.below ?? [])].some(isSymptom);
   const symptoms = figures.map(({ symptom }) => symptom);
@@ -139,7 +139,7 @@ async function readJournalOf(call: Call, digest: Digest, evidence: GuestEvidence
     since,
     tasks: tasksHere(guest, details),
     problemTimes: timesOfProblems(evidence),
-    isUnasked: wentDownUnasked(lastChange),
+    isUnasked: stoppedUnexpectedly(lastChange),
     isDueAtBoot: wentDownWithNode(lastChange) && startsByItself(details.config, guest),
   };
   return readGuestLines(assumingFullView(call), digest, { ...details, guest, needs: dependencies.list }, past);
@@ -161,7 +161,7 @@ function timesOfProblems(evidence: GuestEvidence): readonly Period[] {
 function hasUndatedProblem({ guest, details, figures, lastChange }: GuestEvidence): boolean {
   // If it went down on another node, this node's journal can't tell why.
   const ranHere = (lastChange?.earlierStart?.node ?? guest.node) === guest.node;
-  if (wentDownUnasked(lastChange) && ranHere) return lastChange?.time === undefined || guest.status !== 'stopped';
+  if (stoppedUnexpectedly(lastChange) && ranHere) return lastChange?.time === undefined || guest.status !== 'stopped';
   const isHalted = HALTED.has(guest.status) && lastChange?.event !== 'paused';
   return isHalted || details.agent?.state === 'not responding' || figures.length > 0;
 }

@@ -9,8 +9,8 @@ import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { hasProblem, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { openTasks, RECENT, recentTasks, taskToQuote, withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
-import { FAILURES, newestTaskFirst, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { FAILURES, newestTaskFirst, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { readBeforeTask } from '../tasks/read-before-task.ts';
 import { type FailedTask, metLock } from '../tasks/read-lock-holder.ts';
 import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';
@@ -45,7 +45,7 @@ export async function readTaskProblems(call: Call, question: GuestQuestion): Pro
   // A start that fails on a migration's target is that migration's failure.
   const isOwn = (task: Task): boolean => migrationBehind(task, tasks) === undefined;
   const failed = withoutRefusedRequests(guest, open.filter(isOwn)).filter(
-    (task) => FAILURES.includes(task.state) && !does(task, 'console') && ranSince(task, now - RECENT),
+    (task) => FAILURES.includes(task.state) && !isTaskType(task, 'console') && wasActiveAfter(task, now - RECENT),
   );
   const quote = isBrief ? undefined : taskToQuote(withoutRefusedRequests(guest, tasks.filter(isOwn)));
   const listsStorages = sections === undefined && !question.skip?.includes('storage-content');

@@ -5,8 +5,15 @@ import { attempt, capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { RECENT, readTasksOn } from '../../pve/tasks/read-guest-tasks.ts';
-import { hasSucceeded, newestTaskFirst, ranSince, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import {
+  hasSucceeded,
+  newestTaskFirst,
+  readClusterTasks,
+  type Task,
+  taskVmid,
+  wasActiveAfter,
+} from '../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 
 /** Maximum number of other nodes that are asked. */
 const MAX_NODES = 7;
@@ -26,7 +33,8 @@ export async function withTasksElsewhere(
   const since = inventory.readAt - RECENT;
   const isSettled = hasStayed(guest, own, since);
   // A request to HA is listed on any node, and a migration that failed leaves tasks on its target.
-  const reachesOut = guest.haState !== undefined || own.some((task) => does(task, 'migrate') && ranSince(task, since));
+  const reachesOut =
+    guest.haState !== undefined || own.some((task) => isTaskType(task, 'migrate') && wasActiveAfter(task, since));
   if (inventory.nodes.length === 1 || (isSettled && !reachesOut)) return withGaps(sinceCreation(own));
   const latest = await attempt({}, () => readClusterTasks(call));
   const seen = (latest.data ?? []).filter((task) => task.node !== guest.node && taskVmid(task) === guest.vmid);
@@ -36,9 +44,11 @@ export async function withTasksElsewhere(
   const out = await eachNode(call, candidates.slice(0, MAX_NODES), (_, node) => readTasksOn(call, node, guest.vmid));
   const listed = [...seen, ...out.results.flatMap(({ data }) => data)];
   // However old, the start before the recent tasks tells where it ran when they began.
-  const starts = [...listed, ...own].filter((task) => does(task, 'start') && hasSucceeded(task)).sort(newestTaskFirst);
-  const earlier = starts.find((task) => !ranSince(task, since));
-  const elsewhere = listed.filter((task) => ranSince(task, earlier?.node === guest.node ? since : (earlier?.start ?? since)));
+  const starts = [...listed, ...own].filter((task) => isTaskType(task, 'start') && hasSucceeded(task)).sort(newestTaskFirst);
+  const earlier = starts.find((task) => !wasActiveAfter(task, since));
+  const elsewhere = listed.filter((task) =>
+    wasActiveAfter(task, earlier?.node === guest.node ? since : (earlier?.start ?? since)),
+  );
   const all = [...new Map([...elsewhere, ...own].map((task) => [task.upid, task])).values()].sort(newestTaskFirst);
   const why = `its earlier tasks were looked for on ${MAX_NODES} of ${candidates.length} other nodes`;
   return withGaps(sinceCreation(all), latest, out.gaps, capGaps(candidates.length > MAX_NODES, 'the remaining nodes', why));
@@ -52,7 +62,7 @@ function hasStayed({ uptime = 0, status, haState }: Guest, own: readonly Task[],
   if (status !== 'stopped') return uptime >= RECENT;
   if (haState === 'error') return false;
   const [last] = own;
-  return last !== undefined && !ranSince(last, since) && !does(last, 'migrate', 'ha-migrate');
+  return last !== undefined && !wasActiveAfter(last, since) && !isTaskType(last, 'migrate', 'ha-migrate');
 }
 
 /** Tasks from before the id was last destroyed belong to another guest. */
@@ -63,5 +73,5 @@ function sinceCreation(tasks: readonly Task[]): readonly Task[] {
 
 /** When an earlier guest with this id was destroyed, or 0. What happened before is not this guest's past. */
 export function idFreedAt(tasks: readonly Task[]): number {
-  return tasks.find((task) => does(task, 'destroy') && task.state === 'ok')?.start ?? 0;
+  return tasks.find((task) => isTaskType(task, 'destroy') && task.state === 'ok')?.start ?? 0;
 }

@@ -8,10 +8,10 @@ import { readBackupHistory } from '../../models/backups/history/read-history.ts'
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
-import { hasSucceeded, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
 import type { GuestOutcome } from '../../pve/tasks/task-failure.ts';
-import { actionName, does, movesData } from '../../pve/tasks/task-types.ts';
+import { actionName, isTaskType, movesData } from '../../pve/tasks/task-types.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import type { GuestDetails } from './read-guest-details.ts';
 
@@ -46,7 +46,8 @@ export async function readLoggedProblems(
       .slice(0, 1)
       .map((error) => ({ task, error, why: describeError(error, QUOTED_CHARS) }));
   const copy = tasks.find(
-    (task) => movesData(task) && !does(task, 'backup') && hasSucceeded(task) && ranSince(task, now - UNKNOWN_SCHEDULE),
+    (task) =>
+      movesData(task) && !isTaskType(task, 'backup') && hasSucceeded(task) && wasActiveAfter(task, now - UNKNOWN_SCHEDULE),
   );
   const [runs, log] = await Promise.all([
     readBackupHistory(call, inventory, { guests: [guest] }),

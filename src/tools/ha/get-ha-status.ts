@@ -29,7 +29,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { dependencyColumns, faultRows, findingClauses, findingSteps, urgentFault } from '../common/show-findings.ts';
@@ -158,12 +158,13 @@ export const getHaStatus = defineTool({
     ];
     const toGuest = ailing
       .slice(0, 1)
-      .map(({ vmid }) => see('get_guest', `vmid=${vmid} shows any failed tasks, and why they failed.`));
+      .map(({ vmid }) => suggestCall('get_guest', `vmid=${vmid} shows any failed tasks, and why they failed.`));
     const toObstacles = unmoved
       .filter(({ byRule }) => byRule === undefined)
       .slice(0, 1)
-      .map(({ guest }) => see('get_guest', `vmid=${guest.vmid} sections=migration shows what can keep it from moving.`));
-    const toFencing = newest.length === 0 ? [] : [see('get_incident_timeline', 'since=7d shows the fencing on all nodes.')];
+      .map(({ guest }) => suggestCall('get_guest', `vmid=${guest.vmid} sections=migration shows what can keep it from moving.`));
+    const toFencing =
+      newest.length === 0 ? [] : [suggestCall('get_incident_timeline', 'since=7d shows the fencing on all nodes.')];
     return {
       ...linesOf(status, resources, isCrowded ? clauses : [...clauses, ...risks], outlook !== undefined && unseen.length === 0),
       sections: {

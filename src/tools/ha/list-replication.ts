@@ -12,7 +12,7 @@ import { REPLICATION_STATUSES, replicationStatus, runningFor } from '../../pve/h
 import { guestCoverage, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { asSentence } from '../common/first-lines.ts';
 import { node } from '../common/params.ts';
@@ -123,8 +123,8 @@ function noSuchJob(id: string, jobs: readonly Replication[], gaps: Gaps): ApiErr
               12,
             )}.`
           : whole
-            ? see('list_replication', 'lists all jobs.')
-            : see('check_token_access', 'shows what this token can see.'),
+            ? suggestCall('list_replication', 'lists all jobs.')
+            : suggestCall('check_token_access', 'shows what this token can see.'),
     },
   );
 }
@@ -151,17 +151,23 @@ function overrunClause(rows: readonly JobState[]): string | undefined {
 /** For the jobs that nothing they need explains. A late job has no log of the runs that it missed. */
 export function nextForJobs(rows: readonly JobState[], showsLog: boolean): readonly Words[] {
   const failing = rows.find(({ state }) => state === 'failing');
-  if (failing !== undefined && !showsLog) return [see('list_replication', `job=${failing.job} shows the log of its last run.`)];
+  if (failing !== undefined && !showsLog)
+    return [suggestCall('list_replication', `job=${failing.job} shows the log of its last run.`)];
   const overrunning = longestOverrun(rows);
   if (overrunning?.target !== undefined) {
-    const toLog = see('list_replication', `job=${overrunning.job} shows how far its run has come.`);
-    const toTarget = see('get_incident_timeline', `node=${overrunning.target} since=24h shows what happened on the target.`);
+    const toLog = suggestCall('list_replication', `job=${overrunning.job} shows how far its run has come.`);
+    const toTarget = suggestCall(
+      'get_incident_timeline',
+      `node=${overrunning.target} since=24h shows what happened on the target.`,
+    );
     return showsLog ? [toTarget] : [toLog, toTarget];
   }
   const source = (failing ?? rows.find(({ state }) => state === 'late'))?.source;
   if (source === undefined) return [];
-  const toTimeline = see('get_incident_timeline', `node=${source} since=24h shows what else happened on the source.`);
-  return failing === undefined ? [toTimeline] : [see('check_health', `check=R01 node=${source} says what to do.`), toTimeline];
+  const toTimeline = suggestCall('get_incident_timeline', `node=${source} since=24h shows what else happened on the source.`);
+  return failing === undefined
+    ? [toTimeline]
+    : [suggestCall('check_health', `check=R01 node=${source} says what to do.`), toTimeline];
 }
 
 /** The cure for a full source depends on its storage, whose finding has it. */

@@ -697,8 +697,8 @@ describe('5 nodes and 500 guests', () => {
       ]),
     );
     // Check S07 only needs the guests on this node. The only one missing is guest 200, which this token can't read.
-    const omissions = answer.incomplete_checks.filter((row) => row.checks.includes('S07')).map((row) => row.why);
-    expect(omissions.filter((why) => !why.startsWith('guest 200: needs'))).toEqual([]);
+    const factGaps = answer.incomplete_checks.filter((row) => row.checks.includes('S07')).map((row) => row.why);
+    expect(factGaps.filter((why) => !why.startsWith('guest 200: needs'))).toEqual([]);
   });
 });
 

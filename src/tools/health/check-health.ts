@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { SortKey } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted } from '../../answer/units.ts';
-import { createCallerMemory } from '../../api/caller-memory.ts';
+import { createCallerCache } from '../../api/caller-memory.ts';
 import { gather, mergeGaps, NOT_ASKED, unreadGaps } from '../../api/reading.ts';
 import { AREAS, type Area } from '../../findings/check.ts';
 import { SEVERITIES, type Severity } from '../../findings/severity.ts';
@@ -30,7 +30,7 @@ import { readInventoryAbout } from '../../pve/inventory/out-of-cluster.ts';
 import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { readGuestExcerpt } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Tool } from '../../toolkit/define-tool.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { OPTIONAL_STEPS } from '../common/facts-step.ts';
 import { node, vmid } from '../common/params.ts';
@@ -44,7 +44,7 @@ import { datastoreSection } from './server-tables.ts';
 import { unseenRows } from './view-tables.ts';
 
 /** The last answer, so that later pages can be served from it. A deep check can take thousands of requests. */
-const lastAnswers = createCallerMemory<{ readonly id: string; readonly answer: HealthAnswer }>();
+const lastAnswers = createCallerCache<{ readonly id: string; readonly answer: HealthAnswer }>();
 /** How long later pages are served from it, in seconds. */
 const PAGES_KEPT_S = 600;
 
@@ -186,7 +186,10 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
 
 function timelineStep({ node, vmid }: Args): Words {
   const subject = vmid === undefined ? node && `node=${node} ` : `vmid=${vmid} `;
-  return see('get_incident_timeline', `${subject ?? ''}since=24h shows unusual journal lines, tasks and peaks of the last day.`);
+  return suggestCall(
+    'get_incident_timeline',
+    `${subject ?? ''}since=24h shows unusual journal lines, tasks and peaks of the last day.`,
+  );
 }
 
 function areaSteps({ area = [] }: Args, { facts, inventory }: Examination): readonly Words[] {
@@ -198,7 +201,7 @@ function areaSteps({ area = [] }: Args, { facts, inventory }: Examination): read
 
 function deepAdvice(asked: readonly Check[], guests: number): Words {
   const cost = counted(requestsPerGuest(asked), 'request');
-  return see('check_health', `deep=true runs every check on all ${guests} guests (up to ${cost} each)`);
+  return suggestCall('check_health', `deep=true runs every check on all ${guests} guests (up to ${cost} each)`);
 }
 
 function scopeNotes({ node, vmid }: Args, asked: readonly Check[], from: number): readonly string[] {

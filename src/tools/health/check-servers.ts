@@ -17,7 +17,7 @@ import type { ServerReport } from '../../models/backup-server/read-reports.ts';
 import { backupServersOf } from '../../pbs/api/call.ts';
 import { pbs } from '../../pbs/api/product.ts';
 import { defineToolFor } from '../../toolkit/define-tool.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { rowContext } from './finding-rows.ts';
 import { type HealthResult, healthAnswer, healthOutput } from './health-answer.ts';
 import { serverSections, serverTables } from './server-tables.ts';
@@ -59,10 +59,10 @@ export const checkServers = defineToolFor(pbs, {
       picksColumns: page.fields !== undefined,
       inView: serverSections(reports, context.now() / 1000),
       notes: [],
-      next: [see('get_backup_server', 'shows the datastores and jobs')],
+      next: [suggestCall('get_backup_server', 'shows the datastores and jobs')],
       now: context.now(),
     });
-    return { ...answer, judgesSilence: true };
+    return { ...answer, reportsUnreachable: true };
   },
 });
 

@@ -2,11 +2,11 @@
 
 import { mergeGaps, NO_GAPS, problemGaps, withGaps } from '../../api/reading.ts';
 import { linksAmong } from '../../findings/causes.ts';
-import type { CheckInfo, Found } from '../../findings/check.ts';
+import type { CheckFinding, CheckInfo } from '../../findings/check.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import type { FactName } from '../../health/all-facts.ts';
-import { type HealthBase, omissionsOf } from '../../health/engine/define-fact.ts';
-import type { Unchecked } from '../../health/engine/missing-data.ts';
+import { type HealthBase, toFactGaps } from '../../health/engine/define-fact.ts';
+import type { CheckGap } from '../../health/engine/missing-data.ts';
 import { type Examination, examine, type HealthRequest } from '../../health/run/examine.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
@@ -63,7 +63,8 @@ async function examineAsGetGuest(call: Call, listed: Guest, base: HealthBase): P
 /** Where both have a finding, that of get_guest stands, so that the two tools grade it alike. */
 function joinVerdicts(ofGuest: SubjectExamination, further: HealthVerdict, wanted: GuestRequest['wanted']): HealthVerdict {
   const isWanted = (check: CheckInfo): boolean => wanted?.includes(check) ?? true;
-  const isShown = (found: Found): boolean => isWanted(found.check) && concerns(found, ofGuest.subject, ofGuest.dependencies);
+  const isShown = (found: CheckFinding): boolean =>
+    isWanted(found.check) && concerns(found, ofGuest.subject, ofGuest.dependencies);
   const findings = keepLastOfEach([...further.findings, ...ofGuest.findings].filter(isShown));
   const open = new Set(findings.map(identify));
   const accepted = keepLastOfEach([...further.accepted, ...ofGuest.accepted].filter(isShown));
@@ -86,22 +87,22 @@ function joinVerdicts(ofGuest: SubjectExamination, further: HealthVerdict, wante
 }
 
 /** get_guest reads a guest's pools before the checks run, so those don't know why one is missing. */
-function listUnreadPools({ dependencyGaps }: SubjectExamination): readonly Unchecked[] {
+function listUnreadPools({ dependencyGaps }: SubjectExamination): readonly CheckGap[] {
   const checks = healthChecks.filter(({ needs }) => needs.some((fact) => POOL_FACTS.includes(fact)));
-  return omissionsOf(dependencyGaps).flatMap((omission) =>
+  return toFactGaps(dependencyGaps).flatMap((omission) =>
     checks.map((check) => ({ ...omission, check, what: "the guest's storages and network", whole: false, isUnread: false })),
   );
 }
 
 /** An answer says of spared data that it is left to check_health, which this is. */
-function asOutOfReach(gap: Unchecked): Unchecked {
+function asOutOfReach(gap: CheckGap): CheckGap {
   return gap.skipped === 'spared' ? { ...gap, skipped: 'unable' } : gap;
 }
 
-function identify({ check, finding }: Found): string {
+function identify({ check, finding }: CheckFinding): string {
   return JSON.stringify([check.id, finding.on.name, finding.fault]);
 }
 
-function keepLastOfEach<F extends Found>(findings: readonly F[]): readonly F[] {
+function keepLastOfEach<F extends CheckFinding>(findings: readonly F[]): readonly F[] {
   return [...new Map(findings.map((found) => [identify(found), found])).values()];
 }

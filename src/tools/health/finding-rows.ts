@@ -6,7 +6,7 @@ import { shortList } from '../../answer/units.ts';
 import { acceptLine } from '../../findings/accept-text.ts';
 import { adviceFor, changeText } from '../../findings/advice.ts';
 import { linkedChecks, type Problem, relationsOf } from '../../findings/causes.ts';
-import { type Judged, shortId } from '../../findings/check.ts';
+import { type RankedFinding, shortId } from '../../findings/check.ts';
 import { evidenceByObject, firstThatFit } from '../../findings/evidence.ts';
 import { type Advice, type FindingTarget, titleOf } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
@@ -98,7 +98,7 @@ export function textRows(
   });
 }
 
-function statementOf(found: Judged): string {
+function statementOf(found: RankedFinding): string {
   return `${whatHappened(found)} ${found.finding.on.name}`;
 }
 
@@ -205,7 +205,7 @@ function cellsOf(
   return { on, evidence: withinCell(evidence, cellChars).join('; ') };
 }
 
-function causeTexts(causes: readonly Judged[], context: RowContext): readonly string[] {
+function causeTexts(causes: readonly RankedFinding[], context: RowContext): readonly string[] {
   return [...groupBy(causes, ({ check }) => check)].flatMap(([check, same]) =>
     evidenceByObject(same.map(({ finding }) => finding)).map(
       ({ on, evidence }) => `${shortId(check)} ${whatHappenedTo(same)}: ${labelOf(on, context)} (${evidence})`,
@@ -217,8 +217,8 @@ function causeTexts(causes: readonly Judged[], context: RowContext): readonly st
 const BRIEF_EVIDENCE = 80;
 
 /** Describes the findings that have no row of their own, in as much detail as fits in a cell. */
-function foldedTexts(heads: readonly Judged[], folded: readonly Judged[], cellChars: number): readonly string[] {
-  const objectOf = ({ finding: { on } }: Judged): string => on.vmid?.toString() ?? titleOf(on);
+function foldedTexts(heads: readonly RankedFinding[], folded: readonly RankedFinding[], cellChars: number): readonly string[] {
+  const objectOf = ({ finding: { on } }: RankedFinding): string => on.vmid?.toString() ?? titleOf(on);
   const own = new Set(heads.map(objectOf));
   const described = [...groupBy(folded, ({ check }) => check)].map(([check, same]) => {
     const [only, another] = evidenceByObject(same.map(({ finding }) => finding));

@@ -5,12 +5,12 @@ import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
-import { isStanding } from '../../api/standing.ts';
+import { isExpectedGap } from '../../api/standing.ts';
 import { acceptedNotes } from '../../findings/accept-text.ts';
 import type { Problem } from '../../findings/causes.ts';
 import { type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
-import { isNews, type Unchecked } from '../../health/engine/missing-data.ts';
+import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { type Examination, examine } from '../../health/run/examine.ts';
 import { corosyncTable, readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
@@ -19,9 +19,9 @@ import { runningText } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
 import { type ClusterStatus, isolatedNode } from '../../pve/inventory/read-cluster-status.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { onlyWith, phrase, see, textFor } from '../../util/words/phrase.ts';
+import { onlyWith, phrase, suggestCall, textFor } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { factsStep, optionalSteps, worstCause } from '../common/facts-step.ts';
+import { detailsCallFor, optionalSteps, worstCause } from '../common/facts-step.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { noGuestsVisible } from '../common/guest-text.ts';
 import { alarmCountsColumns, countsRecord } from './counts-record.ts';
@@ -43,7 +43,7 @@ const FEWEST_ROWS = 3;
 /** More than this many never fit. */
 const MAX_ROWS = 24;
 
-const TO_JOURNAL = see('get_incident_timeline', 'since=24h reads the journal, if something still seems wrong.');
+const TO_JOURNAL = suggestCall('get_incident_timeline', 'since=24h reads the journal, if something still seems wrong.');
 
 const output = {
   verdict: record(verdictColumns),
@@ -112,9 +112,9 @@ export const getClusterOverview = defineTool({
     const context = rowContext(inventory.guests, call.missing, call.session.name);
     const findings = dataRows(groupsOf(verdict.findings, 'warning'), context);
     const summary = summarise(examination, problems, { context });
-    const sparesJournal = examination.facts.journal.omissions.some(({ skipped }) => skipped === 'spared');
+    const sparesJournal = examination.facts.journal.factGaps.some(({ skipped }) => skipped === 'spared');
     const cause = worstCause(problems);
-    const facts = cause && factsStep(cause);
+    const facts = cause && detailsCallFor(cause);
     const frame: Overview = {
       ...firstLines([summary.lead], countsOf(problems, verdict), fewChecksRun(verdict), ...figuresOf(examination)),
       priority: worstPriority(problems),
@@ -184,10 +184,10 @@ function* everShorter(frame: Overview, problems: readonly FindingGroup<Problem>[
 /** The privileges that the recommended token lacks are left to check_health. So are lesser gaps while an outage needs the room. */
 function gapsFor(examination: Examination): Gaps {
   const { verdict, outages } = examination;
-  const isPressing = (gap: Unchecked): boolean => gap.skipped === 'spared' || (isNews(gap) && isReportedElsewhere(gap));
+  const isPressing = (gap: CheckGap): boolean => gap.skipped === 'spared' || (isUnexpectedGap(gap) && isReportedElsewhere(gap));
   const unchecked = outages.every(({ isLag }) => isLag) ? verdict.unchecked : verdict.unchecked.filter(isPressing);
   const gaps = healthGaps({ ...examination, verdict: { ...verdict, unchecked } });
-  const hidden = gaps.hidden.filter((needs) => !isStanding({ needs }));
+  const hidden = gaps.hidden.filter((needs) => !isExpectedGap({ needs }));
   const { coverage } = healthGaps(examination);
   return explainedBy('check_health says why some data was not checked', { ...gaps, hidden, coverage });
 }
@@ -219,7 +219,7 @@ function describeGuests({ base, inventory }: Examination): string {
 function figuresOf(examination: Examination): readonly (string | false)[] {
   const { facts } = examination;
   const failed = facts.ended.data?.filter((task) => task.state === 'failed').length;
-  const isCut = failed !== 0 && facts.ended.omissions.some(({ nodes }) => nodes === undefined);
+  const isCut = failed !== 0 && facts.ended.factGaps.some(({ nodes }) => nodes === undefined);
   const ceph = facts.ceph.data === 'absent' ? undefined : facts.ceph.data?.status.health;
   return [
     describeNodes(examination),

@@ -20,8 +20,8 @@ import { namesChecks } from '../../health/run/select-checks.ts';
 import { explainedBy, isReportedElsewhere, uncheckedRows } from '../../health/run/unchecked.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { names as namesTool, see, stepFor, type Words } from '../../util/words/phrase.ts';
-import { factsStep, optionalSteps, worstCause } from '../common/facts-step.ts';
+import { mentionsTool as namesTool, stepFor, suggestCall, type Words } from '../../util/words/phrase.ts';
+import { detailsCallFor, optionalSteps, worstCause } from '../common/facts-step.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { countsColumns, countsRecord } from './counts-record.ts';
 import {
@@ -162,13 +162,13 @@ function paged(rows: readonly FindingRow[], { keyPrefix = [], unfinished }: Answ
 function stepsFor(problems: readonly FindingGroup<Problem>[], asked: AnswerOptions): readonly Words[] {
   const cause = worstCause(problems);
   if (cause === undefined || problems[0]?.severity === 'info') return [];
-  const facts = factsStep(cause);
+  const facts = detailsCallFor(cause);
   // get_guest leads here with the vmid, and mustn't be led back to.
   const leadsBack = asked.vmid !== undefined && asked.area === undefined && namesTool(facts, 'get_guest');
   const toFacts = facts === undefined || leadsBack ? [] : [facts];
   const isInRow = stepFor(asked.context.missing, adviceFor(cause.check, cause.finding).next ?? '') !== '';
   if (namesChecks(asked)) return isInRow ? [] : toFacts;
-  const explains = see('check_health', `check=${shortId(cause.check)} explains that finding (works with any id)`);
+  const explains = suggestCall('check_health', `check=${shortId(cause.check)} explains that finding (works with any id)`);
   return [...toFacts, explains];
 }
 

@@ -3,9 +3,9 @@
 import type { Answer } from '../../answer/answer.ts';
 import { formatDuration, inSentence } from '../../answer/units.ts';
 import { clearerName } from '../../answer/weigh-gaps.ts';
-import { type Gaps, type Limit, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts';
+import { type ExpectedGap, type Gaps, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts';
 import { RECENT_S } from '../../health/engine/define-fact.ts';
-import { isNews, type Unchecked } from '../../health/engine/missing-data.ts';
+import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import type { ReusedData } from '../../health/engine/read-facts.ts';
 import { hiddenData, INVENTORY, missingData } from '../../health/run/data-names.ts';
 import type { Examination } from '../../health/run/examine.ts';
@@ -19,12 +19,12 @@ import { namesOf, type Outcome } from './news-sentences.ts';
 export function healthGaps({ gaps, verdict: { unchecked } }: Outcome, isAsked = false): Gaps {
   const reported = mergeGaps(gaps, gapsOf(unchecked, hiddenData, gaps.hidden));
   if (isAsked) return reported;
-  const unexplained = unchecked.filter((gap) => isNews(gap) && !isReportedElsewhere(gap));
+  const unexplained = unchecked.filter((gap) => isUnexpectedGap(gap) && !isReportedElsewhere(gap));
   const reasons = [...groupBy(unexplained, ({ why }) => String(why))].map(([why, same]) => {
     const names = inSentence(namesOf(same), 'and', 3);
     return unreadGaps(true, names === '' ? why : `${names}: ${why}`);
   });
-  const standing = unchecked.filter((gap) => !isNews(gap) && gap.skipped !== 'asked');
+  const standing = unchecked.filter((gap) => !isUnexpectedGap(gap) && gap.skipped !== 'asked');
   return mergeGaps(reported, ...reasons, { ...NO_GAPS, limits: limitsOf(standing) });
 }
 
@@ -34,7 +34,7 @@ export function ownGaps(gaps: Gaps, isAsked = false): Pick<Answer, 'gaps' | 'sai
   return { gaps, said: gaps, asked: isAsked ? hidden : undefined, aside: hidden, broken: [] };
 }
 
-function limitsOf(standing: readonly Unchecked[]): readonly Limit[] {
+function limitsOf(standing: readonly CheckGap[]): readonly ExpectedGap[] {
   const spared = unique(standing.flatMap(({ skipped, what = [] }) => (skipped === 'spared' ? what : [])));
   const ours = standing.filter(({ needs, skipped }) => needs === undefined && skipped !== 'spared');
   // All that is hidden of such a guest follows from its settings.
@@ -42,7 +42,7 @@ function limitsOf(standing: readonly Unchecked[]): readonly Limit[] {
     if (gap.needs === undefined) return [];
     return gap.needs.privilege === 'VM.Config.Options' ? { ...gap, what: 'settings', isUnread: false } : gap;
   });
-  const limit = (name: string): Limit => ({ what: clearerName(name) });
+  const limit = (name: string): ExpectedGap => ({ what: clearerName(name) });
   return [
     ...(spared.length === 0 ? [] : [limit(`${inSentence(spared)} (left to check_health)`)]),
     ...beyondReach(ours),
@@ -55,7 +55,7 @@ function limitsOf(standing: readonly Unchecked[]): readonly Limit[] {
 }
 
 /** The node with the shortest reach stands for all. */
-function beyondReach(gaps: readonly Unchecked[]): readonly Limit[] {
+function beyondReach(gaps: readonly CheckGap[]): readonly ExpectedGap[] {
   const [shortest] = gaps
     .flatMap(({ what, reach }) => (reach === undefined ? [] : { what, reach }))
     .sort((a, b) => a.reach - b.reach);
@@ -63,7 +63,7 @@ function beyondReach(gaps: readonly Unchecked[]): readonly Limit[] {
 }
 
 /** The reason is given only where nothing else says which part is missing. */
-function nameOf(gap: Unchecked): string {
+function nameOf(gap: CheckGap): string {
   const { skipped, what = INVENTORY, why, isUnread, nodes, places } = gap;
   if (places !== undefined) return missingData([gap])[0] ?? what;
   const isUsual = nodes !== undefined || (skipped === 'unable' && what !== UNKNOWN_RULES);
@@ -73,7 +73,7 @@ function nameOf(gap: Unchecked): string {
 
 /** Why the journal is closed to this call, if its checks would have read it. */
 export function whyNoJournal({ facts }: Examination): string | undefined {
-  return facts.journal.omissions.find(({ skipped }) => skipped === 'absent')?.why.toString();
+  return facts.journal.factGaps.find(({ skipped }) => skipped === 'absent')?.why.toString();
 }
 
 /** Keeps an answer from reading as if the nodes' journals had been searched. */

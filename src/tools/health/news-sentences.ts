@@ -5,7 +5,7 @@ import { dataOn, few, hiddenSentences, placeName, unreadSentence } from '../../a
 import { nodesLostTo, type Outage } from '../../api/outage.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { bySeverity } from '../../findings/priority.ts';
-import { hasFailed, isNews, type Unchecked } from '../../health/engine/missing-data.ts';
+import { type CheckGap, hasFailed, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import { INVENTORY, missingData } from '../../health/run/data-names.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { hidesProblem } from '../../health/run/unchecked.ts';
@@ -40,9 +40,9 @@ interface News {
 export function newsOf({ verdict, outages, gaps }: Outcome, isAsked = false): News {
   if (outages.includes(NO_PRIVILEGES)) return {};
   const lost = nodesLostTo(outages);
-  const isTold = ({ broken, nodes }: Unchecked): boolean =>
+  const isTold = ({ broken, nodes }: CheckGap): boolean =>
     broken !== undefined || nodes?.every((node) => lost.has(node)) === true;
-  const news = verdict.unchecked.filter((gap) => hidesProblem(gap) && isNews(gap, isAsked) && !isTold(gap));
+  const news = verdict.unchecked.filter((gap) => hidesProblem(gap) && isUnexpectedGap(gap, isAsked) && !isTold(gap));
   const denied = [...gaps.hidden, ...news.flatMap(({ needs, what }) => (needs && what ? { ...needs, what } : []))];
   // Only the first few are named, so data that is missing altogether leads.
   const unread = news
@@ -50,13 +50,13 @@ export function newsOf({ verdict, outages, gaps }: Outcome, isAsked = false): Ne
     .sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
   if (unread.length === 0) return { sentence: hiddenSentences(denied, pve)[0] };
   const absent = absentStorages(verdict);
-  const isExpected = ({ places }: Unchecked): boolean => places?.every(({ storage }) => absent.has(storage)) === true;
+  const isExpected = ({ places }: CheckGap): boolean => places?.every(({ storage }) => absent.has(storage)) === true;
   const isFailure = unread.some((gap) => gap.isDown || gap.isLate || (hasFailed(gap) && !isExpected(gap)));
   const limited = denied.length > 0 ? ", and this token's view is limited" : '';
   return { sentence: sentenceAbout(unread, isFailure, verdict) + limited, isFailure };
 }
 
-function sentenceAbout(unread: readonly Unchecked[], isFailure: boolean, { findings }: HealthVerdict): string {
+function sentenceAbout(unread: readonly CheckGap[], isFailure: boolean, { findings }: HealthVerdict): string {
   const [state, another] = unique(unread.map(({ why }) => String(why)));
   const isOneNode = another === undefined && unread.every(({ isDown }) => isDown);
   if (isOneNode && findings.every(({ check }) => check.id !== NODE_OFFLINE)) return `${state}, so it couldn't be checked`;
@@ -72,7 +72,7 @@ function absentStorages({ findings, accepted }: HealthVerdict): ReadonlySet<stri
   return new Set(known.filter(({ check }) => check.id === STORAGE_AWAY).flatMap(({ finding }) => finding.on.storage ?? []));
 }
 
-function dataOf(gaps: readonly Unchecked[]): string {
+function dataOf(gaps: readonly CheckGap[]): string {
   const listed = (names: readonly string[]): string => inSentence(unique(names), 'and', MAX_NAMED) || INVENTORY;
   // All kinds of data are missing from a node, guest or storage that wasn't read, so it stands for them.
   const down = gaps.filter(({ isDown }) => isDown);
@@ -86,11 +86,11 @@ function dataOf(gaps: readonly Unchecked[]): string {
   return dataOn(listed(rest.flatMap(({ what }) => what ?? [])), nodesOf(rest));
 }
 
-function nodesOf(gaps: readonly Unchecked[]): string {
+function nodesOf(gaps: readonly CheckGap[]): string {
   return few(unique(gaps.flatMap(({ nodes = [] }) => nodes)).toSorted(), 'node');
 }
 
-export function namesOf(gaps: readonly Unchecked[]): readonly string[] {
+export function namesOf(gaps: readonly CheckGap[]): readonly string[] {
   const guests = gaps.reduce((largest, { guests = 0 }) => Math.max(largest, guests), 0);
   const details = guests === 0 ? [] : [`details of ${counted(guests, 'guest')}`];
   return [...details, ...missingData(gaps.filter(({ guests }) => guests === undefined))];

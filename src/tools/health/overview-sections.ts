@@ -12,7 +12,7 @@ import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import { byFileSystem } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 
 /** Maximum number of nodes in the answer. */
 export const MAX_NODES = 5;
@@ -126,7 +126,7 @@ export function guestSummary({ inventory: { guests, nodes }, facts: { running } 
   const real = guests.filter((g) => !g.template);
   const onDisk = real.filter((g) => g.status === 'stopped' && g.lock === 'suspended');
   const off = real.filter((g) => g.status === 'stopped' && !onDisk.includes(g));
-  const tasks = (running.data ?? []).filter((task) => !does(task, 'console'));
+  const tasks = (running.data ?? []).filter((task) => !isTaskType(task, 'console'));
   const lagging = new Set(nodes.filter(lags).map(({ node }) => node));
   const locked = real.filter((g) => g.lock !== undefined && !onDisk.includes(g));
   const idle = {

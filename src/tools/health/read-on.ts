@@ -5,11 +5,11 @@ import { isPerGroupCheck, MORE_GROUPS } from '../../health/backups/server-checks
 import { GROUP_PAGES } from '../../health/backups/server-facts.ts';
 import { DISK_PAGES, nextDiskPage } from '../../health/disks/facts.ts';
 import type { Check } from '../../health/engine/define-check.ts';
-import type { Unchecked } from '../../health/engine/missing-data.ts';
+import type { CheckGap } from '../../health/engine/missing-data.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import { isPerGuestCheck } from '../../health/run/select-checks.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 
 /** More checks than this are asked for by their areas. */
 const MAX_NAMED = 6;
@@ -47,13 +47,13 @@ export function lateSteps(
     .filter(({ check }) => !lacksBackups || check.area !== 'backups');
   const scope = narrowerScope(late, asked, host);
   return [
-    ...(lacksBackups ? [see('check_backup_coverage', "reads every guest's backups, page by page")] : []),
-    ...(scope === undefined ? [] : [see('check_health', `${scope} reads what time left out`)]),
+    ...(lacksBackups ? [suggestCall('check_backup_coverage', "reads every guest's backups, page by page")] : []),
+    ...(scope === undefined ? [] : [suggestCall('check_health', `${scope} reads what time left out`)]),
   ];
 }
 
 /** Undefined if nothing is late, or the call can't be narrowed. */
-function narrowerScope(late: readonly Unchecked[], asked: readonly Check[], host: string | undefined): string | undefined {
+function narrowerScope(late: readonly CheckGap[], asked: readonly Check[], host: string | undefined): string | undefined {
   if (late.length === 0) return undefined;
   const ids = unique(late.map(({ check }) => shortId(check)));
   const areas = unique(late.map(({ check }) => check.area));

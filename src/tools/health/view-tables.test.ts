@@ -5,15 +5,15 @@ import { onNode } from '../../findings/finding.ts';
 import { problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { serverOmissions } from '../../health/backups/server-facts.ts';
-import type { Omission, Unchecked } from '../../health/engine/missing-data.ts';
+import type { CheckGap, FactGap } from '../../health/engine/missing-data.ts';
 import { rowContext } from './finding-rows.ts';
 import { unseenRows, viewSections } from './view-tables.ts';
 
-function gapsOf(omission: Partial<Omission>, whole = false): readonly Unchecked[] {
+function gapsOf(omission: Partial<FactGap>, whole = false): readonly CheckGap[] {
   return healthChecks.slice(0, 2).map((check) => ({ why: 'a reason', what: 'data', check, whole, isUnread: whole, ...omission }));
 }
 
-test.each<[Partial<Omission>, boolean, readonly boolean[]]>([
+test.each<[Partial<FactGap>, boolean, readonly boolean[]]>([
   [{ needs: { privilege: 'VM.Backup', path: '/vms' } }, true, [true]],
   [{ needs: { privilege: 'Sys.Syslog', path: '/' } }, true, [true]],
   [{ needs: { privilege: 'VM.Audit', and: ['VM.Backup'], path: '/vms' } }, true, [true]],
@@ -41,8 +41,8 @@ test('a privilege has one row for all its paths and data', () => {
 
 test("a privilege that a backup server's token lacks is news, and a limit of the program is not", () => {
   const hidden = [{ what: 'datastores', privilege: 'Datastore.Audit', path: '/datastore' }];
-  const omissions = [{ ...NO_GAPS, hidden }, capGaps(true, 'older entries', 'a limit')].flatMap(serverOmissions);
-  const rows = unseenRows({ unchecked: omissions.flatMap((omission) => gapsOf(omission)) });
+  const factGaps = [{ ...NO_GAPS, hidden }, capGaps(true, 'older entries', 'a limit')].flatMap(serverOmissions);
+  const rows = unseenRows({ unchecked: factGaps.flatMap((omission) => gapsOf(omission)) });
   expect(rows.map(({ by_design }) => by_design)).toEqual([false, true]);
 });
 

@@ -6,13 +6,13 @@ import { acceptLine } from '../../findings/accept-text.ts';
 import type { Accepted } from '../../findings/accepting.ts';
 import { adviceFor } from '../../findings/advice.ts';
 import { findingsOf, type Problem, relationsOf } from '../../findings/causes.ts';
-import type { Found } from '../../findings/check.ts';
+import type { CheckFinding } from '../../findings/check.ts';
 import { evidenceByObject } from '../../findings/evidence.ts';
 import { type Finding, vmidsOf } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
-import { isNews, type Unchecked } from '../../health/engine/missing-data.ts';
+import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { hidesProblem } from '../../health/run/unchecked.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -103,7 +103,7 @@ function evidenceTogether(findings: readonly Finding[]): ReadonlyMap<Finding, st
   return new Map(several.map((faults) => [faults[0], evidenceByObject(faults)[0]?.evidence]));
 }
 
-function detailOf({ check, finding, severity }: Found, context: RowContext) {
+function detailOf({ check, finding, severity }: CheckFinding, context: RowContext) {
   const { on, fault, evidence } = finding;
   const { why = '', command, change, next = '', remark = '' } = adviceFor(check, finding);
   return {
@@ -131,15 +131,15 @@ function detailOf({ check, finding, severity }: Found, context: RowContext) {
 
 /** What the checks did without, one row for each cause. A node that failed is among the answer's problems already. */
 export function unseenRows({ unchecked }: Pick<HealthVerdict, 'unchecked'>) {
-  const isNodeProblem = ({ isDown, kind, needs, nodes, skipped }: Unchecked): boolean =>
+  const isNodeProblem = ({ isDown, kind, needs, nodes, skipped }: CheckGap): boolean =>
     isDown === true || (kind !== undefined && nodes !== undefined && needs === undefined && skipped === undefined);
   const gaps = unchecked.filter((gap) => hidesProblem(gap) && !isNodeProblem(gap));
   // What wasn't read at all is named before what lacks a part.
   gaps.sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
-  const causeOf = ({ needs, why }: Unchecked): string => (needs === undefined ? String(why) : privilegesText(needs));
+  const causeOf = ({ needs, why }: CheckGap): string => (needs === undefined ? String(why) : privilegesText(needs));
   return [...groupBy(gaps, causeOf).values()].map((same) => {
     const [{ needs, why, kind, skipped }] = same;
-    const all = (of: (gap: Unchecked) => string | readonly string[]) => nonEmpty([...new Set(same.flatMap(of))]);
+    const all = (of: (gap: CheckGap) => string | readonly string[]) => nonEmpty([...new Set(same.flatMap(of))]);
     return {
       what: all(({ what = [] }) => what),
       why: String(why),
@@ -147,7 +147,7 @@ export function unseenRows({ unchecked }: Pick<HealthVerdict, 'unchecked'>) {
       storages: all(({ places = [] }) => places.flatMap(({ storage = [] }) => storage)),
       privilege: needs && privilegesText(needs),
       paths: all((gap) => gap.needs?.path ?? []),
-      by_design: !same.some((gap) => isNews(gap)),
+      by_design: !same.some((gap) => isUnexpectedGap(gap)),
     };
   });
 }

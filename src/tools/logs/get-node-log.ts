@@ -23,7 +23,7 @@ import {
   readFirewallLog,
   readGuestFirewallLog,
 } from '../../pve/logs/read-node-log.ts';
-import { joinWords, onlyWith, see, type Words } from '../../util/words/phrase.ts';
+import { joinWords, onlyWith, suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { grep, node, service, since, until, vmid } from '../common/params.ts';
 import { searchArguments } from '../common/search-steps.ts';
@@ -154,7 +154,7 @@ function nextLines(search: JournalSearch, shown: readonly JournalEntry[], follow
 }
 
 function nextCall({ node, since, grep, service }: JournalSearch, until: number, effect: string): Words {
-  return see('get_node_log', `${searchArguments({ node, service, grep, from: since, to: until })} ${effect}.`);
+  return suggestCall('get_node_log', `${searchArguments({ node, service, grep, from: since, to: until })} ${effect}.`);
 }
 
 async function read(
@@ -192,7 +192,7 @@ async function readGuestLog(
     needs: { privilege: 'VM.Console', path: `/vms/${guest.vmid}` },
     hint:
       seesNodeLog.data === true
-        ? see('get_node_log', `node=${node} source=firewall includes these lines.`)
+        ? suggestCall('get_node_log', `node=${node} source=firewall includes these lines.`)
         : `Grant Sys.Syslog on /nodes/${node}: the node's firewall log includes these lines. VM.Console also allows console access.`,
   });
 }
@@ -208,9 +208,9 @@ async function requireSyslog(call: Call, name: string): Promise<void> {
       needs: { privilege: 'Sys.Syslog', path: `/nodes/${name}` },
       hint: joinWords(
         [
-          see('check_token_access', 'shows how to grant Sys.Syslog'),
+          suggestCall('check_token_access', 'shows how to grant Sys.Syslog'),
           onlyWith(['check_token_access', 'get_task'], '; '),
-          see('get_task', 'shows task logs without that privilege.'),
+          suggestCall('get_task', 'shows task logs without that privilege.'),
         ],
         '',
       ),

@@ -8,7 +8,7 @@ import { describeBalloon, reportsOwnMemory } from '../../models/guests/guest-mem
 import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
 import { isAccountedFor } from '../../models/metrics/explain.ts';
 import { fillPoints, forecast } from '../../models/metrics/forecast.ts';
-import { type Gap, gapsOf } from '../../models/metrics/gaps.ts';
+import { gapsOf, type MetricsHole } from '../../models/metrics/gaps.ts';
 import { hasMixedMemoryViews } from '../../models/metrics/memory-views.ts';
 import { leadClauses, minuteOf } from '../../models/metrics/observation-text.ts';
 import { isGap, isStall, type Observation, observe } from '../../models/metrics/observe.ts';
@@ -36,7 +36,7 @@ import { resolveValue } from '../../toolkit/synonyms.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { lengthOf, type Period } from '../../util/time/period.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines, type Sentence } from '../common/first-lines.ts';
 import { guest, node, since, storage, until } from '../common/params.ts';
@@ -167,18 +167,18 @@ export const getMetrics = defineTool({
       ],
       next: [
         ...(digests.length === 0 && isTooYoungFor(asked, target, inventory)
-          ? [see('get_metrics', `${subjectArguments(target)} timeframe=hour shows what is too recent for this history.`)]
+          ? [suggestCall('get_metrics', `${subjectArguments(target)} timeframe=hour shows what is too recent for this history.`)]
           : []),
         ...(target.kind === 'guest' && seen.some(isStall)
           ? [
-              see(
+              suggestCall(
                 'get_metrics',
                 `node=${target.node} ${sameArguments(asked)} shows whether its node was busy then, and with which guests.`,
               ),
             ]
           : []),
         ...(target.kind === 'storage' && seen.length > 0
-          ? [see('list_storage', `node=${target.node} shows how much can still be written.`)]
+          ? [suggestCall('list_storage', `node=${target.node} shows how much can still be written.`)]
           : []),
         ...(call.journal === 'allowed' ? journalSteps(target, asked, circumstances.data, onset) : []),
       ],
@@ -205,12 +205,12 @@ function journalSteps(
   if (target.kind === 'node' && asked.period !== undefined && observed.some(isWorthComparing)) return [];
   const subject = subjectArguments(target);
   if (onset !== undefined)
-    return [see('get_incident_timeline', `${subject} ${timeArguments(onset)} shows what else happened then.`)];
+    return [suggestCall('get_incident_timeline', `${subject} ${timeArguments(onset)} shows what else happened then.`)];
   // Someone who names a period is looking for something that happened in it.
   const isSettled = observed.length === 0 ? asked.period === undefined : observed.every(isAccountedFor);
   if (isSettled) return [];
   return [
-    see(
+    suggestCall(
       'get_incident_timeline',
       `${subject} ${periodArguments(asked)} adds what else happened, which this answer doesn't cover.`,
     ),
@@ -297,13 +297,13 @@ function isWanted(observation: Observation, named: readonly SeriesSpec[] | undef
   return named === undefined || named.some(({ name }) => moved.includes(name));
 }
 
-function samplesText(grid: Grid, [first]: readonly Gap[]): string {
+function samplesText(grid: Grid, [first]: readonly MetricsHole[]): string {
   if (first === undefined) return `${resolutionText(grid)}, no gaps`;
   return `${resolutionText(grid)}${first.isFirst ? `, none before ${minuteOf(first.to)}` : ''}`;
 }
 
 /** The time before the first measurement is no gap: the node or guest may not have existed yet. */
-function gapsText(all: readonly Gap[]): Sentence {
+function gapsText(all: readonly MetricsHole[]): Sentence {
   const gaps = all.filter(({ isFirst }) => !isFirst);
   if (gaps.length === 0) return undefined;
   const longest = formatDuration(Math.max(...gaps.map(lengthOf)));

@@ -17,7 +17,7 @@ import {
   time,
 } from '../../answer/spec.ts';
 import { counted, formatDuration } from '../../answer/units.ts';
-import type { Gap } from '../../models/metrics/gaps.ts';
+import type { MetricsHole } from '../../models/metrics/gaps.ts';
 import { busyGuestsText, circumstancesText, minuteOf, taskThenText } from '../../models/metrics/observation-text.ts';
 import type { Circumstances } from '../../models/metrics/read-circumstances.ts';
 import { intervalsOf, type Point, type SeriesSpec, type Unit } from '../../pve/metrics/read-metrics.ts';
@@ -137,7 +137,7 @@ export function observationRows(all: readonly Circumstances[]) {
 
 const MAX_GAPS = 5;
 
-export function spanOf(measured: readonly Point[], grid: Grid, gaps: readonly Gap[]) {
+export function spanOf(measured: readonly Point[], grid: Grid, gaps: readonly MetricsHole[]) {
   const newest = gaps
     .slice(-MAX_GAPS)
     .map((gap) =>

@@ -9,7 +9,7 @@ import { type GuestQuery, requireNode, requireOnlineNode, resolveGuest, resolveN
 import type { MetricsTarget } from '../../pve/metrics/read-metrics.ts';
 import { readDisabledStorages } from '../../pve/storage/read-storage.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
-import { joinWords, onlyWith, see } from '../../util/words/phrase.ts';
+import { joinWords, onlyWith, suggestCall } from '../../util/words/phrase.ts';
 
 /** Parameters that identify the guest, storage or node to measure. */
 export interface MetricsQuery extends GuestQuery {
@@ -58,7 +58,7 @@ export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Pro
       hint: joinWords(
         [
           onlyWith(['list_nodes', 'list_guests', 'list_storage'], 'list_nodes, list_guests and list_storage show them.'),
-          see('get_incident_timeline', 'shows the peaks of all nodes in a period.'),
+          suggestCall('get_incident_timeline', 'shows the peaks of all nodes in a period.'),
         ],
         ' ',
       ),
@@ -87,7 +87,7 @@ async function storageTarget(
     const disabled = await readDisabledStorages(call);
     if (disabled.data.includes(storage))
       throw new ApiError('not-configured', `Storage ${storage} is disabled, so no metrics are recorded for it.`, {
-        hint: see('list_storage', 'shows the state of all storages.'),
+        hint: suggestCall('list_storage', 'shows the state of all storages.'),
       });
     const names = inventory.storages.map((s) => s.storage);
     throw noSuch('storage', storage, names, disabled);

@@ -24,7 +24,7 @@ import { outagesBeside, readOfflineAnswer } from './offline-node.ts';
 import { readBootFindings } from './read-boot-findings.ts';
 import { lastBootText, pastNotes, pastSections } from './read-node-past.ts';
 import { readNodeSections, SECTIONS, wantedSections } from './read-node-sections.ts';
-import { type NodeState, readNodeState } from './read-node-state.ts';
+import { type NodeDiagnosis, readNodeState } from './read-node-state.ts';
 import { readReboot, rebootNotes, rebootSections } from './reboot-answer.ts';
 import { describeReboot } from './reboot-headline.ts';
 
@@ -126,7 +126,7 @@ function briefStatus({ status, responds, uptime, cpu, mem, ksm, mem_used_by: use
   return { ...rest, ksm: ksm || undefined, mem_used_by: (mem ?? 0) < MUCH_MEMORY ? undefined : usedBy };
 }
 
-function stateSections({ examination, past, loads, running, waitsForDisks }: NodeState, nowMs: number) {
+function stateSections({ examination, past, loads, running, waitsForDisks }: NodeDiagnosis, nowMs: number) {
   // The status says how the node itself is.
   const dependencies = examination.dependencies.filter(({ kind }) => kind !== 'node');
   const isTelling = ({ kind, settings, isBusy, isMissing }: Dependency): boolean =>
@@ -142,7 +142,7 @@ function stateSections({ examination, past, loads, running, waitsForDisks }: Nod
 function memoryText(
   name: string,
   status: NodeStatus | undefined,
-  state: NodeState | undefined,
+  state: NodeDiagnosis | undefined,
   { guests, storages }: Inventory,
   seen: Gaps,
 ): string | undefined {

@@ -42,7 +42,7 @@ import {
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { type MappingEntry, readMappings } from '../../pve/nodes/read-mappings.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines, namesThat, type Sentence } from '../common/first-lines.ts';
 import { node, query } from '../common/params.ts';
@@ -183,7 +183,7 @@ export const listHardware = defineTool({
         wanted.has('guests') || entries.length === 0
           ? []
           : [
-              see(
+              suggestCall(
                 'list_hardware',
                 `sections=guests shows which guests use devices (reads ${claimants(inventory, args.node).length} guest configurations)`,
               ),

@@ -24,7 +24,7 @@ import type { ZfsPool } from '../../pve/nodes/read-zfs.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node } from '../common/params.ts';
 import { diskLines, type IsOver, smartHeadline } from './disk-headline.ts';
@@ -206,11 +206,11 @@ function toSmart(parts: readonly NodeDisks[], asked: string | undefined): readon
     const odd = (part.disks ?? []).filter((disk) => isAiling(disk) || oddCounters(disk).length > 0).map(({ path }) => path);
     return [...ofPools, ...odd].filter((disk) => disk !== asked).map((disk) => `node=${part.node} smart=${disk}`);
   });
-  return first === undefined ? [] : [see('list_node_disks', `${first} shows its counters, also those of its cable.`)];
+  return first === undefined ? [] : [suggestCall('list_node_disks', `${first} shows its counters, also those of its cable.`)];
 }
 
 function toRest(node: string | undefined): Words {
-  return see('check_health', `area=disks${node === undefined ? '' : ` node=${node}`} reads all disks, page by page`);
+  return suggestCall('check_health', `area=disks${node === undefined ? '' : ` node=${node}`} reads all disks, page by page`);
 }
 
 /** @param examined the node whose SMART values were asked for */
@@ -220,7 +220,7 @@ function toTimeline(ailing: string | undefined, examined: string | undefined): r
     ailing === undefined
       ? "since=7d shows any I/O errors and resets, which SMART doesn't count"
       : 'since=7d looks for when the fault began';
-  return node === undefined ? [] : [withJournal(node, see('get_incident_timeline', `node=${node} ${shows}.`))];
+  return node === undefined ? [] : [withJournal(node, suggestCall('get_incident_timeline', `node=${node} ${shows}.`))];
 }
 
 async function readDiskLines(call: Call, ailing: readonly NodeDisks[]): Promise<Reading<string | undefined>> {

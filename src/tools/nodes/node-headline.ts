@@ -2,7 +2,7 @@
 
 import { formatDuration, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
-import type { Judged } from '../../findings/check.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import type { ClockFault } from '../../health/nodes/clock-fault.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { hinders, isFault, isOwn } from '../../health/subject/subject.ts';
@@ -12,12 +12,12 @@ import { stateText } from '../../pve/inventory/node-state.ts';
 import type { Inventory, Node } from '../../pve/inventory/read-inventory.ts';
 import { downCoreServices, isNeeded, type Service, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
-import { asSentences, type Clauses, firstLines, firstToSay, only } from '../common/first-lines.ts';
+import { asSentences, type Clauses, firstLines, firstToSay, toClauses } from '../common/first-lines.ts';
 import { allClear, findingClauses, otherProblems } from '../common/show-findings.ts';
 import { loadText } from './node-load.ts';
 import { clockText } from './node-records.ts';
 import { pastClauses } from './read-node-past.ts';
-import type { NodeState } from './read-node-state.ts';
+import type { NodeDiagnosis } from './read-node-state.ts';
 
 /** What get_node_status has read. Whatever is undefined wasn't asked for, or couldn't be read. */
 export interface NodeFacts {
@@ -28,7 +28,7 @@ export interface NodeFacts {
   readonly services: readonly Service[] | undefined;
   /** Also undefined if the clock is right. */
   readonly clock: ClockFault | undefined;
-  readonly state: NodeState | undefined;
+  readonly state: NodeDiagnosis | undefined;
   readonly gaps: Gaps;
 }
 
@@ -36,14 +36,14 @@ export interface NodeFacts {
 export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], nowMs: number) {
   const { node, inventory, wantsStatus, services = [], clock, state, gaps } = facts;
   const silence = silenceOf(node);
-  const ofOutsider = node.status === 'online' ? [] : only(stoppedServices(services));
+  const ofOutsider = node.status === 'online' ? [] : toClauses(stoppedServices(services));
   const halted = wantsStatus ? haltedGuests(node, inventory) : undefined;
-  const ofClock = only(clock && clockText(clock));
+  const ofClock = toClauses(clock && clockText(clock));
   const candidates =
     state === undefined
-      ? [ofClock, only(failedServices(services)), only(summaries[0])]
-      : [...inOrderOfImportance(state, [only(halted), ofClock], nowMs), [allClear(state.examination, gaps)]];
-  const lead = firstToSay([ofOutsider, only(silence), ...candidates]);
+      ? [ofClock, toClauses(failedServices(services)), toClauses(summaries[0])]
+      : [...inOrderOfImportance(state, [toClauses(halted), ofClock], nowMs), [allClear(state.examination, gaps)]];
+  const lead = firstToSay([ofOutsider, toClauses(silence), ...candidates]);
   const { examination } = state ?? {};
   const told = examination?.findings.find((found) => findingClauses(found, examination)[0] === lead[0]);
   return firstLines(
@@ -69,14 +69,14 @@ function opening({ node, wantsStatus, status, gaps }: NodeFacts): string {
 }
 
 /** Its own worst finding that is critical or that its guests feel, or else a lost quorum. */
-export function leadingFault({ findings, subject }: Examined): Judged | undefined {
+export function leadingFault({ findings, subject }: Examined): RankedFinding | undefined {
   const own = findings.find((found) => isOwn(found, subject) && (found.severity === 'critical' || hinders(found)));
   return own ?? findings.find((found) => found.check.area === 'cluster' && hinders(found));
 }
 
 /** What its guests feel now comes first. */
 function inOrderOfImportance(
-  { examination, past, loads }: NodeState,
+  { examination, past, loads }: NodeDiagnosis,
   oddities: readonly Clauses[],
   nowMs: number,
 ): readonly Clauses[] {

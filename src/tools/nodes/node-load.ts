@@ -1,7 +1,7 @@
 /** What loads a node right now, and the guests behind it. Whether that is too much, the health checks say. */
 
 import { counted, formatBytes, formatPercent, formatRate, shareOf, sum } from '../../answer/units.ts';
-import type { Judged } from '../../findings/check.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
@@ -31,7 +31,7 @@ export function loadText({ what, guests }: Load): string {
   return guests === undefined ? what : `${what}; guests: ${guests.join(', ')}`;
 }
 
-export function isShortOf(resource: keyof typeof CHECKS_OF, findings: readonly Judged[]): boolean {
+export function isShortOf(resource: keyof typeof CHECKS_OF, findings: readonly RankedFinding[]): boolean {
   return findings.some(({ check, severity }) => severity !== 'info' && CHECKS_OF[resource].some((id) => id === check.id));
 }
 

@@ -4,13 +4,13 @@ import { historyNext } from '../../models/metrics/read-recent-history.ts';
 import { isOutsider } from '../../pve/inventory/node-state.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { asClause, see, type Words } from '../../util/words/phrase.ts';
+import { asClause, suggestCall, type Words } from '../../util/words/phrase.ts';
 import { optionalSteps } from '../common/facts-step.ts';
-import { stepToAdvice, stepToFacts, worstFinding } from '../common/show-findings.ts';
+import { stepToAdvice, stepToDetails, worstFinding } from '../common/show-findings.ts';
 import { unquotedStep } from '../common/unquoted-step.ts';
 import { leadingFault, type NodeFacts } from './node-headline.ts';
 import { busiestOnCpu, isBusy } from './node-load.ts';
-import type { NodeState } from './read-node-state.ts';
+import type { NodeDiagnosis } from './read-node-state.ts';
 
 const MAX_STEPS = 3;
 
@@ -23,9 +23,9 @@ export function nextForNode(facts: NodeFacts): readonly Words[] {
   const found = leadingFault(examination) ?? worstFinding(examination);
   const steps = [
     ...outsiderSteps(facts),
-    ...(hasBooted ? [see('get_incident_timeline', `node=${node} since=24h shows what led up to its boot.`)] : []),
-    ...stepToFacts(found, 'get_node_status'),
-    ...state.running.slice(0, 1).map(({ upid }) => see('get_task', `upid=${upid} shows what that task is doing.`)),
+    ...(hasBooted ? [suggestCall('get_incident_timeline', `node=${node} since=24h shows what led up to its boot.`)] : []),
+    ...stepToDetails(found, 'get_node_status'),
+    ...state.running.slice(0, 1).map(({ upid }) => suggestCall('get_task', `upid=${upid} shows what that task is doing.`)),
     ...historySteps(node, state),
     ...busyGuestStep(facts),
     ...unquotedStep(node, past.journal?.lines ?? []),
@@ -39,26 +39,26 @@ function outsiderSteps({ node, inventory }: NodeFacts): readonly Words[] {
   const steps = isOutsider(node) ? [serviceStep(node.node, 'corosync')] : [];
   const guest = inventory.guests.find((one) => one.node === node.node && !one.template);
   if (node.responds !== true || guest === undefined) return steps;
-  return [...steps, see('get_guest_status', `vmid=${guest.vmid} node=${node.node} asks it whether that guest runs.`)];
+  return [...steps, suggestCall('get_guest_status', `vmid=${guest.vmid} node=${node.node} asks it whether that guest runs.`)];
 }
 
 function busyGuestStep({ node, inventory }: NodeFacts): readonly Words[] {
   if (!isBusy(node, false)) return [];
   const guest = busiestOnCpu(inventory.guests.filter((one) => one.node === node.node));
-  return guest === undefined ? [] : [see('get_guest', `vmid=${guest.vmid} examines its busiest guest.`)];
+  return guest === undefined ? [] : [suggestCall('get_guest', `vmid=${guest.vmid} examines its busiest guest.`)];
 }
 
-function historySteps(node: string, { examination, past, waitsForDisks }: NodeState): readonly Words[] {
+function historySteps(node: string, { examination, past, waitsForDisks }: NodeDiagnosis): readonly Words[] {
   const ofHistory = historyNext(past.history);
   if (!waitsForDisks) return ofHistory;
   const since =
-    ofHistory.length > 0 ? ofHistory : [see('get_metrics', `node=${node} shows since when it has waited for its disks.`)];
+    ofHistory.length > 0 ? ofHistory : [suggestCall('get_metrics', `node=${node} shows since when it has waited for its disks.`)];
   if (examination.dependencies.some((one) => one.isBusy === true)) return since;
-  return [...since, see('list_node_disks', `node=${node} health=true reads SMART, which wakes disks.`)];
+  return [...since, suggestCall('list_node_disks', `node=${node} health=true reads SMART, which wakes disks.`)];
 }
 
-function journalStep(node: string, { past: { journal } }: NodeState): readonly Words[] {
+function journalStep(node: string, { past: { journal } }: NodeDiagnosis): readonly Words[] {
   if (journal === undefined || (journal.isWhole && journal.lines.length === 0)) return [];
   const what = journal.isWhole ? 'shows those lines among its tasks and peaks' : 'reads more of its journal';
-  return [see('get_incident_timeline', `node=${node} since=24h ${what}.`)];
+  return [suggestCall('get_incident_timeline', `node=${node} since=24h ${what}.`)];
 }

@@ -10,7 +10,7 @@ import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { stateText } from '../../pve/inventory/node-state.ts';
 import { membershipOutages } from '../../pve/inventory/outage.ts';
 import { guestCoverage, type Inventory, type Node, offlineGaps, onlineNodes } from '../../pve/inventory/read-inventory.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import { asSentences, firstLines } from '../common/first-lines.ts';
 import { type LostGuest, readLostGuests } from './read-lost-guests.ts';
 import { historyText } from './read-node-past.ts';
@@ -61,7 +61,9 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
       guests_on_node: lost.length === 0 ? undefined : lost.toSorted((a, b) => Number(isGone(b)) - Number(isGone(a))).map(lostRow),
     },
     gaps,
-    next: seesMetrics ? [see('get_metrics', `node=${name} timeframe=week shows its metrics from before it went offline`)] : [],
+    next: seesMetrics
+      ? [suggestCall('get_metrics', `node=${name} timeframe=week shows its metrics from before it went offline`)]
+      : [],
   };
 }
 

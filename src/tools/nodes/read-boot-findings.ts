@@ -2,7 +2,7 @@ import { inSentence } from '../../answer/units.ts';
 import { type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import type { GuestDetail } from '../../health/engine/guest-detail.ts';
-import type { Unchecked } from '../../health/engine/missing-data.ts';
+import type { CheckGap } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { hiddenData, missingData } from '../../health/run/data-names.ts';
 import { examine } from '../../health/run/examine.ts';
@@ -36,7 +36,7 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
 }
 
 /** What the token or the settings rule out is missing from every plan, and is only reported. */
-function isAccidental({ needs, isDown, skipped }: Unchecked): boolean {
+function isAccidental({ needs, isDown, skipped }: CheckGap): boolean {
   return needs === undefined && isDown !== true && (skipped === undefined || skipped === 'budget');
 }
 

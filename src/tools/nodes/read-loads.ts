@@ -2,7 +2,7 @@
 
 import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
-import type { Judged } from '../../findings/check.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -13,7 +13,7 @@ import { cpuLoad, diskLoad, isBusy, isShortOf, type Load, memoryLoad } from './n
 import { readDiskUse } from './read-disk-use.ts';
 
 interface Signs {
-  readonly findings: readonly Judged[];
+  readonly findings: readonly RankedFinding[];
   readonly ioDelay: number | undefined;
   readonly waitsForDisks: boolean;
   readonly isCpuBusy: boolean;

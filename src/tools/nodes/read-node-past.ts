@@ -14,7 +14,7 @@ import { isOutsider } from '../../pve/inventory/node-state.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { type Clauses, only, withQuote } from '../common/first-lines.ts';
+import { type Clauses, toClauses, withQuote } from '../common/first-lines.ts';
 
 export interface NodePast {
   readonly history: readonly Explained[];
@@ -79,7 +79,7 @@ export function pastClauses({ journal }: NodePast, nowMs: number): readonly Clau
   const crash = journal?.boots.findLast(({ after }) => after === 'abrupt');
   const error = journal?.lines.find(({ level }) => level === 'error');
   return [
-    only(crash && `it booted ${formatAge(crash.time, nowMs)} after an abrupt end`),
+    toClauses(crash && `it booted ${formatAge(crash.time, nowMs)} after an abrupt end`),
     error === undefined
       ? []
       : withQuote(`it logged an error ${formatAge(error.first, nowMs)}`, 'the journal says', groupText(error)),

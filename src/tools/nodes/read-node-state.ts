@@ -13,17 +13,17 @@ import {
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { examineSubject, type SubjectExamination } from '../../health/subject/examine-subject.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, type Node, withAges } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, markStaleNodes, type Node } from '../../pve/inventory/read-inventory.ts';
 import { readRecentIoDelay } from '../../pve/nodes/read-io-delay.ts';
 import type { NodeClock, NodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { readZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { containersAtLimit, isBusy, isShortOf, type Load } from './node-load.ts';
 import { activeOn, readLoads } from './read-loads.ts';
 import { hasCpuRisen, type NodePast, readNodePast } from './read-node-past.ts';
 
-export interface NodeState {
+export interface NodeDiagnosis {
   readonly examination: SubjectExamination;
   readonly past: NodePast;
   readonly ioDelay: number | undefined;
@@ -43,7 +43,7 @@ export async function readNodeState(
   node: Node,
   status: NodeStatus,
   clock: NodeClock | undefined,
-): Promise<Reading<NodeState>> {
+): Promise<Reading<NodeDiagnosis>> {
   const name = node.node;
   const { thresholds } = call.session.health;
   const { data, ...gaps } = await gather({
@@ -54,12 +54,12 @@ export async function readNodeState(
   });
   const { caches, ioDelay, past } = data;
   const waitsNow = (ioDelay ?? 0) * 100 >= thresholdOf(thresholds, 'io-wait-warning');
-  const aged = withAges(call.session, inventory, new Map(status.uptime === undefined ? [] : [[name, status.uptime]]));
+  const aged = markStaleNodes(call.session, inventory, new Map(status.uptime === undefined ? [] : [[name, status.uptime]]));
   const examined = await examineSubject(call, aged, {
     isNode: true,
     needs: { node: name, storages: 'all' },
     symptoms: waitsNow ? ['infrastructure'] : [],
-    known: clock && { clocks: { data: new Map([[name, clock]]), omissions: [] } },
+    known: clock && { clocks: { data: new Map([[name, clock]]), factGaps: [] } },
   });
 
   const { findings } = examined.data;
@@ -78,7 +78,7 @@ export async function readNodeState(
     cache: caches.get(name),
     waitsForDisks,
     loads,
-    running: tasks.data?.tasks.filter((task) => task.state === 'running' && !does(task, 'console')) ?? [],
+    running: tasks.data?.tasks.filter((task) => task.state === 'running' && !isTaskType(task, 'console')) ?? [],
   };
   return withGaps(state, gaps, examined, loaded, deniedAsHidden(tasks, 'running tasks'));
 }

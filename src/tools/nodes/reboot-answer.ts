@@ -24,7 +24,7 @@ import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';
 import { readClusterTasks, type Task } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { asSentence } from '../common/first-lines.ts';
 import { deadManagerOf, SET_NOOUT, UNSET_NOOUT, vmidsOf } from './reboot-headline.ts';
@@ -110,7 +110,7 @@ export async function readReboot(
   const writeStops = storages.flatMap((storage) => stopOf(storage, verdicts.stops) ?? []);
   const report = {
     ...rebootOf({ model: verdicts.judged, node, policy, pending: changes, lostImages: images.data, writeStops, ...checked }),
-    tasks: tasks?.filter((task) => task.node === node && task.state === 'running' && !does(task, 'console')) ?? [],
+    tasks: tasks?.filter((task) => task.node === node && task.state === 'running' && !isTaskType(task, 'console')) ?? [],
     hasNetworkChanges: network?.data.pending !== undefined,
     setPolicy: policy,
   };

@@ -1,7 +1,7 @@
 /** The first two lines of a reboot plan. */
 
 import { counted, inSentence } from '../../answer/units.ts';
-import type { Found } from '../../findings/check.ts';
+import type { CheckFinding } from '../../findings/check.ts';
 import { whatHappened } from '../../findings/titles.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from '../../models/placement/loss-text.ts';
 import type { Action, Reboot, Step } from '../../models/placement/reboot.ts';
@@ -81,7 +81,7 @@ function doubtsOf(plan: Plan): readonly string[] {
   return parts;
 }
 
-function describePoolFault({ check, finding }: Found): string {
+function describePoolFault({ check, finding }: CheckFinding): string {
   const state = check.id === 'PVE-D09' ? 'lists damaged data' : "isn't healthy";
   return `ZFS pool ${finding.on.object} ${state}, so check your backups first`;
 }
@@ -118,6 +118,6 @@ export function vmidsOf(guests: readonly Guest[]): string {
   return inSentence(vmids, 'and', MAX_NAMED);
 }
 
-function titlesOf(findings: readonly Found[]): string {
+function titlesOf(findings: readonly CheckFinding[]): string {
   return unique(findings.map(whatHappened)).join(', ');
 }

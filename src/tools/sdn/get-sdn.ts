@@ -7,7 +7,7 @@ import { type Inventory, isOnline, offlineGaps, readInventory } from '../../pve/
 import { externalIpamNote, type IpamEntry, readIpam } from '../../pve/sdn/read-address-sources.ts';
 import { readSdn, SDN_SECTIONS, type Sdn, type SdnObject, type SdnSection, zoneNodes } from '../../pve/sdn/read-sdn.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines, namesThat, type Sentence } from '../common/first-lines.ts';
 
@@ -184,7 +184,9 @@ function settingsText(object: SdnObject, except: readonly string[] = []): string
 /** A node applies its zones by reloading its network, and that task's log says what went wrong. */
 function stepToReload(inventory: Inventory | undefined): readonly Words[] {
   const node = inventory?.networks.find(({ status }) => status === 'error')?.node;
-  return node === undefined ? [] : [see('list_recent_tasks', `node=${node} type=srvreload shows how its network reloads ended.`)];
+  return node === undefined
+    ? []
+    : [suggestCall('list_recent_tasks', `node=${node} type=srvreload shows how its network reloads ended.`)];
 }
 
 function objectsOf(sdn: Sdn): readonly SdnObject[] {

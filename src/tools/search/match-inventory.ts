@@ -13,7 +13,7 @@ import { hasPart, hasValue, isKey, isListed, LISTED, type Setting, type SettingL
 import { type Search, wordsOfOs } from './parse-search.ts';
 
 /** A search result, with the same shape whatever its source (inventory, configurations or addresses). */
-export interface Finding {
+export interface SearchHit {
   readonly kind: 'guest' | 'node' | 'storage' | 'pool' | 'network';
   /** vmid, or the object's name. */
   readonly id: string;
@@ -28,7 +28,7 @@ export interface Finding {
   readonly rank: 0 | 1 | 2;
 }
 
-type Candidate = Omit<Finding, 'match' | 'rank'>;
+type Candidate = Omit<SearchHit, 'match' | 'rank'>;
 type Fields = readonly (readonly [what: string, value: string | undefined])[];
 
 const NO_GUEST_FIELDS = { name: undefined, pool: undefined, tags: [] };
@@ -40,8 +40,8 @@ export function foundGuest(guest: Guest): Candidate {
 }
 
 /** Searches the cluster resource list by name, ID, tag and pool. */
-export function searchInventory(inventory: Inventory, search: Search): readonly Finding[] {
-  const findings: Finding[] = search.setting === undefined ? [] : [...guestsListedWith(inventory, search.setting)];
+export function searchInventory(inventory: Inventory, search: Search): readonly SearchHit[] {
+  const findings: SearchHit[] = search.setting === undefined ? [] : [...guestsListedWith(inventory, search.setting)];
   const add = (base: Candidate, fields: Fields) => findings.push(...matchFields(base, fields, search));
   for (const g of inventory.guests) {
     add(foundGuest(g), [
@@ -62,8 +62,8 @@ export function searchInventory(inventory: Inventory, search: Search): readonly 
   return findings;
 }
 
-function guestsListedWith({ guests }: Inventory, setting: Setting): readonly Finding[] {
-  return guests.flatMap((guest): Finding[] => {
+function guestsListedWith({ guests }: Inventory, setting: Setting): readonly SearchHit[] {
+  return guests.flatMap((guest): SearchHit[] => {
     const values = [LISTED.get(setting.name)?.(guest) ?? []].flat().filter((value) => hasValue(value, setting));
     return values.length === 0
       ? []
@@ -76,7 +76,7 @@ export function searchStorageDefinitions(
   definitions: readonly StorageDefinition[],
   inventory: Inventory,
   search: Search,
-): readonly Finding[] {
+): readonly SearchHit[] {
   const listed = mergedStorages(inventory);
   return definitions.flatMap(({ storage: id, enabled, server, externalMonitors }) => {
     const { nodes, status } = listed.find(({ storage }) => storage === id) ?? {};
@@ -90,7 +90,7 @@ export function searchStorageDefinitions(
 }
 
 /** Returns the candidate as a finding if any of its fields contains the text, or the text refers to it by its name or VMID. */
-function matchFields(base: Candidate, fields: Fields, { text, names, setting }: Search): readonly Finding[] {
+function matchFields(base: Candidate, fields: Fields, { text, names, setting }: Search): readonly SearchHit[] {
   const meant = setting?.name === base.kind ? [...names, setting.value] : names;
   const isMeant = ([what, value = '']: Fields[number]): boolean =>
     (what === 'name' || what === 'vmid') && meant.includes(value.toLowerCase());

@@ -13,7 +13,7 @@ import {
   guestCoverage,
   type Inventory,
   readInventory,
-  reportGaps,
+  staleInventoryGaps,
   storageCoverage,
 } from '../../pve/inventory/read-inventory.ts';
 import { namelessNote } from '../../pve/inventory/resolve.ts';
@@ -21,7 +21,7 @@ import { type AddressSources, externalIpamNote, readAddressSources } from '../..
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import type { PageRequest } from '../common/define-tool.ts';
 import { firstLines, namesThat } from '../common/first-lines.ts';
 import {
@@ -39,9 +39,9 @@ import {
 } from './address-book.ts';
 import { type LiveAnswer, type LiveQuery, type LiveScan, queryableGuests, scanLive } from './live-scan.ts';
 import {
-  type Finding,
   foundGuest,
   osMatches,
+  type SearchHit,
   searchConfig,
   searchInventory,
   searchStorageDefinitions,
@@ -59,7 +59,7 @@ type Stage = 0 | 1 | 2;
 
 interface Found {
   readonly stage: Stage;
-  readonly finding: Finding;
+  readonly finding: SearchHit;
 }
 
 /** The search terms and search depth. */
@@ -161,7 +161,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
       storages,
       defined ?? NO_GAPS,
       // Guests on offline nodes have no name or state in the inventory, and their configurations and live data can't be read.
-      readable.length < inventory.guests.length ? reportGaps(inventory) : NO_GAPS,
+      readable.length < inventory.guests.length ? staleInventoryGaps(inventory) : NO_GAPS,
       sources ?? NO_GAPS,
       scan?.gaps ?? NO_GAPS,
       asked?.gaps ?? NO_GAPS,
@@ -188,27 +188,27 @@ function paged(rows: readonly Found[], unfinished: Paged<object>['unfinished']):
   return { rows: shown, key: (row) => keys.get(row) ?? [9], unfinished };
 }
 
-const KINDS: readonly Finding['kind'][] = ['guest', 'node', 'storage', 'pool', 'network'];
+const KINDS: readonly SearchHit['kind'][] = ['guest', 'node', 'storage', 'pool', 'network'];
 
-function keyOf(stage: Stage, f: Finding): readonly (string | number)[] {
+function keyOf(stage: Stage, f: SearchHit): readonly (string | number)[] {
   return stage === 0 ? [0, f.rank, KINDS.indexOf(f.kind), f.kind === 'guest' ? Number(f.id) : f.id] : [stage, Number(f.id)];
 }
 
-function toRow(f: Finding) {
+function toRow(f: SearchHit) {
   return {
     ...f,
     tags: nonEmpty(f.tags),
   };
 }
 
-function guestFinding(guest: Guest, match: readonly string[], rank: Finding['rank']): Finding {
+function guestFinding(guest: Guest, match: readonly string[], rank: SearchHit['rank']): SearchHit {
   return { ...foundGuest(guest), match, rank };
 }
 
 /** Builds one row per address owner. A guest that isn't in the inventory gets a row with only its vmid. */
-function sourceFindings(entries: readonly AddressEntry[], inventory: Inventory): readonly Finding[] {
+function sourceFindings(entries: readonly AddressEntry[], inventory: Inventory): readonly SearchHit[] {
   const groups = groupBy(entries, ({ holder }) => JSON.stringify(holder));
-  return [...groups.values()].flatMap((group): Finding[] => {
+  return [...groups.values()].flatMap((group): SearchHit[] => {
     const [{ holder }] = group;
     const match = describeEntries(group);
     const bare = { name: undefined, node: undefined, status: undefined, pool: undefined, tags: [], match, rank: 0 as const };
@@ -228,8 +228,8 @@ function sourceFindings(entries: readonly AddressEntry[], inventory: Inventory):
 }
 
 /** Merges findings for the same object into one row. */
-function mergeSame(findings: readonly Finding[]): readonly Finding[] {
-  const groups = new Map<string, Finding>();
+function mergeSame(findings: readonly SearchHit[]): readonly SearchHit[] {
+  const groups = new Map<string, SearchHit>();
   for (const f of findings) {
     const key = `${f.kind} ${f.id}`;
     const known = groups.get(key);
@@ -242,7 +242,7 @@ function mergeSame(findings: readonly Finding[]): readonly Finding[] {
 }
 
 /** Returns the better rank. Math.min would widen the type to `number`. */
-function better(a: Finding['rank'], b: Finding['rank']): Finding['rank'] {
+function better(a: SearchHit['rank'], b: SearchHit['rank']): SearchHit['rank'] {
   return b < a ? b : a;
 }
 
@@ -349,7 +349,7 @@ function externalIpamNotes(address: AddressQuery | undefined, sources: AddressSo
 
 /** Suggests a deep search, and says how many guests it would query. */
 function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: ConfigScan | undefined): readonly Words[] {
-  const deep = (cost: string): Words => see('search_inventory', `query=${JSON.stringify(plan.text)} deep=true (${cost})`);
+  const deep = (cost: string): Words => suggestCall('search_inventory', `query=${JSON.stringify(plan.text)} deep=true (${cost})`);
   if (plan.live !== undefined || plan.search.setting !== undefined || readable.length === 0) return [];
   if (scan === undefined) {
     const { inConfigs, os, text } = plan.search;

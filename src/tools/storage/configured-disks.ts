@@ -6,7 +6,7 @@ import { type Gaps, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts'
 import type { Call } from '../../pve/api/call.ts';
 import { guestCoverage, type Inventory, offlineGaps } from '../../pve/inventory/read-inventory.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import {
   CONFIGURED_SIZES_NOTE,
   disksText,
@@ -62,7 +62,7 @@ export async function readConfiguredDisks(
   const { storage, node, content, vmid } = query;
   // The overview of all storages only counts, and isn't worth a request for each guest.
   if ((storage ?? content ?? vmid) === undefined)
-    return { ...NO_CONFIGURED_DISKS, next: [see('list_guests', "list=disks adds up the guests' disks by storage")] };
+    return { ...NO_CONFIGURED_DISKS, next: [suggestCall('list_guests', "list=disks adds up the guests' disks by storage")] };
   const places = inventory.storages.filter((row) => (storage ?? row.storage) === row.storage);
   const home = storage !== undefined && places.some(({ shared }) => shared) ? undefined : node;
   const nodes = new Set(home === undefined ? places.map((row) => row.node) : [home]);
@@ -96,8 +96,15 @@ export async function readConfiguredDisks(
     next: [
       ...(withSnapshots.length === 0
         ? []
-        : [see('list_snapshots', `vmid=${withSnapshots.slice(0, 30).join(',')} shows their snapshots, which take space too`)]),
-      ...(disks.length === 0 || vmid !== undefined ? [] : [see('list_guests', `${filter.join(' ')} lists all the disks`)]),
+        : [
+            suggestCall(
+              'list_snapshots',
+              `vmid=${withSnapshots.slice(0, 30).join(',')} shows their snapshots, which take space too`,
+            ),
+          ]),
+      ...(disks.length === 0 || vmid !== undefined
+        ? []
+        : [suggestCall('list_guests', `${filter.join(' ')} lists all the disks`)]),
     ],
   };
 }

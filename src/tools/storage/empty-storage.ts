@@ -4,7 +4,7 @@ import { inSentence } from '../../answer/units.ts';
 import { nodesWithItOnRoot, nodesWithoutMount, zfsPoolOf } from '../../models/storage/storage-health.ts';
 import type { Node } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 
 /** The installer puts this directory on the root file system. */
 const DEFAULT_DIRECTORY = '/var/lib/vz';
@@ -25,6 +25,9 @@ export function mountDoubt(storage: Storage, all: readonly Storage[], nodes: rea
   const verdict = isLikely ? 'it is probably not mounted' : 'if it has a disk or pool of its own, that is not mounted';
   return {
     text: `${place} has the figures of the root file system of ${inSentence(onRoot)}: ${verdict}`,
-    next: see('get_metrics', `storage=${id} node=${node} timeframe=month shows whether it used to be on another file system`),
+    next: suggestCall(
+      'get_metrics',
+      `storage=${id} node=${node} timeframe=month shows whether it used to be on another file system`,
+    ),
   };
 }

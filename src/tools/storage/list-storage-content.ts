@@ -15,9 +15,9 @@ import { mergeStorages, readStorageDefinitions, type Storage, storageLabel } fro
 import { CONTENT_KINDS, readStorageContent, type Volume } from '../../pve/storage/read-storage-content.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { onlyWith, phrase, see, type Words } from '../../util/words/phrase.ts';
+import { onlyWith, phrase, suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { asSentences, firstLines, only } from '../common/first-lines.ts';
+import { asSentences, firstLines, toClauses } from '../common/first-lines.ts';
 import { node, storage, vmid } from '../common/params.ts';
 import { totalsTable } from '../guest-list/disk-rows.ts';
 import { backupsByGuestNote, readRetentionNote } from './backup-notes.ts';
@@ -125,7 +125,7 @@ async function listVolumes(
     largest.length > 0 &&
     reading.data.every(({ backup, size }) => backup !== undefined && size === undefined && backup.protected !== true);
   return {
-    ...firstLines([`${describe(reading, where)}${orphansClause(orphans)}`, only(doubt?.text)]),
+    ...firstLines([`${describe(reading, where)}${orphansClause(orphans)}`, toClauses(doubt?.text)]),
     doubt: doubt?.text,
     subline: largest[0] ?? largestText(reading.data),
     sections: { volumes },
@@ -134,7 +134,7 @@ async function listVolumes(
     gaps: mergeGaps(reading, gaps, await detailsOf(call, reading.data)),
     notes: notesFor(place, args),
     next: [
-      ...(isCondensed ? [see('list_storage_content', `storage=${args.storage} content=backup lists each backup`)] : []),
+      ...(isCondensed ? [suggestCall('list_storage_content', `storage=${args.storage} content=backup lists each backup`)] : []),
       ...(doubt === undefined ? [] : [doubt.next]),
       ...(byGuest.length > 0 ? byGuest : stepsPastHiddenBackups(args, reading)),
     ],
@@ -173,7 +173,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
         .filter((r) => r.volumes.length > 0)
         .slice(0, 1)
         .map(({ storage }) =>
-          see(
+          suggestCall(
             'list_storage_content',
             `storage=${storage.storage} lists its volumes, and marks orphaned disks (also: content=, vmid=)`,
           ),
@@ -194,7 +194,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
       next: rows
         .flatMap(({ vmid }) => vmid ?? [])
         .slice(0, 1)
-        .map((vmid) => see('list_storage_content', `content=backup vmid=${vmid} lists the backups of that guest`)),
+        .map((vmid) => suggestCall('list_storage_content', `content=backup vmid=${vmid} lists the backups of that guest`)),
     };
   }
   return {
@@ -211,7 +211,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
 function stepsPastHiddenBackups({ vmid }: Filters, { hidden }: Gaps): readonly Words[] {
   if (!hidden.some(({ privilege }) => privilege === 'VM.Backup' || privilege === 'Datastore.AllocateSpace')) return [];
   const shows = vmid === undefined ? "shows each guest's last backup" : `vmid=${vmid} shows its last backup`;
-  return [see('check_backup_coverage', `${shows}, also where this token can't list them`)];
+  return [suggestCall('check_backup_coverage', `${shows}, also where this token can't list them`)];
 }
 
 /** Lists the storages with no matches. Skips those with hidden content, which may include a match. */
@@ -364,6 +364,6 @@ function detailsOf(call: Call, volumes: readonly Volume[]): Promise<Gaps> {
 /** Suggests querying one guest at a time if a Proxmox Backup Server storage has backups that the token can't list. */
 function nextFor({ storage: id, plugin }: Storage, { hidden }: Gaps, { guests: [guest] }: Inventory): Words[] {
   if (plugin !== 'pbs' || guest === undefined || hidden.length === 0) return [];
-  const one = see('list_storage_content', `storage=${id} vmid=${guest.vmid} finds that guest's backups`);
+  const one = suggestCall('list_storage_content', `storage=${id} vmid=${guest.vmid} finds that guest's backups`);
   return [phrase`${one}${onlyWith('check_backup_coverage', '; check_backup_coverage checks all guests')}`];
 }

@@ -10,7 +10,7 @@ import { isAbout as isLineAbout, pickedText, readLinesAbout } from '../../models
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
 import { STOPPED_STATES, stateAndRoom } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
+import { readInventory, staleInventoryGaps } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
 import { readVerifiedState, withLiveState } from '../../pve/storage/read-space.ts';
@@ -24,7 +24,7 @@ import {
 } from '../../pve/storage/read-storage.ts';
 import { CONTENT_KINDS } from '../../pve/storage/read-storage-content.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { optionalSteps } from '../common/facts-step.ts';
 import { node } from '../common/params.ts';
@@ -35,7 +35,7 @@ import {
   infoNotes,
   isNotable,
   stepToAdvice,
-  stepToFacts,
+  stepToDetails,
   worstFinding,
 } from '../common/show-findings.ts';
 import { countByName, isStorageOutage, storageHeadline } from './storage-headline.ts';
@@ -121,7 +121,7 @@ export const listStorage = defineTool({
     const away = found.filter((s) => hasState(s, 'inactive'));
     const lost = examined.dependencies.filter(({ kind, name }) => kind === 'storage' && away.some((s) => s.storage === name));
     const journal = await readStorageLines(call, away, lost, examined);
-    const gaps = mergeGaps(definitions, live, reportGaps(inventory, asked), unexamined, journal);
+    const gaps = mergeGaps(definitions, live, staleInventoryGaps(inventory, asked), unexamined, journal);
     const worst = worstFinding(examined);
     const shown = examinedSections(examined, lost);
     const rows = found.map((s) => ({
@@ -155,7 +155,7 @@ export const listStorage = defineTool({
       inText: { ...(page.fields === undefined && { storages: { rows: briefRows, key: sortKey } }), ...shown.inText },
       gaps,
       next: [
-        ...stepToFacts(worst, 'list_storage'),
+        ...stepToDetails(worst, 'list_storage'),
         // The outage of an unused storage has no row, but its finding says what is missing.
         ...stepToAdvice(examined.findings.find((one) => isStorageOutage(one) && !isNotable(one))),
         ...outageStep(lost),
@@ -211,7 +211,9 @@ function examinedSections(examined: Examined, lost: readonly Dependency[]) {
 
 /** A task that has failed on a storage often says why it is away. */
 function outageStep([first]: readonly Dependency[]): readonly Words[] {
-  return first === undefined ? [] : [see('get_incident_timeline', `node=${first.node} since=24h shows what else failed there.`)];
+  return first === undefined
+    ? []
+    : [suggestCall('get_incident_timeline', `node=${first.node} since=24h shows what else failed there.`)];
 }
 
 /** What the nodes have logged about the storages that they can't reach, and about the pools, disks and links under those. */

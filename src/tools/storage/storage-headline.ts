@@ -2,14 +2,14 @@
 
 import { counted, formatBytes, inSentence, shareOf, wholePercent } from '../../answer/units.ts';
 import { type Gaps, visiblePrefix } from '../../api/reading.ts';
-import type { Judged } from '../../findings/check.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import type { PickedLine } from '../../models/related-lines/read-lines-about.ts';
 import { STOPPED_STATES } from '../../models/storage/write-stop.ts';
 import { byFileSystem } from '../../pve/storage/file-systems.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import { asSentences, firstLines, firstToSay, only } from '../common/first-lines.ts';
+import { asSentences, firstLines, firstToSay, toClauses } from '../common/first-lines.ts';
 import { findingClauses, otherProblems, worstFinding } from '../common/show-findings.ts';
 
 interface StorageFacts {
@@ -42,7 +42,7 @@ export function storageHeadline(facts: StorageFacts) {
   const [opening = stateText(facts), ...rest] = outages;
   const isFindingFirst = outages.length === 0 && worst !== undefined;
   const doubt = isConfirmed ? undefined : "some states couldn't be confirmed";
-  const lead = firstToSay([ofWorst, only(doubt), only(fullestText(facts))]);
+  const lead = firstToSay([ofWorst, toClauses(doubt), toClauses(fullestText(facts))]);
   return firstLines(
     [!isFindingFirst && capitalise(opening), lead],
     asSentences([error?.group.example && `node ${error.node} logged: ${error.group.example}`, ...rest, doubt], lead),
@@ -51,7 +51,7 @@ export function storageHeadline(facts: StorageFacts) {
   );
 }
 
-export function isStorageOutage({ check }: Judged): boolean {
+export function isStorageOutage({ check }: RankedFinding): boolean {
   return check.id === 'PVE-S01' || check.id === 'PVE-S02';
 }
 

@@ -7,7 +7,7 @@ import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts'
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
-import { see } from '../../util/words/phrase.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 
 export interface StorageLocation {
   readonly node: string;
@@ -78,6 +78,6 @@ function requireAvailable(storage: Storage, id: string, where: string): void {
   }[storage.state];
   const kind = { disabled: 'not-configured', inactive: 'unreachable', unknown: 'node-unreachable' } as const;
   throw new ApiError(kind[storage.state], text, {
-    hint: see('list_storage', 'shows the state of all storages.'),
+    hint: suggestCall('list_storage', 'shows the state of all storages.'),
   });
 }

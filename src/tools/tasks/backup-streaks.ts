@@ -9,7 +9,7 @@ import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import type { Streak } from '../../pve/tasks/streaks.ts';
-import { does, isBackupJob } from '../../pve/tasks/task-types.ts';
+import { isMultiGuestBackup, isTaskType } from '../../pve/tasks/task-types.ts';
 
 /** Maximum number of streaks that are looked up in the history. */
 const MAX_STREAKS = 10;
@@ -18,7 +18,7 @@ const MAX_STREAKS = 10;
 export function successesFor(events: BackupEvents | undefined, tasks: readonly Task[]): readonly Task[] {
   if (events === undefined) return [];
   const partly = events.runs.filter(({ ok }) => ok).map(({ task }): Task => ({ ...task, state: 'ok' }));
-  return [...partly, ...tasks.filter((task) => isBackupJob(task) && task.state === 'ok')];
+  return [...partly, ...tasks.filter((task) => isMultiGuestBackup(task) && task.state === 'ok')];
 }
 
 /** A backup task doesn't name its job, so only the history of backups knows which run made up for it. */
@@ -27,7 +27,7 @@ export async function withBackupRecoveries(
   inventory: Inventory,
   streaks: readonly Streak[],
 ): Promise<Reading<readonly Streak[]>> {
-  const failed = streaks.filter(({ last }) => does(last, 'backup') && last.state === 'failed');
+  const failed = streaks.filter(({ last }) => isTaskType(last, 'backup') && last.state === 'failed');
   // A run with errors can only be a recovery because its log shows that it saved the guest in question.
   const ofBackups = failed.filter(({ recovery }) => recovery?.status !== 'job errors').slice(0, MAX_STREAKS);
   if (ofBackups.length === 0) return withGaps(streaks);

@@ -12,7 +12,7 @@ import { sharingLogOf } from '../../pve/tasks/read-causes.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { backupOutcomes } from '../../pve/tasks/task-failure.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 
 /** Tasks that bring a guest's network up. */
 const USES_NETWORK = ['start', 'reboot', 'migrate', 'resume', 'ha-start', 'ha-migrate'] as const;
@@ -32,7 +32,9 @@ export async function examineTask(
   const named = [...storages, ...placed].map(({ storage }) => storage);
   const operations: Operation[] = [
     { node, storages: named },
-    ...guests.flatMap((guest) => nodes.map((name) => ({ node: name, guest, usesNetwork: does({ type }, ...USES_NETWORK) }))),
+    ...guests.flatMap((guest) =>
+      nodes.map((name) => ({ node: name, guest, usesNetwork: isTaskType({ type }, ...USES_NETWORK) })),
+    ),
   ];
   const examined = await examineOperations(call, inventory, operations, { home: node });
   return withGaps(examined.data, defined, examined);

@@ -22,14 +22,14 @@ import { readTaskLogForSearch, readTaskLogHead, readTaskLogTail, type TaskLog } 
 import { FAILURES, hasSucceeded, parseUpid, readTaskStatus, type TaskStatus } from '../../pve/tasks/read-tasks.ts';
 import { survivedErrors } from '../../pve/tasks/survived-errors.ts';
 import { backupOutcomes, causeIn, explainFailure, type FailureReading, leavesCauseOpen } from '../../pve/tasks/task-failure.ts';
-import { does, isHaRequest } from '../../pve/tasks/task-types.ts';
+import { isHaRequest, isTaskType } from '../../pve/tasks/task-types.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { type MissingTools, see, textFor, type Words } from '../../util/words/phrase.ts';
+import { type MissingTools, suggestCall, textFor, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { optionalSteps } from '../common/facts-step.ts';
 import { upid } from '../common/params.ts';
-import { dependencyColumns, findingSections, findingsTable, stepToFacts, urgentFault } from '../common/show-findings.ts';
+import { dependencyColumns, findingSections, findingsTable, stepToDetails, urgentFault } from '../common/show-findings.ts';
 import { examineTask } from './examine-task.ts';
 import { hookStatusMeaning } from './hook-status.ts';
 import { readBeforeTask } from './read-before-task.ts';
@@ -103,7 +103,7 @@ export const getTask = defineTool({
     checkSegment('upid', args.upid);
     const parts = parseUpid(args.upid);
     if (parts === undefined)
-      throw new ApiError('bad-argument', 'upid: not a task id.', { hint: see('list_recent_tasks', 'shows them.') });
+      throw new ApiError('bad-argument', 'upid: not a task id.', { hint: suggestCall('list_recent_tasks', 'shows them.') });
     const inventory = await readInventory(call);
     const node = requireOnlineNode(inventory, parts.node);
     const where = { node };
@@ -111,7 +111,7 @@ export const getTask = defineTool({
     const ending = { state: status.state, status: status.exitStatus };
     const failed = FAILURES.includes(status.state);
     const whole =
-      failed || hasSucceeded(status) || does(parts, 'backup') || args.grep !== undefined
+      failed || hasSucceeded(status) || isTaskType(parts, 'backup') || args.grep !== undefined
         ? await attempt(where, () => readTaskLogForSearch(call, node, args.upid))
         : undefined;
     const searched = whole?.data?.lines ?? [];
@@ -145,7 +145,7 @@ export const getTask = defineTool({
     const logText = [status.exitStatus ?? '', ...logged].join('\n');
     const involved = involvedIn(node, vmidsOfTask(parts, outcomes), logText, inventory);
     const start = status.start ?? parts.start;
-    const isSlow = status.state === 'running' && !does(parts, 'console') && call.now() / 1000 - start > SLOW_S;
+    const isSlow = status.state === 'running' && !isTaskType(parts, 'console') && call.now() / 1000 - start > SLOW_S;
     const examined =
       (wentWrong || isSlow) && args.grep === undefined ? await examineTask(call, inventory, parts, involved, logText) : NOT_ASKED;
     const seeksCause = failed && args.grep === undefined;
@@ -166,7 +166,7 @@ export const getTask = defineTool({
     const timelines = [isOpen ? node : undefined, unseenTarget]
       .filter((name) => name !== undefined)
       .filter((name) => isOnline(inventory.nodes, name));
-    const around = [...stepToFacts(fault, 'get_task'), ...timelines.map((name) => timelineAround(name, start, call.now()))];
+    const around = [...stepToDetails(fault, 'get_task'), ...timelines.map((name) => timelineAround(name, start, call.now()))];
     const ofSubject = seeksCause ? subjectSteps(task, involved, inventory, config.data) : [];
     const sections = {
       task: {
@@ -189,7 +189,7 @@ export const getTask = defineTool({
         })),
       ),
       ...found?.sections,
-      start_settings: does(parts, 'start') && call.guestSettings ? startSettingsText(config.data, involved) : undefined,
+      start_settings: isTaskType(parts, 'start') && call.guestSettings ? startSettingsText(config.data, involved) : undefined,
       journal: journal.data,
       log_excerpt: excerpt && numbered(excerpt),
     };
@@ -228,7 +228,7 @@ export const getTask = defineTool({
         ...(seeksCause ? await readServerSideSteps(call, [{ ...task, state: status.state, end: undefined }]) : []),
         ...(isOpen ? [...around, ...ofSubject] : [...ofSubject, ...around]),
         ...(IGNORES_RESULTS.has(parts.type)
-          ? [see('list_recent_tasks', `node=${node} since=${isoTime(start)} state=problem shows any guest that failed.`)]
+          ? [suggestCall('list_recent_tasks', `node=${node} since=${isoTime(start)} state=problem shows any guest that failed.`)]
           : []),
         ...optionalSteps(examined.data?.findings ?? [], examined.data?.dependencies),
       ],
@@ -256,7 +256,10 @@ function examinedSections(examined: Examined, ofGuests: ReturnType<typeof guestR
 function timelineAround(node: string, start: number, nowMs: number): Words {
   const end = start + DAY / 2;
   const until = end < nowMs / 1000 ? ` until=${isoTime(end)}` : '';
-  return see('get_incident_timeline', `node=${node} since=${isoTime(start - HOUR)}${until} shows what else happened then.`);
+  return suggestCall(
+    'get_incident_timeline',
+    `node=${node} since=${isoTime(start - HOUR)}${until} shows what else happened then.`,
+  );
 }
 
 function figureCells(figures: BackupFigures | undefined) {
@@ -304,7 +307,7 @@ async function statusOf(call: Call, node: string, upid: string): Promise<TaskSta
     const error = toApiError(thrown);
     if (error.kind !== 'not-found') throw error;
     throw new ApiError('not-found', `Node ${node} has no such task, or has already deleted its log.`, {
-      hint: see('list_recent_tasks', 'shows how tasks ended, even if their logs are gone.'),
+      hint: suggestCall('list_recent_tasks', 'shows how tasks ended, even if their logs are gone.'),
     });
   }
 }

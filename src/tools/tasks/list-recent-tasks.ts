@@ -18,27 +18,27 @@ import { hasProblem, isUnexplained, readCauses, readEvidence } from '../../pve/t
 import { ALL_TASKS } from '../../pve/tasks/read-kept-since.ts';
 import {
   FAILURES,
+  hadStartedBy,
   nameOfTask,
   newestTaskFirst,
-  ranSince,
   readTasks,
-  runsSince,
   startTicks,
   type Task,
   type TaskList,
   type TaskState,
   taskVmid,
+  wasActiveAfter,
 } from '../../pve/tasks/read-tasks.ts';
 import { joinable, joinByCause, type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
-import { isBackupJob } from '../../pve/tasks/task-types.ts';
+import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { type MissingTools, phrase, see, textFor, type Words } from '../../util/words/phrase.ts';
+import { type MissingTools, phrase, suggestCall, textFor, type Words } from '../../util/words/phrase.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { asSentences, firstLines, firstToSay, only } from '../common/first-lines.ts';
+import { asSentences, firstLines, firstToSay, toClauses } from '../common/first-lines.ts';
 import { node, since, until, vmid } from '../common/params.ts';
-import { dependencyColumns, faultRows, stepToFacts, urgentFault } from '../common/show-findings.ts';
+import { dependencyColumns, faultRows, stepToDetails, urgentFault } from '../common/show-findings.ts';
 import { successesFor, withBackupRecoveries } from './backup-streaks.ts';
 import { examineListedTask } from './examine-task.ts';
 import { lockHolderText, metLock, readLockHolder } from './read-lock-holder.ts';
@@ -130,7 +130,7 @@ export const listRecentTasks = defineTool({
     const concerning = new Set(tasksOfEvents(events.data).map(({ upid }) => upid));
     const isOfGuest = (task: Task): boolean => vmid === undefined || taskVmid(task) === vmid || concerning.has(task.upid);
     const alike = reading.data.tasks.filter(isOfGuest).filter(filterOf({ ...args, state: undefined }));
-    const isInSpan = (task: Task): boolean => from === undefined || ranSince(task, from);
+    const isInSpan = (task: Task): boolean => from === undefined || wasActiveAfter(task, from);
     const tasks = alike.filter(filterOf(args)).filter(isInSpan);
     const isSurvey = [state, args.type, args.vmid].every((filter) => filter === undefined);
     const runs = [...alike, ...successesFor(events.data, reading.data.tasks)].sort(newestTaskFirst);
@@ -156,12 +156,14 @@ export const listRecentTasks = defineTool({
     const lockHolder = isUnresolved ? await readLockHolderClause(call, quote, reading.data.tasks) : NOT_ASKED;
     const hungSince = page.asked - thresholdOf(call.session.health.thresholds, 'task-hours') * HOUR;
     const running = alike.filter((task) => task.state === 'running');
-    const hung = state === 'failed' || state === 'problem' ? running.filter((task) => runsSince(task, hungSince)) : [];
+    const hung = state === 'failed' || state === 'problem' ? running.filter((task) => hadStartedBy(task, hungSince)) : [];
     // Without an excerpt, the log has no more than the row, or is gone.
     const toOpen = hung[0] ?? (excerpt !== undefined || !call.logExcerpts ? quote : undefined);
     const isOfOneKind = args.type !== undefined || args.vmid !== undefined;
     const newest =
-      isOfOneKind && (toOpen ?? quote) === undefined ? shown.find((task) => ranSince(task, page.asked - LOG_KEPT)) : undefined;
+      isOfOneKind && (toOpen ?? quote) === undefined
+        ? shown.find((task) => wasActiveAfter(task, page.asked - LOG_KEPT))
+        : undefined;
     const unread = open.filter(isUnexplained).slice(MAX_CAUSES).length;
     const names = new Map(inventory.guests.map((g) => [g.vmid, g.name]));
     const total =
@@ -189,7 +191,7 @@ export const listRecentTasks = defineTool({
     const everyRun = tasks.map((task) => rowOf({ ...task, ...streakOf([task]), recovery: recoveries.get(task) }));
     const newestFirst = tasks.toSorted(newestTaskFirst);
     const named = newestFirst.find((task) => FAILURES.includes(task.state)) ?? newestFirst[0];
-    const missedBy = tasks.filter((task) => vmid !== undefined && isBackupJob(task));
+    const missedBy = tasks.filter((task) => vmid !== undefined && isMultiGuestBackup(task));
     const latest =
       named &&
       (missedBy.includes(named)
@@ -202,7 +204,7 @@ export const listRecentTasks = defineTool({
     const asksForBackups = vmid !== undefined && args.type !== undefined && matchesType('vzdump', args.type);
     const lacksJobRuns = asksForBackups && !isProblem(state);
     const leftOut = lacksJobRuns ? 'runs for several guests are left out, unless they failed for this one' : undefined;
-    const lead = firstToSay([only(latest), only(stuck)]);
+    const lead = firstToSay([toClauses(latest), toClauses(stuck)]);
     const details = [
       reason && `reason: ${shortenError(reason, REASON_CHARS)}`,
       named && recoveries.get(named) && 'a later run succeeded',
@@ -212,7 +214,7 @@ export const listRecentTasks = defineTool({
       rows.length < tasks.length ? 'repeats share a row' : undefined,
     ];
     return {
-      ...firstLines([`${total}${caveat}${byState}${nearMiss}${reach}`, only(leftOut), lead], asSentences(details, lead)),
+      ...firstLines([`${total}${caveat}${byState}${nearMiss}${reach}`, toClauses(leftOut), lead], asSentences(details, lead)),
       sections: {
         tasks: { rows: keyed.map(rowOf), key: sortKey },
         depends_on: examined.data && faultRows(examined.data, args.node),
@@ -252,14 +254,16 @@ export const listRecentTasks = defineTool({
           : [`The cause of failure was not looked up for ${counted(unread, 'task')}; use get_task to see it.`]),
       ],
       next: [
-        ...(lacksJobRuns ? [see('check_backup_coverage', `vmid=${vmid} shows its last backup, whichever run made it.`)] : []),
+        ...(lacksJobRuns
+          ? [suggestCall('check_backup_coverage', `vmid=${vmid} shows its last backup, whichever run made it.`)]
+          : []),
         ...(await readServerSideSteps(
           call,
           shown.filter(({ recovery }) => recovery === undefined),
         )),
-        ...(toOpen === undefined ? [] : [see('get_task', `upid=${toOpen.upid} shows its log and what it needed.`)]),
-        ...(newest === undefined ? [] : [see('get_task', `upid=${newest.upid} shows the newest log.`)]),
-        ...stepToFacts(examined.data && urgentFault(examined.data), 'list_recent_tasks'),
+        ...(toOpen === undefined ? [] : [suggestCall('get_task', `upid=${toOpen.upid} shows its log and what it needed.`)]),
+        ...(newest === undefined ? [] : [suggestCall('get_task', `upid=${newest.upid} shows the newest log.`)]),
+        ...stepToDetails(examined.data && urgentFault(examined.data), 'list_recent_tasks'),
         ...(args.user === undefined ? [] : [stepToSettings(args.user, from ?? page.asked - DAY)]),
         ...(args.node === undefined ? stepToAbsentNode(inventory) : []),
       ],
@@ -286,7 +290,7 @@ function latestText(task: Task, { guests }: Inventory, nowMs: number): string {
 }
 
 function stepToSettings(user: string, since: number): Words {
-  const step = see(
+  const step = suggestCall(
     'get_incident_timeline',
     `grep=${shellWord(user)} since=${isoTime(since)} also shows the settings that this user changed.`,
   );

@@ -5,7 +5,7 @@ import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts
 import type { Call } from '../../pve/api/call.ts';
 import { readBackupLog } from '../../pve/backups/read-backup-log.ts';
 import { startTicks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { does, isHaRequest } from '../../pve/tasks/task-types.ts';
+import { isHaRequest, isTaskType } from '../../pve/tasks/task-types.ts';
 
 export interface FailedTask extends Pick<Task, 'upid' | 'node' | 'type' | 'id'> {
   readonly start: number;
@@ -28,7 +28,7 @@ export function metLock(status = ''): boolean {
  * @param tasks its node's, newest first
  */
 export async function readLockHolder(call: Call, failed: FailedTask, tasks: readonly Task[]): Promise<Reading<Task | undefined>> {
-  const backup = tasks.findLast((task) => does(task, 'backup') && wasRunningAt(task, failed));
+  const backup = tasks.findLast((task) => isTaskType(task, 'backup') && wasRunningAt(task, failed));
   if (BACKUP_LOCK.test(failed.status ?? '')) return withGaps(backup);
   const own = lockHolderOf(failed, tasks);
   if (own !== undefined) return withGaps(own);
@@ -44,7 +44,7 @@ export function lockHolderOf(failed: FailedTask, tasks: readonly Task[]): Task |
   const vmid = taskVmid(failed);
   if (vmid === undefined) return undefined;
   // A request to HA only waits for the task that HA starts.
-  const others = tasks.filter((task) => !does(task, 'console') && !isHaRequest(task));
+  const others = tasks.filter((task) => !isTaskType(task, 'console') && !isHaRequest(task));
   return others.findLast((task) => taskVmid(task) === vmid && wasRunningAt(task, failed));
 }
 

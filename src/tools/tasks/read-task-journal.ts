@@ -11,7 +11,7 @@ import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts'
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import type { Involved } from '../../pve/tasks/involved.ts';
 import { reachesBackTo, type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { FailedTask } from './read-lock-holder.ts';
 
@@ -58,7 +58,7 @@ export function linesOfTask(
   const about = guests.map((guest) => linesAboutGuest(digest, guest));
   const during = about.flatMap(({ own }) => own).filter((group) => !group.isProvoked && cameIn(group, period));
   const ofNode = linesAtTheTime(about[0]?.ofNode ?? [], [period]);
-  const boot = does(task, 'start') ? digest.boots.findLast(({ time }) => time <= period.from)?.time : undefined;
+  const boot = isTaskType(task, 'start') ? digest.boots.findLast(({ time }) => time <= period.from)?.time : undefined;
   const earlier = listed.tasks.filter(({ id }) => id === task.id);
   // A start that worked can be missing from a list that was cut.
   const knownSince = listed.more ? reachesBackTo(listed.tasks) : 0;

@@ -6,7 +6,7 @@ import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { MAX_GUEST_TASKS } from '../../pve/tasks/read-guest-tasks.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { isVague } from '../../pve/tasks/task-failure.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 
@@ -33,9 +33,9 @@ export function repeatsIn(tasks: readonly Task[]): readonly Repeats[] {
 
 /** The starts of each guest that was started unusually often, the most restless guest first. */
 export function restartsIn(tasks: readonly Task[]): readonly Repeats[] {
-  const migrations = tasks.filter((task) => does(task, 'migrate'));
+  const migrations = tasks.filter((task) => isTaskType(task, 'migrate'));
   // The reboot of a VM has a start task of its own, and that of a container doesn't.
-  const isStarting = (task: Task): boolean => does(task, 'start') || task.type === 'vzreboot';
+  const isStarting = (task: Task): boolean => isTaskType(task, 'start') || task.type === 'vzreboot';
   const starts = tasks.filter(
     (task) => isStarting(task) && task.state === 'ok' && migrationBehind(task, migrations) === undefined,
   );
@@ -67,8 +67,8 @@ export function startLoopIn(
   { status }: Pick<Guest, 'status'>,
 ): StartLoop | undefined {
   const recent = tasks.filter(({ start = 0 }) => start > now - DAY);
-  const workedAt = recent.find((task) => does(task, 'start') && hasSucceeded(task))?.start ?? 0;
-  const failed = recent.filter((task) => does(task, 'start') && task.state === 'failed' && (task.start ?? 0) > workedAt);
+  const workedAt = recent.find((task) => isTaskType(task, 'start') && hasSucceeded(task))?.start ?? 0;
+  const failed = recent.filter((task) => isTaskType(task, 'start') && task.state === 'failed' && (task.start ?? 0) > workedAt);
   const [byTasks = []] = restartsIn(recent);
   const started = logged.length > byTasks.length ? logged.map((start) => ({ start })) : byTasks;
   // The start of a guest that is already running fails too.
@@ -78,7 +78,7 @@ export function startLoopIn(
   if (!isLoop) return undefined;
   const since = Math.min(...timesOf(starts));
   const stops = recent.filter(
-    (task) => does(task, 'stop', 'shutdown', 'reboot') && hasSucceeded(task) && (task.start ?? 0) > since,
+    (task) => isTaskType(task, 'stop', 'shutdown', 'reboot') && hasSucceeded(task) && (task.start ?? 0) > since,
   );
   const [user, ...others] = new Set(stops.map((stop) => stop.user));
   const isOrdered = !hasFailed && others.length === 0 && stops.length >= starts.length - 1;
@@ -90,8 +90,8 @@ function isInUse(starts: readonly Run[], tasks: readonly Task[]): boolean {
   if (hasRhythm(starts)) return false;
   const knownSince = tasks.length < MAX_GUEST_TASKS ? 0 : Math.min(...timesOf(tasks));
   const known = timesOf(starts).filter((time) => time >= knownSince);
-  const stops = tasks.filter((task) => does(task, 'stop', 'shutdown', 'reboot'));
-  const byPeople = tasks.filter((task) => does(task, 'start') && isPerson(task.user));
+  const stops = tasks.filter((task) => isTaskType(task, 'stop', 'shutdown', 'reboot'));
+  const byPeople = tasks.filter((task) => isTaskType(task, 'start') && isPerson(task.user));
   return known.length - Math.max(stops.length, byPeople.length) < MANY;
 }
 

@@ -2,7 +2,7 @@
 
 import { FAILURES, type Task } from '../../pve/tasks/read-tasks.ts';
 import { type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 
@@ -46,8 +46,8 @@ export function foldRoutine(tasks: readonly Task[], span: number): readonly Runs
 
 function isRoutine(runs: readonly [Task, ...Task[]]): boolean {
   const [{ type, id, user = '' }] = runs;
-  const isScheduled = does({ type }, 'backup', 'update-packages', 'renew-certificate');
+  const isScheduled = isTaskType({ type }, 'backup', 'update-packages', 'renew-certificate');
   if (user === 'root@pam' && isScheduled && id === undefined) return true;
   const days = new Set(runs.map(({ start = 0 }) => Math.floor(start / DAY)));
-  return (user === 'root@pam' || user.includes('!')) && !does({ type }, 'console') && days.size >= RECURRING_DAYS;
+  return (user === 'root@pam' || user.includes('!')) && !isTaskType({ type }, 'console') && days.size >= RECURRING_DAYS;
 }

@@ -6,8 +6,8 @@ import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts'
 import type { Involved } from '../../pve/tasks/involved.ts';
 import type { RequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
-import { onlyGranted, see, type Words } from '../../util/words/phrase.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
+import { onlyGranted, suggestCall, type Words } from '../../util/words/phrase.ts';
 import { OPTIONAL_STEPS } from '../common/facts-step.ts';
 
 const MAX_GUESTS = 2;
@@ -21,31 +21,33 @@ export function subjectSteps(
 ): readonly Words[] {
   const { node } = task;
   const vmids = guests.slice(0, MAX_GUESTS).map(({ vmid }) => vmid);
-  const isMigration = does(task, 'migrate', 'ha-migrate');
+  const isMigration = isTaskType(task, 'migrate', 'ha-migrate');
   const ends = target === undefined ? [] : [target, node].filter((name) => isOnline(nodes, name));
-  const usesDevices = does(task, 'start') && config !== undefined && claimedDevices(config).length > 0;
+  const usesDevices = isTaskType(task, 'start') && config !== undefined && claimedDevices(config).length > 0;
   const steps = [
     ...vmids.map(
-      (vmid) => isMigration && see('get_guest', `vmid=${vmid} sections=migration shows what keeps it from each node.`),
+      (vmid) => isMigration && suggestCall('get_guest', `vmid=${vmid} sections=migration shows what keeps it from each node.`),
     ),
-    ...vmids.map((vmid) => see('get_guest', `vmid=${vmid} shows its settings, and what it depends on.`)),
+    ...vmids.map((vmid) => suggestCall('get_guest', `vmid=${vmid} shows its settings, and what it depends on.`)),
     ...ends.map((name) => nodeStep(name, 'status,versions', 'shows that end of the migration')),
-    does(task, 'backup') && nodeStep(node, 'backup_defaults', 'shows the settings that its backups start from'),
-    does(task, 'update-packages', 'renew-certificate', 'transfer') && nodeStep(node, 'dns,hosts', 'shows how it resolves names'),
-    does(task, 'update-packages') && OPTIONAL_STEPS.updates,
-    does(task, 'renew-certificate') && OPTIONAL_STEPS.certificates,
-    usesDevices && see('list_hardware', `node=${node} shows the devices and who uses them.`),
+    isTaskType(task, 'backup') && nodeStep(node, 'backup_defaults', 'shows the settings that its backups start from'),
+    isTaskType(task, 'update-packages', 'renew-certificate', 'transfer') &&
+      nodeStep(node, 'dns,hosts', 'shows how it resolves names'),
+    isTaskType(task, 'update-packages') && OPTIONAL_STEPS.updates,
+    isTaskType(task, 'renew-certificate') && OPTIONAL_STEPS.certificates,
+    usesDevices && suggestCall('list_hardware', `node=${node} shows the devices and who uses them.`),
   ];
   return steps.filter((step) => step !== undefined && step !== false);
 }
 
 export function outcomeSteps(outcome: RequestOutcome | undefined): readonly Words[] {
   if (outcome === undefined) return [];
-  if (outcome.task === undefined) return [see('get_ha_status', "shows the guest's state in HA, and the rules that bind it.")];
-  return [see('get_task', `upid=${outcome.task.upid} shows the task that carried it out.`)];
+  if (outcome.task === undefined)
+    return [suggestCall('get_ha_status', "shows the guest's state in HA, and the rules that bind it.")];
+  return [suggestCall('get_task', `upid=${outcome.task.upid} shows the task that carried it out.`)];
 }
 
 function nodeStep(node: string, sections: string, effect: string): Words {
   const grant = { privilege: 'Sys.Audit', path: `/nodes/${node}` };
-  return onlyGranted(grant, see('get_node_status', `node=${node} sections=${sections} ${effect}.`));
+  return onlyGranted(grant, suggestCall('get_node_status', `node=${node} sections=${sections} ${effect}.`));
 }

@@ -3,7 +3,7 @@
 import { formatDuration, inSentence, shortList } from '../../answer/units.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 
@@ -36,13 +36,13 @@ function endOf({ lastSeen, time }: TimelineEvent): number {
 function tasksBefore(boot: TimelineEvent, tasks: readonly Task[]): readonly Task[] {
   const recent = tasks.filter((task) => {
     const { node, start = 0, end = start } = task;
-    return node === boot.node && !does(task, 'console') && start < boot.time && end >= endOf(boot) - JUST_BEFORE;
+    return node === boot.node && !isTaskType(task, 'console') && start < boot.time && end >= endOf(boot) - JUST_BEFORE;
   });
   return [...groupBy(recent, nameOf).values()].map(([newest]) => newest);
 }
 
 function nameOf(task: Task): string {
-  if (does(task, 'start')) return `the start of ${task.type === 'qmstart' ? 'VM' : 'CT'} ${task.id}`;
+  if (isTaskType(task, 'start')) return `the start of ${task.type === 'qmstart' ? 'VM' : 'CT'} ${task.id}`;
   return [task.type, task.id].filter(Boolean).join(' ');
 }
 

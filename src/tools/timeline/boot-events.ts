@@ -11,7 +11,7 @@ import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { SAME_BOOT } from '../../pve/tasks/read-crashes.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 
 const BOOT_GRADES: Readonly<Record<Boot['after'], Grade>> = { clean: 'info', abrupt: 'error', unknown: 'warning' };
 
@@ -93,7 +93,7 @@ export function guestBootEvents(guests: readonly Guest[], readAt: number, tasks:
 
 /** @param time of the guest's start, going by its uptime */
 function cameLive({ vmid }: Guest, time: number, tasks: readonly Task[]): boolean {
-  const start = tasks.find((task) => does(task, 'start') && taskVmid(task) === vmid && hasSucceeded(task));
+  const start = tasks.find((task) => isTaskType(task, 'start') && taskVmid(task) === vmid && hasSucceeded(task));
   if (start === undefined || Math.abs(time - (start.end ?? time)) > SAME_BOOT) return false;
   return migrationBehind(start, tasks)?.type === 'qmigrate';
 }

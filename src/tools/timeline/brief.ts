@@ -3,7 +3,7 @@
 import { shortenedTo } from '../../answer/render.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { REPORT_SECONDS } from '../../logs/fold-lines.ts';
-import { AT_ONCE, inTurns } from '../../logs/incidents.ts';
+import { interleave, SAME_INCIDENT_S } from '../../logs/incidents.ts';
 import { foldNodes } from '../../models/incidents/echoes.ts';
 import { type Incident, incidentByEvent } from '../../models/incidents/incidents.ts';
 import { isStriking, type TimelineEvent } from '../../models/incidents/timeline.ts';
@@ -77,9 +77,9 @@ function otherErrorsOf(incidents: readonly Incident[]): readonly TimelineEvent[]
   const errors = unexplained.map(({ events }) =>
     events.filter(({ grade }) => grade === 'error').map((event) => ({ event, events })),
   );
-  for (const { event, events } of inTurns(errors)) {
+  for (const { event, events } of interleave(errors)) {
     if (rows.length >= MAX_ROWS) break;
-    const near = rows.filter((row) => Math.abs(row.time - event.time) <= AT_ONCE || events.includes(row));
+    const near = rows.filter((row) => Math.abs(row.time - event.time) <= SAME_INCIDENT_S || events.includes(row));
     if (!near.some((row) => standsFor(row, event))) rows.push(event);
   }
   return rows.slice(incidents.length);
@@ -101,19 +101,19 @@ function rowOrder(events: readonly TimelineEvent[], incidents: readonly Incident
   // If not all fit, the sources take turns, so that a noisy one can't push out the others.
   const byRank = newestFirst.toSorted((a, b) => a.rank - b.rank);
   const bySource = [...groupBy(byRank, ({ lead }) => lead.source).values()];
-  const firsts = [...leading, ...newestFirst.slice(0, ALWAYS), ...boots, ...inTurns(bySource)];
+  const firsts = [...leading, ...newestFirst.slice(0, ALWAYS), ...boots, ...interleave(bySource)];
 
   const infos = events.filter(({ grade }) => grade === 'info').reverse();
   const incidentOf = incidentByEvent(infos, incidents);
-  const context = inTurns([...leading, ...boots].map((incident) => infos.filter((info) => incidentOf.get(info) === incident)));
+  const context = interleave([...leading, ...boots].map((incident) => infos.filter((info) => incidentOf.get(info) === incident)));
   const unusual = infos.filter(({ place }) => place !== undefined).sort((a, b) => (a.place ?? 0) - (b.place ?? 0));
   const others = infos.filter(({ place }) => place === undefined);
   const updates = infos.filter(({ source }) => source === 'update');
   const order = new Set([
     ...firsts.map(firstEventOf),
     ...otherErrorsOf(incidents),
-    ...inTurns([...incidents.map(otherEventsOf), unusual.filter(isStriking), context, updates]),
-    ...inTurns([unusual, others]).filter(({ isRoutine }) => !isRoutine),
+    ...interleave([...incidents.map(otherEventsOf), unusual.filter(isStriking), context, updates]),
+    ...interleave([unusual, others]).filter(({ isRoutine }) => !isRoutine),
     ...infos,
   ]);
   return [...order];

@@ -1,4 +1,4 @@
-import { AT_ONCE, CEPH_CRASH } from '../../logs/incidents.ts';
+import { CEPH_CRASH, SAME_INCIDENT_S } from '../../logs/incidents.ts';
 import type { Incident } from '../../models/incidents/incidents.ts';
 
 /** The crash of the Ceph daemon whose line leads an incident. */
@@ -8,7 +8,7 @@ export function crashIn({ lead, events }: Incident): { readonly time: number; re
   const crash = ofNode.find(({ lines }) => lines?.program === program && CEPH_CRASH.test(lines?.example ?? ''));
   if (crash === undefined) return undefined;
   // Only systemd says which of the node's daemons it was.
-  const near = ofNode.filter(({ time }) => Math.abs(time - crash.time) <= AT_ONCE);
+  const near = ofNode.filter(({ time }) => Math.abs(time - crash.time) <= SAME_INCIDENT_S);
   const units = near.flatMap(({ lines }) => /^(\S+)\.service:/.exec(lines?.example ?? '')?.[1] ?? []);
   const [unit = program, ...others] = new Set(units.filter((name) => name.startsWith(`${program}@`)));
   return { time: crash.time, title: `Service ${others.length === 0 ? unit : program} crashed on ${crash.node}` };

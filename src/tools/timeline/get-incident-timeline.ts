@@ -3,7 +3,7 @@ import { shortList } from '../../answer/units.ts';
 import { without } from '../../answer/weigh-gaps.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
-import { isStanding } from '../../api/standing.ts';
+import { isExpectedGap } from '../../api/standing.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { chronicText } from '../../logs/digest-lines.ts';
 import { tasksOfEvents } from '../../models/backups/history/read-guest-events.ts';
@@ -20,7 +20,7 @@ import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { lateStartText } from '../../pve/logs/read-digest.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { ownWord } from '../../util/words/own-command.ts';
-import { see, type Words } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { grep, node, service, since, until, vmid } from '../common/params.ts';
 import { linesAroundStep, searchStep } from '../common/search-steps.ts';
@@ -88,7 +88,7 @@ export const getIncidentTimeline = defineTool({
     const restarts = restartsIn(data.tasks ?? []);
     const ofEnds = commonToEnds(all, data.tasks ?? []);
     const ofOtherProblems = otherProblems && [
-      see('get_incident_timeline', `node=${otherProblems.node} ${periodText(args)} shows the node's other lines.`),
+      suggestCall('get_incident_timeline', `node=${otherProblems.node} ${periodText(args)} shows the node's other lines.`),
     ];
     const ranked = incidentsIn(all);
     const leading = leadingIncidents(ranked, guest?.vmid);
@@ -147,7 +147,7 @@ export const getIncidentTimeline = defineTool({
 function saidOf({ hidden, why }: Gaps, hasJournal: boolean): Gaps {
   return {
     ...NO_GAPS,
-    hidden: hasJournal ? [] : hidden.filter((needs) => isStanding({ needs })),
+    hidden: hasJournal ? [] : hidden.filter((needs) => isExpectedGap({ needs })),
     why,
   };
 }
@@ -213,7 +213,7 @@ function leadStep(lead: TimelineEvent | undefined, { digests }: TimelineSources,
 
 function taskStep(first: Incident | undefined): readonly Words[] {
   const upid = first?.events.find((event) => event.upid !== undefined)?.upid;
-  return upid === undefined ? [] : [see('get_task', `upid=${upid} shows that task's log.`)];
+  return upid === undefined ? [] : [suggestCall('get_task', `upid=${upid} shows that task's log.`)];
 }
 
 /** Only for a line that has a row. */
@@ -225,7 +225,7 @@ function wholeLinesStep(shown: readonly TimelineEvent[], { digests }: TimelineSo
 function peakStep({ metrics, tasks = [] }: TimelineSources, query: TimelineQuery): readonly Words[] {
   const peak = peakToCompare(metrics, query, tasks);
   if (peak === undefined) return [];
-  return [see('get_metrics', `node=${peak.node} ${timeArguments(peak.period)} names the guests that were busy then.`)];
+  return [suggestCall('get_metrics', `node=${peak.node} ${timeArguments(peak.period)} names the guests that were busy then.`)];
 }
 
 function periodText({ since = DEFAULT_SPAN, until }: Partial<Record<'since' | 'until', string | undefined>>): string {
@@ -247,8 +247,8 @@ function notesOf(data: TimelineSources, query: TimelineQuery): readonly string[]
 }
 
 function journalNotes({ digests }: TimelineSources): readonly string[] {
-  const chronic = chronicText(chronicLines(digests.flatMap((digest) => (digest.hasOrdinaryDays ? digest.chronic : []))));
-  const uncompared = digests.filter(({ news, hasOrdinaryDays }) => news.length > 0 && !hasOrdinaryDays).map(({ node }) => node);
+  const chronic = chronicText(chronicLines(digests.flatMap((digest) => (digest.hasBaseline ? digest.chronic : []))));
+  const uncompared = digests.filter(({ news, hasBaseline }) => news.length > 0 && !hasBaseline).map(({ node }) => node);
   return [
     ...(uncompared.length === 0
       ? []

@@ -4,13 +4,13 @@ import { eachGuest } from '../../api/fan-out.ts';
 import { attemptReading, capGaps, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
 import { gradeOfDeath } from '../../health/guests/guest-intent.ts';
 import { endedUnasked } from '../../models/guests/last-change.ts';
-import { readLastStarts, standingStart } from '../../models/guests/read-last-starts.ts';
+import { findUnfulfilledStart, readLastStarts } from '../../models/guests/read-last-starts.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { hasSucceeded, readTasks, type Task, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { unique } from '../../util/collections/unique.ts';
 import type { Period } from '../../util/time/period.ts';
 import { type LastActivity, readLastActivity } from './read-last-activity.ts';
@@ -112,7 +112,9 @@ async function readLastDeaths(
   );
   const why = `without the journal, only ${MAX_HISTORIES} of ${stopped.length} stopped guests were checked for a crash`;
   return withGaps(
-    ends.filter((end) => starts.data.some(({ guest, task }) => guest === end.guest && does(task, 'start') && hasSucceeded(task))),
+    ends.filter((end) =>
+      starts.data.some(({ guest, task }) => guest === end.guest && isTaskType(task, 'start') && hasSucceeded(task)),
+    ),
     deniedAsHidden(histories.gaps, 'metrics'),
     starts,
     capGaps(stopped.length > MAX_HISTORIES, 'the other stopped guests', why),
@@ -121,11 +123,11 @@ async function readLastDeaths(
 
 function wasShutDown(guest: Guest, tasks: readonly Task[], now: number): boolean {
   const own = tasks.filter((task) => taskVmid(task) === guest.vmid);
-  return own.some((task) => does(task, 'stop', 'shutdown')) && standingStart(guest, own, now) === undefined;
+  return own.some((task) => isTaskType(task, 'stop', 'shutdown')) && findUnfulfilledStart(guest, own, now) === undefined;
 }
 
 /** A backup starts a stopped VM, without a task, for as long as it reads its disks. */
 function ranOnlyForBackup({ node, vmid }: Guest, last: LastActivity, tasks: readonly Task[]): boolean {
-  const backups = tasks.filter((task) => does(task, 'backup') && task.node === node && (taskVmid(task) ?? vmid) === vmid);
+  const backups = tasks.filter((task) => isTaskType(task, 'backup') && task.node === node && (taskVmid(task) ?? vmid) === vmid);
   return backups.some(({ start = 0, end = last.from }) => start <= last.first.to && last.from <= end);
 }

@@ -11,16 +11,16 @@ import {
   type Reading,
   withGaps,
 } from '../../api/reading.ts';
-import type { Judged } from '../../findings/check.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { byRisk, FULLY_CHECKED } from '../../health/engine/budget.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
-import { silenceOf } from '../../health/guests/signs-of-life.ts';
+import { balloonSilenceOf } from '../../health/guests/signs-of-life.ts';
 import { examine } from '../../health/run/examine.ts';
 import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
 import { withLiveGuests } from '../../models/guests/live-guests.ts';
 import { needsOfGuest } from '../../models/needs/needs.ts';
-import { type Call, impatient } from '../../pve/api/call.ts';
+import { type Call, failingFast } from '../../pve/api/call.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
@@ -39,7 +39,7 @@ const TRAFFIC = ['diskread', 'diskwrite', 'netout'];
 
 export interface Hang {
   readonly guest: Guest;
-  readonly found: Judged;
+  readonly found: RankedFinding;
   /** Its last sign of life. Undefined if none was found. */
   readonly since: number | undefined;
   readonly storages: readonly string[];
@@ -56,7 +56,7 @@ export async function readHangs(
   guests: readonly Guest[],
   from: number,
 ): Promise<Reading<readonly Hang[]>> {
-  const call = impatient(wholeCall);
+  const call = failingFast(wholeCall);
   const vms = guests.filter((guest) => guest.type === 'qemu' && isActive(guest)).sort(byRisk);
   const statuses = await readStatuses(call, vms.slice(0, FULLY_CHECKED));
   const live = withLiveGuests(inventory, statuses.data);
@@ -98,7 +98,7 @@ async function readStatuses(call: Call, vms: readonly Guest[]): Promise<Statuses
 
 /** Only decides which VMs are worth the checks' requests. */
 function seemsToHang(guest: Guest, clockAhead: number): boolean {
-  return HALTED.has(guest.status) || guest.vitals?.isMonitorSilent === true || silenceOf(guest, clockAhead) !== undefined;
+  return HALTED.has(guest.status) || guest.vitals?.isMonitorSilent === true || balloonSilenceOf(guest, clockAhead) !== undefined;
 }
 
 async function readHang(call: Call, inventory: Inventory, guest: Guest, from: number): Promise<Reading<Hang | undefined>> {
@@ -115,7 +115,7 @@ async function readHang(call: Call, inventory: Inventory, guest: Guest, from: nu
 
 /** The balloon driver's last report or, if QEMU has none, the end of the last traffic in the VM's history. */
 async function readLastSignOfLife(call: Call, guest: Guest, from: number, inventory: Inventory): Promise<number | undefined> {
-  if (silenceOf(guest, inventory.clockAhead) !== undefined) return guest.vitals?.reportedAt;
+  if (balloonSilenceOf(guest, inventory.clockAhead) !== undefined) return guest.vitals?.reportedAt;
   const period = { from, to: inventory.readAt };
   return (await readLastActivity(call, guest, period, (values) => TRAFFIC.some((name) => (values.get(name) ?? 0) > 0)))?.to;
 }

@@ -11,7 +11,7 @@ import { type NodeDigest, readDigests } from '../../pve/logs/read-digest.ts';
 import { migrationBehind, nodeAt, takeoversIn } from '../../pve/tasks/guest-moves.ts';
 import { canBeOfHa, readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { readClusterTasks, readTasks, type Task, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { unique } from '../../util/collections/unique.ts';
 import type { Period } from '../../util/time/period.ts';
 import type { TaskOrigins } from './task-events.ts';
@@ -112,9 +112,9 @@ export async function readTaskOrigins(
 ): Promise<Reading<TaskOrigins>> {
   const ofRoot = tasks.filter(canBeOfHa);
   // A migration is listed on the node that the guest left.
-  const mayHaveArrived = node !== undefined && inventory.nodes.length > 1 && ofRoot.some((task) => does(task, 'start'));
+  const mayHaveArrived = node !== undefined && inventory.nodes.length > 1 && ofRoot.some((task) => isTaskType(task, 'start'));
   const latest = mayHaveArrived ? await attempt({}, () => readClusterTasks(call)) : NOT_ASKED;
-  const migrations = [...tasks, ...(latest.data ?? [])].filter((task) => does(task, 'migrate'));
+  const migrations = [...tasks, ...(latest.data ?? [])].filter((task) => isTaskType(task, 'migrate'));
   const managed = new Set<number | undefined>(
     inventory.guests.filter(({ haState }) => isManaged(haState)).map(({ vmid }) => vmid),
   );

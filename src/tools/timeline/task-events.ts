@@ -9,7 +9,7 @@ import { isFailing } from '../../pve/ha/replication-status.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { FAILURES, MAX_STATUS_CHARS, type Task, type TaskState, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { streakOf } from '../../pve/tasks/streaks.ts';
-import { actionName, does } from '../../pve/tasks/task-types.ts';
+import { actionName, isTaskType } from '../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
 import { type Repeats, repeatsIn, timesText } from '../tasks/repeats.ts';
@@ -41,7 +41,7 @@ export function taskEvents(
   tasks: readonly Task[],
   span: Period,
   causes: ReadonlyMap<string, string> = new Map(),
-  { byHa, migrations }: TaskOrigins = { byHa: new Map(), migrations: tasks.filter((task) => does(task, 'migrate')) },
+  { byHa, migrations }: TaskOrigins = { byHa: new Map(), migrations: tasks.filter((task) => isTaskType(task, 'migrate')) },
 ): readonly TimelineEvent[] {
   return foldRepeats(foldRoutine(tasks, span.to - span.from)).flatMap(
     ({ last, count, since, recovery, isRoutine, repeats }): TimelineEvent[] => {
@@ -83,7 +83,7 @@ export function taskEvents(
 function ranThroughout(task: Task, { from, to }: Period): boolean {
   const { start = from, end = start, state } = task;
   // A task that died with its node gets the time of the next boot as its end.
-  if (does(task, 'console') || state === 'unknown') return false;
+  if (isTaskType(task, 'console') || state === 'unknown') return false;
   return start < from && (state === 'running' || end > to);
 }
 

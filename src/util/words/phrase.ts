@@ -66,12 +66,12 @@ export async function keepGranted(words: Words, isHeld: (grant: Grant) => Promis
 }
 
 /** Advice that starts with the tool to call: `see('list_nodes', 'shows the names.')`. */
-export function see(tool: string, rest: string): Phrase {
+export function suggestCall(tool: string, rest: string): Phrase {
   return onlyWith(tool, `${tool} ${rest}`);
 }
 
 /** Whether some of the words are advice about this tool. */
-export function names(words: Words | undefined, tool: string): boolean {
+export function mentionsTool(words: Words | undefined, tool: string): boolean {
   return words instanceof Phrase && words.parts.some(({ tools }) => tools?.includes(tool));
 }
 

@@ -35,7 +35,7 @@ async function evidenceFor({ session, demo }: Harness): Promise<readonly string[
   const call = createCall(session);
   const boots = CRASHED_DAYS_AGO.map((days) => demo.now() / 1000 - days * DAY + 20);
   const scope = { base: await readHealthBase(call), node: 'pve1', deep: false, advice: { fullScan: '', everyFirewall: '' } };
-  const crashes = { data: new Map([['pve1', boots]]), omissions: [] };
+  const crashes = { data: new Map([['pve1', boots]]), factGaps: [] };
   const { facts } = await readHealthFacts(call, new Set(['crashCauses']), scope, { crashes });
   const check = nodeChecks.find(({ id }) => id === 'PVE-N17');
   return check?.judge(facts, checkContext(demo.now(), {}))?.map(({ evidence }) => String(evidence)) ?? [];

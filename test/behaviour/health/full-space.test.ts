@@ -1,7 +1,7 @@
 /** A place that runs out of space takes one row, however many checks see it. */
 import { expect, test } from 'vitest';
 import { linksAmong } from '../../../src/findings/causes.ts';
-import type { Found } from '../../../src/findings/check.ts';
+import type { CheckFinding } from '../../../src/findings/check.ts';
 import { type Finding, type FindingTarget, onPart, onStorage } from '../../../src/findings/finding.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { parseZfsPools } from '../../../src/pve/nodes/read-zfs.ts';
@@ -11,7 +11,7 @@ import { definition, GIB, type GivenFacts, job, NOW, node, storage, task } from 
 
 /** Whether the only finding of a check would share its row with a finding of `cause` about `on`. */
 function folds(id: string, given: GivenFacts, cause: string, on: FindingTarget): boolean {
-  const found = (checkId: string, finding: Finding): Found[] =>
+  const found = (checkId: string, finding: Finding): CheckFinding[] =>
     healthChecks.filter((check) => check.id === checkId).map((check) => ({ check, finding, severity: 'critical' }));
   const own = findingsOf(id, given).flatMap((finding) => found(`PVE-${id}`, finding));
   expect(own).toHaveLength(1);

@@ -96,5 +96,5 @@ test.each([
     },
   );
   expect(sent('/ceph/')).toHaveLength(requests);
-  expect(facts.ceph).toEqual({ data: 'absent', omissions: [] });
+  expect(facts.ceph).toEqual({ data: 'absent', factGaps: [] });
 });

@@ -15,7 +15,7 @@ async function openMornings() {
   let day = 0;
   async function morning() {
     lab.skip(660);
-    const { runtime } = lab.start({ role: 'auditor', isUnhurried: true });
+    const { runtime } = lab.start({ role: 'auditor', isForReport: true });
     const data = await lab.run(readForReport(runtime, false, { budgetMs: 300_000 }));
     await lab.run(runtime.close());
     day += 1;

@@ -4,7 +4,7 @@ import { openWorkers } from '../../support/node-workers.ts';
 
 test('a second look rereads everything but the logs of finished tasks', async () => {
   const lab = await openWorkers({ nodes: 2, guests: 12 });
-  const { runtime } = lab.start({ role: 'auditor', isUnhurried: true });
+  const { runtime } = lab.start({ role: 'auditor', isForReport: true });
   async function look() {
     await lab.run(readForReport(runtime, false, { budgetMs: 300_000 }));
     return new Set(lab.sent.splice(0).map(({ path }) => decodeURIComponent(path)));

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { parseInventory } from '../../../src/pve/inventory/read-inventory.ts';
 import { readGuestTasks } from '../../../src/pve/tasks/read-guest-tasks.ts';
 import { readLastDayTasks } from '../../../src/pve/tasks/read-last-day-tasks.ts';
-import { parseTasks, readTasks, runsSince, type TaskQuery } from '../../../src/pve/tasks/read-tasks.ts';
+import { hadStartedBy, parseTasks, readTasks, type TaskQuery } from '../../../src/pve/tasks/read-tasks.ts';
 import { listRecentTasks } from '../../../src/tools/tasks/list-recent-tasks.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';
 import { FIRST_PAGE, stubCall } from '../../support/stub-call.ts';
@@ -98,7 +98,7 @@ test.each([
 
 test('a running task has run too long from the threshold on, unless it is a console', () => {
   const rows = [row('vzdump', 101, DAY), row('vzdump', 101, DAY - 1), row('vncproxy', 101, DAY)];
-  expect(parseTasks(rows).filter((task) => runsSince(task, now - DAY))).toMatchObject([{ type: 'vzdump', start: now - DAY }]);
+  expect(parseTasks(rows).filter((task) => hadStartedBy(task, now - DAY))).toMatchObject([{ type: 'vzdump', start: now - DAY }]);
 });
 
 test.each([

@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { createCallContext } from '../../../src/api/call.ts';
 import { withGaps } from '../../../src/api/reading.ts';
-import type { Judged } from '../../../src/findings/check.ts';
+import type { RankedFinding } from '../../../src/findings/check.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { readHealthBase } from '../../../src/health/engine/read-facts.ts';
 import { examine } from '../../../src/health/run/examine.ts';
@@ -25,18 +25,19 @@ const CLUSTERS = {
   "the office's administrator": () => openOffice('admin'),
 };
 
-const keyOf = ({ check, severity, finding }: Judged): string => `${check.id} ${severity} ${finding.on.name}: ${finding.evidence}`;
+const keyOf = ({ check, severity, finding }: RankedFinding): string =>
+  `${check.id} ${severity} ${finding.on.name}: ${finding.evidence}`;
 
 /** What the whole health check finds about the subject, with the checks that ran for it. One that spared hard disks may find less. */
-function expectedOf(examination: SubjectExamination, all: readonly Judged[]): readonly string[] {
+function expectedOf(examination: SubjectExamination, all: readonly RankedFinding[]): readonly string[] {
   const { subject, dependencies, run, unchecked, findings } = examination;
   const spared = unchecked.filter(({ skipped }) => skipped === 'spared').map(({ check }) => check.id);
-  const isShown = (found: Judged): boolean => findings.some((own) => keyOf(own) === keyOf(found));
+  const isShown = (found: RankedFinding): boolean => findings.some((own) => keyOf(own) === keyOf(found));
   const ran = all.filter(
     (found) => run.some(({ id }) => id === found.check.id) && (!spared.includes(found.check.id) || isShown(found)),
   );
   // A container's live status, which only get_guest reads, can show that pvestatd's figure of its CPU use is stale.
-  const isStale = ({ check }: Judged): boolean => check.id === 'PVE-G05' && subject.guest?.cpu === undefined;
+  const isStale = ({ check }: RankedFinding): boolean => check.id === 'PVE-G05' && subject.guest?.cpu === undefined;
   return ran.filter((found) => concerns(found, subject, dependencies) && !isStale(found)).map(keyOf);
 }
 
@@ -53,7 +54,7 @@ const Rows = z.array(z.object({ severity: z.string(), id: z.string(), evidence: 
 const Tasks = z.array(z.object({ upid: z.string() }));
 
 /** The rows of an answer that the whole health check doesn't have, with that grade and that evidence. */
-function unknownTo(all: readonly Judged[], shown: unknown) {
+function unknownTo(all: readonly RankedFinding[], shown: unknown) {
   const known = findingRows(all, { subject: { needs: { node: '', storages: [] } } }) ?? [];
   const isKnown = (row: z.infer<typeof Rows>[number]): boolean =>
     known.some(({ id, severity, evidence }) => id === row.id && severity === row.severity && evidence === row.evidence) ||

@@ -1,7 +1,7 @@
 /** Each ordinary or deliberate set-up stands beside the accident that looks like it, and each trouble takes one row. */
 import { describe, expect, test } from 'vitest';
 import { linksAmong, problemsIn } from '../../../src/findings/causes.ts';
-import { checkContext, type Found } from '../../../src/findings/check.ts';
+import { type CheckFinding, checkContext } from '../../../src/findings/check.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import type { FactData } from '../../../src/health/all-facts.ts';
 import type { FirewallRule } from '../../../src/pve/firewall/read-rules.ts';
@@ -28,7 +28,7 @@ import {
 } from '../../support/health-facts.ts';
 
 /** @param ids without `PVE-`, separated by spaces */
-function findingsOf(ids: string, given: GivenFacts): readonly Found[] {
+function findingsOf(ids: string, given: GivenFacts): readonly CheckFinding[] {
   return healthChecks
     .filter(({ id }) => ids.split(' ').includes(id.replace('PVE-', '')))
     .flatMap((check) => {

@@ -66,6 +66,6 @@ test("a container's date comes from its history, which is read only if it is nea
 
 test('only five histories are read, and one that fails puts no finding in doubt', async () => {
   const many = [91, 92, 93, 94, 95, 96].map((used) => container(used + 100, used));
-  const { asked, omissions } = await readOutlooks(many, new ApiError('not-found', 'no history'));
-  expect([asked, omissions]).toEqual([[196, 195, 194, 193, 192], []]);
+  const { asked, factGaps } = await readOutlooks(many, new ApiError('not-found', 'no history'));
+  expect([asked, factGaps]).toEqual([[196, 195, 194, 193, 192], []]);
 });

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { entryOf } from '../../../src/health/all-facts.ts';
-import { NO_READINGS } from '../../../src/health/engine/readings.ts';
+import { NO_PASS_EVIDENCE } from '../../../src/health/engine/readings.ts';
 import { changesAfter } from '../../support/changes-after.ts';
 import type { GivenFacts } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
@@ -40,7 +40,7 @@ function emptied(fact: unknown): unknown {
 }
 
 test('every fact that a check needs has its readings', () => {
-  expect(healthChecks.flatMap(({ needs }) => needs).filter((fact) => entryOf(fact).readings === NO_READINGS)).toEqual([]);
+  expect(healthChecks.flatMap(({ needs }) => needs).filter((fact) => entryOf(fact).readings === NO_PASS_EVIDENCE)).toEqual([]);
 });
 
 describe.each(healthChecks)('$id', (check) => {

@@ -7,7 +7,7 @@ import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { Backup } from '../../../pve/storage/read-backups.ts';
 import { hasSucceeded, taskVmid, timeOfTask } from '../../../pve/tasks/read-tasks.ts';
 import { unique } from '../../../util/collections/unique.ts';
-import { type BackupHistory, type BackupRun, isUnknown } from './history.ts';
+import { type BackupHistory, type BackupRun, lacksWholeLog } from './history.ts';
 
 /** `untraced`: no visible run made it. It may have been synced, or be older than the task list. */
 export type Completion = 'whole' | 'running' | 'failed' | 'unconfirmed' | 'untraced';
@@ -77,7 +77,7 @@ function withoutOutcome(run: BackupRun, guest: Guest | undefined): Completion {
   const { task } = run;
   const isOwn = task.id !== undefined || task.node === guest?.node;
   // A node that crashes loses the end of the log.
-  const isLogComplete = !isUnknown(run) && task.state !== 'unknown';
+  const isLogComplete = !lacksWholeLog(run) && task.state !== 'unknown';
   if (isLogComplete && task.id === undefined) return 'untraced';
   if (hasSucceeded(task)) return isOwn ? 'whole' : 'untraced';
   const isWriting = task.id !== undefined || (isOwn && guest?.lock === 'backup');

@@ -1,13 +1,13 @@
 /** Whether a backup that was made can still exist. */
 
 import { vmidOf } from '../../../api/lenient.ts';
-import { ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
-import { does } from '../../../pve/tasks/task-types.ts';
+import { type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import type { GuestRun, HistorySources } from './history.ts';
 
 /** The id of a deletion or a prune is `101@nas`, or just the storage. */
 export function deletedFrom(task: Task): { readonly vmid: number | undefined; readonly storage: string } | undefined {
-  if (!does(task, 'delete-volume', 'prune')) return undefined;
+  if (!isTaskType(task, 'delete-volume', 'prune')) return undefined;
   const [, vmid, storage = ''] = /^(?:(\d+)@)?(.*)/.exec(task.id ?? '') ?? [];
   return { vmid: vmidOf(vmid), storage };
 }
@@ -34,7 +34,7 @@ export function withFates(runs: readonly GuestRun[], removals: readonly Task[], 
 
 export function mayHaveRemoved(task: Task, run: GuestRun, sources: HistorySources): boolean {
   const { storage, vmid = run.vmid } = deletedFrom(task) ?? {};
-  if (storage === undefined || vmid !== run.vmid || !ranSince(task, run.time)) return false;
+  if (storage === undefined || vmid !== run.vmid || !wasActiveAfter(task, run.time)) return false;
   // The storage may have had another name then.
   const isGone = sources.definitions.every((definition) => definition.storage !== storage);
   return isAt(run, isGone ? run.storage : storage, task.node, sources);
@@ -54,13 +54,15 @@ function fateOf(
   { records }: HistorySources,
 ): Pick<GuestRun, 'fate' | 'deletion'> {
   const volumeOf = ({ upid }: Task): string | undefined => records.get(upid)?.volume;
-  const deletions = removals.filter((task) => does(task, 'delete-volume'));
+  const deletions = removals.filter((task) => isTaskType(task, 'delete-volume'));
   const deletion = deletions.find((task) => isVolumeOf(run, volumeOf(task)));
   if (deletion !== undefined) return { fate: 'deleted', deletion };
   const prunes = later.map(({ part }) => part?.pruned ?? []);
   if (later.some(({ fate }) => fate === 'kept')) return { fate: 'kept' };
   if (prunes.includes('all') || prunes.flat().some((volume) => isVolumeOf(run, volume))) return { fate: 'pruned' };
-  const isPrunedByHand = later.some(({ time }) => removals.some((task) => does(task, 'prune') && ranSince(task, time)));
+  const isPrunedByHand = later.some(({ time }) =>
+    removals.some((task) => isTaskType(task, 'prune') && wasActiveAfter(task, time)),
+  );
   if (prunes.includes('unnamed') || isPrunedByHand) return { fate: 'unsure' };
   const others = deletions.filter(({ state }) => state !== 'failed').map(volumeOf);
   const unexplained = others.filter((volume) => !later.some((one) => isVolumeOf(one, volume)));

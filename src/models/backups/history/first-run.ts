@@ -4,13 +4,13 @@ import { commaList } from '../../../api/lenient.ts';
 import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
-import { hasSucceeded, ranSince } from '../../../pve/tasks/read-tasks.ts';
-import { does } from '../../../pve/tasks/task-types.ts';
+import { hasSucceeded, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import { derive, derivedBy } from '../../../util/collections/derive.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { allowedAge } from '../../../util/time/schedule.ts';
 import { wasDue } from './due-jobs.ts';
-import { type BackupHistory, type BackupRun, isUnknown } from './history.ts';
+import { type BackupHistory, type BackupRun, lacksWholeLog } from './history.ts';
 
 /** Whether the job's last run was on time, and didn't select the guest. */
 export function awaitsFirstRun(history: BackupHistory, job: BackupJob, guest: Guest): boolean {
@@ -39,7 +39,8 @@ function wasOutsidePool(guest: Guest, last: BackupRun, runs: readonly BackupRun[
     hasReachedAllGuests(run) && !history.byGuest.get(guest.vmid)?.some(({ task }) => task === run.task);
   if (!lacksGuest(last)) return false;
   const { start = 0 } = last.task;
-  if (history.tasksByGuest.get(guest.vmid)?.some((task) => does(task, 'migrate') && ranSince(task, start))) return false;
+  if (history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'migrate') && wasActiveAfter(task, start)))
+    return false;
   if (history.now - (guest.uptime ?? 0) <= start) return true;
   // HA moves a guest without a task, so one that has started since may have been on any node.
   const areAllListed = [...history.listedSince.values()].every((since) => since <= start);
@@ -49,12 +50,12 @@ function wasOutsidePool(guest: Guest, last: BackupRun, runs: readonly BackupRun[
 /** The job's finished runs that are on time, newest first. One without a known command counts if the job was due then. */
 const listRecentRuns = derivedBy(({ runs, now }: BackupHistory, job: BackupJob): readonly BackupRun[] => {
   const since = now - allowedAge(job);
-  const recent = runs.filter(({ task }) => task.state !== 'running' && ranSince(task, since));
+  const recent = runs.filter(({ task }) => task.state !== 'running' && wasActiveAfter(task, since));
   const possible = recent.filter(({ jobs }) => jobs.some(({ id }) => id === job.id));
   return possible.filter(({ task, log }) => log?.command !== undefined || wasDue(job, task) !== false);
 });
 
 /** A run that failed only on some of its guests ends with `job errors`. */
 function hasReachedAllGuests(run: BackupRun): boolean {
-  return !isUnknown(run) && (hasSucceeded(run.task) || run.task.status === 'job errors');
+  return !lacksWholeLog(run) && (hasSucceeded(run.task) || run.task.status === 'job errors');
 }

@@ -5,7 +5,7 @@ import type { TaskRecord } from '../../../pve/backups/read-backup-log.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { StorageDefinition } from '../../../pve/storage/read-storage.ts';
-import { ranSince, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
+import { type Task, taskVmid, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import type { SurvivedError } from '../../../pve/tasks/survived-errors.ts';
 import { unique } from '../../../util/collections/unique.ts';
 import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
@@ -85,7 +85,7 @@ export function mayHaveSaved(task: Task, { vmid, node, uptime = 0 }: Guest, now:
 
 /** Each node's last run, if that ended in the past eight days. */
 export function latestRuns({ byNode, now }: BackupHistory): readonly BackupRun[] {
-  const isRecent = ({ task }: BackupRun): boolean => task.state !== 'running' && ranSince(task, now - UNKNOWN_SCHEDULE);
+  const isRecent = ({ task }: BackupRun): boolean => task.state !== 'running' && wasActiveAfter(task, now - UNKNOWN_SCHEDULE);
   return [...byNode.values()].flatMap((runs) => runs.find(isRecent) ?? []);
 }
 
@@ -94,12 +94,12 @@ export function runsOn({ byNode }: BackupHistory, node: string): readonly Backup
 }
 
 /** Whether a run's log is unread, cut short, gone or not understood. */
-export function isUnknown({ log }: BackupRun): boolean {
+export function lacksWholeLog({ log }: BackupRun): boolean {
   return log === undefined || !log.isWhole || log.length === 0 || !log.isUnderstood;
 }
 
 export function recentRunsOf({ byGuest, now }: BackupHistory, vmid: number): readonly GuestRun[] {
-  return byGuest.get(vmid)?.filter(({ task }) => ranSince(task, now - UNKNOWN_SCHEDULE)) ?? [];
+  return byGuest.get(vmid)?.filter(({ task }) => wasActiveAfter(task, now - UNKNOWN_SCHEDULE)) ?? [];
 }
 
 /** Leaves out the runs of the earlier guests with its VMID. */
@@ -108,7 +108,7 @@ export function ownRunsOf(history: BackupHistory | undefined, { vmid, type }: Gu
 }
 
 /** The nodes on which a guest is, or has had a task. */
-export function homesOf({ tasksByGuest }: BackupHistory, vmid: number, today: string | undefined): readonly string[] {
+export function hostNodesOf({ tasksByGuest }: BackupHistory, vmid: number, today: string | undefined): readonly string[] {
   const former = tasksByGuest.get(vmid)?.map(({ node }) => node) ?? [];
   return unique(today === undefined ? former : [today, ...former]);
 }

@@ -1,39 +1,42 @@
 /** Tells apart the guests that have had one VMID. A restore from that VMID's own backup continues the guest in that backup. */
 
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
-import { hasSucceeded, ranSince, type Task, timeOfTask } from '../../../pve/tasks/read-tasks.ts';
-import { does } from '../../../pve/tasks/task-types.ts';
+import { hasSucceeded, type Task, timeOfTask, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import { archiveNamed } from './fates.ts';
 import type { BackupHistory } from './history.ts';
 
 /** A VMID's restores, whatever their result. */
 export function restoresOf({ tasksByGuest }: BackupHistory, vmid: number): readonly Task[] {
-  return tasksByGuest.get(vmid)?.filter((task) => does(task, 'restore')) ?? [];
+  return tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'restore')) ?? [];
 }
 
 /** When a task created the guest, or 0 if none is listed. A later restore can bring back an earlier guest, so that gives 0 too. */
 export function existsSince({ tasksByGuest }: BackupHistory, vmid: number): number {
-  const last = tasksByGuest.get(vmid)?.find((task) => does(task, 'restore') || (does(task, 'create') && hasSucceeded(task)));
-  return does(last, 'create') ? (last?.start ?? 0) : 0;
+  const last = tasksByGuest
+    .get(vmid)
+    ?.find((task) => isTaskType(task, 'restore') || (isTaskType(task, 'create') && hasSucceeded(task)));
+  return isTaskType(last, 'create') ? (last?.start ?? 0) : 0;
 }
 
 /** From when the backups under a VMID are those of the guest that a task removed. A clone has no task, but follows a removal. */
 export function existedSince({ tasksByGuest }: BackupHistory, vmid: number, removal: Task | undefined): number {
   const changes =
-    tasksByGuest.get(vmid)?.filter((task) => does(task, 'restore') || (does(task, 'create', 'destroy') && hasSucceeded(task))) ??
-    [];
+    tasksByGuest
+      .get(vmid)
+      ?.filter((task) => isTaskType(task, 'restore') || (isTaskType(task, 'create', 'destroy') && hasSucceeded(task))) ?? [];
   const last = changes[removal === undefined ? 0 : changes.indexOf(removal) + 1];
-  return does(last, 'restore') ? 0 : (last?.start ?? 0);
+  return isTaskType(last, 'restore') ? 0 : (last?.start ?? 0);
 }
 
 /** The tasks after which a VMID can be another guest's. A VM's creation is in its configuration, and a clone has no task. */
 function changesOfGuest({ tasksByGuest, records }: BackupHistory, vmid: number): readonly Task[] {
-  const all = tasksByGuest.get(vmid)?.filter((task) => does(task, 'destroy', 'restore', 'create')) ?? [];
+  const all = tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'destroy', 'restore', 'create')) ?? [];
   return all.filter((task, at) => {
     if (hasSucceeded(task)) return task.type !== 'qmcreate';
-    if (!does(task, 'restore')) return false;
+    if (!isTaskType(task, 'restore')) return false;
     // A restore that failed may have left the guest untouched, so it counts only where there was none.
-    const followsRemoval = does(all.slice(at).find(hasSucceeded), 'destroy');
+    const followsRemoval = isTaskType(all.slice(at).find(hasSucceeded), 'destroy');
     return records.get(task.upid)?.volume !== undefined && (task.state === 'running' || followsRemoval);
   });
 }
@@ -48,7 +51,7 @@ export function loggedCreationOf(history: BackupHistory, guest: Guest, times: re
   const creationAt = (time: number): number => {
     const change = changes.find(({ start = 0 }) => start < time);
     if (change?.start === undefined) return 0;
-    const continued = does(change, 'restore') ? restoredTime(history, change, guest, times) : undefined;
+    const continued = isTaskType(change, 'restore') ? restoredTime(history, change, guest, times) : undefined;
     return continued === undefined ? change.start : creationAt(Math.min(continued, change.start));
   };
   const created = creationAt(Number.POSITIVE_INFINITY);
@@ -68,7 +71,7 @@ function restoredTime(
   const source = archiveNamed(history.records.get(upid)?.volume, utcOffset);
   if (source !== undefined && source.vmid !== guest.vmid) return undefined;
   const wasMadeHere = history.runs.some(
-    ({ task }) => source && timeOfTask(task).from <= source.time && ranSince(task, source.time),
+    ({ task }) => source && timeOfTask(task).from <= source.time && wasActiveAfter(task, source.time),
   );
   if (wasMadeHere) return source?.time;
   // The archive is unknown, or may be another cluster's, so the name in the VMID's last backup decides.

@@ -1,7 +1,7 @@
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
-import { ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
-import { isBackupJob } from '../../../pve/tasks/task-types.ts';
+import { type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
+import { isMultiGuestBackup } from '../../../pve/tasks/task-types.ts';
 import { unique } from '../../../util/collections/unique.ts';
 import { isOtherJobsRun, wasDue } from './due-jobs.ts';
 import type { BackupHistory, BackupRun } from './history.ts';
@@ -42,11 +42,11 @@ export function tasksOf(runs: readonly BackupRun[]): readonly Task[] {
 }
 
 export function endedSince(time: number, tasks: readonly Task[]): readonly Task[] {
-  return tasks.filter((task) => ranSince(task, time));
+  return tasks.filter((task) => wasActiveAfter(task, time));
 }
 
 export function endedBefore(time: number, tasks: readonly Task[]): readonly Task[] {
-  return tasks.filter((task) => !ranSince(task, time));
+  return tasks.filter((task) => !wasActiveAfter(task, time));
 }
 
 export function isReadRunOf(job: BackupJob, { task, log, jobs }: BackupRun): boolean {
@@ -55,7 +55,7 @@ export function isReadRunOf(job: BackupJob, { task, log, jobs }: BackupRun): boo
 
 /** Returns the tasks that may be the job's, going by the task list and the schedules. */
 export function listPossibleRuns(job: BackupJob, runs: readonly BackupRun[]): readonly Task[] {
-  const fitting = runs.filter(({ task, jobs }) => isBackupJob(task) || jobs.some(({ id }) => id === job.id));
+  const fitting = runs.filter(({ task, jobs }) => isMultiGuestBackup(task) || jobs.some(({ id }) => id === job.id));
   return tasksOf(fitting.filter((run) => !isOtherJobsRun(run, job)));
 }
 

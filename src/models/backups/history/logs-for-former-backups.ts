@@ -5,7 +5,7 @@ import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { hasSucceeded, newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { isSameTimeOfDay, latestPerTimeOfDay, startedTogether } from '../../../pve/tasks/streaks.ts';
-import { does, isBackupJob } from '../../../pve/tasks/task-types.ts';
+import { isMultiGuestBackup, isTaskType } from '../../../pve/tasks/task-types.ts';
 import { derive } from '../../../util/collections/derive.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { unique } from '../../../util/collections/unique.ts';
@@ -14,7 +14,7 @@ import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
 import { MIN_AGE_WITHOUT_JOB } from '../former-schedule.ts';
 import { findDueJobs, groupByStart, isFrequent, wasDue } from './due-jobs.ts';
 import { awaitsFirstRun, isExcludedBy } from './first-run.ts';
-import { type BackupHistory, homesOf, ownRunsOf } from './history.ts';
+import { type BackupHistory, hostNodesOf, ownRunsOf } from './history.ts';
 import { existsSince } from './lineage.ts';
 import { endedBefore, endedSince, FEW, SEVERAL, type Search, tasksOf } from './log-search.ts';
 import { type GuestGroup, lastKept, laterDeletions } from './logs-for-guests.ts';
@@ -31,7 +31,7 @@ export function formerBackups({ query, guests, runs }: GuestGroup): Search {
       (guest) => !guest.template && !hasFreshBackup(guest, history) && !isInRunningJob(guest, history),
     );
     if (unsaved.length === 0) return [];
-    const ofSeveral = withoutFrequentRuns(runs.filter(isBackupJob), history);
+    const ofSeveral = withoutFrequentRuns(runs.filter(isMultiGuestBackup), history);
     const weekAgo = history.now - UNKNOWN_SCHEDULE;
     const ofScripts = latestPerTimeOfDay(endedSince(weekAgo, ofSeveral)).slice(0, 2 * SEVERAL);
     if (!query.lacksList) return ofScripts;
@@ -58,16 +58,16 @@ export function backupsOfRemoved(vmid: number, away: ReadonlySet<string | undefi
   return (history) => {
     const tasks = history.tasksByGuest.get(vmid) ?? [];
     if (tasks.length === 0)
-      return [...history.byNode.values()].flatMap((runs) => tasksOf(runs).filter(isBackupJob).slice(0, FEW));
-    const removedAt = tasks.find((task) => does(task, 'destroy') && hasSucceeded(task))?.start ?? history.now;
-    const homes = homesOf(history, vmid, undefined);
+      return [...history.byNode.values()].flatMap((runs) => tasksOf(runs).filter(isMultiGuestBackup).slice(0, FEW));
+    const removedAt = tasks.find((task) => isTaskType(task, 'destroy') && hasSucceeded(task))?.start ?? history.now;
+    const homes = hostNodesOf(history, vmid, undefined);
     const before = tasksOf(history.runs).filter(
-      (task) => isBackupJob(task) && homes.includes(task.node) && (task.start ?? 0) < removedAt,
+      (task) => isMultiGuestBackup(task) && homes.includes(task.node) && (task.start ?? 0) < removedAt,
     );
     const atHand = history.byGuest.get(vmid)?.filter(({ storage }) => !away.has(storage)) ?? [];
     const since = Math.max(existsSince(history, vmid), lastKept(atHand));
     const runs = withoutFrequentRuns(endedSince(since, before), history);
-    const byHand = endedSince(since, tasks).filter((task) => does(task, 'backup') && hasSucceeded(task));
+    const byHand = endedSince(since, tasks).filter((task) => isTaskType(task, 'backup') && hasSucceeded(task));
     const deletions = laterDeletions(history, vmid)?.(history) ?? [];
     return [...deletions, ...byHand.slice(0, SEVERAL), ...runs.slice(0, 3 * SEVERAL), ...findLastBackups([vmid], runs, history)];
   };
@@ -115,7 +115,7 @@ function likelyRunsOf(guest: Guest, runs: readonly Task[], history: BackupHistor
  */
 function findLastBackups(vmids: readonly number[], runs: readonly Task[], history: BackupHistory): readonly Task[] {
   const findBackup = (vmid: number): Task | undefined =>
-    history.byGuest.get(vmid)?.find(({ task, fate }) => fate !== undefined && isBackupJob(task))?.task;
+    history.byGuest.get(vmid)?.find(({ task, fate }) => fate !== undefined && isMultiGuestBackup(task))?.task;
   const unfound = vmids.filter((vmid) => findBackup(vmid) === undefined);
   const backups = unique(vmids.flatMap((vmid) => findBackup(vmid) ?? []));
   const read = runs.filter(({ upid }) => history.records.has(upid));

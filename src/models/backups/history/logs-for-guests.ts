@@ -2,9 +2,9 @@
 
 import { type BackupJob, targetOf } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
-import { hasSucceeded, newestTaskFirst, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, newestTaskFirst, type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { latestPerTimeOfDay } from '../../../pve/tasks/streaks.ts';
-import { does, isBackupJob } from '../../../pve/tasks/task-types.ts';
+import { isMultiGuestBackup, isTaskType } from '../../../pve/tasks/task-types.ts';
 import { derive, derivedBy } from '../../../util/collections/derive.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { unique } from '../../../util/collections/unique.ts';
@@ -12,7 +12,7 @@ import { allowedAge, UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
 import { findDueJobs, isOtherJobsRun, wasDue } from './due-jobs.ts';
 import { mayHaveRemoved } from './fates.ts';
 import { awaitsFirstRun } from './first-run.ts';
-import { type BackupHistory, type BackupRun, type GuestRun, homesOf, mayHaveSaved, ownRunsOf, runsOn } from './history.ts';
+import { type BackupHistory, type BackupRun, type GuestRun, hostNodesOf, mayHaveSaved, ownRunsOf, runsOn } from './history.ts';
 import { existsSince } from './lineage.ts';
 
 import {
@@ -51,11 +51,11 @@ export function groupGuests(history: BackupHistory, query: HistoryQuery): readon
 
 /** Returns the runs since a guest's creation, on the nodes where it has been. Guests with the same runs mostly share one array. */
 function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: HistoryQuery): readonly Task[] {
-  const homes = homesOf(history, guest.vmid, guest.node);
+  const homes = hostNodesOf(history, guest.vmid, guest.node);
   // Beside a list, a search ends after a log or two anyway.
   const created = lacksList ? existsSince(history, guest.vmid) : 0;
-  const hasOwnRuns = history.tasksByGuest.get(guest.vmid)?.some((task) => does(task, 'backup'));
-  const isReused = history.tasksByGuest.get(guest.vmid)?.some((task) => does(task, 'destroy'));
+  const hasOwnRuns = history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'backup'));
+  const isReused = history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'destroy'));
   const runs =
     homes.length === 1 && !hasOwnRuns
       ? derive(runsOn(history, guest.node), listRunsForSeveral)
@@ -64,7 +64,7 @@ function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: History
           .filter((task) => mayHaveSaved(task, guest, history.now))
           .sort(newestTaskFirst);
   if (created === 0) return runs;
-  const sinceCreation = runs.findLastIndex((task) => ranSince(task, created)) + 1;
+  const sinceCreation = runs.findLastIndex((task) => wasActiveAfter(task, created)) + 1;
   // If its VMID was used before, a few earlier runs show that the backups under it are another guest's.
   return takeNewest(runs, sinceCreation + (isReused ? FEW : 0));
 }
@@ -72,7 +72,7 @@ function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: History
 const takeNewest = derivedBy((runs: readonly Task[], count: number) => (count < runs.length ? runs.slice(0, count) : runs));
 
 function listRunsForSeveral(runs: readonly BackupRun[]): readonly Task[] {
-  return tasksOf(runs).filter(isBackupJob);
+  return tasksOf(runs).filter(isMultiGuestBackup);
 }
 
 /** The time of the newest backup that can still exist, or 0. */
@@ -180,7 +180,7 @@ export function backupsByHand({ query, guests, runs }: GuestGroup): Search {
 
 /** The deletions that may have removed a guest's known backups. Undefined if it has had none. */
 export function laterDeletions({ tasksByGuest }: BackupHistory, vmid: number): Search | undefined {
-  const deletions = tasksByGuest.get(vmid)?.filter((task) => does(task, 'delete-volume')) ?? [];
+  const deletions = tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'delete-volume')) ?? [];
   if (deletions.length === 0) return undefined;
   return (history) => {
     const unsure = history.byGuest.get(vmid)?.filter(({ fate }) => fate === 'unsure') ?? [];

@@ -3,7 +3,7 @@
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import { vmidsOfTask } from '../../../pve/tasks/involved.ts';
-import { hasSucceeded, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import type { Streak } from '../../../pve/tasks/streaks.ts';
 import { DAY } from '../../../util/time/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
@@ -25,7 +25,7 @@ export function latestRunsOn(node: string): Search {
 /** A job's last run on a node, whatever its result, if that was on time. */
 export function lastRunOf(job: BackupJob, node: string): Search {
   return (history) => {
-    const recent = runsOn(history, node).filter(({ task }) => ranSince(task, history.now - allowedAge(job)));
+    const recent = runsOn(history, node).filter(({ task }) => wasActiveAfter(task, history.now - allowedAge(job)));
     return recent.some((run) => isReadRunOf(job, run)) ? [] : dueFirst(job, listPossibleRuns(job, recent), history);
   };
 }

@@ -5,12 +5,12 @@ import { capGaps, type Reading, unreadGaps, withGaps } from '../../../api/readin
 import type { Call } from '../../../pve/api/call.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../../pve/inventory/read-inventory.ts';
-import { FAILURES, hasSucceeded, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { FAILURES, hasSucceeded, type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { isSameTimeOfDay } from '../../../pve/tasks/streaks.ts';
-import { isBackupJob } from '../../../pve/tasks/task-types.ts';
+import { isMultiGuestBackup } from '../../../pve/tasks/task-types.ts';
 import { unique } from '../../../util/collections/unique.ts';
 import { deletedFrom } from './fates.ts';
-import { type BackupHistory, type BackupRun, type GuestRun, homesOf, isUnknown, runsOn } from './history.ts';
+import { type BackupHistory, type BackupRun, type GuestRun, hostNodesOf, lacksWholeLog, runsOn } from './history.ts';
 import { endedSince, FEW, type Search, tasksOf } from './log-search.ts';
 import { readBackupHistory } from './read-history.ts';
 
@@ -40,10 +40,10 @@ export async function readBackupEvents(call: Call, inventory: Inventory, query: 
   const { vmid, from = 0, to = Number.POSITIVE_INFINITY, wantsAll } = query;
   const nodes = onlineNodes(inventory).filter((node) => node === (query.node ?? node));
   const guest = inventory.guests.find((one) => one.vmid === vmid);
-  const isInScope = (task: Task): boolean => nodes.includes(task.node) && ranSince(task, from) && (task.start ?? 0) <= to;
+  const isInScope = (task: Task): boolean => nodes.includes(task.node) && wasActiveAfter(task, from) && (task.start ?? 0) <= to;
   const jobsIn = (known: BackupHistory): readonly Task[] => {
-    const homes = homesOf(known, vmid, guest?.node);
-    const jobs = known.tasks.filter((task) => isBackupJob(task) && homes.includes(task.node) && isInScope(task));
+    const homes = hostNodesOf(known, vmid, guest?.node);
+    const jobs = known.tasks.filter((task) => isMultiGuestBackup(task) && homes.includes(task.node) && isInScope(task));
     return unique([...jobs.filter(({ state }) => FAILURES.includes(state)), ...(wantsAll ? jobs : [])]);
   };
   const deletionsIn = ({ tasksByGuest }: BackupHistory): readonly Task[] =>
@@ -58,10 +58,10 @@ export async function readBackupEvents(call: Call, inventory: Inventory, query: 
     return known.runs.filter((run) => silent.includes(run.task) && mayHaveMissed(run, guest, savedAt));
   };
   const laterSuccessesIn = (known: BackupHistory): readonly Task[] => {
-    const unclear = unclearIn(known).find((run) => !isUnknown(run));
+    const unclear = unclearIn(known).find((run) => !lacksWholeLog(run));
     if (unclear === undefined || guest === undefined) return [];
     const later = endedSince(unclear.task.end ?? 0, tasksOf(runsOn(known, guest.node)))
-      .filter(isBackupJob)
+      .filter(isMultiGuestBackup)
       .filter(hasSucceeded);
     return unique([...later.filter((task) => isSameTimeOfDay(task, unclear.task)), ...later]).slice(0, FEW);
   };
@@ -88,9 +88,9 @@ export async function readBackupEvents(call: Call, inventory: Inventory, query: 
 /** For a run whose log doesn't name the guest. One that came to all of its guests ends with `job errors`. */
 function mayHaveMissed(run: BackupRun, guest: Guest | undefined, savedAt: number): boolean {
   if (!FAILURES.includes(run.task.state)) return false;
-  if (isUnknown(run)) return true;
+  if (lacksWholeLog(run)) return true;
   // A run that never came to the guest no longer matters once another has saved it.
-  if (!ranSince(run.task, savedAt)) return false;
+  if (!wasActiveAfter(run.task, savedAt)) return false;
   return run.task.status !== 'job errors' && run.jobs.some((job) => guest && jobSelects(job, guest));
 }
 

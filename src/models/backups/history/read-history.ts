@@ -2,7 +2,7 @@
 
 import { shortList } from '../../../answer/units.ts';
 import { oncePerCall } from '../../../api/ask-once.ts';
-import { withinUnlessReport } from '../../../api/call.ts';
+import { withTimeoutUnlessReport } from '../../../api/call.ts';
 import { lateGaps } from '../../../api/fan-out.ts';
 import {
   attempt,
@@ -62,7 +62,7 @@ export async function readBackupHistory(
 const listTasks = oncePerCall(
   async (call: Call, node: string, inventory: Inventory, ms: number) => {
     const read = readTasks(call, inventory, { node, perNode: ALL_TASKS, completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE });
-    const list = await attemptPart(withinUnlessReport(call, ms), 'the list of backup tasks', read, { node });
+    const list = await attemptPart(withTimeoutUnlessReport(call, ms), 'the list of backup tasks', read, { node });
     // Without this privilege, the list has only the token's own tasks.
     const sees =
       list.data?.answered === 1 ? await attempt({ node }, () => call.rights.has('Sys.Audit', `/nodes/${node}`)) : NOT_ASKED;
@@ -172,7 +172,7 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
     budget.logs -= 1;
     // Without any time, only the records that the session has kept are found.
     const ms = Math.min(LIMIT_MS.backupLog, call.remaining() - LIMIT_MS.afterBackupLogs);
-    const timed = withinUnlessReport(call, ms);
+    const timed = withTimeoutUnlessReport(call, ms);
     const { data: record, ...failure } = await attemptPart(
       timed,
       'the log of a backup task',

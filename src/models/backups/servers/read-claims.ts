@@ -1,6 +1,6 @@
 /** Tells which cluster's guest a backup group belongs to, and whether that guest still exists. */
 
-import { type CallContext, within } from '../../../api/call.ts';
+import { type CallContext, withTimeout } from '../../../api/call.ts';
 import { toApiError } from '../../../api/errors.ts';
 import { mergeGaps, type Reading, unreadGaps, withGaps } from '../../../api/reading.ts';
 import { type Identity, serversMatching } from '../../../pbs/api/read-identity.ts';
@@ -23,7 +23,7 @@ async function readOrExplain(call: Call, servers: readonly Identity[]): Promise<
   const unread = (why: Words): Reading<ClaimsOn> =>
     withGaps(() => [], unreadGaps(true, `backups are not matched to the guests of cluster ${call.session.name} (${why})`));
   try {
-    const read = await within(call, LIMIT_MS.clusterOfBackups).wait(readCluster(call, servers));
+    const read = await withTimeout(call, LIMIT_MS.clusterOfBackups).wait(readCluster(call, servers));
     return read ?? unread('it did not respond in time');
   } catch (thrown) {
     const error = toApiError(thrown);

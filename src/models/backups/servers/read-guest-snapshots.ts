@@ -1,6 +1,6 @@
 /** Reads the snapshots of guests' groups. A server opens a file for each, so one answer reads only so many. */
 
-import { within } from '../../../api/call.ts';
+import { withTimeout } from '../../../api/call.ts';
 import { capGaps, type Reading, withGaps } from '../../../api/reading.ts';
 import { backupServersOf, onServer } from '../../../pbs/api/call.ts';
 import { countOf, readSnapshotsOf, SNAPSHOT_BUDGET } from '../../../pbs/snapshots/read-snapshots.ts';
@@ -48,7 +48,7 @@ export async function readGuestSnapshots(
   const readings = await Promise.all(
     backupServersOf(call).map((server) => {
       const isHere = (group: ServerGroup): boolean => group.server === server.session.name;
-      return onServer(within(server, ms), (on) =>
+      return onServer(withTimeout(server, ms), (on) =>
         readSnapshotsOf(on, [...wanted].filter(isHere), listing.known.groups.filter(isHere)),
       );
     }),

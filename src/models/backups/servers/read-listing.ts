@@ -1,7 +1,7 @@
 /** Matches a cluster's storages with the configured backup servers, and lists their groups. */
 
 import { inSentence } from '../../../answer/units.ts';
-import { within } from '../../../api/call.ts';
+import { withTimeout } from '../../../api/call.ts';
 import { attemptReading, mergeGaps, NO_GAPS, type Reading, truncationGaps, unreadGaps, withGaps } from '../../../api/reading.ts';
 import { backupServersOf, labelled } from '../../../pbs/api/call.ts';
 import { serversMatching } from '../../../pbs/api/read-identity.ts';
@@ -58,7 +58,7 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
     routes,
     showsAllCopyJobs,
     gaps,
-  } = await readServers(calls.map((one) => within(one, one.remaining() * SHARE)));
+  } = await readServers(calls.map((one) => withTimeout(one, one.remaining() * SHARE)));
   const matched = storages.map((each) => matchOf(each, servers));
   const matches = matched.flatMap(({ data }) => data ?? []);
   const targets = matches.flatMap(({ place }) => targetsOf(place, routes));

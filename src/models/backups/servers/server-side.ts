@@ -1,7 +1,7 @@
 /** Leads from a failed backup to the backup server's own account of it. The cluster often sees no more than a reset connection. */
 
 import { isoTime } from '../../../answer/units.ts';
-import { within } from '../../../api/call.ts';
+import { withTimeout } from '../../../api/call.ts';
 import { attempt } from '../../../api/reading.ts';
 import { backupServersOf } from '../../../pbs/api/call.ts';
 import { readRights } from '../../../pbs/api/rights.ts';
@@ -11,10 +11,10 @@ import { readBackupLog } from '../../../pve/backups/read-backup-log.ts';
 import { readInventory } from '../../../pve/inventory/read-inventory.ts';
 import { FAILURES, newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { type GuestOutcome, leavesCauseOpen } from '../../../pve/tasks/task-failure.ts';
-import { does } from '../../../pve/tasks/task-types.ts';
+import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../../util/time/durations.ts';
 import { LIMIT_MS } from '../../../util/time/limits.ts';
-import { see, type Words } from '../../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../../util/words/phrase.ts';
 
 /** The two machines' clocks can differ. */
 const MARGIN = 5 * MINUTE;
@@ -34,8 +34,8 @@ export function serverSideStep(
   const missed = guests.filter(({ result }) => result !== 'ok');
   const hasBegun = missed.some(({ snapshotTime }) => snapshotTime !== undefined);
   if (start === undefined || !(hasBegun || leavesCauseOpen({ reason: undefined }, missed))) return undefined;
-  if (!seesTasks) return see('get_backup_server', 'shows the state of the backup server and its datastores.');
-  return see(
+  if (!seesTasks) return suggestCall('get_backup_server', 'shows the state of the backup server and its datastores.');
+  return suggestCall(
     'list_backup_server_tasks',
     `state=failed since=${isoTime(start - MARGIN)} shows what failed on the backup server, if anything.`,
   );
@@ -43,7 +43,7 @@ export function serverSideStep(
 
 /** The step for the newest failed backup among the tasks that an answer shows. Without a configured server, nothing is read. */
 export async function readServerSideSteps(call: Call, shown: readonly Task[]): Promise<readonly Words[]> {
-  const [task] = shown.filter((one) => does(one, 'backup') && FAILURES.includes(one.state)).toSorted(newestTaskFirst);
+  const [task] = shown.filter((one) => isTaskType(one, 'backup') && FAILURES.includes(one.state)).toSorted(newestTaskFirst);
   if (task === undefined || backupServersOf(call).length === 0) return [];
   // A log that can't be read is the answer's to report. Here it only means that any of the node's storages may have been the target.
   const [{ data: log }, { storages }] = await Promise.all([attempt({}, () => readBackupLog(call, task)), readInventory(call)]);
@@ -52,7 +52,7 @@ export async function readServerSideSteps(call: Call, shown: readonly Task[]): P
   );
   if (log?.isOutside === true || !targets.some(({ plugin }) => plugin === 'pbs')) return [];
   const rights = await Promise.all(
-    backupServersOf(call).map((server) => attempt({}, () => readRights(within(server, LIMIT_MS.backupServerRights)))),
+    backupServersOf(call).map((server) => attempt({}, () => readRights(withTimeout(server, LIMIT_MS.backupServerRights)))),
   );
   const seesTasks = rights.some(({ data }) => data !== undefined && seesAllTasks(data));
   const step = serverSideStep(task, log?.guests ?? [], seesTasks);
