@@ -41,7 +41,7 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   /** Those of `gaps` that are in the very thing that was asked for. They are news, whatever their reason. */
   readonly asked?: Gaps | undefined;
   /** Those of `gaps` that the headline words itself. The renderer adds the other news to it. */
-  readonly said?: Gaps | undefined;
+  readonly gapsInHeadline?: Gaps | undefined;
   /** Those of `gaps` that don't bear on the question. The text leaves them out, unless they are news. */
   readonly aside?: Gaps | undefined;
   /** Cluster outages to mention before the headline. By default, they are derived from `gaps.problems`. */

@@ -53,7 +53,7 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
     gaps: mergeGaps(...parts, ...answered.map(({ answer }) => answer.gaps)),
     asked: mergeGaps(...parts, ...answered.flatMap(({ answer }) => answer.asked ?? [])),
     // A guest that doesn't exist has no data that could be missing, and the count shows that it is left out.
-    said: unknown.length === 0 ? undefined : mergeGaps(...unknown),
+    gapsInHeadline: unknown.length === 0 ? undefined : mergeGaps(...unknown),
     aside: mergeGaps(...answered.flatMap(({ answer }) => answer.aside ?? [])),
     notes: mergeNotes(answered.flatMap(({ vmid, answer }) => (answer.notes ?? []).map((text) => ({ vmid, text })))),
     next: answered.flatMap(({ answer }) => answer.next ?? []),

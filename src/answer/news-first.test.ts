@@ -90,7 +90,7 @@ describe('news', () => {
   });
 
   test('is not repeated if the headline has it', () => {
-    expect(linesOf(answerWith(nas, { said: nas }))).toEqual(['Fine.', 'Problem: pve1/nas (unreachable): no']);
+    expect(linesOf(answerWith(nas, { gapsInHeadline: nas }))).toEqual(['Fine.', 'Problem: pve1/nas (unreachable): no']);
   });
 
   test('stays in the first line among many clusters, which share the last', () => {

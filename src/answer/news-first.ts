@@ -28,13 +28,13 @@ export function newsFirst<O extends OutputSpec>(
   product: Pick<Product, 'filtersBy'>,
   isLate = false,
 ): Answer<O> {
-  const unsaid = without(weighGaps(answer).news, answer.said ?? NO_GAPS);
+  const unsaid = without(weighGaps(answer).news, answer.gapsInHeadline ?? NO_GAPS);
   const outages = answer.broken ?? brokenIn(unsaid.problems);
   const advice = outageSteps(answer.broken ?? brokenIn(answer.gaps.problems));
   const news = new Set(newsSentences(unsaid, outages, product));
   // What the next page will read is no gap.
   const isUnfinished = Object.values(answer.sections).some((section) => isPaged(section) && section.unfinished !== undefined);
-  if (isLate && isUnfinished && answer.said === undefined) news.add(OUT_OF_TIME);
+  if (isLate && isUnfinished && answer.gapsInHeadline === undefined) news.add(OUT_OF_TIME);
   const parts = [...outageSentences(outages), answer.headline, ...lagSentences(outages), ...news];
   return {
     ...answer,

@@ -107,7 +107,7 @@ export const reviewAccess = defineTool({
     if (facts === undefined || facts.users === undefined) {
       return {
         headline: `Can't show who can do what on ${path}: this token can't read ${lacking(data)}.`,
-        said: gaps,
+        gapsInHeadline: gaps,
         sections: {},
         gaps: all,
       };
@@ -177,7 +177,7 @@ async function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Cal
   if (facts?.users === undefined)
     return {
       headline: `Can't show what ${given} can do: this token can't read ${lacking(data)}.`,
-      said: gaps,
+      gapsInHeadline: gaps,
       sections: {},
       gaps,
     };
@@ -236,7 +236,7 @@ async function listed(wanted: AccessList, args: { readonly on?: unknown; readonl
   if (found !== undefined) return { ...found, gaps: mergeGaps(gaps, activity ?? NO_GAPS), notes: activityNotes(activity?.data) };
   return {
     headline: `This token can't read the ${wanted === 'acl' ? 'access control list' : wanted}.`,
-    said: gaps,
+    gapsInHeadline: gaps,
     sections: {},
     gaps,
   };
@@ -248,7 +248,12 @@ const LEVEL_ORDER: readonly string[] = LEVELS;
 async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inventory) {
   const facts = factsOf(data, call.now());
   if (facts === undefined) {
-    return { headline: `Access can't be reviewed: this token can't read ${lacking(data)}.`, said: gaps, sections: {}, gaps };
+    return {
+      headline: `Access can't be reviewed: this token can't read ${lacking(data)}.`,
+      gapsInHeadline: gaps,
+      sections: {},
+      gaps,
+    };
   }
   const { data: known, ...unread } = await knownObjects(call, inventory);
   const found = accessFindings(facts, known);

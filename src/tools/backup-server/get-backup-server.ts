@@ -83,7 +83,7 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
       },
       inText: { findings: findingRows(found, several, IN_WORDS) },
       gaps: mergeGaps(said, claims, ...failures, NEVER_READ),
-      said,
+      gapsInHeadline: said,
       asked: { ...NO_GAPS, why: said.why },
       reportsUnreachable: true,
       notes: [

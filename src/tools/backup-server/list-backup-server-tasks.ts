@@ -140,7 +140,7 @@ export const listBackupServerTasks = defineToolFor(pbs, {
       sections: { tasks: paged(rows), log_excerpt: newest?.excerpt },
       inExport: { tasks: paged(lists.flatMap(({ everyRun }) => everyRun)) },
       gaps,
-      said: { ...gaps, why: undefined },
+      gapsInHeadline: { ...gaps, why: undefined },
       notes: [...ofPeriod, ...(args.state === 'running' ? [] : [NO_TASK])],
       next: newest && [
         suggestCall(

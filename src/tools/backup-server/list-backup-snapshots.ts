@@ -104,7 +104,7 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
           ? { groups: paged(groups), log_excerpt: excerpt.data }
           : { groups: isSummedUp ? groups : undefined, snapshots: paged(snapshots), log_excerpt: excerpt.data },
       gaps: mergeGaps(backupGaps, survey.gaps.jobs, details, claims, excerpt),
-      said: { ...backupGaps, why: undefined },
+      gapsInHeadline: { ...backupGaps, why: undefined },
       notes: [...noRightsNotes(survey), ...notesOn(verdicts, around)],
     };
   },

@@ -28,7 +28,7 @@ export async function guestsWithoutJob(call: Call, guests: readonly Guest[], unr
       },
     },
     gaps: mergeGaps(gaps, undecided),
-    said: undecided,
+    gapsInHeadline: undecided,
     next: uncovered
       .slice(0, 1)
       .map(({ vmid }) => suggestCall('check_backup_coverage', `vmid=${vmid} shows whether that guest has any backups`)),

@@ -106,7 +106,7 @@ export const listBackupJobs = defineTool({
       },
       gaps: mergeGaps(gaps, undecided, targets, results),
       aside: targets,
-      said: undecided,
+      gapsInHeadline: undecided,
       notes: [...missing].map(
         ([job, vmids]) =>
           `Job ${backupJobTitle(job)} includes ${vmids.length === 1 ? 'VMID' : 'VMIDs'} ${inSentence(vmids)}, but no matching guest is visible.`,

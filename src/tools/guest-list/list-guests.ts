@@ -130,7 +130,7 @@ export const listGuests = defineTool({
         : firstLines([count, named, single && guestAndState(single)], since)),
       broken: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
       gaps,
-      said: blind === undefined ? undefined : { ...NO_GAPS, hidden: coverage.hidden },
+      gapsInHeadline: blind === undefined ? undefined : { ...NO_GAPS, hidden: coverage.hidden },
       notes: [
         ...(shown.notes ?? []),
         ...leftOutNotes(args, sorted(sort), inventory),
@@ -204,7 +204,7 @@ async function fullestFirst(call: Call, guests: readonly Guest[], inventory: Inv
   return {
     ...firstLines([seen > 0 && verdict, `File system usage is known for ${seen} of ${running}`]),
     asked: inside,
-    said: { ...NO_GAPS, why: inside.why },
+    gapsInHeadline: { ...NO_GAPS, why: inside.why },
     sections: {
       filesystems: {
         rows,

@@ -213,7 +213,7 @@ async function withoutConfig(call: Call, target: Guest, error: ApiError, notes: 
   const refused: Gaps = { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
   return {
     headline: `The configuration of ${guestTitle(target)} can't be read, so only its status is shown.`,
-    said: refused,
+    gapsInHeadline: refused,
     asked: refused,
     sections: {
       config: {

@@ -76,7 +76,7 @@ export const getGuest = defineTool({
       inExport: guestSections(call, review, migration, WHOLE_LISTS),
       gaps,
       asked: ofSettings,
-      said: mergeGaps(ofSettings, offlineGaps(inventory, new Set([target.node]))),
+      gapsInHeadline: mergeGaps(ofSettings, offlineGaps(inventory, new Set([target.node]))),
       notes: [
         ...notes,
         ...(migration === undefined ? [] : migrationNotes(migration)),

@@ -98,7 +98,7 @@ export const listReplication = defineTool({
       },
       gaps,
       aside: examined,
-      said: rows.length > 0 && rows.every((row) => hasLostSource(row, inventory.nodes)) ? reading : undefined,
+      gapsInHeadline: rows.length > 0 && rows.every((row) => hasLostSource(row, inventory.nodes)) ? reading : undefined,
       next: fault === undefined ? nextForJobs(rows, args.job !== undefined) : findingSteps(fault, 'list_replication'),
       notes: [
         ...adviceNotes(rows),

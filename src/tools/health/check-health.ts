@@ -179,7 +179,7 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
     ...answer,
     sections,
     subline: sentences([lacksCeph && "Ceph isn't set up on the nodes that were asked", answer.subline]),
-    said,
+    gapsInHeadline: said,
     gaps: mergeGaps(said, unreadGaps(missesJournal, `the journal wasn't read, as ${noJournal}`)),
   };
 }

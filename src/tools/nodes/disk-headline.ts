@@ -30,12 +30,12 @@ export function diskLines(
   gaps: Gaps,
   isOver: IsOver,
   hasSmart: boolean,
-): { readonly headline: string; readonly subline?: string; readonly said?: Gaps } {
+): { readonly headline: string; readonly subline?: string; readonly gapsInHeadline?: Gaps } {
   const amount = amounts(parts);
   if (amount === '')
     return {
       headline: gaps.hidden.length > 0 ? "This token can't see the disks." : "The disks can't be read right now.",
-      said: gaps,
+      gapsInHeadline: gaps,
     };
   const place = parts.length === 1 ? `${parts[0]?.node}` : counted(parts.length, 'node');
   const disks = parts.flatMap((part) => part.disks ?? []);
@@ -60,7 +60,7 @@ export function diskLines(
     return {
       headline: `Couldn't read the ${unread} of ${inSentence(nodes, 'and', MAX_FURTHER)}.`,
       subline: count + caveat,
-      said,
+      gapsInHeadline: said,
     };
   }
   const seen = {

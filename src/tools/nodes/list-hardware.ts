@@ -177,7 +177,7 @@ export const listHardware = defineTool({
         ),
       },
       gaps,
-      said: wanted.has('mappings') && mappings.data === undefined ? mappings : undefined,
+      gapsInHeadline: wanted.has('mappings') && mappings.data === undefined ? mappings : undefined,
       asked: named.length > 0 ? gaps : undefined,
       next:
         wanted.has('guests') || entries.length === 0

@@ -52,7 +52,7 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
       gone.length === 0 ? undefined : `no backup or ${copy} of ${vmidsOf(gone)} was found ${searched}`,
       unsure.length === 0 ? undefined : `${vmidsOf(unsure)} may have a replica, but no backup was found`,
     ]),
-    said: offline,
+    gapsInHeadline: offline,
     sections: {
       status: { status: known?.status ?? 'unknown', responds: known?.responds },
       corosync,

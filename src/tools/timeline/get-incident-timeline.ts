@@ -128,7 +128,7 @@ export const getIncidentTimeline = defineTool({
       sections: { ...tables, log_excerpt: data.excerpt },
       gaps,
       asked: gaps,
-      said: saidOf(gaps, hasJournal),
+      gapsInHeadline: saidOf(gaps, hasJournal),
       notes: [...ofPeriod, ...notes],
       next: nextFor(all),
     };

@@ -66,7 +66,7 @@ export async function searchAnswer(call: Call, inventory: Inventory, query: Sear
     inText: { events: { rows: withSeconds, key } },
     gaps,
     asked: gaps,
-    said: { ...gaps, problems: [] },
+    gapsInHeadline: { ...gaps, problems: [] },
     notes: searched.length === 0 ? [] : [...ofPeriod, ...syntaxNotes(searched, search), ...notesOf(searched, query)],
     next: [
       ...furtherStep(searched, query),
