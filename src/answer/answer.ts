@@ -39,11 +39,11 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   /** Records what data is missing and why, across all of the tool's API reads. */
   readonly gaps: Gaps;
   /** Those of `gaps` that are in the very thing that was asked for. They are news, whatever their reason. */
-  readonly asked?: Gaps | undefined;
+  readonly essentialGaps?: Gaps | undefined;
   /** Those of `gaps` that the headline words itself. The renderer adds the other news to it. */
   readonly gapsInHeadline?: Gaps | undefined;
   /** Those of `gaps` that don't bear on the question. The text leaves them out, unless they are news. */
-  readonly aside?: Gaps | undefined;
+  readonly incidentalGaps?: Gaps | undefined;
   /** Cluster outages to mention before the headline. By default, they are derived from `gaps.problems`. */
   readonly broken?: readonly Outage[] | undefined;
   /** True if a server that doesn't respond is among its findings. Otherwise a call fails if none of its servers responded. */

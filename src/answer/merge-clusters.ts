@@ -83,7 +83,7 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
     };
   };
   const { notes, ...opening } = openingOf(answered, failed);
-  const gapsIn = (key: 'gaps' | 'asked' | 'aside'): Gaps =>
+  const gapsIn = (key: 'gaps' | 'essentialGaps' | 'incidentalGaps'): Gaps =>
     mergeGaps(...answered.map(({ cluster, answer }) => gapsOf(cluster, answer[key] ?? NO_GAPS)));
   return {
     ...opening,
@@ -94,8 +94,8 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
     inText: replaced('inText'),
     inExport: replaced('inExport'),
     gaps: mergeGaps(gapsIn('gaps'), failureGaps(failed)),
-    asked: gapsIn('asked'),
-    aside: gapsIn('aside'),
+    essentialGaps: gapsIn('essentialGaps'),
+    incidentalGaps: gapsIn('incidentalGaps'),
     notes: [...notes, ...answered.flatMap(({ cluster, answer }) => (answer.notes ?? []).map((note) => `${cluster}: ${note}`))],
     next: answered.flatMap(({ cluster, answer }) => (answer.next ?? []).map((step) => stepOn(cluster, String(step)))),
     switchedOff: answered.flatMap(({ answer }) => answer.switchedOff ?? [])[0],

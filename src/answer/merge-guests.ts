@@ -51,10 +51,10 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
       ...Object.fromEntries(sections),
     },
     gaps: mergeGaps(...parts, ...answered.map(({ answer }) => answer.gaps)),
-    asked: mergeGaps(...parts, ...answered.flatMap(({ answer }) => answer.asked ?? [])),
+    essentialGaps: mergeGaps(...parts, ...answered.flatMap(({ answer }) => answer.essentialGaps ?? [])),
     // A guest that doesn't exist has no data that could be missing, and the count shows that it is left out.
     gapsInHeadline: unknown.length === 0 ? undefined : mergeGaps(...unknown),
-    aside: mergeGaps(...answered.flatMap(({ answer }) => answer.aside ?? [])),
+    incidentalGaps: mergeGaps(...answered.flatMap(({ answer }) => answer.incidentalGaps ?? [])),
     notes: mergeNotes(answered.flatMap(({ vmid, answer }) => (answer.notes ?? []).map((text) => ({ vmid, text })))),
     next: answered.flatMap(({ answer }) => answer.next ?? []),
   };

@@ -32,7 +32,7 @@ describe('standing gaps', () => {
   });
 
   test('can be left out of the text, but not of the data', () => {
-    const answer = answerWith(usual, { aside: usual });
+    const answer = answerWith(usual, { incidentalGaps: usual });
     expect(linesOf(answer)).toEqual(['Fine.']);
     expect(renderAnswer({}, answer, { ...options, form: 'structured' }).structured).toMatchObject({
       coverage: 'partial',
@@ -42,11 +42,11 @@ describe('standing gaps', () => {
   });
 
   test('are news if they were asked for', () => {
-    expect(linesOf(answerWith(journal, { asked: journal }))).toEqual([
+    expect(linesOf(answerWith(journal, { essentialGaps: journal }))).toEqual([
       "Fine. This token can't see the journal.",
       'Hidden: the journal: needs Sys.Syslog on /',
     ]);
-    expect(answerWith(older, { asked: older }).headline).toBe('Fine. This is incomplete: only 5 tasks were read.');
+    expect(answerWith(older, { essentialGaps: older }).headline).toBe('Fine. This is incomplete: only 5 tasks were read.');
   });
 });
 
@@ -76,7 +76,7 @@ describe('news', () => {
     [unreadGaps(true, 'a log is missing'), 'Fine. This is incomplete: a log is missing.'],
     [{ ...unreadGaps(true, '3 are left'), isLate: true as const }, 'Fine. Time ran out before everything was read.'],
   ])("is in the first line, and can't be set aside (%#)", (news, first) => {
-    const lines = linesOf(answerWith(mergeGaps(usual, news), { aside: news }));
+    const lines = linesOf(answerWith(mergeGaps(usual, news), { incidentalGaps: news }));
     expect([lines[0], lines.at(-1)]).toEqual([first, LAST]);
   });
 

@@ -39,7 +39,7 @@ test('other answers show an extra column only if it is requested by name', () =>
 test('the view is told which privileges the recommended token lacks too, whatever was asked for', () => {
   const hidden = ['Sys.Audit', 'Sys.Syslog'].map((privilege) => ({ what: 'data', privilege, path: '/' }));
   const gaps = { problems: [], coverage: 'partial', hidden } as const;
-  const rows = renderWhole(output, { ...answer, gaps, asked: gaps }, options)['hidden'];
+  const rows = renderWhole(output, { ...answer, gaps, essentialGaps: gaps }, options)['hidden'];
   expect(rows).toEqual([expect.not.objectContaining({ by_design: true }), expect.objectContaining({ by_design: true })]);
 });
 

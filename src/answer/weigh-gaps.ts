@@ -8,7 +8,7 @@ import { groupHidden } from './gap-groups.ts';
 import { LABELS } from './text-lines.ts';
 import { shortList } from './units.ts';
 
-export type AnswerGaps = Pick<Answer, 'gaps' | 'asked' | 'aside' | 'subject'>;
+export type AnswerGaps = Pick<Answer, 'gaps' | 'essentialGaps' | 'incidentalGaps' | 'subject'>;
 
 interface Weighed {
   readonly news: Gaps;
@@ -16,7 +16,12 @@ interface Weighed {
   readonly standing: string | undefined;
 }
 
-export function weighGaps({ gaps, asked = NO_GAPS, aside = NO_GAPS, subject }: AnswerGaps): Weighed {
+export function weighGaps({
+  gaps,
+  essentialGaps: asked = NO_GAPS,
+  incidentalGaps: aside = NO_GAPS,
+  subject,
+}: AnswerGaps): Weighed {
   const { why = [], limits = [] } = gaps;
   const [isAsked, isAside] = [hiddenIn(asked), hiddenIn(aside)];
   const isUsual = (needs: Hidden): boolean => isExpectedGap({ needs, isAsked: isAsked(needs) });

@@ -84,7 +84,7 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
       inText: { findings: findingRows(found, several, IN_WORDS) },
       gaps: mergeGaps(said, claims, ...failures, NEVER_READ),
       gapsInHeadline: said,
-      asked: { ...NO_GAPS, why: said.why },
+      essentialGaps: { ...NO_GAPS, why: said.why },
       reportsUnreachable: true,
       notes: [
         ...(await readFailureNotes(chosen)),

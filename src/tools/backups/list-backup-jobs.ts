@@ -105,7 +105,7 @@ export const listBackupJobs = defineTool({
               },
       },
       gaps: mergeGaps(gaps, undecided, targets, results),
-      aside: targets,
+      incidentalGaps: targets,
       gapsInHeadline: undecided,
       notes: [...missing].map(
         ([job, vmids]) =>

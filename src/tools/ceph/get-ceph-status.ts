@@ -184,7 +184,7 @@ export const getCephStatus = defineTool({
         journal: pickedText([...errors.data, ...badCopies.data], call.now()),
       },
       gaps: mergeGaps(status, flags, versions, gaps, users, errors, badCopies, clock, ...(config === undefined ? [] : [config])),
-      aside: mergeGaps(badCopies, clock),
+      incidentalGaps: mergeGaps(badCopies, clock),
       notes: [...(status.data?.notes ?? []), ...(clock.data ?? []), ...mixedVersions(versions.data ?? []), ...roomNotes(map)],
       next: known === undefined ? [] : nextSteps(known, dead),
     };

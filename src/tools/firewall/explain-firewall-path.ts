@@ -90,7 +90,7 @@ export const explainFirewallPath = defineTool({
         verdictSentence(`${traffic} from ${from} to ${titleOf(target)}`, verdict),
         status !== 'running' && `The guest's status is ${status}, so this applies once it is running`,
       ]),
-      asked: verdict === 'unknown' ? gaps : undefined,
+      essentialGaps: verdict === 'unknown' ? gaps : undefined,
       sections: {
         verdict: { verdict, decided_by: by, from, to: targetText(target, path.traces), traffic },
         interfaces: path.traces.length < 2 ? undefined : path.traces.map(nicRow),

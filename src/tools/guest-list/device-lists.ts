@@ -137,7 +137,7 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
     leadingFields: leadingFieldsOf(fields),
     output: { disks: fields.table, storages: totalsTable },
     ...firstLines([largest, ...foundSentences(found, scan, selection, page)]),
-    asked: scan.gaps,
+    essentialGaps: scan.gaps,
     sections: {
       disks: owned.section,
       storages: page.after === undefined ? totalsOf(disks, inventory) : undefined,
@@ -193,7 +193,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
       unplugged.length > 0 && `${namesThat(unplugged, 'is', 'are')} disconnected`,
     ]),
     sections: { nics: owned.section },
-    asked: scan.gaps,
+    essentialGaps: scan.gaps,
     gaps: mergeGaps(gapsOf(scan, selection), owned.gaps, asksGuests ? unreportedGaps(facts) : NO_GAPS),
     notes: [...(fields.names.length > 0 ? [] : [CONFIGURED_ADDRESSES_NOTE]), ...(showsFlag ? [FLAG_NOTE] : []), ...owned.notes],
   };

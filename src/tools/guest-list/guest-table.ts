@@ -157,7 +157,7 @@ export async function guestRows<R extends object>(
         ? undefined
         : { guests: { ...section, rows: rows.map((row) => markStaleNodes(row, times, call.now())) } },
     gaps,
-    asked,
+    essentialGaps: asked,
     notes: [
       ...(isByLogs ? [BY_LOGS_NOTE] : []),
       ...(names.includes('cores') && names.includes('sockets') ? ['cores counts the cores of all sockets.'] : []),

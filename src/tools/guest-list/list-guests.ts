@@ -203,7 +203,7 @@ async function fullestFirst(call: Call, guests: readonly Guest[], inventory: Inv
       : `${counted(full, 'file system is', 'file systems are')} nearly full: ${inSentence(fullest.slice(0, full), 'and', MAX_NAMED)}`;
   return {
     ...firstLines([seen > 0 && verdict, `File system usage is known for ${seen} of ${running}`]),
-    asked: inside,
+    essentialGaps: inside,
     gapsInHeadline: { ...NO_GAPS, why: inside.why },
     sections: {
       filesystems: {

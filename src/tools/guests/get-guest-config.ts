@@ -214,7 +214,7 @@ async function withoutConfig(call: Call, target: Guest, error: ApiError, notes: 
   return {
     headline: `The configuration of ${guestTitle(target)} can't be read, so only its status is shown.`,
     gapsInHeadline: refused,
-    asked: refused,
+    essentialGaps: refused,
     sections: {
       config: {
         name: status.data?.name ?? target.name,

@@ -75,7 +75,7 @@ export const getGuest = defineTool({
       inText: shortenedForText(shown, review, said),
       inExport: guestSections(call, review, migration, WHOLE_LISTS),
       gaps,
-      asked: ofSettings,
+      essentialGaps: ofSettings,
       gapsInHeadline: mergeGaps(ofSettings, offlineGaps(inventory, new Set([target.node]))),
       notes: [
         ...notes,

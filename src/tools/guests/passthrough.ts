@@ -39,7 +39,7 @@ export async function passthroughAnswer(
   const named = rows.length === 0 ? '' : `: ${inSentence(rows.map(labelInSentence), 'and', 3)}`;
   return {
     ...firstLines([`Found ${counted(rows.length, 'guest')} with passthrough or host folders${named}`, read]),
-    asked: scan.gaps,
+    essentialGaps: scan.gaps,
     sections: {
       passthrough: {
         rows,

@@ -97,7 +97,7 @@ export const listReplication = defineTool({
         log: log === undefined || log.lines.length === 0 ? undefined : log.lines.join('\n'),
       },
       gaps,
-      aside: examined,
+      incidentalGaps: examined,
       gapsInHeadline: rows.length > 0 && rows.every((row) => hasLostSource(row, inventory.nodes)) ? reading : undefined,
       next: fault === undefined ? nextForJobs(rows, args.job !== undefined) : findingSteps(fault, 'list_replication'),
       notes: [

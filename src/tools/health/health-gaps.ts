@@ -29,9 +29,12 @@ export function healthGaps({ gaps, verdict: { unchecked } }: Outcome, isAsked = 
 }
 
 /** A health check words its outages and news itself, and its limits name what is hidden. */
-export function ownGaps(gaps: Gaps, isAsked = false): Pick<Answer, 'gaps' | 'gapsInHeadline' | 'asked' | 'aside' | 'broken'> {
+export function ownGaps(
+  gaps: Gaps,
+  isAsked = false,
+): Pick<Answer, 'gaps' | 'gapsInHeadline' | 'essentialGaps' | 'incidentalGaps' | 'broken'> {
   const hidden = { ...NO_GAPS, hidden: gaps.hidden };
-  return { gaps, gapsInHeadline: gaps, asked: isAsked ? hidden : undefined, aside: hidden, broken: [] };
+  return { gaps, gapsInHeadline: gaps, essentialGaps: isAsked ? hidden : undefined, incidentalGaps: hidden, broken: [] };
 }
 
 function limitsOf(standing: readonly CheckGap[]): readonly ExpectedGap[] {

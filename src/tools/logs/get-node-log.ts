@@ -88,7 +88,7 @@ export const getNodeLog = defineTool({
       headline: `${title}: ${countsText(counts, args.grep)}.`,
       sections: { lines: shown.length === 0 ? undefined : shown.join('\n') },
       gaps,
-      asked: gaps,
+      essentialGaps: gaps,
       notes: [
         ...ofPeriod,
         ...(search?.notes ?? []),
@@ -129,7 +129,7 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
     headline: sentences([`${title}: ${countsText(counts, grep)}`, shown.length > 0 && problemText(shown)]),
     sections: { lines: shown.length === 0 ? undefined : shownLines(shown, search).join('\n') },
     gaps,
-    asked: gaps,
+    essentialGaps: gaps,
     notes: [
       ...notes,
       ...(endsEarly ? [`The journal has no lines before ${isoTime(reach.reached)}.`] : []),

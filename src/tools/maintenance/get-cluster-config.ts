@@ -188,7 +188,7 @@ export const getClusterConfig = defineTool({
         notes: options === undefined || !wanted.has('notes') ? undefined : scrubFreeText(options.notes ?? '').text,
       },
       gaps,
-      asked: named.size > 0 ? gaps : undefined,
+      essentialGaps: named.size > 0 ? gaps : undefined,
     };
   },
 });

@@ -178,7 +178,7 @@ export const listHardware = defineTool({
       },
       gaps,
       gapsInHeadline: wanted.has('mappings') && mappings.data === undefined ? mappings : undefined,
-      asked: named.length > 0 ? gaps : undefined,
+      essentialGaps: named.length > 0 ? gaps : undefined,
       next:
         wanted.has('guests') || entries.length === 0
           ? []

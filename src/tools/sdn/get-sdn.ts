@@ -68,7 +68,7 @@ export const getSdn = defineTool({
     const allHidden = read.hidden.length > 0 && parts.every((p) => (p?.length ?? 0) === 0);
     return {
       ...(allHidden ? { headline: 'Nothing of SDN is visible.' } : sdnLines(sdn, complete, inventory?.data, leases?.length)),
-      asked: args.sections === undefined ? undefined : read,
+      essentialGaps: args.sections === undefined ? undefined : read,
       sections: {
         zones: sdn.zones === undefined ? undefined : pendingFirst(sdn.zones).map((zone) => zoneRow(zone, inventory?.data)),
         vnets:

@@ -88,7 +88,7 @@ function planOf(text: string, deep: boolean, seesSettings: boolean) {
 }
 
 /** The rows of a text search, with notes on how to interpret them. */
-export interface SearchResults extends Pick<Answer, 'headline' | 'subline' | 'gaps' | 'asked' | 'notes' | 'next'> {
+export interface SearchResults extends Pick<Answer, 'headline' | 'subline' | 'gaps' | 'essentialGaps' | 'notes' | 'next'> {
   readonly rows: Paged<ReturnType<typeof toRow>>;
 }
 
@@ -154,7 +154,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
       scan && `Checked ${counted(scan.configs.length, 'guest configuration')}`,
       asked && `Queried ${counted(asked.answers.filter((a) => a.asked).length, 'running guest')}`,
     ),
-    asked: rows.length === 0 ? mergeGaps(scan?.gaps ?? NO_GAPS, asked?.gaps ?? NO_GAPS) : undefined,
+    essentialGaps: rows.length === 0 ? mergeGaps(scan?.gaps ?? NO_GAPS, asked?.gaps ?? NO_GAPS) : undefined,
     rows: paged(rows, unfinished),
     gaps: mergeGaps(
       guests,

@@ -130,7 +130,7 @@ async function listVolumes(
     subline: largest[0] ?? largestText(reading.data),
     sections: { volumes },
     inText: isCondensed ? { volumes: undefined, backups: backupsByGuest(volumes.rows, call.now() / 1000) } : undefined,
-    asked: reading,
+    essentialGaps: reading,
     gaps: mergeGaps(reading, gaps, await detailsOf(call, reading.data)),
     notes: notesFor(place, args),
     next: [
@@ -166,7 +166,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
     return {
       headline: `${headline}.`,
       subline: largestText(volumes),
-      asked: all,
+      essentialGaps: all,
       sections: { kinds: results.flatMap((r) => kindRows(r.storage, r.volumes)) },
       gaps: withDetails,
       next: results
@@ -188,7 +188,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
     return {
       headline: `${headline}.${judged === 0 ? ' Their size and verification state are hidden.' : ` Of the ${judged} that could be checked, ${flawed || 'none'} ${flawed > 1 ? 'are' : 'is'} empty or damaged.`}`,
       subline: backupsByGuestNote(volumes)[0],
-      asked: all,
+      essentialGaps: all,
       sections: { backups: rows },
       gaps: mergeGaps(withDetails, owners),
       next: rows
@@ -200,7 +200,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
   return {
     headline: `${headline}${orphansClause(orphans)}.`,
     subline: backupsByGuestNote(volumes)[0] ?? largestText(volumes),
-    asked: all,
+    essentialGaps: all,
     sections: { volumes: table },
     gaps: mergeGaps(withDetails, owners),
     notes: emptyNotes(results),

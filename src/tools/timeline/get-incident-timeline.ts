@@ -127,7 +127,7 @@ export const getIncidentTimeline = defineTool({
       ...lines,
       sections: { ...tables, log_excerpt: data.excerpt },
       gaps,
-      asked: gaps,
+      essentialGaps: gaps,
       gapsInHeadline: saidOf(gaps, hasJournal),
       notes: [...ofPeriod, ...notes],
       next: nextFor(all),

@@ -65,7 +65,7 @@ export async function searchAnswer(call: Call, inventory: Inventory, query: Sear
     sections: { events: { rows: events, key } },
     inText: { events: { rows: withSeconds, key } },
     gaps,
-    asked: gaps,
+    essentialGaps: gaps,
     gapsInHeadline: { ...gaps, problems: [] },
     notes: searched.length === 0 ? [] : [...ofPeriod, ...syntaxNotes(searched, search), ...notesOf(searched, query)],
     next: [
