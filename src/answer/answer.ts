@@ -33,7 +33,7 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   /** Replaces some of the sections for export only, where no row stands for several. */
   readonly inExport?: SectionsOf<O> | undefined;
   /** Plain data for the report, which compares it with the next run's. Nothing renders it. */
-  kept?(): object;
+  reportData?(): object;
   /** The one object that the answer is about, however the arguments named it. Only the view gets it. */
   readonly subject?: Subject | undefined;
   /** Records what data is missing and why, across all of the tool's API reads. */

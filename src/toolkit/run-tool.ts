@@ -136,7 +136,7 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
           : undefined,
       // The cast is safe: scrubbing replaces only strings, with strings.
       tables: around.tables === true ? (scrub.value(renderTables(declared, answer, options)).value as Tables) : undefined,
-      kept: around.keeps === true ? scrub.value(answer.kept?.()).value : undefined,
+      kept: around.keeps === true ? scrub.value(answer.reportData?.()).value : undefined,
       isError: false,
       stats,
       errorKind: undefined,

@@ -140,7 +140,7 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
       // Reports and mails are made from the view's data, and hold no line of a journal.
       ongoing_errors: undefined,
     },
-    kept: () => runResultsOf(result, (on) => labelOf(on, context)),
+    reportData: () => runResultsOf(result, (on) => labelOf(on, context)),
     ...ownGaps(explainedBy('incomplete_checks says why', gaps), isAsked),
     notes: [
       ...showing.notes,
