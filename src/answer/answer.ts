@@ -45,7 +45,7 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   /** Those of `gaps` that don't bear on the question. The text leaves them out, unless they are news. */
   readonly incidentalGaps?: Gaps | undefined;
   /** Cluster outages to mention before the headline. By default, they are derived from `gaps.problems`. */
-  readonly broken?: readonly Outage[] | undefined;
+  readonly outages?: readonly Outage[] | undefined;
   /** True if a server that doesn't respond is among its findings. Otherwise a call fails if none of its servers responded. */
   readonly reportsUnreachable?: boolean | undefined;
   /** One-sentence notes that help the reader interpret the data. */

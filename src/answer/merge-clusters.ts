@@ -143,7 +143,7 @@ function openingOf(answered: readonly { readonly cluster: string; readonly answe
     const notes = verdicts === forms[0] ? rest : each(summaryOf);
     return { headline: sentences([verdicts, lost]), subline: fits ? counts.join(' | ') : undefined, notes };
   }
-  const partial = answered.filter(({ answer }) => answer.broken?.length || weighGaps(answer).news.coverage !== 'complete');
+  const partial = answered.filter(({ answer }) => answer.outages?.length || weighGaps(answer).news.coverage !== 'complete');
   const missing = partial.length > 0 && `Some data of ${namesOf(partial)} is missing`;
   const [worst, ...others] = withProblems;
   if (worst === undefined)

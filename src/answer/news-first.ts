@@ -29,8 +29,8 @@ export function newsFirst<O extends OutputSpec>(
   isLate = false,
 ): Answer<O> {
   const unsaid = without(weighGaps(answer).news, answer.gapsInHeadline ?? NO_GAPS);
-  const outages = answer.broken ?? brokenIn(unsaid.problems);
-  const advice = outageSteps(answer.broken ?? brokenIn(answer.gaps.problems));
+  const outages = answer.outages ?? brokenIn(unsaid.problems);
+  const advice = outageSteps(answer.outages ?? brokenIn(answer.gaps.problems));
   const news = new Set(newsSentences(unsaid, outages, product));
   // What the next page will read is no gap.
   const isUnfinished = Object.values(answer.sections).some((section) => isPaged(section) && section.unfinished !== undefined);

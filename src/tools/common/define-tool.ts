@@ -71,7 +71,7 @@ async function reachingNode(call: Call, node: string | undefined, run: () => Pro
   if (node === undefined || isOnline((await readInventory(call)).nodes, node)) return run();
   const outages = membershipOutages(await readInventoryAbout(call, node));
   const answer = await run();
-  return { ...answer, broken: [...outages, ...(answer.broken ?? brokenIn(answer.gaps.problems))] };
+  return { ...answer, outages: [...outages, ...(answer.outages ?? brokenIn(answer.gaps.problems))] };
 }
 
 /** A missing privilege reads like advice to grant it, so the answer says if that would let the token change anything. */

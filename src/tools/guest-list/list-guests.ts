@@ -128,7 +128,7 @@ export const listGuests = defineTool({
       ...(leaders.length > 0
         ? firstLines(leaders, since, count)
         : firstLines([count, named, single && guestAndState(single)], since)),
-      broken: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
+      outages: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
       gaps,
       gapsInHeadline: blind === undefined ? undefined : { ...NO_GAPS, hidden: coverage.hidden },
       notes: [

@@ -32,9 +32,9 @@ export function healthGaps({ gaps, verdict: { unchecked } }: Outcome, isAsked = 
 export function ownGaps(
   gaps: Gaps,
   isAsked = false,
-): Pick<Answer, 'gaps' | 'gapsInHeadline' | 'essentialGaps' | 'incidentalGaps' | 'broken'> {
+): Pick<Answer, 'gaps' | 'gapsInHeadline' | 'essentialGaps' | 'incidentalGaps' | 'outages'> {
   const hidden = { ...NO_GAPS, hidden: gaps.hidden };
-  return { gaps, gapsInHeadline: gaps, essentialGaps: isAsked ? hidden : undefined, incidentalGaps: hidden, broken: [] };
+  return { gaps, gapsInHeadline: gaps, essentialGaps: isAsked ? hidden : undefined, incidentalGaps: hidden, outages: [] };
 }
 
 function limitsOf(standing: readonly CheckGap[]): readonly ExpectedGap[] {

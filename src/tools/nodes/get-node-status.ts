@@ -89,7 +89,7 @@ export const getNodeStatus = defineTool({
     // corosync runs only in a cluster.
     const unexpected = stopped.filter(({ service }) => service !== 'corosync' || inventory.nodes.length > 1);
     return {
-      broken: outagesBeside(inventory, name, gaps),
+      outages: outagesBeside(inventory, name, gaps),
       ...lines,
       sections: {
         ...(reboot.data && rebootSections(reboot.data)),

@@ -45,7 +45,7 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
   const opening = `Node ${name} is ${known ? stateText(known) : 'in an unknown state'}`;
   const guests = `it has ${counted(lost.length, `${visiblePrefix(await seen)}guest`)}, ${managed} managed by HA`;
   return {
-    broken: outagesBeside(inventory, name, gaps),
+    outages: outagesBeside(inventory, name, gaps),
     notes: lostSourceNotes(jobs, inventory.nodes),
     headline: firstLines([opening, lost.length === 0 ? [] : [guests]]).headline,
     subline: asSentences([
