@@ -45,5 +45,5 @@ export async function callTool(
     ...(outcome.structured === undefined ? {} : { structuredContent: outcome.structured }),
     ...(outcome.isError ? { isError: true } : {}),
   };
-  return withCardData(result, name, outcome.whole);
+  return withCardData(result, name, outcome.viewData);
 }

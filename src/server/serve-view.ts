@@ -34,7 +34,12 @@ export async function callWhole(
 ): Promise<{ readonly reply: Reply; readonly kept?: unknown }> {
   const tool = toolsOf(runtime.settings).find((each) => each.name === name);
   if (tool === undefined) return { reply: { error: `The tool ${name} is disabled or doesn't exist.` } };
-  const { whole, kept, text, errorKind } = await dispatch(tool, args, scopeRuntime(runtime, { name: 'view' }), {
+  const {
+    viewData: whole,
+    kept,
+    text,
+    errorKind,
+  } = await dispatch(tool, args, scopeRuntime(runtime, { name: 'view' }), {
     form: 'text',
     maxChars: MAX_TEXT,
     whole: true,

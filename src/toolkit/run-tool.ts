@@ -19,7 +19,7 @@ export interface ToolOutcome {
   readonly text: string;
   readonly structured: Readonly<Record<string, unknown>> | undefined;
   /** The full answer as data for the view. Set only if `RunOptions.whole` is true. */
-  readonly whole?: Readonly<Record<string, unknown>> | undefined;
+  readonly viewData?: Readonly<Record<string, unknown>> | undefined;
   /** The answer's tables in full, for export. Set only if `RunOptions.tables` is true. */
   readonly tables?: Tables | undefined;
   /** What `Answer.kept` returned. Set only if `RunOptions.keeps` is true. */
@@ -128,7 +128,7 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
     return {
       text: rendered === first ? scrubbed.text : scrub.text(rendered.text).text,
       structured: rendered.structured === undefined ? undefined : asRecord(scrub.value(rendered.structured).value),
-      whole:
+      viewData:
         around.whole === true
           ? withRedactionCount(
               asRecord(scrub.value({ ...renderWhole(declared, answer, options), asked: argumentsOf(prepared) }).value),

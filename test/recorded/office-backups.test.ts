@@ -46,7 +46,11 @@ describe.each(['audit', 'admin'] as const)('with the token %s', (token) => {
 
 it("the view doesn't count backups that a token can't see as missing", async () => {
   const office = await openOffice('two');
-  const { whole = {} } = await office.call('check_backup_coverage', { fields: ['vmid', 'state', 'today'] }, { whole: true });
+  const { viewData: whole = {} } = await office.call(
+    'check_backup_coverage',
+    { fields: ['vmid', 'state', 'today'] },
+    { whole: true },
+  );
   await office.close();
   expect(backupHeading(whole)).toBe("The backups of 2 guests can't be confirmed.");
 });

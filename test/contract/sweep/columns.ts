@@ -16,7 +16,7 @@ export function columnsOf({ name, output }: Tool): readonly string[] {
  * Returns the columns that have at least one value in an answer. Both forms omit empty columns, so these are simply their keys.
  * `whole` has the columns that must be asked for, and `structured` the deprecated ones.
  */
-export function filledIn({ name }: Tool, { whole = {}, structured = {} }: ToolOutcome): readonly string[] {
+export function filledIn({ name }: Tool, { viewData: whole = {}, structured = {} }: ToolOutcome): readonly string[] {
   return [...Object.entries(whole), ...Object.entries(structured)].flatMap(([section, data]) =>
     [data].flat().flatMap((row) => Object.keys(rawOf(row)).map((column) => `${name} ${section}.${column}`)),
   );
