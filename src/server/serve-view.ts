@@ -36,7 +36,7 @@ export async function callWhole(
   if (tool === undefined) return { reply: { error: `The tool ${name} is disabled or doesn't exist.` } };
   const {
     viewData: whole,
-    kept,
+    reportData: kept,
     text,
     errorKind,
   } = await dispatch(tool, args, scopeRuntime(runtime, { name: 'view' }), {

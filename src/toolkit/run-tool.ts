@@ -23,7 +23,7 @@ export interface ToolOutcome {
   /** The answer's tables in full, for export. Set only if `RunOptions.tables` is true. */
   readonly tables?: Tables | undefined;
   /** What `Answer.kept` returned. Set only if `RunOptions.keeps` is true. */
-  readonly kept?: unknown;
+  readonly reportData?: unknown;
   readonly isError: boolean;
   readonly stats: CallStats;
   /** The error kind, for exit codes and the audit log. An answer that reports that no server responded has one too. */
@@ -136,7 +136,7 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
           : undefined,
       // The cast is safe: scrubbing replaces only strings, with strings.
       tables: around.tables === true ? (scrub.value(renderTables(declared, answer, options)).value as Tables) : undefined,
-      kept: around.keeps === true ? scrub.value(answer.reportData?.()).value : undefined,
+      reportData: around.keeps === true ? scrub.value(answer.reportData?.()).value : undefined,
       isError: false,
       stats,
       errorKind: undefined,
