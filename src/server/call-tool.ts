@@ -37,7 +37,7 @@ export async function callTool(
     signal,
     progress,
     configured: settings.clusters.size,
-    whole: forCard,
+    withViewData: forCard,
   });
   audit?.({ started, finished: clock.now(), caller, tool: name, args, outcome });
   const result: CallToolResult = {

@@ -42,7 +42,7 @@ export async function callWhole(
   } = await dispatch(tool, args, scopeRuntime(runtime, { name: 'view' }), {
     form: 'text',
     maxChars: MAX_TEXT,
-    whole: true,
+    withViewData: true,
     ...options,
     configured: runtime.settings.clusters.size,
   });

@@ -34,7 +34,7 @@ export interface RunOptions extends CallOptions {
   readonly form: OutputForm;
   readonly maxChars: number;
   /** Also return the whole answer as data, for the view. */
-  readonly whole?: boolean | undefined;
+  readonly withViewData?: boolean | undefined;
   /** Also return the answer's tables in full, for export. */
   readonly tables?: boolean | undefined;
   /** Also return what the answer keeps for the report. */
@@ -52,7 +52,7 @@ export interface ValidatedCall {
 }
 
 /** What `respond` needs besides the tool call itself. */
-export interface AnswerContext extends Pick<RunOptions, 'form' | 'maxChars' | 'whole' | 'tables' | 'keeps' | 'missing'> {
+export interface AnswerContext extends Pick<RunOptions, 'form' | 'maxChars' | 'withViewData' | 'tables' | 'keeps' | 'missing'> {
   /** Counts requests and redactions while the call runs. */
   readonly stats: CallStats;
   /** Removes everything that must not appear in the answer. */
@@ -129,7 +129,7 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
       text: rendered === first ? scrubbed.text : scrub.text(rendered.text).text,
       structured: rendered.structured === undefined ? undefined : asRecord(scrub.value(rendered.structured).value),
       viewData:
-        around.whole === true
+        around.withViewData === true
           ? withRedactionCount(
               asRecord(scrub.value({ ...renderWhole(declared, answer, options), asked: argumentsOf(prepared) }).value),
             )

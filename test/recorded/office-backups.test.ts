@@ -49,7 +49,7 @@ it("the view doesn't count backups that a token can't see as missing", async () 
   const { viewData: whole = {} } = await office.call(
     'check_backup_coverage',
     { fields: ['vmid', 'state', 'today'] },
-    { whole: true },
+    { withViewData: true },
   );
   await office.close();
   expect(backupHeading(whole)).toBe("The backups of 2 guests can't be confirmed.");

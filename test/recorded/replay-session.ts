@@ -32,7 +32,7 @@ export async function openReplaySessions(clock?: () => number): Promise<ReplaySe
     async ask(role, name, args = {}) {
       const session = runtimes.get(role)?.session();
       if (session === undefined) throw new Error(`no session as ${role}`);
-      const outcome = await runTool(toolNamed(name), args, session, { form: 'text', maxChars: 40_000, whole: true });
+      const outcome = await runTool(toolNamed(name), args, session, { form: 'text', maxChars: 40_000, withViewData: true });
       for (const form of CANARY_FORMS) expect(outcome.text, `${name} ${JSON.stringify(args)}`).not.toContain(form);
       return outcome;
     },

@@ -85,7 +85,11 @@ describe('T13 without faults', () => {
 
   it('nor in structured output, or in the data for the view and for export', async () => {
     const { secret } = full.demo.token('full');
-    const outcome = await full.call('search_inventory', { query: secret }, { form: 'structured', whole: true, tables: true });
+    const outcome = await full.call(
+      'search_inventory',
+      { query: secret },
+      { form: 'structured', withViewData: true, tables: true },
+    );
     expect(JSON.stringify(outcome.structured)).toContain('[redacted]');
     expect(JSON.stringify(outcome)).not.toContain(secret);
   });

@@ -72,7 +72,7 @@ test('a caller that lacks a cluster is told only of entries that name its own', 
   });
   const told = async (lacksClusters: boolean) => {
     const runtime = { ...harness.runtime, lacksClusters };
-    const options = { form: 'text', maxChars: 10_000, whole: true };
+    const options = { form: 'text', maxChars: 10_000, withViewData: true };
     const all = JSON.stringify(await dispatch(checkHealth, { check: ['G03'], ignored: true }, runtime, options));
     return [...secrets, 'G03 ours'].filter((word) => all.includes(word));
   };

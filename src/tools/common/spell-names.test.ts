@@ -25,7 +25,7 @@ test.each([
   'db-primary (VM 101)',
   'VM 101 (db-primary)',
 ])('vmid=%s is guest 101', async (vmid) => {
-  const { viewData: whole } = await h.call('list_recent_tasks', { vmid, limit: 1 }, { whole: true });
+  const { viewData: whole } = await h.call('list_recent_tasks', { vmid, limit: 1 }, { withViewData: true });
   expect(whole.asked.vmid).toBe(101);
 });
 

@@ -148,7 +148,7 @@ async function faultsOf(
       form,
       maxChars: MAX_CHARS,
       progress: onProgress,
-      whole: true,
+      withViewData: true,
     });
     for (const column of filledIn(tool, outcome)) filled.add(column);
     for (const { path } of spy.reads) recorded.get(tool.name)?.add(path);
@@ -238,7 +238,7 @@ it('T20 T22 the answers about backups are also sound with a backup server', asyn
     ...[100, 101, 120, 200].map((vmid): [string, Args] => ['get_guest', { vmid, sections: ['backups'] }]),
   ];
   for (const [name, args] of calls) {
-    const outcome = await harness.call(name, args, { form: 'structured', maxChars: MAX_CHARS, whole: true });
+    const outcome = await harness.call(name, args, { form: 'structured', maxChars: MAX_CHARS, withViewData: true });
     const seen: Seen = { release: '9.3', tool: toolNamed(name), args, outcome };
     for (const column of filledIn(seen.tool, outcome)) filled.add(column);
     expect([...wrongAnswer(seen, [args]), ...wrongTimes(seen)], `${name} ${JSON.stringify(args)}`).toEqual([]);

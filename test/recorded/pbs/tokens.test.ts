@@ -56,7 +56,7 @@ describe.each<[PbsToken, number, string[]]>([
     const statuses: number[] = [];
     const server = openRecordedServer(token, { change: (_, { status = 200 }) => void statuses.push(status) });
     for (const [tool, args] of CALLS) {
-      const outcome = await server.call(tool, args, { ...WHOLE, whole: true });
+      const outcome = await server.call(tool, args, { ...WHOLE, withViewData: true });
       expect(JSON.stringify([outcome.text, outcome.viewData])).not.toMatch(/FAKE-|0000-4000-8000/);
       expect(dataOf(outcome).problems.filter(({ kind }) => kind !== 'upstream')).toEqual([]);
     }
