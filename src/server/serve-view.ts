@@ -30,7 +30,7 @@ async function callForView(runtime: Runtime, question: Question, options: CallOp
 export async function callWhole(
   runtime: Runtime,
   { tool: name, args }: Question,
-  options: CallOptions & Pick<RunOptions, 'keeps'>,
+  options: CallOptions & Pick<RunOptions, 'withReportData'>,
 ): Promise<{ readonly reply: Reply; readonly kept?: unknown }> {
   const tool = toolsOf(runtime.settings).find((each) => each.name === name);
   if (tool === undefined) return { reply: { error: `The tool ${name} is disabled or doesn't exist.` } };

@@ -38,7 +38,7 @@ export interface RunOptions extends CallOptions {
   /** Also return the answer's tables in full, for export. */
   readonly tables?: boolean | undefined;
   /** Also return what the answer keeps for the report. */
-  readonly keeps?: boolean | undefined;
+  readonly withReportData?: boolean | undefined;
 }
 
 const MAX_ERROR_CHARS = 1_000;
@@ -52,7 +52,8 @@ export interface ValidatedCall {
 }
 
 /** What `respond` needs besides the tool call itself. */
-export interface AnswerContext extends Pick<RunOptions, 'form' | 'maxChars' | 'withViewData' | 'tables' | 'keeps' | 'missing'> {
+export interface AnswerContext
+  extends Pick<RunOptions, 'form' | 'maxChars' | 'withViewData' | 'tables' | 'withReportData' | 'missing'> {
   /** Counts requests and redactions while the call runs. */
   readonly stats: CallStats;
   /** Removes everything that must not appear in the answer. */
@@ -136,7 +137,7 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
           : undefined,
       // The cast is safe: scrubbing replaces only strings, with strings.
       tables: around.tables === true ? (scrub.value(renderTables(declared, answer, options)).value as Tables) : undefined,
-      reportData: around.keeps === true ? scrub.value(answer.reportData?.()).value : undefined,
+      reportData: around.withReportData === true ? scrub.value(answer.reportData?.()).value : undefined,
       isError: false,
       stats,
       errorKind: undefined,
