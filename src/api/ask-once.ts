@@ -18,13 +18,13 @@ const LARGE_CHARS = 32 * 1024;
  *
  * @param keyOf tells the function's arguments apart, if it has any
  */
-export function oncePerCall<C extends Pick<Call<Endpoints>, 'started'>, T, A extends readonly unknown[] = []>(
+export function oncePerCall<C extends Pick<Call<Endpoints>, 'memoised'>, T, A extends readonly unknown[] = []>(
   read: (call: C, ...args: A) => T,
   keyOf: (...args: A) => string = () => '',
 ): (call: C, ...args: A) => T {
   return (call, ...args) => {
-    const results = call.started.get(read) ?? new Map<string, unknown>();
-    call.started.set(read, results);
+    const results = call.memoised.get(read) ?? new Map<string, unknown>();
+    call.memoised.set(read, results);
     const key = keyOf(...args);
     if (!results.has(key)) results.set(key, read(call, ...args));
     // The cast is safe, because results are keyed by the function that produced them.
@@ -45,7 +45,7 @@ const responsesOf = derivedBy<object, Session, Responses>(() => ({
   errors: new Map(),
 }));
 
-const outcomesOf = oncePerCall(({ backlog, session }: Pick<Call<Endpoints>, 'started' | 'backlog' | 'session'>) => ({
+const outcomesOf = oncePerCall(({ backlog, session }: Pick<Call<Endpoints>, 'memoised' | 'backlog' | 'session'>) => ({
   // The questions of a report have one backlog for each pass.
   ...responsesOf(backlog ?? {}, session),
   failures: new Map<string, unknown>(),
@@ -94,9 +94,9 @@ export function sharingResponses<E extends Endpoints>(
 }
 
 /** For a call that starts over, because the cluster has changed. */
-export function forgetReads(call: Pick<Call<Endpoints>, 'started' | 'backlog' | 'session'>): void {
+export function forgetReads(call: Pick<Call<Endpoints>, 'memoised' | 'backlog' | 'session'>): void {
   const { small, large, errors } = outcomesOf(call);
-  for (const store of [small, large, errors, call.started]) store.clear();
+  for (const store of [small, large, errors, call.memoised]) store.clear();
 }
 
 /** Readers give the same parameters in any order. */

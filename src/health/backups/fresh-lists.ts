@@ -13,7 +13,7 @@ export const LISTS_KEPT_S = 2 * MINUTE;
 const MARGIN_S = 2;
 
 /** Identifies the session's first call that listed backups. That one has nothing to remember. */
-const firstListing = createCallerCache<WeakRef<Call['started']>>();
+const firstListing = createCallerCache<WeakRef<Call['memoised']>>();
 
 /**
  * Returns a call that accepts no list from before the last backup, deletion or prune ended.
@@ -21,8 +21,8 @@ const firstListing = createCallerCache<WeakRef<Call['started']>>();
  * Source: GET /cluster/tasks.
  */
 export async function withFreshLists({ call, base, deep }: ReadContext): Promise<Call> {
-  if (firstListing.get(call) === undefined) firstListing.set(call, new WeakRef(call.started));
-  if (firstListing.get(call)?.deref() === call.started) return call;
+  if (firstListing.get(call) === undefined) firstListing.set(call, new WeakRef(call.memoised));
+  if (firstListing.get(call)?.deref() === call.memoised) return call;
   const { data: tasks } = await attempt({}, () => readClusterTasks(call));
   // Without the tasks, any list may be out of date.
   if (tasks === undefined) return withCache(call, 0);
