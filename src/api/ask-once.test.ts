@@ -68,7 +68,7 @@ test('only the responses that were used last are kept', async () => {
 
 test("an earlier call's response doesn't reach a reader that wants a new one", async () => {
   const { ask, get } = served(10, 60_000);
-  await get(STATUS, n1, {}, { memory: { ms: 120_000, isLasting: () => false } });
+  await get(STATUS, n1, {}, { cachePolicy: { ms: 120_000, isLasting: () => false } });
   await get(STATUS, n1);
   expect(ask).toHaveBeenCalledTimes(2);
 });

@@ -88,7 +88,7 @@ export function sharingResponses<E extends Endpoints>(
       throw thrown;
     });
     // What an earlier call has left is only for the readers that accept its age.
-    if (options.memory === undefined || response.at >= askedAt) keep(response);
+    if (options.cachePolicy === undefined || response.at >= askedAt) keep(response);
     return response;
   };
 }

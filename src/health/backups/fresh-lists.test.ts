@@ -12,7 +12,7 @@ async function acceptedAge(endpoint, change) {
   const stub = { ...world.connect(), clock: clockShowing(() => (world.now + 60) * 1000) };
   const ages = [];
   function get(path, params, query, requester) {
-    if (path.endsWith(endpoint)) ages.push((requester.memory?.ms ?? 0) / 1000);
+    if (path.endsWith(endpoint)) ages.push((requester.cachePolicy?.ms ?? 0) / 1000);
     return stub.get(path, params, query, requester);
   }
   const session = { ...stub, get };

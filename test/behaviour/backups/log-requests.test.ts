@@ -96,7 +96,7 @@ test.each([
   world.tasks = [];
   world.nights();
   const lifetimes = new Set();
-  const session = servingLogs((send, _query, { memory, keep }) => {
+  const session = servingLogs((send, _query, { cachePolicy: memory, keep }) => {
     lifetimes.add(memory?.ms ?? keep);
     return send();
   });
