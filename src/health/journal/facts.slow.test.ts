@@ -108,7 +108,7 @@ test('a journal too long to read says how far back it was read, which is no loss
   giveJournal(logs.demo.world, 'pve2', [[90_000, 'cron[1]: tick'], ...flood]);
   const { verdict } = await examined(logs);
   const unchecked = verdict.unchecked.filter(({ check, nodes }) => check.id === CHECK && nodes?.includes('pve2'));
-  expect(unchecked).toMatchObject([{ whole: false, skipped: 'unable' }]);
+  expect(unchecked).toMatchObject([{ preventsCheck: false, skipped: 'unable' }]);
   expect(incompleteChecksOf({ unchecked })).toEqual([]);
 });
 

@@ -4,7 +4,14 @@ import type { CheckGap } from '../engine/missing-data.ts';
 import { hiddenData, missingData } from './data-names.ts';
 
 const check = finds('D01', 'disks', 'warning');
-const gap = (part: Partial<CheckGap>): CheckGap => ({ check, why: '', whole: false, what: 'disks', isUnread: false, ...part });
+const gap = (part: Partial<CheckGap>): CheckGap => ({
+  check,
+  why: '',
+  preventsCheck: false,
+  what: 'disks',
+  isUnread: false,
+  ...part,
+});
 const datastore = (name: string, server = 'a') => [{ server, datastore: name }];
 
 test.each<[Partial<CheckGap>[], string[]]>([

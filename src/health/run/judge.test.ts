@@ -231,7 +231,7 @@ describe('checks that were not run', () => {
     const broken = { ...check('PVE-G23'), judge: () => JSON.parse('{') };
     const { groups, unchecked } = judge([broken, 'PVE-G01'], locked);
     expect(groups.map(({ id }) => id)).toEqual(['PVE-G01']);
-    expect(unchecked[0]).toMatchObject({ check: broken, whole: true, kind: 'internal' });
+    expect(unchecked[0]).toMatchObject({ check: broken, preventsCheck: true, kind: 'internal' });
     expect(stderr).toHaveBeenCalledOnce();
   });
 
@@ -248,7 +248,7 @@ describe('checks that were not run', () => {
       everyNode: { data: undefined, factGaps: [{ why, skipped: 'asked' }] },
     });
     expect([run.length, total]).toEqual([1, 2]);
-    expect(unchecked).toMatchObject([{ whole: true, why, skipped: 'asked', check: { id: 'PVE-V01' } }]);
+    expect(unchecked).toMatchObject([{ preventsCheck: true, why, skipped: 'asked', check: { id: 'PVE-V01' } }]);
   });
 
   test('missing data that only adds detail is not reported', () => {

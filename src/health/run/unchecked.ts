@@ -34,7 +34,7 @@ export function uncheckedOf(checks: readonly Check[], facts: HealthFacts): reado
         .map(({ what = nameOf(name), ...omission }) => ({
           ...omission,
           check,
-          whole: missing.length > 0,
+          preventsCheck: missing.length > 0,
           what,
           isUnread: !read.has(what),
         }));
@@ -53,7 +53,7 @@ export function undecidedOf(
   return checks.flatMap((check) => {
     const reasons = check.undecided(facts).flatMap(({ on, why }) => (isInFocus(on) ? why : []));
     return unique(reasons).map(
-      (why): CheckGap => ({ check, why, what: UNKNOWN_RULES, skipped: 'unable', whole: false, isUnread: true }),
+      (why): CheckGap => ({ check, why, what: UNKNOWN_RULES, skipped: 'unable', preventsCheck: false, isUnread: true }),
     );
   });
 }
@@ -81,7 +81,13 @@ function unsureOfFailover(checks: readonly Check[], facts: HealthFacts): readonl
   const ofSetUp = checks.filter(({ needs, isTransient }) => needs.includes('placement') && isTransient !== true);
   const down = (facts.nodes.data ?? []).filter((node) => !isReachable(node));
   return ofSetUp.flatMap((check) =>
-    down.map(({ node }) => ({ check, what: `failover to ${node}`, why: `${node} is down`, whole: false, isUnread: true })),
+    down.map(({ node }) => ({
+      check,
+      what: `failover to ${node}`,
+      why: `${node} is down`,
+      preventsCheck: false,
+      isUnread: true,
+    })),
   );
 }
 
@@ -90,7 +96,7 @@ function nameOf(name: FactName): string | undefined {
 }
 
 /** Whether trouble could hide behind this omission. Something that doesn't apply hides nothing. */
-export function hidesProblem({ skipped, whole }: CheckGap): boolean {
+export function hidesProblem({ skipped, preventsCheck: whole }: CheckGap): boolean {
   return skipped !== 'asked' || whole;
 }
 
@@ -147,14 +153,14 @@ export function uncheckedRows(unchecked: readonly CheckGap[]) {
   // The same privilege missing on several nodes is one reason.
   const reasonOf = ({ needs, nodes, why }: CheckGap): string =>
     needs !== undefined && nodes !== undefined ? `needs ${privilegesText(needs)}` : String(why);
-  const rows = [...groupBy(unchecked, (u) => `${u.whole} ${reasonOf(u)}`).values()].map((same) => {
+  const rows = [...groupBy(unchecked, (u) => `${u.preventsCheck} ${reasonOf(u)}`).values()].map((same) => {
     const nodes = [...new Set(same.flatMap(({ nodes = [] }) => nodes))].sort();
     const paths = [...new Set(same.flatMap(({ needs }) => needs?.path ?? []))];
     const [first] = same;
     return {
       checks: idRanges(same.map(({ check }) => check)),
       nodes: nonEmpty(nodes),
-      run: first.whole ? 'no' : 'partly',
+      run: first.preventsCheck ? 'no' : 'partly',
       why: nodes.length > 1 && paths.length > 1 ? `${reasonOf(first)} on ${paths.join(', ')}` : String(first.why),
     };
   });

@@ -90,7 +90,13 @@ function joinVerdicts(ofGuest: SubjectExamination, further: HealthVerdict, wante
 function listUnreadPools({ dependencyGaps }: SubjectExamination): readonly CheckGap[] {
   const checks = healthChecks.filter(({ needs }) => needs.some((fact) => POOL_FACTS.includes(fact)));
   return toFactGaps(dependencyGaps).flatMap((omission) =>
-    checks.map((check) => ({ ...omission, check, what: "the guest's storages and network", whole: false, isUnread: false })),
+    checks.map((check) => ({
+      ...omission,
+      check,
+      what: "the guest's storages and network",
+      preventsCheck: false,
+      isUnread: false,
+    })),
   );
 }
 

@@ -132,7 +132,7 @@ export const getClusterOverview = defineTool({
       inView: {
         ...viewSections(problems, verdict.accepted, context),
         unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
-        incomplete_checks: uncheckedRows(verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u))),
+        incomplete_checks: uncheckedRows(verdict.unchecked.filter((u) => u.preventsCheck || !isReportedElsewhere(u))),
       },
       ...ownGaps(mergeGaps(gapsFor(examination), journalGaps(call, examination), nextVmid, corosync)),
       next: [

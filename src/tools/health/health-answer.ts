@@ -109,7 +109,7 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
   const groups = groupsOf(verdict.findings, minimum);
   const problems = problemGroups(verdict.findings, minimum);
   const rows = isDetailed ? explainedRows(groups, context) : dataRows(groups, context);
-  const incomplete = verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u));
+  const incomplete = verdict.unchecked.filter((u) => u.preventsCheck || !isReportedElsewhere(u));
   const summary = summarise(result, problems, showing);
   const isAsked = asksForGaps(verdict, showing);
   const gaps = mergeGaps(healthGaps(result, isAsked), showing.gaps ?? NO_GAPS);

@@ -10,7 +10,9 @@ import { rowContext } from './finding-rows.ts';
 import { unseenRows, viewSections } from './view-tables.ts';
 
 function gapsOf(omission: Partial<FactGap>, whole = false): readonly CheckGap[] {
-  return healthChecks.slice(0, 2).map((check) => ({ why: 'a reason', what: 'data', check, whole, isUnread: whole, ...omission }));
+  return healthChecks
+    .slice(0, 2)
+    .map((check) => ({ why: 'a reason', what: 'data', check, preventsCheck: whole, isUnread: whole, ...omission }));
 }
 
 test.each<[Partial<FactGap>, boolean, readonly boolean[]]>([
