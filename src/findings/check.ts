@@ -50,7 +50,7 @@ export interface CheckInfo extends Advice {
   readonly about: 'cluster' | 'node' | 'guest';
   readonly thresholds: readonly ThresholdName[];
   /** The readings that a pass needs besides the object's state. By default, it needs all that its facts can hold. */
-  readonly reads?: readonly ValueName[];
+  readonly requiredValues?: readonly ValueName[];
   /** Set if removing the object is no repair, although it is for the other checks of the same fact. */
   readonly mustList?: 'object';
   /** True if even its mildest findings can be why a guest is slow, or doesn't start, boot, respond or have a network. */

@@ -67,7 +67,7 @@ export const backupChecks: readonly ServerCheck[] = [
     remark: 'read why it was interrupted, then run the backup again',
     next: suggestCall('list_backup_server_tasks', 'type=backup state=failed'),
     parts: ['backups'],
-    reads: ['result'],
+    requiredValues: ['result'],
     judge: ({ groups }, by) => groups.flatMap((verdict) => unfinishedFindings(verdict, by)),
   },
   {

@@ -30,7 +30,7 @@ export const damageChecks: readonly ServerCheck[] = [
       "verify the whole datastore without skipping verified snapshots, back up each group that fails without pruning, verify again, and check the server's disks and memory",
     parts: ['backups'],
     isFreeOfLogText: true,
-    reads: [],
+    requiredValues: [],
     judge: ({ groups }, by) => groups.flatMap((verdict) => damageFindings(verdict, by)),
   },
   {

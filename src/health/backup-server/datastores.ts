@@ -29,7 +29,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     why: 'its backups can neither be restored nor added to',
     remark: "check on the backup server that the datastore's file system is mounted and responds",
     parts: ['datastores', 'backups'],
-    reads: ['health'],
+    requiredValues: ['health'],
     judge: (report) => report.datastores.flatMap((store) => accessFindings(store, report)),
   },
   {
@@ -40,7 +40,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     why: "it refuses new backups, and while it is offline its backups can't be restored",
     remark: "once the work on it is done and its file system is mounted, end the maintenance in the datastore's options",
     parts: ['datastores'],
-    reads: [],
+    requiredValues: [],
     judge: ({ datastores }) =>
       datastores.flatMap(({ datastore, state, reason }) =>
         state === 'offline' || state === 'read-only'
@@ -60,7 +60,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     parts: ['datastores'],
     thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
     isFreeOfLogText: true,
-    reads: ['space'],
+    requiredValues: ['space'],
     judge: (report, by) => report.datastores.flatMap((store) => fillFindings(store, report, by)),
   },
   {

@@ -20,7 +20,7 @@ export const hostChecks: readonly ServerCheck[] = [
     remark: POOL_DEGRADED,
     parts: ['host'],
     isFreeOfLogText: true,
-    reads: [],
+    requiredValues: [],
     judge: ({ host }) =>
       (host?.zfsPools ?? []).flatMap(({ name, health }) =>
         health === 'ONLINE' || health === 'unknown'
@@ -47,7 +47,7 @@ export const hostChecks: readonly ServerCheck[] = [
     parts: ['host'],
     isFreeOfLogText: true,
     thresholds: ['root-warning', 'root-critical'],
-    reads: ['space'],
+    requiredValues: ['space'],
     judge: ({ host, datastores }, by) => {
       const { used, free, total = 0 } = host?.status?.root ?? {};
       const percent = 100 * (shareOf(used, total) ?? 0);
@@ -76,7 +76,7 @@ export const hostChecks: readonly ServerCheck[] = [
     remark: "read the service's log on the backup server, remove the cause, and start it again",
     parts: ['host'],
     isFreeOfLogText: true,
-    reads: [],
+    requiredValues: [],
     judge: ({ host }) =>
       (host?.services ?? []).flatMap(({ name, state, isDown }) =>
         isDown
@@ -95,7 +95,7 @@ export const hostChecks: readonly ServerCheck[] = [
     parts: ['host'],
     isFreeOfLogText: true,
     thresholds: ['certificate-warning'],
-    reads: ['age'],
+    requiredValues: ['age'],
     judge: ({ host }, by) => {
       const left = (host?.certificateExpires ?? Number.POSITIVE_INFINITY) - by.now;
       if (left > by.threshold('certificate-warning') * DAY) return [];

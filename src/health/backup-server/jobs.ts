@@ -64,7 +64,7 @@ export const jobChecks: readonly ServerCheck[] = [
     remark: 'make its datastore usable again, or remove its schedule',
     parts: ['jobs', 'datastores'],
     isFreeOfLogText: true,
-    reads: [],
+    requiredValues: [],
     mustList: 'object',
     judge: (report, by) =>
       allJobs(report).flatMap((verdict) => (verdict.state === 'cannot-start' ? stuckFindings(verdict.job, report, by) : [])),
@@ -77,7 +77,7 @@ export const jobChecks: readonly ServerCheck[] = [
     why: 'the job reports OK, but no sync job gives these groups a second copy',
     remark: "change the job's group filter, or accept this finding if that is intended",
     parts: ['jobs', 'backups'],
-    reads: [],
+    requiredValues: [],
     judge: filterFindings,
   },
   {
@@ -102,7 +102,7 @@ export const jobChecks: readonly ServerCheck[] = [
     why: 'if that one is damaged, or was made after the mistake, there is nothing to go back to',
     remark: "raise the job's retention",
     parts: ['jobs'],
-    reads: [],
+    requiredValues: [],
     judge: ({ jobs }) =>
       jobs.flatMap(({ job }) =>
         job.kind === 'prune' && isScheduled(job) && keptBy(job) === 1

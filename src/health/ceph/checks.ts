@@ -30,7 +30,7 @@ export const cephChecks: readonly Check[] = [
     why: "Ceph's own health check reports problems",
     remark: "look up the code under Health checks in Ceph's manual, and restart no node or OSD needlessly until it is healthy",
     command: 'ceph health detail',
-    reads: [],
+    requiredValues: [],
     hasParts: true,
     judge: (ceph) => {
       const { status, flags = [] } = ceph;
@@ -98,7 +98,7 @@ export const cephChecks: readonly Check[] = [
     why: 'they disable scrubbing, recovery or rebalancing; pause stops all I/O',
     remark: UNSET_FLAG,
     command: 'ceph status',
-    reads: [],
+    requiredValues: [],
     judge: ({ status, flags = [] }) =>
       flags.map((flag) => ({
         on: CEPH,

@@ -38,7 +38,7 @@ export const clusterChecks: readonly Check[] = [
     remark: 'bring the missing nodes or the cluster network back; never force quorum while the others may still run',
     command: 'pvecm status',
     needs: ['membership'],
-    reads: [],
+    requiredValues: [],
     judge: ({ membership }) => (membership.quorate === false ? [{ on: CLUSTER, ...lostQuorum(membership) }] : []),
   }),
   defineCheck({
@@ -93,7 +93,7 @@ export const clusterChecks: readonly Check[] = [
     remark: 'bring the missing node or QDevice back, and reboot no node until then',
     command: 'pvecm status',
     needs: ['membership', 'quorum'],
-    reads: ['counts'],
+    requiredValues: ['counts'],
     judge: ({ membership: { quorate, members }, quorum }) => {
       const { votes, nodes } = quorum;
       if (votes === undefined || quorate === false || !isLastVote(votes) || decidingNode(quorum) !== undefined) return [];
@@ -152,7 +152,7 @@ export const clusterChecks: readonly Check[] = [
     what: 'Node with an unusual number of votes',
     why: 'it counts more (or less) towards quorum than the other nodes',
     needs: ['quorum'],
-    reads: [],
+    requiredValues: [],
     judge: ({ quorum: { nodes } }) =>
       nodes.filter((n) => n.votes !== 1).map((n) => ({ on: onNode(n.node), evidence: `${n.votes} votes` })),
   }),
@@ -168,7 +168,7 @@ export const clusterChecks: readonly Check[] = [
     remark: "add the node's address for that link to corosync.conf, with great care if HA is active",
     command: 'cat /etc/pve/corosync.conf',
     needs: ['quorum'],
-    reads: [],
+    requiredValues: [],
     judge: ({ quorum: { nodes } }) => {
       const all = [...new Set(nodes.flatMap((n) => [...n.links.keys()]))].sort((a, b) => a - b);
       return nodes.flatMap((n) => {
@@ -186,7 +186,7 @@ export const clusterChecks: readonly Check[] = [
     why: 'if that network fails, every node is isolated, and with HA they all fence themselves',
     command: 'cat /etc/pve/corosync.conf',
     needs: ['quorum'],
-    reads: [],
+    requiredValues: [],
     judge: ({ quorum: { nodes } }) =>
       nodes.length >= 2 && nodes.every((n) => n.links.size === 1)
         ? [{ on: CLUSTER, evidence: 'all nodes have only link 0' }]
@@ -203,7 +203,7 @@ export const clusterChecks: readonly Check[] = [
     remark: 'finish adding or removing the node, as the Cluster Manager chapter of the Proxmox manual describes',
     command: 'pvecm nodes; ls /etc/pve/nodes',
     needs: ['membership', 'quorum'],
-    reads: [],
+    requiredValues: [],
     judge: ({ membership, quorum: { nodes } }) => {
       if (nodes.length === 0 || membership.lacksCorosync) return [];
       const configured = new Set(nodes.map((n) => n.node));

@@ -36,7 +36,7 @@ export const diskChecks: readonly Check[] = [
     command: 'ssh <node> smartctl -a <name>',
     needs: ['disks'],
     uses: ['smart', 'zfsPools', 'storageMap'],
-    reads: ['health'],
+    requiredValues: ['health'],
     judge: ({ disks, smart, zfsPools, storageMap }) =>
       judged(disks, smart)
         .filter(({ failing }) => failing)
@@ -91,7 +91,7 @@ export const diskChecks: readonly Check[] = [
     command: 'ssh <node> smartctl -a <name>',
     needs: ['smart'],
     uses: ['zfsPools', 'storageMap'],
-    reads: [],
+    requiredValues: [],
     judge: ({ smart, zfsPools, storageMap }) =>
       judged(smart)
         .filter(({ failing, signs }) => !failing && signs.length > 0)

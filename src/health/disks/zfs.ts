@@ -36,7 +36,7 @@ export const zfsChecks: readonly Check[] = [
     command: 'ssh <node> zpool status <name>',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
-    reads: [],
+    requiredValues: [],
     judge: (facts) =>
       eachPool(facts, ({ node, pool, badState, resilvering, faults, disks }) => {
         if (badState === undefined) return [];
@@ -99,7 +99,7 @@ export const zfsChecks: readonly Check[] = [
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
     resolves: 'with its last fault',
-    reads: ['errors'],
+    requiredValues: ['errors'],
     unknown: (facts) => poolsThat(facts, ({ health }) => hasStopped(health)),
     judge: (facts) =>
       eachPool(facts, ({ node, pool, dataErrors, faults, disks }) => {
@@ -123,7 +123,7 @@ export const zfsChecks: readonly Check[] = [
     command: 'ssh <node> zpool status <name>',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
-    reads: ['counts'],
+    requiredValues: ['counts'],
     judge: (facts) =>
       eachPool(facts, ({ node, pool, badState, dataErrors, faults, disks }) => {
         if (badState !== undefined || dataErrors !== undefined) return [];
@@ -168,7 +168,7 @@ export const zfsChecks: readonly Check[] = [
     stake: 'redundancy',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
-    reads: ['counts'],
+    requiredValues: ['counts'],
     judge: (facts) =>
       eachPool(facts, ({ pool, unprotected, disks }) =>
         unprotected.map((device) => ({

@@ -119,7 +119,7 @@ export function whenFull(outlook: Outlook | undefined, { now }: CheckContext): r
 }
 
 interface LimitDefinition<N extends FactName, U extends FactName>
-  extends Omit<CheckDefinition<N, never, U>, 'thresholds' | 'judge' | 'reads' | 'unknown'> {
+  extends Omit<CheckDefinition<N, never, U>, 'thresholds' | 'judge' | 'requiredValues' | 'unknown'> {
   /** Percentage thresholds: either a single one, or `[warning, critical]`. */
   readonly limits: readonly [ThresholdName, ThresholdName?];
   measure(facts: RequiredFacts<N> & OptionalFacts<U>): readonly Usage[];
@@ -135,7 +135,7 @@ export function limitCheck<const N extends FactName, const U extends FactName = 
   return defineCheck({
     ...definition,
     thresholds: critical === undefined ? [warning] : [warning, critical],
-    reads: [],
+    requiredValues: [],
     unknown: (facts) => measure(facts).flatMap(({ on, share }) => (share === undefined ? [on] : [])),
     judge: (facts, by) =>
       measure(facts).flatMap(({ share, of, outlooks = [], severity, ...finding }) => {

@@ -64,7 +64,7 @@ export const guestChecks: readonly Check[] = [
     isFreeOfLogText: true,
     needs: ['guestStates', 'running'],
     uses: ['jobs', 'latestTasks', 'deadTasks'],
-    reads: [],
+    requiredValues: [],
     // A backup job that is running seems to hold any backup lock on its node, also an old one.
     unknown: ({ guestStates }) => guestStates.filter(isBackupLock).map(onGuest),
     judge: ({ guestStates, running, jobs, latestTasks = [], deadTasks = [] }, { now }) => {
@@ -99,7 +99,7 @@ export const guestChecks: readonly Check[] = [
     also: ['liveStatus'],
     uses: ['details', 'storageMap', 'latestTasks'],
     isFreeOfLogText: true,
-    reads: [],
+    requiredValues: [],
     // A VM that was stuck may have died.
     unknown: ({ guestStates }) => guestStates.filter(({ status }) => status !== 'running').map(onGuest),
     judge: ({ guestStates, details, storageMap, latestTasks = [] }) =>

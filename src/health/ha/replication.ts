@@ -131,7 +131,7 @@ export const replicationChecks: readonly Check[] = [
       'bring the node back; if a target is gone for good, replicate to another, and drop the old job with pvesr delete --force, which deletes no data',
     command: 'pvecm nodes',
     needs: ['replication', 'nodes'],
-    reads: [],
+    requiredValues: [],
     judge: ({ replication, nodes }) =>
       active(replication.jobs).flatMap((r) => {
         const { source, target } = r.job;

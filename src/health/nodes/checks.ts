@@ -220,7 +220,7 @@ export const nodeChecks: readonly Check[] = [
     why: "VMs can't start on the node; a firmware update or a flat battery can reset the setting",
     remark: 'switch on VT-x or SVM in the firmware; on a virtual node, enable nested virtualisation',
     needs: ['nodeStatus', 'guests'],
-    reads: [],
+    requiredValues: [],
     unknown: ({ nodeStatus }) => [...nodeStatus].flatMap(([node, s]) => (s.virtualises === undefined ? onNode(node) : [])),
     judge: ({ nodeStatus, guests }) =>
       [...nodeStatus].flatMap(([node, { virtualises }]) => {

@@ -68,7 +68,7 @@ export const storageChecks: readonly Check[] = [
     needs: ['storages'],
     uses: ['allGuests', 'storageMap', 'jobs', 'workingJobs', 'absences'],
     isFreeOfLogText: true,
-    reads: [],
+    requiredValues: [],
     judge: (facts) => {
       const { storages, storageMap } = facts;
       const served = storageMap === undefined ? [] : servedStorages(storageMap);
@@ -119,7 +119,7 @@ export const storageChecks: readonly Check[] = [
     command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager; pvesh get /storage/<storage>',
     needs: ['storages'],
     uses: ['allGuests', 'storageMap', 'jobs'],
-    reads: ['health'],
+    requiredValues: ['health'],
     judge: (facts) =>
       facts.storages.flatMap((s) =>
         s.unreachableFrom.map((node): Finding => {
