@@ -180,7 +180,7 @@ export interface Finding extends Advice {
   /** Set if the journal shows a state, which holds until a later line ends it. */
   readonly state?: LastingState | undefined;
   /** For a check that `mayPass`: for at least how many seconds the state has lasted, if that is known. */
-  readonly lasted?: number | undefined;
+  readonly lastedSeconds?: number | undefined;
   /** True if a task that ends it by succeeding is running, or is about to. A report waits for the next one before it tells of it. */
   readonly isBeingFixed?: boolean | undefined;
   /** True if its storage or node is away, and that isn't known to be usual. A report announces it once, even as an info. */

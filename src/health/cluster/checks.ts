@@ -74,7 +74,7 @@ export const clusterChecks: readonly Check[] = [
             ...(isEmpty && WITHOUT_GUESTS),
             isUnexpectedAbsence: true,
             evidence: parts.filter(Boolean).join(', ') || 'offline',
-            lasted,
+            lastedSeconds: lasted,
             command: responds === true ? 'ssh <node> systemctl status corosync pve-cluster' : undefined,
             severity: isEmpty ? severityOfVote(node, quorum) : 'critical',
             causedBy: isCutOff ? related({ check: 'PVE-Q01' }) : stoppedCorosync(node),
@@ -276,7 +276,7 @@ function downLinks(connections: readonly CorosyncLink[], now: number): readonly 
     const lasted = Math.max(0, ...own.map(({ since = now }) => now - since));
     const evidence = `link ${link} (${end.links.get(link)}) to ${shortList(peers)} has been down for at least ${formatDuration(lasted)}`;
     const causedBy = related({ check: 'PVE-Q11', node: end.node });
-    return { on: onNode(end.node), fault: `link ${link}`, evidence, lasted, causedBy };
+    return { on: onNode(end.node), fault: `link ${link}`, evidence, lastedSeconds: lasted, causedBy };
   });
 }
 

@@ -52,7 +52,7 @@ export const replicationChecks: readonly Check[] = [
           evidence: reason === undefined ? figures : `${figures}: ${shortenError(reason, REASON_CHARS)}`,
           figures,
           severity: isRecent ? 'warning' : 'critical',
-          lasted: overdueFor(r, replication, by),
+          lastedSeconds: overdueFor(r, replication, by),
           // The first retry comes after five minutes, which is just too late for a report that starts with the failed run.
           isBeingFixed: isRecent && failCount === 1,
           ...advice,
@@ -89,7 +89,7 @@ export const replicationChecks: readonly Check[] = [
               {
                 on: onJob(r),
                 evidence: `last sync ${formatDuration(age)} ago, due every ${formatDuration(r.interval)}${run}`,
-                lasted: overdueFor(r, replication, by),
+                lastedSeconds: overdueFor(r, replication, by),
                 isBeingFixed: running !== undefined,
                 causedBy: offlineEnds(r),
               },

@@ -95,7 +95,7 @@ export const storageChecks: readonly Check[] = [
             severity,
             isUnexpectedAbsence: !isUsuallyAway(inactive, facts),
             evidence: evidence.filter(Boolean).join(', '),
-            lasted: facts.absences?.find((absence) => absence.storage === storage)?.lasted,
+            lastedSeconds: facts.absences?.find((absence) => absence.storage === storage)?.lasted,
             causedBy: [
               ...datastoreCauses(storage, storageMap),
               ...cephCauses(storage, storageMap?.definitions),
