@@ -117,7 +117,7 @@ function partFact(
 ): FactDefinition<readonly ServerReport[]> {
   return {
     when: 'at once',
-    readings: { mustList, objects: (reports) => reports.flatMap(readingsOf) },
+    passEvidence: { mustList, objects: (reports) => reports.flatMap(readingsOf) },
     what,
     async read(context) {
       if (backupServersOf(context.call).length === 0) return ABSENT;

@@ -37,7 +37,7 @@ export interface CephFacts {
 const ceph = sysAuditFact('Ceph', 3, readCeph, {
   isFreeOfLogText: true,
   when: ifOnCeph,
-  readings: whole((ceph) => {
+  passEvidence: whole((ceph) => {
     if (ceph === 'absent') return { state: undefined };
     const { health, osds, osdsUp, osdsIn, managerAvailable, monitors } = ceph.status;
     return { state: health, counts: [osds, osdsUp, osdsIn, monitors[0], managerAvailable !== undefined] };
@@ -56,7 +56,7 @@ const cephPools = sysAuditFact('Ceph pools', 1, readPools, {
   from: [ceph],
   isFreeOfLogText: true,
   when: ifOnCeph,
-  readings: {
+  passEvidence: {
     objects: (pools) => pools.map(({ name, size, minSize }) => ({ name: `Ceph pool ${name}`, state: [size, minSize] })),
   },
 });
@@ -70,14 +70,14 @@ export const cephFacts = {
     from: [ceph, cephPools, storageFacts.definitions],
     isFreeOfLogText: true,
     when: ifOnCeph,
-    readings: NO_PASS_EVIDENCE,
+    passEvidence: NO_PASS_EVIDENCE,
   }),
   /** All monitors if Ceph doesn't answer, or else none. */
   silentMonitors: sysAuditFact('Ceph', 1, readSilentMonitors, {
     from: [ceph],
     isFreeOfLogText: true,
     when: ifOnCeph,
-    readings: COMPLETE,
+    passEvidence: COMPLETE,
   }),
 } as const satisfies Facts;
 

@@ -17,7 +17,7 @@ export const membership = sysAuditFact(
     isFreeOfLogText: true,
     when: ({ isNode, isClustered, inventory }) =>
       onlyIf(isClustered && (isNode || inventory.nodes.some(({ status }) => status !== 'online'))),
-    readings: whole<ClusterStatus>(({ clustered, quorate, members }) => ({
+    passEvidence: whole<ClusterStatus>(({ clustered, quorate, members }) => ({
       state: !clustered || quorate !== undefined,
       address: members.map(({ online, ip }) => !online || ip),
     })),
@@ -28,7 +28,7 @@ export const clusterFacts = {
   nodes: {
     ...baseFact(({ inventory }) => ({ data: inventory.nodes, factGaps: [] }), {
       when: 'at once',
-      readings: { mustList: 'node', objects: (nodes) => nodes.map(({ node }) => ({ name: node })) },
+      passEvidence: { mustList: 'node', objects: (nodes) => nodes.map(({ node }) => ({ name: node })) },
     }),
     what: "nodes, guests, storages, pools; the token's privileges",
     cluster: 6,
@@ -65,7 +65,7 @@ export const clusterFacts = {
       from: [membership],
       isFreeOfLogText: true,
       when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
-      readings: whole<Quorum>(({ nodes, votes, tooFewVotes }) => ({ counts: nodes.length === 0 || (votes ?? tooFewVotes) })),
+      passEvidence: whole<Quorum>(({ nodes, votes, tooFewVotes }) => ({ counts: nodes.length === 0 || (votes ?? tooFewVotes) })),
     },
   ),
 } as const satisfies Facts;

@@ -19,7 +19,7 @@ export const linkFacts = {
     isLast: true,
     isFreeOfLogText: true,
     when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
-    readings: {
+    passEvidence: {
       mustList: 'node',
       objects: (all: readonly CorosyncLink[]) =>
         linksUp(all).map(([name, links]) => ({ name, faults: links.map((link) => `link ${link}`) })),

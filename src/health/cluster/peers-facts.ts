@@ -22,7 +22,7 @@ export const peerFacts = {
     keep: RECENT_S,
     isFreeOfLogText: true,
     when: ({ guest }) => onlyIf(guest !== undefined, IF_UNEXPLAINED),
-    readings: COMPLETE,
+    passEvidence: COMPLETE,
     read: readPeers,
   },
   neighbours,

@@ -31,7 +31,7 @@ const disks = {
   ...SMART_READS,
   isFreeOfLogText: true,
   when: ofDisks,
-  readings: perPart<CheckedDisk>((disk, node) => ({
+  passEvidence: perPart<CheckedDisk>((disk, node) => ({
     ...onDisk(node, disk),
     health: disk.health,
     wear: judgeDisk(disk).lifeLeft,
@@ -45,7 +45,7 @@ export const diskFacts = {
     isFreeOfLogText: true,
     when: 'at once',
     // Proxmox VE reports zeros for a pool that isn't active. An active one always uses some metadata.
-    readings: perPart(({ name, used, size, metadataUsed }, node) => ({
+    passEvidence: perPart(({ name, used, size, metadataUsed }, node) => ({
       ...onPart(node, name),
       state: metadataUsed !== 0,
       space: shareOf(used, size),
@@ -56,7 +56,7 @@ export const diskFacts = {
     node: 3,
     isFreeOfLogText: true,
     when: 'at once',
-    readings: perPart<ZfsPool>(({ name, health, detail }, node) => ({
+    passEvidence: perPart<ZfsPool>(({ name, health, detail }, node) => ({
       ...onPart(node, name),
       state: health,
       errors: detail?.errors,
@@ -68,7 +68,7 @@ export const diskFacts = {
     keep: 60,
     isFreeOfLogText: true,
     when: 'at once',
-    readings: perPart(({ name, devices }, node) => ({ ...onPart(node, name), state: devices.length > 0 })),
+    passEvidence: perPart(({ name, devices }, node) => ({ ...onPart(node, name), state: devices.length > 0 })),
   }),
   /** The same disks with their SMART values, which take one request per disk. */
   smart: {
@@ -78,7 +78,7 @@ export const diskFacts = {
     ...SMART_READS,
     isFreeOfLogText: true,
     when: ofDisks,
-    readings: perPart<CheckedDisk>((disk, node) => ({
+    passEvidence: perPart<CheckedDisk>((disk, node) => ({
       ...onDisk(node, disk),
       state: measuredSigns(disk).length > 0,
       temperature: temperatureOf(disk),

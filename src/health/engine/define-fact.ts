@@ -94,11 +94,11 @@ export interface ReadContext extends HealthScope {
 export interface FactUse<T> {
   /** When an answer about one guest, node, task or storage reads it. check_health doesn't ask. */
   readonly when: WhenToRead;
-  readonly readings: PassEvidence<NoInfer<T>>;
+  readonly passEvidence: PassEvidence<NoInfer<T>>;
 }
 
 /** For data that checks get only through other facts. */
-export const SOURCE_ONLY: FactUse<unknown> = { when: 'never', readings: NO_PASS_EVIDENCE };
+export const SOURCE_ONLY: FactUse<unknown> = { when: 'never', passEvidence: NO_PASS_EVIDENCE };
 
 export interface FactDefinition<T> extends FactUse<T> {
   /** Human-readable description of the data, used in messages. */
@@ -221,14 +221,14 @@ export function derivedFact<S, T>(
 /** The same data as `source`, for a detail that neither names nor grades a finding. Without it, no finding is in doubt. */
 export function detailOnly<T>(source: FactDefinition<T>): FactDefinition<T> {
   const read = async (context: ReadContext): Promise<Fact<T>> => ({ ...(await context.once(source.read)), factGaps: [] });
-  return { from: [source], isFreeOfLogText: source.isFreeOfLogText, when: 'never', readings: NO_PASS_EVIDENCE, read };
+  return { from: [source], isFreeOfLogText: source.isFreeOfLogText, when: 'never', passEvidence: NO_PASS_EVIDENCE, read };
 }
 
 /** The same data as `source`, but only set if none of it is missing. */
 export function completeOnly<T>(source: FactDefinition<T>): FactDefinition<T> {
   return {
     when: source.when,
-    readings: source.readings,
+    passEvidence: source.passEvidence,
     from: [source],
     isFreeOfLogText: source.isFreeOfLogText,
     async read(context) {

@@ -23,9 +23,9 @@ export const NODE_SETTINGS: PassEvidence<ReadonlyMap<string, unknown>> = perNode
 export const NO_PASS_EVIDENCE: PassEvidence<unknown> = whole(() => ({ state: undefined }));
 
 /** A fact's `when` and `readings`, for settings or a list that needn't wait for a symptom. */
-export const LISTING = { when: 'at once', readings: COMPLETE } as const;
+export const LISTING = { when: 'at once', passEvidence: COMPLETE } as const;
 /** The same for a fact that checks have only in `also` or `uses`. */
-export const EXTRA = { when: 'at once', readings: NO_PASS_EVIDENCE } as const;
+export const EXTRA = { when: 'at once', passEvidence: NO_PASS_EVIDENCE } as const;
 
 export function whole<T>(valuesOf: (data: T) => Values): PassEvidence<T> {
   return { objects: (data) => [{ name: EVERY_OBJECT, ...valuesOf(data) }] };

@@ -32,14 +32,14 @@ const clusterFirewall = sysAuditFact(
     isFreeOfLogText: true,
     // It only grades what the rules of a guest's firewall show.
     when: ({ isNode }) => onlyIf(isNode, IF_UNEXPLAINED),
-    readings: COMPLETE,
+    passEvidence: COMPLETE,
   },
 );
 const guestFirewalls = guestFact('guest firewalls', 2, readGuestFirewall, {
   from: [clusterFirewall],
   isFreeOfLogText: true,
   when: ({ guest }) => onlyIf(guest !== undefined),
-  readings: perGuest(() => ({})),
+  passEvidence: perGuest(() => ({})),
 });
 
 export const firewallFacts = {
@@ -48,17 +48,17 @@ export const firewallFacts = {
     node: 2,
     isFreeOfLogText: true,
     when: ofSafeguards,
-    readings: NODE_SETTINGS,
+    passEvidence: NODE_SETTINGS,
   }),
   vnetFirewalls: clusterFact('VNet firewalls', 25, readVnetFirewalls, {
     isFreeOfLogText: true,
     when: 'never',
-    readings: COMPLETE,
+    passEvidence: COMPLETE,
   }),
   securityGroups: sysAuditFact('security groups', 31, ({ call }) => readSecurityGroups(call), {
     isFreeOfLogText: true,
     when: ({ isNode }) => (isNode ? IF_UNEXPLAINED : 'at once'),
-    readings: COMPLETE,
+    passEvidence: COMPLETE,
   }),
   /** The datacenter's aliases and IP sets. */
   firewallNames: sysAuditFact("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, {

@@ -39,7 +39,7 @@ export const details = guestFact(
     const { running, changes } = await readPending(call, guest);
     return { config: parseGuestConfig(running, guest.type), changes };
   },
-  { isFreeOfLogText: true, when: 'at once', readings: perGuest(({ guest, config }) => ({ state: [guest.status, config] })) },
+  { isFreeOfLogText: true, when: 'at once', passEvidence: perGuest(({ guest, config }) => ({ state: [guest.status, config] })) },
 );
 
 export const agents = guestFact(
@@ -58,7 +58,7 @@ export const agents = guestFact(
     keep: 300,
     isFreeOfLogText: true,
     when: 'at once',
-    readings: perGuest(({ guest, agent }) => ({ state: guest.status === 'running' && agent !== 'spared' })),
+    passEvidence: perGuest(({ guest, agent }) => ({ state: guest.status === 'running' && agent !== 'spared' })),
   },
 );
 
@@ -66,7 +66,7 @@ export const guestFacts = {
   guests,
   guestStates: baseFact((_, scope) => guestsWithKnownState(scope), {
     when: 'at once',
-    readings: {
+    passEvidence: {
       objects: (listed, around) => GUEST_STATE.objects(new Map(listed.map((guest) => [guest.vmid, guest])), around),
     },
   }),
@@ -76,7 +76,7 @@ export const guestFacts = {
   snapshots: guestFact('snapshots', 1, async (call, { guest }) => ({ snapshots: await readSnapshots(call, guest) }), {
     isFreeOfLogText: true,
     when: 'at once',
-    readings: perGuest(({ snapshots }) => ({ state: snapshots })),
+    passEvidence: perGuest(({ snapshots }) => ({ state: snapshots })),
   }),
   agents,
   missingImages: clusterFact(
@@ -95,7 +95,7 @@ export const guestFacts = {
     from: [details],
     isFreeOfLogText: true,
     when: 'never',
-    readings: COMPLETE,
+    passEvidence: COMPLETE,
     read: (context: ReadContext) => readFullScan(context, details),
   },
 } as const satisfies Facts;

@@ -20,7 +20,7 @@ export const fileSystemFacts = {
     right: agentPrivilege,
     isFreeOfLogText: true,
     when: 'at once',
-    readings: perGuest(({ fileSystems }) => ({
+    passEvidence: perGuest(({ fileSystems }) => ({
       state: fileSystems,
       faults: fileSystems?.filter((system) => fullness(system) !== undefined).map(({ mount }) => mount),
     })),

@@ -19,7 +19,7 @@ export const liveStatus = guestFact(
     keep: undefined,
     isFreeOfLogText: true,
     when: 'at once',
-    readings: perGuest(({ guest: { status, uptime, vitals } }) => ({
+    passEvidence: perGuest(({ guest: { status, uptime, vitals } }) => ({
       state: [status, uptime, vitals?.isMonitorSilent === false],
       age: vitals?.reportedAt,
     })),

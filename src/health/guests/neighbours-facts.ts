@@ -28,7 +28,7 @@ export function tenureOf({ node, uptime = 0 }: Guest, nodes: readonly Node[]): '
 export const neighbours = clusterFact('configurations of other running guests', MAX_NEIGHBOURS, readNeighbours, {
   keep: RECENT_S,
   when: IF_UNEXPLAINED,
-  readings: NO_PASS_EVIDENCE,
+  passEvidence: NO_PASS_EVIDENCE,
 });
 
 async function readNeighbours({ call, base, vmid }: ReadContext): Promise<Reading<ConfigScan['configs']>> {

@@ -23,7 +23,7 @@ export const haFacts = {
       from: [membership],
       isFreeOfLogText: true,
       when: ({ isClustered, isNode, guest }) => onlyIf((isClustered && isNode) || guest?.haState !== undefined),
-      readings: {
+      passEvidence: {
         objects: ({ status }) => [
           // A resource is queued while the manager has no state for it.
           ...status.resources.map(({ sid, state }) => ({ name: sid, state: state !== 'queued' && state })),
@@ -54,7 +54,7 @@ export const haFacts = {
       isFreeOfLogText: true,
       when: whenToPlace,
       // Nothing is predicted for a guest that HA keeps stopped.
-      readings: {
+      passEvidence: {
         objects: ({ recoveries }, { guests }) => {
           const predicted = new Set(recoveries.map(({ guest }) => guest.vmid));
           return guests.map(({ vmid, haState }) => ({ name: String(vmid), state: !isManaged(haState) || predicted.has(vmid) }));

@@ -16,7 +16,7 @@ const replication = clusterFact(
   {
     node: 1,
     when: 'at once',
-    readings: {
+    passEvidence: {
       objects: ({ jobs }) =>
         jobs.map(({ job, state }) => ({ name: job.id, state: job.disabled || state?.lastSync, result: !job.disabled })),
     },

@@ -62,7 +62,7 @@ export const journalFacts = {
     isLast: true,
     whyAbsent: whyUnreadable,
     when: ({ withNode }) => (withNode ? 'at once' : IF_WRONG),
-    readings: COMPLETE,
+    passEvidence: COMPLETE,
     read: readFaults,
   },
   /** It only adds to a finding, so what can't be read is not reported as missing. */
@@ -71,7 +71,7 @@ export const journalFacts = {
     isLast: true,
     isFreeOfLogText: true,
     when: 'never',
-    readings: NO_PASS_EVIDENCE,
+    passEvidence: NO_PASS_EVIDENCE,
     read: readCrashCauses,
   },
 } as const satisfies Facts;

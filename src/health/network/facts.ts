@@ -24,7 +24,7 @@ export const networkFacts = {
     what: 'SDN zones and VNets',
     isFreeOfLogText: true,
     when: 'at once',
-    readings: { objects: (zones: Inventory['networks']) => zones.map(({ node, status }) => ({ name: node, state: status })) },
+    passEvidence: { objects: (zones: Inventory['networks']) => zones.map(({ node, status }) => ({ name: node, state: status })) },
     read: async ({ call, base }: ReadContext) => {
       // The cluster silently leaves out zones that the token can't see.
       const needs = (await call.rights.has('SDN.Audit', '/sdn')) ? undefined : { privilege: 'SDN.Audit', path: '/sdn' };
@@ -36,7 +36,7 @@ export const networkFacts = {
     node: 1,
     isFreeOfLogText: true,
     when: ({ isNode, parts }) => onlyIf(isNode || parts.network !== undefined),
-    readings: perNode<NodeNetwork>(({ interfaces }) => ({ state: interfaces.length > 0 })),
+    passEvidence: perNode<NodeNetwork>(({ interfaces }) => ({ state: interfaces.length > 0 })),
     read: readNetworks,
   },
   sdn: clusterFact(
@@ -48,7 +48,7 @@ export const networkFacts = {
       const { zones, vnets } = data;
       return { data: zones === undefined || vnets === undefined ? undefined : { zones, vnets }, ...gaps };
     },
-    { isFreeOfLogText: true, when: ifBridgeIsUnlisted, readings: COMPLETE },
+    { isFreeOfLogText: true, when: ifBridgeIsUnlisted, passEvidence: COMPLETE },
   ),
 } as const satisfies Facts;
 

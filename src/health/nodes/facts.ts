@@ -38,12 +38,12 @@ const history = nodeFact('node histories', (call, node) => readMetrics(call, { k
 const nodeStatus = nodeFact('node swap and load', readNodeStatus, {
   isFreeOfLogText: true,
   when: ifWithNode,
-  readings: perNode(({ swap, load, cpus }) => ({ memory: [swap.used, swap.total], load: shareOf(load[2], cpus) })),
+  passEvidence: perNode(({ swap, load, cpus }) => ({ memory: [swap.used, swap.total], load: shareOf(load[2], cpus) })),
 });
 const certificates = nodeFact('certificates', readCertificates, {
   isFreeOfLogText: true,
   when: 'at once',
-  readings: perNode((list) => ({ state: list.length > 0, age: list.map(({ notAfter }) => notAfter) })),
+  passEvidence: perNode((list) => ({ state: list.length > 0, age: list.map(({ notAfter }) => notAfter) })),
 });
 
 export const nodeFacts = {
@@ -51,7 +51,7 @@ export const nodeFacts = {
   figures: {
     isFreeOfLogText: true,
     when: 'at once',
-    readings: {
+    passEvidence: {
       mustList: 'node',
       objects: (nodes: readonly Node[]) =>
         nodes.map((n) => ({ name: n.node, memory: shareOf(n.mem, n.maxMem), space: shareOf(n.disk, n.maxDisk) })),
@@ -63,7 +63,7 @@ export const nodeFacts = {
     // The list of services holds one of the node's three workers for seconds. The time service is in doubt only if the
     // cluster's clock differs from ours too.
     when: (subject) => ofNode(subject, isClockOff(subject.inventory.clockAhead) ? IF_CLOCK : IF_INFRASTRUCTURE),
-    readings: perNode((list) => ({
+    passEvidence: perNode((list) => ({
       state: list.length > 0,
       faults: list.filter((s) => s.state !== 'unknown' || s.unit === 'not-found').map((s) => s.service),
     })),
@@ -74,29 +74,29 @@ export const nodeFacts = {
   clocks: nodeFact('clocks', readNodeClock, {
     isFreeOfLogText: true,
     when: (subject) => ofNode(subject, subject.isClustered ? IF_CLOCK : IF_INFRASTRUCTURE),
-    readings: perNode(({ aheadOfEntry, timezone }) => ({ state: [aheadOfEntry, timezone] })),
+    passEvidence: perNode(({ aheadOfEntry, timezone }) => ({ state: [aheadOfEntry, timezone] })),
   }),
   versions: nodeFact('installed versions', readNodeVersions, {
     isFreeOfLogText: true,
     when: 'at once',
-    readings: perNode(({ packages }) => ({ state: packages.some(({ installed }) => installed !== undefined) })),
+    passEvidence: perNode(({ packages }) => ({ state: packages.some(({ installed }) => installed !== undefined) })),
   }),
   nodeStatus,
   /** Averaged over the last hour, because the value in a node's status depends on which API worker handles the request. */
-  ioWait: hourlyMean('iowait', { when: ifWithNode, readings: perNode((mean) => ({ state: mean })) }),
+  ioWait: hourlyMean('iowait', { when: ifWithNode, passEvidence: perNode((mean) => ({ state: mean })) }),
   /** Averaged over the last hour. */
-  cpuUse: hourlyMean('cpu', { when: ifWithNode, readings: NO_PASS_EVIDENCE }),
+  cpuUse: hourlyMean('cpu', { when: ifWithNode, passEvidence: NO_PASS_EVIDENCE }),
   /** Costs nothing more, because it comes from the same response as `history`. */
   zfsCaches: clusterFact('ZFS caches', 0, (context) => readZfsCaches(context.call, nodesInScope(context)), {
     from: [history],
     isFreeOfLogText: true,
     when: ifWithNode,
-    readings: NO_PASS_EVIDENCE,
+    passEvidence: NO_PASS_EVIDENCE,
   }),
   dns: nodeFact('name servers', readDns, {
     isFreeOfLogText: true,
     when: (subject) => ofNode(subject, IF_INFRASTRUCTURE),
-    readings: NODE_SETTINGS,
+    passEvidence: NODE_SETTINGS,
   }),
 } as const satisfies Facts;
 

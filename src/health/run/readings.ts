@@ -15,7 +15,11 @@ interface Around {
 export function readingsOf(checks: readonly Check[], around: Around, by: CheckContext): readonly FactValues[] {
   // A check's findings are about the objects of its first fact.
   const needs = checks.flatMap(({ id, needs, mustList }) =>
-    needs.map((fact, index) => ({ id, fact, mustList: index === 0 ? (mustList ?? entryOf(fact).readings.mustList) : undefined })),
+    needs.map((fact, index) => ({
+      id,
+      fact,
+      mustList: index === 0 ? (mustList ?? entryOf(fact).passEvidence.mustList) : undefined,
+    })),
   );
   const ofFacts = [...groupBy(needs, ({ fact, mustList }) => `${fact} ${mustList}`).values()].map((same) => {
     const [{ fact, mustList }] = same;
@@ -29,7 +33,7 @@ export function readingsOf(checks: readonly Check[], around: Around, by: CheckCo
 function objectsIn(fact: FactName, { facts, guests }: Around): readonly ObjectValues[] {
   const { data } = facts[fact];
   if (data === undefined) return [{ name: EVERY_OBJECT, state: undefined }];
-  return entryOf(fact).readings.objects(data, { guests, storages: facts.storages.data ?? [] });
+  return entryOf(fact).passEvidence.objects(data, { guests, storages: facts.storages.data ?? [] });
 }
 
 function withMissing(object: ObjectValues): ListedObject {

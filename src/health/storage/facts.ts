@@ -62,7 +62,7 @@ const fillings = clusterFact(
     keep: FORECAST_S,
     isFreeOfLogText: true,
     when: ofStorage,
-    readings: perStorage((all: readonly StorageForecast[], { storage, nodes }) => {
+    passEvidence: perStorage((all: readonly StorageForecast[], { storage, nodes }) => {
       const trend = all.find((one) => one.storage.storage === storage && one.storage.nodes[0] === nodes[0])?.forecast?.trend;
       return { state: trend !== 'short-history' && trend };
     }),
@@ -75,7 +75,7 @@ export const storageFacts = {
     from: [definitions],
     isFreeOfLogText: true,
     when: 'at once',
-    readings: perStorage((_, { state, used, total }) => ({
+    passEvidence: perStorage((_, { state, used, total }) => ({
       state,
       health: state !== 'inactive',
       space: state === 'available' && shareOf(used, total),
@@ -93,7 +93,7 @@ export const storageFacts = {
   silentStorages: clusterFact('the live state of shared storages', 1, readSilentStorages, {
     // It hangs on a dead mount.
     when: 'never',
-    readings: STORAGE_STATE,
+    passEvidence: STORAGE_STATE,
   }),
   /** Whether the backup storages and removable disks that are away now often are. It costs nothing while none is away. */
   absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
@@ -121,7 +121,7 @@ export const storageFacts = {
     isFreeOfLogText: true,
     // It hangs on a dead mount.
     when: 'never',
-    readings: STORAGE_STATE,
+    passEvidence: STORAGE_STATE,
   }),
   /** The replication jobs of all nodes, because a node also holds replicas of guests that run elsewhere. */
   replicas: completeOnly(

@@ -85,7 +85,7 @@ const notifications = clusterFact('notification targets and matchers', 2, ({ cal
   isFreeOfLogText: true,
   ...LISTING,
 });
-const onlyLocalMail = derivedFact(notifications, reliesOnLocalMail, { when: 'never', readings: COMPLETE });
+const onlyLocalMail = derivedFact(notifications, reliesOnLocalMail, { when: 'never', passEvidence: COMPLETE });
 
 export const taskFacts = {
   running: derivedFact(tasks, (day) => day.running, LISTING),
@@ -99,7 +99,7 @@ export const taskFacts = {
   /** The last run of each backup job, with what its log says. */
   lastRuns: derivedFact(backupHistory, (history) => history, {
     when: 'at once',
-    readings: {
+    passEvidence: {
       objects: (history, { guests }) =>
         guests.map(({ vmid }) => ({ name: String(vmid), state: recentRunsOf(history, vmid).length > 0 })),
     },
@@ -110,7 +110,7 @@ export const taskFacts = {
       node: 1,
       isFreeOfLogText: true,
       when: (subject) => ofNode(subject, IF_INFRASTRUCTURE),
-      readings: COMPLETE,
+      passEvidence: COMPLETE,
     }),
   ),
   notifications,

@@ -17,19 +17,19 @@ const updates = nodeFact('available updates', readUpdates, {
   isFreeOfLogText: true,
   // It needs a privilege that can write.
   when: 'never',
-  readings: NODE_SETTINGS,
+  passEvidence: NODE_SETTINGS,
 });
 
 export const updateFacts = {
   subscriptions: nodeFact('subscriptions', readSubscription, {
     isFreeOfLogText: true,
     when: ofSafeguards,
-    readings: perNode(({ status }) => ({ state: status })),
+    passEvidence: perNode(({ status }) => ({ state: status })),
   }),
   repositories: nodeFact('package sources', readRepositories, {
     isFreeOfLogText: true,
     when: ofSafeguards,
-    readings: NODE_SETTINGS,
+    passEvidence: NODE_SETTINGS,
   }),
   updates,
   /** How many packages were upgraded within the maintenance interval, on the nodes that have a backlog. */
@@ -39,7 +39,7 @@ export const updateFacts = {
     from: [updates],
     isFreeOfLogText: true,
     when: 'never',
-    readings: NO_PASS_EVIDENCE,
+    passEvidence: NO_PASS_EVIDENCE,
     read: readRecentUpgrades,
   },
 } as const satisfies Facts;

@@ -40,7 +40,9 @@ function emptied(fact: unknown): unknown {
 }
 
 test('every fact that a check needs has its readings', () => {
-  expect(healthChecks.flatMap(({ needs }) => needs).filter((fact) => entryOf(fact).readings === NO_PASS_EVIDENCE)).toEqual([]);
+  expect(healthChecks.flatMap(({ needs }) => needs).filter((fact) => entryOf(fact).passEvidence === NO_PASS_EVIDENCE)).toEqual(
+    [],
+  );
 });
 
 describe.each(healthChecks)('$id', (check) => {
