@@ -62,24 +62,24 @@ const jobs = sysAuditFact('backup jobs', 1, ({ call, base }) => readBackupJobs(c
 const backups = clusterFact('backups on storages', 4 + MAX_ASKED + MAX_LOOKUPS, readBackups, {
   node: 4,
   disturbs: 'storages',
-  from: [jobs],
+  dependsOn: [jobs],
   keep: LISTS_KEPT_S,
   ...LISTING,
 });
 
 export const backupHistory = onlineOnly(
-  sysAuditFact('logs of the latest backups', 0, readHistory, { node: 6, from: [jobs], ...SOURCE_ONLY }),
+  sysAuditFact('logs of the latest backups', 0, readHistory, { node: 6, dependsOn: [jobs], ...SOURCE_ONLY }),
 );
 
 export const backupFacts = {
   jobs,
   /** Backup jobs whose last run failed. */
-  failedRuns: { from: [backupHistory], ...LISTING, read: readFailedRuns },
+  failedRuns: { dependsOn: [backupHistory], ...LISTING, read: readFailedRuns },
   /** The ids of the jobs whose last run worked. It is empty, and costs nothing, while no job's storage is away. */
-  workingJobs: sysAuditFact('last runs of backup jobs', 0, readWorkingJobs, { from: [jobs], ...EXTRA }),
+  workingJobs: sysAuditFact('last runs of backup jobs', 0, readWorkingJobs, { dependsOn: [jobs], ...EXTRA }),
   /** It costs nothing while no container has a mount point in its backups. */
   nodePatterns: sysAuditFact('paths that vzdump.conf excludes', 0, readExcludedPaths, {
-    from: [jobs, details],
+    dependsOn: [jobs, details],
     keep: RECENT_S,
     ...EXTRA,
   }),
@@ -87,7 +87,7 @@ export const backupFacts = {
   /** Only set if the token can see the size and verification state of at least some backups. */
   backupDetails: {
     what: 'backup sizes and verification',
-    from: [backups],
+    dependsOn: [backups],
     ...LISTING,
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data, factGaps } = await context.once(backups.read);
@@ -106,7 +106,7 @@ export const backupFacts = {
   /** Only set if every storage listed all its backups, those of deleted guests too. */
   allBackups: {
     what: 'backups of deleted guests',
-    from: [backups],
+    dependsOn: [backups],
     ...EXTRA,
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data } = await context.once(backups.read);
@@ -118,7 +118,7 @@ export const backupFacts = {
   /** Only set if a configured backup server has listed one of the cluster's storages. */
   serverBackups: {
     what: 'backups on backup servers',
-    from: [backups],
+    dependsOn: [backups],
     ...LISTING,
     async read(context: ReadContext): Promise<Fact<true>> {
       if (backupServersOf(context.call).length === 0) return ABSENT;

@@ -53,7 +53,7 @@ export interface CephParts extends Pick<CephMap, 'osds' | 'rules'> {
 }
 
 const cephPools = sysAuditFact('Ceph pools', 1, readPools, {
-  from: [ceph],
+  dependsOn: [ceph],
   isFreeOfLogText: true,
   when: ifOnCeph,
   passEvidence: {
@@ -67,14 +67,14 @@ export const cephFacts = {
   cephPools,
   /** It has OSDs, rules and guests only while Ceph has a problem that they could place. */
   cephParts: sysAuditFact('Ceph OSDs', 2, readParts, {
-    from: [ceph, cephPools, storageFacts.definitions],
+    dependsOn: [ceph, cephPools, storageFacts.definitions],
     isFreeOfLogText: true,
     when: ifOnCeph,
     passEvidence: NO_PASS_EVIDENCE,
   }),
   /** All monitors if Ceph doesn't answer, or else none. */
   silentMonitors: sysAuditFact('Ceph', 1, readSilentMonitors, {
-    from: [ceph],
+    dependsOn: [ceph],
     isFreeOfLogText: true,
     when: ifOnCeph,
     passEvidence: COMPLETE,

@@ -62,7 +62,7 @@ export const clusterFacts = {
       return readQuorum(context.call, data);
     },
     {
-      from: [membership],
+      dependsOn: [membership],
       isFreeOfLogText: true,
       when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
       passEvidence: whole<Quorum>(({ nodes, votes, tooFewVotes }) => ({ counts: nodes.length === 0 || (votes ?? tooFewVotes) })),

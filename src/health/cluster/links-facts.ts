@@ -15,7 +15,7 @@ const WHAT = "corosync's links";
 export const linkFacts = {
   links: {
     what: WHAT,
-    from: [clusterFacts.quorum],
+    dependsOn: [clusterFacts.quorum],
     isLast: true,
     isFreeOfLogText: true,
     when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),

@@ -18,7 +18,7 @@ export const peerFacts = {
   /** The configurations that `details` lacks because the call is about one guest. Only set if the guests can be compared. */
   peers: {
     what: 'configurations of other guests',
-    from: [details],
+    dependsOn: [details],
     keep: RECENT_S,
     isFreeOfLogText: true,
     when: ({ guest }) => onlyIf(guest !== undefined, IF_UNEXPLAINED),

@@ -74,7 +74,7 @@ export const diskFacts = {
   smart: {
     what: 'SMART error counters',
     node: 6,
-    from: [disks],
+    dependsOn: [disks],
     ...SMART_READS,
     isFreeOfLogText: true,
     when: ofDisks,

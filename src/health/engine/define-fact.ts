@@ -108,7 +108,7 @@ export interface FactDefinition<T> extends FactUse<T> {
   readonly node?: number | undefined;
   readonly guest?: number | undefined;
   /** The facts that this one depends on. They are also read. */
-  readonly from?: readonly FactDefinition<unknown>[] | undefined;
+  readonly dependsOn?: readonly FactDefinition<unknown>[] | undefined;
   /** Set if the read queries disks, lists a storage (both can wake sleeping disks) or enters guests. A setting switches such reads off. */
   readonly disturbs?: 'disks' | 'storages' | 'guests' | undefined;
   /** How long responses from nodes are reused, in seconds. For data that is costly to read and slow to change. */
@@ -126,10 +126,10 @@ export type Facts = Readonly<Record<string, FactDefinition<unknown>>>;
 
 /** Returns a `FactEntry` and all its transitive dependencies. */
 export function withSources(entry: FactDefinition<unknown>): readonly FactDefinition<unknown>[] {
-  return [...(entry.from ?? []).flatMap(withSources), entry];
+  return [...(entry.dependsOn ?? []).flatMap(withSources), entry];
 }
 
-type FactOptions<T> = FactUse<T> & Pick<FactDefinition<unknown>, 'node' | 'from' | 'disturbs' | 'keep' | 'isFreeOfLogText'>;
+type FactOptions<T> = FactUse<T> & Pick<FactDefinition<unknown>, 'node' | 'dependsOn' | 'disturbs' | 'keep' | 'isFreeOfLogText'>;
 
 /** Defines a `Fact` that is read once for the whole cluster. */
 export function clusterFact<T>(
@@ -209,7 +209,7 @@ export function derivedFact<S, T>(
 ): FactDefinition<T> {
   return {
     ...use,
-    from: [source],
+    dependsOn: [source],
     isFreeOfLogText: source.isFreeOfLogText,
     async read(context) {
       const { data, factGaps } = await context.once(source.read);
@@ -221,7 +221,7 @@ export function derivedFact<S, T>(
 /** The same data as `source`, for a detail that neither names nor grades a finding. Without it, no finding is in doubt. */
 export function detailOnly<T>(source: FactDefinition<T>): FactDefinition<T> {
   const read = async (context: ReadContext): Promise<Fact<T>> => ({ ...(await context.once(source.read)), factGaps: [] });
-  return { from: [source], isFreeOfLogText: source.isFreeOfLogText, when: 'never', passEvidence: NO_PASS_EVIDENCE, read };
+  return { dependsOn: [source], isFreeOfLogText: source.isFreeOfLogText, when: 'never', passEvidence: NO_PASS_EVIDENCE, read };
 }
 
 /** The same data as `source`, but only set if none of it is missing. */
@@ -229,7 +229,7 @@ export function completeOnly<T>(source: FactDefinition<T>): FactDefinition<T> {
   return {
     when: source.when,
     passEvidence: source.passEvidence,
-    from: [source],
+    dependsOn: [source],
     isFreeOfLogText: source.isFreeOfLogText,
     async read(context) {
       const { data, factGaps } = await context.once(source.read);

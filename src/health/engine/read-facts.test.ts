@@ -11,7 +11,7 @@ import { readHealthFacts } from './read-facts.ts';
 const ALL = factsOf(healthChecks);
 
 test('every fact is used by a check, and every check needs facts', () => {
-  const sources = new Set(FACT_NAMES.flatMap((name) => entryOf(name).from ?? []));
+  const sources = new Set(FACT_NAMES.flatMap((name) => entryOf(name).dependsOn ?? []));
   expect(FACT_NAMES.filter((name) => !ALL.has(name) && !sources.has(entryOf(name)))).toEqual([]);
   expect(healthChecks.filter((c) => c.needs.length === 0)).toEqual([]);
 });

@@ -38,7 +38,7 @@ type Details = ReadonlyMap<number, GuestDetail>;
 
 /** One kind of per-guest data, such as snapshots. */
 interface GuestFact extends FactDefinition<Details> {
-  readonly from: readonly FactDefinition<unknown>[];
+  readonly dependsOn: readonly FactDefinition<unknown>[];
   /** Facts that it waits for if they are read anyway. */
   readonly after?: readonly FactDefinition<unknown>[];
   /** The guests that have such data, if not all do. Coverage counts only these. */
@@ -54,17 +54,18 @@ export function guestFact(
   requests: number,
   readPart: GuestFact['readPart'],
   {
-    from = [],
+    dependsOn: from = [],
     right,
     ...rest
-  }: FactUse<Details> & Partial<Pick<GuestFact, 'from' | 'after' | 'isOf' | 'right' | 'disturbs' | 'keep' | 'isFreeOfLogText'>>,
+  }: FactUse<Details> &
+    Partial<Pick<GuestFact, 'dependsOn' | 'after' | 'isOf' | 'right' | 'disturbs' | 'keep' | 'isFreeOfLogText'>>,
 ): GuestFact {
   const fact: GuestFact = {
     what,
     guest: requests,
     keep: RECENT_S,
     ...rest,
-    from,
+    dependsOn: from,
     right,
     readPart,
     async read(context) {
@@ -208,9 +209,9 @@ function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
 
   async function readPart(call: Call, guest: Guest, fact: GuestFact): Promise<void> {
     const { node, vmid } = guest;
-    await read(guest, [...fact.from, ...(fact.after ?? [])]);
+    await read(guest, [...fact.dependsOn, ...(fact.after ?? [])]);
     // A source that failed has been reported, and what it lacks mustn't be taken for an answer.
-    const lacksSource = fact.from.some((source) => problems.get(source)?.some(({ where }) => where.vmid === vmid));
+    const lacksSource = fact.dependsOn.some((source) => problems.get(source)?.some(({ where }) => where.vmid === vmid));
     try {
       const part = lacksSource ? {} : await fact.readPart(call, details.get(vmid) ?? { guest }, context);
       const known = { ...details.get(vmid), ...part };

@@ -36,7 +36,7 @@ const clusterFirewall = sysAuditFact(
   },
 );
 const guestFirewalls = guestFact('guest firewalls', 2, readGuestFirewall, {
-  from: [clusterFirewall],
+  dependsOn: [clusterFirewall],
   isFreeOfLogText: true,
   when: ({ guest }) => onlyIf(guest !== undefined),
   passEvidence: perGuest(() => ({})),
@@ -62,7 +62,7 @@ export const firewallFacts = {
   }),
   /** The datacenter's aliases and IP sets. */
   firewallNames: sysAuditFact("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, {
-    from: [clusterFirewall],
+    dependsOn: [clusterFirewall],
     isFreeOfLogText: true,
     ...EXTRA,
   }),
@@ -72,7 +72,7 @@ export const firewallFacts = {
    * because their node is offline.
    */
   everyFirewall: {
-    from: [guestFirewalls],
+    dependsOn: [guestFirewalls],
     isFreeOfLogText: true,
     ...LISTING,
     read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls),

@@ -50,7 +50,7 @@ export const agents = guestFact(
       ? { agent: await readAgentState(call, guest) }
       : {},
   {
-    from: [details],
+    dependsOn: [details],
     after: [liveStatus],
     isOf: isRunningVm,
     right: agentPrivilege,
@@ -83,16 +83,20 @@ export const guestFacts = {
     'ISO images',
     2,
     async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
-    { node: 1, from: [details], disturbs: 'storages', keep: RECENT_S, isFreeOfLogText: true, ...EXTRA },
+    { node: 1, dependsOn: [details], disturbs: 'storages', keep: RECENT_S, isFreeOfLogText: true, ...EXTRA },
   ),
-  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, { from: [details], isFreeOfLogText: true, ...EXTRA }),
+  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, {
+    dependsOn: [details],
+    isFreeOfLogText: true,
+    ...EXTRA,
+  }),
   /** The stopped guests that start at boot and whose last order was to start. */
-  lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, { from: [details], ...LISTING }),
+  lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, { dependsOn: [details], ...LISTING }),
   /** It costs nothing unless a node has booted lately. */
-  leftOff: clusterFact('tasks of stopped guests', 0, readLeftOffByBoot, { from: [details], ...EXTRA }),
+  leftOff: clusterFact('tasks of stopped guests', 0, readLeftOffByBoot, { dependsOn: [details], ...EXTRA }),
   /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
   fullScan: {
-    from: [details],
+    dependsOn: [details],
     isFreeOfLogText: true,
     when: 'never',
     passEvidence: COMPLETE,

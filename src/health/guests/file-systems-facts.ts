@@ -15,7 +15,7 @@ import { agents, configsOf, details } from './facts.ts';
 
 export const fileSystemFacts = {
   fileSystems: guestFact('file systems of running VMs', 1, readVmFileSystems, {
-    from: [details, agents],
+    dependsOn: [details, agents],
     isOf: isRunningVm,
     right: agentPrivilege,
     isFreeOfLogText: true,
@@ -29,7 +29,7 @@ export const fileSystemFacts = {
   leftOutFileSystems: {
     what: 'file systems of VMs with excluded disks',
     cluster: MAX_EXCLUDING_VMS,
-    from: [details],
+    dependsOn: [details],
     disturbs: 'guests',
     keep: RECENT_S,
     ...EXTRA,

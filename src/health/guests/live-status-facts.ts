@@ -29,9 +29,9 @@ export const liveStatus = guestFact(
 export const liveStatusFacts = {
   liveStatus,
   /** Holds nothing. Its omission names the VMs that the API calls "running" without having heard it from QEMU. */
-  confirmedStates: { from: [liveStatus], ...EXTRA, read: readUnconfirmed },
+  confirmedStates: { dependsOn: [liveStatus], ...EXTRA, read: readUnconfirmed },
   /** How far each node's clock is ahead of ours, in seconds. Only read if a balloon driver's last report seems old. */
-  reportClocks: { what: 'clocks', from: [liveStatus], ...EXTRA, read: readClocksIfNeeded },
+  reportClocks: { what: 'clocks', dependsOn: [liveStatus], ...EXTRA, read: readClocksIfNeeded },
 } as const satisfies Facts;
 
 /** A current cache is enough for containers and stopped VMs. It can't show that a running VM is alive. */

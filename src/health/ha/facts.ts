@@ -20,7 +20,7 @@ export const haFacts = {
       return { data: data.status === undefined ? undefined : { ...data, status: data.status }, ...gaps };
     },
     {
-      from: [membership],
+      dependsOn: [membership],
       isFreeOfLogText: true,
       when: ({ isClustered, isNode, guest }) => onlyIf((isClustered && isNode) || guest?.haState !== undefined),
       passEvidence: {
@@ -49,7 +49,7 @@ export const haFacts = {
     },
     {
       node: 3,
-      from: [membership],
+      dependsOn: [membership],
       keep: RECENT_S,
       isFreeOfLogText: true,
       when: whenToPlace,

@@ -40,6 +40,6 @@ export const replicationFacts = {
     'replication logs',
     MAX_REPLICATION_LOGS,
     async ({ call, once }) => readReplicationLogs(call, (await once(replication.read)).data?.jobs.filter(failsVaguely) ?? []),
-    { from: [replication], ...EXTRA },
+    { dependsOn: [replication], ...EXTRA },
   ),
 } as const satisfies Facts;

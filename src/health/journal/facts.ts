@@ -67,7 +67,7 @@ export const journalFacts = {
   },
   /** It only adds to a finding, so what can't be read is not reported as missing. */
   crashCauses: {
-    from: [taskFacts.crashes],
+    dependsOn: [taskFacts.crashes],
     isLast: true,
     isFreeOfLogText: true,
     when: 'never',

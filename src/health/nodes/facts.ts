@@ -70,7 +70,7 @@ export const nodeFacts = {
   }),
   certificates,
   /** Whether ACME is set up, for the nodes that have a certificate of their own. */
-  usesAcme: { what: 'ACME settings', node: 1, from: [certificates], isFreeOfLogText: true, ...EXTRA, read: readAcme },
+  usesAcme: { what: 'ACME settings', node: 1, dependsOn: [certificates], isFreeOfLogText: true, ...EXTRA, read: readAcme },
   clocks: nodeFact('clocks', readNodeClock, {
     isFreeOfLogText: true,
     when: (subject) => ofNode(subject, subject.isClustered ? IF_CLOCK : IF_INFRASTRUCTURE),
@@ -88,7 +88,7 @@ export const nodeFacts = {
   cpuUse: hourlyMean('cpu', { when: ifWithNode, passEvidence: NO_PASS_EVIDENCE }),
   /** Costs nothing more, because it comes from the same response as `history`. */
   zfsCaches: clusterFact('ZFS caches', 0, (context) => readZfsCaches(context.call, nodesInScope(context)), {
-    from: [history],
+    dependsOn: [history],
     isFreeOfLogText: true,
     when: ifWithNode,
     passEvidence: NO_PASS_EVIDENCE,

@@ -58,7 +58,7 @@ const fillings = clusterFact(
   },
   {
     node: 4,
-    from: [definitions],
+    dependsOn: [definitions],
     keep: FORECAST_S,
     isFreeOfLogText: true,
     when: ofStorage,
@@ -72,7 +72,7 @@ const fillings = clusterFact(
 export const storageFacts = {
   /** The inventory's storages plus the disabled ones, which appear only in the storage definitions. */
   storages: onlineOnly({
-    from: [definitions],
+    dependsOn: [definitions],
     isFreeOfLogText: true,
     when: 'at once',
     passEvidence: perStorage((_, { state, used, total }) => ({
@@ -97,7 +97,7 @@ export const storageFacts = {
   }),
   /** Whether the backup storages and removable disks that are away now often are. It costs nothing while none is away. */
   absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
-    from: [definitions, jobs],
+    dependsOn: [definitions, jobs],
     keep: FORECAST_S,
     ...EXTRA,
   }),

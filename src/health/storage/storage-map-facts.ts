@@ -22,14 +22,14 @@ const { networks } = networkFacts;
 export const storageMapFacts = {
   /** A part that couldn't be read is left out, so the map is for `uses`: it adds to a finding, and proves no absence. */
   storageMap: {
-    from: [definitions, zfsPools, volumeGroups, details, membership, networks],
+    dependsOn: [definitions, zfsPools, volumeGroups, details, membership, networks],
     isFreeOfLogText: true,
     ...EXTRA,
     read: readMap,
   },
   /** The live addresses of guests that backups leave out, wholly or in part, as far as it takes to find a backup server among them. */
   guestAddresses: clusterFact('addresses of guests', MAX_ASKED_GUESTS, readAddresses, {
-    from: [definitions, jobs, details],
+    dependsOn: [definitions, jobs, details],
     disturbs: 'guests',
     keep: 300,
     ...EXTRA,

@@ -56,7 +56,7 @@ const failureLogs = sysAuditFact(
     const explain = taskStreaks((await once(tasks.read)).data?.problemTasks ?? [], FAILURES).map(({ last }) => last);
     return readEvidence(call, base.inventory.guests, { explain, max: capFor(call, MAX_CAUSES) });
   },
-  { from: [tasks], ...SOURCE_ONLY },
+  { dependsOn: [tasks], ...SOURCE_ONLY },
 );
 
 async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: ReadContext): Promise<Reading<readonly Task[]>> {
@@ -93,7 +93,7 @@ export const taskFacts = {
   ended: derivedFact(tasks, (day) => day.problemTasks, LISTING),
   latestTasks: derivedFact(tasks, (day) => day.latest, EXTRA),
   /** The tasks that died on the nodes of guests with a stale lock, newest first. It costs nothing until there is one. */
-  deadTasks: sysAuditFact('tasks that died', 0, readDeadTasks, { from: [tasks], ...EXTRA }),
+  deadTasks: sysAuditFact('tasks that died', 0, readDeadTasks, { dependsOn: [tasks], ...EXTRA }),
   taskCauses: derivedFact(failureLogs, ({ causes }) => causes, EXTRA),
   guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes, EXTRA),
   /** The last run of each backup job, with what its log says. */

@@ -36,7 +36,7 @@ export const updateFacts = {
   recentUpgrades: {
     what: 'past package updates',
     node: 2,
-    from: [updates],
+    dependsOn: [updates],
     isFreeOfLogText: true,
     when: 'never',
     passEvidence: NO_PASS_EVIDENCE,
