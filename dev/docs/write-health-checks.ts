@@ -68,7 +68,7 @@ function costRows(): string[] {
       const counts = same.flatMap((entry) => entry[per] ?? []);
       return counts.length === 0 ? '' : counts.reduce((sum, count) => sum + count);
     });
-    const { keep } = same[0];
+    const { cacheSeconds: keep } = same[0];
     const sources = same.flatMap((entry) => withSources(entry));
     const skips = HEALTH_SKIP_NAMES.filter((skip) => sources.some(({ disturbs }) => disturbs === HEALTH_SKIPS[skip]));
     return `| ${[what, ...requests, keep === undefined ? '' : formatDuration(keep), skips.join(', ')].join(' | ')} |`;

@@ -63,7 +63,7 @@ const backups = clusterFact('backups on storages', 4 + MAX_ASKED + MAX_LOOKUPS, 
   node: 4,
   disturbs: 'storages',
   dependsOn: [jobs],
-  keep: LISTS_KEPT_S,
+  cacheSeconds: LISTS_KEPT_S,
   ...LISTING,
 });
 
@@ -80,7 +80,7 @@ export const backupFacts = {
   /** It costs nothing while no container has a mount point in its backups. */
   nodePatterns: sysAuditFact('paths that vzdump.conf excludes', 0, readExcludedPaths, {
     dependsOn: [jobs, details],
-    keep: RECENT_S,
+    cacheSeconds: RECENT_S,
     ...EXTRA,
   }),
   backups,

@@ -19,7 +19,7 @@ export const peerFacts = {
   peers: {
     what: 'configurations of other guests',
     dependsOn: [details],
-    keep: RECENT_S,
+    cacheSeconds: RECENT_S,
     isFreeOfLogText: true,
     when: ({ guest }) => onlyIf(guest !== undefined, IF_UNEXPLAINED),
     passEvidence: COMPLETE,

@@ -23,7 +23,7 @@ import { perPart } from '../engine/readings.ts';
 import { ofStorage, onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 import { judgeDisk, measuredSigns, temperatureOf } from './disk-health.ts';
 
-const SMART_READS = { disturbs: 'disks', keep: 900 } as const;
+const SMART_READS = { disturbs: 'disks', cacheSeconds: 900 } as const;
 
 const disks = {
   what: 'disk SMART status and wear',
@@ -65,7 +65,7 @@ export const diskFacts = {
     read: (context: ReadContext) => readNodes(context, nodesInScope(context), readZfsPools),
   },
   volumeGroups: nodeFact('volume groups', readVolumeGroups, {
-    keep: 60,
+    cacheSeconds: 60,
     isFreeOfLogText: true,
     when: 'at once',
     passEvidence: perPart(({ name, devices }, node) => ({ ...onPart(node, name), state: devices.length > 0 })),

@@ -112,7 +112,7 @@ export interface FactDefinition<T> extends FactUse<T> {
   /** Set if the read queries disks, lists a storage (both can wake sleeping disks) or enters guests. A setting switches such reads off. */
   readonly disturbs?: 'disks' | 'storages' | 'guests' | undefined;
   /** How long responses from nodes are reused, in seconds. For data that is costly to read and slow to change. */
-  readonly keep?: number | undefined;
+  readonly cacheSeconds?: number | undefined;
   /** True if it is read after all others, in the time that they leave, so that no other check loses anything to it. */
   readonly isLast?: boolean | undefined;
   /** True if it holds no text from a log, a task's status or a server's error, so that evidence made from it can go into the mail. */
@@ -129,7 +129,8 @@ export function withSources(entry: FactDefinition<unknown>): readonly FactDefini
   return [...(entry.dependsOn ?? []).flatMap(withSources), entry];
 }
 
-type FactOptions<T> = FactUse<T> & Pick<FactDefinition<unknown>, 'node' | 'dependsOn' | 'disturbs' | 'keep' | 'isFreeOfLogText'>;
+type FactOptions<T> = FactUse<T> &
+  Pick<FactDefinition<unknown>, 'node' | 'dependsOn' | 'disturbs' | 'cacheSeconds' | 'isFreeOfLogText'>;
 
 /** Defines a `Fact` that is read once for the whole cluster. */
 export function clusterFact<T>(

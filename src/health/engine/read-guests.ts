@@ -58,12 +58,12 @@ export function guestFact(
     right,
     ...rest
   }: FactUse<Details> &
-    Partial<Pick<GuestFact, 'dependsOn' | 'after' | 'isOf' | 'right' | 'disturbs' | 'keep' | 'isFreeOfLogText'>>,
+    Partial<Pick<GuestFact, 'dependsOn' | 'after' | 'isOf' | 'right' | 'disturbs' | 'cacheSeconds' | 'isFreeOfLogText'>>,
 ): GuestFact {
   const fact: GuestFact = {
     what,
     guest: requests,
-    keep: RECENT_S,
+    cacheSeconds: RECENT_S,
     ...rest,
     dependsOn: from,
     right,

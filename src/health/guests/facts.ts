@@ -55,7 +55,7 @@ export const agents = guestFact(
     isOf: isRunningVm,
     right: agentPrivilege,
     disturbs: 'guests',
-    keep: 300,
+    cacheSeconds: 300,
     isFreeOfLogText: true,
     when: 'at once',
     passEvidence: perGuest(({ guest, agent }) => ({ state: guest.status === 'running' && agent !== 'spared' })),
@@ -83,7 +83,7 @@ export const guestFacts = {
     'ISO images',
     2,
     async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
-    { node: 1, dependsOn: [details], disturbs: 'storages', keep: RECENT_S, isFreeOfLogText: true, ...EXTRA },
+    { node: 1, dependsOn: [details], disturbs: 'storages', cacheSeconds: RECENT_S, isFreeOfLogText: true, ...EXTRA },
   ),
   takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, {
     dependsOn: [details],

@@ -31,7 +31,7 @@ export const fileSystemFacts = {
     cluster: MAX_EXCLUDING_VMS,
     dependsOn: [details],
     disturbs: 'guests',
-    keep: RECENT_S,
+    cacheSeconds: RECENT_S,
     ...EXTRA,
     read: readLeftOutFileSystems,
   },

@@ -16,7 +16,7 @@ export const liveStatus = guestFact(
   async (call, { guest }, context) => ((await isWorthAsking(guest, context)) ? { live: await readGuestStatus(call, guest) } : {}),
   {
     isOf: needsLiveStatus,
-    keep: undefined,
+    cacheSeconds: undefined,
     isFreeOfLogText: true,
     when: 'at once',
     passEvidence: perGuest(({ guest: { status, uptime, vitals } }) => ({

@@ -26,7 +26,7 @@ export function tenureOf({ node, uptime = 0 }: Guest, nodes: readonly Node[]): '
 
 /** Running guests that `details` lacks. It costs nothing unless the guest in focus has run nearly as long as its node. */
 export const neighbours = clusterFact('configurations of other running guests', MAX_NEIGHBOURS, readNeighbours, {
-  keep: RECENT_S,
+  cacheSeconds: RECENT_S,
   when: IF_UNEXPLAINED,
   passEvidence: NO_PASS_EVIDENCE,
 });

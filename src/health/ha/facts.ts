@@ -50,7 +50,7 @@ export const haFacts = {
     {
       node: 3,
       dependsOn: [membership],
-      keep: RECENT_S,
+      cacheSeconds: RECENT_S,
       isFreeOfLogText: true,
       when: whenToPlace,
       // Nothing is predicted for a guest that HA keeps stopped.

@@ -59,7 +59,7 @@ const fillings = clusterFact(
   {
     node: 4,
     dependsOn: [definitions],
-    keep: FORECAST_S,
+    cacheSeconds: FORECAST_S,
     isFreeOfLogText: true,
     when: ofStorage,
     passEvidence: perStorage((all: readonly StorageForecast[], { storage, nodes }) => {
@@ -98,14 +98,14 @@ export const storageFacts = {
   /** Whether the backup storages and removable disks that are away now often are. It costs nothing while none is away. */
   absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
     dependsOn: [definitions, jobs],
-    keep: FORECAST_S,
+    cacheSeconds: FORECAST_S,
     ...EXTRA,
   }),
   fillings,
   storageOutlooks: detailOnly(fillings),
   containerOutlooks: detailOnly(
     clusterFact('history of full containers', MAX_CONTAINER_HISTORIES, readFullContainers, {
-      keep: FORECAST_S,
+      cacheSeconds: FORECAST_S,
       isFreeOfLogText: true,
       ...SOURCE_ONLY,
     }),
@@ -117,7 +117,7 @@ export const storageFacts = {
   volumes: clusterFact('disks on storages', 4, ({ call, base }) => readGuestVolumes(call, base.inventory), {
     node: 4,
     disturbs: 'storages',
-    keep: RECENT_S,
+    cacheSeconds: RECENT_S,
     isFreeOfLogText: true,
     // It hangs on a dead mount.
     when: 'never',

@@ -31,7 +31,7 @@ export const storageMapFacts = {
   guestAddresses: clusterFact('addresses of guests', MAX_ASKED_GUESTS, readAddresses, {
     dependsOn: [definitions, jobs, details],
     disturbs: 'guests',
-    keep: 300,
+    cacheSeconds: 300,
     ...EXTRA,
   }),
 } as const satisfies Facts;
