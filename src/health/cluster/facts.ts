@@ -31,7 +31,7 @@ export const clusterFacts = {
       passEvidence: { mustList: 'node', objects: (nodes) => nodes.map(({ node }) => ({ name: node })) },
     }),
     what: "nodes, guests, storages, pools; the token's privileges",
-    cluster: 6,
+    requestsPerCluster: 6,
   },
   release: {
     ...LISTING,

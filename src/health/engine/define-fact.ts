@@ -104,7 +104,7 @@ export interface FactDefinition<T> extends FactUse<T> {
   /** Human-readable description of the data, used in messages. */
   readonly what?: string | undefined;
   /** Maximum number of requests: `cluster` for the whole cluster, `node` for each node, `guest` for each guest. */
-  readonly cluster?: number | undefined;
+  readonly requestsPerCluster?: number | undefined;
   readonly node?: number | undefined;
   readonly guest?: number | undefined;
   /** The facts that this one depends on. They are also read. */
@@ -141,7 +141,7 @@ export function clusterFact<T>(
 ): FactDefinition<T> {
   return {
     what,
-    cluster: requests,
+    requestsPerCluster: requests,
     ...rest,
     read: async (context) => {
       const { data, ...gaps } = await attemptReading(() => read(context));

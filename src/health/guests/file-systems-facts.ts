@@ -28,7 +28,7 @@ export const fileSystemFacts = {
   /** The same by vmid. Beyond what is known already, only a few VMs with a disk that backups leave out are asked. */
   leftOutFileSystems: {
     what: 'file systems of VMs with excluded disks',
-    cluster: MAX_EXCLUDING_VMS,
+    requestsPerCluster: MAX_EXCLUDING_VMS,
     dependsOn: [details],
     disturbs: 'guests',
     cacheSeconds: RECENT_S,
