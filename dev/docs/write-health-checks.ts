@@ -61,7 +61,8 @@ export function healthChecksPage(checks: readonly Check[]): string {
 function costRows(): string[] {
   const entries = new Set(FACT_NAMES.flatMap((name) => withSources(entryOf(name))));
   const costly = [...entries].filter(
-    ({ what, requestsPerCluster: cluster, node, guest }) => what !== undefined && (cluster ?? node ?? guest) !== undefined,
+    ({ what, requestsPerCluster: cluster, requestsPerNode: node, guest }) =>
+      what !== undefined && (cluster ?? node ?? guest) !== undefined,
   );
   return [...groupBy(costly, ({ what }) => what)].map(([what, same]) => {
     const requests = (['cluster', 'node', 'guest'] as const).map((per) => {

@@ -60,7 +60,7 @@ const jobs = sysAuditFact('backup jobs', 1, ({ call, base }) => readBackupJobs(c
 });
 
 const backups = clusterFact('backups on storages', 4 + MAX_ASKED + MAX_LOOKUPS, readBackups, {
-  node: 4,
+  requestsPerNode: 4,
   disturbs: 'storages',
   dependsOn: [jobs],
   cacheSeconds: LISTS_KEPT_S,
@@ -68,7 +68,7 @@ const backups = clusterFact('backups on storages', 4 + MAX_ASKED + MAX_LOOKUPS, 
 });
 
 export const backupHistory = onlineOnly(
-  sysAuditFact('logs of the latest backups', 0, readHistory, { node: 6, dependsOn: [jobs], ...SOURCE_ONLY }),
+  sysAuditFact('logs of the latest backups', 0, readHistory, { requestsPerNode: 6, dependsOn: [jobs], ...SOURCE_ONLY }),
 );
 
 export const backupFacts = {

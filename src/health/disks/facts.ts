@@ -27,7 +27,7 @@ const SMART_READS = { disturbs: 'disks', cacheSeconds: 900 } as const;
 
 const disks = {
   what: 'disk SMART status and wear',
-  node: 1,
+  requestsPerNode: 1,
   ...SMART_READS,
   isFreeOfLogText: true,
   when: ofDisks,
@@ -53,7 +53,7 @@ export const diskFacts = {
   }),
   zfsPools: {
     what: 'ZFS pools',
-    node: 3,
+    requestsPerNode: 3,
     isFreeOfLogText: true,
     when: 'at once',
     passEvidence: perPart<ZfsPool>(({ name, health, detail }, node) => ({
@@ -73,7 +73,7 @@ export const diskFacts = {
   /** The same disks with their SMART values, which take one request per disk. */
   smart: {
     what: 'SMART error counters',
-    node: 6,
+    requestsPerNode: 6,
     dependsOn: [disks],
     ...SMART_READS,
     isFreeOfLogText: true,

@@ -33,7 +33,7 @@ function entriesOf(checks: readonly Check[]): readonly FactDefinition<unknown>[]
 function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
   // A node's status also shows whether its figures in the inventory are current.
   const vital = new Set([entryOf('nodeStatus'), ...entriesOf(healthChecks.filter(({ severity }) => severity === 'critical'))]);
-  return entriesOf(healthChecks).filter((entry) => entry.node !== undefined && !vital.has(entry));
+  return entriesOf(healthChecks).filter((entry) => entry.requestsPerNode !== undefined && !vital.has(entry));
 }
 
 function costOf(facts: readonly FactDefinition<unknown>[]): number {

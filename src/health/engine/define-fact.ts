@@ -105,7 +105,7 @@ export interface FactDefinition<T> extends FactUse<T> {
   readonly what?: string | undefined;
   /** Maximum number of requests: `cluster` for the whole cluster, `node` for each node, `guest` for each guest. */
   readonly requestsPerCluster?: number | undefined;
-  readonly node?: number | undefined;
+  readonly requestsPerNode?: number | undefined;
   readonly guest?: number | undefined;
   /** The facts that this one depends on. They are also read. */
   readonly dependsOn?: readonly FactDefinition<unknown>[] | undefined;
@@ -130,7 +130,7 @@ export function withSources(entry: FactDefinition<unknown>): readonly FactDefini
 }
 
 type FactOptions<T> = FactUse<T> &
-  Pick<FactDefinition<unknown>, 'node' | 'dependsOn' | 'disturbs' | 'cacheSeconds' | 'isFreeOfLogText'>;
+  Pick<FactDefinition<unknown>, 'requestsPerNode' | 'dependsOn' | 'disturbs' | 'cacheSeconds' | 'isFreeOfLogText'>;
 
 /** Defines a `Fact` that is read once for the whole cluster. */
 export function clusterFact<T>(
@@ -169,7 +169,7 @@ export function nodeFact<T>(
 ): FactDefinition<PerNode<T>> {
   return {
     what,
-    node: 1,
+    requestsPerNode: 1,
     ...rest,
     read: (context) => askNodes(context, nodesInScope(context), (node) => read(context.call, node)),
   };

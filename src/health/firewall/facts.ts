@@ -45,7 +45,7 @@ const guestFirewalls = guestFact('guest firewalls', 2, readGuestFirewall, {
 export const firewallFacts = {
   clusterFirewall,
   nodeFirewalls: nodeFact('node firewalls', (call, node) => readLevelRules(call, { scope: 'node', node }), {
-    node: 2,
+    requestsPerNode: 2,
     isFreeOfLogText: true,
     when: ofSafeguards,
     passEvidence: NODE_SETTINGS,

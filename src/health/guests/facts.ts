@@ -83,7 +83,7 @@ export const guestFacts = {
     'ISO images',
     2,
     async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
-    { node: 1, dependsOn: [details], disturbs: 'storages', cacheSeconds: RECENT_S, isFreeOfLogText: true, ...EXTRA },
+    { requestsPerNode: 1, dependsOn: [details], disturbs: 'storages', cacheSeconds: RECENT_S, isFreeOfLogText: true, ...EXTRA },
   ),
   takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, {
     dependsOn: [details],

@@ -48,7 +48,7 @@ export const haFacts = {
       return withGaps(review.data, review, capGaps(open.length > 0, 'HA recovery', why));
     },
     {
-      node: 3,
+      requestsPerNode: 3,
       dependsOn: [membership],
       cacheSeconds: RECENT_S,
       isFreeOfLogText: true,

@@ -14,7 +14,7 @@ const replication = clusterFact(
     return withGaps(data, gaps, base.guests);
   },
   {
-    node: 1,
+    requestsPerNode: 1,
     when: 'at once',
     passEvidence: {
       objects: ({ jobs }) =>

@@ -58,7 +58,7 @@ const MAX_CRASHES = 4;
 export const journalFacts = {
   journal: {
     what: 'journal entries',
-    node: 3,
+    requestsPerNode: 3,
     isLast: true,
     whyAbsent: whyUnreadable,
     when: ({ withNode }) => (withNode ? 'at once' : IF_WRONG),

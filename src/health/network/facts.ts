@@ -33,7 +33,7 @@ export const networkFacts = {
   },
   networks: {
     what: 'node network configuration',
-    node: 1,
+    requestsPerNode: 1,
     isFreeOfLogText: true,
     when: ({ isNode, parts }) => onlyIf(isNode || parts.network !== undefined),
     passEvidence: perNode<NodeNetwork>(({ interfaces }) => ({ state: interfaces.length > 0 })),

@@ -70,7 +70,14 @@ export const nodeFacts = {
   }),
   certificates,
   /** Whether ACME is set up, for the nodes that have a certificate of their own. */
-  usesAcme: { what: 'ACME settings', node: 1, dependsOn: [certificates], isFreeOfLogText: true, ...EXTRA, read: readAcme },
+  usesAcme: {
+    what: 'ACME settings',
+    requestsPerNode: 1,
+    dependsOn: [certificates],
+    isFreeOfLogText: true,
+    ...EXTRA,
+    read: readAcme,
+  },
   clocks: nodeFact('clocks', readNodeClock, {
     isFreeOfLogText: true,
     when: (subject) => ofNode(subject, subject.isClustered ? IF_CLOCK : IF_INFRASTRUCTURE),

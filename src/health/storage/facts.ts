@@ -57,7 +57,7 @@ const fillings = clusterFact(
     return withGaps(data, gaps, base.storages);
   },
   {
-    node: 4,
+    requestsPerNode: 4,
     dependsOn: [definitions],
     cacheSeconds: FORECAST_S,
     isFreeOfLogText: true,
@@ -115,7 +115,7 @@ export const storageFacts = {
    * new disk would look missing.
    */
   volumes: clusterFact('disks on storages', 4, ({ call, base }) => readGuestVolumes(call, base.inventory), {
-    node: 4,
+    requestsPerNode: 4,
     disturbs: 'storages',
     cacheSeconds: RECENT_S,
     isFreeOfLogText: true,
@@ -126,7 +126,7 @@ export const storageFacts = {
   /** The replication jobs of all nodes, because a node also holds replicas of guests that run elsewhere. */
   replicas: completeOnly(
     clusterFact('replication jobs', 1, ({ call, base }) => readReplication(call, base.inventory, undefined), {
-      node: 1,
+      requestsPerNode: 1,
       isFreeOfLogText: true,
       ...EXTRA,
     }),

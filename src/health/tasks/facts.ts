@@ -44,7 +44,7 @@ const MAX_DEAD_TASKS = 50;
 
 const tasks = onlineOnly(
   sysAuditFact('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node), {
-    node: 1,
+    requestsPerNode: 1,
     ...SOURCE_ONLY,
   }),
 );
@@ -107,7 +107,7 @@ export const taskFacts = {
   /** When each node booted after a crash, newest first. */
   crashes: onlineOnly(
     sysAuditFact('recent boots', 0, (context) => readCrashes(context.call, context.base.inventory, nodesInScope(context)), {
-      node: 1,
+      requestsPerNode: 1,
       isFreeOfLogText: true,
       when: (subject) => ofNode(subject, IF_INFRASTRUCTURE),
       passEvidence: COMPLETE,

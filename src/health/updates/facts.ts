@@ -35,7 +35,7 @@ export const updateFacts = {
   /** How many packages were upgraded within the maintenance interval, on the nodes that have a backlog. */
   recentUpgrades: {
     what: 'past package updates',
-    node: 2,
+    requestsPerNode: 2,
     dependsOn: [updates],
     isFreeOfLogText: true,
     when: 'never',
