@@ -61,7 +61,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
 function costRows(): string[] {
   const entries = new Set(FACT_NAMES.flatMap((name) => withSources(entryOf(name))));
   const costly = [...entries].filter(
-    ({ what, requestsPerCluster: cluster, requestsPerNode: node, guest }) =>
+    ({ what, requestsPerCluster: cluster, requestsPerNode: node, requestsPerGuest: guest }) =>
       what !== undefined && (cluster ?? node ?? guest) !== undefined,
   );
   return [...groupBy(costly, ({ what }) => what)].map(([what, same]) => {

@@ -13,12 +13,12 @@ test.each([1, 25, FULLY_CHECKED])('%i guests are read in full', (count) => {
 
 test.each([FULLY_CHECKED + 1, 150, 5_000])('%i guests share the budget, and every kind of data gets some', (count) => {
   const { limits } = budgetFor(healthChecks, many(count), 3);
-  const spent = [...limits].reduce((sum, [{ guest = 0 }, limit]) => sum + guest * limit, 0);
+  const spent = [...limits].reduce((sum, [{ requestsPerGuest: guest = 0 }, limit]) => sum + guest * limit, 0);
   expect(spent).toBeLessThanOrEqual(FULLY_CHECKED * requestsPerGuest(healthChecks));
   expect(limits.get(entryOf('details'))).toBeGreaterThanOrEqual(Math.min(count, 200));
   for (const [fact, limit] of limits) {
     expect(limit, fact.what).toBeGreaterThan(0);
-    const ofGuests = withSources(fact).filter(({ guest }) => guest !== undefined);
+    const ofGuests = withSources(fact).filter(({ requestsPerGuest: guest }) => guest !== undefined);
     for (const source of ofGuests) expect(limits.get(source)).toBeGreaterThanOrEqual(limit);
   }
 });

@@ -21,7 +21,7 @@ export const NO_BUDGET: Budget = { guests: [], limits: new Map(), leftOut: new S
 
 /** Returns the facts of these checks that cost requests for each guest, with their sources. */
 function guestFactsOf(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
-  return entriesOf(checks).filter(({ guest = 0 }) => guest > 0);
+  return entriesOf(checks).filter(({ requestsPerGuest: guest = 0 }) => guest > 0);
 }
 
 function entriesOf(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
@@ -37,7 +37,7 @@ function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
 }
 
 function costOf(facts: readonly FactDefinition<unknown>[]): number {
-  return facts.reduce((sum, { guest = 0 }) => sum + guest, 0);
+  return facts.reduce((sum, { requestsPerGuest: guest = 0 }) => sum + guest, 0);
 }
 
 /** Maximum number of requests per guest for these checks. */

@@ -106,7 +106,7 @@ export interface FactDefinition<T> extends FactUse<T> {
   /** Maximum number of requests: `cluster` for the whole cluster, `node` for each node, `guest` for each guest. */
   readonly requestsPerCluster?: number | undefined;
   readonly requestsPerNode?: number | undefined;
-  readonly guest?: number | undefined;
+  readonly requestsPerGuest?: number | undefined;
   /** The facts that this one depends on. They are also read. */
   readonly dependsOn?: readonly FactDefinition<unknown>[] | undefined;
   /** Set if the read queries disks, lists a storage (both can wake sleeping disks) or enters guests. A setting switches such reads off. */

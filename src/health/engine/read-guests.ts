@@ -62,7 +62,7 @@ export function guestFact(
 ): GuestFact {
   const fact: GuestFact = {
     what,
-    guest: requests,
+    requestsPerGuest: requests,
     cacheSeconds: RECENT_S,
     ...rest,
     dependsOn: from,
