@@ -16,7 +16,7 @@ export const linkFacts = {
   links: {
     what: WHAT,
     dependsOn: [clusterFacts.quorum],
-    isLast: true,
+    isReadLast: true,
     isFreeOfLogText: true,
     when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
     passEvidence: {

@@ -114,7 +114,7 @@ export interface FactDefinition<T> extends FactUse<T> {
   /** How long responses from nodes are reused, in seconds. For data that is costly to read and slow to change. */
   readonly cacheSeconds?: number | undefined;
   /** True if it is read after all others, in the time that they leave, so that no other check loses anything to it. */
-  readonly isLast?: boolean | undefined;
+  readonly isReadLast?: boolean | undefined;
   /** True if it holds no text from a log, a task's status or a server's error, so that evidence made from it can go into the mail. */
   readonly isFreeOfLogText?: boolean | undefined;
   /** Says why this call can never have the data, if so. The fact is then absent: see `ABSENT`. */

@@ -59,7 +59,7 @@ export const journalFacts = {
   journal: {
     what: 'journal entries',
     requestsPerNode: 3,
-    isLast: true,
+    isReadLast: true,
     whyAbsent: whyUnreadable,
     when: ({ withNode }) => (withNode ? 'at once' : IF_WRONG),
     passEvidence: COMPLETE,
@@ -68,7 +68,7 @@ export const journalFacts = {
   /** It only adds to a finding, so what can't be read is not reported as missing. */
   crashCauses: {
     dependsOn: [taskFacts.crashes],
-    isLast: true,
+    isReadLast: true,
     isFreeOfLogText: true,
     when: 'never',
     passEvidence: NO_PASS_EVIDENCE,
