@@ -36,7 +36,7 @@ import { EXTRA, LISTING } from '../engine/readings.ts';
 /** The part of the call's time that the backup servers get, so that a slow one doesn't hold up the answer about the cluster. */
 const SHARE = { brief: 1 / 2, whole: 3 / 4 };
 
-function readWholeSurvey({ call, brief }: ReadContext): Promise<Survey> {
+function readWholeSurvey({ call, isOverview: brief }: ReadContext): Promise<Survey> {
   const ms = call.remaining() * (brief ? SHARE.brief : SHARE.whole);
   return readSurvey(backupServersOf(call).map((server) => withTimeout(server, ms)));
 }
@@ -59,7 +59,7 @@ async function readSample(context: ReadContext): Promise<readonly ServerGroup[]>
 export async function readOpensGroup(context: ReadContext): Promise<(group: ServerGroup) => boolean> {
   // A later page about the servers' groups judges no guest.
   if ((context.after ?? 0) >= GROUP_PAGES) return () => false;
-  if (!context.brief || backupServersOf(context.call).length === 0) return () => true;
+  if (!context.isOverview || backupServersOf(context.call).length === 0) return () => true;
   const chosen = new Set((await context.once(readSample)).map(groupKey));
   return (group) => chosen.has(groupKey(group));
 }
@@ -76,7 +76,7 @@ interface ServerReading extends Reports {
 
 async function readAll(context: ReadContext): Promise<ServerReading> {
   const whole = await context.once(readWholeSurvey);
-  if (context.brief) {
+  if (context.isOverview) {
     const opened = await context.once(readSample);
     const what = `the backup server's ${unopenedText(whole, opened)}`;
     const omission: FactGap = { what, why: 'check_health reads them all', skipped: 'spared' };

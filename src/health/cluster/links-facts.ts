@@ -30,7 +30,7 @@ export const linkFacts = {
 
 /** It shares the journals with the fact `journal`, and needs none if the cluster has only one link. */
 async function readLinks(context: ReadContext): Promise<Fact<readonly CorosyncLink[]>> {
-  const { call, base, brief, node, once } = context;
+  const { call, base, isOverview: brief, node, once } = context;
   const { data: quorum, factGaps } = await once(clusterFacts.quorum.read);
   if (quorum === undefined) return { data: undefined, factGaps };
   const members = quorum.nodes.filter((one) => isOnline(base.inventory.nodes, one.node));

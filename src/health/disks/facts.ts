@@ -107,7 +107,7 @@ export function nextDiskPage(byNode: PerNode<readonly CheckedDisk[]> | undefined
   return firstLate.length === 0 ? undefined : Math.max(DISK_PAGES + Math.min(...firstLate), position + 1);
 }
 
-function sparesDisks({ brief = false, subject }: ReadContext): boolean {
+function sparesDisks({ isOverview: brief = false, subject }: ReadContext): boolean {
   return brief || subject !== undefined;
 }
 

@@ -61,7 +61,7 @@ export interface HealthScope {
   /** Whether to wait for slow storages and agents, and to accept only recent responses. */
   readonly deep: boolean;
   /** True for the overview. It begins most chats, so it spares disks and servers, and says what it left. */
-  readonly brief?: boolean | undefined;
+  readonly isOverview?: boolean | undefined;
   /** Set for an answer about one thing. It wakes no disk, and its first look lists only what its own node can reach. */
   readonly subject?: { readonly storages: readonly string[] | 'all'; readonly isFirstLook: boolean } | undefined;
   /** Without a budget, guests are read in vmid order until time runs out. */

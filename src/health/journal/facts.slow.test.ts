@@ -26,12 +26,12 @@ const kill = killLines(100).map(
 );
 giveJournal(logs.demo.world, 'pve1', [[90_000, 'systemd[1]: Started cron.service.'], ...kill]);
 
-async function examined({ session, demo }: Harness, options: CallOptions & { readonly brief?: boolean } = {}) {
+async function examined({ session, demo }: Harness, options: CallOptions & { readonly isOverview?: boolean } = {}) {
   session.clearCache();
   const before = demo.requests.length;
   const call = createCall(session, options);
   const checks = healthChecks.filter(({ area }) => area === 'nodes');
-  const { verdict } = await examine(call, await readHealthBase(call), { checks, isAboutAll: true, brief: options.brief });
+  const { verdict } = await examine(call, await readHealthBase(call), { checks, isAboutAll: true, isOverview: options.brief });
   const paths = demo.requests.slice(before).map(({ path }) => path);
   return { verdict, paths, others: checks.length - 1, found: verdict.findings.filter(({ check }) => check.id === CHECK) };
 }

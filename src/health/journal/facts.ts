@@ -92,7 +92,10 @@ async function readFaults(context: ReadContext): Promise<Fact<PerNode<LoggedFaul
   return unknownIfEmpty({ data: logged.data, factGaps: [...offlineOmissions(context), ...factGaps, ...logged.factGaps] });
 }
 
-export async function readLastDay({ call, brief }: ReadContext, wanted: readonly string[]): Promise<Fact<readonly NodeDigest[]>> {
+export async function readLastDay(
+  { call, isOverview: brief }: ReadContext,
+  wanted: readonly string[],
+): Promise<Fact<readonly NodeDigest[]>> {
   if (brief === true) return { data: undefined, factGaps: [{ why: 'check_health reads them', skipped: 'spared' }] };
   const now = call.now() / 1000;
   const { data: digests, ...gaps } = await readLastDayDigests(call, wanted);
@@ -104,7 +107,7 @@ export async function readLastDay({ call, brief }: ReadContext, wanted: readonly
   return { data: digests, factGaps };
 }
 
-async function readCrashCauses({ call, base, brief, once }: ReadContext): Promise<Fact<readonly CrashCause[]>> {
+async function readCrashCauses({ call, base, isOverview: brief, once }: ReadContext): Promise<Fact<readonly CrashCause[]>> {
   const { data: byNode = [] } = await once(taskFacts.crashes.read);
   const crashes = [...byNode].flatMap(([node, boots]) => boots.map((boot) => ({ node, boot })));
   const newest = brief === true ? [] : crashes.sort((a, b) => b.boot - a.boot).slice(0, capFor(call, MAX_CRASHES));

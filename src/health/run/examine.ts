@@ -21,7 +21,7 @@ import { causeChecksOf, type Focus, factsOf, type HealthVerdict, judgeHealth } f
 import { readAcceptedEntries, shownTo } from './read-accepted.ts';
 import { compareAdvice } from './select-checks.ts';
 
-export interface HealthRequest extends Partial<Focus>, Partial<Pick<HealthScope, 'deep' | 'brief' | 'after' | 'upTo'>> {
+export interface HealthRequest extends Partial<Focus>, Partial<Pick<HealthScope, 'deep' | 'isOverview' | 'after' | 'upTo'>> {
   readonly checks: readonly Check[];
   /** The only node to query: the one in focus, or the one that hosts the guest in focus. */
   readonly host?: string | undefined;
@@ -43,7 +43,7 @@ export interface Examination extends FactReading {
 }
 
 export async function examine(call: Call, base: HealthBase, request: HealthRequest): Promise<Examination> {
-  const { checks, host, node, vmid, after, upTo, brief, deep = false } = request;
+  const { checks, host, node, vmid, after, upTo, isOverview: brief, deep = false } = request;
   const place = { base, node: host, vmid };
   const { health } = call.session;
   const causes = causeChecksOf(checks, (await allEntries(health)).entries);
@@ -58,7 +58,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
       after,
       upTo,
       deep,
-      brief,
+      isOverview: brief,
       budget,
       judgeReplicas,
       advice: compareAdvice(checks, node),

@@ -99,7 +99,7 @@ export const getClusterOverview = defineTool({
   async run(_args, call) {
     const base = await readHealthBase(call);
     const [examination, nextVmid, corosync] = await Promise.all([
-      examine(call, base, { checks: healthChecks, isAboutAll: true, brief: true }),
+      examine(call, base, { checks: healthChecks, isAboutAll: true, isOverview: true }),
       readNextVmid(call),
       readCorosyncAddresses(call, base.inventory),
     ]);

@@ -19,7 +19,7 @@ async function run(check: readonly string[], answer: StubAnswer, brief = false) 
     return answer(path, params, query) ?? [];
   });
   const base = { ...scopeOf([]).base, inventory };
-  const { verdict, facts } = await examine(call, base, { checks: selectChecks({ check }), isAboutAll: true, brief });
+  const { verdict, facts } = await examine(call, base, { checks: selectChecks({ check }), isAboutAll: true, isOverview: brief });
   return {
     sent: (part: string) => sent.filter((request) => request.includes(part)),
     found: verdict.findings.map(({ check: { id }, finding }) => `${id} ${finding.on.name}`).sort(),
