@@ -67,7 +67,7 @@ export async function examineSubject(
   ]);
   const { list } = dependencies.data;
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: sees.data ?? true };
-  const known = { ...poolFacts(new Map([[subject.needs.node, dependencies.data]])), ...subject.known };
+  const known = { ...poolFacts(new Map([[subject.needs.node, dependencies.data]])), ...subject.preloadedFacts };
   const outline = outlineOf(subject, dependencies.data);
   const by = checkContext(call.now(), call.session.health.thresholds);
 

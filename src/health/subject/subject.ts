@@ -22,7 +22,7 @@ export interface Subject {
   /** What the answer has seen besides the checks' findings, such as a failed task. */
   readonly symptoms?: readonly SuspectedCause[] | undefined;
   /** The facts that the answer has read in its own way. It reports their gaps itself. */
-  readonly known?: Partial<HealthFacts> | undefined;
+  readonly preloadedFacts?: Partial<HealthFacts> | undefined;
   /** For a guest's failover. It is passed in, because it examines storages as subjects. */
   readonly judgeReplicas?: ReplicaJudge;
 }

@@ -127,7 +127,13 @@ function examine(call: Call, evidence: GuestEvidence, journal: GuestJournal | un
   if (isUnexplained) symptoms.push('unexplained');
   // A journal that didn't come in time isn't waited for again.
   const known = { ...factsOfGuest(guest, inventory, details, start), ...(journal === undefined && { journal: NOT_READ }) };
-  return examineSubject(call, inventory, { guest, needs: needsOfGuest(guest, details.config), symptoms, known, judgeReplicas });
+  return examineSubject(call, inventory, {
+    guest,
+    needs: needsOfGuest(guest, details.config),
+    symptoms,
+    preloadedFacts: known,
+    judgeReplicas,
+  });
 }
 
 async function readJournalOf(call: Call, digest: Digest, evidence: GuestEvidence, since: number): Promise<Reading<GuestJournal>> {

@@ -59,7 +59,7 @@ export async function readNodeState(
     isNode: true,
     needs: { node: name, storages: 'all' },
     symptoms: waitsNow ? ['infrastructure'] : [],
-    known: clock && { clocks: { data: new Map([[name, clock]]), factGaps: [] } },
+    preloadedFacts: clock && { clocks: { data: new Map([[name, clock]]), factGaps: [] } },
   });
 
   const { findings } = examined.data;
