@@ -53,7 +53,7 @@ export class ReportWorld extends BackupWorld {
   async accept(...ids) {
     const call = createCall(this.connect());
     const { verdict } = await examine(call, await readHealthBase(call), { checks: ids.map(checkOf), isAboutAll: true });
-    this.health.ignore.push(...entriesAccepting(verdict.findings, verdict.around, { reason: 'meant' }));
+    this.health.ignore.push(...entriesAccepting(verdict.findings, verdict.clusterObjects, { reason: 'meant' }));
   }
 
   /** Lets a night pass, and returns the morning's report. */

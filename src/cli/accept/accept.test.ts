@@ -54,7 +54,7 @@ function run(words: string[], flags = {}, context = {}) {
     hasOtherClusters: false,
     async readVerdict() {
       const read = await verdict();
-      return { ...read, unchecked, around: { ...read.around, nodes: ['pve1', 'pve2'] } };
+      return { ...read, unchecked, clusterObjects: { ...read.clusterObjects, nodes: ['pve1', 'pve2'] } };
     },
     readCluster: async () => ({ cluster: 'lab' }),
     readClusterMatch: async () => (entry) => ((entry.cluster ?? 'lab') === 'lab' ? 'own' : 'other'),

@@ -67,7 +67,7 @@ export function findingsOfCheck({ findings, accepted }: HealthVerdict, id: strin
 }
 
 export function findingsMeant(verdict: HealthVerdict, { id, names, tag }: Wanted): readonly CheckFinding[] {
-  const { around } = verdict;
+  const { clusterObjects: around } = verdict;
   const own = findingsOfCheck(verdict, id).filter(({ finding }) => isWithin({ tag }, finding.on, around));
   return names.length === 0 ? own : [...new Set(names.flatMap((name) => findingsNamed(name, own, around)))];
 }

@@ -32,7 +32,7 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
 }
 
 /** What didn't answer, and may hold findings that the entry accepts. Narrowing it now would bring them back. */
-function silenceOver({ id, on = '' }: Acceptance, { unchecked, around }: HealthVerdict): CheckGap | undefined {
+function silenceOver({ id, on = '' }: Acceptance, { unchecked, clusterObjects: around }: HealthVerdict): CheckGap | undefined {
   const node = around.guests.get(Number(on))?.node ?? nodeInName(on, around.nodes);
   return unchecked
     .filter((gap) => gap.check.id === id && (gap.isDown === true || hasFailed(gap)))
@@ -45,7 +45,7 @@ async function replace(
   stored: StoredEntries,
   context: AcceptContext,
 ): Promise<ExitCode> {
-  const { around } = verdict;
+  const { clusterObjects: around } = verdict;
   const cluster = await context.readCluster();
   const entries = broad.flatMap(({ entry: { on, tag, until, reason }, covers }) => {
     const terms = { ...cluster, until, reason };
@@ -83,7 +83,7 @@ function byEnd({ until: a = '9999' }: Acceptance, { until: b = '9999' }: Accepta
   return a.localeCompare(b);
 }
 
-function linesOf({ entry, covers }: BroadEntry, { around, unchecked }: HealthVerdict): readonly string[] {
+function linesOf({ entry, covers }: BroadEntry, { clusterObjects: around, unchecked }: HealthVerdict): readonly string[] {
   const unread = unchecked.find(({ check }) => check.id === entry.id);
   const outcome = covers.length === 0 ? 'accepts nothing today, and is dropped' : 'will accept only:';
   return [

@@ -74,7 +74,8 @@ async function entriesByName(
   if (unknown.length === 0 || entries.length === 0) return named;
   try {
     const verdict = await context.readVerdict();
-    for (const name of unknown) named.set(name, entriesOfFindings(name, findingsOfCheck(verdict, id), verdict.around, entries));
+    for (const name of unknown)
+      named.set(name, entriesOfFindings(name, findingsOfCheck(verdict, id), verdict.clusterObjects, entries));
   } catch (thrown) {
     if (!(thrown instanceof ApiError)) throw thrown;
     context.say(`can't look the names up: ${thrown.message}`);
