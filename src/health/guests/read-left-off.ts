@@ -52,7 +52,7 @@ async function readOnNode(
   const byGuest = groupBy(around, taskVmid);
   const stops = guests.map((guest) => ({
     guest,
-    ...lastChangeOf({ guest, tasks: byGuest.get(guest.vmid) ?? [], around, now, boot }),
+    ...lastChangeOf({ guest, tasks: byGuest.get(guest.vmid) ?? [], nodeTasks: around, now, boot }),
   }));
   const shutDown = stops.filter(
     ({ by, task }) => by?.kind === 'shutdown' && now - (backAfter(task, around) ?? boot) < RECENT_BOOT,

@@ -15,7 +15,7 @@ function ofAll(type: string, ago: number, part: Partial<Task> = {}): Task {
 }
 
 function change(state: Partial<Guest>, tasks: Task[], around: Task[] = [], bootedAgo = 30 * DAY) {
-  return lastChangeOf({ guest: guest(100, state), tasks, around, now: NOW, boot: NOW - bootedAgo });
+  return lastChangeOf({ guest: guest(100, state), tasks, nodeTasks: around, now: NOW, boot: NOW - bootedAgo });
 }
 
 const UP = { uptime: HOUR };
@@ -182,7 +182,7 @@ test.each<[string, Task[], { began?: number; beganAgain?: number }, boolean]>([
 ])('an end 1,000 s ago, where %s', (_, around, { began, beganAgain }, isUnasked) => {
   const end = { vmid: 100, time: NOW - 1_000, began: began && NOW - began, beganAgain: beganAgain && NOW - beganAgain };
   const tasks = around.filter(({ id }) => id === '100');
-  expect(endedUnasked(end, { guest: guest(100), tasks, around, now: NOW, boot: undefined })).toBe(isUnasked);
+  expect(endedUnasked(end, { guest: guest(100), tasks, nodeTasks: around, now: NOW, boot: undefined })).toBe(isUnasked);
 });
 
 const MOVED = [ran('qmstart', HOUR + 58, THERE), ran('qmigrate', HOUR + 60), ran('hamigrate', HOUR + 70, ANN)];

@@ -15,7 +15,7 @@ export interface PowerFacts {
   /** Its tasks on all nodes, newest first. */
   readonly tasks: readonly Task[];
   /** Its node's tasks around the change, which can be about all guests: `startall`, `stopall`, `vzdump`. */
-  readonly around: readonly Task[];
+  readonly nodeTasks: readonly Task[];
   readonly now: number;
   /** When its node last booted. */
   readonly boot: number | undefined;
@@ -191,13 +191,13 @@ export function withStopTime(change: LastChange | undefined, time: number | unde
   return ranOn ? { ...change, time, task: undefined, beside: undefined } : { ...change, time };
 }
 
-function backupAt(time: number | undefined, { guest, tasks, around }: PowerFacts): Task | undefined {
+function backupAt(time: number | undefined, { guest, tasks, nodeTasks: around }: PowerFacts): Task | undefined {
   return [...tasks, ...around].find(
     (task) => isTaskType(task, 'backup') && (task.id === undefined || taskVmid(task) === guest.vmid) && spans(task, time),
   );
 }
 
-function actorOf(task: Task, { guest, tasks, around, boot = 0 }: PowerFacts): Actor {
+function actorOf(task: Task, { guest, tasks, nodeTasks: around, boot = 0 }: PowerFacts): Actor {
   const { user, node, start = 0 } = task;
   const bulk = around.find(
     (one) => isTaskType(one, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') && one.user === user && spans(one, start),
@@ -237,7 +237,7 @@ export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
  * @param readTo up to when the journal was read
  */
 export function endedUnasked({ time, began, beganAgain }: GuestEnd, facts: PowerFacts, readTo = facts.now): boolean {
-  const { guest, tasks, around, now } = facts;
+  const { guest, tasks, nodeTasks: around, now } = facts;
   const isStart = (task: Task): boolean => isTaskType(task, 'start') && hasSucceeded(task);
   const canEndRun = (task: Task): boolean => stopsGuest(task) || (isTaskType(task, 'start') && !isStart(task));
   if (tasks.some((task) => canEndRun(task) && spans(task, time, HANDOVER))) return false;

@@ -28,7 +28,7 @@ export async function readLastChange(
   const uptime = inventory.nodes.find(({ node }) => node === guest.node)?.uptime;
   // A token that can't see the node's uptime can't see other users' tasks either, so "no task" would be a guess.
   if (tasks === undefined || uptime === undefined) return withGaps(undefined);
-  const facts = await withTrueBoot(call, { guest, tasks, around: [], now, boot: now - uptime });
+  const facts = await withTrueBoot(call, { guest, tasks, nodeTasks: [], now, boot: now - uptime });
   const first = lastChangeOf(facts);
   const time = first?.task?.start ?? first?.time;
   if (time === undefined || (first?.task !== undefined && first.task.user !== 'root@pam')) return withGaps(first);
@@ -39,7 +39,7 @@ export async function readLastChange(
     const query = { until: Math.ceil(time), limit: TASKS_AROUND, source: 'all' } as const;
     return parseTasks((await call.get('/nodes/{node}/tasks', { node }, query)).data);
   });
-  const change = await withTrueActor(call, lastChangeOf({ ...facts, around: around.data ?? [] }), now);
+  const change = await withTrueActor(call, lastChangeOf({ ...facts, nodeTasks: around.data ?? [] }), now);
   return withGaps(change.data, around, change);
 }
 

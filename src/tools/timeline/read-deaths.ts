@@ -77,7 +77,9 @@ async function readLoggedDeaths(
   const knownSince = answered === 0 ? to : Math.max(oldestRead, keptSince.get(node) ?? 0);
   const deaths = ends.filter(({ end, guest }) => {
     const tasks = around.filter((task) => taskVmid(task) === guest.vmid);
-    return end.time > knownSince && endedUnasked(end, { guest, tasks, around, now: inventory.readAt, boot: undefined }, to);
+    return (
+      end.time > knownSince && endedUnasked(end, { guest, tasks, nodeTasks: around, now: inventory.readAt, boot: undefined }, to)
+    );
   });
   return withGaps(
     deaths.map(({ guest, end }) => ({ guest, node, time: end.time })),
