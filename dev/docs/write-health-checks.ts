@@ -65,7 +65,7 @@ function costRows(): string[] {
       what !== undefined && (cluster ?? node ?? guest) !== undefined,
   );
   return [...groupBy(costly, ({ what }) => what)].map(([what, same]) => {
-    const requests = (['cluster', 'node', 'guest'] as const).map((per) => {
+    const requests = (['requestsPerCluster', 'requestsPerNode', 'requestsPerGuest'] as const).map((per) => {
       const counts = same.flatMap((entry) => entry[per] ?? []);
       return counts.length === 0 ? '' : counts.reduce((sum, count) => sum + count);
     });

@@ -1,7 +1,7 @@
 /** Sorts an answer's gaps into news, which belongs in its first line, and standing gaps, which share its last. */
 
+import { isExpectedGap } from '../api/expected-gaps.ts';
 import { deniedAsHidden, type ExpectedGap, type Gaps, type Hidden, isLimit, NO_GAPS, problemGaps } from '../api/reading.ts';
-import { isExpectedGap } from '../api/standing.ts';
 import { unique } from '../util/collections/unique.ts';
 import type { Answer } from './answer.ts';
 import { groupHidden } from './gap-groups.ts';

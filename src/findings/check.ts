@@ -2,8 +2,8 @@ import { type ThresholdName, thresholdOf } from '../config/health-thresholds.ts'
 import type { HealthSettings } from '../config/settings.ts';
 import type { Words } from '../util/words/phrase.ts';
 import type { CheckId } from './check-ids.ts';
+import type { ValueName } from './fact-values.ts';
 import type { Advice, Finding } from './finding.ts';
-import type { ValueName } from './readings.ts';
 import type { Severity, Stake } from './severity.ts';
 
 export const AREAS = [

@@ -179,7 +179,7 @@ export interface Finding extends Advice {
   readonly at?: number | undefined;
   /** Set if the journal shows a state, which holds until a later line ends it. */
   readonly state?: LastingState | undefined;
-  /** For a check that `mayPass`: for at least how many seconds the state has lasted, if that is known. */
+  /** For a check that `recheckBeforeAlert`: for at least how many seconds the state has lasted, if that is known. */
   readonly lastedSeconds?: number | undefined;
   /** True if a task that ends it by succeeding is running, or is about to. A report waits for the next one before it tells of it. */
   readonly isBeingFixed?: boolean | undefined;

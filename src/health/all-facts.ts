@@ -65,7 +65,7 @@ export function withOnly(facts: Partial<HealthFacts>): HealthFacts {
   return { ...Object.fromEntries(FACT_NAMES.map((name) => [name, ABSENT])), ...facts } as HealthFacts;
 }
 
-/** Looks up a `FactEntry` by name, with its data typed as unknown. */
+/** Looks up a `FactDefinition` by name, with its data typed as unknown. */
 export function entryOf(name: FactName): FactDefinition<unknown> {
   // The type holds each fact's readings against its data.
   const entries: { readonly [K in FactName]: FactDefinition<FactData[K]> } = FACTS;

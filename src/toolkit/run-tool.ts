@@ -4,7 +4,7 @@ import { redactionsIn } from '../answer/notices.ts';
 import { renderAnswer } from '../answer/render.ts';
 import { renderError } from '../answer/render-error.ts';
 import { renderTables, type Tables } from '../answer/render-tables.ts';
-import { renderWhole } from '../answer/render-whole.ts';
+import { renderViewData } from '../answer/render-view-data.ts';
 import type { OutputSpec, SortKey } from '../answer/spec.ts';
 import { withEarlierNames } from '../answer/with-earlier-names.ts';
 import { type CallOptions, type CallStats, createCallContext } from '../api/call.ts';
@@ -132,7 +132,7 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
       viewData:
         around.withViewData === true
           ? withRedactionCount(
-              asRecord(scrub.value({ ...renderWhole(declared, answer, options), asked: argumentsOf(prepared) }).value),
+              asRecord(scrub.value({ ...renderViewData(declared, answer, options), asked: argumentsOf(prepared) }).value),
             )
           : undefined,
       // The cast is safe: scrubbing replaces only strings, with strings.

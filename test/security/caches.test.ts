@@ -1,6 +1,6 @@
 /**
  * Whatever outlives a call can carry one caller's data to another. Above `src/api/`, an answer is kept only with
- * `createCallerMemory`; anything else that lasts must be listed here, with the reason why it is safe.
+ * `createCallerCache`; anything else that lasts must be listed here, with the reason why it is safe.
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';

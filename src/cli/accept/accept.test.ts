@@ -17,14 +17,14 @@ let checks: ReturnType<typeof finds>[];
 let configured: object[];
 let shown: string[];
 let guests: typeof GUESTS;
-let unchecked: object[];
+let checkGaps: object[];
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'accept-'));
   file = join(folder, 'accepted.json');
   configured = [];
   shown = [];
   guests = GUESTS;
-  unchecked = [];
+  checkGaps = [];
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
@@ -54,7 +54,7 @@ function run(words: string[], flags = {}, context = {}) {
     hasOtherClusters: false,
     async readVerdict() {
       const read = await verdict();
-      return { ...read, unchecked, clusterObjects: { ...read.clusterObjects, nodes: ['pve1', 'pve2'] } };
+      return { ...read, checkGaps, clusterObjects: { ...read.clusterObjects, nodes: ['pve1', 'pve2'] } };
     },
     readCluster: async () => ({ cluster: 'lab' }),
     readClusterMatch: async () => (entry) => ((entry.cluster ?? 'lab') === 'lab' ? 'own' : 'other'),
@@ -306,7 +306,7 @@ describe('an entry of an earlier release', () => {
     [{ skipped: 'unable' }, []],
   ])("isn't dropped while its findings may only be out of sight (%j)", async (gap, kept) => {
     checks = [disks()];
-    unchecked = [{ check: checks[0], why: 'w', ...gap }];
+    checkGaps = [{ check: checks[0], why: 'w', ...gap }];
     store(...[undefined, '100', 'pve1', 'pve2'].map((on) => ({ id: 'PVE-B13', on })));
     expect(await run([], { narrow: true })).toBe(kept.length === 0 ? 0 : 1);
     expect(await stored()).toEqual(kept);

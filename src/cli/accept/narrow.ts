@@ -32,9 +32,9 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
 }
 
 /** What didn't answer, and may hold findings that the entry accepts. Narrowing it now would bring them back. */
-function silenceOver({ id, on = '' }: Acceptance, { unchecked, clusterObjects: around }: HealthVerdict): CheckGap | undefined {
+function silenceOver({ id, on = '' }: Acceptance, { checkGaps, clusterObjects: around }: HealthVerdict): CheckGap | undefined {
   const node = around.guests.get(Number(on))?.node ?? nodeInName(on, around.nodes);
-  return unchecked
+  return checkGaps
     .filter((gap) => gap.check.id === id && (gap.isDown === true || hasFailed(gap)))
     .find(({ nodes }) => nodes === undefined || node === undefined || nodes.includes(node));
 }
@@ -83,8 +83,8 @@ function byEnd({ until: a = '9999' }: Acceptance, { until: b = '9999' }: Accepta
   return a.localeCompare(b);
 }
 
-function linesOf({ entry, covers }: BroadEntry, { clusterObjects: around, unchecked }: HealthVerdict): readonly string[] {
-  const unread = unchecked.find(({ check }) => check.id === entry.id);
+function linesOf({ entry, covers }: BroadEntry, { clusterObjects: around, checkGaps }: HealthVerdict): readonly string[] {
+  const unread = checkGaps.find(({ check }) => check.id === entry.id);
   const outcome = covers.length === 0 ? 'accepts nothing today, and is dropped' : 'will accept only:';
   return [
     `${entryText(entry)} ${outcome}`,

@@ -31,7 +31,7 @@ import {
 import { type EarlierReport, failedSince, forgetFailure, noteFailure, readPrevious, updateOutbox, writePage } from './files.ts';
 import { planOf, type ReportFlags, type ReportPlan } from './flags.ts';
 import { type Delivery, deliver, EMPTY_OUTBOX, type Outbox, withinLimit, withOutbox } from './outbox.ts';
-import { retryUntilSettled } from './second-look.ts';
+import { retryUntilSettled } from './retry.ts';
 import { retrying, type Send, type SendFailure, senderFor } from './send-command.ts';
 
 const printLine = linePrinter('report');

@@ -7,7 +7,7 @@ import { type AccessFacts, factsOf } from '../../models/access/holders.ts';
 import { knownObjects } from '../../models/access/read-known-objects.ts';
 import { readAccess } from '../../pve/access/read-access.ts';
 import { clusterFact, derivedFact, type Facts, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
-import { EXTRA, LISTING } from '../engine/readings.ts';
+import { EXTRA, LISTING } from '../engine/pass-evidence.ts';
 
 const access = clusterFact('users, tokens, permissions and second factors', 5, readAccessReview, {
   isFreeOfLogText: true,

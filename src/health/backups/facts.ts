@@ -46,10 +46,10 @@ import {
   toFactGaps,
 } from '../engine/define-fact.ts';
 import type { FactGap } from '../engine/missing-data.ts';
-import { EXTRA, LISTING } from '../engine/readings.ts';
+import { EXTRA, LISTING } from '../engine/pass-evidence.ts';
 import { configsOf, details } from '../guests/facts.ts';
 import { LISTS_KEPT_S, withFreshLists } from './fresh-lists.ts';
-import { readOpensGroup, serverOmissions } from './server-facts.ts';
+import { readOpensGroup, serverFactGaps } from './server-facts.ts';
 
 /** Maximum number of guests to look up individually on backup servers. */
 const MAX_ASKED = 60;
@@ -94,11 +94,11 @@ export const backupFacts = {
       if (data === undefined) return { data, factGaps };
       const all = [...data.backups, ...data.server.backups];
       const hidden = await hiddenDetails(context.call, all);
-      const missing = toFactGaps(hidden).map((omission) => ({
-        ...omission,
+      const missing = toFactGaps(hidden).map((factGap) => ({
+        ...factGap,
         why: "backup sizes and verification state can't be read",
       }));
-      const unseen = [...missing, ...unlistedOmissions(data)];
+      const unseen = [...missing, ...unlistedFactGaps(data)];
       const hasNoData = unseen.length > 0 && all.every(({ source }) => source === 'dry-run' || source === 'log');
       return { data: hasNoData ? undefined : true, factGaps: unseen };
     },
@@ -111,7 +111,7 @@ export const backupFacts = {
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data } = await context.once(backups.read);
       const byGuest = (data?.places ?? []).flatMap(({ state, needs }) => (state === 'guests' && needs ? [denied(needs)] : []));
-      const factGaps = [...byGuest, ...unlistedOmissions(data)];
+      const factGaps = [...byGuest, ...unlistedFactGaps(data)];
       return { data: factGaps.length === 0 || undefined, factGaps };
     },
   },
@@ -125,13 +125,13 @@ export const backupFacts = {
       const { data, factGaps } = await context.once(backups.read);
       if (data === undefined) return { data, factGaps };
       if (data.listing === undefined) return ABSENT;
-      return { data: data.listing.joined.length > 0 || undefined, factGaps: serverOmissions(data.listing.gaps) };
+      return { data: data.listing.joined.length > 0 || undefined, factGaps: serverFactGaps(data.listing.gaps) };
     },
   },
 } as const satisfies Facts;
 
 /** It names no privilege, because those that list backups can also delete them. */
-function unlistedOmissions(found: ClusterBackups | undefined): readonly FactGap[] {
+function unlistedFactGaps(found: ClusterBackups | undefined): readonly FactGap[] {
   const places = found?.places.filter(({ state }) => state === 'logs').map(({ storage }) => ({ storage })) ?? [];
   const why = "this token can't list them, and task logs only show that they were made";
   return places.length === 0
@@ -149,7 +149,7 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   const { base, vmid } = context;
   const call = await withFreshLists(context);
   const guest = base.inventory.guests.find((one) => one.vmid === vmid);
-  const only = guest && { guest, isOwnNodeOnly: context.subject?.isFirstLook === true };
+  const only = guest && { guest, isOwnNodeOnly: context.subject?.isFirstPass === true };
   const [{ data, ...gaps }, known] = await Promise.all([readClusterBackups(call, base.inventory, only), context.once(jobs.read)]);
   const guests = guestsInScope(context);
   const wanted = data.byGuest.length === 0 ? [] : worthAsking(guests, data, known.data ?? [], call.now() / 1000);

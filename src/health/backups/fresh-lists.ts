@@ -1,6 +1,6 @@
 /** A health check remembers the lists of backups for a while, but someone who has just made or deleted one must see that. */
 
-import { createCallerCache } from '../../api/caller-memory.ts';
+import { createCallerCache } from '../../api/caller-cache.ts';
 import { attempt } from '../../api/reading.ts';
 import { type Call, withCache } from '../../pve/api/call.ts';
 import { readClusterTasks } from '../../pve/tasks/read-tasks.ts';

@@ -5,7 +5,7 @@ import { isOutOfTime, withTimeout } from '../../api/call.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { isLimit } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
-import type { ObjectValues } from '../../findings/readings.ts';
+import type { ObjectValues } from '../../findings/fact-values.ts';
 import { readUrgentFirst, sampleOf } from '../../models/backup-server/choose-groups.ts';
 import { withLosses } from '../../models/backup-server/lost-backups.ts';
 import {
@@ -20,7 +20,7 @@ import { groupNameFor, groupsOf } from '../../models/backups/servers/listing.ts'
 import { readServerListing } from '../../models/backups/servers/read-listing.ts';
 import { backupServersOf, type ServerCall } from '../../pbs/api/call.ts';
 import { asClause } from '../../util/words/phrase.ts';
-import { datastoreReadings, groupReadings, hostReadings, jobReadings } from '../backup-server/readings.ts';
+import { datastoreValues, groupValues, hostValues, jobValues } from '../backup-server/fact-values.ts';
 import {
   ABSENT,
   type Fact,
@@ -31,7 +31,7 @@ import {
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import type { FactGap } from '../engine/missing-data.ts';
-import { EXTRA, LISTING } from '../engine/readings.ts';
+import { EXTRA, LISTING } from '../engine/pass-evidence.ts';
 
 /** The part of the call's time that the backup servers get, so that a slow one doesn't hold up the answer about the cluster. */
 const SHARE = { brief: 1 / 2, whole: 3 / 4 };
@@ -79,10 +79,10 @@ async function readAll(context: ReadContext): Promise<ServerReading> {
   if (context.isOverview) {
     const opened = await context.once(readSample);
     const what = `the backup server's ${unopenedText(whole, opened)}`;
-    const omission: FactGap = { what, why: 'check_health reads them all', skipped: 'spared' };
+    const factGap: FactGap = { what, why: 'check_health reads them all', skipped: 'spared' };
     return {
       ...withLosses(await readReportsOn(whole, opened)),
-      spared: opened.length < whole.groups.length ? [omission] : [],
+      spared: opened.length < whole.groups.length ? [factGap] : [],
       stoppedAt: undefined,
     };
   }
@@ -127,11 +127,11 @@ function partFact(
 }
 
 function partOf({ reports, gaps, spared }: ServerReading, part: ReportPart): Fact<readonly ServerReport[]> {
-  return unknownIfEmpty({ data: reports, factGaps: [...serverOmissions(gaps[part]), ...(part === 'backups' ? spared : [])] });
+  return unknownIfEmpty({ data: reports, factGaps: [...serverFactGaps(gaps[part]), ...(part === 'backups' ? spared : [])] });
 }
 
 /** A backup server's troubles are never the cluster's, so none counts as an outage or as a privilege of the cluster's token. */
-export function serverOmissions(gaps: Gaps): readonly FactGap[] {
+export function serverFactGaps(gaps: Gaps): readonly FactGap[] {
   const { problems, hidden, why = [], whyAt } = gaps;
   return [
     ...problems.map(({ where, kind, message, needs }) => ({
@@ -162,10 +162,10 @@ function wholeFact<T>(pick: (reading: ServerReading) => T | undefined, use: NoIn
 export const backupServerFacts = {
   unreadServers: wholeFact(({ unread }) => unread, LISTING),
   nextGroupPage: wholeFact(({ stoppedAt }) => stoppedAt, EXTRA),
-  serverDatastores: partFact("backup servers' datastores", 'datastores', datastoreReadings, 'object'),
-  serverJobs: partFact("backup servers' jobs", 'jobs', jobReadings),
-  serverSnapshots: partFact("backup servers' snapshots", 'backups', groupReadings),
-  serverHosts: partFact("backup servers' hosts", 'host', hostReadings, 'object'),
+  serverDatastores: partFact("backup servers' datastores", 'datastores', datastoreValues, 'object'),
+  serverJobs: partFact("backup servers' jobs", 'jobs', jobValues),
+  serverSnapshots: partFact("backup servers' snapshots", 'backups', groupValues),
+  serverHosts: partFact("backup servers' hosts", 'host', hostValues, 'object'),
 };
 
 type ServerFacts = { readonly [K in keyof typeof backupServerFacts]: Awaited<ReturnType<(typeof backupServerFacts)[K]['read']>> };

@@ -19,7 +19,7 @@ import { onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type Facts, nodesInScope, type ReadContext, sysAuditFact, withSources } from '../engine/define-fact.ts';
-import { COMPLETE, NO_PASS_EVIDENCE, whole } from '../engine/readings.ts';
+import { COMPLETE, NO_PASS_EVIDENCE, whole } from '../engine/pass-evidence.ts';
 import { onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 import { configsOf, guestFacts } from '../guests/facts.ts';
 import { nodeFacts } from '../nodes/facts.ts';

@@ -3,7 +3,7 @@
 import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { type ClusterStatus, type Quorum, readClusterStatus, readQuorum } from '../../pve/inventory/read-cluster-status.ts';
 import { baseFact, type Facts, type ReadContext, sysAuditFact } from '../engine/define-fact.ts';
-import { LISTING, whole } from '../engine/readings.ts';
+import { LISTING, whole } from '../engine/pass-evidence.ts';
 import { onlyIf } from '../engine/when.ts';
 
 export const membership = sysAuditFact(

@@ -4,9 +4,9 @@ import { attemptReading, capGaps, withGaps } from '../../api/reading.ts';
 import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { type Fact, type Facts, offlineOmissions, RECENT_S, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
+import { type Fact, type Facts, offlineNodeGaps, RECENT_S, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
+import { COMPLETE } from '../engine/pass-evidence.ts';
 import { guestsToScan, readFullScan } from '../engine/read-guests.ts';
-import { COMPLETE } from '../engine/readings.ts';
 import { IF_UNEXPLAINED, onlyIf } from '../engine/when.ts';
 import { details } from '../guests/facts.ts';
 import { neighbours } from '../guests/neighbours-facts.ts';
@@ -48,7 +48,7 @@ async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs
     const cut = capGaps(asked.length < others.length, 'the other guests', why);
     return withGaps(scan.data, scan, cut);
   });
-  return { data, factGaps: [...toFactGaps(gaps), ...offlineOmissions({ ...context, node: undefined })] };
+  return { data, factGaps: [...toFactGaps(gaps), ...offlineNodeGaps({ ...context, node: undefined })] };
 }
 
 /** A restored or copied guest keeps its name and size. */

@@ -19,7 +19,7 @@ import {
   toFactGaps,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
-import { perPart } from '../engine/readings.ts';
+import { perPart } from '../engine/pass-evidence.ts';
 import { ofStorage, onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 import { judgeDisk, measuredSigns, temperatureOf } from './disk-health.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { toFactGaps } from './define-fact.ts';
 
-describe('omissionsOf', () => {
+describe('toFactGaps', () => {
   test('reports missing privileges, failed nodes and unavailable storages', () => {
     const factGaps = toFactGaps({
       problems: [
@@ -17,7 +17,7 @@ describe('omissionsOf', () => {
       coverage: 'partial',
       hidden: [{ what: 'guests', privilege: 'VM.Audit', path: '/vms' }],
     });
-    expect(factGaps.map((omission) => ({ ...omission, why: String(omission.why) }))).toEqual([
+    expect(factGaps.map((factGap) => ({ ...factGap, why: String(factGap.why) }))).toEqual([
       { why: 'needs Sys.Audit on /nodes/n1', needs: { privilege: 'Sys.Audit', path: '/nodes/n1' }, nodes: ['n1'] },
       { why: 'node n2: no answer', nodes: ['n2'], places: [{ node: 'n2' }], kind: 'timeout' },
       {

@@ -12,7 +12,7 @@ import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
 import { type Guest, type Inventory, type Node, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { asClause, phrase } from '../../util/words/phrase.ts';
 import type { FactGap } from './missing-data.ts';
-import { NO_PASS_EVIDENCE, type PassEvidence } from './readings.ts';
+import { NO_PASS_EVIDENCE, type PassEvidence } from './pass-evidence.ts';
 import type { WhenToRead } from './when.ts';
 
 export interface Fact<T> {
@@ -63,7 +63,7 @@ export interface HealthScope {
   /** True for the overview. It begins most chats, so it spares disks and servers, and says what it left. */
   readonly isOverview?: boolean | undefined;
   /** Set for an answer about one thing. It wakes no disk, and its first look lists only what its own node can reach. */
-  readonly subject?: { readonly storages: readonly string[] | 'all'; readonly isFirstLook: boolean } | undefined;
+  readonly subject?: { readonly storages: readonly string[] | 'all'; readonly isFirstPass: boolean } | undefined;
   /** Without a budget, guests are read in vmid order until time runs out. */
   readonly budget?: Budget | undefined;
   /** The guest that the call is limited to, if any. In that case, `node` is the node that hosts it. */
@@ -124,7 +124,7 @@ export interface FactDefinition<T> extends FactUse<T> {
 
 export type Facts = Readonly<Record<string, FactDefinition<unknown>>>;
 
-/** Returns a `FactEntry` and all its transitive dependencies. */
+/** Returns a `FactDefinition` and all its transitive dependencies. */
 export function withSources(entry: FactDefinition<unknown>): readonly FactDefinition<unknown>[] {
   return [...(entry.dependsOn ?? []).flatMap(withSources), entry];
 }
@@ -195,7 +195,7 @@ export function onlineOnly<T>(entry: FactDefinition<T>): FactDefinition<T> {
   return {
     ...entry,
     async read(context) {
-      const offline = offlineOmissions(context);
+      const offline = offlineNodeGaps(context);
       if (nodesInScope(context).length === 0) return { data: undefined, factGaps: offline };
       const { data, factGaps } = await entry.read(context);
       return { data, factGaps: [...factGaps, ...offline] };
@@ -253,22 +253,22 @@ export async function askNodes<T>(
   return unknownIfEmpty({
     data: out.byItem,
     factGaps: [
-      ...offlineOmissions(context),
-      ...out.gaps.problems.map(omissionOf),
+      ...offlineNodeGaps(context),
+      ...out.gaps.problems.map(toFactGap),
       ...(out.left.length === 0 ? [] : [{ why: 'not read in time', nodes: out.left, isLate: true }]),
     ],
   });
 }
 
 /** Reports any requested node that isn't online as not checked. */
-export function offlineOmissions({ base, node }: HealthScope, among?: ReadonlySet<string>): readonly FactGap[] {
+export function offlineNodeGaps({ base, node }: HealthScope, among?: ReadonlySet<string>): readonly FactGap[] {
   return base.inventory.nodes
     .filter((n) => !isReachable(n) && (node === undefined || n.node === node) && among?.has(n.node) !== false)
     .map((n) => ({ why: `${n.node} is ${stateText(n)}`, nodes: [n.node] }));
 }
 
 /** Reports those of these nodes whose part of the inventory is too old to conclude anything from. */
-export function staleOmissions(nodes: readonly Node[]): readonly FactGap[] {
+export function staleNodeGaps(nodes: readonly Node[]): readonly FactGap[] {
   return nodes
     .filter(({ reportedAgo }) => reportedAgo !== undefined)
     .map(({ node }) => ({ why: `${node} reports no current data`, nodes: [node] }));
@@ -283,7 +283,7 @@ export function unknownIfEmpty<T>({ data, factGaps }: Fact<T>): Fact<T> {
 /** Converts the `Gaps` from a read into the format that health checks use for missing data. */
 export function toFactGaps(gaps: Gaps): readonly FactGap[] {
   const factGaps: FactGap[] = [
-    ...gaps.problems.map(omissionOf),
+    ...gaps.problems.map(toFactGap),
     ...gaps.hidden.map(({ what, ...needs }) => ({ why: `reading ${what} needs ${requirementText(needs)}`, needs })),
   ];
   if (gaps.coverage === 'complete') return factGaps;
@@ -293,14 +293,14 @@ export function toFactGaps(gaps: Gaps): readonly FactGap[] {
     : [...factGaps, { why: gaps.why?.join('; ') ?? "this token can't see all of it", isByDesign, isLate: gaps.isLate }];
 }
 
-function omissionOf(problem: ReadProblem): FactGap {
+function toFactGap(problem: ReadProblem): FactGap {
   const nodes = problem.where.node === undefined ? undefined : [problem.where.node];
   const { storage } = problem.where;
   if (problem.needs !== undefined) return denied(problem.needs, nodes);
   // A feature that the release lacks or the cluster doesn't use counts as skipped, not as missing data.
   if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
   const words = asClause(problem.message);
-  const omission = {
+  const factGap = {
     why: words,
     nodes,
     places: [problem.where],
@@ -308,5 +308,5 @@ function omissionOf(problem: ReadProblem): FactGap {
     about: problem.about,
     broken: problem.broken,
   };
-  return storage === undefined ? omission : { ...omission, why: phrase`${storage}: ${words}`, problem };
+  return storage === undefined ? factGap : { ...factGap, why: phrase`${storage}: ${words}`, problem };
 }

@@ -21,10 +21,10 @@ import {
   type FactDefinition,
   type FactUse,
   type HealthScope,
-  offlineOmissions,
+  offlineNodeGaps,
   RECENT_S,
   type ReadContext,
-  staleOmissions,
+  staleNodeGaps,
   toFactGaps,
   unknownIfEmpty,
   withSources,
@@ -79,9 +79,9 @@ export function guestFact(
         data: [...details.keys()].every((vmid) => failed.has(vmid)) ? new Map() : details,
         factGaps: [
           ...unread,
-          ...(entersGuests(fact) ? sparedOmissions(details) : []),
-          ...problemOmissions(problems),
-          ...offlineGuestOmissions(context),
+          ...(entersGuests(fact) ? sparedFactGaps(details) : []),
+          ...problemFactGaps(problems),
+          ...offlineGuestFactGaps(context),
           ...toFactGaps(context.base.guests),
         ],
       });
@@ -102,7 +102,7 @@ function sparedAmong(details: Details): readonly Guest[] {
   return [...details.values()].filter(({ agent }) => agent === 'spared').map(({ guest }) => guest);
 }
 
-function sparedOmissions(details: Details): readonly FactGap[] {
+function sparedFactGaps(details: Details): readonly FactGap[] {
   const vmids = sparedAmong(details).map(({ vmid }) => vmid);
   if (vmids.length === 0) return [];
   return [{ why: `${AGENT_SPARED}: ${shortList(vmids)}`, places: vmids.map((vmid) => ({ vmid })), skipped: 'unable' }];
@@ -310,7 +310,7 @@ export async function readEveryFirewall(
   if (shortfall !== undefined) return missingFact(shortfall);
   const { problems } = (await context.once(scanGuests)).resultOf(rules);
   // Omit `kind` to avoid reporting the error twice. It was already reported when the guests' firewall rules were read.
-  const unread = problemOmissions(problems).map(({ why, needs }) => ({
+  const unread = problemFactGaps(problems).map(({ why, needs }) => ({
     why: `needs every guest's firewall rules; ${why}`,
     needs,
   }));
@@ -328,9 +328,9 @@ function missingFact(...factGaps: readonly FactGap[]): Fact<never> {
 }
 
 /** Reports missing data for each offline node that has guests in scope. */
-function offlineGuestOmissions(scope: HealthScope): readonly FactGap[] {
+function offlineGuestFactGaps(scope: HealthScope): readonly FactGap[] {
   const homes = new Set(scope.base.inventory.guests.filter((g) => isAbout(g, scope)).map((g) => g.node));
-  return offlineOmissions(scope, homes);
+  return offlineNodeGaps(scope, homes);
 }
 
 /** Returns the guests whose current state is known. For the rest, the cluster only has the last reported state. */
@@ -342,7 +342,7 @@ export function guestsWithKnownState(scope: HealthScope): Fact<readonly Guest[]>
   const unknownOn = inventory.nodes.filter(({ node }) => asked.some((g) => g.node === node && !isKnown(g)));
   return {
     data: asked.map((guest) => (stale.has(guest.node) ? withoutStaleFigures(guest) : guest)),
-    factGaps: [...offlineGuestOmissions(scope), ...staleOmissions(unknownOn), ...toFactGaps(guests)],
+    factGaps: [...offlineGuestFactGaps(scope), ...staleNodeGaps(unknownOn), ...toFactGaps(guests)],
   };
 }
 
@@ -353,7 +353,7 @@ function withoutStaleFigures(guest: Guest): Guest {
 }
 
 /** Groups guests that couldn't be read for the same reason into one entry. */
-function problemOmissions(problems: readonly ReadProblem[]): readonly FactGap[] {
+function problemFactGaps(problems: readonly ReadProblem[]): readonly FactGap[] {
   const reasonOf = ({ kind, needs, message }: ReadProblem): string => `${kind} ${needs?.privilege ?? withBlanks(message)}`;
   return [...groupBy(problems, reasonOf).values()].map((same): FactGap => {
     const vmids = [...new Set(same.flatMap(({ where }) => where.vmid ?? []))].sort((a, b) => a - b);

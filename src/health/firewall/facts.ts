@@ -17,8 +17,8 @@ import {
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import { clusterFact, type Facts, nodeFact, type PerNode, type ReadContext, sysAuditFact } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
+import { COMPLETE, EXTRA, LISTING, NODE_SETTINGS, perGuest } from '../engine/pass-evidence.ts';
 import { guestFact, readEveryFirewall } from '../engine/read-guests.ts';
-import { COMPLETE, EXTRA, LISTING, NODE_SETTINGS, perGuest } from '../engine/readings.ts';
 import { IF_UNEXPLAINED, ofSafeguards, onlyIf } from '../engine/when.ts';
 
 /** Maximum number of VNets whose firewall is read. */

@@ -19,8 +19,8 @@ import {
   type ReadContext,
   toFactGaps,
 } from '../engine/define-fact.ts';
+import { COMPLETE, EXTRA, LISTING, perGuest } from '../engine/pass-evidence.ts';
 import { guestFact, guestsWithKnownState, readFullScan } from '../engine/read-guests.ts';
-import { COMPLETE, EXTRA, LISTING, perGuest } from '../engine/readings.ts';
 import { usageOf } from './guest-intent.ts';
 import { liveStatus } from './live-status-facts.ts';
 import { readLeftOff } from './read-left-off.ts';

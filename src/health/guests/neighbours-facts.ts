@@ -5,8 +5,8 @@ import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-sca
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { clusterFact, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
+import { NO_PASS_EVIDENCE } from '../engine/pass-evidence.ts';
 import { guestsToScan } from '../engine/read-guests.ts';
-import { NO_PASS_EVIDENCE } from '../engine/readings.ts';
 import { IF_UNEXPLAINED } from '../engine/when.ts';
 
 const MAX_NEIGHBOURS = 12;

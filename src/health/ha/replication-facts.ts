@@ -4,7 +4,7 @@ import { withGaps } from '../../api/reading.ts';
 import { readReplication, readReplicationJobs } from '../../pve/ha/read-replication.ts';
 import { failsVaguely, MAX_REPLICATION_LOGS, readReplicationLogs } from '../../pve/ha/read-replication-logs.ts';
 import { clusterFact, type Facts } from '../engine/define-fact.ts';
-import { EXTRA } from '../engine/readings.ts';
+import { EXTRA } from '../engine/pass-evidence.ts';
 
 const replication = clusterFact(
   'replication jobs',

@@ -31,7 +31,11 @@ async function examined({ session, demo }: Harness, options: CallOptions & { rea
   const before = demo.requests.length;
   const call = createCall(session, options);
   const checks = healthChecks.filter(({ area }) => area === 'nodes');
-  const { verdict } = await examine(call, await readHealthBase(call), { checks, isAboutAll: true, isOverview: options.brief });
+  const { verdict } = await examine(call, await readHealthBase(call), {
+    checks,
+    isAboutAll: true,
+    isOverview: options.isOverview,
+  });
   const paths = demo.requests.slice(before).map(({ path }) => path);
   return { verdict, paths, others: checks.length - 1, found: verdict.findings.filter(({ check }) => check.id === CHECK) };
 }
@@ -51,7 +55,7 @@ test.each([
 ] as const)('if %s, the check counts neither as a check nor as not run', async (_, harness, options) => {
   const { verdict, paths, others } = await examined(harness, options);
   expect(verdict.total).toBe(others);
-  expect(verdict.unchecked.filter(({ check }) => check.id === CHECK)).toEqual([]);
+  expect(verdict.checkGaps.filter(({ check }) => check.id === CHECK)).toEqual([]);
   expect(paths.filter(isJournal)).toEqual([]);
 });
 
@@ -82,9 +86,9 @@ test('a list of disks for which no time is left is a gap', async () => {
 });
 
 test('the overview reads no journal', async () => {
-  const { verdict, paths } = await examined(logs, { brief: true });
+  const { verdict, paths } = await examined(logs, { isOverview: true });
   expect(paths.filter(isJournal)).toEqual([]);
-  expect(verdict.unchecked.filter(({ check }) => check.id === CHECK)).toMatchObject([{ skipped: 'spared' }]);
+  expect(verdict.checkGaps.filter(({ check }) => check.id === CHECK)).toMatchObject([{ skipped: 'spared' }]);
 });
 
 test("a report has the finding, and none of the journal's text", async () => {
@@ -107,14 +111,14 @@ test('a journal too long to read says how far back it was read, which is no loss
   const flood = Array.from({ length: 10_500 }, (_, at): JournalRow => [10_500 - at, `cron[${at}]: tick`]);
   giveJournal(logs.demo.world, 'pve2', [[90_000, 'cron[1]: tick'], ...flood]);
   const { verdict } = await examined(logs);
-  const unchecked = verdict.unchecked.filter(({ check, nodes }) => check.id === CHECK && nodes?.includes('pve2'));
-  expect(unchecked).toMatchObject([{ preventsCheck: false, skipped: 'unable' }]);
-  expect(incompleteChecksOf({ unchecked })).toEqual([]);
+  const checkGaps = verdict.checkGaps.filter(({ check, nodes }) => check.id === CHECK && nodes?.includes('pve2'));
+  expect(checkGaps).toMatchObject([{ preventsCheck: false, skipped: 'unable' }]);
+  expect(incompleteChecksOf({ checkGaps })).toEqual([]);
 });
 
 test('so does one that begins in the last day', async () => {
   giveJournal(logs.demo.world, 'pve2', [[7_200, 'cron[1]: tick']]);
   const { verdict } = await examined(logs);
-  const partly = verdict.unchecked.filter(({ check, skipped }) => check.id === CHECK && skipped === 'unable');
+  const partly = verdict.checkGaps.filter(({ check, skipped }) => check.id === CHECK && skipped === 'unable');
   expect(partly.map(({ nodes }) => nodes)).toEqual([['pve2']]);
 });

@@ -21,14 +21,14 @@ import {
   type Fact,
   type Facts,
   nodesInScope,
-  offlineOmissions,
+  offlineNodeGaps,
   type PerNode,
   type ReadContext,
   toFactGaps,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import type { FactGap } from '../engine/missing-data.ts';
-import { COMPLETE, NO_PASS_EVIDENCE } from '../engine/readings.ts';
+import { COMPLETE, NO_PASS_EVIDENCE } from '../engine/pass-evidence.ts';
 import { IF_WRONG } from '../engine/when.ts';
 import { taskFacts } from '../tasks/facts.ts';
 
@@ -89,7 +89,7 @@ async function readFaults(context: ReadContext): Promise<Fact<PerNode<LoggedFaul
   const { data: digests, factGaps } = await readLastDay(context, nodesInScope(context));
   if (digests === undefined) return { data: undefined, factGaps };
   const logged = await withDisks(context.call, digests);
-  return unknownIfEmpty({ data: logged.data, factGaps: [...offlineOmissions(context), ...factGaps, ...logged.factGaps] });
+  return unknownIfEmpty({ data: logged.data, factGaps: [...offlineNodeGaps(context), ...factGaps, ...logged.factGaps] });
 }
 
 export async function readLastDay(

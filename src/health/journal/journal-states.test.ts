@@ -204,7 +204,7 @@ describe('a report on each of several mornings', () => {
       const run = {
         ...{ asOf, release: '2', judged: [check.id], carried: [], incomplete: [], unseen: [], denied: [] },
         findings: currentFindingsOf({ findings: judged, accepted: [] }),
-        readings: [{ checks: [check.id], objects: [] }],
+        factValues: [{ checks: [check.id], objects: [] }],
         watches: [watchOf('n1', { ...digest, disks })],
       };
       const news = newsOf(run, { previous, remindAfter: DAY }, { checks: [check], nodeOf: () => 'n1' });

@@ -16,7 +16,7 @@ import {
   toFactGaps,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
-import { COMPLETE, perNode } from '../engine/readings.ts';
+import { COMPLETE, perNode } from '../engine/pass-evidence.ts';
 import { onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 
 export const networkFacts = {

@@ -20,15 +20,15 @@ import {
   type FactUse,
   nodeFact,
   nodesInScope,
-  offlineOmissions,
+  offlineNodeGaps,
   type PerNode,
   type ReadContext,
   SOURCE_ONLY,
-  staleOmissions,
+  staleNodeGaps,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import type { FactGap } from '../engine/missing-data.ts';
-import { EXTRA, NO_PASS_EVIDENCE, NODE_SETTINGS, perNode } from '../engine/readings.ts';
+import { EXTRA, NO_PASS_EVIDENCE, NODE_SETTINGS, perNode } from '../engine/pass-evidence.ts';
 import { IF_CLOCK, IF_INFRASTRUCTURE, ifWithNode, ofNode } from '../engine/when.ts';
 
 const history = nodeFact('node histories', (call, node) => readMetrics(call, { kind: 'node', node }, 'hour'), {
@@ -120,8 +120,8 @@ async function readFigures(context: ReadContext): Promise<Fact<readonly Node[]>>
   const isStale = measured.some((n) => n.reportedAgo !== undefined);
   const statuses = isStale ? (await context.once(nodeStatus.read)).data : undefined;
   const data = measured.flatMap((n) => (n.reportedAgo === undefined ? n : (withOwnFigures(n, statuses?.get(n.node)) ?? [])));
-  const unread = staleOmissions(measured.filter(({ node }) => statuses?.has(node) !== true));
-  return unknownIfEmpty({ data, factGaps: [...offlineOmissions(context), ...withoutMetrics, ...unread] });
+  const unread = staleNodeGaps(measured.filter(({ node }) => statuses?.has(node) !== true));
+  return unknownIfEmpty({ data, factGaps: [...offlineNodeGaps(context), ...withoutMetrics, ...unread] });
 }
 
 /** Replaces stale figures with those that the node itself reports. A full root disk is one reason for pvestatd to stall. */

@@ -16,9 +16,9 @@ export function hiddenData(hidden: readonly CheckGap[]): string {
 }
 
 /** One name for each kind of data, in their order: `certificates`, `backups on storages (nas)`, `2 datastores (cold, usb)`. */
-export function missingData(unchecked: readonly CheckGap[]): readonly string[] {
+export function missingData(checkGaps: readonly CheckGap[]): readonly string[] {
   // All kinds of data are missing from a datastore that can't be read, so it stands for them.
-  const kinds = groupBy(unchecked, (gap) => (isInDatastores(gap) ? DATASTORES : gap.what));
+  const kinds = groupBy(checkGaps, (gap) => (isInDatastores(gap) ? DATASTORES : gap.what));
   return [...kinds].flatMap(([what, same]) => {
     if (what === undefined) return [];
     return what === DATASTORES ? datastoresOf(same) : withPlaces(what, same);

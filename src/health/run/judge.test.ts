@@ -9,10 +9,10 @@ import { healthChecks } from '../all-checks.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import { ABSENT, denied } from '../engine/define-fact.ts';
+import { gapsOf, uncheckedRows } from './check-gaps.ts';
 import { hiddenData } from './data-names.ts';
 import { idRanges } from './id-ranges.ts';
 import { type Focus, judgeHealth } from './judge.ts';
-import { gapsOf, uncheckedRows } from './unchecked.ts';
 
 const check = (id: string): Check => {
   const found = healthChecks.find((c) => c.id === id);
@@ -183,25 +183,25 @@ describe('checks that were not run', () => {
 
   test('checks that lack the same privilege share a row and a Hidden line', () => {
     const refused = { data: undefined, factGaps: [denied(needs)] };
-    const { unchecked, run, total } = judge(['PVE-Q01', 'PVE-H01', 'PVE-H02'], {
+    const { checkGaps, run, total } = judge(['PVE-Q01', 'PVE-H01', 'PVE-H02'], {
       ...given({}),
       membership: refused,
       ha: refused,
     });
     expect([run, total]).toEqual([[], 3]);
-    expect(uncheckedRows(unchecked)).toEqual([{ checks: 'Q01, H01, H02', run: 'no', why: 'needs Sys.Audit on /' }]);
-    expect(gapsOf(unchecked, ({ length }) => `${length} checks`).hidden).toEqual([{ ...needs, what: '3 checks' }]);
+    expect(uncheckedRows(checkGaps)).toEqual([{ checks: 'Q01, H01, H02', run: 'no', why: 'needs Sys.Audit on /' }]);
+    expect(gapsOf(checkGaps, ({ length }) => `${length} checks`).hidden).toEqual([{ ...needs, what: '3 checks' }]);
   });
 
   test('no data is named on two Hidden lines, and no privilege that the answer names already', () => {
     const [check = expect.unreachable()] = judge(['PVE-Q01'], {
       ...given({}),
       membership: { data: undefined, factGaps: [denied(needs)] },
-    }).unchecked;
+    }).checkGaps;
     const gap = (what: string, path: string) => ({ ...check, what, needs: { privilege: 'VM.Audit', path } });
-    const unchecked = [gap('a', '/vms/100'), gap('a', '/vms/101'), gap('b', '/vms/101'), gap('c', '/vms/102')];
+    const checkGaps = [gap('a', '/vms/100'), gap('a', '/vms/101'), gap('b', '/vms/101'), gap('c', '/vms/102')];
     const told = [{ what: 'guests', privilege: 'VM.Audit', path: '/vms/102' }];
-    expect(gapsOf(unchecked, hiddenData, told).hidden.map(({ what, path }) => [what, path])).toEqual([
+    expect(gapsOf(checkGaps, hiddenData, told).hidden.map(({ what, path }) => [what, path])).toEqual([
       ['a, b', '/vms/100'],
       ['a, b', '/vms/101'],
     ]);
@@ -213,48 +213,48 @@ describe('checks that were not run', () => {
       ...['n2', 'n3'].map((name) => denied({ ...needs, path: `/nodes/${name}` }, [name])),
       { why: 'Node n4 cannot be asked for this', nodes: ['n4'], kind: 'node-unreachable' as const },
     ];
-    const { unchecked, run } = judge(['PVE-N11'], {
+    const { checkGaps, run } = judge(['PVE-N11'], {
       ...given({ nodes: [node('n1'), node('n4', { status: 'offline' })] }),
       clocks: { data: clocks, factGaps },
     });
     expect(run).toHaveLength(1);
-    expect(uncheckedRows(unchecked)).toEqual([
+    expect(uncheckedRows(checkGaps)).toEqual([
       { checks: 'N11', run: 'partly', nodes: ['n2', 'n3'], why: 'needs Sys.Audit on /nodes/n2, /nodes/n3' },
       { checks: 'N11', run: 'partly', nodes: ['n4'], why: 'n4 is offline' },
     ]);
-    expect(gapsOf(unchecked, () => '').problems).toEqual([]);
+    expect(gapsOf(checkGaps, () => '').problems).toEqual([]);
   });
 
   test('a check that throws is reported, and the others still run', () => {
     const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     onTestFinished(() => stderr.mockRestore());
     const broken = { ...check('PVE-G23'), judge: () => JSON.parse('{') };
-    const { groups, unchecked } = judge([broken, 'PVE-G01'], locked);
+    const { groups, checkGaps } = judge([broken, 'PVE-G01'], locked);
     expect(groups.map(({ id }) => id)).toEqual(['PVE-G01']);
-    expect(unchecked[0]).toMatchObject({ check: broken, preventsCheck: true, kind: 'internal' });
+    expect(checkGaps[0]).toMatchObject({ check: broken, preventsCheck: true, kind: 'internal' });
     expect(stderr).toHaveBeenCalledOnce();
   });
 
   test("a check of a product that isn't configured counts neither as a check nor as missing", () => {
-    expect(judge(['PVE-Q01'], { ...given({}), membership: ABSENT })).toMatchObject({ total: 0, run: [], unchecked: [] });
+    expect(judge(['PVE-Q01'], { ...given({}), membership: ABSENT })).toMatchObject({ total: 0, run: [], checkGaps: [] });
   });
 
   test('a check that compares nodes is not run if only one node was read', () => {
     const versions = new Map([['n1', { manager: '9', runningKernel: '6', newestKernel: '6', packages: [] }]]);
     const why = 'only n1 was asked';
     const facts = { ...given({ nodes: [node('n1'), node('n2')] }), versions: { data: versions, factGaps: [] } };
-    const { run, total, unchecked } = judge(['PVE-V01', 'PVE-V03'], {
+    const { run, total, checkGaps } = judge(['PVE-V01', 'PVE-V03'], {
       ...facts,
       everyNode: { data: undefined, factGaps: [{ why, skipped: 'asked' }] },
     });
     expect([run.length, total]).toEqual([1, 2]);
-    expect(unchecked).toMatchObject([{ preventsCheck: true, why, skipped: 'asked', check: { id: 'PVE-V01' } }]);
+    expect(checkGaps).toMatchObject([{ preventsCheck: true, why, skipped: 'asked', check: { id: 'PVE-V01' } }]);
   });
 
   test('missing data that only adds detail is not reported', () => {
     const facts = given({ nodes: [node('n1', { status: 'offline' })] });
     const verdict = judge(['PVE-Q02'], facts);
-    expect(verdict.unchecked).toEqual([]);
+    expect(verdict.checkGaps).toEqual([]);
     expect(verdict.groups[0]?.evidence).toBe('offline');
   });
 });

@@ -25,7 +25,7 @@ import {
   type ReadContext,
   SOURCE_ONLY,
 } from '../engine/define-fact.ts';
-import { EXTRA, LISTING, perStorage } from '../engine/readings.ts';
+import { EXTRA, LISTING, perStorage } from '../engine/pass-evidence.ts';
 import { ofStorage } from '../engine/when.ts';
 
 const STORAGE_STATE = perStorage((_, { state }) => ({ state, health: state !== 'inactive' }));

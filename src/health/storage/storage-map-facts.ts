@@ -9,7 +9,7 @@ import { backupFacts } from '../backups/facts.ts';
 import { membership } from '../cluster/facts.ts';
 import { diskFacts } from '../disks/facts.ts';
 import { clusterFact, type Fact, type Facts, type ReadContext } from '../engine/define-fact.ts';
-import { EXTRA } from '../engine/readings.ts';
+import { EXTRA } from '../engine/pass-evidence.ts';
 import { configsOf, details } from '../guests/facts.ts';
 import { networkFacts } from '../network/facts.ts';
 import { storageFacts } from './facts.ts';

@@ -8,8 +8,8 @@ import type { Call } from '../../pve/api/call.ts';
 import { readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { toAnswerGaps } from './answer-gaps.ts';
 import { type Examined, examineSubject, type SubjectExamination } from './examine-subject.ts';
-import { uncheckedGaps } from './unchecked-gaps.ts';
 
 const MAX_GUESTS = 8;
 const MAX_NODES = 3;
@@ -44,8 +44,8 @@ export async function examineOperations(
   );
   const examinations = readings.map(({ data }) => data);
   const gaps = mergeGaps(needs, ...readings);
-  const unchecked = examinations.flatMap((one) => one.unchecked);
-  return withGaps(joined(examinations, home), gaps, uncheckedGaps(unchecked, gaps));
+  const checkGaps = examinations.flatMap((one) => one.checkGaps);
+  return withGaps(joined(examinations, home), gaps, toAnswerGaps(checkGaps, gaps));
 }
 
 function joined(examinations: readonly SubjectExamination[], home: string): Examined {

@@ -21,7 +21,7 @@ import { readAcceptedEntries } from '../run/read-accepted.ts';
 import { compareAdvice } from '../run/select-checks.ts';
 import { distinctFindings, examineOperations } from './examine-operations.ts';
 import { type Examined, poolFacts } from './examine-subject.ts';
-import { readStoragesWithJournalFaults } from './logged-states.ts';
+import { readStoragesWithJournalFaults } from './journal-faults.ts';
 import { isAbout } from './subject.ts';
 import { storagesAffectedBy, writeStopsOf } from './write-stops.ts';
 
@@ -144,7 +144,7 @@ async function screen(
 ): Promise<HealthVerdict> {
   const focus = { node: undefined, vmid: undefined };
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: true };
-  const subject = { storages: 'all', isFirstLook: true } as const;
+  const subject = { storages: 'all', isFirstPass: true } as const;
   const hasCeph = [...pools.values()].some(({ list }) => list.some(({ kind }) => kind === 'Ceph'));
   const needed = new Set([...AT_HAND].filter((name) => hasCeph || !OF_CEPH.includes(name)));
   const scope = { ...focus, base, subject, deep: false, budget: NO_BUDGET, advice: compareAdvice([], undefined) };

@@ -14,10 +14,10 @@ import type { Fact, HealthBase, PerNode } from '../engine/define-fact.ts';
 import type { CheckGap } from '../engine/missing-data.ts';
 import { readHealthFacts } from '../engine/read-facts.ts';
 import { awaitsSymptom, isDue, type SubjectOutline, type SuspectedCause } from '../engine/when.ts';
+import { UNKNOWN_RULES, undecidedOf } from '../run/check-gaps.ts';
 import { causeChecksOf, factsOf, type HealthVerdict, judgeHealth } from '../run/judge.ts';
 import { readAcceptedEntries } from '../run/read-accepted.ts';
 import { compareAdvice } from '../run/select-checks.ts';
-import { UNKNOWN_RULES, undecidedOf } from '../run/unchecked.ts';
 import { otherGuestsFor, readOtherGuests, withOtherGuests } from './other-guests.ts';
 import { checksFor, concerns, type Subject, symptomOf } from './subject.ts';
 import { type JudgedDependency, withWriteStops } from './write-stops.ts';
@@ -37,8 +37,8 @@ export interface SubjectExamination {
   readonly spared: readonly FactName[];
   /** What couldn't be read of its storages, pools and network. */
   readonly dependencyGaps: Gaps;
-  /** What the checks tried to read, and couldn't. `uncheckedGaps` words it. */
-  readonly unchecked: readonly CheckGap[];
+  /** What the checks tried to read, and couldn't. `toAnswerGaps` words it. */
+  readonly checkGaps: readonly CheckGap[];
 }
 
 export type Examined = Pick<SubjectExamination, 'subject' | 'dependencies' | 'findings' | 'isWrong'> &
@@ -74,11 +74,11 @@ export async function examineSubject(
   function judge(checks: readonly Check[], facts: HealthFacts) {
     const focus = { node: undefined, vmid: undefined };
     const verdict = judgeHealth(checks, facts, { by, focus, guests: inventory.guests, acceptances });
-    const unchecked = [
-      ...verdict.unchecked.filter(({ what }) => what !== UNKNOWN_RULES),
+    const checkGaps = [
+      ...verdict.checkGaps.filter(({ what }) => what !== UNKNOWN_RULES),
       ...undecidedOf(verdict.run, facts, ({ vmid }) => vmid === subject.guest?.vmid),
     ];
-    return { ...verdict, unchecked, findings: verdict.findings.filter((found) => concerns(found, subject, list)) };
+    return { ...verdict, checkGaps, findings: verdict.findings.filter((found) => concerns(found, subject, list)) };
   }
 
   async function look(symptoms: readonly SuspectedCause[]): Promise<HealthVerdict & Pick<SubjectExamination, 'symptoms'>> {
@@ -86,7 +86,7 @@ export async function examineSubject(
     const checks = checksFor(subject).filter((check) => essentialFacts(check).every((name) => !skipped.includes(name)));
     const needed = [...FREE, ...PLACING, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
     const given = { ...Object.fromEntries(skipped.map((name) => [name, NOT_READ])), ...known };
-    const facts = await readFacts(assumingFullView(call), needed, { base, subject, given, isFirstLook: true });
+    const facts = await readFacts(assumingFullView(call), needed, { base, subject, given, isFirstPass: true });
     const verdict = judge(checks, facts);
     const all = [...symptoms, ...verdict.findings.flatMap((found) => symptomOf(found, subject) ?? [])];
     return skipped.some((name) => isDue(entryOf(name).when, outline, all)) ? look(all) : { ...verdict, symptoms: all };
@@ -105,9 +105,9 @@ export async function examineSubject(
   ]);
   const verdict = judge(checks, others === undefined ? facts : withOtherGuests(facts, others));
 
-  const unchecked = [
-    ...screened.unchecked.filter(({ check }) => !checks.some(({ id }) => id === check.id)),
-    ...verdict.unchecked,
+  const checkGaps = [
+    ...screened.checkGaps.filter(({ check }) => !checks.some(({ id }) => id === check.id)),
+    ...verdict.checkGaps,
   ];
   const findings = groupsOf(verdict.findings).flatMap(({ members }) => members);
   // The checks that compare a guest with the others report these gaps themselves.
@@ -126,7 +126,7 @@ export async function examineSubject(
       isWrong,
       run,
       spared,
-      unchecked,
+      checkGaps,
       dependencyGaps: mergeGaps(dependencies),
     },
     dependencies,
@@ -180,10 +180,10 @@ interface Look {
   readonly base: HealthBase;
   readonly subject: Subject;
   readonly given: Partial<HealthFacts>;
-  readonly isFirstLook?: boolean;
+  readonly isFirstPass?: boolean;
 }
 
-async function readFacts(call: Call, names: readonly FactName[], { base, subject, given, isFirstLook = false }: Look) {
+async function readFacts(call: Call, names: readonly FactName[], { base, subject, given, isFirstPass = false }: Look) {
   const { guest, needs, judgeReplicas } = subject;
   const scope = {
     base,
@@ -193,7 +193,7 @@ async function readFacts(call: Call, names: readonly FactName[], { base, subject
     judgeReplicas,
     budget: guest === undefined ? NO_BUDGET : undefined,
     advice: compareAdvice([], undefined),
-    subject: { storages: needs.storages, isFirstLook },
+    subject: { storages: needs.storages, isFirstPass },
   };
   // `withOtherGuests` fills in the peers.
   return (await readHealthFacts(call, new Set(names), scope, { ...given, peers: { data: [], factGaps: [] } })).facts;

@@ -30,7 +30,7 @@ import {
   SOURCE_ONLY,
   sysAuditFact,
 } from '../engine/define-fact.ts';
-import { COMPLETE, EXTRA, LISTING } from '../engine/readings.ts';
+import { COMPLETE, EXTRA, LISTING } from '../engine/pass-evidence.ts';
 import { IF_INFRASTRUCTURE, ofNode } from '../engine/when.ts';
 import { reliesOnLocalMail } from '../notifications/failure-recipients.ts';
 

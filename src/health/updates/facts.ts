@@ -5,7 +5,7 @@ import { isDebianFix, readRepositories, readUpdates } from '../../pve/maintenanc
 import { readSubscription } from '../../pve/nodes/read-node-status.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { askNodes, type Fact, type Facts, nodeFact, type PerNode, type ReadContext } from '../engine/define-fact.ts';
-import { NO_PASS_EVIDENCE, NODE_SETTINGS, perNode } from '../engine/readings.ts';
+import { NO_PASS_EVIDENCE, NODE_SETTINGS, perNode } from '../engine/pass-evidence.ts';
 import { ofSafeguards } from '../engine/when.ts';
 
 /** Updates and new kernels arrive every week. Within a monthly round of maintenance, waiting for it is routine. */

@@ -3,7 +3,7 @@
  * they share its responses.
  */
 
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { attempt, attemptReading, type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { onServer, type ServerCall } from '../../pbs/api/call.ts';
 import { configuredIdentity, readIdentity } from '../../pbs/api/read-identity.ts';

@@ -231,7 +231,7 @@ export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
 }
 
 /**
- * Like {@link wentDownUnasked}, for any end that the journal shows, whatever became of the guest later.
+ * Like {@link stoppedUnexpectedly}, for any end that the journal shows, whatever became of the guest later.
  *
  * @param facts with the tasks on the node that logged it. The start of that run may be older than all of them.
  * @param readTo up to when the journal was read

@@ -1,5 +1,5 @@
-import { oncePerCall } from '../../api/ask-once.ts';
 import type { CallContext } from '../../api/call.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { toApiError } from '../../api/errors.ts';
 import { clausesAbout, deniedAsHidden, type Gaps, problemFrom, type Reading } from '../../api/reading.ts';
 import { pbs } from './product.ts';

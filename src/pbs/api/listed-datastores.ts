@@ -1,4 +1,4 @@
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { byText, listOf, type Raw, textOf } from '../../api/lenient.ts';
 import { decodePercent } from '../../redact/encodings.ts';
 import type { ServerCall } from './server-call.ts';

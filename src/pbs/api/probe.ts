@@ -3,7 +3,7 @@
  * A cache can answer for names, and one file can hang alone, so the best probe opens all that the real request will open.
  */
 import { randomBytes } from 'node:crypto';
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { toApiError } from '../../api/errors.ts';
 import { intOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import type { ApiResponse } from '../../api/response.ts';

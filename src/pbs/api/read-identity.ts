@@ -1,6 +1,6 @@
 /** Tells whether a cluster's storage or a sync job's remote is a given backup server. */
 
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
 import { readRights } from './rights.ts';

@@ -1,6 +1,6 @@
 /** What a token can see. The server filters its lists silently, so an empty list proves nothing without this. */
 
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError } from '../../api/errors.ts';
 import { boolOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, type Gaps, hiddenGaps, NO_GAPS } from '../../api/reading.ts';

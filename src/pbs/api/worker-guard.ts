@@ -9,8 +9,8 @@
 
 import { formatDuration } from '../../answer/units.ts';
 import { endpointIn, type Params, type PathParams, type Query } from '../../api/allow-list.ts';
-import { oncePerCall } from '../../api/ask-once.ts';
 import { type ReadOptions, withTimeout } from '../../api/call.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError, lateError } from '../../api/errors.ts';
 import { textOf } from '../../api/lenient.ts';
 import type { ApiResponse } from '../../api/response.ts';

@@ -4,8 +4,8 @@
  */
 import pLimit from 'p-limit';
 import { inSentence } from '../../answer/units.ts';
-import { oncePerCall } from '../../api/ask-once.ts';
 import { withTimeout } from '../../api/call.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError, cancelledError, outOfTimeError, toApiError } from '../../api/errors.ts';
 import { type Outcome, type OwnRequest, shownPath } from '../../api/workers/request-files.ts';
 import { clearingStep } from '../../api/workers/unblocking.ts';

@@ -1,6 +1,6 @@
-import { oncePerCall } from '../../api/ask-once.ts';
 import { withTimeout } from '../../api/call.ts';
-import { createCallerCache } from '../../api/caller-memory.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
+import { createCallerCache } from '../../api/caller-cache.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { byText, listOf, textOf } from '../../api/lenient.ts';
 import {

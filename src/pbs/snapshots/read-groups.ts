@@ -1,5 +1,5 @@
-import { oncePerCall } from '../../api/ask-once.ts';
 import { withTimeout } from '../../api/call.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { commaList, intOf, listOf, type Raw, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';

@@ -1,6 +1,6 @@
 /** Garbage collection notices a missing chunk, but marks no snapshot: only its log names the one that needs the chunk. */
 
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { capGaps, complete, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';

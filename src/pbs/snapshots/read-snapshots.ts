@@ -1,5 +1,5 @@
 import pLimit, { type LimitFunction } from 'p-limit';
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError, outOfTimeError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { isRaw, numberOf, type Raw, rawOf, rowsOf, textOf, timeOf } from '../../api/lenient.ts';

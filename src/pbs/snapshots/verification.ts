@@ -1,5 +1,5 @@
 /** A snapshot's verification result. A sync copies it with the manifest, so it can be that of another copy. */
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { textOf } from '../../api/lenient.ts';
 import { attemptReading } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';

@@ -1,8 +1,8 @@
 /** Reads the logs of backups, deletions and restores. A finished task never changes, so a session keeps its record. */
 
 import { LRUCache } from 'lru-cache';
-import { oncePerCall } from '../../api/ask-once.ts';
-import { createCallerCache } from '../../api/caller-memory.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
+import { createCallerCache } from '../../api/caller-cache.ts';
 import { attempt, NOT_ASKED, type Reading } from '../../api/reading.ts';
 import { quoted } from '../../logs/log-excerpt.ts';
 import type { Call } from '../api/call.ts';

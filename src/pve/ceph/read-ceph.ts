@@ -1,4 +1,4 @@
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { boolOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';

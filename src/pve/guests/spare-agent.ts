@@ -4,7 +4,7 @@
  */
 
 import pLimit from 'p-limit';
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError } from '../../api/errors.ts';
 import { listOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';

@@ -1,6 +1,6 @@
 import { cleaned } from '../../answer/shown-text.ts';
-import { oncePerCall } from '../../api/ask-once.ts';
 import { withTimeout } from '../../api/call.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, deniedAsHidden, type Gaps, gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import { awaitAll } from '../../util/await-all.ts';

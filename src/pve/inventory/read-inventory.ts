@@ -1,6 +1,6 @@
 import { cleaned } from '../../answer/shown-text.ts';
 import { formatDuration } from '../../answer/units.ts';
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError } from '../../api/errors.ts';
 import { boolOf, byText, intOf, listOf, numberOf, type Raw, rawOf, tagsOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import type { Outage } from '../../api/outage.ts';

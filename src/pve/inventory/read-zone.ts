@@ -1,5 +1,5 @@
-import { oncePerCall } from '../../api/ask-once.ts';
 import { withTimeout } from '../../api/call.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { numberOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
 import { type AskedPeriod, type PeriodArguments, parsePeriod } from '../../toolkit/time-param.ts';

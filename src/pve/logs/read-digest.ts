@@ -1,7 +1,7 @@
 /** The one door through which answers get a node's journal, other than `get_node_log`. */
 
 import { counted, isoTime } from '../../answer/units.ts';
-import { oncePerCall } from '../../api/ask-once.ts';
+import { oncePerCall } from '../../api/call-cache.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { attempt, capGaps, type Gaps, hiddenGaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';

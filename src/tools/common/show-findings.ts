@@ -16,7 +16,7 @@ import type { Dependency } from '../../models/needs/dependencies.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { mentionsTool, suggestCall, type Words } from '../../util/words/phrase.ts';
-import { detailsCallFor } from './facts-step.ts';
+import { detailsCallFor } from './details-call.ts';
 
 export const findingsTable = table(
   { severity: text(), id: text(), what: text(), evidence: long(text()), on: text('absent for the subject itself') },

@@ -9,7 +9,7 @@ import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { widened } from '../../util/time/period.ts';
 import { asClause, suggestCall, toolOf, type Words } from '../../util/words/phrase.ts';
-import { optionalSteps } from '../common/facts-step.ts';
+import { optionalSteps } from '../common/details-call.ts';
 import { findingSteps, isNotable, stepToAdvice, stepToDetails, urgentFault } from '../common/show-findings.ts';
 import { unquotedStep } from '../common/unquoted-step.ts';
 import { timeArguments } from '../metrics/metrics-period.ts';

@@ -3,9 +3,9 @@
 import { withTimeout } from '../../api/call.ts';
 import { attemptPart, gather, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
+import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
 import { examineSubject, NOT_READ, type SubjectExamination } from '../../health/subject/examine-subject.ts';
 import { judgeReplicas } from '../../health/subject/judge-targets.ts';
-import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
 import type { Digest } from '../../logs/digest.ts';
 import { type LastChange, stoppedUnexpectedly, wentDownWithNode, withStopTime } from '../../models/guests/last-change.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
@@ -105,7 +105,7 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
   const gaps = mergeGaps(asked, unread, journal, examined, around);
   const skipped = mergeGaps(await readSkippedOnGuest(call, examination, isBrief), skippedOnNode(examination));
   const review = { ...evidence, loads: around.data, journal: journal.data, examination };
-  return withGaps(review, gaps, uncheckedGaps(examination?.unchecked ?? [], gaps), skipped);
+  return withGaps(review, gaps, toAnswerGaps(examination?.checkGaps ?? [], gaps), skipped);
 }
 
 function readAround(call: Call, evidence: GuestEvidence, examination: SubjectExamination) {

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { SortKey } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted } from '../../answer/units.ts';
-import { createCallerCache } from '../../api/caller-memory.ts';
+import { createCallerCache } from '../../api/caller-cache.ts';
 import { gather, mergeGaps, NOT_ASKED, unreadGaps } from '../../api/reading.ts';
 import { AREAS, type Area } from '../../findings/check.ts';
 import { SEVERITIES, type Severity } from '../../findings/severity.ts';
@@ -32,7 +32,7 @@ import { readGuestExcerpt } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Tool } from '../../toolkit/define-tool.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { OPTIONAL_STEPS } from '../common/facts-step.ts';
+import { OPTIONAL_STEPS } from '../common/details-call.ts';
 import { node, vmid } from '../common/params.ts';
 import { checkServers } from './check-servers.ts';
 import { examineGuest } from './examine-guest.ts';
@@ -139,7 +139,7 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
   const following = lastGuest === undefined ? pageAfterGuests(examination, from) : { from: lastGuest, why: moreGuests };
   // A report has no later pages.
   const nextPage = call.backlog === undefined ? following : undefined;
-  const isCutShort = verdict.unchecked.some(({ skipped, isLate }) => skipped === 'budget' && !isLate);
+  const isCutShort = verdict.checkGaps.some(({ skipped, isLate }) => skipped === 'budget' && !isLate);
   const ongoingErrors = await readOngoingErrors(call, examination, args.vmid);
   const noJournal = whyNoJournal(examination);
   const missesJournal = noJournal !== undefined && namesChecks(args) && asked.some(({ needs }) => needs.includes('journal'));

@@ -70,10 +70,10 @@ function joinVerdicts(ofGuest: SubjectExamination, further: HealthVerdict, wante
   const accepted = keepLastOfEach([...further.accepted, ...ofGuest.accepted].filter(isShown));
   const findCauses = linksAmong(keepLastOfEach([...findings.flatMap(({ causes }) => causes), ...findings]));
 
-  const tried = new Set([...further.run, ...further.unchecked.map(({ check }) => check)]);
+  const tried = new Set([...further.run, ...further.checkGaps.map(({ check }) => check)]);
   const isAdded = (check: CheckInfo): boolean => isWanted(check) && !tried.has(check);
   const added = ofGuest.run.filter(isAdded);
-  const unread = [...ofGuest.unchecked, ...listUnreadPools(ofGuest)].filter(
+  const unread = [...ofGuest.checkGaps, ...listUnreadPools(ofGuest)].filter(
     ({ check, skipped }) => isAdded(check) && skipped !== 'asked',
   );
   return {
@@ -81,7 +81,7 @@ function joinVerdicts(ofGuest: SubjectExamination, further: HealthVerdict, wante
     findings: findings.map((found) => ({ ...found, causes: findCauses(found) })),
     accepted: accepted.filter((found) => !open.has(identify(found))),
     run: [...further.run, ...added],
-    unchecked: [...further.unchecked, ...unread.map(asOutOfReach)],
+    checkGaps: [...further.checkGaps, ...unread.map(asOutOfReach)],
     total: further.total + added.length,
   };
 }
@@ -89,9 +89,9 @@ function joinVerdicts(ofGuest: SubjectExamination, further: HealthVerdict, wante
 /** get_guest reads a guest's pools before the checks run, so those don't know why one is missing. */
 function listUnreadPools({ dependencyGaps }: SubjectExamination): readonly CheckGap[] {
   const checks = healthChecks.filter(({ needs }) => needs.some((fact) => POOL_FACTS.includes(fact)));
-  return toFactGaps(dependencyGaps).flatMap((omission) =>
+  return toFactGaps(dependencyGaps).flatMap((factGap) =>
     checks.map((check) => ({
-      ...omission,
+      ...factGap,
       check,
       what: "the guest's storages and network",
       preventsCheck: false,

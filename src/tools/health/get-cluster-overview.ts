@@ -4,24 +4,24 @@ import { shortenedTo } from '../../answer/render.ts';
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
+import { isExpectedGap } from '../../api/expected-gaps.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
-import { isExpectedGap } from '../../api/standing.ts';
 import { acceptedNotes } from '../../findings/accept-text.ts';
 import type { Problem } from '../../findings/causes.ts';
 import { type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
+import { explainedBy, isReportedElsewhere, uncheckedRows } from '../../health/run/check-gaps.ts';
 import { type Examination, examine } from '../../health/run/examine.ts';
 import { corosyncTable, readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
-import { explainedBy, isReportedElsewhere, uncheckedRows } from '../../health/run/unchecked.ts';
 import { runningText } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
 import { type ClusterStatus, isolatedNode } from '../../pve/inventory/read-cluster-status.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { onlyWith, phrase, suggestCall, textFor } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { detailsCallFor, optionalSteps, worstCause } from '../common/facts-step.ts';
+import { detailsCallFor, optionalSteps, worstCause } from '../common/details-call.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { noGuestsVisible } from '../common/guest-text.ts';
 import { alarmCountsColumns, countsRecord } from './counts-record.ts';
@@ -132,7 +132,7 @@ export const getClusterOverview = defineTool({
       inView: {
         ...viewSections(problems, verdict.accepted, context),
         unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
-        incomplete_checks: uncheckedRows(verdict.unchecked.filter((u) => u.preventsCheck || !isReportedElsewhere(u))),
+        incomplete_checks: uncheckedRows(verdict.checkGaps.filter((u) => u.preventsCheck || !isReportedElsewhere(u))),
       },
       ...ownGaps(mergeGaps(gapsFor(examination), journalGaps(call, examination), nextVmid, corosync)),
       next: [
@@ -185,8 +185,8 @@ function* everShorter(frame: Overview, problems: readonly FindingGroup<Problem>[
 function gapsFor(examination: Examination): Gaps {
   const { verdict, outages } = examination;
   const isPressing = (gap: CheckGap): boolean => gap.skipped === 'spared' || (isUnexpectedGap(gap) && isReportedElsewhere(gap));
-  const unchecked = outages.every(({ isLag }) => isLag) ? verdict.unchecked : verdict.unchecked.filter(isPressing);
-  const gaps = healthGaps({ ...examination, verdict: { ...verdict, unchecked } });
+  const checkGaps = outages.every(({ isLag }) => isLag) ? verdict.checkGaps : verdict.checkGaps.filter(isPressing);
+  const gaps = healthGaps({ ...examination, verdict: { ...verdict, checkGaps } });
   const hidden = gaps.hidden.filter((needs) => !isExpectedGap({ needs }));
   const { coverage } = healthGaps(examination);
   return explainedBy('check_health says why some data was not checked', { ...gaps, hidden, coverage });

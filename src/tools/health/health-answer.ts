@@ -13,15 +13,15 @@ import { shortId } from '../../findings/check.ts';
 import { titleOf } from '../../findings/finding.ts';
 import { compareNames, type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
 import { rankOf } from '../../findings/severity.ts';
+import { explainedBy, isReportedElsewhere, uncheckedRows } from '../../health/run/check-gaps.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { corosyncTable } from '../../health/run/read-corosync-addresses.ts';
 import { incompleteChecksOf, runResultsOf } from '../../health/run/run-results.ts';
 import { namesChecks } from '../../health/run/select-checks.ts';
-import { explainedBy, isReportedElsewhere, uncheckedRows } from '../../health/run/unchecked.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { mentionsTool as namesTool, stepFor, suggestCall, type Words } from '../../util/words/phrase.ts';
-import { detailsCallFor, optionalSteps, worstCause } from '../common/facts-step.ts';
+import { detailsCallFor, optionalSteps, worstCause } from '../common/details-call.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { countsColumns, countsRecord } from './counts-record.ts';
 import {
@@ -109,7 +109,7 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
   const groups = groupsOf(verdict.findings, minimum);
   const problems = problemGroups(verdict.findings, minimum);
   const rows = isDetailed ? explainedRows(groups, context) : dataRows(groups, context);
-  const incomplete = verdict.unchecked.filter((u) => u.preventsCheck || !isReportedElsewhere(u));
+  const incomplete = verdict.checkGaps.filter((u) => u.preventsCheck || !isReportedElsewhere(u));
   const summary = summarise(result, problems, showing);
   const isAsked = asksForGaps(verdict, showing);
   const gaps = mergeGaps(healthGaps(result, isAsked), showing.gaps ?? NO_GAPS);
@@ -194,10 +194,10 @@ function* everShorter(answer: HealthAnswer, problems: readonly FindingGroup<Prob
 }
 
 /** What a program needs in order to tell new and resolved findings from those that one of two runs couldn't see. */
-function forComparison({ run, unchecked, findings }: HealthVerdict) {
+function forComparison({ run, checkGaps, findings }: HealthVerdict) {
   return {
     judged: run.map(({ id }) => ({ check: id })),
-    not_judged: incompleteChecksOf({ unchecked }).map((gap) => ({
+    not_judged: incompleteChecksOf({ checkGaps }).map((gap) => ({
       ...gap,
       reasons: [...new Set(gap.reasons.map(({ words }) => words))],
     })),

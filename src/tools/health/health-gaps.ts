@@ -7,24 +7,24 @@ import { type ExpectedGap, type Gaps, mergeGaps, NO_GAPS, unreadGaps } from '../
 import { RECENT_S } from '../../health/engine/define-fact.ts';
 import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import type { ReusedData } from '../../health/engine/read-facts.ts';
+import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../../health/run/check-gaps.ts';
 import { hiddenData, INVENTORY, missingData } from '../../health/run/data-names.ts';
 import type { Examination } from '../../health/run/examine.ts';
-import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../../health/run/unchecked.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { namesOf, type Outcome } from './news-sentences.ts';
 
 /** @param isAsked true if the call named its checks. A table then says what each of them lacked. */
-export function healthGaps({ gaps, verdict: { unchecked } }: Outcome, isAsked = false): Gaps {
-  const reported = mergeGaps(gaps, gapsOf(unchecked, hiddenData, gaps.hidden));
+export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, isAsked = false): Gaps {
+  const reported = mergeGaps(gaps, gapsOf(checkGaps, hiddenData, gaps.hidden));
   if (isAsked) return reported;
-  const unexplained = unchecked.filter((gap) => isUnexpectedGap(gap) && !isReportedElsewhere(gap));
+  const unexplained = checkGaps.filter((gap) => isUnexpectedGap(gap) && !isReportedElsewhere(gap));
   const reasons = [...groupBy(unexplained, ({ why }) => String(why))].map(([why, same]) => {
     const names = inSentence(namesOf(same), 'and', 3);
     return unreadGaps(true, names === '' ? why : `${names}: ${why}`);
   });
-  const standing = unchecked.filter((gap) => !isUnexpectedGap(gap) && gap.skipped !== 'asked');
+  const standing = checkGaps.filter((gap) => !isUnexpectedGap(gap) && gap.skipped !== 'asked');
   return mergeGaps(reported, ...reasons, { ...NO_GAPS, limits: limitsOf(standing) });
 }
 

@@ -6,9 +6,9 @@ import { nodesLostTo, type Outage } from '../../api/outage.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import { type CheckGap, hasFailed, isUnexpectedGap } from '../../health/engine/missing-data.ts';
+import { hidesProblem } from '../../health/run/check-gaps.ts';
 import { INVENTORY, missingData } from '../../health/run/data-names.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
-import { hidesProblem } from '../../health/run/unchecked.ts';
 import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
 import { pve } from '../../pve/api/product.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -42,7 +42,7 @@ export function newsOf({ verdict, outages, gaps }: Outcome, isAsked = false): Ne
   const lost = nodesLostTo(outages);
   const isTold = ({ broken, nodes }: CheckGap): boolean =>
     broken !== undefined || nodes?.every((node) => lost.has(node)) === true;
-  const news = verdict.unchecked.filter((gap) => hidesProblem(gap) && isUnexpectedGap(gap, isAsked) && !isTold(gap));
+  const news = verdict.checkGaps.filter((gap) => hidesProblem(gap) && isUnexpectedGap(gap, isAsked) && !isTold(gap));
   const denied = [...gaps.hidden, ...news.flatMap(({ needs, what }) => (needs && what ? { ...needs, what } : []))];
   // Only the first few are named, so data that is missing altogether leads.
   const unread = news

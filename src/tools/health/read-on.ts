@@ -42,7 +42,7 @@ export function lateSteps(
 ): readonly Words[] {
   const onNextPage = next === undefined ? [] : checksFrom(next.from, asked);
   const lacksBackups = facts.backups.data?.server.stoppedAfter !== undefined;
-  const late = verdict.unchecked
+  const late = verdict.checkGaps
     .filter(({ isLate, check }) => isLate === true && !onNextPage.some(({ id }) => id === check.id))
     .filter(({ check }) => !lacksBackups || check.area !== 'backups');
   const scope = narrowerScope(late, asked, host);

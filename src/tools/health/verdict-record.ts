@@ -2,7 +2,7 @@
 
 import { bool, extra, int, list, type RowOf, text } from '../../answer/spec.ts';
 import type { Severity } from '../../findings/severity.ts';
-import { hidesProblem } from '../../health/run/unchecked.ts';
+import { hidesProblem } from '../../health/run/check-gaps.ts';
 import type { Summary } from './headline.ts';
 import { namesOf, type Outcome } from './news-sentences.ts';
 
@@ -18,7 +18,7 @@ export const verdictColumns = {
 };
 
 export function verdictRecord({ verdict, cluster }: Outcome, summary: Summary, minimum: Severity): RowOf<typeof verdictColumns> {
-  const open = verdict.unchecked.filter(hidesProblem);
+  const open = verdict.checkGaps.filter(hidesProblem);
   return {
     says: summary.says,
     all_clear: summary.isAllClear,

@@ -4,15 +4,15 @@ import { capGaps, NO_GAPS } from '../../api/reading.ts';
 import { onNode } from '../../findings/finding.ts';
 import { problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
-import { serverOmissions } from '../../health/backups/server-facts.ts';
+import { serverFactGaps } from '../../health/backups/server-facts.ts';
 import type { CheckGap, FactGap } from '../../health/engine/missing-data.ts';
 import { rowContext } from './finding-rows.ts';
 import { unseenRows, viewSections } from './view-tables.ts';
 
-function gapsOf(omission: Partial<FactGap>, whole = false): readonly CheckGap[] {
+function gapsOf(factGap: Partial<FactGap>, whole = false): readonly CheckGap[] {
   return healthChecks
     .slice(0, 2)
-    .map((check) => ({ why: 'a reason', what: 'data', check, preventsCheck: whole, isUnread: whole, ...omission }));
+    .map((check) => ({ why: 'a reason', what: 'data', check, preventsCheck: whole, isUnread: whole, ...factGap }));
 }
 
 test.each<[Partial<FactGap>, boolean, readonly boolean[]]>([
@@ -30,21 +30,21 @@ test.each<[Partial<FactGap>, boolean, readonly boolean[]]>([
   [{ isByDesign: true }, false, [true]],
   [{ isByDesign: true }, true, [false]],
   [{ kind: 'timeout', nodes: ['pve1'] }, false, []],
-])('the gap %j of two checks (not run: %s) is by design: %j', (omission, whole, rows) => {
-  expect(unseenRows({ unchecked: gapsOf(omission, whole) }).map(({ by_design }) => by_design)).toEqual(rows);
+])('the gap %j of two checks (not run: %s) is by design: %j', (factGap, whole, rows) => {
+  expect(unseenRows({ checkGaps: gapsOf(factGap, whole) }).map(({ by_design }) => by_design)).toEqual(rows);
 });
 
 test('a privilege has one row for all its paths and data', () => {
-  const unchecked = ['a', 'b'].flatMap((what) =>
+  const checkGaps = ['a', 'b'].flatMap((what) =>
     gapsOf({ what, why: what, needs: { privilege: 'Sys.Audit', path: `/${what}` } }),
   );
-  expect(unseenRows({ unchecked })).toMatchObject([{ what: ['a', 'b'], privilege: 'Sys.Audit', paths: ['/a', '/b'] }]);
+  expect(unseenRows({ checkGaps })).toMatchObject([{ what: ['a', 'b'], privilege: 'Sys.Audit', paths: ['/a', '/b'] }]);
 });
 
 test("a privilege that a backup server's token lacks is news, and a limit of the program is not", () => {
   const hidden = [{ what: 'datastores', privilege: 'Datastore.Audit', path: '/datastore' }];
-  const factGaps = [{ ...NO_GAPS, hidden }, capGaps(true, 'older entries', 'a limit')].flatMap(serverOmissions);
-  const rows = unseenRows({ unchecked: factGaps.flatMap((omission) => gapsOf(omission)) });
+  const factGaps = [{ ...NO_GAPS, hidden }, capGaps(true, 'older entries', 'a limit')].flatMap(serverFactGaps);
+  const rows = unseenRows({ checkGaps: factGaps.flatMap((factGap) => gapsOf(factGap)) });
   expect(rows.map(({ by_design }) => by_design)).toEqual([false, true]);
 });
 

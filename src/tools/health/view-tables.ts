@@ -13,8 +13,8 @@ import type { FindingGroup } from '../../findings/groups.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
 import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
+import { hidesProblem } from '../../health/run/check-gaps.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
-import { hidesProblem } from '../../health/run/unchecked.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { stepFor, textFor } from '../../util/words/phrase.ts';
@@ -130,10 +130,10 @@ function detailOf({ check, finding, severity }: CheckFinding, context: RowContex
 }
 
 /** What the checks did without, one row for each cause. A node that failed is among the answer's problems already. */
-export function unseenRows({ unchecked }: Pick<HealthVerdict, 'unchecked'>) {
+export function unseenRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
   const isNodeProblem = ({ isDown, kind, needs, nodes, skipped }: CheckGap): boolean =>
     isDown === true || (kind !== undefined && nodes !== undefined && needs === undefined && skipped === undefined);
-  const gaps = unchecked.filter((gap) => hidesProblem(gap) && !isNodeProblem(gap));
+  const gaps = checkGaps.filter((gap) => hidesProblem(gap) && !isNodeProblem(gap));
   // What wasn't read at all is named before what lacks a part.
   gaps.sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
   const causeOf = ({ needs, why }: CheckGap): string => (needs === undefined ? String(why) : privilegesText(needs));

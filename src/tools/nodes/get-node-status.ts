@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { SectionsOf } from '../../answer/spec.ts';
 import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
-import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
+import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
 import type { Dependency } from '../../models/needs/dependencies.ts';
 import { hasZfs } from '../../models/nodes/node-memory.ts';
 import { isReachable } from '../../pve/inventory/node-state.ts';
@@ -70,7 +70,7 @@ export const getNodeStatus = defineTool({
     const told = mergeGaps(seen, own.gaps, current, corosync, reboot);
     const gaps = mergeGaps(
       told,
-      uncheckedGaps(state?.examination.unchecked ?? [], told),
+      toAnswerGaps(state?.examination.checkGaps ?? [], told),
       state?.examination.isWrong === false ? SKIPPED : NO_GAPS,
     );
     const facts = { node: known, inventory, wantsStatus, status, services, clock, state, gaps };

@@ -5,7 +5,7 @@ import { isOutsider } from '../../pve/inventory/node-state.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { asClause, suggestCall, type Words } from '../../util/words/phrase.ts';
-import { optionalSteps } from '../common/facts-step.ts';
+import { optionalSteps } from '../common/details-call.ts';
 import { stepToAdvice, stepToDetails, worstFinding } from '../common/show-findings.ts';
 import { unquotedStep } from '../common/unquoted-step.ts';
 import { leadingFault, type NodeFacts } from './node-headline.ts';

@@ -4,9 +4,9 @@ import { healthChecks } from '../../health/all-checks.ts';
 import type { GuestDetail } from '../../health/engine/guest-detail.ts';
 import type { CheckGap } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
+import { gapsOf, hidesProblem, isReportedElsewhere } from '../../health/run/check-gaps.ts';
 import { hiddenData, missingData } from '../../health/run/data-names.ts';
 import { examine } from '../../health/run/examine.ts';
-import { gapsOf, hidesProblem, isReportedElsewhere } from '../../health/run/unchecked.ts';
 import type { BootChecks } from '../../models/placement/next-boot.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
@@ -26,13 +26,13 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
   // Only a guest that is off now can bring a new clash, but that may be with a guest of any node.
   if ([...(own.facts.details.data?.values() ?? [])].some(startsAnew))
     verdicts.push((await examine(call, base, { checks: comparing, node, isAboutAll: false })).verdict);
-  const unchecked = verdicts.flatMap((verdict) => verdict.unchecked).filter(hidesProblem);
-  const gaps = gapsOf(unchecked, hiddenData);
-  const skipped = unchecked.filter((one) => !isReportedElsewhere(one));
+  const checkGaps = verdicts.flatMap((verdict) => verdict.checkGaps).filter(hidesProblem);
+  const gaps = gapsOf(checkGaps, hiddenData);
+  const skipped = checkGaps.filter((one) => !isReportedElsewhere(one));
   const unexplained = unreadGaps(skipped.length > 0, `not checked: ${inSentence(missingData(skipped))}`);
   const findings = verdicts.flatMap((verdict) => [...verdict.findings, ...verdict.accepted]);
   const poolFaults = findings.filter(({ check }) => POOL_CHECKS.includes(check.id));
-  return withGaps({ findings, poolFaults, isCutShort: unchecked.some(isAccidental) }, gaps, unexplained);
+  return withGaps({ findings, poolFaults, isCutShort: checkGaps.some(isAccidental) }, gaps, unexplained);
 }
 
 /** What the token or the settings rule out is missing from every plan, and is only reported. */

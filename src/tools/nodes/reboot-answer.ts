@@ -103,7 +103,7 @@ export async function readReboot(
   const used = storagesUsedBy(model, running);
   const storages = storagesOf(node, mergeStorages(inventory, model.facts.storages ?? [])).filter((s) => used.includes(s.storage));
   const others = model.online.map((host) => host.node).filter((name) => name !== node);
-  const { data: verdicts, ...unchecked } = await gather({
+  const { data: verdicts, ...checkGaps } = await gather({
     stops: readWriteStops(call, inventory, { storages, node }),
     judged: judgeTargets(call, model, running, others),
   });
@@ -114,7 +114,7 @@ export async function readReboot(
     hasNetworkChanges: network?.data.pending !== undefined,
     setPolicy: policy,
   };
-  return withGaps(report, gaps, images, unchecked);
+  return withGaps(report, gaps, images, checkGaps);
 }
 
 function isPolicy(name: string | undefined): name is ShutdownPolicy {

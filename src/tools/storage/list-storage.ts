@@ -26,7 +26,7 @@ import { CONTENT_KINDS } from '../../pve/storage/read-storage-content.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { optionalSteps } from '../common/facts-step.ts';
+import { optionalSteps } from '../common/details-call.ts';
 import { node } from '../common/params.ts';
 import {
   dependencyColumns,

@@ -27,7 +27,7 @@ import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { type MissingTools, suggestCall, textFor, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { optionalSteps } from '../common/facts-step.ts';
+import { optionalSteps } from '../common/details-call.ts';
 import { upid } from '../common/params.ts';
 import { dependencyColumns, findingSections, findingsTable, stepToDetails, urgentFault } from '../common/show-findings.ts';
 import { examineTask } from './examine-task.ts';

@@ -8,7 +8,7 @@ import type { RequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { onlyGranted, suggestCall, type Words } from '../../util/words/phrase.ts';
-import { OPTIONAL_STEPS } from '../common/facts-step.ts';
+import { OPTIONAL_STEPS } from '../common/details-call.ts';
 
 const MAX_GUESTS = 2;
 

@@ -17,7 +17,7 @@ import { byRisk, FULLY_CHECKED } from '../../health/engine/budget.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { balloonSilenceOf } from '../../health/guests/signs-of-life.ts';
 import { examine } from '../../health/run/examine.ts';
-import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
+import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
 import { withLiveGuests } from '../../models/guests/live-guests.ts';
 import { needsOfGuest } from '../../models/needs/needs.ts';
 import { type Call, failingFast } from '../../pve/api/call.ts';
@@ -105,7 +105,7 @@ async function readHang(call: Call, inventory: Inventory, guest: Guest, from: nu
   const { node, vmid } = guest;
   const base = { ...(await readHealthBase(call)), inventory };
   const { verdict, facts } = await examine(call, base, { checks: CHECKS, vmid, host: node, deep: true, isAboutAll: false });
-  const unchecked = uncheckedGaps(verdict.unchecked, NO_GAPS);
+  const unchecked = toAnswerGaps(verdict.checkGaps, NO_GAPS);
   const found = verdict.findings.find(({ severity }) => severity !== 'info');
   if (found === undefined) return withGaps(undefined, unchecked);
   const { storages } = needsOfGuest(guest, facts.details.data?.get(vmid)?.config);

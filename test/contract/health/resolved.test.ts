@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { entryOf } from '../../../src/health/all-facts.ts';
-import { NO_PASS_EVIDENCE } from '../../../src/health/engine/readings.ts';
+import { NO_PASS_EVIDENCE } from '../../../src/health/engine/pass-evidence.ts';
 import { changesAfter } from '../../support/changes-after.ts';
 import type { GivenFacts } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';

@@ -1,8 +1,8 @@
 /** Reads the history of backups. Requests grow with the runs, not with the guests. */
 
 import { shortList } from '../../../answer/units.ts';
-import { oncePerCall } from '../../../api/ask-once.ts';
 import { withTimeoutUnlessReport } from '../../../api/call.ts';
+import { oncePerCall } from '../../../api/call-cache.ts';
 import { lateGaps } from '../../../api/fan-out.ts';
 import {
   attempt,

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
 import { expect, test, vi } from 'vitest';
-import { retryUntilSettled } from './second-look.ts';
+import { retryUntilSettled } from './retry.ts';
 
 /** Returns the seconds at which the looks began, for a state that ends at `ends` and looks that take `takes`. */
 async function looksAt(ends: number, takes: number): Promise<readonly number[]> {

@@ -1,7 +1,7 @@
 /** The evidence for a pass: the objects that a fact lists, and the values that it has for each. */
 
 /** The kinds of value that a fact can hold for an object. Every check needs its `state`. */
-export const READING_NAMES = [
+export const VALUE_NAMES = [
   'state',
   'health',
   'errors',
@@ -15,7 +15,7 @@ export const READING_NAMES = [
   'counts',
   'address',
 ] as const;
-export type ValueName = (typeof READING_NAMES)[number];
+export type ValueName = (typeof VALUE_NAMES)[number];
 
 /** The name for readings that all objects of a fact depend on. */
 export const EVERY_OBJECT = '*';

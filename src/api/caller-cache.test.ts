@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { openHarness } from '../../test/support/harness.ts';
 import { type CallOptions, createCallContext } from './call.ts';
-import { createCallerCache } from './caller-memory.ts';
+import { createCallerCache } from './caller-cache.ts';
 import type { Session } from './session.ts';
 
 const h = await openHarness({ backupServer: {} });

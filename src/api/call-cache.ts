@@ -1,4 +1,4 @@
-/** Within a call, or one pass of a report, nothing is asked twice. What outlives a call is in `response-cache.ts` and `caller-memory.ts`. */
+/** Within a call, or one pass of a report, nothing is asked twice. What outlives a call is in `response-cache.ts` and `caller-cache.ts`. */
 
 import { LRUCache } from 'lru-cache';
 import { derivedBy } from '../util/collections/derive.ts';

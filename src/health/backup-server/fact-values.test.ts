@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { readerOn, serverWithNas } from '../../../test/support/server-with-nas.ts';
 import { readReports } from '../../models/backup-server/read-reports.ts';
-import { groupReadings } from './readings.ts';
+import { groupValues } from './fact-values.ts';
 
 test.each([
   ['stale', true, ['pbs nas1/site vm/100']],
@@ -16,5 +16,5 @@ test.each([
       .filter(({ group }) => group.datastore === 'nas1' && group.id === '100')
       .map((verdict) => ({ ...verdict, state, copies: { origin: { group: isSeen ? verdict.group : undefined } } })),
   }));
-  expect(serverSnapshots.flatMap(groupReadings).flatMap(({ name, age }) => (age ? [] : name))).toEqual(names);
+  expect(serverSnapshots.flatMap(groupValues).flatMap(({ name, age }) => (age ? [] : name))).toEqual(names);
 });

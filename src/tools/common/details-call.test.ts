@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { RankedFinding } from '../../findings/check.ts';
-import { optionalSteps } from './facts-step.ts';
+import { optionalSteps } from './details-call.ts';
 
 test.each([
   ['warning', 1],

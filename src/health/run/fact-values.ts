@@ -1,7 +1,7 @@
 /** Collects the evidence for a pass: which objects the checks' facts list, and which of their readings are missing. */
 
 import type { CheckContext } from '../../findings/check.ts';
-import { EVERY_OBJECT, type FactValues, type ListedObject, type ObjectValues, READING_NAMES } from '../../findings/readings.ts';
+import { EVERY_OBJECT, type FactValues, type ListedObject, type ObjectValues, VALUE_NAMES } from '../../findings/fact-values.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { entryOf, type FactName, type HealthFacts } from '../all-facts.ts';
@@ -12,7 +12,7 @@ interface Around {
   readonly guests: readonly Guest[];
 }
 
-export function readingsOf(checks: readonly Check[], around: Around, by: CheckContext): readonly FactValues[] {
+export function collectFactValues(checks: readonly Check[], around: Around, by: CheckContext): readonly FactValues[] {
   // A check's findings are about the objects of its first fact.
   const needs = checks.flatMap(({ id, needs, mustList }) =>
     needs.map((fact, index) => ({
@@ -38,7 +38,7 @@ function objectsIn(fact: FactName, { facts, guests }: Around): readonly ObjectVa
 
 function withMissing(object: ObjectValues): ListedObject {
   const { name, device, faults } = object;
-  return { name, device, faults, missing: READING_NAMES.filter((reading) => reading in object && isMissing(object[reading])) };
+  return { name, device, faults, missing: VALUE_NAMES.filter((reading) => reading in object && isMissing(object[reading])) };
 }
 
 function isMissing(value: unknown): boolean {

@@ -2,11 +2,11 @@ import { inSentence } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, truncationGaps, unreadGaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type CheckGap, isUnexpectedGap } from '../engine/missing-data.ts';
+import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../run/check-gaps.ts';
 import { hiddenData, INVENTORY, missingData } from '../run/data-names.ts';
-import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../run/unchecked.ts';
 
 /** What the checks couldn't read, besides what the answer reports already. */
-export function uncheckedGaps(unchecked: readonly CheckGap[], told: Gaps): Gaps {
+export function toAnswerGaps(checkGaps: readonly CheckGap[], told: Gaps): Gaps {
   const lacking = new Set(
     [...told.hidden, ...told.problems.flatMap(({ needs }) => needs ?? [])].map(({ privilege }) => privilege),
   );
@@ -18,12 +18,12 @@ export function uncheckedGaps(unchecked: readonly CheckGap[], told: Gaps): Gaps 
         (kind === 'timeout' && problem.kind === kind && nodes.length === 1 && nodes[0] === problem.where.node) ||
         places.some(({ storage }) => storage !== undefined && storage === problem.where.storage),
     );
-  const unreported = unchecked.filter(
+  const unreported = checkGaps.filter(
     (one) => [undefined, 'spared'].includes(one.skipped) && one.isByDesign !== true && !isTold(one),
   );
   const unexplained = unreported.filter((one) => !isReportedElsewhere(one));
   const [news, usual] = [unexplained.filter((one) => isUnexpectedGap(one)), unexplained.filter((one) => !isUnexpectedGap(one))];
-  const rules = unique(unchecked.filter(({ what }) => what === UNKNOWN_RULES).map(({ why }) => String(why)));
+  const rules = unique(checkGaps.filter(({ what }) => what === UNKNOWN_RULES).map(({ why }) => String(why)));
   return mergeGaps(
     unreadGaps(rules.length > 0, inSentence(rules, 'and', 2)),
     gapsOf(unreported, hiddenData, told.hidden),
@@ -32,6 +32,6 @@ export function uncheckedGaps(unchecked: readonly CheckGap[], told: Gaps): Gaps 
   );
 }
 
-function namesOf(unchecked: readonly CheckGap[]): string {
-  return inSentence(missingData(unchecked)) || `${INVENTORY} (${inSentence(unique(unchecked.map(({ why }) => String(why))))})`;
+function namesOf(checkGaps: readonly CheckGap[]): string {
+  return inSentence(missingData(checkGaps)) || `${INVENTORY} (${inSentence(unique(checkGaps.map(({ why }) => String(why))))})`;
 }

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { stubCall } from '../../test/support/stub-call.ts';
 import { createCall, withCache } from '../pve/api/call.ts';
-import { oncePerCall, sharingResponses } from './ask-once.ts';
+import { oncePerCall, sharingResponses } from './call-cache.ts';
 import { ApiError } from './errors.ts';
 
 const STATUS = '/nodes/{node}/status';

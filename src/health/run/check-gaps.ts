@@ -14,13 +14,13 @@ import { withSources } from '../engine/define-fact.ts';
 import { type CheckGap, type FactGap, hasFailed } from '../engine/missing-data.ts';
 import { idRanges } from './id-ranges.ts';
 
-export function uncheckedOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
+export function collectCheckGaps(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const down = new Map((facts.nodes.data ?? []).filter((n) => !isReachable(n)).map((n) => [n.node, stateText(n)]));
   // All errors from a node that is down have the same cause.
-  const blamed = (omission: FactGap): FactGap => {
-    const [node = '', another] = omission.nodes ?? [];
-    const status = another === undefined && omission.needs === undefined ? down.get(node) : undefined;
-    return status === undefined ? omission : { why: `${node} is ${status}`, nodes: [node], isDown: true };
+  const blamed = (factGap: FactGap): FactGap => {
+    const [node = '', another] = factGap.nodes ?? [];
+    const status = another === undefined && factGap.needs === undefined ? down.get(node) : undefined;
+    return status === undefined ? factGap : { why: `${node} is ${status}`, nodes: [node], isDown: true };
   };
   const read = new Set(FACT_NAMES.filter((name) => facts[name].data !== undefined).map(nameOf));
   return checks.flatMap((check) => {
@@ -31,8 +31,8 @@ export function uncheckedOf(checks: readonly Check[], facts: HealthFacts): reado
       return (data === undefined && factGaps.length === 0 ? [{ why: 'not reported' }] : factGaps)
         .map(blamed)
         .filter(({ skipped }) => skipped !== 'absent')
-        .map(({ what = nameOf(name), ...omission }) => ({
-          ...omission,
+        .map(({ what = nameOf(name), ...factGap }) => ({
+          ...factGap,
           check,
           preventsCheck: missing.length > 0,
           what,
@@ -60,7 +60,7 @@ export function undecidedOf(
 
 /** The failed reads of data that the checks can do without. It can still decide a finding's name or grade. */
 export function unsureOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
-  const failed = optionalGapsOf(checks, facts).filter((omission) => hasFailed(omission) || omission.isDown === true);
+  const failed = optionalGapsOf(checks, facts).filter((factGap) => hasFailed(factGap) || factGap.isDown === true);
   return [...failed, ...unsureOfFailover(checks, facts)];
 }
 
@@ -73,7 +73,7 @@ export function withheldFrom(checks: readonly Check[], facts: HealthFacts): read
 
 function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const optional = checks.map((check) => ({ ...check, needs: [], also: check.uses }));
-  return uncheckedOf(optional, facts);
+  return collectCheckGaps(optional, facts);
 }
 
 /** While a node is down, where HA could start a guest is judged without it, also for the guests of the other nodes. */
@@ -108,21 +108,21 @@ type Label = (hidden: readonly CheckGap[]) => string;
  *
  * @param told the missing privileges that the answer names already
  */
-export function gapsOf(unchecked: readonly CheckGap[], label: Label, told: readonly Hidden[] = []): Gaps {
-  const problems = unchecked.flatMap(({ needs, kind, skipped, nodes, why, about, problem }): ReadProblem[] => {
+export function gapsOf(checkGaps: readonly CheckGap[], label: Label, told: readonly Hidden[] = []): Gaps {
+  const problems = checkGaps.flatMap(({ needs, kind, skipped, nodes, why, about, problem }): ReadProblem[] => {
     if (needs !== undefined || kind === undefined || skipped !== undefined) return [];
     if (problem?.where.node !== undefined && kind !== 'node-unreachable') return [problem];
     return (nodes?.map((node) => ({ node })) ?? [{}]).map((where) => ({ where, kind, message: why, about }));
   });
-  const hidden = hiddenOf(unchecked, label, told);
-  const isPartial = unchecked.some(({ skipped }) => skipped !== 'unable' && skipped !== 'asked');
+  const hidden = hiddenOf(checkGaps, label, told);
+  const isPartial = checkGaps.some(({ skipped }) => skipped !== 'unable' && skipped !== 'asked');
   return { ...NO_GAPS, problems, hidden, coverage: isPartial ? 'partial' : 'complete' };
 }
 
 /** Each kind of data is named once, together with those that need the same privileges. */
-function hiddenOf(unchecked: readonly CheckGap[], label: Label, told: readonly Hidden[]): readonly Hidden[] {
+function hiddenOf(checkGaps: readonly CheckGap[], label: Label, told: readonly Hidden[]): readonly Hidden[] {
   const known = new Set(told.map(requirementText));
-  const denied = unchecked.flatMap(({ needs, ...gap }) => (needs === undefined ? [] : [{ ...gap, needs }]));
+  const denied = checkGaps.flatMap(({ needs, ...gap }) => (needs === undefined ? [] : [{ ...gap, needs }]));
   const unlisted = denied.filter(({ needs }) => !known.has(requirementText(needs)));
   const kinds = [...groupBy(unlisted, ({ what }) => what).values()];
   const alike = groupBy(kinds, (kind) =>
@@ -149,11 +149,11 @@ export function isReportedElsewhere({ needs, kind, isDown }: CheckGap): boolean 
 }
 
 /** Builds one row for each reason. */
-export function uncheckedRows(unchecked: readonly CheckGap[]) {
+export function uncheckedRows(checkGaps: readonly CheckGap[]) {
   // The same privilege missing on several nodes is one reason.
   const reasonOf = ({ needs, nodes, why }: CheckGap): string =>
     needs !== undefined && nodes !== undefined ? `needs ${privilegesText(needs)}` : String(why);
-  const rows = [...groupBy(unchecked, (u) => `${u.preventsCheck} ${reasonOf(u)}`).values()].map((same) => {
+  const rows = [...groupBy(checkGaps, (u) => `${u.preventsCheck} ${reasonOf(u)}`).values()].map((same) => {
     const nodes = [...new Set(same.flatMap(({ nodes = [] }) => nodes))].sort();
     const paths = [...new Set(same.flatMap(({ needs }) => needs?.path ?? []))];
     const [first] = same;

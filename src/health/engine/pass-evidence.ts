@@ -1,7 +1,7 @@
 /** A fact's readings are the values that a response can lack without any error. A check passes an object only if it has them. */
 
+import { EVERY_OBJECT, type FactValues, type ObjectValues } from '../../findings/fact-values.ts';
 import { onStorage } from '../../findings/finding.ts';
-import { EVERY_OBJECT, type FactValues, type ObjectValues } from '../../findings/readings.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 

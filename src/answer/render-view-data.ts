@@ -47,7 +47,7 @@ function dataOf(section: Section): unknown {
   }
 }
 
-export function renderWhole<O extends OutputSpec>(
+export function renderViewData<O extends OutputSpec>(
   output: O,
   answer: Answer<O>,
   { now, fields, after, before, cursorFor }: Omit<RenderOptions, 'form' | 'maxChars' | 'redacted'>,

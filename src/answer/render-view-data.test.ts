@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { capGaps, NO_GAPS, unreadGaps } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
 import { renderAnswer } from './render.ts';
-import { renderWhole } from './render-whole.ts';
+import { renderViewData } from './render-view-data.ts';
 import { extra, int, percent, table, text } from './spec.ts';
 
 const output = { guests: table({ vmid: int(), name: text(), cpu: percent(), days: extra(text()), user: text() }) };
@@ -20,7 +20,7 @@ const answer: Answer<typeof output> = {
 const options = { now: 1_700_000_000_000, redacted: 0, cursorFor: () => 'more' };
 
 test('a full answer contains every row in columnar format, including extra columns', () => {
-  const whole = renderWhole(output, answer, options);
+  const whole = renderViewData(output, answer, options);
   expect(whole).toMatchObject({ as_of: '2023-11-14T22:13:20Z', summary: '500 guests', coverage: 'complete', problems: [] });
   const guests = Object(whole['guests']);
   expect(Object.keys(guests)).toEqual(['vmid', 'name', 'cpu_pct', 'days']);
@@ -39,7 +39,7 @@ test('other answers show an extra column only if it is requested by name', () =>
 test('the view is told which privileges the recommended token lacks too, whatever was asked for', () => {
   const hidden = ['Sys.Audit', 'Sys.Syslog'].map((privilege) => ({ what: 'data', privilege, path: '/' }));
   const gaps = { problems: [], coverage: 'partial', hidden } as const;
-  const rows = renderWhole(output, { ...answer, gaps, essentialGaps: gaps }, options)['hidden'];
+  const rows = renderViewData(output, { ...answer, gaps, essentialGaps: gaps }, options)['hidden'];
   expect(rows).toEqual([expect.not.objectContaining({ by_design: true }), expect.objectContaining({ by_design: true })]);
 });
 
@@ -47,5 +47,5 @@ test.each([
   [capGaps(true, 'older entries', 'only 3 logs were read'), true],
   [unreadGaps(true, 'not read in time'), undefined],
 ])('the view is told whether the gaps %j are by design', (gaps, isByDesign) => {
-  expect(renderWhole(output, { ...answer, gaps }, options)['by_design']).toBe(isByDesign);
+  expect(renderViewData(output, { ...answer, gaps }, options)['by_design']).toBe(isByDesign);
 });

@@ -1,14 +1,14 @@
 /** The values that the backup server's checks need before they can pass an object. */
 
 import { shareOf } from '../../answer/units.ts';
-import type { ObjectValues } from '../../findings/readings.ts';
+import type { ObjectValues } from '../../findings/fact-values.ts';
 import type { ServerReport } from '../../models/backup-server/read-reports.ts';
 import { groupText } from '../../pbs/snapshots/read-groups.ts';
 import { isCopy } from './backups.ts';
 import { findingName } from './check.ts';
 import { allJobs, jobName } from './jobs.ts';
 
-export function hostReadings({ survey: { server }, host }: ServerReport): readonly ObjectValues[] {
+export function hostValues({ survey: { server }, host }: ServerReport): readonly ObjectValues[] {
   const { status, certificateExpires, zfsPools, services } = host ?? {};
   return [
     { name: server, space: shareOf(status?.root.used, status?.root.total), age: certificateExpires },
@@ -17,7 +17,7 @@ export function hostReadings({ survey: { server }, host }: ServerReport): readon
   ];
 }
 
-export function datastoreReadings({ survey, datastores }: ServerReport): readonly ObjectValues[] {
+export function datastoreValues({ survey, datastores }: ServerReport): readonly ObjectValues[] {
   return datastores.map(({ datastore, state, namespaces, space, collection }) => ({
     name: findingName(survey.server, datastore),
     state,
@@ -28,7 +28,7 @@ export function datastoreReadings({ survey, datastores }: ServerReport): readonl
 }
 
 /** The server forgets a job's last result when it starts the next run, and keeps an old one while the job can't start. */
-export function jobReadings(report: ServerReport): readonly ObjectValues[] {
+export function jobValues(report: ServerReport): readonly ObjectValues[] {
   const { server } = report.survey;
   const unread = report.datastores.filter(({ collection }) => collection === undefined);
   return [
@@ -41,7 +41,7 @@ export function jobReadings(report: ServerReport): readonly ObjectValues[] {
   ];
 }
 
-export function groupReadings({ survey, groups }: ServerReport): readonly ObjectValues[] {
+export function groupValues({ survey, groups }: ServerReport): readonly ObjectValues[] {
   return groups.map((verdict) => {
     const { group, state, snapshots, writing } = verdict;
     // A stale copy is reported only while its original can't be seen. Seeing the original again repairs nothing.
