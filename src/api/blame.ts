@@ -36,13 +36,13 @@ export function blame(relayed: boolean, { received, entry, node }: Outcome): Bla
     return relayed && node === 'silent' ? 'node' : 'part';
   }
   const { status, reason, body } = received;
-  const other = relayed ? 'node' : 'entry';
-  if (status === 401) return entry === 'accepts' ? other : 'entry';
+  const servingNode = relayed ? 'node' : 'entry';
+  if (status === 401) return entry === 'accepts' ? servingNode : 'entry';
   // The entry node's proxy could not connect to the other node or, if the request isn't relayed, to its own daemon.
-  if (status === 595) return other;
+  if (status === 595) return servingNode;
   // The proxy connected, but got no usable response.
   if (status > 595) return relayed && node !== 'accepts' ? 'node' : 'part';
-  return status === 500 && NO_FILE_SYSTEM.test(reason + body) ? other : 'nobody';
+  return status === 500 && NO_FILE_SYSTEM.test(reason + body) ? servingNode : 'nobody';
 }
 
 /** Interprets the outcome of a request that any healthy node responds to immediately. */

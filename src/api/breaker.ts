@@ -78,17 +78,17 @@ interface Silence {
 }
 
 export function createBreaker(product: Product, now: () => number): Breaker {
-  const silent = new Map<string, Silence>();
+  const silences = new Map<string, Silence>();
 
-  function silence(label: Words, failure?: NodeFailure): void {
+  function markSilent(label: Words, failure?: NodeFailure): void {
     const since = now();
-    silent.set(String(label), { since, until: since + SILENCE_MS, probing: false, failure });
+    silences.set(String(label), { since, until: since + SILENCE_MS, probing: false, failure });
   }
 
-  function silentIn(route: Route): { readonly dependency: SilentDependency; readonly entry: Silence }[] {
-    if (silent.size === 0) return [];
+  function silentDependenciesOf(route: Route): { readonly dependency: SilentDependency; readonly entry: Silence }[] {
+    if (silences.size === 0) return [];
     return dependenciesOf(product, route).flatMap((dependency) => {
-      const entry = silent.get(String(dependency.label));
+      const entry = silences.get(String(dependency.label));
       if (entry === undefined) return [];
       const { kind = 'timeout', broken = dependency.outage } = entry.failure ?? {};
       return [{ dependency: { ...dependency, kind, outage: broken }, entry }];
@@ -97,12 +97,12 @@ export function createBreaker(product: Product, now: () => number): Breaker {
 
   return {
     check(route) {
-      const t = now();
-      const affected = silentIn(route);
+      const time = now();
+      const affected = silentDependenciesOf(route);
       for (const { dependency, entry } of affected) {
-        if (t >= entry.until) continue;
-        const ago = variable('number', Math.max(1, Math.round((t - entry.since) / 1000)));
-        const wait = variable('number', Math.ceil((entry.until - t) / 1000));
+        if (time >= entry.until) continue;
+        const ago = variable('number', Math.max(1, Math.round((time - entry.since) / 1000)));
+        const wait = variable('number', Math.ceil((entry.until - time) / 1000));
         const next = entry.probing ? 'retrying now' : phrase`next retry in ${wait} s`;
         const { label, kind, outage, hint } = dependency;
         throw new ApiError(kind, phrase`${label} did not respond ${ago} s ago; ${next}.`, {
@@ -113,24 +113,25 @@ export function createBreaker(product: Product, now: () => number): Breaker {
       }
       // Let this request through to test whether the target has recovered. Other requests keep failing fast until it completes.
       for (const { entry } of affected) {
-        entry.until = t + SILENCE_MS;
+        entry.until = time + SILENCE_MS;
         entry.probing = true;
       }
       return affected[0]?.dependency;
     },
-    trip(route, who, failure) {
+    trip(route, culprit, failure) {
       const node = nodeIn(product, route);
-      if (who === 'entry') return silence(product.help.whole);
-      if (who === 'node' && node !== undefined) return silence(node.label, failure);
-      if (route.blocking?.isBounded !== false) silence(route.part);
+      if (culprit === 'entry') return markSilent(product.help.whole);
+      if (culprit === 'node' && node !== undefined) return markSilent(node.label, failure);
+      if (route.blocking?.isBounded !== false) markSilent(route.part);
     },
     reset(route) {
-      for (const { dependency, entry } of silentIn(route)) {
-        if (entry.probing || !needsProbe(route, dependency)) silent.delete(String(dependency.label));
+      for (const { dependency, entry } of silentDependenciesOf(route)) {
+        if (entry.probing || !needsProbe(route, dependency)) silences.delete(String(dependency.label));
       }
     },
     releaseProbe(route) {
-      for (const { entry } of silentIn(route)) if (entry.probing) Object.assign(entry, { probing: false, until: now() });
+      for (const { entry } of silentDependenciesOf(route))
+        if (entry.probing) Object.assign(entry, { probing: false, until: now() });
     },
   };
 }

@@ -10,8 +10,8 @@ import type { ApiResponse } from './response.ts';
 import type { Session } from './session.ts';
 
 /** A call that reads thousands of guests keeps only the responses that it used last. Large ones mustn't push out the many small ones. */
-const MAX_CHARS = { small: 3 * 1024 * 1024, large: 6 * 1024 * 1024 };
-const LARGE_CHARS = 32 * 1024;
+const MAX_CACHE_CHARS = { small: 3 * 1024 * 1024, large: 6 * 1024 * 1024 };
+const LARGE_RESPONSE_CHARS = 32 * 1024;
 
 /**
  * Makes a function run once per call, so that all parts of an answer rest on the same result.
@@ -32,22 +32,22 @@ export function oncePerCall<C extends Pick<Call<Endpoints>, 'memoised'>, T, A ex
   };
 }
 
-interface Responses {
+interface SharedCache {
   readonly small: LRUCache<string, ApiResponse>;
   readonly large: LRUCache<string, ApiResponse>;
   /** The errors that the server itself answered with, and when. */
   readonly errors: Map<string, { readonly error: unknown; readonly at: number }>;
 }
 
-const responsesOf = derivedBy<object, Session, Responses>(() => ({
-  small: new LRUCache({ maxSize: MAX_CHARS.small }),
-  large: new LRUCache({ maxSize: MAX_CHARS.large }),
+const sharedCacheFor = derivedBy<object, Session, SharedCache>(() => ({
+  small: new LRUCache({ maxSize: MAX_CACHE_CHARS.small }),
+  large: new LRUCache({ maxSize: MAX_CACHE_CHARS.large }),
   errors: new Map(),
 }));
 
-const outcomesOf = oncePerCall(({ backlog, session }: Pick<Call<Endpoints>, 'memoised' | 'backlog' | 'session'>) => ({
+const cachesFor = oncePerCall(({ backlog, session }: Pick<Call<Endpoints>, 'memoised' | 'backlog' | 'session'>) => ({
   // The questions of a report have one backlog for each pass.
-  ...responsesOf(backlog ?? {}, session),
+  ...sharedCacheFor(backlog ?? {}, session),
   failures: new Map<string, unknown>(),
 }));
 
@@ -62,24 +62,24 @@ export function sharingResponses<E extends Endpoints>(
   isLive: (path: string, query: Query) => boolean,
 ): Call<E>['get'] {
   return async (path, params, query = {}, options = {}) => {
-    const { small, large, errors, failures } = outcomesOf(call);
+    const { small, large, errors, failures } = cachesFor(call);
     const key = requestKey(path, params, query);
     if (failures.has(key)) throw failures.get(key);
     const askedAt = call.now();
-    const refusal = errors.get(key);
-    if (refusal !== undefined && askedAt - refusal.at <= LIMIT_MS.call) throw refusal.error;
+    const serverError = errors.get(key);
+    if (serverError !== undefined && askedAt - serverError.at <= LIMIT_MS.call) throw serverError.error;
     function find(): ApiResponse | undefined {
-      const known = options.bypassCache ? undefined : (small.get(key) ?? large.get(key));
-      const isOutdated = known !== undefined && askedAt - known.at > LIMIT_MS.call && isLive(path, query);
-      return isOutdated ? undefined : known;
+      const cached = options.bypassCache ? undefined : (small.get(key) ?? large.get(key));
+      const isOutdated = cached !== undefined && askedAt - cached.at > LIMIT_MS.call && isLive(path, query);
+      return isOutdated ? undefined : cached;
     }
     function keep(response: ApiResponse): void {
       if (options.keep === 'never' || endpointIn(call.session.product.endpoints, path).isReadAnew) return;
       small.delete(key);
-      (response.chars < LARGE_CHARS ? small : large).set(key, response, { size: response.chars });
+      (response.chars < LARGE_RESPONSE_CHARS ? small : large).set(key, response, { size: response.chars });
     }
-    const known = find();
-    if (known !== undefined) return known;
+    const cached = find();
+    if (cached !== undefined) return cached;
     const response = await call.get(path, params, query, { store: { find, keep }, ...options }).catch((thrown: unknown) => {
       failures.set(key, thrown);
       // Another question may have more time.
@@ -95,7 +95,7 @@ export function sharingResponses<E extends Endpoints>(
 
 /** For a call that starts over, because the cluster has changed. */
 export function forgetReads(call: Pick<Call<Endpoints>, 'memoised' | 'backlog' | 'session'>): void {
-  const { small, large, errors } = outcomesOf(call);
+  const { small, large, errors } = cachesFor(call);
   for (const store of [small, large, errors, call.memoised]) store.clear();
 }
 

@@ -5,14 +5,14 @@
 import type { CallContext } from './call.ts';
 import type { Session } from './session.ts';
 
-interface Asker extends Pick<CallContext, 'access'> {
+interface Caller extends Pick<CallContext, 'access'> {
   readonly session: Session;
 }
 
 /** Holds one value for each session and kind of access, and forgets it with the session. */
 export interface CallerCache<T> {
-  get(call: Asker): T | undefined;
-  set(call: Asker, value: T): void;
+  get(call: Caller): T | undefined;
+  set(call: Caller, value: T): void;
 }
 
 export function createCallerCache<T>(): CallerCache<T> {

@@ -22,11 +22,11 @@ import { createNodeLedger, type NodeLedger } from './workers/node-ledger.ts';
  * Only failures that take longer than this many milliseconds trip the circuit breaker. Retrying a request that fails quickly costs
  * little.
  */
-const SLOW_MS = 1_500;
+const SLOW_FAILURE_MS = 1_500;
 /** How many times as long an unhurried connection waits. By default that is 30 s, after which a node's own proxy gives up. */
-const UNHURRIED = 3;
+const REPORT_TIMEOUT_FACTOR = 3;
 /** A queue outlasts the timeout of the request ahead by this factor, so that a disk that spins up costs only its own data. */
-const QUEUE_PATIENCE = 1.4;
+const QUEUE_TIMEOUT_FACTOR = 1.4;
 
 interface SessionRequest extends Omit<ApiRequest, 'route'>, SlotOptions {
   readonly params: Params;
@@ -64,24 +64,24 @@ export function createConnection(
   product: Product,
   settings: Omit<ConnectionSettings, 'tokenId' | 'tokenSecret'>,
   clock: Clock = systemClock,
-  open: OpenSender = createSender,
+  openSender: OpenSender = createSender,
   secrets: KnownSecrets = knownSecrets(headerSecrets(settings)),
 ): Connection {
   const { name, urls, tls, headers, timeoutMs, stateFolder, isForReport = false } = settings;
-  const stretch = isForReport ? UNHURRIED : 1;
+  const timeoutFactor = isForReport ? REPORT_TIMEOUT_FACTOR : 1;
   const limits = createLimits();
   const breaker = createBreaker(product, clock.now);
   const usualConnectMs = urls.length > 1 ? LIMIT_MS.connect.several : LIMIT_MS.connect.only;
   const connectMs = Math.min(timeoutMs, product.connectMs ?? usualConnectMs);
-  const sender = open({ tls, headers, connectMs: connectMs * stretch, help: product.help, clock });
-  const entryNodes = createEntryNodes(product, createUrlBackoff(urls, clock.now), sender, clock, timeoutMs, stretch);
+  const sender = openSender({ tls, headers, connectMs: connectMs * timeoutFactor, help: product.help, clock });
+  const entryNodes = createEntryNodes(product, createUrlBackoff(urls, clock.now), sender, clock, timeoutMs, timeoutFactor);
   const ledger = createNodeLedger(settings, clock);
   const blockingRequests = createBlockingRequests(entryNodes, ledger, clock);
-  const slowMs = Math.min(timeoutMs * 0.5, SLOW_MS);
-  const fairWaitMs = Math.min(timeoutMs * 0.8, LIMIT_MS.fairWait);
+  const slowFailureMs = Math.min(timeoutMs * 0.5, SLOW_FAILURE_MS);
+  const presumedHangMs = Math.min(timeoutMs * 0.8, LIMIT_MS.fairWait);
   /** When any request last got a response, by the stopwatch. */
   let lastResponseAt = Number.NEGATIVE_INFINITY;
-  let awaited: Promise<unknown> = Promise.resolve();
+  let workBeforeClose: Promise<unknown> = Promise.resolve();
 
   function send(request: SessionRequest): Promise<HostResponse> {
     return request.unverifiedCaller === undefined
@@ -96,7 +96,7 @@ export function createConnection(
     const { clearance = { node: route.node ?? '', despite: [] }, pathAndQuery: key, signal, leavesQueue } = request;
     // A report waits for the outcome, because only that tells a hang from a slow disk. Other reads depend on a retry's.
     const usualMs = isForReport || clearance.isRetry ? LIMIT_MS.listen + timeoutMs : timeoutMs;
-    const overdueMs = request.failsFast ? LIMIT_MS.impatient : usualMs * QUEUE_PATIENCE;
+    const overdueMs = request.failsFast ? LIMIT_MS.impatient : usualMs * QUEUE_TIMEOUT_FACTOR;
     const waitMs = Math.min(usualMs * (route.timeouts ?? 1), overdueMs);
     const inSecondSlot = clearance.despite.length > 0 ? request.inSecondSlot : undefined;
     const claim = { blocking, clearance, key, signal, overdueMs, leavesQueue, inSecondSlot };
@@ -106,7 +106,7 @@ export function createConnection(
   }
 
   function sendQueued(request: SessionRequest, route: Route, ask: EntryNodes['ask']): Promise<HostResponse> {
-    return limits.run(laneOf(route), async () => {
+    return limits.run(queueKeyOf(route), async () => {
       if (request.signal.aborted) throw cancelledError();
       request.throwIfRefused();
       // Check the breaker after queueing, not before, because a request ahead of this one may have just timed out.
@@ -114,9 +114,9 @@ export function createConnection(
       const response = sendAndTrackFailures({ ...request, route }, ask);
       if (probed === undefined) return response;
       // Let the trial request finish in the background, so that even a slow response resets the circuit breaker.
-      const quick = await waitAtMost(clock, LIMIT_MS.recovery, response);
-      if (quick !== undefined) return quick;
-      limits.linger(laneOf(route), response);
+      const quickResponse = await waitAtMost(clock, LIMIT_MS.recovery, response);
+      if (quickResponse !== undefined) return quickResponse;
+      limits.linger(queueKeyOf(route), response);
       throw new ApiError(probed.kind, phrase`${probed.label} is still not responding.`, { broken: probed.outage });
     });
   }
@@ -135,47 +135,47 @@ export function createConnection(
       // The tool call ended before the response arrived. After a long wait, assume that the queried component (such as a storage)
       // is hanging. A dead node would have been detected earlier.
       breaker.releaseProbe(route);
-      if (isGoodToken && waited() >= fairWaitMs) breaker.trip(route, 'part');
+      if (isGoodToken && waited() >= presumedHangMs) breaker.trip(route, 'part');
       throw thrown;
     });
     if (!(response instanceof Error)) lastResponseAt = clock.elapsed();
-    const result = resultOf(response, blame === 'node' ? nodeIn(product, route) : undefined, route, waited());
+    const result = interpretResponse(response, blame === 'node' ? nodeIn(product, route) : undefined, route, waited());
     if (blame === 'nobody') {
       breaker.reset(route);
-      limits.warm(laneOf(route));
+      limits.warm(queueKeyOf(route));
     } else {
       breaker.releaseProbe(route);
       const isRefused = blame === 'entry' && !(response instanceof Error) && response.status === 401;
       // If another request got a response in the meantime, the entry nodes are fine and only this component is hanging.
       const silent = blame === 'entry' && lastResponseAt >= started ? 'part' : blame;
       // A request gives up early on a node that a recent check found silent, but that node hangs all the same.
-      const isSlow = waited() >= slowMs || (blame === 'node' && response instanceof TransportError);
+      const isSlow = waited() >= slowFailureMs || (blame === 'node' && response instanceof TransportError);
       if (isGoodToken && !isRefused && isSlow) {
         // The breaker serves all tokens and paths, so it gets none of the response's text, and no kind such as "not found".
         const { kind, broken } = result instanceof ApiError ? result : product.toError(request, result);
         breaker.trip(route, silent, kind === 'node-unreachable' ? { kind, broken } : undefined);
       }
-      if (isGoodToken && blame !== 'entry') limits.cold(laneOf(route));
+      if (isGoodToken && blame !== 'entry') limits.cold(queueKeyOf(route));
     }
     if (result instanceof ApiError) throw result;
     return result;
   }
 
   /** Returns an error where the status alone would be misread, and otherwise the response. */
-  function resultOf(
+  function interpretResponse(
     response: HostResponse | TransportError | ApiError,
     failedNode: ReturnType<typeof nodeIn>,
     route: Route,
     waitedMs: number,
   ): HostResponse | ApiError {
-    if (response instanceof TransportError) return silentError(failedNode ?? { label: route.part }, response);
+    if (response instanceof TransportError) return noResponseError(failedNode ?? { label: route.part }, response);
     if (response instanceof ApiError || failedNode === undefined) return response;
-    if (isGivenUp(response)) return silentError(failedNode, timeoutError('timeout', waitedMs));
+    if (isGivenUp(response)) return noResponseError(failedNode, timeoutError('timeout', waitedMs));
     const cutOff = response.status === 401 ? product.relay?.cutOffNode(failedNode.name) : undefined;
     return cutOff === undefined ? response : new ApiError('node-unreachable', `Node ${cutOff.what}.`, { broken: cutOff });
   }
 
-  function silentError({ label, outage }: Dependency, cause: TransportError): ApiError {
+  function noResponseError({ label, outage }: Dependency, cause: TransportError): ApiError {
     const wait = `It won't be tried again for ${SILENCE_MS / 1000} s. ${product.help.prefix}_TIMEOUT sets the timeout for each request.`;
     return new ApiError('timeout', phrase`${label}: ${cause.words}.`, { hint: outage?.next ?? wait, broken: outage, cause });
   }
@@ -191,12 +191,13 @@ export function createConnection(
     clock,
     send,
     closeAfter(work) {
-      awaited = work;
+      workBeforeClose = work;
     },
-    close: () => Promise.all([waitAtMost(clock, LIMIT_MS.close, awaited), blockingRequests.close()]).then(() => sender.close()),
+    close: () =>
+      Promise.all([waitAtMost(clock, LIMIT_MS.close, workBeforeClose), blockingRequests.close()]).then(() => sender.close()),
   };
 }
 
-function laneOf({ node, lane }: Route): string | undefined {
+function queueKeyOf({ node, lane }: Route): string | undefined {
   return node ?? lane;
 }

@@ -15,11 +15,11 @@ interface Gap {
  */
 export function isExpectedGap({ needs, isLimit = false, isAsked = false }: Gap): boolean {
   if (isAsked) return false;
-  return needs === undefined ? isLimit : !isRecommended(needs);
+  return needs === undefined ? isLimit : !isMetByRecommendedToken(needs);
 }
 
 /** On both products, `setup` grants all the privileges that audit. It leaves the journal's to its user. */
-function isRecommended({ privilege, or = [], and = [] }: Requirement): boolean {
-  const audits = (name: string): boolean => name.endsWith('.Audit');
-  return [privilege, ...or].some(audits) && and.every(audits);
+function isMetByRecommendedToken({ privilege, or = [], and = [] }: Requirement): boolean {
+  const isAudit = (name: string): boolean => name.endsWith('.Audit');
+  return [privilege, ...or].some(isAudit) && and.every(isAudit);
 }

@@ -61,7 +61,7 @@ export function lateGaps(why: string): Gaps {
 }
 
 /** The narrowest place first. */
-const NOUNS = [
+const PLACE_NOUNS = [
   ['vmid', 'guest'],
   ['storage', 'storage'],
   ['datastore', 'datastore'],
@@ -69,7 +69,7 @@ const NOUNS = [
 ] as const;
 
 function lateText(late: readonly Where[], all: readonly Where[]): string {
-  const [key, noun] = NOUNS.find(([key]) => all.every((place) => place[key] !== undefined)) ?? [];
+  const [key, noun] = PLACE_NOUNS.find(([key]) => all.every((place) => place[key] !== undefined)) ?? [];
   if (key === undefined) return `time ran out for ${late.length} of ${all.length} requests`;
   const names = unique(late.map((place) => place[key]));
   const total = unique(all.map((place) => place[key])).length;

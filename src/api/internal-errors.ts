@@ -3,11 +3,11 @@ import { type Scrubber, scrubFreeText } from '../redact/text/scrub-text.ts';
 /** Caps the number of reports, so that a bug affecting every row or node can't flood the log. */
 const MAX_REPORTS = 100;
 const reported = new Set<string>();
-let configured: Scrubber | undefined;
+let configuredSecrets: Scrubber | undefined;
 
 /** Names the configured secrets. A bug can strike anywhere, so they can't be passed to each place that reports one. */
 export function hideInReports(secrets: Scrubber): void {
-  configured = secrets;
+  configuredSecrets = secrets;
 }
 
 /** Logs a bug in this program to stderr, with its stack trace and with secrets redacted. Duplicates are skipped. */
@@ -15,6 +15,6 @@ export function reportInternalError(thrown: unknown): void {
   const trace = thrown instanceof Error ? (thrown.stack ?? `${thrown.name}: ${thrown.message}`) : `thrown: ${String(thrown)}`;
   if (reported.has(trace) || reported.size >= MAX_REPORTS) return;
   reported.add(trace);
-  const { text } = scrubFreeText(configured?.text(trace).text ?? trace);
+  const { text } = scrubFreeText(configuredSecrets?.text(trace).text ?? trace);
   process.stderr.write(`mcp-proxmox: internal error, please report it: ${text}\n`);
 }

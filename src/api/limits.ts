@@ -4,16 +4,16 @@ import pLimit, { type LimitFunction } from 'p-limit';
 /**
  * A node's API has only a few single-threaded workers, so more concurrent requests would just queue up and slow down other users.
  */
-const PER_NODE = 3;
-const PER_CLUSTER = 8;
+const MAX_PER_NODE = 3;
+const MAX_PER_CLUSTER = 8;
 /** Maximum concurrent requests to a node that hasn't responded yet, so that a few dead nodes can't take all the slots. */
-const PER_COLD_NODE = 2;
+const MAX_PER_COLD_NODE = 2;
 /**
  * Maximum number of concurrent requests with tokens that the API hasn't accepted yet. The limit leaves room on the entry node for
  * at least one request with a verified token.
  */
 const MAX_UNVERIFIED = 2;
-const MAX_LANES = 1_000;
+const MAX_CALLER_QUEUES = 1_000;
 
 /** Limits concurrent requests to a cluster, across all callers. */
 export interface Limits {
@@ -39,15 +39,15 @@ interface NodeQueue {
 }
 
 export function createLimits(): Limits {
-  const cluster = pLimit(PER_CLUSTER);
-  const unverified = pLimit(MAX_UNVERIFIED);
-  const lanes = new LRUCache<string, LimitFunction>({ max: MAX_LANES });
-  const nodes = new Map<string | undefined, NodeQueue>();
+  const clusterQueue = pLimit(MAX_PER_CLUSTER);
+  const unverifiedQueue = pLimit(MAX_UNVERIFIED);
+  const callerQueues = new LRUCache<string, LimitFunction>({ max: MAX_CALLER_QUEUES });
+  const nodeQueues = new Map<string | undefined, NodeQueue>();
 
   function queueOf(node: string | undefined): NodeQueue {
-    const allowed = node === undefined ? PER_NODE : PER_COLD_NODE;
-    const queue = nodes.get(node) ?? { limit: pLimit(allowed), allowed, lingering: 0 };
-    nodes.set(node, queue);
+    const allowed = node === undefined ? MAX_PER_NODE : MAX_PER_COLD_NODE;
+    const queue = nodeQueues.get(node) ?? { limit: pLimit(allowed), allowed, lingering: 0 };
+    nodeQueues.set(node, queue);
     return queue;
   }
 
@@ -55,18 +55,18 @@ export function createLimits(): Limits {
     const queue = queueOf(node);
     queue.allowed = change.allowed ?? queue.allowed;
     queue.lingering += change.lingering ?? 0;
-    const concurrency = Math.max(1, Math.min(queue.allowed, PER_NODE - queue.lingering));
+    const concurrency = Math.max(1, Math.min(queue.allowed, MAX_PER_NODE - queue.lingering));
     if (queue.limit.concurrency !== concurrency) queue.limit.concurrency = concurrency;
   }
 
   return {
-    run: (node, work) => queueOf(node).limit(() => cluster(work)),
+    run: (node, work) => queueOf(node).limit(() => clusterQueue(work)),
     runUnverified(caller, work) {
-      const lane = lanes.get(caller) ?? pLimit(1);
-      lanes.set(caller, lane);
-      return lane(() => unverified(work));
+      const callerQueue = callerQueues.get(caller) ?? pLimit(1);
+      callerQueues.set(caller, callerQueue);
+      return callerQueue(() => unverifiedQueue(work));
     },
-    warm: (node) => adjust(node, { allowed: PER_NODE }),
+    warm: (node) => adjust(node, { allowed: MAX_PER_NODE }),
     cold(node) {
       if (node !== undefined) adjust(node, { allowed: 1 });
     },

@@ -10,11 +10,11 @@ import type { ApiResponse } from './response.ts';
 /**
  * Parses a successful response and redacts it, before any other code sees it.
  *
- * @param own scrubber for the secret that authenticated the request
+ * @param scrubber scrubber for the secret that authenticated the request
  */
-export function parseResponse(product: Product, path: string, raw: RawResponse, own: Scrubber, at: number): ApiResponse {
+export function parseResponse(product: Product, path: string, raw: RawResponse, scrubber: Scrubber, at: number): ApiResponse {
   const body = product.redaction(path).journal ? parseJournal(product, raw.body) : parseBody(product, raw.body);
-  const { value, redacted } = redactResponse(product.redaction, path, body, own);
+  const { value, redacted } = redactResponse(product.redaction, path, body, scrubber);
   const changes = value['changes'];
   return {
     data: value.data,
@@ -36,8 +36,8 @@ function parseJournal(product: Product, body: string): ResponseBody {
   try {
     return parseBody(product, body);
   } catch (thrown) {
-    const isBrokenOff = body === '' || body.startsWith(JOURNAL_START);
-    if (!isBrokenOff) throw thrown;
+    const wasInterrupted = body === '' || body.startsWith(JOURNAL_START);
+    if (!wasInterrupted) throw thrown;
     throw new ApiError('upstream', 'The program that reads the journal failed before it had finished.', {
       hint: 'Run journalctl --verify on the host to look for a damaged file.',
     });
@@ -45,7 +45,7 @@ function parseJournal(product: Product, body: string): ResponseBody {
 }
 
 function parseBody({ name, help }: Product, body: string): ResponseBody {
-  const wrong = (why: string): ApiError =>
+  const malformed = (why: string): ApiError =>
     new ApiError('malformed-answer', `This is not a ${name} API response: ${why}.`, {
       hint: `Check that ${help.prefix}_URL points to a ${name} ${help.host} (port ${help.port}) and not to a proxy or login page.`,
     });
@@ -53,8 +53,8 @@ function parseBody({ name, help }: Product, body: string): ResponseBody {
   try {
     parsed = JSON.parse(body);
   } catch {
-    throw wrong(looksLikeHtml(body) ? 'an HTML page' : 'broken JSON');
+    throw malformed(looksLikeHtml(body) ? 'an HTML page' : 'broken JSON');
   }
-  if (!isRaw(parsed) || !('data' in parsed)) throw wrong('JSON without data');
+  if (!isRaw(parsed) || !('data' in parsed)) throw malformed('JSON without data');
   return { ...parsed, data: parsed['data'] };
 }

@@ -9,7 +9,7 @@ const BARE_STATUS = /^(?:\d{3} )?(?:bad request|unauthorized|forbidden|(?:page )
 
 /** Returns undefined if the response may have come from the API itself. */
 export function proxyError(response: RawResponse, help: ConnectionHelp): TransportError | undefined {
-  if (!isForeign(response)) return undefined;
+  if (!isFromProxy(response)) return undefined;
   const [what, hint] = explain(response, help);
   return new TransportError('proxy', `${what} (HTTP ${response.status})`, { hint });
 }
@@ -18,7 +18,7 @@ export function looksLikeHtml(body: string): boolean {
   return /^\s*<(?:!doctype|html|head|body|h1|\?xml|!--)/i.test(body);
 }
 
-function isForeign({ status, reason, contentType, body, asksForLogin }: RawResponse): boolean {
+function isFromProxy({ status, reason, contentType, body, asksForLogin }: RawResponse): boolean {
   // Only the API's own relay uses the statuses from 595 on.
   if (status < 300 || status >= 595 || /^\{.*"(?:data|errors)":/s.test(body)) return false;
   if (status < 400 || status === 407 || isGatewayFailure(status) || asksForLogin === true) return true;

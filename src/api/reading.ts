@@ -106,14 +106,14 @@ export function withGaps<T>(data: T, ...gaps: readonly Gaps[]): Reading<T> {
 }
 
 /** A result that has its gaps in a field, as that of a fan-out does, is its own data. */
-type Part = Gaps | { readonly gaps: Gaps };
-type Reads = Readonly<Record<string, Part | Promise<Part>>>;
+type ReadResult = Gaps | { readonly gaps: Gaps };
+type Reads = Readonly<Record<string, ReadResult | Promise<ReadResult>>>;
 type DataOf<R> = R extends Reading<infer T> ? T : R extends Gaps ? undefined : R;
 type Gathered<R extends Reads> = { readonly [K in keyof R]: DataOf<Awaited<R[K]>> };
 
 /** Awaits named reads. Returns their data under the same names, with the gaps of all, so that none can be forgotten. */
 export async function gather<R extends Reads>(reads: R): Promise<Reading<Gathered<R>>> {
-  const parts: readonly Part[] = await Promise.all(Object.values(reads));
+  const parts: readonly ReadResult[] = await Promise.all(Object.values(reads));
   const readings: readonly (Gaps & { readonly data?: unknown })[] = parts.map((part) =>
     'coverage' in part ? part : withGaps(part, part.gaps),
   );
@@ -122,7 +122,7 @@ export async function gather<R extends Reads>(reads: R): Promise<Reading<Gathere
   return withGaps(data as Gathered<R>, ...readings);
 }
 
-const RANK: Readonly<Record<Completeness, number>> = { complete: 0, unknown: 1, partial: 2 };
+const INCOMPLETENESS: Readonly<Record<Completeness, number>> = { complete: 0, unknown: 1, partial: 2 };
 
 /** Merges several `Gaps` into one, keeping the worst coverage and removing duplicates. */
 export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
@@ -131,14 +131,18 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
   const problems = new Map<string, ReadProblem>();
   const hidden = new Map<string, Hidden>();
   for (const gap of gaps) {
-    if (RANK[gap.coverage] > RANK[coverage]) coverage = gap.coverage;
+    if (INCOMPLETENESS[gap.coverage] > INCOMPLETENESS[coverage]) coverage = gap.coverage;
     for (const clause of gap.why ?? []) clauses.add(clause);
-    for (const p of gap.problems) {
-      const key = JSON.stringify([p.where, p.kind, String(p.message), p.needs]);
-      const earlier = problems.get(key)?.about;
-      problems.set(key, earlier === undefined ? p : { ...p, about: unique([...earlier, ...(p.about ?? [])]) });
+    for (const problem of gap.problems) {
+      const key = JSON.stringify([problem.where, problem.kind, String(problem.message), problem.needs]);
+      const earlierAbout = problems.get(key)?.about;
+      problems.set(
+        key,
+        earlierAbout === undefined ? problem : { ...problem, about: unique([...earlierAbout, ...(problem.about ?? [])]) },
+      );
     }
-    for (const h of gap.hidden) hidden.set(JSON.stringify([h.what, h.privilege, h.or, h.and, h.path, h.cluster]), h);
+    for (const item of gap.hidden)
+      hidden.set(JSON.stringify([item.what, item.privilege, item.or, item.and, item.path, item.cluster]), item);
   }
   const why = clauses.size === 0 ? undefined : [...clauses];
   const limits = new Map(gaps.flatMap(({ limits = [] }) => limits.map((limit) => [JSON.stringify(limit), limit])));
@@ -260,13 +264,13 @@ export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | u
  *
  * @param what names the part that is missing: `older tasks`
  */
-export function truncationGaps(cut: boolean, why: string, what: string): Gaps {
-  return cut ? { ...unreadGaps(true, why), limits: [{ what, why }] } : NO_GAPS;
+export function truncationGaps(isTruncated: boolean, why: string, what: string): Gaps {
+  return isTruncated ? { ...unreadGaps(true, why), limits: [{ what, why }] } : NO_GAPS;
 }
 
 /** Like {@link truncationGaps}, if the text needs the reason too, for its figures or its advice. */
-export function capGaps(cut: boolean, what: string, why: string): Gaps {
-  return truncationGaps(cut, why, `${what} (${why})`);
+export function capGaps(isTruncated: boolean, what: string, why: string): Gaps {
+  return truncationGaps(isTruncated, why, `${what} (${why})`);
 }
 
 /** Marks data as incomplete if something kept a part of it from being read, such as the time or the token's privileges. */

@@ -15,11 +15,11 @@ export function parseRelease(text: string): Release | undefined {
 
 /** True if the release is `wanted` (`"8.1"` or `"9.2.33"`) or newer. */
 export function atLeast(release: Release, wanted: string): boolean {
-  const w = parseRelease(wanted);
-  if (w === undefined) throw new Error(`not a release: ${wanted}`);
-  if (release.major !== w.major) return release.major > w.major;
-  if (release.minor !== w.minor) return release.minor > w.minor;
-  return patchOf(release) >= patchOf(w);
+  const minimum = parseRelease(wanted);
+  if (minimum === undefined) throw new Error(`not a release: ${wanted}`);
+  if (release.major !== minimum.major) return release.major > minimum.major;
+  if (release.minor !== minimum.minor) return release.minor > minimum.minor;
+  return patchOf(release) >= patchOf(minimum);
 }
 
 function patchOf({ text }: Release): number {

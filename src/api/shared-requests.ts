@@ -18,7 +18,7 @@ interface InFlight<T> {
  * Joins the request that is in flight under `key`, or starts one. Each caller gives up on its own; the request is cancelled only
  * when no callers are left waiting.
  */
-export type ShareRequest<T> = (key: string, patience: WaitLimit, start: (signal: AbortSignal) => Promise<T>) => Promise<T>;
+export type ShareRequest<T> = (key: string, limit: WaitLimit, start: (signal: AbortSignal) => Promise<T>) => Promise<T>;
 
 export function createSharedRequests<T>(clock: Clock): ShareRequest<T> {
   const inFlight = new Map<string, InFlight<T>>();

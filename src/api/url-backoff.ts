@@ -1,6 +1,6 @@
 /** Initial back-off for a failed base URL. It doubles with each subsequent failure, up to the maximum. */
-const REST_MS = 15_000;
-const MAX_REST_MS = 240_000;
+const INITIAL_BACKOFF_MS = 15_000;
+const MAX_BACKOFF_MS = 240_000;
 
 /** A cluster's base URLs, and the order in which to try them. */
 export interface UrlBackoff {
@@ -14,8 +14,8 @@ export interface UrlBackoff {
 }
 
 export function createUrlBackoff(urls: readonly string[], now: () => number): UrlBackoff {
-  const state = urls.map(() => ({ restUntil: 0, restMs: REST_MS }));
-  const isResting = (index: number): boolean => (state[index]?.restUntil ?? 0) > now();
+  const backoffs = urls.map(() => ({ restUntil: 0, restMs: INITIAL_BACKOFF_MS }));
+  const isResting = (index: number): boolean => (backoffs[index]?.restUntil ?? 0) > now();
   return {
     order() {
       const indices = urls.map((_, i) => i);
@@ -28,19 +28,19 @@ export function createUrlBackoff(urls: readonly string[], now: () => number): Ur
       return url;
     },
     failed(index) {
-      const s = state[index];
-      if (s === undefined) return;
-      const t = now();
+      const backoff = backoffs[index];
+      if (backoff === undefined) return;
+      const time = now();
       // When a node dies, many requests fail together; they count as one failure.
-      if (s.restUntil > t) return;
-      s.restUntil = t + s.restMs;
-      s.restMs = Math.min(s.restMs * 2, MAX_REST_MS);
+      if (backoff.restUntil > time) return;
+      backoff.restUntil = time + backoff.restMs;
+      backoff.restMs = Math.min(backoff.restMs * 2, MAX_BACKOFF_MS);
     },
     worked(index) {
-      const s = state[index];
-      if (s !== undefined) {
-        s.restUntil = 0;
-        s.restMs = REST_MS;
+      const backoff = backoffs[index];
+      if (backoff !== undefined) {
+        backoff.restUntil = 0;
+        backoff.restMs = INITIAL_BACKOFF_MS;
       }
     },
   };

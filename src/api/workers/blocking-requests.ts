@@ -31,29 +31,29 @@ export interface BlockingRequests {
 
 export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedger, clock: Clock): BlockingRequests {
   const acquire = createLimiter(ledger, clock);
-  const recorded = new Set<Promise<unknown>>();
-  const unsent = new Set<OwnRequest>();
-  const bounded = new Set<OwnRequest>();
+  const awaitedOnClose = new Set<Promise<unknown>>();
+  const unsentSlots = new Set<OwnRequest>();
+  const boundedSlots = new Set<OwnRequest>();
   let isClosed = false;
 
   function freeIfUnsent(slot: OwnRequest): void {
-    if (unsent.delete(slot)) slot.end('answered');
+    if (unsentSlots.delete(slot)) slot.end('answered');
   }
 
   function freeBounded(slot: OwnRequest): void {
-    if (bounded.delete(slot)) slot.end('answered');
+    if (boundedSlots.delete(slot)) slot.end('answered');
   }
 
   async function withSlot<T>(claim: Claim, waitMs: number, work: (ask: EntryNodes['ask']) => Promise<T>): Promise<T> {
     const slot = await acquire(claim);
-    unsent.add(slot);
+    unsentSlots.add(slot);
     async function ask(request: ApiRequest): Promise<Result> {
       if (isClosed) throw cancelledError();
-      unsent.delete(slot);
+      unsentSlots.delete(slot);
       const listening = listen(request, claim, slot);
       claim.inSecondSlot?.add(listening);
-      if (!claim.blocking.isBounded && ledger.fileOf(slot.name) !== undefined) recorded.add(listening);
-      void Promise.allSettled([listening]).then(() => recorded.delete(listening));
+      if (!claim.blocking.isBounded && ledger.fileOf(slot.name) !== undefined) awaitedOnClose.add(listening);
+      void Promise.allSettled([listening]).then(() => awaitedOnClose.delete(listening));
       const result = await waitAtMost(clock, waitMs, listening);
       if (result !== undefined) return result;
       const cause = timeoutError('timeout', waitMs);
@@ -70,12 +70,12 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
 
   async function listen(request: ApiRequest, { blocking, clearance, key }: Claim, slot: OwnRequest): Promise<Result> {
     const started = clock.elapsed();
-    const asked = entryNodes.ask({ ...request, signal: new AbortController().signal, listenMs: LIMIT_MS.listen });
+    const pendingResult = entryNodes.ask({ ...request, signal: new AbortController().signal, listenMs: LIMIT_MS.listen });
     if (blocking.isBounded) {
-      bounded.add(slot);
-      return asked.finally(() => freeBounded(slot));
+      boundedSlots.add(slot);
+      return pendingResult.finally(() => freeBounded(slot));
     }
-    const result = await asked.catch((thrown: unknown) => {
+    const result = await pendingResult.catch((thrown: unknown) => {
       // Unless the program is closing, the response was too large or malformed.
       slot.end(toApiError(thrown).kind === 'cancelled' ? 'left' : 'answered');
       throw thrown;
@@ -98,9 +98,9 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
     withSlot,
     close() {
       isClosed = true;
-      unsent.forEach(freeIfUnsent);
+      unsentSlots.forEach(freeIfUnsent);
       // The node ends a bounded request by itself, and this process may be gone before its socket reports the cancellation.
-      return Promise.allSettled(recorded).then(() => bounded.forEach(freeBounded));
+      return Promise.allSettled(awaitedOnClose).then(() => boundedSlots.forEach(freeBounded));
     },
   };
 }

@@ -20,7 +20,7 @@ export const SLOTS = 2;
 /** How often a queue looks for slots that other processes have freed, in milliseconds. */
 const POLL_MS = 40;
 /** Once the requests of a rank have taken this many milliseconds, the other ranks get their turn. */
-const TURN_MS = 4_000;
+const TIME_SLICE_MS = 4_000;
 
 /** What a caller can ask for if its request can block. */
 export interface SlotOptions {
@@ -80,16 +80,16 @@ export function createLimiter(ledger: NodeLedger, clock: Clock): Limiter {
     if (queue === undefined) return;
     queue.cancelPoll?.();
     let held = ledger.list(node);
-    for (const waiter of inTurn(queue.waiters.splice(0), queue)) {
-      let verdict = judge(waiter, held, ageOf);
+    for (const waiter of sortByPriority(queue.waiters.splice(0), queue)) {
+      let verdict = decideAdmission(waiter, held, ageOf);
       if (verdict === 'go') {
         const { blocking, clearance, key } = waiter;
         const slot = ledger.add(node, { ...clearance.detail, key, what: blocking.what, isBounded: blocking.isBounded });
         // Each process writes before it looks again, so of two that come at once, at least one sees the other.
         held = ledger.list(node);
         const others = held.filter(({ name }) => name !== slot.name);
-        verdict = judge(waiter, others, ageOf);
-        if (verdict === 'go') waiter.admit(advancingAfter(waiter, queue, slot));
+        verdict = decideAdmission(waiter, others, ageOf);
+        if (verdict === 'go') waiter.admit(advanceWhenEnded(waiter, queue, slot));
         else slot.end('answered');
       }
       if (verdict === 'wait') queue.waiters.push(waiter);
@@ -100,7 +100,7 @@ export function createLimiter(ledger: NodeLedger, clock: Clock): Limiter {
     else queue.cancelPoll = clock.after(POLL_MS * (0.5 + Math.random()), () => advance(node));
   }
 
-  function advancingAfter({ blocking: { rank }, clearance }: Claim, { spent }: Queue, slot: OwnRequest): OwnRequest {
+  function advanceWhenEnded({ blocking: { rank }, clearance }: Claim, { spent }: Queue, slot: OwnRequest): OwnRequest {
     const started = clock.elapsed();
     return {
       name: slot.name,
@@ -118,22 +118,23 @@ export function createLimiter(ledger: NodeLedger, clock: Clock): Limiter {
       const { node } = claim.clearance;
       const queue: Queue = queues.get(node) ?? { waiters: [], spent: new Map() };
       queues.set(node, queue);
-      const isBehindItsLike = queue.waiters.some(({ blocking }) => blocking.isBounded === claim.blocking.isBounded);
+      const hasSimilarWaiter = queue.waiters.some(({ blocking }) => blocking.isBounded === claim.blocking.isBounded);
       queue.waiters.push({ ...claim, admit, refuse });
       // Requests that come together are ranked together.
-      if (!isBehindItsLike) queueMicrotask(() => advance(node));
+      if (!hasSimilarWaiter) queueMicrotask(() => advance(node));
     });
 }
 
 /** Bounded requests come last, because they have the second slot to themselves. */
-function inTurn(waiters: readonly Waiter[], { spent }: Queue): readonly Waiter[] {
-  const turnOf = ({ rank }: Blocking): number => Math.floor((spent.get(rank) ?? 0) / TURN_MS);
+function sortByPriority(waiters: readonly Waiter[], { spent }: Queue): readonly Waiter[] {
+  const slicesUsed = ({ rank }: Blocking): number => Math.floor((spent.get(rank) ?? 0) / TIME_SLICE_MS);
   return waiters.toSorted(
-    ({ blocking: a }, { blocking: b }) => Number(a.isBounded) - Number(b.isBounded) || turnOf(a) - turnOf(b) || a.rank - b.rank,
+    ({ blocking: a }, { blocking: b }) =>
+      Number(a.isBounded) - Number(b.isBounded) || slicesUsed(a) - slicesUsed(b) || a.rank - b.rank,
   );
 }
 
-function judge(
+function decideAdmission(
   claim: Claim,
   held: readonly RecordedRequest[],
   ageOf: (request: RecordedRequest) => number,
@@ -146,8 +147,8 @@ function judge(
   const isAllowed = blocking.isBounded ? hasSlot || isCleared : hasSlot && isCleared;
   if (!isAllowed) return new ClearanceExpired();
   const pending = held.filter((request) => !isLost(request));
-  const rival = blocking.isBounded ? undefined : pending.find((request) => !isBounded(request));
-  const ahead = rival ?? (held.length >= SLOTS ? pending.at(-1) : undefined);
+  const otherUnbounded = blocking.isBounded ? undefined : pending.find((request) => !isBounded(request));
+  const ahead = otherUnbounded ?? (held.length >= SLOTS ? pending.at(-1) : undefined);
   if (ahead === undefined) return 'go';
   const givesUp = ageOf(ahead) >= claim.overdueMs || claim.leavesQueue?.() === true;
   return givesUp ? stillWaitingError(clearance.node, ahead) : 'wait';

@@ -42,7 +42,7 @@ export function createNodeLedger(
 ): NodeLedger {
   const server = { stateFolder, prefix: 'node', urls, fingerprints: tls.fingerprints };
   const memory = createRequestMemory();
-  const boots = new Map<string, number>();
+  const bootTimes = new Map<string, number>();
   /** Requests that are known to have ended. The file stays if the request was sent to another URL. */
   const ended = new Set<string>();
   let opened: { readonly files: RequestFiles; readonly at: number } | undefined;
@@ -53,11 +53,11 @@ export function createNodeLedger(
     return opened.files;
   }
 
-  function isOn(node: string, request: RecordedRequest): boolean {
+  function wasSentTo(node: string, request: RecordedRequest): boolean {
     if (request.detail['node'] !== node) return false;
     if (files().isOfServer(request)) return true;
-    const [ours, theirs] = [boots.get(node), numberOf(request.detail['bootedAt'])];
-    return ours !== undefined && theirs !== undefined && Math.abs(ours - theirs) <= SAME_BOOT_MS;
+    const [knownBoot, recordedBoot] = [bootTimes.get(node), numberOf(request.detail['bootedAt'])];
+    return knownBoot !== undefined && recordedBoot !== undefined && Math.abs(knownBoot - recordedBoot) <= SAME_BOOT_MS;
   }
 
   function remove(request: RecordedRequest): void {
@@ -68,22 +68,22 @@ export function createNodeLedger(
   return {
     list(node) {
       const all = files().list();
-      const own = all.filter((request) => isOn(node, request));
+      const nodeRequests = all.filter((request) => wasSentTo(node, request));
       // The node ends a bounded request by itself, even if its process was killed.
-      own.filter(isBounded).filter(isLost).forEach(remove);
-      return own.filter(({ name }) => !ended.has(name)).sort((a, b) => a.sentAt - b.sentAt);
+      nodeRequests.filter(isBounded).filter(isLost).forEach(remove);
+      return nodeRequests.filter(({ name }) => !ended.has(name)).sort((a, b) => a.sentAt - b.sentAt);
     },
     nodesWith(isWanted) {
       const wanted = files().list().filter(isWanted);
       return wanted.flatMap(({ detail }) => textOf(detail['node']) ?? []);
     },
-    add: (node, detail) => files().add({ ...detail, node, bootedAt: boots.get(node) }, clock.now()),
+    add: (node, detail) => files().add({ ...detail, node, bootedAt: bootTimes.get(node) }, clock.now()),
     needsBoot: (node) =>
-      !boots.has(node) &&
+      !bootTimes.has(node) &&
       files()
         .list()
-        .some((request) => request.detail['node'] === node && !isOn(node, request)),
-    noteBoot: (node, bootedAt) => void boots.set(node, bootedAt),
+        .some((request) => request.detail['node'] === node && !wasSentTo(node, request)),
+    noteBoot: (node, bootedAt) => void bootTimes.set(node, bootedAt),
     amend: (request, detail) => files().amend(request, detail),
     remove,
     fileOf: (name) => files().fileOf(name),

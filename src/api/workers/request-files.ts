@@ -82,7 +82,7 @@ export function openRequestFiles(
   { unwritten, awaited }: RequestMemory,
   clock: Clock,
 ): RequestFiles {
-  const folder = stateFolder !== undefined && ifPossible(() => isPrivateFolder(stateFolder)) ? stateFolder : undefined;
+  const folder = stateFolder !== undefined && ifPossible(() => ensurePrivateFolder(stateFolder)) ? stateFolder : undefined;
   const server = { urls: urls.map(hashOf), certificates: fingerprints.map(hashOf) };
   const pathOf = (name: string): string | undefined =>
     folder === undefined || unwritten.has(name) ? undefined : join(folder, name);
@@ -170,13 +170,13 @@ export function readRequestFile(folder: string, name: string, clock: Clock): Rec
   if (stats === undefined || !stats.isFile()) return undefined;
   const isRenewed = Math.abs(clock.now() - stats.mtimeMs) < DEAD_AFTER_MS;
   const raw = rawOf(ifPossible(() => JSON.parse(readFileSync(file, 'utf8'))));
-  const known = { name, urls: commaList(raw['urls']), certificates: commaList(raw['certificates']) };
+  const identity = { name, urls: commaList(raw['urls']), certificates: commaList(raw['certificates']) };
   const sentAt = numberOf(raw['sentAt']);
   // It is being written, or is damaged.
-  if (sentAt === undefined) return { ...known, detail: {}, state: isRenewed ? 'awaited' : 'failed', sentAt: 0 };
+  if (sentAt === undefined) return { ...identity, detail: {}, state: isRenewed ? 'awaited' : 'failed', sentAt: 0 };
   const isAwaited = raw['state'] === 'awaited' && isRenewed;
-  const ended = raw['state'] === 'failed' ? 'failed' : 'left';
-  return { ...known, detail: raw, state: isAwaited ? 'awaited' : ended, sentAt };
+  const endState = raw['state'] === 'failed' ? 'failed' : 'left';
+  return { ...identity, detail: raw, state: isAwaited ? 'awaited' : endState, sentAt };
 }
 
 /** A caller over HTTP needn't learn the user's name. */
@@ -185,7 +185,7 @@ export function shownPath(path: string | undefined): string | undefined {
 }
 
 /** Creates it if need be. Someone else who can write there could shut servers out, or clear a block. */
-function isPrivateFolder(folder: string): boolean {
+function ensurePrivateFolder(folder: string): boolean {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   accessSync(folder, constants.R_OK | constants.W_OK);
   const { uid, mode } = statSync(folder);

@@ -11,27 +11,27 @@ export interface Traffic {
 }
 
 export function createTraffic(clock: Clock): Traffic {
-  let open = 0;
+  let openRequests = 0;
   let lastEndedAt = 0;
   /** All waiters share it, so that the first to go on doesn't keep the others waiting. */
   let quiet: Promise<void> | undefined;
 
-  async function watch(): Promise<void> {
+  async function pollUntilQuiet(): Promise<void> {
     do await clock.sleep(QUIET_MS);
-    while (open > 0 || clock.elapsed() - lastEndedAt < QUIET_MS);
+    while (openRequests > 0 || clock.elapsed() - lastEndedAt < QUIET_MS);
     quiet = undefined;
   }
 
   return {
     track(request) {
-      open += 1;
+      openRequests += 1;
       return request.finally(() => {
-        open -= 1;
+        openRequests -= 1;
         lastEndedAt = clock.elapsed();
       });
     },
     untilQuiet(maxMs) {
-      quiet ??= watch();
+      quiet ??= pollUntilQuiet();
       return waitAtMost(clock, maxMs, quiet);
     },
   };

@@ -5,7 +5,7 @@ import { endpointSpec, type Resource } from './endpoints.ts';
 import type { ListedStorage } from './node-signs.ts';
 
 /** In the order in which they get a slot. What is quick and seldom hangs comes first, so that a hang costs an answer the least. */
-const NAMES: Readonly<Record<Resource, string>> = {
+const RESOURCE_NAMES: Readonly<Record<Resource, string>> = {
   service: 'a system service',
   zfs: 'ZFS',
   lvm: 'LVM',
@@ -16,10 +16,16 @@ const NAMES: Readonly<Record<Resource, string>> = {
   ceph: 'Ceph',
   vm: 'a VM',
 };
-const ORDER = Object.keys(NAMES);
+const RESOURCE_ORDER = Object.keys(RESOURCE_NAMES);
 
 /** The programs that a type of storage is run by. */
-const RUN_BY: Readonly<Record<string, Resource>> = { lvm: 'lvm', lvmthin: 'lvm', zfspool: 'zfs', rbd: 'ceph', cephfs: 'ceph' };
+const BACKEND_BY_STORAGE_TYPE: Readonly<Record<string, Resource>> = {
+  lvm: 'lvm',
+  lvmthin: 'lvm',
+  zfspool: 'zfs',
+  rbd: 'ceph',
+  cephfs: 'ceph',
+};
 
 export function resourcesOf({ path, query = {} }: GateRequest): readonly Resource[] {
   const { blocks } = endpointSpec(path);
@@ -32,10 +38,10 @@ export function blockingOf(request: GateRequest): Blocking | undefined {
   if (blocks === 'nothing') return undefined;
   const resources = resourcesOf(request);
   return {
-    what: resources.map((resource) => NAMES[resource]).join(' or '),
+    what: resources.map((resource) => RESOURCE_NAMES[resource]).join(' or '),
     isBounded: blocks.isBounded,
     // The loss of a request with a single resource shows which one hangs, so that request goes first.
-    rank: Math.max(...resources.map((resource) => ORDER.indexOf(resource))) + (resources.length > 1 ? 0.5 : 0),
+    rank: Math.max(...resources.map((resource) => RESOURCE_ORDER.indexOf(resource))) + (resources.length > 1 ? 0.5 : 0),
     isProof,
   };
 }
@@ -46,7 +52,7 @@ function isProof({ status, reason, body }: RawResponse): boolean {
 }
 
 export function runBy({ type = '' }: Pick<ListedStorage, 'type'>): Resource | undefined {
-  return Object.hasOwn(RUN_BY, type) ? RUN_BY[type] : undefined;
+  return Object.hasOwn(BACKEND_BY_STORAGE_TYPE, type) ? BACKEND_BY_STORAGE_TYPE[type] : undefined;
 }
 
 /** Those of a node's storages that would hang together with the request. */

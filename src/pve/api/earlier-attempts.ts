@@ -11,7 +11,7 @@ import { isSameRequest, lostOn } from './lost-requests.ts';
 
 type Get = Call<typeof endpoints>['get'];
 
-const MAX_CHARS = 16 * 1024 * 1024;
+const MAX_CACHE_CHARS = 16 * 1024 * 1024;
 
 const responsesBySession = new WeakMap<Session, LRUCache<string, ApiResponse>>();
 
@@ -21,26 +21,26 @@ const responsesBySession = new WeakMap<Session, LRUCache<string, ApiResponse>>()
  */
 export function withEarlierAttempts(session: Session, get: Get): Get {
   if (!session.isForReport) return get;
-  const responses = responsesBySession.get(session) ?? new LRUCache<string, ApiResponse>({ maxSize: MAX_CHARS });
+  const responses = responsesBySession.get(session) ?? new LRUCache<string, ApiResponse>({ maxSize: MAX_CACHE_CHARS });
   responsesBySession.set(session, responses);
 
   return async (path, params, query, options) => {
-    const isFinal = options?.keep === 'for good';
-    if (!isFinal && endpointSpec(path).blocks === 'nothing') return get(path, params, query, options);
+    const isImmutable = options?.keep === 'for good';
+    if (!isImmutable && endpointSpec(path).blocks === 'nothing') return get(path, params, query, options);
     const { node }: Params = params;
     const key = JSON.stringify([path, params, query]);
     try {
-      const known = isFinal ? responses.get(key) : undefined;
-      const response = known ?? (await get(path, params, query, options));
+      const cached = isImmutable ? responses.get(key) : undefined;
+      const response = cached ?? (await get(path, params, query, options));
       responses.set(key, response, { size: Math.max(1, response.chars) });
       return response;
     } catch (thrown) {
       const error = toApiError(thrown);
       const earlier = responses.get(key);
-      const isLost = lostOn(session.ledger, String(node)).some((lost) =>
+      const hasHungItself = lostOn(session.ledger, String(node)).some((lost) =>
         isSameRequest(lost, { path, params, query: query ?? {} }),
       );
-      if (isHang(error) && error.isUnsent && !isLost && earlier !== undefined) return earlier;
+      if (isHang(error) && error.isUnsent && !hasHungItself && earlier !== undefined) return earlier;
       responses.delete(key);
       throw thrown;
     }

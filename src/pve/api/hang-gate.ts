@@ -22,9 +22,9 @@ import {
 import { hasStalledWith, isPbsListing, type Review, removeEnded, reviewLost } from './review-lost.ts';
 
 /** What pvestatd runs in each round. If it is stuck, nothing shows on which of them. */
-const RUN_BY_STATD: readonly Resource[] = ['storages', 'storage', 'lvm', 'zfs'];
+const POLLED_BY_STATD: readonly Resource[] = ['storages', 'storage', 'lvm', 'zfs'];
 /** How old the signs can be that decide about a lost request, in milliseconds. */
-const FRESH_MS = 2_000;
+const FRESH_SIGN_MS = 2_000;
 
 /** The error for a request that wasn't sent, because it would probably hang. */
 export class WouldHang extends ApiError {
@@ -42,50 +42,50 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
   /** When this token last retried a lost request. The response may have proved nothing, such as a refusal. */
   const retriedAt = new Map<string, number>();
   /** The latest `noteWhatHangs` of each node. The second slot isn't given out before it has ended. */
-  const noting = new Map<string, Promise<unknown>>();
+  const lossReviews = new Map<string, Promise<unknown>>();
   /** When a large listing last got each node's second slot. */
   const listedAt = new Map<string, number>();
 
   async function startReview(read: GateReader, node: string, maxAgeMs: number): Promise<Review> {
     const signs = await readNodeSigns(read, node, maxAgeMs);
     if (signs.at !== undefined && signs.uptime !== undefined) ledger.noteBoot(node, signs.at - 1000 * signs.uptime);
-    return { ledger, read: withCephOf(node, read), node, signs, now: now() };
+    return { ledger, read: withCephFallback(node, read), node, signs, now: now() };
   }
 
   /** What hangs with a request must be seen when it is lost. The next call may come after the recovery. */
   async function noteWhatHangs(node: string): Promise<void> {
     await reviewLost(await startReview(readAlone, node, 0));
-    const [own, second] = lostOn(ledger, node);
-    if (own?.status !== 'too slow' || second !== undefined) return;
+    const [firstLost, secondLost] = lostOn(ledger, node);
+    if (firstLost?.status !== 'too slow' || secondLost !== undefined) return;
     // If other clients hold all workers, the listing has only waited for one. That earns a retry, but never the last worker.
-    if ((await pingDaemon(readAlone, node)) !== undefined) ledger.amend(own, { [HAD_OUTAGE]: true });
+    if ((await pingDaemon(readAlone, node)) !== undefined) ledger.amend(firstLost, { [HAD_OUTAGE]: true });
   }
 
   function clearanceFor(request: GateRequest, { node, signs }: Review, lost: readonly HeldRequest[]): Clearance {
-    const active = storagesBehind(request, signs.storages).filter(({ isInactive }) => !isInactive);
-    const first = lost.find((one) => isSameRequest(one, request));
+    const activeStorages = storagesBehind(request, signs.storages).filter(({ isInactive }) => !isInactive);
+    const earlierAttempt = lost.find((held) => isSameRequest(held, request));
     // An outage that is over, or that came before the request, can't explain its loss.
-    const isOutageRuledOut = first?.status === 'hangs' || signs.isStalled === true;
+    const isOutageRuledOut = earlierAttempt?.status === 'hangs' || signs.isStalled === true;
     return {
       node,
       despite: lost.map(({ name }) => name),
-      isRetry: first !== undefined,
+      isRetry: earlierAttempt !== undefined,
       detail: {
         ...request,
         uptime: signs.uptime,
-        storages: active.map(({ storage }) => storage),
+        storages: activeStorages.map(({ storage }) => storage),
         [HAD_OUTAGE]: isOutageRuledOut ? false : undefined,
       },
       afterLoss() {
         const noted = Promise.allSettled([noteWhatHangs(node)]);
-        noting.set(node, noted);
+        lossReviews.set(node, noted);
         return noted;
       },
     };
   }
 
   /** Returns the lost request that must be retried before this one can be judged, if any. */
-  async function dueBefore(request: GateRequest, review: Review): Promise<HeldRequest | undefined> {
+  async function findDueRetry(request: GateRequest, review: Review): Promise<HeldRequest | undefined> {
     // A full review asks Ceph itself, so a request to Ceph can't wait for one.
     if (resourcesOf(request).includes('ceph')) return removeEnded(review).then(() => undefined);
     const due = await reviewLost(await excusingStoppedStatd(request, review));
@@ -106,12 +106,12 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     const node = textOf(request.params?.['node']) ?? (await readEntryNode(read));
     // Requests that went through another URL are recognised by the node's boot time.
     if (ledger.needsBoot(node)) await startReview(read, node, SIGN_MS);
-    if (!blocking.isBounded) await noting.get(node);
-    const known = lostOn(ledger, node);
-    if (blocking.isBounded && !isShutOut(known)) return boundedClearance(node, known);
+    if (!blocking.isBounded) await lossReviews.get(node);
+    const lostBefore = lostOn(ledger, node);
+    if (blocking.isBounded && !isShutOut(lostBefore)) return boundedClearance(node, lostBefore);
 
-    const review = await startReview(read, node, known.length > 0 ? FRESH_MS : SIGN_MS);
-    const due = await dueBefore(request, review);
+    const review = await startReview(read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : SIGN_MS);
+    const due = await findDueRetry(request, review);
     // If the retry fails, nothing more can be read.
     if (due?.status === 'timed out' && afterOthers !== undefined) return afterOthers().then(() => check(request, read));
     if (due?.request !== undefined) {
@@ -131,7 +131,7 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
       if (isFirst && afterOthers !== undefined) return afterOthers().then(() => check(request, read));
       listedAt.set(node, now());
     }
-    if (lost.length > 0) await throwIfDaemonSilent(review, FRESH_MS);
+    if (lost.length > 0) await throwIfDaemonSilent(review, FRESH_SIGN_MS);
     return clearanceFor(request, review, lost);
   }
 
@@ -157,7 +157,7 @@ async function excusingStoppedStatd(request: GateRequest, review: Review): Promi
 }
 
 /** Returns the same reader, except that it asks the node for Ceph's status if the entry node has no slot for that. */
-function withCephOf(node: string, read: GateReader): GateReader {
+function withCephFallback(node: string, read: GateReader): GateReader {
   return (request, ...rest) =>
     read(request, ...rest).catch((thrown: unknown) => {
       if (request.path !== '/cluster/ceph/status' || !toApiError(thrown).isUnsent) throw thrown;
@@ -171,7 +171,7 @@ async function throwIfHeldBack(request: GateRequest, review: Review, lost: reado
   if (lost.length >= SLOTS || (await hasSameCause(request, review, first))) throw lostError(review, lost);
   if (first.status !== 'too slow' || !isLargeListing(request, review)) return;
   // Two listings that are too slow, and never expire, would keep the node's disks unread for good.
-  const expires = await Promise.all([first.request, request].map((one) => isPbsListing(review.read, one)));
+  const expires = await Promise.all([first.request, request].map((listing) => isPbsListing(review.read, listing)));
   if (!expires.includes(true)) throw lostError(review, lost, 'last slot');
 }
 
@@ -183,12 +183,12 @@ function isLargeListing({ path, params, query }: GateRequest, { signs }: Review)
 
 async function hasSameCause(request: GateRequest, review: Review, lost: HeldRequest): Promise<boolean> {
   if (lost.request === undefined) return true;
-  const [suspects, needed] = await Promise.all([suspectsOf(lost.request, review), neededBy(request, review)]);
+  const [suspects, needed] = await Promise.all([suspectedParts(lost.request, review), partsNeededBy(request, review)]);
   return needed.some((part) => suspects.includes(part));
 }
 
 /** The parts that must respond for the request. For the state of the storages, pvestatd's reports vouch for each mount. */
-async function neededBy(request: GateRequest, { read, signs }: Review): Promise<readonly string[]> {
+async function partsNeededBy(request: GateRequest, { read, signs }: Review): Promise<readonly string[]> {
   const resources = resourcesOf(request);
   if (resources.includes('storages')) return [...resources, ...signs.storages.map(runBy).filter(isLvmOrZfs)];
   const storage = textOf(request.params?.['storage']);
@@ -207,10 +207,10 @@ function isLvmOrZfs(resource: Resource | undefined): resource is 'lvm' | 'zfs' {
  * The parts that can be why the request got no answer. If LVM had held up the state of the storages, pvestatd would be stuck too.
  * It kills ZFS's programs after a timeout, and goes on reporting.
  */
-async function suspectsOf(request: GateRequest, review: Review): Promise<readonly string[]> {
-  const needed = await neededBy(request, review);
+async function suspectedParts(request: GateRequest, review: Review): Promise<readonly string[]> {
+  const needed = await partsNeededBy(request, review);
   if (!needed.includes('storages')) return needed;
-  const mounts = review.signs.storages.filter((one) => !isLvmOrZfs(runBy(one)));
+  const mounts = review.signs.storages.filter((storage) => !isLvmOrZfs(runBy(storage)));
   return [...needed.filter((part) => part !== 'lvm'), ...mounts.map(({ storage }) => `storage ${storage}`)];
 }
 
@@ -223,14 +223,14 @@ async function throwIfSignOfHang(
   // The services show whether pvestatd is stopped.
   if (resources.includes('service')) return;
   const name = variable('node', node);
-  const isStalled = signs.isStalled === true || lost.some((one) => hasStalledWith(one, signs));
-  const isAtRisk = lost.length > 0 || resources.some((resource) => RUN_BY_STATD.includes(resource));
+  const isStalled = signs.isStalled === true || lost.some((held) => hasStalledWith(held, signs));
+  const isAtRisk = lost.length > 0 || resources.some((resource) => POLLED_BY_STATD.includes(resource));
   if (isStalled && isAtRisk && !(await isStatdStopped(read, node)))
     throw new WouldHang(
       'pvestatd',
       phrase`pvestatd on ${name} has stopped reporting, and whatever holds it up could block the API too`,
     );
-  const storage = signs.storages.find((one) => one.storage === request.params?.['storage']);
+  const storage = signs.storages.find((listed) => listed.storage === request.params?.['storage']);
   if (storage === undefined) return;
   const why = storage.isInactive ? phrase`the storage is not active on ${name}` : await whyCephBlocks(read, node, storage);
   if (why !== undefined) throw new WouldHang('storage', phrase`${why}, so listing the storage could hang`);

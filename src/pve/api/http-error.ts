@@ -86,8 +86,8 @@ function applicationError(params: Params, detail: Detail): ApiError {
   // known errors.
   const agent = /^Agent error: (.*)$/.exec(apiMessage)?.[1];
   if (agent !== undefined) {
-    const said = quoting(JSON.stringify(oneLine(agent, 100)), params);
-    return new ApiError('upstream', phrase`The guest agent returned an error: ${said}.`, { status: detail.status });
+    const agentMessage = quoting(JSON.stringify(oneLine(agent, 100)), params);
+    return new ApiError('upstream', phrase`The guest agent returned an error: ${agentMessage}.`, { status: detail.status });
   }
   for (const { pattern, text } of NOT_CONFIGURED) {
     if (pattern.test(apiMessage)) return new ApiError('not-configured', phrase`${text} (${quoted}).`, detail);

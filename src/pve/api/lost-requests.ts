@@ -35,12 +35,12 @@ export interface HeldRequest extends RecordedRequest {
   readonly status: RequestStatus;
 }
 
-function heldOn(ledger: NodeLedger, node: string): readonly HeldRequest[] {
-  const all = ledger.list(node).filter((held) => !isBounded(held));
-  return all.map((held) => {
-    const request = requestOf(held);
+function heldRequestsOn(ledger: NodeLedger, node: string): readonly HeldRequest[] {
+  const unbounded = ledger.list(node).filter((held) => !isBounded(held));
+  return unbounded.map((held) => {
+    const request = parseRecordedRequest(held);
     const resources = request === undefined ? [] : resourcesOf(request);
-    const attempts = all.filter((other) => isLost(other) && other.detail['key'] === held.detail['key']);
+    const attempts = unbounded.filter((other) => isLost(other) && other.detail['key'] === held.detail['key']);
     return { ...held, request, resources, status: isLost(held) ? statusOf(attempts, resources) : 'pending' };
   });
 }
@@ -60,15 +60,15 @@ export function isShutOut(lost: readonly HeldRequest[]): boolean {
 }
 
 export function lostOn(ledger: NodeLedger, node: string): readonly HeldRequest[] {
-  return heldOn(ledger, node).filter(isLost);
+  return heldRequestsOn(ledger, node).filter(isLost);
 }
 
 /** The lost requests, and a pending one that is late. */
 export function overdueOn({ ledger, clock }: Session, node: string, lateMs = LATE_MS): readonly HeldRequest[] {
-  return heldOn(ledger, node).filter((held) => isLost(held) || clock.now() - held.sentAt >= lateMs);
+  return heldRequestsOn(ledger, node).filter((held) => isLost(held) || clock.now() - held.sentAt >= lateMs);
 }
 
-function requestOf({ detail }: RecordedRequest): HeldRequest['request'] {
+function parseRecordedRequest({ detail }: RecordedRequest): HeldRequest['request'] {
   const path = textOf(detail['path']) ?? '';
   const params = Object.fromEntries(Object.entries(rawOf(detail['params'])).map(([name, value]) => [name, String(value)]));
   const query = Object.fromEntries(Object.entries(rawOf(detail['query'])).filter(hasPlainValue));

@@ -29,17 +29,17 @@ export function metricsAge(
 ): { readonly age: number | undefined; readonly seen: UptimeSample } {
   const started = at - uptime;
   const fresh = { age: undefined, seen: { started, uptime, at } };
-  const passed = at - (before?.at ?? at);
+  const elapsed = at - (before?.at ?? at);
   // If the uptime has dropped, either the node rebooted or we got an older copy of its metrics from another node. It was a reboot
   // only if the new uptime is shorter than the time since the last sample.
-  if (before === undefined || (uptime < before.uptime && uptime <= passed + NORMAL_AGE_S)) return fresh;
+  if (before === undefined || (uptime < before.uptime && uptime <= elapsed + NORMAL_AGE_S)) return fresh;
   const age = started - before.started;
   if (age <= NORMAL_AGE_S) return { age: undefined, seen: { started: Math.min(started, before.started), uptime, at } };
   // The API never returns metrics this old, so the node must have restarted since the previous sample.
   if (age > OLDEST_S) return fresh;
-  if (passed <= NORMAL_AGE_S) return { age, seen: before };
+  if (elapsed <= NORMAL_AGE_S) return { age, seen: before };
   // The uptime is still increasing, so the metrics are current. The boot time only appears to have moved, for example because a
   // clock was adjusted.
-  if (uptime - before.uptime >= passed - NORMAL_AGE_S) return fresh;
+  if (uptime - before.uptime >= elapsed - NORMAL_AGE_S) return fresh;
   return { age, seen: { started: before.started, uptime, at } };
 }

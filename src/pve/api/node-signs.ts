@@ -42,23 +42,24 @@ export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = S
     read({ path: '/nodes/{node}/status', params: { node } }, maxAgeMs).catch(throwIfNodeSilent),
   ]);
   const rows = resources === undefined ? [] : derive(resources, nodesAndStorages).filter((row) => row['node'] === node);
-  const own = rows.find(({ type }) => type === 'node') ?? {};
-  const isOnline = own['status'] === 'online';
+  const nodeRow = rows.find(({ type }) => type === 'node') ?? {};
+  const isOnline = nodeRow['status'] === 'online';
   const storages = rows.flatMap((row) => {
     const storage = textOf(row['storage']);
     if (storage === undefined) return [];
     const isShared = boolOf(row['shared']) === true;
     return [{ storage, type: textOf(row['plugintype']), isShared, isInactive: isOnline && row['status'] !== 'available' }];
   });
-  const [uptime, listedUptime] = [numberOf(rawOf(status?.data)['uptime']), numberOf(own['uptime'])];
+  const [uptime, listedUptime] = [numberOf(rawOf(status?.data)['uptime']), numberOf(nodeRow['uptime'])];
   const signs = { at: status?.at, uptime, storages, reportedAt: undefined };
   // A node is `unknown` after five minutes without a report.
-  if (!isOnline) return { ...signs, isStalled: own['status'] === 'unknown' ? true : undefined };
+  if (!isOnline) return { ...signs, isStalled: nodeRow['status'] === 'unknown' ? true : undefined };
   if (resources === undefined || status === undefined || uptime === undefined || listedUptime === undefined)
     return { ...signs, isStalled: false };
   const reportedAt = status.at - 1000 * (uptime - listedUptime);
-  const excused = UNREACHABLE_S * rows.filter(({ shared, status }) => boolOf(shared) === true && status !== 'available').length;
-  return { ...signs, reportedAt, isStalled: isOverdue((resources.at - reportedAt) / 1000 - excused) };
+  const expectedDelayS =
+    UNREACHABLE_S * rows.filter(({ shared, status }) => boolOf(shared) === true && status !== 'available').length;
+  return { ...signs, reportedAt, isStalled: isOverdue((resources.at - reportedAt) / 1000 - expectedDelayS) };
 }
 
 function throwIfNodeSilent(thrown: unknown): undefined {
@@ -88,10 +89,10 @@ export async function pingDaemon(read: GateReader, node: string, maxAgeMs = 0): 
 /** When pvedaemon was last restarted through the API, by our clock and in epoch milliseconds; 0 if no recent task shows that. */
 export async function readDaemonRestart(read: GateReader, node: string): Promise<number> {
   const tasks = await ifReadable(read({ path: '/cluster/tasks' }, 2_000));
-  const own = rowsOf(tasks?.data).filter(
+  const daemonTasks = rowsOf(tasks?.data).filter(
     (task) => task['node'] === node && task['id'] === 'pvedaemon' && task['status'] === 'OK',
   );
-  const restarts = own.filter(({ type }) => type === 'srvrestart' || type === 'srvreload');
+  const restarts = daemonTasks.filter(({ type }) => type === 'srvrestart' || type === 'srvreload');
   return Math.max(0, ...restarts.map(({ starttime }) => 1000 * (numberOf(starttime) ?? 0) - (tasks?.clockOffset ?? 0)));
 }
 
@@ -119,11 +120,11 @@ export async function whyCephBlocks(
   if (response instanceof Error)
     return response.kind === 'timeout' || isCephTimeout(response) ? "Ceph's status couldn't be read in time" : undefined;
   const status = parseCephStatus(response.data);
-  const whyOn = (map: CephMap) => stoppagesOf(map, place).find(({ stopsReads }) => stopsReads)?.why;
+  const whyReadsStop = (map: CephMap) => stoppagesOf(map, place).find(({ stopsReads }) => stopsReads)?.why;
   // The pools can only rule a stoppage out.
-  if (whyOn({ status }) === undefined) return undefined;
-  const listed = await ifReadable(read({ path: '/nodes/{node}/ceph/pool', params: { node } }, SIGN_MS));
-  return whyOn({ status, pools: listed && parseCephPools(rowsOf(listed.data)) });
+  if (whyReadsStop({ status }) === undefined) return undefined;
+  const poolList = await ifReadable(read({ path: '/nodes/{node}/ceph/pool', params: { node } }, SIGN_MS));
+  return whyReadsStop({ status, pools: poolList && parseCephPools(rowsOf(poolList.data)) });
 }
 
 /**

@@ -60,7 +60,7 @@ export async function reviewLost(review: Review): Promise<HeldRequest | undefine
   await removeEnded(review);
   for (const lost of lostOn(ledger, node)) await noteOutage(review, lost);
   for (const lost of lostOn(ledger, node)) {
-    if (!hasEarnedRetry(review, lost) || !seesSigns(review, lost) || (await showsOutage(review, lost))) continue;
+    if (!isRetryDue(review, lost) || !canSeeSigns(review, lost) || (await showsOutage(review, lost))) continue;
     if (lostOn(ledger, node).length < SLOTS) return lost;
     if (lost.status === 'hangs' && isWatchedByStatd(lost)) {
       ledger.remove(lost);
@@ -70,12 +70,13 @@ export async function reviewLost(review: Review): Promise<HeldRequest | undefine
   return undefined;
 }
 
-function hasEarnedRetry(review: Review, lost: HeldRequest): boolean {
+function isRetryDue(review: Review, lost: HeldRequest): boolean {
   const hasWaited = review.now - lost.sentAt >= RETRY_AFTER_MS;
   if (lost.status === 'timed out') return hasWaited;
   if (lost.status !== 'hangs') return lost.status === 'interrupted';
   // pvestatd gives up on ZFS and goes on reporting, which looks like a recovery until the pool is listed as inactive.
-  const waitsForZfs = !lost.resources.includes('storages') && storagesOf(review, lost).some((one) => runBy(one) === 'zfs');
+  const waitsForZfs =
+    !lost.resources.includes('storages') && storagesOf(review, lost).some((storage) => runBy(storage) === 'zfs');
   return hasWaited || !waitsForZfs;
 }
 
@@ -95,23 +96,23 @@ async function noteOutage(review: Review, lost: HeldRequest): Promise<void> {
     if (!isOld || lostOn(ledger, node).length < SLOTS) ledger.amend(lost, { [HAD_OUTAGE]: true });
     return;
   }
-  if (lost.state === 'left' || !seesSigns(review, lost)) return;
+  if (lost.state === 'left' || !canSeeSigns(review, lost)) return;
   const histories = await Promise.all(
     storagesOf(review, lost).map(({ storage }) => readFiguresSince(read, { node, storage }, lost.sentAt, now)),
   );
-  const hadOutage = histories.some(wasAway);
+  const hadOutage = histories.some(showsPastOutage);
   if (hadOutage || isOld) ledger.amend(lost, { [HAD_OUTAGE]: hadOutage });
 }
 
 /** Whether pvestatd got no figures from a storage at first, and has got some since. */
-function wasAway(hasFigures: readonly boolean[] = []): boolean {
+function showsPastOutage(hasFigures: readonly boolean[] = []): boolean {
   // The first step can have figures from before the outage.
-  const gap = hasFigures.slice(0, 2).indexOf(false);
-  return gap >= 0 && hasFigures.includes(true, gap);
+  const firstMissing = hasFigures.slice(0, 2).indexOf(false);
+  return firstMissing >= 0 && hasFigures.includes(true, firstMissing);
 }
 
 /** A token that sees less than the sender did can't tell that all is well. */
-function seesSigns(review: Review, lost: HeldRequest): boolean {
+function canSeeSigns(review: Review, lost: HeldRequest): boolean {
   const { isStalled, uptime } = review.signs;
   if (isListing(lost) && storagesOf(review, lost).length === 0) return false;
   return isStalled !== undefined && (uptime !== undefined || lost.detail['uptime'] === undefined);

@@ -49,15 +49,15 @@ const MAX_EXACT_PATHS = 6;
 export function createRights(get: Get, identity: string): Rights {
   const owner = identity.split('!')[0] ?? identity;
 
-  async function dump(): Promise<ReadonlyMap<string, HeldPrivileges>> {
+  async function readPermissions(): Promise<ReadonlyMap<string, HeldPrivileges>> {
     return derive(await get('/access/permissions', {}), permissionsIn);
   }
 
   async function at(path: string): Promise<HeldPrivileges> {
-    const listed = (await dump()).get(path);
+    const listed = (await readPermissions()).get(path);
     if (listed !== undefined) return listed;
-    const asked = derive(await get('/access/permissions', {}, { path }), permissionsIn);
-    return asked.get(path) ?? new Map();
+    const exactPermissions = derive(await get('/access/permissions', {}, { path }), permissionsIn);
+    return exactPermissions.get(path) ?? new Map();
   }
 
   /**
@@ -65,28 +65,29 @@ export function createRights(get: Get, identity: string): Rights {
    * its privileges must be inherited.
    */
   async function atVisible(path: string): Promise<HeldPrivileges> {
-    const listed = await dump();
-    const above = listed.get(path.slice(0, path.lastIndexOf('/')));
-    const inherits = !listed.has(path) && above !== undefined && [...above.values()].every((propagates) => propagates);
-    return inherits ? above : at(path);
+    const listed = await readPermissions();
+    const parentPrivileges = listed.get(path.slice(0, path.lastIndexOf('/')));
+    const inherits =
+      !listed.has(path) && parentPrivileges !== undefined && [...parentPrivileges.values()].every((propagates) => propagates);
+    return inherits ? parentPrivileges : at(path);
   }
 
   async function holdsAny(): Promise<boolean> {
-    return [...(await dump()).values()].some((held) => held.size > 0);
+    return [...(await readPermissions()).values()].some((held) => held.size > 0);
   }
 
   async function hasWithin(privilege: Privilege, path: string): Promise<boolean> {
     if ((await at(path)).has(privilege)) return true;
-    return [...(await dump())].some(([below, held]) => below.startsWith(`${path}/`) && held.has(privilege));
+    return [...(await readPermissions())].some(([below, held]) => below.startsWith(`${path}/`) && held.has(privilege));
   }
 
   async function canSeeAll(question: CoverageQuery): Promise<Gaps> {
     // Fetch roles and ACL in parallel with the privileges, because nearly every answer needs all three.
     const lists = awaitAll([get('/access/roles', {}), get('/access/acl', {})]);
     // Ignore errors for now, because these lists may not be needed.
-    const ended = lists.catch(() => undefined);
+    const listsSettled = lists.catch(() => undefined);
     try {
-      return await coverage(question, lists);
+      return await checkCoverage(question, lists);
     } catch (thrown) {
       const error = toApiError(thrown);
       if (error.kind === 'cancelled' || error.kind === 'unauthenticated') throw error;
@@ -96,27 +97,28 @@ export function createRights(get: Get, identity: string): Rights {
         why: [`the token's own privileges could not be read (${asClause(error.words)})`],
       };
     } finally {
-      await ended;
+      await listsSettled;
     }
   }
 
-  async function coverage(
+  async function checkCoverage(
     question: CoverageQuery,
     lists: Promise<readonly [roles: ApiResponse, acl: ApiResponse]>,
   ): Promise<Gaps> {
     const { privilege, under, what } = question;
-    const here = (await at(under)).get(privilege);
-    if (here === undefined && (await dump()).size === 0) return hiddenGaps([{ what, privilege, path: under, isTotal: true }]);
+    const propagates = (await at(under)).get(privilege);
+    if (propagates === undefined && (await readPermissions()).size === 0)
+      return hiddenGaps([{ what, privilege, path: under, isTotal: true }]);
     // If the privilege is held here but doesn't propagate (0), objects below can only inherit it from the root.
-    if (here !== true && (here === undefined || (await dump()).get('/')?.get(privilege) !== true))
+    if (propagates !== true && (propagates === undefined || (await readPermissions()).get('/')?.get(privilege) !== true))
       return hiddenGaps([{ what, privilege, path: under }]);
-    return otherEntries(question, here, lists);
+    return checkRevocations(question, propagates, lists);
   }
 
   /**
    * Checks whether another ACL entry revokes the privilege, because NoAccess on a guest doesn't show up in the token's permissions.
    */
-  async function otherEntries(
+  async function checkRevocations(
     { privilege, under, what }: CoverageQuery,
     inherited: boolean,
     lists: Promise<readonly [roles: ApiResponse, acl: ApiResponse]>,
@@ -128,24 +130,25 @@ export function createRights(get: Get, identity: string): Rights {
       );
     const [roleList, acl] = await lists;
     const roles = derive(roleList, rolesIn);
-    const lacking = derive(acl, aclIn).filter(
+    const revokingRows = derive(acl, aclIn).filter(
       (row) => roles.get(row.role)?.has(privilege) !== true && canRevoke(row, under, inherited),
     );
-    if (lacking.length === 0) return NO_GAPS;
-    const groups = lacking.some((row) => row.type === 'group') ? await ownerGroups() : [];
-    const ours = lacking.filter((row) =>
+    if (revokingRows.length === 0) return NO_GAPS;
+    const groups = revokingRows.some((row) => row.type === 'group') ? await ownerGroups() : [];
+    const applicableRows = revokingRows.filter((row) =>
       row.type === 'group' ? groups === undefined || groups.includes(row.ugid) : row.ugid === identity || row.ugid === owner,
     );
-    const closed = [...new Set(ours.map((row) => row.path))].sort();
-    if (closed.length === 0) return NO_GAPS;
-    if (closed.length > MAX_EXACT_PATHS) return unknown(`${closed.length} other access control entries may hide some ${what}`);
-    const outside = closed.find((path) => !isBelow(path, under));
+    const suspectPaths = [...new Set(applicableRows.map((row) => row.path))].sort();
+    if (suspectPaths.length === 0) return NO_GAPS;
+    if (suspectPaths.length > MAX_EXACT_PATHS)
+      return unknown(`${suspectPaths.length} other access control entries may hide some ${what}`);
+    const outside = suspectPaths.find((path) => !isBelow(path, under));
     if (outside !== undefined) return unknown(`an access control entry on ${outside} may hide some ${what}`);
     const denied: Hidden[] = [];
-    for (const path of closed) {
+    for (const path of suspectPaths) {
       const held = (await at(path)).get(privilege);
       if (held === undefined) denied.push({ what: `${what} at ${path}`, privilege, path });
-      else if (!held && ours.some((row) => row.path === path && row.propagate))
+      else if (!held && applicableRows.some((row) => row.path === path && row.propagate))
         return unknown(`an access control entry on ${path} may hide some ${what} below it`);
     }
     return denied.length === 0 ? NO_GAPS : hiddenGaps(denied);

@@ -5,12 +5,12 @@ import { blockingOf, resourcesOf } from './blocking.ts';
 import { isRelayed } from './endpoints.ts';
 
 /** A node waits up to 12 s for a share whose server is gone, and then says which one it is. */
-const STORAGES_TIMEOUTS = 1.3;
+const STORAGES_TIMEOUT_FACTOR = 1.3;
 
 /** Names the node and the part of it that must be working for a request to succeed. */
 export function routeOf(path: string, params: Params, query: Query = {}): Route {
   const blocking = blockingOf({ path, query });
-  const timeouts = resourcesOf({ path }).includes('storages') ? STORAGES_TIMEOUTS : 1;
+  const timeouts = resourcesOf({ path }).includes('storages') ? STORAGES_TIMEOUT_FACTOR : 1;
   return { ...targetOf(path, params), blocking, timeouts, isSentOnce: blocking?.isBounded === false };
 }
 
