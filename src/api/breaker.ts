@@ -57,9 +57,16 @@ function dependenciesOf(product: Product, route: Route): readonly Dependency[] {
   const hint = route.isVital
     ? 'Nearly every tool needs it, so repeat the call after that time.'
     : `Answers about the rest of ${whole} are not affected.`;
-  // The limiter knows whether a request without a bound has ended. A probe would only block another worker.
-  const parts = route.blocking?.isBounded === false ? [] : [{ label: route.part, hint }];
-  return [{ label: whole }, ...[nodeIn(product, route) ?? []].flat(), ...parts];
+  const dependencies: Dependency[] = [{ label: whole }];
+  const node = nodeIn(product, route);
+  if (node !== undefined) dependencies.push(node);
+  if (!canHangForever(route)) dependencies.push({ label: route.part, hint });
+  return dependencies;
+}
+
+/** The target of such a request is left to the limiter, which knows when it has ended. A probe would block another worker. */
+function canHangForever({ blocking }: Route): boolean {
+  return blocking !== undefined && !blocking.isBounded;
 }
 
 /**
@@ -90,8 +97,9 @@ export function createBreaker(product: Product, now: () => number): Breaker {
     return dependenciesOf(product, route).flatMap((dependency) => {
       const entry = silences.get(String(dependency.label));
       if (entry === undefined) return [];
-      const { kind = 'timeout', broken = dependency.outage } = entry.failure ?? {};
-      return [{ dependency: { ...dependency, kind, outage: broken }, entry }];
+      const kind = entry.failure?.kind ?? 'timeout';
+      const outage = entry.failure?.broken ?? dependency.outage;
+      return [{ dependency: { ...dependency, kind, outage }, entry }];
     });
   }
 
@@ -122,7 +130,7 @@ export function createBreaker(product: Product, now: () => number): Breaker {
       const node = nodeIn(product, route);
       if (culprit === 'entry') return markSilent(product.help.whole);
       if (culprit === 'node' && node !== undefined) return markSilent(node.label, failure);
-      if (route.blocking?.isBounded !== false) markSilent(route.part);
+      if (!canHangForever(route)) markSilent(route.part);
     },
     reset(route) {
       for (const { dependency, entry } of silentDependenciesOf(route)) {

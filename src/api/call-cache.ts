@@ -45,11 +45,15 @@ const sharedCacheFor = derivedBy<object, Session, SharedCache>(() => ({
   errors: new Map(),
 }));
 
-const cachesFor = oncePerCall(({ backlog, session }: Pick<Call<Endpoints>, 'memoised' | 'backlog' | 'session'>) => ({
-  // The questions of a report have one backlog for each pass.
-  ...sharedCacheFor(backlog ?? {}, session),
-  failures: new Map<string, unknown>(),
-}));
+type CacheUser = Pick<Call<Endpoints>, 'memoised' | 'backlog' | 'session'>;
+
+const cachesFor = oncePerCall(({ backlog, session }: CacheUser) => {
+  // The calls of a report's attempt have the same `backlog` object, so it identifies them. A new object gets a new cache.
+  const owner = backlog ?? {};
+  /** Every request that has failed in this call, including timeouts. Never shared. */
+  const failures = new Map<string, unknown>();
+  return { ...sharedCacheFor(owner, session), failures };
+});
 
 /**
  * Returns a `get` that reuses the call's responses, and never repeats a request that has failed: one that hung would block another
@@ -68,33 +72,41 @@ export function sharingResponses<E extends Endpoints>(
     const askedAt = call.now();
     const serverError = errors.get(key);
     if (serverError !== undefined && askedAt - serverError.at <= LIMIT_MS.call) throw serverError.error;
+
     function find(): ApiResponse | undefined {
-      const cached = options.bypassCache ? undefined : (small.get(key) ?? large.get(key));
-      const isOutdated = cached !== undefined && askedAt - cached.at > LIMIT_MS.call && isLive(path, query);
-      return isOutdated ? undefined : cached;
+      if (options.bypassCache) return undefined;
+      const response = small.get(key) ?? large.get(key);
+      const isOutdated = response !== undefined && askedAt - response.at > LIMIT_MS.call && isLive(path, query);
+      return isOutdated ? undefined : response;
     }
+
     function keep(response: ApiResponse): void {
       if (options.keep === 'never' || endpointIn(call.session.product.endpoints, path).isReadAnew) return;
       small.delete(key);
-      (response.chars < LARGE_RESPONSE_CHARS ? small : large).set(key, response, { size: response.chars });
+      const cache = response.chars < LARGE_RESPONSE_CHARS ? small : large;
+      cache.set(key, response, { size: response.chars });
     }
-    const cached = find();
-    if (cached !== undefined) return cached;
-    const response = await call.get(path, params, query, { store: { find, keep }, ...options }).catch((thrown: unknown) => {
+
+    function recordAndRethrow(thrown: unknown): never {
       failures.set(key, thrown);
-      // Another question may have more time.
+      // Timeouts and cancellations aren't shared, because another call of the report may have more time.
       const error = toApiError(thrown);
       if (!lacksResponse(error) && error.kind !== 'cancelled') errors.set(key, { error, at: call.now() });
       throw thrown;
-    });
-    // What an earlier call has left is only for the readers that accept its age.
-    if (options.cachePolicy === undefined || response.at >= askedAt) keep(response);
+    }
+
+    const cached = find();
+    if (cached !== undefined) return cached;
+    const response = await call.get(path, params, query, { store: { find, keep }, ...options }).catch(recordAndRethrow);
+    // A `cachePolicy` accepts an old response from the session's cache, which the call's other readers might not.
+    const suitsAllReaders = options.cachePolicy === undefined || response.at >= askedAt;
+    if (suitsAllReaders) keep(response);
     return response;
   };
 }
 
 /** For a call that starts over, because the cluster has changed. */
-export function forgetReads(call: Pick<Call<Endpoints>, 'memoised' | 'backlog' | 'session'>): void {
+export function forgetReads(call: CacheUser): void {
   const { small, large, errors } = cachesFor(call);
   for (const store of [small, large, errors, call.memoised]) store.clear();
 }

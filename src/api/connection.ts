@@ -5,6 +5,7 @@ import { type Clock, systemClock, waitAtMost } from '../util/time/clock.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 import { phrase } from '../util/words/phrase.ts';
 import type { Params, Query } from './allow-list.ts';
+import type { Blame } from './blame.ts';
 import { isGivenUp } from './blame.ts';
 import { createBreaker, type Dependency, nodeIn, SILENCE_MS } from './breaker.ts';
 import { type ApiRequest, createEntryNodes, type EntryNodes } from './entry-nodes.ts';
@@ -36,6 +37,16 @@ interface SessionRequest extends Omit<ApiRequest, 'route'>, SlotOptions {
   readonly unverifiedCaller: string | undefined;
   /** Called when the request leaves the queue; throws if it should no longer be sent. */
   throwIfRefused(): void;
+}
+
+interface FailedRequest {
+  /** Who is at fault: the entry node, the node to which it relayed the request, or a part such as a storage. */
+  readonly blame: Exclude<Blame, 'nobody'>;
+  readonly response: HostResponse | TransportError | ApiError;
+  /** What the caller gets: see `interpretResponse`. */
+  readonly result: HostResponse | ApiError;
+  /** As `clock.elapsed()`. */
+  readonly started: number;
 }
 
 /**
@@ -93,16 +104,25 @@ export function createConnection(
     const route = product.routeOf(request.path, request.params, request.query);
     const { blocking } = route;
     if (blocking === undefined) return sendQueued(request, route, entryNodes.ask);
-    const { clearance = { node: route.node ?? '', despite: [] }, pathAndQuery: key, signal, leavesQueue } = request;
-    // A report waits for the outcome, because only that tells a hang from a slow disk. Other reads depend on a retry's.
-    const usualMs = isForReport || clearance.isRetry ? LIMIT_MS.listen + timeoutMs : timeoutMs;
-    const overdueMs = request.failsFast ? LIMIT_MS.impatient : usualMs * QUEUE_TIMEOUT_FACTOR;
-    const waitMs = Math.min(usualMs * (route.timeouts ?? 1), overdueMs);
-    const inSecondSlot = clearance.despite.length > 0 ? request.inSecondSlot : undefined;
+    const { pathAndQuery: key, signal, leavesQueue } = request;
+    const clearance = request.clearance ?? { node: route.node ?? '', despite: [] };
+    const { overdueMs, waitMs } = blockingTimeouts(request, route);
+    // `despite` lists the unanswered requests that still hold a slot on the node.
+    const usesSecondSlot = clearance.despite.length > 0;
+    const inSecondSlot = usesSecondSlot ? request.inSecondSlot : undefined;
     const claim = { blocking, clearance, key, signal, overdueMs, leavesQueue, inSecondSlot };
     const response = blockingRequests.withSlot(claim, waitMs, (ask) => sendQueued(request, route, ask));
     inSecondSlot?.add(response);
     return response;
+  }
+
+  /** Returns how long to wait for the request that holds the slot (`overdueMs`), and then for the response (`waitMs`). */
+  function blockingTimeouts({ clearance, failsFast }: SessionRequest, route: Route): { overdueMs: number; waitMs: number } {
+    // Only the final outcome tells a hang from a slow disk. A report needs that, and so do the reads that wait for a retry.
+    const awaitsOutcome = isForReport || clearance?.isRetry;
+    const usualMs = awaitsOutcome ? LIMIT_MS.listen + timeoutMs : timeoutMs;
+    const overdueMs = failsFast ? LIMIT_MS.impatient : usualMs * QUEUE_TIMEOUT_FACTOR;
+    return { overdueMs, waitMs: Math.min(usualMs * (route.timeouts ?? 1), overdueMs) };
   }
 
   function sendQueued(request: SessionRequest, route: Route, ask: EntryNodes['ask']): Promise<HostResponse> {
@@ -139,26 +159,32 @@ export function createConnection(
       throw thrown;
     });
     if (!(response instanceof Error)) lastResponseAt = clock.elapsed();
-    const result = interpretResponse(response, blame === 'node' ? nodeIn(product, route) : undefined, route, waited());
+    const failedNode = blame === 'node' ? nodeIn(product, route) : undefined;
+    const result = interpretResponse(response, failedNode, route, waited());
     if (blame === 'nobody') {
       breaker.reset(route);
       limits.warm(queueKeyOf(route));
     } else {
       breaker.releaseProbe(route);
-      const isRefused = blame === 'entry' && !(response instanceof Error) && response.status === 401;
-      // If another request got a response in the meantime, the entry nodes are fine and only this component is hanging.
-      const silent = blame === 'entry' && lastResponseAt >= started ? 'part' : blame;
-      // A request gives up early on a node that a recent check found silent, but that node hangs all the same.
-      const isSlow = waited() >= slowFailureMs || (blame === 'node' && response instanceof TransportError);
-      if (isGoodToken && !isRefused && isSlow) {
-        // The breaker serves all tokens and paths, so it gets none of the response's text, and no kind such as "not found".
-        const { kind, broken } = result instanceof ApiError ? result : product.toError(request, result);
-        breaker.trip(route, silent, kind === 'node-unreachable' ? { kind, broken } : undefined);
-      }
+      if (isGoodToken) tripBreakerIfSlow(request, { blame, response, result, started });
       if (isGoodToken && blame !== 'entry') limits.cold(queueKeyOf(route));
     }
     if (result instanceof ApiError) throw result;
     return result;
+  }
+
+  /** Fast failures don't trip the breaker, because repeating them costs little. Nor does a refused token: the others still work. */
+  function tripBreakerIfSlow(request: SessionRequest & ApiRequest, { blame, response, result, started }: FailedRequest): void {
+    const isTokenRefused = blame === 'entry' && !(response instanceof Error) && response.status === 401;
+    // A request gives up early on a node that a recent check found silent, but that node hangs all the same.
+    const isNodeSilent = blame === 'node' && response instanceof TransportError;
+    const isSlow = clock.elapsed() - started >= slowFailureMs || isNodeSilent;
+    if (isTokenRefused || !isSlow) return;
+    // If another request got a response in the meantime, the entry nodes are fine and only this component is hanging.
+    const culprit = blame === 'entry' && lastResponseAt >= started ? 'part' : blame;
+    // The breaker serves all tokens and paths, so it gets none of the response's text, and no kind such as "not found".
+    const { kind, broken } = result instanceof ApiError ? result : product.toError(request, result);
+    breaker.trip(request.route, culprit, kind === 'node-unreachable' ? { kind, broken } : undefined);
   }
 
   /** Returns an error where the status alone would be misread, and otherwise the response. */

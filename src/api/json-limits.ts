@@ -12,7 +12,8 @@ const [QUOTE, BACKSLASH, COMMA, COLON, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE
 
 /** Throws a `too-large` error if parsing this text as JSON would exceed a limit. Doesn't check that it is valid. */
 export function checkJsonLimits(text: string): void {
-  if (!/^\s*[[{]/.test(text) || isShortAndFlat(text)) return;
+  const isListOrObject = /^\s*[[{]/.test(text);
+  if (!isListOrObject || isShortAndFlat(text)) return;
   let depth = 0;
   let containers = 0;
   let commas = 0;

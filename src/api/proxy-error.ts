@@ -19,8 +19,9 @@ export function looksLikeHtml(body: string): boolean {
 }
 
 function isFromProxy({ status, reason, contentType, body, asksForLogin }: RawResponse): boolean {
+  const hasApiBody = (): boolean => /^\{.*"(?:data|errors)":/s.test(body);
   // Only the API's own relay uses the statuses from 595 on.
-  if (status < 300 || status >= 595 || /^\{.*"(?:data|errors)":/s.test(body)) return false;
+  if (status < 300 || status >= 595 || hasApiBody()) return false;
   if (status < 400 || status === 407 || isGatewayFailure(status) || asksForLogin === true) return true;
   if (contentType.includes('html') || looksLikeHtml(body)) return true;
   const text = body.trim();

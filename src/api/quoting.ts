@@ -3,12 +3,21 @@ import type { Params } from './allow-list.ts';
 
 /** Marks the request's node, storage and guest, and any other number, where they stand as whole words in a server's own message. */
 export function quoting(message: string, params: Params): Phrase {
-  const names = new Map(
-    (['vmid', 'storage', 'node'] as const).flatMap((kind) => (params[kind] === undefined ? [] : [[String(params[kind]), kind]])),
-  );
-  const escaped = [...names.keys()].map((name) => name.replace(/[^\w-]/g, '\\$&'));
-  const pattern = new RegExp(`(${[...escaped.map((name) => `(?<![\\w-])${name}(?![\\w-])`), '\\d+'].join('|')})`);
+  const kindByName = new Map<string, 'vmid' | 'storage' | 'node'>();
+  for (const kind of ['vmid', 'storage', 'node'] as const) {
+    if (params[kind] !== undefined) kindByName.set(String(params[kind]), kind);
+  }
+  const namePatterns = [...kindByName.keys()].map(wholeWordPattern);
+  const nameOrNumber = new RegExp(`(${[...namePatterns, '\\d+'].join('|')})`);
   // Splitting at a capturing group puts the matches at the odd positions.
-  const pieces = message.split(pattern).map((text, at) => (at % 2 === 0 ? text : variable(names.get(text) ?? 'number', text)));
+  const pieces = message
+    .split(nameOrNumber)
+    .map((text, index) => (index % 2 === 0 ? text : variable(kindByName.get(text) ?? 'number', text)));
   return joinWords(pieces, '');
+}
+
+/** Returns a pattern that matches `pve1`, but not within `pve10` or `pve1-old`. */
+function wholeWordPattern(name: string): string {
+  const escaped = name.replace(/[^\w-]/g, '\\$&');
+  return `(?<![\\w-])${escaped}(?![\\w-])`;
 }

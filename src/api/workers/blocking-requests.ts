@@ -52,7 +52,8 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
       unsentSlots.delete(slot);
       const listening = listen(request, claim, slot);
       claim.inSecondSlot?.add(listening);
-      if (!claim.blocking.isBounded && ledger.fileOf(slot.name) !== undefined) awaitedOnClose.add(listening);
+      const wouldOutliveProcess = !claim.blocking.isBounded && ledger.fileOf(slot.name) !== undefined;
+      if (wouldOutliveProcess) awaitedOnClose.add(listening);
       void Promise.allSettled([listening]).then(() => awaitedOnClose.delete(listening));
       const result = await waitAtMost(clock, waitMs, listening);
       if (result !== undefined) return result;
@@ -82,16 +83,21 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
     });
     const { received } = result;
     const outcome = outcomeOf(received, clock.elapsed() - started);
-    const isProof = received !== undefined && !(received instanceof TransportError) && blocking.isProof(received);
-    if (isProof && outcome === 'answered' && clearance.despite.length > 0)
-      for (const earlier of ledger.list(clearance.node))
-        if (isLost(earlier) && earlier.detail['key'] === key) ledger.remove(earlier);
+    const provesRecovery = received !== undefined && !(received instanceof TransportError) && blocking.isProof(received);
+    if (provesRecovery && outcome === 'answered' && clearance.despite.length > 0) freeLostAttempts(clearance.node, key);
     slot.end(outcome);
     const isNodeSilent = result.blame === 'node' && received instanceof TransportError;
     if (outcome === 'answered' || isNodeSilent) return result;
     await clearance.afterLoss?.();
     // The gate decides between a retry and an error that says what hangs.
     throw new ClearanceExpired();
+  }
+
+  /** Frees the slots that earlier attempts at the same request still hold. */
+  function freeLostAttempts(node: string, key: string): void {
+    for (const earlier of ledger.list(node)) {
+      if (isLost(earlier) && earlier.detail['key'] === key) ledger.remove(earlier);
+    }
   }
 
   return {

@@ -59,5 +59,8 @@ export function runBy({ type = '' }: Pick<ListedStorage, 'type'>): Resource | un
 export function storagesBehind(request: GateRequest, storages: readonly ListedStorage[]): readonly ListedStorage[] {
   const resources = resourcesOf(request);
   if (resources.includes('storages')) return storages;
-  return storages.filter((one) => one.storage === request.params?.['storage'] || resources.some((own) => own === runBy(one)));
+  return storages.filter((listed) => {
+    const backend = runBy(listed);
+    return listed.storage === request.params?.['storage'] || (backend !== undefined && resources.includes(backend));
+  });
 }

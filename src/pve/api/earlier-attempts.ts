@@ -40,7 +40,8 @@ export function withEarlierAttempts(session: Session, get: Get): Get {
       const hasHungItself = lostOn(session.ledger, String(node)).some((lost) =>
         isSameRequest(lost, { path, params, query: query ?? {} }),
       );
-      if (isHang(error) && error.isUnsent && !hasHungItself && earlier !== undefined) return earlier;
+      const wasHeldBack = isHang(error) && error.isUnsent;
+      if (wasHeldBack && !hasHungItself && earlier !== undefined) return earlier;
       responses.delete(key);
       throw thrown;
     }

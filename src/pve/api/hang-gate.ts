@@ -1,8 +1,9 @@
 /** Holds back the requests that would probably hang, so that one cause costs a node one worker at most, and usually none. */
+
 import { isoTime } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { textOf } from '../../api/lenient.ts';
-import type { Clearance, Gate, GateContext, GateReader, GateRequest } from '../../api/product.ts';
+import type { Blocking, Clearance, Gate, GateContext, GateReader, GateRequest } from '../../api/product.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
 import { clearingStep } from '../../api/workers/unblocking.ts';
 import { onlyWith, phrase, variable, type Words } from '../../util/words/phrase.ts';
@@ -112,8 +113,9 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
 
     const review = await startReview(read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : SIGN_MS);
     const due = await findDueRetry(request, review);
-    // If the retry fails, nothing more can be read.
-    if (due?.status === 'timed out' && afterOthers !== undefined) return afterOthers().then(() => check(request, read));
+    const postpone = afterOthers && (() => afterOthers().then(() => check(request, read)));
+    // If the retry fails, nothing more can be read, so the other reads go first.
+    if (due?.status === 'timed out' && postpone !== undefined) return postpone();
     if (due?.request !== undefined) {
       await throwIfDaemonSilent(review, 0);
       const clearance = clearanceFor(due.request, review, [due]);
@@ -121,6 +123,17 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
       await ifReadable(read(due.request, 0, clearance));
       retriedAt.set(due.name, now());
     }
+    return checkAfterRetry(request, blocking, review, postpone);
+  }
+
+  /** @param postpone waits for the session's other reads, and then checks afresh; undefined if the request has waited already */
+  async function checkAfterRetry(
+    request: GateRequest,
+    blocking: Blocking,
+    review: Review,
+    postpone: (() => Promise<Clearance | undefined>) | undefined,
+  ): Promise<Clearance | undefined> {
+    const { node } = review;
     const lost = lostOn(ledger, node);
     if (blocking.isBounded && !isShutOut(lost)) return boundedClearance(node, lost);
     await throwIfHeldBack(request, review, lost);
@@ -128,7 +141,7 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     if (lost[0]?.status === 'too slow' && isLargeListing(request, review)) {
       // It may be too slow as well, so the disks go first. The listings of further guests follow without a pause.
       const isFirst = now() - (listedAt.get(node) ?? 0) > SIGN_MS;
-      if (isFirst && afterOthers !== undefined) return afterOthers().then(() => check(request, read));
+      if (isFirst && postpone !== undefined) return postpone();
       listedAt.set(node, now());
     }
     if (lost.length > 0) await throwIfDaemonSilent(review, FRESH_SIGN_MS);

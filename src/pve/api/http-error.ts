@@ -224,5 +224,6 @@ function requirementOf({
   readonly all?: readonly string[];
 }): Requirement {
   const [privilege = '', ...others] = any ?? all ?? [];
-  return { privilege, path: on, ...(others.length === 0 ? {} : any === undefined ? { and: others } : { or: others }) };
+  if (others.length === 0) return { privilege, path: on };
+  return any === undefined ? { privilege, path: on, and: others } : { privilege, path: on, or: others };
 }

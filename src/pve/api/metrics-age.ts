@@ -29,10 +29,12 @@ export function metricsAge(
 ): { readonly age: number | undefined; readonly seen: UptimeSample } {
   const started = at - uptime;
   const fresh = { age: undefined, seen: { started, uptime, at } };
-  const elapsed = at - (before?.at ?? at);
+  if (before === undefined) return fresh;
+  const elapsed = at - before.at;
   // If the uptime has dropped, either the node rebooted or we got an older copy of its metrics from another node. It was a reboot
   // only if the new uptime is shorter than the time since the last sample.
-  if (before === undefined || (uptime < before.uptime && uptime <= elapsed + NORMAL_AGE_S)) return fresh;
+  if (uptime < before.uptime && uptime <= elapsed + NORMAL_AGE_S) return fresh;
+  // While the reported uptime stands still, the boot time that it implies moves forward by the age of the metrics.
   const age = started - before.started;
   if (age <= NORMAL_AGE_S) return { age: undefined, seen: { started: Math.min(started, before.started), uptime, at } };
   // The API never returns metrics this old, so the node must have restarted since the previous sample.

@@ -138,13 +138,18 @@ export async function readFiguresSince(
   now: number,
 ): Promise<readonly boolean[] | undefined> {
   const hours = (now - at) / 3_600_000;
-  const timeframe = hours < 1 ? 'hour' : hours < 24 ? 'day' : 'week';
+  const timeframe = timeframeCovering(hours);
   const path = '/nodes/{node}/storage/{storage}/rrddata';
   const history = await ifReadable(read({ path, params, query: { timeframe } }, SIGN_MS));
   const steps = rowsOf(history?.data);
   if (steps.length === 0) return undefined;
   const since = steps.filter(({ time }) => 1000 * (numberOf(time) ?? 0) >= at + (history?.clockOffset ?? 0));
   return since.map(({ total }) => numberOf(total) !== undefined);
+}
+
+function timeframeCovering(hours: number): 'hour' | 'day' | 'week' {
+  if (hours < 1) return 'hour';
+  return hours < 24 ? 'day' : 'week';
 }
 
 /** A sign that can't be read shows nothing. The limiter still protects the node, and the readers of that data report the failure. */

@@ -131,9 +131,9 @@ async function showsOutage(review: Review, lost: HeldRequest): Promise<boolean> 
 
 /** Whether pvestatd stopped reporting when the request was sent. That shows sooner than an overdue report. */
 export function hasStalledWith({ state, sentAt }: HeldRequest, { reportedAt, at = 0 }: NodeSigns): boolean {
-  return (
-    state === 'failed' && reportedAt !== undefined && at - sentAt > 2 * LAST_REPORT_MS && reportedAt - sentAt < LAST_REPORT_MS
-  );
+  if (state !== 'failed' || reportedAt === undefined) return false;
+  const hadTimeToReport = at - sentAt > 2 * LAST_REPORT_MS;
+  return hadTimeToReport && reportedAt - sentAt < LAST_REPORT_MS;
 }
 
 /** The storages that would hang with the request, and were active when it was sent. */

@@ -109,9 +109,10 @@ export function createRights(get: Get, identity: string): Rights {
     const propagates = (await at(under)).get(privilege);
     if (propagates === undefined && (await readPermissions()).size === 0)
       return hiddenGaps([{ what, privilege, path: under, isTotal: true }]);
-    // If the privilege is held here but doesn't propagate (0), objects below can only inherit it from the root.
-    if (propagates !== true && (propagates === undefined || (await readPermissions()).get('/')?.get(privilege) !== true))
-      return hiddenGaps([{ what, privilege, path: under }]);
+    // Undefined means that the privilege isn't held. If it is held but doesn't propagate, objects can only inherit it from the root.
+    if (propagates === undefined) return hiddenGaps([{ what, privilege, path: under }]);
+    const reachesObjects = propagates || (await readPermissions()).get('/')?.get(privilege) === true;
+    if (!reachesObjects) return hiddenGaps([{ what, privilege, path: under }]);
     return checkRevocations(question, propagates, lists);
   }
 
