@@ -1,13 +1,15 @@
-/** What a report had no time for. The next one begins with it, so that even in the largest cluster everything gets its turn. */
+/** Tracks what a scheduled report had no time to read. The next report reads that first, so nothing is skipped every time. */
 
 export const BACKLOG_KINDS = ['disks', 'backups', 'groups', 'guests', 'agents'] as const;
 export type BacklogKind = (typeof BACKLOG_KINDS)[number];
 
-/** The names of each kind, those that have waited longest first. */
+/** The names of the unread objects of each kind, those that have waited longest first. */
 export type Unreached = Partial<Record<BacklogKind, readonly string[]>>;
 
 export interface Backlog {
+  /** What the previous report left unread. */
   readonly earlier: Unreached;
+  /** What this report has left unread so far. */
   readonly today: Unreached;
 }
 

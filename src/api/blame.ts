@@ -1,3 +1,8 @@
+/**
+ * Works out who caused a request to fail. Requests go to an entry node (one at a configured URL), whose proxy relays those
+ * for other nodes. That proxy reports its own failures with the HTTP statuses from 595 upwards.
+ */
+
 import type { RawResponse } from './http-client.ts';
 import { TransportError } from './transport-error.ts';
 

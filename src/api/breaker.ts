@@ -77,6 +77,7 @@ function needsProbe(route: Route, { label }: Dependency): boolean {
   return String(label) === String(route.part) && route.isVital !== true;
 }
 
+/** The mark on an unresponsive dependency. Times are in epoch milliseconds. */
 interface Silence {
   since: number;
   until: number;

@@ -1,4 +1,7 @@
-/** Within a call, or one pass of a report, nothing is asked twice. What outlives a call is in `response-cache.ts` and `caller-cache.ts`. */
+/**
+ * Caches results and responses for the length of one tool call, so that several readers can ask for the same data at the
+ * cost of one request. The caches that outlive a call are in `response-cache.ts` and `caller-cache.ts`.
+ */
 
 import { LRUCache } from 'lru-cache';
 import { derivedBy } from '../util/collections/derive.ts';
@@ -9,14 +12,14 @@ import { lacksResponse, toApiError } from './errors.ts';
 import type { ApiResponse } from './response.ts';
 import type { Session } from './session.ts';
 
-/** A call that reads thousands of guests keeps only the responses that it used last. Large ones mustn't push out the many small ones. */
+/** Large responses have a cache of their own, so that they don't evict the many small ones. */
 const MAX_CACHE_CHARS = { small: 3 * 1024 * 1024, large: 6 * 1024 * 1024 };
 const LARGE_RESPONSE_CHARS = 32 * 1024;
 
 /**
- * Makes a function run once per call, so that all parts of an answer rest on the same result.
+ * Memoises a function for the length of a call, so that all parts of an answer use the same result.
  *
- * @param keyOf tells the function's arguments apart, if it has any
+ * @param keyOf returns the cache key for the function's further arguments, if it has any
  */
 export function oncePerCall<C extends Pick<Call<Endpoints>, 'memoised'>, T, A extends readonly unknown[] = []>(
   read: (call: C, ...args: A) => T,
@@ -32,13 +35,15 @@ export function oncePerCall<C extends Pick<Call<Endpoints>, 'memoised'>, T, A ex
   };
 }
 
+/** Shared by the tool calls that make up one attempt of a report. Any other call has its own. */
 interface SharedCache {
   readonly small: LRUCache<string, ApiResponse>;
   readonly large: LRUCache<string, ApiResponse>;
-  /** The errors that the server itself answered with, and when. */
+  /** The server's error responses, with their times in epoch milliseconds. */
   readonly errors: Map<string, { readonly error: unknown; readonly at: number }>;
 }
 
+/** Returns the same cache whenever it is given the same owner object and session. */
 const sharedCacheFor = derivedBy<object, Session, SharedCache>(() => ({
   small: new LRUCache({ maxSize: MAX_CACHE_CHARS.small }),
   large: new LRUCache({ maxSize: MAX_CACHE_CHARS.large }),
@@ -56,10 +61,10 @@ const cachesFor = oncePerCall(({ backlog, session }: CacheUser) => {
 });
 
 /**
- * Returns a `get` that reuses the call's responses, and never repeats a request that has failed: one that hung would block another
- * worker. Requests that are still in flight are shared by the session.
+ * Returns a `get` that reuses the call's responses. It never repeats a request that has failed, because one that hung would
+ * block another of the node's API workers. Requests that are still in flight are shared by the session.
  *
- * @param isLive whether a response says what is running now. A longer call, such as a report's, reads that again.
+ * @param isLive whether an endpoint shows what is running now. A long call, such as a report, reads those again.
  */
 export function sharingResponses<E extends Endpoints>(
   call: Call<E>,
@@ -105,13 +110,13 @@ export function sharingResponses<E extends Endpoints>(
   };
 }
 
-/** For a call that starts over, because the cluster has changed. */
+/** Empties the call's caches, so that it can start again after the cluster has changed. */
 export function forgetReads(call: CacheUser): void {
   const { small, large, errors } = cachesFor(call);
   for (const store of [small, large, errors, call.memoised]) store.clear();
 }
 
-/** Readers give the same parameters in any order. */
+/** Returns a cache key that doesn't depend on the order of the parameters. */
 function requestKey(path: string, params: Params, query: Query): string {
   const names = [...Object.keys(params), ...Object.keys(query)];
   return JSON.stringify([path, params, query], names.sort());

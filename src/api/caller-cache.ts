@@ -1,6 +1,6 @@
 /**
- * The way to keep an answer from one call to the next. Callers can share a token and still have different rights, so a cache
- * that is keyed by the session alone would show one caller what was read for another.
+ * Caches a value from one tool call to the next. Callers can share a token and still have different permissions, so a cache
+ * keyed by the session alone would show one caller what was read for another.
  */
 import type { CallContext } from './call.ts';
 import type { Session } from './session.ts';

@@ -1,3 +1,12 @@
+/**
+ * Sends requests to one cluster or server without overloading it. A request passes these stages:
+ *
+ * 1. If it can block one of a node's few API workers, it waits for a slot (workers/limiter.ts).
+ * 2. It queues under the concurrency limits (limits.ts).
+ * 3. The circuit breaker refuses it if its target has just timed out (breaker.ts).
+ * 4. It goes to an entry node, which is a node at one of the configured URLs (entry-nodes.ts).
+ */
+
 import { headerSecrets } from '../config/secrets.ts';
 import type { ConnectionSettings } from '../config/settings.ts';
 import { type KnownSecrets, knownSecrets } from '../redact/fields/known-secrets.ts';
@@ -24,14 +33,15 @@ import { createNodeLedger, type NodeLedger } from './workers/node-ledger.ts';
  * little.
  */
 const SLOW_FAILURE_MS = 1_500;
-/** How many times as long an unhurried connection waits. By default that is 30 s, after which a node's own proxy gives up. */
+/** Multiplies the timeouts in a scheduled report. By default that gives 30 s, after which a node's own proxy gives up. */
 const REPORT_TIMEOUT_FACTOR = 3;
-/** A queue outlasts the timeout of the request ahead by this factor, so that a disk that spins up costs only its own data. */
+/** A queued request waits this many timeouts for the one ahead, so that a disk that spins up doesn't fail both. */
 const QUEUE_TIMEOUT_FACTOR = 1.4;
 
 interface SessionRequest extends Omit<ApiRequest, 'route'>, SlotOptions {
   readonly params: Params;
   readonly query: Query;
+  /** The gate's permission to send a request that can block: see session.ts. */
   readonly clearance: Clearance | undefined;
   /** The name of the caller, if they supplied their own token and the API hasn't accepted it yet. */
   readonly unverifiedCaller: string | undefined;
@@ -60,13 +70,15 @@ export interface Connection {
   /** The configured URLs and pinned certificates, by which others that refer to the same server can be recognised. */
   readonly address: { readonly urls: readonly string[]; readonly fingerprints: readonly string[] };
   readonly stateFolder: ConnectionSettings['stateFolder'];
+  /** Records the requests that may be blocking a node's API workers. */
   readonly ledger: NodeLedger;
+  /** True in a scheduled report, which waits longer than a chat. */
   readonly isForReport: boolean;
   /** What must not appear in a response, besides the token that it was read with. */
   readonly secrets: KnownSecrets;
   readonly clock: Clock;
   send(request: SessionRequest): Promise<HostResponse>;
-  /** Gives `work` some time to end before `close` cancels its requests. Only the latest counts. */
+  /** Makes `close` wait a while for `work` before it cancels all requests. Replaces any earlier `work`. */
   closeAfter(work: Promise<unknown>): void;
   close(): Promise<void>;
 }
@@ -90,7 +102,7 @@ export function createConnection(
   const blockingRequests = createBlockingRequests(entryNodes, ledger, clock);
   const slowFailureMs = Math.min(timeoutMs * 0.5, SLOW_FAILURE_MS);
   const presumedHangMs = Math.min(timeoutMs * 0.8, LIMIT_MS.fairWait);
-  /** When any request last got a response, by the stopwatch. */
+  /** When any request last got a response, as `clock.elapsed()`. */
   let lastResponseAt = Number.NEGATIVE_INFINITY;
   let workBeforeClose: Promise<unknown> = Promise.resolve();
 
@@ -133,7 +145,8 @@ export function createConnection(
       const probed = breaker.check(route);
       const response = sendAndTrackFailures({ ...request, route }, ask);
       if (probed === undefined) return response;
-      // Let the trial request finish in the background, so that even a slow response resets the circuit breaker.
+      // This request probes whether its target has recovered. Wait only briefly, and let it finish in the background, so
+      // that even a slow response resets the circuit breaker.
       const quickResponse = await waitAtMost(clock, LIMIT_MS.recovery, response);
       if (quickResponse !== undefined) return quickResponse;
       limits.linger(queueKeyOf(route), response);
@@ -141,10 +154,7 @@ export function createConnection(
     });
   }
 
-  /**
-   * Sends the request and trips the circuit breaker for any node or component that doesn't respond. Fast failures don't trip it,
-   * because repeating them costs little time. Nor does a refused token, because the other tokens still work.
-   */
+  /** Sends the request, and updates the circuit breaker and the concurrency limits with its outcome. */
   async function sendAndTrackFailures(request: SessionRequest & ApiRequest, ask: EntryNodes['ask']): Promise<HostResponse> {
     const { route } = request;
     // The API delays each refusal, so a timeout proves nothing unless the token is known to be good.
@@ -187,7 +197,10 @@ export function createConnection(
     breaker.trip(request.route, culprit, kind === 'node-unreachable' ? { kind, broken } : undefined);
   }
 
-  /** Returns an error where the status alone would be misread, and otherwise the response. */
+  /**
+   * Returns the response, or an error if there is none or its status would mislead. For example, a 401 from one node alone
+   * means that the node is cut off from its cluster, and not that the token is wrong.
+   */
   function interpretResponse(
     response: HostResponse | TransportError | ApiError,
     failedNode: ReturnType<typeof nodeIn>,

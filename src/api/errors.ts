@@ -24,6 +24,7 @@ export type ErrorKind =
   | 'internal';
 
 export interface ApiErrorDetail {
+  /** Names the data that was requested, such as `backup jobs`. */
   readonly about?: string | undefined;
   /** What to do next, in one sentence. */
   readonly hint?: Words | undefined;
@@ -52,7 +53,7 @@ export interface ApiErrorDetail {
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly kind: ErrorKind;
-  /** `message`, with its parts. */
+  /** `message`, with its names and numbers marked, so that similar messages can be merged. */
   readonly words: Words;
   readonly hint: Words | undefined;
   readonly needs: Requirement | undefined;
@@ -62,7 +63,7 @@ export class ApiError extends Error {
   readonly broken: Outage | undefined;
   readonly isUnsent: boolean;
   readonly isNodeBlocked: boolean;
-  /** Names the data that was requested. The call sets it, because most of those that throw don't know the request. */
+  /** Names the data that was requested. `Call.get` sets it, because the code that throws seldom knows the request. */
   about: string | undefined;
 
   constructor(kind: ErrorKind, words: Words, detail: ApiErrorDetail = {}) {
@@ -127,7 +128,7 @@ const ABSENT_OR_DENIED: ReadonlySet<unknown> = new Set<ErrorKind>([
   'unsupported-by-this-release',
 ]);
 
-/** Whether something that should work didn't. That a thing isn't there, or isn't this token's to see, is not a failure. */
+/** Whether an error kind means that something is broken, as opposed to absent or hidden from this token. */
 export function isFailure(kind: unknown): boolean {
   return kind !== undefined && !ABSENT_OR_DENIED.has(kind);
 }

@@ -3,22 +3,22 @@ import type { Requirement } from './requirement.ts';
 interface Gap {
   /** Set if a missing privilege is the reason. */
   readonly needs?: Requirement | undefined;
-  /** True if this program leaves the data out on an ordinary day too. */
+  /** True if one of this program's own limits leaves the data out. */
   readonly isLimit?: boolean | undefined;
   /** True if it is a gap in the very thing that was asked for. */
   readonly isAsked?: boolean | undefined;
 }
 
 /**
- * Whether a healthy cluster has this gap too, with the recommended token. Any other gap is news. The two are kept apart, because
- * a caveat that is always there hides the one that matters.
+ * Whether this data would also be missing on a healthy cluster, with the recommended token. Answers keep expected gaps apart
+ * from unexpected ones, because a caveat that is always there hides the one that matters.
  */
 export function isExpectedGap({ needs, isLimit = false, isAsked = false }: Gap): boolean {
   if (isAsked) return false;
   return needs === undefined ? isLimit : !isMetByRecommendedToken(needs);
 }
 
-/** On both products, `setup` grants all the privileges that audit. It leaves the journal's to its user. */
+/** The token that the `setup` command recommends has every `*.Audit` privilege. Access to the journal is the user's choice. */
 function isMetByRecommendedToken({ privilege, or = [], and = [] }: Requirement): boolean {
   const isAudit = (name: string): boolean => name.endsWith('.Audit');
   return [privilege, ...or].some(isAudit) && and.every(isAudit);

@@ -60,7 +60,7 @@ export function lateGaps(why: string): Gaps {
   return { ...unreadGaps(true, why), isLate: true };
 }
 
-/** The narrowest place first. */
+/** The fields of `Where` with their nouns, the most specific first. */
 const PLACE_NOUNS = [
   ['vmid', 'guest'],
   ['storage', 'storage'],
@@ -68,6 +68,7 @@ const PLACE_NOUNS = [
   ['node', 'node'],
 ] as const;
 
+/** Says what wasn't read in time, e.g. `time ran out while reading 3 of 40 guests`. */
 function lateText(late: readonly Where[], all: readonly Where[]): string {
   const [key, noun] = PLACE_NOUNS.find(([key]) => all.every((place) => place[key] !== undefined)) ?? [];
   if (key === undefined) return `time ran out for ${late.length} of ${all.length} requests`;

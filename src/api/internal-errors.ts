@@ -5,7 +5,7 @@ const MAX_REPORTS = 100;
 const reported = new Set<string>();
 let configuredSecrets: Scrubber | undefined;
 
-/** Names the configured secrets. A bug can strike anywhere, so they can't be passed to each place that reports one. */
+/** Registers the secrets to redact from logged errors. They are global, because a bug can be reported from anywhere. */
 export function hideInReports(secrets: Scrubber): void {
   configuredSecrets = secrets;
 }

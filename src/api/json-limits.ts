@@ -5,7 +5,10 @@ import { ApiError } from './errors.ts';
  * limits keep a response within a 256 MiB heap. Real responses reach the size limit first.
  */
 export const JSON_LIMITS = { depth: 100, containers: 400_000, values: 1_200_000, names: 50_000 } as const;
-/** Collecting the field names takes time, and a shorter text can't hold enough of them to matter. */
+/**
+ * Field names are counted only in texts longer than this. Counting takes time, and a shorter text can't hold enough to
+ * matter.
+ */
 const NAMES_FROM_CHARS = 4 * 1024 * 1024;
 
 const [QUOTE, BACKSLASH, COMMA, COLON, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('"\\,:[]{}');
@@ -39,7 +42,10 @@ export function checkJsonLimits(text: string): void {
   if (commas >= JSON_LIMITS.values) throw tooLarge(`has more than ${JSON_LIMITS.values} values`);
 }
 
-/** A container takes two characters. Of any two levels, one begins with a list or with a field's object. */
+/**
+ * A quick test that spares most responses the full scan. Each list or object takes at least two characters, which bounds
+ * their number. At least every second level of nesting opens with `[` or `: {`, so counting those bounds the depth.
+ */
 function isShortAndFlat(text: string): boolean {
   if (text.length > 2 * JSON_LIMITS.containers) return false;
   return text.split(/\[|:\s*\{/, JSON_LIMITS.depth / 2).length < JSON_LIMITS.depth / 2;

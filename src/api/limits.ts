@@ -2,7 +2,8 @@ import { LRUCache } from 'lru-cache';
 import pLimit, { type LimitFunction } from 'p-limit';
 
 /**
- * A node's API has only a few single-threaded workers, so more concurrent requests would just queue up and slow down other users.
+ * Maximum concurrent requests to one node. A node's API has only a few single-threaded workers, so more concurrent requests
+ * would just queue up and slow down other users.
  */
 const MAX_PER_NODE = 3;
 const MAX_PER_CLUSTER = 8;
@@ -34,7 +35,9 @@ export interface Limits {
 
 interface NodeQueue {
   readonly limit: LimitFunction;
+  /** How many requests can run at once. */
   allowed: number;
+  /** How many requests still run in the background: see `Limits.linger`. */
   lingering: number;
 }
 
@@ -51,6 +54,7 @@ export function createLimits(): Limits {
     return queue;
   }
 
+  /** Updates a node's concurrency. `allowed` replaces the old value, and `lingering` is added to it. */
   function adjust(node: string | undefined, change: { readonly allowed?: number; readonly lingering?: number }): void {
     const queue = queueOf(node);
     queue.allowed = change.allowed ?? queue.allowed;

@@ -4,16 +4,17 @@ import type { Words } from '../util/words/phrase.ts';
 export interface Outage {
   /** The node that can't be queried because of the outage. */
   readonly node?: string | undefined;
-  /** The nodes that it reports as offline. */
+  /** The offline nodes, if the outage is that they are offline. */
   readonly offline?: readonly string[];
   /** Describes the outage in a form that can be embedded in a sentence, such as `pve2 is not responding`. */
   readonly what: string;
-  /** True if the data is only somewhat old. That qualifies a verdict, but isn't one. */
+  /** True if the data is only somewhat old. The answer mentions that, but doesn't treat it as its verdict. */
   readonly isLag?: boolean | undefined;
   /** The suggested next step. */
   readonly next: Words;
 }
 
+/** Returns the nodes that can't be queried because of these outages. */
 export function nodesLostTo(outages: readonly Outage[]): ReadonlySet<string | undefined> {
   return new Set(outages.flatMap(({ node, offline = [] }) => node ?? offline));
 }

@@ -10,7 +10,8 @@ import type { ApiResponse } from './response.ts';
 /**
  * Parses a successful response and redacts it, before any other code sees it.
  *
- * @param scrubber scrubber for the secret that authenticated the request
+ * @param scrubber removes the secret that authenticated the request
+ * @param at when the response arrived, in epoch milliseconds
  */
 export function parseResponse(product: Product, path: string, raw: RawResponse, scrubber: Scrubber, at: number): ApiResponse {
   const body = product.redaction(path).journal ? parseJournal(product, raw.body) : parseBody(product, raw.body);
@@ -30,7 +31,10 @@ export function parseResponse(product: Product, path: string, raw: RawResponse, 
 
 const JOURNAL_START = '{"data":[';
 
-/** The status is sent before the journal's reader has run. If that finds no entry, it ends after the opening bracket. */
+/**
+ * Parses a journal, which can be incomplete despite its status 200: the server sends the status before it runs the program
+ * that reads the journal. If that program finds no entry, the body ends after the opening bracket.
+ */
 function parseJournal(product: Product, body: string): ResponseBody {
   if (body === JOURNAL_START) return { data: [] };
   try {

@@ -1,3 +1,8 @@
+/**
+ * The interface that Proxmox VE and Proxmox Backup Server each implement, so that the code in `src/api/` can serve both.
+ * Slots, the limiter and lost requests are explained in workers/limiter.ts.
+ */
+
 import type { RedactionRules } from '../redact/fields/endpoint-rules.ts';
 import type { Words } from '../util/words/phrase.ts';
 import type { Endpoints, Params, Query, SegmentRules } from './allow-list.ts';
@@ -56,7 +61,7 @@ export interface Route {
   readonly part: Words;
   /** True if nearly every tool needs this part. */
   readonly isVital?: boolean;
-  /** How many times the configured timeout it can take; 1 by default. */
+  /** Multiplies the configured timeout for this request; 1 by default. */
   readonly timeouts?: number;
   /** True if a second copy could do harm. Once it may have arrived, it is not repeated, at this URL or another. */
   readonly isSentOnce?: boolean;
@@ -64,6 +69,7 @@ export interface Route {
   readonly blocking?: Blocking | undefined;
 }
 
+/** Describes a request that can block one of a node's API workers, for example on a dead disk. */
 export interface Blocking {
   /** What it can block on, as in a sentence: `LVM`. Other callers see this, so it names no object. */
   readonly what: string;
@@ -96,7 +102,7 @@ export interface Gate {
    * @param afterOthers waits for the token's other reads, for up to half of the caller's time
    */
   check(request: GateRequest, read: GateReader, afterOthers: () => Promise<unknown>): Promise<Clearance | undefined>;
-  /** Is shown every successful response. */
+  /** Called with every successful response, so that the gate can track the product's state. */
   observe(path: string, body: string): void;
 }
 
@@ -111,24 +117,26 @@ export type GateReader = (request: GateRequest, maxAgeMs?: number, clearance?: C
 
 export interface GateContext {
   readonly ledger: NodeLedger;
-  /** Reads on no call's behalf. */
+  /** Reads in the background, independently of any tool call. */
   readonly readAlone: GateReader;
   now(): number;
 }
 
-/** What the gate tells the limiter about a request. */
+/** The gate's permission to send a request that can block, which the limiter then acts on. */
 export interface Clearance {
   /** The node that runs it. */
   readonly node: string;
   /** The names of the lost requests that the gate has taken into account. */
   readonly despite: readonly string[];
-  /** True if it repeats one of them. */
+  /** True if the request repeats one of those lost requests. */
   readonly isRetry?: boolean;
-  /** Is recorded with the request. */
+  /** Extra fields to store with the request in the `NodeLedger`. */
   readonly detail?: Raw;
+  /** Called if this request is lost too. */
   afterLoss?(): Promise<unknown>;
 }
 
+/** Returns the name of an endpoint's data for use in messages, such as `backup jobs`. */
 export function dataAt({ dataNames }: Pick<Product, 'dataNames'>, path: string): string | undefined {
   return dataNames?.find(([pattern]) => pattern.test(path))?.[1];
 }

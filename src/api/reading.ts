@@ -1,3 +1,8 @@
+/**
+ * A failed read seldom fails a tool call. Readers return a `Reading`: the data that they got, plus its gaps, which say what
+ * is missing and why. This file defines both, and has the helpers that create and merge them.
+ */
+
 import { unique } from '../util/collections/unique.ts';
 import { capitalise } from '../util/words/capitalise.ts';
 import { phrase, type Words } from '../util/words/phrase.ts';
@@ -61,7 +66,7 @@ export interface Hidden extends Requirement {
  */
 type Completeness = 'complete' | 'partial' | 'unknown';
 
-/** Something that is left out on an ordinary day too. */
+/** Data that is left out even if the cluster is healthy, such as tasks beyond a size limit. */
 export interface ExpectedGap {
   /** Names the data, to follow "Not checked:". */
   readonly what?: string | undefined;
@@ -80,6 +85,7 @@ export interface Gaps {
   readonly why?: readonly string[] | undefined;
   /** The places that `why` is about. Set only if that is known for every clause. */
   readonly whyAt?: readonly Where[] | undefined;
+  /** The expected gaps. An answer lists them in its last line, apart from the failures. */
   readonly limits?: readonly ExpectedGap[] | undefined;
   /** True if one reason in `why` is that the call's time ran out. */
   readonly isLate?: true | undefined;
@@ -105,13 +111,18 @@ export function withGaps<T>(data: T, ...gaps: readonly Gaps[]): Reading<T> {
   return { data, ...mergeGaps(...gaps) };
 }
 
-/** A result that has its gaps in a field, as that of a fan-out does, is its own data. */
+/** What `gather` accepts: a `Reading`, bare `Gaps`, or a result with a `gaps` field, such as that of `fanOut`. */
 type ReadResult = Gaps | { readonly gaps: Gaps };
 type Reads = Readonly<Record<string, ReadResult | Promise<ReadResult>>>;
+/** What `gather` returns for each: the reading's data, undefined, or the whole result. */
 type DataOf<R> = R extends Reading<infer T> ? T : R extends Gaps ? undefined : R;
 type Gathered<R extends Reads> = { readonly [K in keyof R]: DataOf<Awaited<R[K]>> };
 
-/** Awaits named reads. Returns their data under the same names, with the gaps of all, so that none can be forgotten. */
+/**
+ * Awaits named reads. Returns their data under the same names, with the gaps of all, so that none can be forgotten.
+ *
+ * @example const { data, ...gaps } = await gather({ jobs: readJobs(call), pools: readPools(call) });
+ */
 export async function gather<R extends Reads>(reads: R): Promise<Reading<Gathered<R>>> {
   const parts: readonly ReadResult[] = await Promise.all(Object.values(reads));
   const readings: readonly (Gaps & { readonly data?: unknown })[] = parts.map((part) =>
@@ -157,18 +168,19 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
   };
 }
 
+/** Merges the `whyAt` fields, unless a reason comes without its place. */
 function placesOfWhy(gaps: readonly Gaps[]): Pick<Gaps, 'whyAt'> {
   const explained = gaps.filter(({ why = [] }) => why.length > 0);
   const isKnown = explained.length > 0 && explained.every(({ whyAt }) => whyAt !== undefined);
   return isKnown ? { whyAt: explained.flatMap(({ whyAt = [] }) => whyAt) } : {};
 }
 
-/** Whether a clause of `why` only reports a limit. */
+/** Whether a clause of `why` describes an expected gap. */
 export function isLimit({ limits = [] }: Gaps, clause: string): boolean {
   return limits.some(({ why }) => why === clause);
 }
 
-/** Says in each clause and limit which cluster or server it is about. */
+/** Prefixes each reason with the name of the cluster or server that it is about. */
 export function clausesAbout(place: string, { why, limits }: Gaps): Pick<Gaps, 'why' | 'limits'> {
   return {
     why: why?.map((clause) => `${place}: ${clause}`),
@@ -179,7 +191,7 @@ export function clausesAbout(place: string, { why, limits }: Gaps): Pick<Gaps, '
 export function problemFrom(thrown: unknown, where: Where): ReadProblem {
   const error: ApiError = toApiError(thrown, placeText(where));
   const { kind, words, reason, needs, hides, broken, about } = error;
-  // The call has other data from the cluster, so a request that took too long doesn't show that its node is out of reach.
+  // A timeout of one request doesn't show that its node is unreachable, since the cluster has answered others.
   const isLate = where.node !== undefined && error.cause instanceof TransportError && error.cause.phase === 'timeout';
   return {
     where,
@@ -237,7 +249,7 @@ export async function attemptReading<T>(read: () => Promise<Reading<T>>, where: 
   return outcome.data === undefined ? { ...outcome, data: undefined } : outcome.data;
 }
 
-/** Like {@link attemptReading}, and a read that outlasts the call is a problem too, which names `what`. */
+/** Like {@link attemptReading}, but stops waiting at the call's deadline, and then reports that `what` was not read in time. */
 export async function attemptPart<T>(
   call: CallContext,
   what: string,
@@ -268,7 +280,7 @@ export function truncationGaps(isTruncated: boolean, why: string, what: string):
   return isTruncated ? { ...unreadGaps(true, why), limits: [{ what, why }] } : NO_GAPS;
 }
 
-/** Like {@link truncationGaps}, if the text needs the reason too, for its figures or its advice. */
+/** Like {@link truncationGaps}, but the "Not checked:" line also shows `why`. Use it if the reason holds figures or advice. */
 export function capGaps(isTruncated: boolean, what: string, why: string): Gaps {
   return truncationGaps(isTruncated, why, `${what} (${why})`);
 }

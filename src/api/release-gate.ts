@@ -15,6 +15,7 @@ export interface ReleaseGate {
   current(read: Read): Promise<Release | undefined>;
   /** Rejects if the release is older than one of the requirements. */
   check(requirements: readonly ReleaseRequirement[], read: Read): Promise<void>;
+  /** Called with every successful response, including those of `read`. Takes the release from the version endpoint's. */
   observe(path: string, response: ApiResponse): void;
 }
 

@@ -11,6 +11,7 @@ export interface WaitLimit {
 interface InFlight<T> {
   readonly result: Promise<T>;
   readonly abort: AbortController;
+  /** The number of callers that are waiting for the result. */
   waiting: number;
 }
 

@@ -1,4 +1,9 @@
-/** Sends the requests that can block a worker. The node goes on with them when their caller stops waiting, so we go on listening. */
+/**
+ * Sends the requests that can block one of a node's API workers (see limiter.ts). The node keeps working on such a request
+ * when our caller stops waiting, so we keep listening in the background, to learn when its slot is free again.
+ *
+ * Ending a slot as `answered` frees it. After `left` or `failed`, the request counts as lost and keeps the slot.
+ */
 
 import { type Clock, waitAtMost } from '../../util/time/clock.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
@@ -22,6 +27,7 @@ export interface BlockingRequests {
   /**
    * Runs `work` once the node has a slot for it.
    *
+   * @param waitMs how long the caller waits for the response
    * @param work can send one request with `ask`
    */
   withSlot<T>(claim: Claim, waitMs: number, work: (ask: EntryNodes['ask']) => Promise<T>): Promise<T>;
@@ -69,6 +75,7 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
     }
   }
 
+  /** Sends the request so that its caller can't cancel it, and records the outcome in its slot. */
   async function listen(request: ApiRequest, { blocking, clearance, key }: Claim, slot: OwnRequest): Promise<Result> {
     const started = clock.elapsed();
     const pendingResult = entryNodes.ask({ ...request, signal: new AbortController().signal, listenMs: LIMIT_MS.listen });
@@ -111,7 +118,10 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
   };
 }
 
-/** Only a proxy can show that a request hangs. Silence or a broken connection can be this machine's fault. */
+/**
+ * Decides whether the worker is free (`answered`), hangs (`failed`) or is in an unknown state (`left`). Only a proxy's error
+ * shows a hang, because silence or a broken connection can be this machine's fault.
+ */
 function outcomeOf(received: Result['received'], waitedMs: number): Outcome {
   if (received === undefined || isUnsent(received)) return 'answered';
   if (isDropped(received)) return 'left';

@@ -1,10 +1,12 @@
 /**
- * A node's API has three workers and cancels nothing, and without a free worker nobody can log in. So every request that can block
- * needs one of the node's two slots.
+ * Limits the requests that can block a node's API. The API has three workers and cancels nothing, and without a free worker
+ * nobody can log in. So every such request needs one of the node's two slots. A request is bounded if the node itself times
+ * it out, and unbounded if it can hang for ever.
  *
  * - Only one unbounded request is pending at a time, so that one accident can't cost both slots.
  * - An unbounded request that gets no answer is lost. It keeps its slot until there is evidence that it has ended.
- * - The other slot then goes only to bounded requests, and to those that the product's gate has cleared in view of that loss.
+ * - The other slot then goes only to bounded requests, and to those that the product's gate has cleared in view of that
+ *   loss.
  * - With both slots lost, only bounded requests go, one at a time, and only if the gate has cleared them.
  */
 import { setImmediate } from 'node:timers/promises';
@@ -19,19 +21,20 @@ import type { OwnRequest, RecordedRequest } from './request-files.ts';
 export const SLOTS = 2;
 /** How often a queue looks for slots that other processes have freed, in milliseconds. */
 const POLL_MS = 40;
-/** Once the requests of a rank have taken this many milliseconds, the other ranks get their turn. */
+/** Once the requests of one `Blocking.rank` have taken this long, those of the other ranks go first. */
 const TIME_SLICE_MS = 4_000;
 
 /** What a caller can ask for if its request can block. */
 export interface SlotOptions {
   /** Whether the answer can do without the request, which then gets less time. */
   readonly failsFast?: boolean | undefined;
-  /** Is asked while the request is queued. True has it refused, so that the caller can ask another node. */
+  /** Polled while the request is queued. If it returns true, the request is refused, so that the caller can ask another node. */
   readonly leavesQueue?: (() => boolean) | undefined;
   /** Collects the caller's requests that use a node's second slot. */
   readonly inSecondSlot?: Set<Promise<unknown>> | undefined;
 }
 
+/** A request's application for a slot. */
 export interface Claim extends SlotOptions {
   readonly blocking: Blocking;
   readonly clearance: Clearance;
@@ -68,13 +71,14 @@ export function createLimiter(ledger: NodeLedger, clock: Clock): Limiter {
   const queues = new Map<string, Queue>();
   const firstSeen = new WeakMap<RecordedRequest, number>();
 
-  /** The stopwatch goes on even if the date is set back. */
+  /** Returns a request's age in milliseconds. The monotonic clock keeps it growing even if the date is set back. */
   function ageOf(request: RecordedRequest): number {
     const seenAt = firstSeen.get(request) ?? clock.elapsed();
     firstSeen.set(request, seenAt);
     return Math.max(clock.now() - request.sentAt, clock.elapsed() - seenAt);
   }
 
+  /** Admits, refuses or requeues each request that waits for this node, and polls while any remain. */
   function advance(node: string): void {
     const queue = queues.get(node);
     if (queue === undefined) return;
@@ -85,7 +89,8 @@ export function createLimiter(ledger: NodeLedger, clock: Clock): Limiter {
       if (verdict === 'go') {
         const { blocking, clearance, key } = waiter;
         const slot = ledger.add(node, { ...clearance.detail, key, what: blocking.what, isBounded: blocking.isBounded });
-        // Each process writes before it looks again, so of two that come at once, at least one sees the other.
+        // Another process may have taken the slot at the same moment. Each records its request before it checks again, so at
+        // least one of them sees the other, and gives the slot back.
         held = ledger.list(node);
         const others = held.filter(({ name }) => name !== slot.name);
         verdict = decideAdmission(waiter, others, ageOf);
@@ -96,10 +101,11 @@ export function createLimiter(ledger: NodeLedger, clock: Clock): Limiter {
       if (verdict instanceof ApiError) waiter.refuse(verdict);
     }
     if (queue.waiters.length === 0) queues.delete(node);
-    // Two processes that have met mustn't meet again.
+    // The random delay keeps two processes from colliding again.
     else queue.cancelPoll = clock.after(POLL_MS * (0.5 + Math.random()), () => advance(node));
   }
 
+  /** Wraps a slot, so that ending it charges the time to its rank and advances the queue. */
   function advanceWhenEnded({ blocking: { rank }, clearance }: Claim, { spent }: Queue, slot: OwnRequest): OwnRequest {
     const started = clock.elapsed();
     return {
@@ -120,12 +126,13 @@ export function createLimiter(ledger: NodeLedger, clock: Clock): Limiter {
       queues.set(node, queue);
       const hasSimilarWaiter = queue.waiters.some(({ blocking }) => blocking.isBounded === claim.blocking.isBounded);
       queue.waiters.push({ ...claim, admit, refuse });
-      // Requests that come together are ranked together.
+      // Deferred, so that requests which arrive together are sorted together. Behind a similar waiter, the next poll will
+      // do.
       if (!hasSimilarWaiter) queueMicrotask(() => advance(node));
     });
 }
 
-/** Bounded requests come last, because they have the second slot to themselves. */
+/** Sorts by the time slices used, then by rank. Bounded requests come last, because they have the second slot to themselves. */
 function sortByPriority(waiters: readonly Waiter[], { spent }: Queue): readonly Waiter[] {
   const slicesUsed = ({ rank }: Blocking): number => Math.floor((spent.get(rank) ?? 0) / TIME_SLICE_MS);
   return waiters.toSorted(
@@ -134,6 +141,7 @@ function sortByPriority(waiters: readonly Waiter[], { spent }: Queue): readonly 
   );
 }
 
+/** Applies the rules at the top of this file. `held` lists the requests that hold the node's slots. */
 function decideAdmission(
   claim: Claim,
   held: readonly RecordedRequest[],

@@ -1,4 +1,7 @@
-/** The requests that may hold a node's workers, from all tokens and all of this user's processes. */
+/**
+ * Lists, by node, the requests that may be holding an API worker: see limiter.ts. The records are files in the state folder,
+ * so they cover all tokens and all of this user's processes.
+ */
 import type { ConnectionSettings } from '../../config/settings.ts';
 import type { Clock } from '../../util/time/clock.ts';
 import { numberOf, type Raw, textOf } from '../lenient.ts';
@@ -18,20 +21,21 @@ const REOPEN_MS = 1_000;
 export interface NodeLedger extends Pick<RequestFiles, 'amend' | 'remove' | 'fileOf'> {
   /** Pending and lost requests, the oldest first. */
   list(node: string): readonly RecordedRequest[];
-  /** The names of the nodes that may have such a request, from one reading of the folder. */
+  /** Returns the names of the nodes with a matching request. These can include nodes of other clusters. */
   nodesWith(isWanted: (request: RecordedRequest) => boolean): readonly string[];
   add(node: string, detail: Raw): OwnRequest;
-  /** A node's name and boot time identify it for a process that reaches its cluster through another URL. */
+  /** Records a node's boot time. With its name, that identifies the node in requests that were sent through another URL. */
   noteBoot(node: string, bootedAt: number): void;
-  /** Whether requests to a node of that name are recorded that can't be placed without its boot time. */
+  /** Whether `noteBoot` is needed to tell if a recorded request went to this node or to a namesake in another cluster. */
   needsBoot(node: string): boolean;
 }
 
-/** Whether nobody is listening for its answer, although the node may still be working on it. */
+/** Whether nobody is listening for the request's answer, although the node may still be working on it. */
 export function isLost({ state }: RecordedRequest): boolean {
   return state !== 'awaited';
 }
 
+/** Whether the node itself times the request out. */
 export function isBounded({ detail }: RecordedRequest): boolean {
   return detail['isBounded'] === true;
 }

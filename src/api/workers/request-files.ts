@@ -20,6 +20,7 @@ import type { Clock } from '../../util/time/clock.ts';
 import { commaList, numberOf, type Raw, rawOf } from '../lenient.ts';
 
 export interface RecordedRequest {
+  /** The name of its file, which also identifies the request. */
   readonly name: string;
   /** Hashes of the server's URLs and certificates. */
   readonly urls: readonly string[];
@@ -34,6 +35,7 @@ export interface RecordedRequest {
 
 export type Outcome = 'answered' | 'left' | 'failed';
 
+/** A request that this process has recorded. Ending it as `answered` deletes the record; other outcomes become its state. */
 export interface OwnRequest {
   readonly name: string;
   end(outcome: Outcome): void;
@@ -49,7 +51,7 @@ export interface RequestFiles {
   add(detail: Raw, sentAt: number): OwnRequest;
   /** Adds to the detail of a request that is no longer awaited. */
   amend(request: RecordedRequest, detail: Raw): void;
-  /** Leaves the file of a request to another URL, because two servers can share a certificate. */
+  /** Deletes the record. The file of a request to another URL stays, because two servers can share a certificate. */
   remove(request: RecordedRequest): void;
   /** Undefined if the file couldn't be written. */
   fileOf(name: string): string | undefined;
@@ -57,7 +59,9 @@ export interface RequestFiles {
 
 /** What a process knows without reading files. It must last as long as the connection. */
 export interface RequestMemory {
+  /** The requests whose files couldn't be written, by name. */
   readonly unwritten: Map<string, RecordedRequest>;
+  /** The requests that this process is waiting for, by name. */
   readonly awaited: Map<string, RecordedRequest>;
 }
 
@@ -69,7 +73,10 @@ interface Server {
   readonly fingerprints: readonly string[];
 }
 
-/** A waiting process renews its file. Unlike a process id, that can't be reused, and works between containers. */
+/**
+ * A waiting process rewrites its file this often, as a heartbeat. A process id could be reused, and fails between
+ * containers.
+ */
 const RENEW_MS = 1_000;
 const DEAD_AFTER_MS = 5_000;
 
@@ -122,12 +129,13 @@ export function openRequestFiles(
     };
   }
 
-  /** The flag `r+` doesn't bring back a file that the owner has deleted. */
+  /** Rewrites the record. The flag `r+` doesn't recreate a file that the user has deleted. */
   function update(request: RecordedRequest): void {
     if (unwritten.has(request.name)) unwritten.set(request.name, request);
     else write(request, 'r+');
   }
 
+  /** Creates (`wx`) or overwrites (`r+`) the request's file, and returns whether that worked. */
   function write({ detail, name, urls, certificates, state, sentAt }: RecordedRequest, flag: 'wx' | 'r+'): boolean {
     const file = pathOf(name);
     if (file === undefined) return false;
@@ -138,7 +146,7 @@ export function openRequestFiles(
         flag,
         mode: 0o600,
       });
-      // A network file system would use its server's clock.
+      // Set the modification time explicitly, because a network file system would use its server's clock.
       ifPossible(() => utimesSync(file, clock.now() / 1000, clock.now() / 1000));
       return true;
     });
@@ -172,19 +180,22 @@ export function readRequestFile(folder: string, name: string, clock: Clock): Rec
   const raw = rawOf(ifPossible(() => JSON.parse(readFileSync(file, 'utf8'))));
   const identity = { name, urls: commaList(raw['urls']), certificates: commaList(raw['certificates']) };
   const sentAt = numberOf(raw['sentAt']);
-  // It is being written, or is damaged.
+  // The file is being written, or is damaged.
   if (sentAt === undefined) return { ...identity, detail: {}, state: isRenewed ? 'awaited' : 'failed', sentAt: 0 };
   const isAwaited = raw['state'] === 'awaited' && isRenewed;
   const endState = raw['state'] === 'failed' ? 'failed' : 'left';
   return { ...identity, detail: raw, state: isAwaited ? 'awaited' : endState, sentAt };
 }
 
-/** A caller over HTTP needn't learn the user's name. */
+/** Shortens the home folder in a path to `~`, because a caller over HTTP needn't learn the user's name. */
 export function shownPath(path: string | undefined): string | undefined {
   return path?.replace(/^.*(?=[/\\]\.local[/\\]state[/\\])/, '~');
 }
 
-/** Creates it if need be. Someone else who can write there could shut servers out, or clear a block. */
+/**
+ * Creates the folder if necessary, and returns whether only this user can write to it. Anyone else who could would be able
+ * to block requests to a server, or to lift a block.
+ */
 function ensurePrivateFolder(folder: string): boolean {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   accessSync(folder, constants.R_OK | constants.W_OK);
@@ -192,7 +203,10 @@ function ensurePrivateFolder(folder: string): boolean {
   return process.getuid === undefined || (uid === process.getuid() && (mode & 0o022) === 0);
 }
 
-/** The folder may be read-only or full, and other processes delete files at any time. Each caller has a fallback. */
+/**
+ * Returns undefined if the action throws. The folder may be read-only or full, and other processes delete files at any time.
+ * Each caller has a fallback.
+ */
 function ifPossible<T>(action: () => T): T | undefined {
   try {
     return action();

@@ -1,7 +1,10 @@
-/** Lets a request that may cost a node its last slot wait until the others are done. */
+/**
+ * Tracks a session's open requests, so that one which could block a node (see limiter.ts) can wait until the others are
+ * done.
+ */
 import { type Clock, waitAtMost } from '../../util/time/clock.ts';
 
-/** A request that follows from an answer is sent within this many milliseconds. */
+/** The session counts as quiet after this long without a request. A follow-up request would have been sent by then. */
 const QUIET_MS = 200;
 
 export interface Traffic {
@@ -13,7 +16,10 @@ export interface Traffic {
 export function createTraffic(clock: Clock): Traffic {
   let openRequests = 0;
   let lastEndedAt = 0;
-  /** All waiters share it, so that the first to go on doesn't keep the others waiting. */
+  /**
+   * The running poll. All waiters share it, so that the first to resume doesn't keep the others waiting with its own
+   * request.
+   */
   let quiet: Promise<void> | undefined;
 
   async function pollUntilQuiet(): Promise<void> {

@@ -1,10 +1,13 @@
-/** What a request can block on, going by its endpoint's declaration. */
+/** Works out what a request can hang on, such as LVM or a storage, from its entry in endpoints.ts. The limiter acts on this. */
 import type { RawResponse } from '../../api/http-client.ts';
 import type { Blocking, GateRequest } from '../../api/product.ts';
 import { endpointSpec, type Resource } from './endpoints.ts';
 import type { ListedStorage } from './node-signs.ts';
 
-/** In the order in which they get a slot. What is quick and seldom hangs comes first, so that a hang costs an answer the least. */
+/**
+ * What messages call each resource, in the order in which their requests are sent. What is quick and seldom hangs comes
+ * first, so that a hang costs an answer the least.
+ */
 const RESOURCE_NAMES: Readonly<Record<Resource, string>> = {
   service: 'a system service',
   zfs: 'ZFS',
@@ -18,7 +21,6 @@ const RESOURCE_NAMES: Readonly<Record<Resource, string>> = {
 };
 const RESOURCE_ORDER = Object.keys(RESOURCE_NAMES);
 
-/** The programs that a type of storage is run by. */
 const BACKEND_BY_STORAGE_TYPE: Readonly<Record<string, Resource>> = {
   lvm: 'lvm',
   lvmthin: 'lvm',
@@ -27,6 +29,7 @@ const BACKEND_BY_STORAGE_TYPE: Readonly<Record<string, Resource>> = {
   cephfs: 'ceph',
 };
 
+/** Returns the resources that the request can hang on. With `skipsmart`, a list of disks doesn't read their SMART data. */
 export function resourcesOf({ path, query = {} }: GateRequest): readonly Resource[] {
   const { blocks } = endpointSpec(path);
   if (blocks === 'nothing') return [];
@@ -40,13 +43,16 @@ export function blockingOf(request: GateRequest): Blocking | undefined {
   return {
     what: resources.map((resource) => RESOURCE_NAMES[resource]).join(' or '),
     isBounded: blocks.isBounded,
-    // The loss of a request with a single resource shows which one hangs, so that request goes first.
+    // If a request with a single resource hangs, the culprit is known, so it goes before one with several.
     rank: Math.max(...resources.map((resource) => RESOURCE_ORDER.indexOf(resource))) + (resources.length > 1 ? 0.5 : 0),
     isProof,
   };
 }
 
-/** A program that has failed has ended. But with these errors, the node gave up before it reached what may hang. */
+/**
+ * Whether the response proves that the resource no longer hangs. An error does too, since the failed program has ended,
+ * unless the node gave up before it reached the resource.
+ */
 function isProof({ status, reason, body }: RawResponse): boolean {
   return status === 200 || (status === 500 && !/not online|unreachable|is disabled|ipcc_send_rec/.test(reason + body));
 }

@@ -1,4 +1,4 @@
-/** The first match counts. */
+/** Names an endpoint's data in messages such as "Couldn't read backup jobs". The first pattern that matches the path counts. */
 export const dataNames: readonly (readonly [RegExp, string])[] = [
   [/\/ceph\//, "Ceph's state"],
   [/\/firewall\//, 'the firewall'],

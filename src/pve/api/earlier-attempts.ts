@@ -1,4 +1,7 @@
-/** A report's last look is the one that counts. What it may no longer ask, because something has hung, an earlier look has seen. */
+/**
+ * A scheduled report can read the cluster several times, and only its last attempt counts. If something hangs meanwhile,
+ * requests that worked before are held back. This file answers them from the earlier attempts.
+ */
 
 import { LRUCache } from 'lru-cache';
 import type { Params } from '../../api/allow-list.ts';

@@ -3,8 +3,9 @@ import type { Call } from './call.ts';
 import type { Rights } from './rights.ts';
 
 /**
- * Returns the same call for a first look: it takes a privilege to reach every object below its path. Whether another access control
- * entry hides some of them takes several requests to find out, and matters only once something seems to be missing.
+ * Returns a copy of the call with a cheaper `canSeeAll`, which assumes that a privilege on a path covers every object below
+ * it. Finding out whether another access control entry hides some takes several requests, and matters only once something
+ * seems to be missing.
  */
 export function assumingFullView<C extends Call>(call: C): C {
   const canSeeAll: Rights['canSeeAll'] = async (question) => {

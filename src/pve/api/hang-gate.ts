@@ -1,4 +1,10 @@
-/** Holds back the requests that would probably hang, so that one cause costs a node one worker at most, and usually none. */
+/**
+ * Holds back the requests that would probably hang, so that one cause blocks at most one of a node's API workers.
+ *
+ * A node has two slots for requests that can block. A request that is never answered is lost, and keeps its slot (see
+ * src/api/workers/limiter.ts). The gate decides from the node's lost requests, whose statuses lost-requests.ts explains, and
+ * from warning signs, such as that pvestatd, the node's status daemon, has stopped reporting.
+ */
 
 import { isoTime } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
@@ -22,14 +28,14 @@ import {
 } from './node-signs.ts';
 import { hasStalledWith, isPbsListing, type Review, removeEnded, reviewLost } from './review-lost.ts';
 
-/** What pvestatd runs in each round. If it is stuck, nothing shows on which of them. */
+/** The resources that pvestatd polls in each round. If it is stuck, any of them can be the cause. */
 const POLLED_BY_STATD: readonly Resource[] = ['storages', 'storage', 'lvm', 'zfs'];
-/** How old the signs can be that decide about a lost request, in milliseconds. */
+/** The maximum age of the warning signs, once a node has a lost request. */
 const FRESH_SIGN_MS = 2_000;
 
 /** The error for a request that wasn't sent, because it would probably hang. */
 export class WouldHang extends ApiError {
-  /** `last slot`: nothing speaks against the request, but this node can't afford to lose it. */
+  /** Why the request was held back. `last slot`: nothing points to a hang, but the node can't afford the risk. */
   readonly sign: 'pvestatd' | 'storage' | 'lost request' | 'last slot';
 
   constructor(sign: WouldHang['sign'], why: Words) {
@@ -47,21 +53,24 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
   /** When a large listing last got each node's second slot. */
   const listedAt = new Map<string, number>();
 
+  /** Reads the node's warning signs, and returns them with all else that the decisions need. */
   async function startReview(read: GateReader, node: string, maxAgeMs: number): Promise<Review> {
     const signs = await readNodeSigns(read, node, maxAgeMs);
     if (signs.at !== undefined && signs.uptime !== undefined) ledger.noteBoot(node, signs.at - 1000 * signs.uptime);
     return { ledger, read: withCephFallback(node, read), node, signs, now: now() };
   }
 
-  /** What hangs with a request must be seen when it is lost. The next call may come after the recovery. */
+  /** Records whether an outage accompanies a request that has just been lost. The next call may come after the recovery. */
   async function noteWhatHangs(node: string): Promise<void> {
     await reviewLost(await startReview(readAlone, node, 0));
     const [firstLost, secondLost] = lostOn(ledger, node);
     if (firstLost?.status !== 'too slow' || secondLost !== undefined) return;
-    // If other clients hold all workers, the listing has only waited for one. That earns a retry, but never the last worker.
+    // If pvedaemon doesn't answer a ping either, other clients hold all workers, and the listing may only have waited for
+    // one. Recording that as an outage allows a retry, though never with the last worker.
     if ((await pingDaemon(readAlone, node)) !== undefined) ledger.amend(firstLost, { [HAD_OUTAGE]: true });
   }
 
+  /** Builds the permission to send the request, with the node's present state to compare with if the request is lost. */
   function clearanceFor(request: GateRequest, { node, signs }: Review, lost: readonly HeldRequest[]): Clearance {
     const activeStorages = storagesBehind(request, signs.storages).filter(({ isInactive }) => !isInactive);
     const earlierAttempt = lost.find((held) => isSameRequest(held, request));
@@ -91,12 +100,17 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     if (resourcesOf(request).includes('ceph')) return removeEnded(review).then(() => undefined);
     const due = await reviewLost(await excusingStoppedStatd(request, review));
     if (due === undefined || now() - (retriedAt.get(due.name) ?? 0) <= SIGN_MS) return undefined;
-    // A listing that is too slow every day would always take the slot that the retry needs.
+    // A retry after a timeout waits until it matters: for a request with the same cause, or before a large listing, which
+    // could take the slot that the retry needs every day.
     if (due.status !== 'timed out' || isLargeListing(request, review)) return due;
     return (await hasSameCause(request, review, due)) ? due : undefined;
   }
 
-  /** @param afterOthers undefined once the request has waited for them */
+  /**
+   * Throws if the request must not be sent, and otherwise returns its clearance. A request that can't block needs none.
+   *
+   * @param afterOthers waits for the session's other reads; undefined once the request has done so
+   */
   async function check(
     request: GateRequest,
     read: GateReader,
@@ -139,7 +153,8 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     await throwIfHeldBack(request, review, lost);
     await throwIfSignOfHang(request, review, lost);
     if (lost[0]?.status === 'too slow' && isLargeListing(request, review)) {
-      // It may be too slow as well, so the disks go first. The listings of further guests follow without a pause.
+      // This listing may be too slow as well, so other reads, such as of disks, go first. Further listings follow without a
+      // pause.
       const isFirst = now() - (listedAt.get(node) ?? 0) > SIGN_MS;
       if (isFirst && postpone !== undefined) return postpone();
       listedAt.set(node, now());
@@ -157,11 +172,15 @@ async function throwIfDaemonSilent({ read, node }: Review, maxAgeMs: number): Pr
   if (silence !== undefined) throw silence;
 }
 
+/** Clears a request that the node itself times out. The limiter needs the lost requests' names only if they hold all slots. */
 function boundedClearance(node: string, lost: readonly HeldRequest[]): Clearance {
   return { node, despite: lost.length < SLOTS ? [] : lost.map(({ name }) => name) };
 }
 
-/** A pvestatd that is stopped mustn't prevent a retry. Finding that out takes a slot, and a request for the services. */
+/**
+ * Returns the review without its sign of a stall if pvestatd is merely stopped, which mustn't prevent a retry. Finding that
+ * out takes a request for the node's services, and so a free slot.
+ */
 async function excusingStoppedStatd(request: GateRequest, review: Review): Promise<Review> {
   const { ledger, read, node, signs } = review;
   if (signs.isStalled !== true || resourcesOf(request).includes('service')) return review;
@@ -178,29 +197,34 @@ function withCephFallback(node: string, read: GateReader): GateReader {
     });
 }
 
+/** Throws if the lost requests rule this one out: no slot is left, it would hang on the same thing, or it is too risky. */
 async function throwIfHeldBack(request: GateRequest, review: Review, lost: readonly HeldRequest[]): Promise<void> {
   const [first] = lost;
   if (first === undefined) return;
   if (lost.length >= SLOTS || (await hasSameCause(request, review, first))) throw lostError(review, lost);
   if (first.status !== 'too slow' || !isLargeListing(request, review)) return;
-  // Two listings that are too slow, and never expire, would keep the node's disks unread for good.
+  // Only a backup server's listing frees its slot with time. Losing two others would keep the node's disks unread for good.
   const expires = await Promise.all([first.request, request].map((listing) => isPbsListing(review.read, listing)));
   if (!expires.includes(true)) throw lostError(review, lost, 'last slot');
 }
 
-/** Whether it can take too long although the storage is healthy. */
+/** Whether the request lists backups or a shared storage, which can time out although the storage is healthy. */
 function isLargeListing({ path, params, query }: GateRequest, { signs }: Review): boolean {
   if (path.endsWith('/prunebackups') || query?.['content'] === 'backup') return true;
   return signs.storages.some(({ storage, isShared }) => isShared && storage === params?.['storage']);
 }
 
+/** Whether the request needs something that the lost request may be hanging on. */
 async function hasSameCause(request: GateRequest, review: Review, lost: HeldRequest): Promise<boolean> {
   if (lost.request === undefined) return true;
   const [suspects, needed] = await Promise.all([suspectedParts(lost.request, review), partsNeededBy(request, review)]);
   return needed.some((part) => suspects.includes(part));
 }
 
-/** The parts that must respond for the request. For the state of the storages, pvestatd's reports vouch for each mount. */
+/**
+ * Returns the parts that must respond for the request, such as `lvm`, `storage nas` or `server 10.0.0.5`. For the state of
+ * all storages, mounts are left out, because pvestatd's reports show that they work.
+ */
 async function partsNeededBy(request: GateRequest, { read, signs }: Review): Promise<readonly string[]> {
   const resources = resourcesOf(request);
   if (resources.includes('storages')) return [...resources, ...signs.storages.map(runBy).filter(isLvmOrZfs)];
@@ -217,8 +241,8 @@ function isLvmOrZfs(resource: Resource | undefined): resource is 'lvm' | 'zfs' {
 }
 
 /**
- * The parts that can be why the request got no answer. If LVM had held up the state of the storages, pvestatd would be stuck too.
- * It kills ZFS's programs after a timeout, and goes on reporting.
+ * Returns the parts that a lost request may be hanging on. For the state of all storages, LVM is ruled out, because pvestatd
+ * would be stuck too. ZFS isn't: pvestatd kills its programs after a timeout, and goes on reporting.
  */
 async function suspectedParts(request: GateRequest, review: Review): Promise<readonly string[]> {
   const needed = await partsNeededBy(request, review);
@@ -227,13 +251,14 @@ async function suspectedParts(request: GateRequest, review: Review): Promise<rea
   return [...needed.filter((part) => part !== 'lvm'), ...mounts.map(({ storage }) => `storage ${storage}`)];
 }
 
+/** Throws if pvestatd is stuck, or if the request lists a storage that is inactive or waits for Ceph. */
 async function throwIfSignOfHang(
   request: GateRequest,
   { read, node, signs }: Review,
   lost: readonly HeldRequest[],
 ): Promise<void> {
   const resources = resourcesOf(request);
-  // The services show whether pvestatd is stopped.
+  // A request for the services always passes, because it shows whether pvestatd is stuck or only stopped.
   if (resources.includes('service')) return;
   const name = variable('node', node);
   const isStalled = signs.isStalled === true || lost.some((held) => hasStalledWith(held, signs));
@@ -249,7 +274,10 @@ async function throwIfSignOfHang(
   if (why !== undefined) throw new WouldHang('storage', phrase`${why}, so listing the storage could hang`);
 }
 
-/** It names no storage or guest, because another token may have sent the request. */
+/**
+ * Builds the error for a request held back by lost ones. It names no storage or guest, because another token may have sent
+ * them.
+ */
 export function lostError(
   { ledger, node }: Pick<Review, 'ledger' | 'node'>,
   lost: readonly HeldRequest[],

@@ -58,7 +58,7 @@ export function errorFromResponse(path: string, params: Params, response: HostRe
 
 /** API error messages that mean "not found". */
 const NOT_FOUND = /does not exist|no such |not found|unable to find|doesn't exist|no rule at position|not defined/i;
-/** The storage exists, and its program has failed, whatever that says is missing. */
+/** Matches a failure of a storage's own program. Its text may say "not found", although the storage exists. */
 const STORAGE_FAILED = /^(?:rbd|zfs) error: /;
 const NOT_CONFIGURED = [
   {
@@ -79,6 +79,7 @@ interface Detail {
   readonly reason: string;
 }
 
+/** Classifies an error by its message, for the statuses that say nothing, such as 500. */
 function applicationError(params: Params, detail: Detail): ApiError {
   const apiMessage = detail.reason;
   const quoted = quoting(apiMessage, params);

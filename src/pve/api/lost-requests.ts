@@ -1,4 +1,8 @@
-/** The requests that may hold a node's workers, and what is known about each. */
+/**
+ * Classifies the recorded requests that may be holding a node's API workers. A request is lost if it can hang for ever (it
+ * is unbounded) and we no longer listen for its answer. It keeps one of the node's two slots: see
+ * src/api/workers/limiter.ts.
+ */
 import { allowedPath } from '../../api/allow-list.ts';
 import { boolOf, rawOf, textOf } from '../../api/lenient.ts';
 import type { GateRequest } from '../../api/product.ts';
@@ -10,6 +14,7 @@ import { resourcesOf } from './blocking.ts';
 import { endpoints, isEndpoint, type Resource } from './endpoints.ts';
 import { segments } from './segments.ts';
 
+/** A pending request counts as overdue from this age. */
 const LATE_MS = 5_500;
 
 /** The key under which a record says whether an outage came with the loss. Earlier releases read and write it too. */
@@ -54,7 +59,10 @@ function statusOf(attempts: readonly RecordedRequest[], resources: readonly Reso
   return isListing({ resources }) ? 'too slow' : 'timed out';
 }
 
-/** Whether the node isn't even sent bounded requests. An interrupted request has most likely ended. */
+/**
+ * Whether hangs fill all of the node's slots, so that even bounded requests are refused. An interrupted one has most likely
+ * ended.
+ */
 export function isShutOut(lost: readonly HeldRequest[]): boolean {
   return lost.filter(({ status }) => status !== 'interrupted').length >= SLOTS;
 }
@@ -83,7 +91,10 @@ export function isSameRequest({ detail }: RecordedRequest, { path, params, query
   return detail['key'] === allowedPath({ endpoints, segments }, path, params, query);
 }
 
-/** A large storage can take longer to list than the node's proxy waits, and still be healthy. */
+/**
+ * Whether the request lists a storage's content. A large storage can take longer to list than the node's proxy waits, and
+ * still be healthy.
+ */
 export function isListing({ resources }: Pick<HeldRequest, 'resources'>): boolean {
   return resources.includes('storage');
 }

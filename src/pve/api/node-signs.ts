@@ -1,4 +1,7 @@
-/** The signs that something hangs on a node, as far as they can be read without risking one of its workers. */
+/**
+ * Reads the warning signs that something hangs on a node, as far as that is safe for its API workers. The main sign is that
+ * pvestatd, the daemon that polls the node's storages and guests, has stopped reporting to the cluster.
+ */
 import { type ApiError, lacksResponse, toApiError } from '../../api/errors.ts';
 import { boolOf, numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import type { GateReader } from '../../api/product.ts';
@@ -10,7 +13,7 @@ import { stoppagesOf } from '../ceph-map/stoppages.ts';
 import { isCephTimeout } from './http-error.ts';
 import { isOverdue } from './metrics-age.ts';
 
-/** A sign is good for as long as an ordinary call lasts, in milliseconds. */
+/** How long the responses behind a sign are reused: as long as an ordinary call lasts. */
 export const SIGN_MS = 20_000;
 /** pvestatd waits about this many seconds in each round for a shared storage that it can't reach. */
 const UNREACHABLE_S = 10;
@@ -31,7 +34,7 @@ export interface NodeSigns {
   readonly reportedAt: number | undefined;
   /** True if pvestatd's report is overdue. Undefined if the cluster can't tell. */
   readonly isStalled: boolean | undefined;
-  /** Those that the token can see. */
+  /** The node's storages that the token can see. */
   readonly storages: readonly ListedStorage[];
 }
 
@@ -56,6 +59,7 @@ export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = S
   if (!isOnline) return { ...signs, isStalled: nodeRow['status'] === 'unknown' ? true : undefined };
   if (resources === undefined || status === undefined || uptime === undefined || listedUptime === undefined)
     return { ...signs, isStalled: false };
+  // The cluster lists the uptime of pvestatd's last report, so its difference from the live uptime is that report's age.
   const reportedAt = status.at - 1000 * (uptime - listedUptime);
   const expectedDelayS =
     UNREACHABLE_S * rows.filter(({ shared, status }) => boolOf(shared) === true && status !== 'available').length;
@@ -71,7 +75,7 @@ function nodesAndStorages({ data }: ApiResponse): readonly Raw[] {
   return rowsOf(data).filter(({ type }) => type === 'node' || type === 'storage');
 }
 
-/** A pvestatd that is stopped reports nothing either, but is no sign of a hang. Undefined if its state can't be read. */
+/** Whether pvestatd is stopped, in which case its silence is no sign of a hang. Undefined if its state can't be read. */
 export async function isStatdStopped(read: GateReader, node: string): Promise<boolean | undefined> {
   const services = await ifReadable(read({ path: '/nodes/{node}/services', params: { node } }, SIGN_MS));
   const state = rowsOf(services?.data).find(({ service, name }) => (service ?? name) === 'pvestatd')?.['state'];
@@ -121,15 +125,15 @@ export async function whyCephBlocks(
     return response.kind === 'timeout' || isCephTimeout(response) ? "Ceph's status couldn't be read in time" : undefined;
   const status = parseCephStatus(response.data);
   const whyReadsStop = (map: CephMap) => stoppagesOf(map, place).find(({ stopsReads }) => stopsReads)?.why;
-  // The pools can only rule a stoppage out.
+  // Read the pools only if the status points to a stoppage, because they can only rule one out.
   if (whyReadsStop({ status }) === undefined) return undefined;
   const poolList = await ifReadable(read({ path: '/nodes/{node}/ceph/pool', params: { node } }, SIGN_MS));
   return whyReadsStop({ status, pools: poolList && parseCephPools(rowsOf(poolList.data)) });
 }
 
 /**
- * For each step of a storage's history since that time, whether pvestatd got figures from it. Undefined if it has no history to read.
- * The request doesn't touch the storage.
+ * Returns, for each step of a storage's usage history since `at`, whether pvestatd got figures from the storage. Undefined
+ * if there is no history. The request doesn't touch the storage. Times are in epoch milliseconds.
  */
 export async function readFiguresSince(
   read: GateReader,
@@ -152,7 +156,7 @@ function timeframeCovering(hours: number): 'hour' | 'day' | 'week' {
   return hours < 24 ? 'day' : 'week';
 }
 
-/** A sign that can't be read shows nothing. The limiter still protects the node, and the readers of that data report the failure. */
+/** Returns undefined if the read fails. The limiter still protects the node, and the readers of that data report the failure. */
 export function ifReadable<T>(reading: Promise<T>): Promise<T | undefined> {
   return reading.catch((thrown: unknown) => {
     if (toApiError(thrown).kind === 'cancelled') throw thrown;

@@ -1,3 +1,5 @@
+/** The wording of the outages that an answer reports at its top, each with its next step. */
+
 import type { Outage } from '../../api/outage.ts';
 import { onlyWith, type Phrase, phrase, variable } from '../../util/words/phrase.ts';
 
@@ -35,7 +37,7 @@ export const NO_QUORUM: Outage = {
   next: 'Run pvecm status on a working node to see which votes are missing.',
 };
 
-/** The cluster answers such a token with empty lists, which would pass for a cluster without problems. */
+/** A token without privileges gets empty lists, which would otherwise pass for a cluster without problems. */
 export const NO_PRIVILEGES: Outage = {
   what: 'This token has no privileges, so almost nothing can be seen',
   next: phrase`With privilege separation, both the token and its user need a role, such as PVEAuditor on /.${onlyWith('check_token_access', ' check_token_access gives the commands.')}`,

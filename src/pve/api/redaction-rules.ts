@@ -17,7 +17,7 @@ const TASKS: EndpointRules = { logText: new Set(['status', 'exitstatus']) };
 const LOG: EndpointRules = { logText: new Set(['t', 'msg']) };
 const REPLICATION: EndpointRules = { logText: new Set(['error']) };
 
-/** The fields that need more than the general rules. */
+/** The endpoints whose fields need more than the general rules of `src/redact/`. In a path, `{}` stands for a parameter. */
 export const redaction = redactionRules([
   // Guests
   ['/nodes/{}/qemu/{}/cloudinit/dump', { text: 'cloud-init' }],

@@ -1,6 +1,9 @@
 /**
- * Decides when a lost request gives its slot back, and when it is retried. Time alone frees no slot, or a daily report would take one
- * worker a day.
+ * Decides when a lost request, one that a node never answered, frees its slot, and when it is retried. That takes evidence,
+ * such as a reboot. If time alone freed the slot, a daily report would block one more API worker every day.
+ *
+ * Slots are explained in src/api/workers/limiter.ts, and a request's statuses in lost-requests.ts. pvestatd is the daemon
+ * that polls a node's storages, so it tends to hang together with the request.
  */
 import { commaList, numberOf, textOf } from '../../api/lenient.ts';
 import type { GateReader, GateRequest } from '../../api/product.ts';
@@ -17,17 +20,19 @@ import {
   whyCephBlocks,
 } from './node-signs.ts';
 
-/** pvestatd can report once more before it reaches what hangs. */
+/** How long after a hang begins pvestatd can still send one last report. */
 const LAST_REPORT_MS = 12_000;
-/** A storage that has died is listed as available for five minutes. */
+/** How long an outage can take to show: a storage that has died is listed as available for five minutes. */
 const SIGNS_APPEAR_MS = 6 * 60_000;
 const RETRY_AFTER_MS = 10 * 60_000;
 /**
- * A node gives a backup server 120 s for the login, and as long for the list. A dry run for one guest then starts
- * proxmox-backup-client, which the node never kills, but which has the same two limits.
+ * The age at which the listing of a backup server's storage must have ended. A node gives a backup server 120 s for the
+ * login, and as long for the list. A dry run for one guest then starts proxmox-backup-client, which the node never kills,
+ * but which has the same two limits.
  */
 const PBS_LISTING_MS = 10 * 60_000;
 
+/** What the decisions about one node's lost requests are based on. */
 export interface Review {
   readonly ledger: NodeLedger;
   readonly read: GateReader;
@@ -62,6 +67,7 @@ export async function reviewLost(review: Review): Promise<HeldRequest | undefine
   for (const lost of lostOn(ledger, node)) {
     if (!isRetryDue(review, lost) || !canSeeSigns(review, lost) || (await showsOutage(review, lost))) continue;
     if (lostOn(ledger, node).length < SLOTS) return lost;
+    // No slot is free for a retry. If pvestatd shows that the outage is over, free this one, and review the other request.
     if (lost.status === 'hangs' && isWatchedByStatd(lost)) {
       ledger.remove(lost);
       return reviewLost(review);
@@ -86,13 +92,14 @@ function isWatchedByStatd({ resources, detail }: HeldRequest): boolean {
   return resources.includes('container') || commaList(detail['storages']).length > 0;
 }
 
-/** Records whether an outage came with the loss, unless that is settled. */
+/** Records whether an outage accompanied the lost request, unless that is already recorded. */
 async function noteOutage(review: Review, lost: HeldRequest): Promise<void> {
   const { ledger, read, node, now } = review;
   if (lost.detail[HAD_OUTAGE] !== undefined) return;
   const isOld = now - lost.sentAt > SIGNS_APPEAR_MS;
   if (await showsOutage(review, lost)) {
-    // What hangs much later may be another accident. That is worth the second slot, but never the last worker.
+    // An outage that shows much later may be unrelated. Count it only while a slot is free, so that the last worker is never
+    // risked.
     if (!isOld || lostOn(ledger, node).length < SLOTS) ledger.amend(lost, { [HAD_OUTAGE]: true });
     return;
   }
@@ -111,13 +118,14 @@ function showsPastOutage(hasFigures: readonly boolean[] = []): boolean {
   return firstMissing >= 0 && hasFigures.includes(true, firstMissing);
 }
 
-/** A token that sees less than the sender did can't tell that all is well. */
+/** Whether this token can see the signs that the request's sender saw. If not, it can't tell that all is well. */
 function canSeeSigns(review: Review, lost: HeldRequest): boolean {
   const { isStalled, uptime } = review.signs;
   if (isListing(lost) && storagesOf(review, lost).length === 0) return false;
   return isStalled !== undefined && (uptime !== undefined || lost.detail['uptime'] === undefined);
 }
 
+/** Whether something that the lost request needs is down right now. */
 async function showsOutage(review: Review, lost: HeldRequest): Promise<boolean> {
   const { read, node, signs } = review;
   // pvestatd doesn't wait for a service.

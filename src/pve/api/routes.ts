@@ -4,7 +4,10 @@ import { phrase, variable, type Words } from '../../util/words/phrase.ts';
 import { blockingOf, resourcesOf } from './blocking.ts';
 import { isRelayed } from './endpoints.ts';
 
-/** A node waits up to 12 s for a share whose server is gone, and then says which one it is. */
+/**
+ * Lengthens the timeout for the state of a node's storages. A node waits up to 12 s for a share whose server is gone, and
+ * then says which one it is.
+ */
 const STORAGES_TIMEOUT_FACTOR = 1.3;
 
 /** Names the node and the part of it that must be working for a request to succeed. */
