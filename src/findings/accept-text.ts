@@ -65,27 +65,30 @@ export const LAPSE_TEXT: Readonly<Record<Lapse, string>> = {
   unmatched: 'matches no finding in what could be checked',
 };
 
-const MAX_NAMED = 8;
-const MAX_SKIPPED = 3;
+const MAX_NAMED_ENTRIES = 8;
+const MAX_SKIPPED_LINES = 3;
 
 /** A generated file can have the same mistake in thousands of entries. */
 export function skippedLines(skipped: readonly SkippedEntry[]): readonly string[] {
-  const rest = skipped.length - MAX_SKIPPED;
-  return [...skipped.slice(0, MAX_SKIPPED).map(skippedText), ...(rest > 0 ? [`${rest} more can't be used either`] : [])];
+  const unlistedCount = skipped.length - MAX_SKIPPED_LINES;
+  return [
+    ...skipped.slice(0, MAX_SKIPPED_LINES).map(skippedText),
+    ...(unlistedCount > 0 ? [`${unlistedCount} more can't be used either`] : []),
+  ];
 }
 
-/** @param fault what is wrong with the file of accepted findings */
+/** @param fileFault what is wrong with the file of accepted findings */
 export function acceptedNotes(
   lapsed: readonly LapsedEntry[],
-  fault: string | undefined,
+  fileFault: string | undefined,
   skipped: readonly SkippedEntry[] = [],
 ): readonly string[] {
   const lapses = [...groupBy(lapsed.filter(isWorthNoting), ({ lapse }) => lapse)].map(([lapse, same]) => {
     const entries = same.map(({ entry }) => entryText(entry));
-    return `Accepted earlier, but ${LAPSE_TEXT[lapse]}: ${shortList(entries, MAX_NAMED)}.`;
+    return `Accepted earlier, but ${LAPSE_TEXT[lapse]}: ${shortList(entries, MAX_NAMED_ENTRIES)}.`;
   });
   return [
-    ...(fault === undefined ? [] : [`The file of accepted findings is broken: ${fault}.`]),
+    ...(fileFault === undefined ? [] : [`The file of accepted findings is broken: ${fileFault}.`]),
     ...skippedLines(skipped).map((line) => `In the file of accepted findings, ${line}.`),
     ...lapses,
   ];

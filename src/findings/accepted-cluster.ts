@@ -27,67 +27,72 @@ export function isStray({ cluster }: Pick<Acceptance, 'cluster'>, { name, hosts 
 }
 
 /** True if only the cluster itself can tell whether the entry is its own. */
-export function needsMarks(entry: Acceptance, here: ConfiguredCluster): boolean {
-  return isStray(entry, here) || (entry.cluster === here.name && entry.clusterIdentity !== undefined);
+export function needsMarks(entry: Acceptance, configured: ConfiguredCluster): boolean {
+  return isStray(entry, configured) || (entry.cluster === configured.name && entry.clusterIdentity !== undefined);
 }
 
 /** @param entries all that are stored, since those of one address vouch for each other */
 export function belongingAmong(
   entries: readonly Acceptance[],
-  here: ConfiguredCluster,
+  configured: ConfiguredCluster,
   marks: ClusterMarks,
 ): (entry: Acceptance) => ClusterMatch {
   const strays = groupBy(
-    entries.filter((entry) => isStray(entry, here)),
+    entries.filter((entry) => isStray(entry, configured)),
     ({ cluster = '' }) => cluster,
   );
-  const byHost = new Map([...strays].map(([host, same]) => [host, belongingOfHost(host, same, here, marks)]));
+  const byHost = new Map([...strays].map(([host, hostEntries]) => [host, matchByHost(host, hostEntries, configured, marks)]));
   return (entry) => {
     if (entry.cluster === undefined) return 'own';
-    const proven = clusterMatchOf(entry.clusterIdentity, marks.identity);
-    if (entry.cluster === here.name) return proven === 'other' ? belongingOfPredecessor(entry, marks) : 'own';
-    if (!isStray(entry, here)) return 'other';
-    return proven ?? byHost.get(entry.cluster) ?? 'unsure';
+    const identityMatch = matchByIdentity(entry.clusterIdentity, marks.identity);
+    if (entry.cluster === configured.name) return identityMatch === 'other' ? matchAfterIdentityChange(entry, marks) : 'own';
+    if (!isStray(entry, configured)) return 'other';
+    return identityMatch ?? byHost.get(entry.cluster) ?? 'unsure';
   };
 }
 
 /** Undefined if nothing is known on both sides. */
-function clusterMatchOf(meant: ClusterIdentity | undefined, present: ClusterIdentity): ClusterMatch | undefined {
-  const known = (['name', 'ca'] as const).filter((key) => meant?.[key] !== undefined && present[key] !== undefined);
-  if (known.length === 0) return undefined;
-  return known.every((key) => meant?.[key] === present[key]) ? 'own' : 'other';
+function matchByIdentity(recorded: ClusterIdentity | undefined, present: ClusterIdentity): ClusterMatch | undefined {
+  const comparableKeys = (['name', 'ca'] as const).filter((key) => recorded?.[key] !== undefined && present[key] !== undefined);
+  if (comparableKeys.length === 0) return undefined;
+  return comparableKeys.every((key) => recorded?.[key] === present[key]) ? 'own' : 'other';
 }
 
 /** A node gets another certificate authority when it is installed anew or joins a cluster, so only another name settles it. */
-function belongingOfPredecessor({ clusterIdentity }: Acceptance, { identity }: ClusterMarks): ClusterMatch {
-  return clusterMatchOf({ name: clusterIdentity?.name }, identity) === 'other' ? 'other' : 'unsure';
+function matchAfterIdentityChange({ clusterIdentity }: Acceptance, { identity }: ClusterMarks): ClusterMatch {
+  return matchByIdentity({ name: clusterIdentity?.name }, identity) === 'other' ? 'other' : 'unsure';
 }
 
 /** One guest of the same id and name proves little: many owners have a `100 opnsense`. */
 const MIN_SAME_GUESTS = 2;
 
 /** Entries of earlier releases name only a host, so it takes circumstantial evidence. */
-function belongingOfHost(
+function matchByHost(
   host: string,
   entries: readonly Acceptance[],
-  here: ConfiguredCluster,
+  configured: ConfiguredCluster,
   marks: ClusterMarks,
 ): ClusterMatch {
-  const proven = entries.flatMap(({ clusterIdentity }) => clusterMatchOf(clusterIdentity, marks.identity) ?? []);
-  if (proven.includes('other')) return 'other';
-  if (proven.includes('own')) return 'own';
-  const guests = [...guestsNamedIn(entries)].map(([vmid, meant]) => ({ meant, present: marks.guests.get(vmid) }));
-  const others = guests.filter(({ meant, present }) => isOtherGuest(meant, present));
-  const same = guests.filter(({ meant, present }) => present?.name !== undefined && !isOtherGuest(meant, present));
-  if (others.length > same.length) return 'other';
-  if (isAliasOfThisMachine(host, here)) return 'own';
+  const identityMatch = entries.flatMap(({ clusterIdentity }) => matchByIdentity(clusterIdentity, marks.identity) ?? []);
+  if (identityMatch.includes('other')) return 'other';
+  if (identityMatch.includes('own')) return 'own';
+  const guests = [...guestsNamedIn(entries)].map(([vmid, recorded]) => ({ meant: recorded, present: marks.guests.get(vmid) }));
+  const differingGuests = guests.filter(({ meant: recorded, present }) => isOtherGuest(recorded, present));
+  const matchingGuests = guests.filter(
+    ({ meant: recorded, present }) => present?.name !== undefined && !isOtherGuest(recorded, present),
+  );
+  if (differingGuests.length > matchingGuests.length) return 'other';
+  if (isAliasOfThisMachine(host, configured)) return 'own';
   // Many nodes are called `pve`.
   const lacksAllGuests = guests.length > 0 && guests.every(({ present }) => present === undefined);
   if (isAddressOfNode(host, marks) && !lacksAllGuests) return 'own';
   // A guest that was moved or restored to another cluster keeps its name and its creation time.
-  if (same.length <= guests.length / 2) return 'unsure';
-  if (same.some(({ meant, present }) => meant.created !== undefined && meant.created === present?.created)) return 'own';
-  return same.length >= MIN_SAME_GUESTS && others.length === 0 ? 'own' : 'unsure';
+  if (matchingGuests.length <= guests.length / 2) return 'unsure';
+  if (
+    matchingGuests.some(({ meant: recorded, present }) => recorded.created !== undefined && recorded.created === present?.created)
+  )
+    return 'own';
+  return matchingGuests.length >= MIN_SAME_GUESTS && differingGuests.length === 0 ? 'own' : 'unsure';
 }
 
 /** The guests that entries were written for, by VMID. */

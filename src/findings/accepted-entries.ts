@@ -37,7 +37,9 @@ export function statesOf(
   now: number,
 ): Omit<EntryStates, 'skipped'> {
   const inForce = entries.filter((entry) => !hasExpired(entry, now)).map((entry) => ({ key: entryKey(entry), entry }));
-  const broad = inForce.map((one) => ({ ...one, covers: covered.get(one.entry) ?? [] })).filter((one) => isBroad(one, checks));
+  const broad = inForce
+    .map((candidate) => ({ ...candidate, covers: covered.get(candidate.entry) ?? [] }))
+    .filter((candidate) => isBroad(candidate, checks));
   return { inForce, broad };
 }
 
@@ -48,12 +50,12 @@ export function isBroad({ entry, covers }: Omit<BroadEntry, 'key'>, checks: read
   if (covers.some(({ finding }) => finding.fault !== undefined && finding.formerFault !== '')) return true;
   // A tag is meant to cover many guests.
   if (entry.tag !== undefined) return false;
-  const { on: named } = entry;
-  if (named === undefined) return covers.length === 0 || covers.some(({ finding }) => finding.on.name !== CLUSTER.name);
-  return covers.some(({ finding }) => isOneOfMany(finding.on, named));
+  const { on: entryTarget } = entry;
+  if (entryTarget === undefined) return covers.length === 0 || covers.some(({ finding }) => finding.on.name !== CLUSTER.name);
+  return covers.some(({ finding }) => isContainedIn(finding.on, entryTarget));
 }
 
 /** True if the name stands for something that holds the object, and can hold others. */
-function isOneOfMany({ name, node, storage, formerNames = [] }: FindingTarget, named: string): boolean {
-  return name !== named && [node, storage, ...formerNames].includes(named);
+function isContainedIn({ name, node, storage, formerNames = [] }: FindingTarget, container: string): boolean {
+  return name !== container && [node, storage, ...formerNames].includes(container);
 }

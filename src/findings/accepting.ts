@@ -63,9 +63,9 @@ export function faultOf({ finding }: Pick<CheckFinding, 'finding'>): string {
 }
 
 /** The fault as any guest can have it: `qmigrate <vmid>` for `qmigrate 100`. Entries for a tag name it so. */
-export function faultOfAnyGuest(found: Pick<CheckFinding, 'finding'>): string {
-  const vmids = vmidsOf(found.finding.on).map(String);
-  const words = faultOf(found).split(' ');
+export function faultOfAnyGuest(result: Pick<CheckFinding, 'finding'>): string {
+  const vmids = vmidsOf(result.finding.on).map(String);
+  const words = faultOf(result).split(' ');
   return words.map((word) => (vmids.includes(word) ? '<vmid>' : word)).join(' ');
 }
 
@@ -73,79 +73,86 @@ export function faultOfAnyGuest(found: Pick<CheckFinding, 'finding'>): string {
 export function applyEntries(
   findings: readonly CheckFinding[],
   entries: readonly Acceptance[],
-  around: ClusterObjects,
+  objects: ClusterObjects,
   now: number,
 ): AppliedEntries {
-  const meantBy = matcherAmong(findings, around);
+  const findingsFor = createMatcher(findings, objects);
   const acceptedBy = new Map<CheckFinding, Acceptance>();
   const covered = new Map<Acceptance, readonly CheckFinding[]>();
   const lapsed: LapsedEntry[] = [];
-  const stands = (cause: AcceptedCause): boolean =>
-    meantBy({ ...cause, exact: true }).some((found) => acceptedBy.has(found) && acceptedBy.get(found)?.cause === undefined);
-  const lapseFor = (entry: Acceptance, found: CheckFinding): Lapse | undefined =>
-    entry.cause === undefined || stands(entry.cause) ? lapseOf(entry, found, around, now) : 'cause-gone';
+  const isCauseAccepted = (cause: AcceptedCause): boolean =>
+    findingsFor({ ...cause, exact: true }).some(
+      (result) => acceptedBy.has(result) && acceptedBy.get(result)?.cause === undefined,
+    );
+  const lapseFor = (entry: Acceptance, result: CheckFinding): Lapse | undefined =>
+    entry.cause === undefined || isCauseAccepted(entry.cause) ? lapseOf(entry, result, objects, now) : 'cause-gone';
   const causesFirst = entries.toSorted((a, b) => Number(a.cause !== undefined) - Number(b.cause !== undefined));
   for (const entry of causesFirst) {
-    const meant = meantBy(entry);
-    const accepted = meant.filter((found) => lapseFor(entry, found) === undefined);
+    const matches = findingsFor(entry);
+    const accepted = matches.filter((result) => lapseFor(entry, result) === undefined);
     covered.set(entry, accepted);
-    for (const found of accepted) acceptedBy.set(found, acceptedBy.get(found) ?? entry);
-    if (accepted.length === 0) lapsed.push({ entry, lapse: (meant[0] && lapseFor(entry, meant[0])) ?? 'unmatched' });
+    for (const result of accepted) acceptedBy.set(result, acceptedBy.get(result) ?? entry);
+    if (accepted.length === 0) lapsed.push({ entry, lapse: (matches[0] && lapseFor(entry, matches[0])) ?? 'unmatched' });
   }
   return {
-    open: findings.filter((found) => !acceptedBy.has(found)),
-    accepted: findings.flatMap((found) => {
-      const entry = acceptedBy.get(found);
-      return entry === undefined ? [] : [{ ...found, entry, reason: entry.reason }];
+    open: findings.filter((result) => !acceptedBy.has(result)),
+    accepted: findings.flatMap((result) => {
+      const entry = acceptedBy.get(result);
+      return entry === undefined ? [] : [{ ...result, entry, reason: entry.reason }];
     }),
     lapsed,
     covered,
   };
 }
 
-type Subject = Pick<Acceptance, 'id' | 'on' | 'exact' | 'fault' | 'tag' | 'server'>;
+type EntryTarget = Pick<Acceptance, 'id' | 'on' | 'exact' | 'fault' | 'tag' | 'server'>;
 
 /** Returns a function that gives the findings which an entry is about, whether or not it still accepts them. */
-function matcherAmong(findings: readonly CheckFinding[], around: ClusterObjects): (entry: Subject) => readonly CheckFinding[] {
+function createMatcher(
+  findings: readonly CheckFinding[],
+  objects: ClusterObjects,
+): (entry: EntryTarget) => readonly CheckFinding[] {
   const byCheck = groupBy(findings, ({ check }) => check.id);
   const keyOf = (id: string, name: string, fault: string | undefined): string => JSON.stringify([id, name, fault]);
-  const keyed = findings.flatMap((found) =>
-    wholeNamesOf(found.finding.on).flatMap((name) => [
-      { key: keyOf(found.check.id, name, undefined), found },
-      ...faultsOf(found).map((fault) => ({ key: keyOf(found.check.id, name, fault), found })),
+  const keyed = findings.flatMap((result) =>
+    currentAndFormerNames(result.finding.on).flatMap((name) => [
+      { key: keyOf(result.check.id, name, undefined), found: result },
+      ...currentAndFormerFaults(result).map((fault) => ({ key: keyOf(result.check.id, name, fault), found: result })),
     ]),
   );
   const byKey = groupBy(keyed, ({ key }) => key);
   const moving = findings.filter(({ finding }) => finding.movesBetweenObjects === true);
   const byCode = groupBy(moving, ({ check, finding }) => `${check.id} ${codeOf(finding)}`);
-  const named = ({ id, on, exact, fault }: Subject): readonly CheckFinding[] => {
+  const findByName = ({ id, on, exact, fault }: EntryTarget): readonly CheckFinding[] => {
     const ofCode = byCode.get(`${id} ${codeOf({ fault })}`);
     if (exact === true && ofCode !== undefined) return ofCode;
-    if (exact === true && on !== undefined) return byKey.get(keyOf(id, on, fault))?.map(({ found }) => found) ?? [];
-    const hasFault = (found: CheckFinding): boolean =>
-      fault === undefined || [...faultsOf(found), faultOfAnyGuest(found)].includes(fault);
-    const own = byCheck.get(id) ?? [];
-    const asWritten = namedBy({ on }, own, around);
-    return (asWritten.length > 0 ? asWritten : namedBy({ on: on && respelt(on, around) }, own, around)).filter(hasFault);
+    if (exact === true && on !== undefined) return byKey.get(keyOf(id, on, fault))?.map(({ found: result }) => result) ?? [];
+    const hasFault = (result: CheckFinding): boolean =>
+      fault === undefined || [...currentAndFormerFaults(result), faultOfAnyGuest(result)].includes(fault);
+    const checkFindings = byCheck.get(id) ?? [];
+    const asWritten = namedBy({ on }, checkFindings, objects);
+    return (asWritten.length > 0 ? asWritten : namedBy({ on: on && correctCase(on, objects) }, checkFindings, objects)).filter(
+      hasFault,
+    );
   };
-  return (entry) => named(entry).filter(({ finding }) => isWithin(entry, finding.on, around));
+  return (entry) => findByName(entry).filter(({ finding }) => isWithin(entry, finding.on, objects));
 }
 
 /** Gives the nodes, storages and guests in a name their own case. A word stays if something is called that, or two are alike. */
-function respelt(name: string, { places, guests }: ClusterObjects): string {
-  const known = new Set([...places, ...[...guests.values()].flatMap((guest) => guest.name ?? [])]);
+function correctCase(name: string, { places, guests }: ClusterObjects): string {
+  const knownNames = new Set([...places, ...[...guests.values()].flatMap((guest) => guest.name ?? [])]);
   return name.replace(/[\w.-]+/g, (word) => {
-    const [alike = word, another] = [...known].filter((each) => each.toLowerCase() === word.toLowerCase());
+    const [alike = word, another] = [...knownNames].filter((each) => each.toLowerCase() === word.toLowerCase());
     return another === undefined ? alike : word;
   });
 }
 
-function faultsOf(found: CheckFinding): readonly string[] {
-  const { formerFault } = found.finding;
-  return formerFault === undefined ? [faultOf(found)] : [faultOf(found), formerFault];
+function currentAndFormerFaults(result: CheckFinding): readonly string[] {
+  const { formerFault } = result.finding;
+  return formerFault === undefined ? [faultOf(result)] : [faultOf(result), formerFault];
 }
 
-function wholeNamesOf({ name, formerNames = [] }: FindingTarget): readonly string[] {
+function currentAndFormerNames({ name, formerNames = [] }: FindingTarget): readonly string[] {
   return [...new Set([name, ...formerNames])];
 }
 
@@ -153,21 +160,21 @@ function wholeNamesOf({ name, formerNames = [] }: FindingTarget): readonly strin
 export function namedBy<F extends CheckFinding>(
   { on }: Pick<Acceptance, 'on'>,
   findings: readonly F[],
-  around: ClusterObjects,
+  objects: ClusterObjects,
 ): readonly F[] {
   if (on === undefined) return findings;
   const direct = findings.filter(({ finding }) => directNamesOf(finding.on).includes(on));
-  if (direct.length > 0 || around.places.has(on)) return direct;
-  return findings.filter(({ finding }) => guestNamesOf(finding.on, around).includes(on));
+  if (direct.length > 0 || objects.places.has(on)) return direct;
+  return findings.filter(({ finding }) => guestNamesOf(finding.on, objects).includes(on));
 }
 
 /** An entry for one node doesn't match a finding that covers several nodes. */
 export function directNamesOf(on: FindingTarget): readonly string[] {
-  return [...wholeNamesOf(on), on.object, on.node, on.storage, on.vmid?.toString()].filter((name) => name !== undefined);
+  return [...currentAndFormerNames(on), on.object, on.node, on.storage, on.vmid?.toString()].filter((name) => name !== undefined);
 }
 
-export function guestNamesOf(on: FindingTarget, around: ClusterObjects): readonly string[] {
-  const name = guestOf(on, around)?.name;
+export function guestNamesOf(on: FindingTarget, objects: ClusterObjects): readonly string[] {
+  const name = guestOf(on, objects)?.name;
   return name === undefined ? [] : [name, `${on.name} ${name}`];
 }
 
@@ -180,7 +187,7 @@ export function isWithin(
   if (tag === undefined) return true;
   const vmids = vmidsOf(on);
   const hasTag = (vmid: number): boolean =>
-    guests.get(vmid)?.tags.some((own) => own.toLowerCase() === tag.toLowerCase()) === true;
+    guests.get(vmid)?.tags.some((guestTag) => guestTag.toLowerCase() === tag.toLowerCase()) === true;
   return vmids.length > 0 && vmids.every(hasTag);
 }
 
@@ -189,12 +196,12 @@ export function guestOf({ vmid }: FindingTarget, { guests }: ClusterObjects): Ta
 }
 
 /** The guest that a finding is on, or that its fault ends with, as in `vzdump 100`. In other areas, a number may be a port. */
-export function guestAtFault(found: CheckFinding, around: ClusterObjects): TaggedGuest | undefined {
-  const { on } = found.finding;
-  if (on.vmid !== undefined) return guestOf(on, around);
-  const number = Number(faultOf(found).split(' ').at(-1));
-  const isVmid = vmidsOf(on).includes(number) || ['tasks', 'backups'].includes(found.check.area);
-  return isVmid ? around.guests.get(number) : undefined;
+export function guestAtFault(result: CheckFinding, objects: ClusterObjects): TaggedGuest | undefined {
+  const { on } = result.finding;
+  if (on.vmid !== undefined) return guestOf(on, objects);
+  const number = Number(faultOf(result).split(' ').at(-1));
+  const isVmid = vmidsOf(on).includes(number) || ['tasks', 'backups'].includes(result.check.area);
+  return isVmid ? objects.guests.get(number) : undefined;
 }
 
 /** @param now in seconds since the epoch */
@@ -202,17 +209,17 @@ export function hasExpired({ until }: Acceptance, now: number): boolean {
   return until !== undefined && until < isoDay(now * 1000);
 }
 
-function lapseOf(entry: Acceptance, found: CheckFinding, around: ClusterObjects, now: number): Lapse | undefined {
+function lapseOf(entry: Acceptance, result: CheckFinding, objects: ClusterObjects, now: number): Lapse | undefined {
   if (hasExpired(entry, now)) return 'expired';
-  if (isOtherGuest(entry.identity, guestAtFault(found, around))) return 'other-guest';
-  if (entry.severity !== undefined && rankOf(found.severity) < rankOf(entry.severity)) return 'worse';
+  if (isOtherGuest(entry.identity, guestAtFault(result, objects))) return 'other-guest';
+  if (entry.severity !== undefined && rankOf(result.severity) < rankOf(entry.severity)) return 'worse';
   return undefined;
 }
 
 /** What isn't known on either side proves nothing: a guest on an offline node has no name. */
-export function isOtherGuest(meant: GuestIdentity | undefined, present: GuestIdentity | undefined): boolean {
-  if (meant === undefined || present === undefined) return false;
+export function isOtherGuest(recorded: GuestIdentity | undefined, present: GuestIdentity | undefined): boolean {
+  if (recorded === undefined || present === undefined) return false;
   const differs = (key: keyof GuestIdentity): boolean =>
-    meant[key] !== undefined && present[key] !== undefined && meant[key] !== present[key];
+    recorded[key] !== undefined && present[key] !== undefined && recorded[key] !== present[key];
   return differs('type') || differs('name') || differs('created');
 }

@@ -11,10 +11,10 @@ export function overSsh(node: string, ...words: readonly string[]): string {
 
 /** Makes the commands of some advice run on a node. None of their words may need quotes. */
 export function runOn(node: string, { command, change }: Advice): Advice {
-  const there = (line: string): string => overSsh(node, ...line.split(' '));
+  const viaSsh = (line: string): string => overSsh(node, ...line.split(' '));
   return {
-    command: command?.split('; ').map(there).join('; '),
-    change: change && { ...change, steps: [there(change.steps[0]), ...change.steps.slice(1).map(there)] },
+    command: command?.split('; ').map(viaSsh).join('; '),
+    change: change && { ...change, steps: [viaSsh(change.steps[0]), ...change.steps.slice(1).map(viaSsh)] },
   };
 }
 
@@ -26,15 +26,15 @@ export function adviceFor(check: Advice, finding: Advice & { readonly on: Findin
   const { on, command = check.command, change = check.change, next = check.next, remark = check.remark } = finding;
   return {
     why: finding.why ?? check.why,
-    command: command && filledIn(command, on),
-    change: change && changeOn(change, on),
-    next: next && callOn(next, on),
+    command: command && fillShellLine(command, on),
+    change: change && fillChange(change, on),
+    next: next && fillToolCall(next, on),
     remark,
   };
 }
 
-function changeOn({ steps: [first, ...rest], risk }: Change, on: FindingTarget): Change {
-  return { steps: [filledIn(first, on), ...rest.map((step) => filledIn(step, on))], risk };
+function fillChange({ steps: [first, ...rest], risk }: Change, on: FindingTarget): Change {
+  return { steps: [fillShellLine(first, on), ...rest.map((step) => fillShellLine(step, on))], risk };
 }
 
 /** The risk comes first and shares the text with the steps, so that nothing can show the steps alone. */
@@ -42,7 +42,7 @@ export function changeText({ steps, risk }: Change): string {
   return `${asClause(risk)}. Run: ${steps.map((step) => `\`${step}\``).join(', then ')}`;
 }
 
-function valuesOf(on: FindingTarget): Readonly<Record<string, string | number | undefined>> {
+function placeholderValues(on: FindingTarget): Readonly<Record<string, string | number | undefined>> {
   return {
     node: on.node ?? on.nodes?.[0],
     vmid: on.vmid,
@@ -54,25 +54,25 @@ function valuesOf(on: FindingTarget): Readonly<Record<string, string | number | 
 }
 
 /** A tool call passes through no shell, so its values aren't quoted. */
-function callOn(call: Words, on: FindingTarget): Words {
+function fillToolCall(call: Words, on: FindingTarget): Words {
   if (typeof call === 'string') return withNames(call, on);
   return new Phrase(call.parts.map((part) => ({ ...part, text: withNames(part.text, on) })));
 }
 
 export function withNames(text: string, on: FindingTarget, label = on.name): string {
-  const values = new Map(Object.entries({ ...valuesOf(on), label }));
+  const values = new Map(Object.entries({ ...placeholderValues(on), label }));
   return text.replace(/<(\w+)>/g, (match, key: string) => String(values.get(key) ?? match));
 }
 
-function filledIn(template: string, on: FindingTarget): string {
-  const values = valuesOf(on);
+function fillShellLine(template: string, on: FindingTarget): string {
+  const values = placeholderValues(on);
   /** Where the host stands in the current command, if it uses ssh. Only what follows the host passes through two shells. */
-  let host: number | undefined;
+  let hostOffset: number | undefined;
   // Quoted strings are skipped, because they contain names from the cluster that could look like placeholders.
   return template.replace(TOKEN, (match, start: string | undefined, ssh: string | undefined, key = '', at: number) => {
-    if (start !== undefined) host = ssh === undefined ? undefined : at + match.length;
+    if (start !== undefined) hostOffset = ssh === undefined ? undefined : at + match.length;
     if (values[key] === undefined) return match;
     const word = shellWord(String(values[key]));
-    return host === undefined || at === host ? word : shellWord(word);
+    return hostOffset === undefined || at === hostOffset ? word : shellWord(word);
   });
 }

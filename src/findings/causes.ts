@@ -6,12 +6,12 @@ import type { CheckFinding, RankedFinding } from './check.ts';
 import { type Cause, type Finding, vmidsOf } from './finding.ts';
 import { rankOf } from './severity.ts';
 
-type Lookup = (found: CheckFinding) => readonly CheckFinding[];
+type Lookup = (result: CheckFinding) => readonly CheckFinding[];
 
 /** Like `linksAmong`, but without the findings that are merely related: accepting one of these says nothing about the other. */
 export function causesAmong(all: readonly CheckFinding[]): Lookup {
   const linksOf = linksAmong(all);
-  return (found) => linksOf(found).filter((other) => pointersTo(other, found).some(explains));
+  return (result) => linksOf(result).filter((other) => pointersTo(other, result).some(explains));
 }
 
 export function explains({ isOnlyRelated, isSameFault }: Cause): boolean {
@@ -21,17 +21,21 @@ export function explains({ isOnlyRelated, isSameFault }: Cause): boolean {
 /** Returns a function that finds what a finding's `causedBy` points to among `all`, the likeliest cause first. */
 export function linksAmong(all: readonly CheckFinding[]): Lookup {
   const byCheck = groupBy(all, ({ check }) => check.id);
-  const ofGuests = all.flatMap((found) => vmidsOf(found.finding.on).map((vmid) => ({ key: `${found.check.id} ${vmid}`, found })));
-  const byGuest = groupBy(ofGuests, ({ key }) => key);
+  const guestEntries = all.flatMap((result) =>
+    vmidsOf(result.finding.on).map((vmid) => ({ key: `${result.check.id} ${vmid}`, found: result })),
+  );
+  const byGuest = groupBy(guestEntries, ({ key }) => key);
   const candidates = ({ check, vmid }: Cause): readonly CheckFinding[] =>
-    (vmid === undefined ? byCheck.get(check) : byGuest.get(`${check} ${vmid}`)?.map(({ found }) => found)) ?? [];
-  return ({ finding: own }) =>
-    (own.causedBy ?? []).flatMap((cause) => candidates(cause).filter(({ finding }) => finding !== own && fits(finding, cause)));
+    (vmid === undefined ? byCheck.get(check) : byGuest.get(`${check} ${vmid}`)?.map(({ found: result }) => result)) ?? [];
+  return ({ finding: effect }) =>
+    (effect.causedBy ?? []).flatMap((cause) =>
+      candidates(cause).filter(({ finding }) => finding !== effect && matchesPointer(finding, cause)),
+    );
 }
 
-function fits({ on, fault: own, at }: Finding, { name, object, node, storage, fault, since }: Cause): boolean {
+function matchesPointer({ on, fault: findingFault, at }: Finding, { name, object, node, storage, fault, since }: Cause): boolean {
   return (
-    (fault === undefined || own === fault) &&
+    (fault === undefined || findingFault === fault) &&
     (since === undefined || (at !== undefined && at >= since)) &&
     (name === undefined || on.name === name) &&
     (object === undefined || on.object === object) &&
@@ -41,14 +45,14 @@ function fits({ on, fault: own, at }: Finding, { name, object, node, storage, fa
 }
 
 /** Whether a finding follows from one of its `causes`, and is not merely related to it. */
-function followsFrom(found: CheckFinding, other: CheckFinding): boolean {
-  return pointersTo(other, found).some(({ isOnlyRelated }) => isOnlyRelated !== true);
+function followsFrom(result: CheckFinding, other: CheckFinding): boolean {
+  return pointersTo(other, result).some(({ isOnlyRelated }) => isOnlyRelated !== true);
 }
 
 /** The ids of the checks whose findings explain these, and of those whose findings are merely related. */
 export function linkedChecks(findings: readonly RankedFinding[]): Readonly<Record<'causes' | 'related', readonly string[]>> {
   const idsOf = (isCause: boolean): readonly string[] => {
-    const others = findings.flatMap((found) => found.causes.filter((other) => followsFrom(found, other) === isCause));
+    const others = findings.flatMap((result) => result.causes.filter((other) => followsFrom(result, other) === isCause));
     return unique(others.map(({ check }) => check.id));
   };
   return { causes: idsOf(true), related: idsOf(false) };
@@ -57,7 +61,9 @@ export function linkedChecks(findings: readonly RankedFinding[]): Readonly<Recor
 export function pointersTo({ check, finding }: CheckFinding, from: CheckFinding): readonly Cause[] {
   const vmids = vmidsOf(finding.on);
   const isOfGuest = ({ vmid }: Cause): boolean => vmid === undefined || vmids.includes(vmid);
-  return (from.finding.causedBy ?? []).filter((cause) => cause.check === check.id && isOfGuest(cause) && fits(finding, cause));
+  return (from.finding.causedBy ?? []).filter(
+    (cause) => cause.check === check.id && isOfGuest(cause) && matchesPointer(finding, cause),
+  );
 }
 
 /** One cause and all that follows from it. The most severe of these findings stands for them, so that each keeps its own severity. */
@@ -85,11 +91,11 @@ export function relationsOf(problem: Problem): Relations {
   const { cause, consequences } = problem;
   const all = findingsOf(problem);
   const fromCause = cause === undefined ? [] : effectsOf(cause, all);
-  if (cause !== undefined && fromCause.includes(problem)) return sorted([cause], consequences, fromCause);
-  return sorted([], all.slice(1), effectsOf(problem, all));
+  if (cause !== undefined && fromCause.includes(problem)) return toRelations([cause], consequences, fromCause);
+  return toRelations([], all.slice(1), effectsOf(problem, all));
 }
 
-function sorted(
+function toRelations(
   causes: readonly RankedFinding[],
   others: readonly RankedFinding[],
   following: readonly RankedFinding[],
@@ -97,8 +103,8 @@ function sorted(
   const effects = new Set(following);
   return {
     causes,
-    effects: others.filter((found) => effects.has(found)),
-    related: others.filter((found) => !effects.has(found)),
+    effects: others.filter((result) => effects.has(result)),
+    related: others.filter((result) => !effects.has(result)),
   };
 }
 
@@ -119,23 +125,23 @@ function effectsOf(origin: RankedFinding, all: readonly RankedFinding[]): readon
  * isn't among `findings`, because it is accepted or out of focus, takes nothing with it.
  */
 export function problemsIn(findings: readonly RankedFinding[]): readonly Problem[] {
-  const shown = new Map(findings.map((found) => [found.finding, found]));
+  const shown = new Map(findings.map((result) => [result.finding, result]));
   const rootOf = (start: RankedFinding): RankedFinding => {
-    const passed = new Set([start]);
+    const visited = new Set([start]);
     let root = start;
     for (;;) {
       const cause = root.causes.flatMap(({ finding }) => shown.get(finding) ?? [])[0];
       if (cause === undefined) return root;
       // Findings that blame each other have no first cause.
-      if (passed.has(cause)) return start;
-      passed.add(cause);
+      if (visited.has(cause)) return start;
+      visited.add(cause);
       root = cause;
     }
   };
   return [...groupBy(findings, rootOf)].map(([root, chain]) => {
     const [worst] = chain.sort((a, b) => rankOf(a.severity) - rankOf(b.severity) || a.priority - b.priority);
     const head = worst.severity === root.severity ? root : worst;
-    const consequences = chain.filter((found) => found !== root && found !== head);
+    const consequences = chain.filter((result) => result !== root && result !== head);
     return { ...head, priority: worst.priority, cause: head === root ? undefined : root, consequences };
   });
 }

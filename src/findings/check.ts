@@ -95,7 +95,7 @@ export function shortId({ id }: Pick<CheckInfo, 'id'>): string {
 /** A pure function of some facts, plus the messages that describe its findings. */
 export interface CheckOn<Facts> extends CheckInfo {
   /** Returns undefined if facts that it can't do without are missing. */
-  judge(facts: Facts, by: CheckContext): readonly Finding[] | undefined;
+  judge(facts: Facts, context: CheckContext): readonly Finding[] | undefined;
 }
 
 /** A finding with the check that made it. */

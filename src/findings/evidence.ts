@@ -4,8 +4,8 @@ import { groupBy } from '../util/collections/group-by.ts';
 import type { Finding, FindingTarget } from './finding.ts';
 
 /** An object's faults are named while they fit in this many characters, and at least this many are. The others are counted. */
-const FAULT_CHARS = 120;
-const MIN_FAULTS = 3;
+const MAX_FAULT_LIST_CHARS = 120;
+const MIN_NAMED_FAULTS = 3;
 
 export interface ObjectEvidence {
   readonly on: FindingTarget;
@@ -16,32 +16,32 @@ export interface ObjectEvidence {
 
 /** One entry for each object that these findings of one check are on, in their order. */
 export function evidenceByObject(findings: readonly Finding[]): readonly ObjectEvidence[] {
-  return [...groupBy(findings, ({ on }) => on.name).values()].map((same) => ({
-    on: same[0].on,
-    ...joined([...new Set(same.map(({ evidence }) => evidence))]),
+  return [...groupBy(findings, ({ on }) => on.name).values()].map((objectFindings) => ({
+    on: objectFindings[0].on,
+    ...mergeEvidence([...new Set(objectFindings.map(({ evidence }) => evidence))]),
   }));
 }
 
-function joined(texts: readonly string[]): Omit<ObjectEvidence, 'on'> {
+function mergeEvidence(texts: readonly string[]): Omit<ObjectEvidence, 'on'> {
   if (texts.length === 1) return { evidence: texts.join(), unnamed: 0 };
   const ending = sharedEnding(texts);
-  const rests = texts.map((text) => text.slice(0, text.length - ending.length));
-  const runs = [...groupBy(rests, beginningOf)];
-  const parts = runs.flatMap(([beginning, same]) => same.map((text) => text.slice(beginning.length)));
-  const beginnings = runs.flatMap(([beginning, same]) => same.map((_, index) => (index === 0 ? beginning : '')));
+  const withoutEnding = texts.map((text) => text.slice(0, text.length - ending.length));
+  const byBeginning = [...groupBy(withoutEnding, beginningOf)];
+  const parts = byBeginning.flatMap(([beginning, same]) => same.map((text) => text.slice(beginning.length)));
+  const beginnings = byBeginning.flatMap(([beginning, same]) => same.map((_, index) => (index === 0 ? beginning : '')));
   const separator = parts.some((part) => part.includes(', ')) ? '; ' : ', ';
-  const named = firstThatFit(parts, FAULT_CHARS, MIN_FAULTS).map((part, index) => beginnings[index] + part);
+  const named = firstThatFit(parts, MAX_FAULT_LIST_CHARS, MIN_NAMED_FAULTS).map((part, index) => beginnings[index] + part);
   const unnamed = parts.length - named.length;
   const more = unnamed === 0 ? '' : ` and ${unnamed} more`;
   return { evidence: named.join(separator) + more + ending, unnamed };
 }
 
 /** The first items that fit in a list of so many characters, but no fewer than `least`. */
-export function firstThatFit(items: readonly string[], chars: number, least: number): readonly string[] {
+export function firstThatFit(items: readonly string[], maxChars: number, minItems: number): readonly string[] {
   let length = 0;
   const end = items.findIndex((item, index) => {
     length += item.length + 2;
-    return index >= least && length > chars;
+    return index >= minItems && length > maxChars;
   });
   return end < 0 ? items : items.slice(0, end);
 }

@@ -30,7 +30,7 @@ export interface JudgeOptions {
   /** All checks that an entry can name, if only some are run. */
   readonly allChecks?: readonly CheckInfo[];
   /** Limits the findings to some objects. The others can still be causes. */
-  readonly isInFocus?: (found: CheckFinding) => boolean;
+  readonly isInFocus?: (result: CheckFinding) => boolean;
   readonly around?: ClusterObjects;
   /** The guests that are off. */
   readonly idle?: ReadonlySet<number>;
@@ -41,47 +41,47 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
   checks: readonly C[],
   facts: Facts,
   {
-    by,
+    by: context,
     acceptances,
-    unsure = [],
+    unsure: unsureEntries = [],
     skipped = [],
     allChecks = checks,
     isInFocus = () => true,
-    around = NO_OBJECTS,
-    idle = new Set(),
+    around: objects = NO_OBJECTS,
+    idle: stoppedGuests = new Set(),
   }: JudgeOptions,
   causeChecks: readonly C[] = [],
 ): Judgement<C> {
-  const results = checks.map((check) => resultOf(check, facts, by));
-  const all = results.flatMap(foundIn);
-  const run = results.flatMap(({ check, findings }) => (findings === undefined ? [] : [check]));
-  const ids = new Set(run.map(({ id }) => id));
-  const unasked = causeChecks.flatMap((check) => foundIn(resultOf(check, facts, by)));
-  const applied = applyEntries([...all, ...unasked], acceptances, around, by.now);
-  const isReported = (found: CheckFinding): boolean => ids.has(found.check.id) && isInFocus(found);
+  const outcomes = checks.map((check) => runCheck(check, facts, context));
+  const allFindings = outcomes.flatMap(toCheckFindings);
+  const checksRun = outcomes.flatMap(({ check, findings }) => (findings === undefined ? [] : [check]));
+  const idsRun = new Set(checksRun.map(({ id }) => id));
+  const causeFindings = causeChecks.flatMap((check) => toCheckFindings(runCheck(check, facts, context)));
+  const applied = applyEntries([...allFindings, ...causeFindings], acceptances, objects, context.now);
+  const isReported = (result: CheckFinding): boolean => idsRun.has(result.check.id) && isInFocus(result);
   const open = applied.open.filter(isReported);
-  const causesOf = linksAmong(all);
-  const priorityOf = prioritiesAmong(open, idle);
-  const { covered } = applyEntries(open, unsure, around, by.now);
-  const missed = unsure.filter((entry) => covered.get(entry)?.length !== 0);
+  const causesOf = linksAmong(allFindings);
+  const priorityOf = prioritiesAmong(open, stoppedGuests);
+  const { covered } = applyEntries(open, unsureEntries, objects, context.now);
+  const wouldAccept = unsureEntries.filter((entry) => covered.get(entry)?.length !== 0);
   return {
-    findings: open.map((found) => {
-      const causes = causesOf(found);
+    findings: open.map((result) => {
+      const causes = causesOf(result);
       // A cause comes before its equally urgent consequences.
-      return { ...found, causes, priority: priorityOf(found) + Number(causes.length > 0) };
+      return { ...result, causes, priority: priorityOf(result) + Number(causes.length > 0) };
     }),
     accepted: applied.accepted.filter(isReported),
     lapsed: [
-      ...applied.lapsed.filter(({ entry }) => ids.has(entry.id)),
-      ...missed.map((entry): LapsedEntry => ({ entry, lapse: 'other-address' })),
+      ...applied.lapsed.filter(({ entry }) => idsRun.has(entry.id)),
+      ...wouldAccept.map((entry): LapsedEntry => ({ entry, lapse: 'other-address' })),
     ],
-    entries: { ...statesOf(acceptances, applied, allChecks, by.now), skipped },
-    run,
-    failed: results.flatMap(({ check, error }) => (error === undefined ? [] : [{ check, error }])),
+    entries: { ...statesOf(acceptances, applied, allChecks, context.now), skipped },
+    run: checksRun,
+    failed: outcomes.flatMap(({ check, error }) => (error === undefined ? [] : [{ check, error }])),
   };
 }
 
-function foundIn({
+function toCheckFindings({
   check,
   findings = [],
 }: {
@@ -92,9 +92,9 @@ function foundIn({
 }
 
 /** A check that throws is reported as not run, so that the others still count. */
-function resultOf<Facts, C extends CheckOn<Facts>>(check: C, facts: Facts, by: CheckContext) {
+function runCheck<Facts, C extends CheckOn<Facts>>(check: C, facts: Facts, context: CheckContext) {
   try {
-    return { check, findings: check.judge(facts, by), error: undefined };
+    return { check, findings: check.judge(facts, context), error: undefined };
   } catch (thrown) {
     return { check, findings: undefined, error: toApiError(thrown, `check ${check.id}`) };
   }

@@ -27,28 +27,34 @@ export function bySeverity(a: CheckInfo, b: CheckInfo): number {
 }
 
 /** Returns a function that gives each finding its priority, judging a guest by all of its findings in `all`. Lowest comes first. */
-export function prioritiesAmong(all: readonly CheckFinding[], idle: ReadonlySet<number>): (found: CheckFinding) => number {
-  const lost = new Map<number, Set<Area>>();
+export function prioritiesAmong(
+  all: readonly CheckFinding[],
+  stoppedGuests: ReadonlySet<number>,
+): (result: CheckFinding) => number {
+  const brokenSafeguards = new Map<number, Set<Area>>();
   for (const { check, finding } of all.filter(breaksSafeguard))
-    for (const vmid of vmidsOf(finding.on)) lost.set(vmid, (lost.get(vmid) ?? new Set<Area>()).add(check.area));
+    for (const vmid of vmidsOf(finding.on))
+      brokenSafeguards.set(vmid, (brokenSafeguards.get(vmid) ?? new Set<Area>()).add(check.area));
 
-  function reachOf(found: CheckFinding): number {
-    const vmids = vmidsOf(found.finding.on);
-    if (vmids.length === 0) return found.check.about === 'cluster' ? REACH.cluster : REACH.shared;
-    const inUse = vmids.filter((vmid) => !idle.has(vmid));
+  function reachOf(result: CheckFinding): number {
+    const vmids = vmidsOf(result.finding.on);
+    if (vmids.length === 0) return result.check.about === 'cluster' ? REACH.cluster : REACH.shared;
+    const inUse = vmids.filter((vmid) => !stoppedGuests.has(vmid));
     if (inUse.length === 0) return REACH.idle;
-    const several = breaksSafeguard(found) ? inUse.map((vmid) => lost.get(vmid)).filter((areas) => (areas?.size ?? 0) > 1) : [];
-    if (several.some((areas) => areas?.has('backups'))) return REACH.unprotected;
+    const multipleLosses = breaksSafeguard(result)
+      ? inUse.map((vmid) => brokenSafeguards.get(vmid)).filter((areas) => (areas?.size ?? 0) > 1)
+      : [];
+    if (multipleLosses.some((areas) => areas?.has('backups'))) return REACH.unprotected;
     if (inUse.length > 1) return REACH.shared;
-    return several.length > 0 ? REACH.weakened : REACH.guest;
+    return multipleLosses.length > 0 ? REACH.weakened : REACH.guest;
   }
 
-  return (found) => {
-    const stake = found.finding.stake ?? found.check.stake;
+  return (result) => {
+    const stake = result.finding.stake ?? result.check.stake;
     // Without quorum every guest is at stake, and nothing else can be repaired.
-    if (found.check.area === 'cluster' && stake !== 'other' && found.severity === 'critical') return 0;
-    const reach = reachOf(found);
-    return 100 * (STAKES.indexOf(raised(stake, reach)) + 1) + 10 * reach;
+    if (result.check.area === 'cluster' && stake !== 'other' && result.severity === 'critical') return 0;
+    const reach = reachOf(result);
+    return 100 * (STAKES.indexOf(effectiveStake(stake, reach)) + 1) + 10 * reach;
   };
 }
 
@@ -57,6 +63,6 @@ function breaksSafeguard({ check, severity }: CheckFinding): boolean {
 }
 
 /** A missing copy is as bad as lost data if no other copy would do. */
-function raised(stake: Stake, reach: number): Stake {
+function effectiveStake(stake: Stake, reach: number): Stake {
   return stake === 'copy' && reach === REACH.unprotected ? 'data' : stake;
 }

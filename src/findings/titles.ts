@@ -8,10 +8,10 @@ import { titleOf } from './finding.ts';
 
 type Titled = Pick<CheckFinding, 'check' | 'finding'>;
 
-const MAX_NAMED = 2;
+const MAX_NAMED_OBJECTS = 2;
 const MAX_TITLES = 3;
 /** The objects that go without saying. */
-const WHOLES = ['cluster', 'Ceph'];
+const IMPLIED_OBJECTS = ['cluster', 'Ceph'];
 
 /** The verdict without alarms, if a gap is news. */
 export const NONE_SEEN = 'No problems found in what could be checked.';
@@ -21,8 +21,8 @@ export function whatHappened({ check, finding }: Titled): string {
 }
 
 /** The title of a row of one check's findings. */
-export function whatHappenedTo(all: readonly Titled[]): string {
-  const titles = unique(all.map(whatHappened));
+export function whatHappenedTo(findings: readonly Titled[]): string {
+  const titles = unique(findings.map(whatHappened));
   const more = titles.length > MAX_TITLES ? [`and ${titles.length - MAX_TITLES} more`] : [];
   return [...titles.slice(0, MAX_TITLES), ...more].join('; ');
 }
@@ -34,8 +34,8 @@ export function headlineOf({ check, finding }: Titled, label: string): string | 
 }
 
 /** The first finding and those like it, for a first line. It has no full stop. */
-export function sentenceOf(all: readonly Titled[], labelOf = titleOf): string {
-  const worded = all.map((found) => {
+export function sentenceOf(findings: readonly Titled[], labelOf = titleOf): string {
+  const worded = findings.map((found) => {
     const label = labelOf(found.finding.on);
     return { what: whatHappened(found), headline: headlineOf(found, label), label };
   });
@@ -50,21 +50,23 @@ interface Worded {
   readonly label: string;
 }
 
-const ownTitle = ({ what, title = what }: Worded): string => title;
+const specificTitle = ({ what, title = what }: Worded): string => title;
 
-export function sentenceFrom(all: readonly Worded[]): string {
-  const [title] = all.map(ownTitle);
-  const alike = all.filter((one) => ownTitle(one) === title);
-  const [sentence, another] = unique(alike.map(({ headline }) => headline));
-  if (sentence === undefined || alike.some(({ headline }) => headline === undefined)) return titleWithObjects(alike);
-  if (another === undefined) return sentence;
-  const [, ...others] = unique(alike.map(({ label }) => label));
-  return others.length === 0 ? titleWithObjects(alike) : `${sentence} (also affected: ${shortList(others, MAX_NAMED)})`;
+export function sentenceFrom(findings: readonly Worded[]): string {
+  const [title] = findings.map(specificTitle);
+  const sameTitle = findings.filter((finding) => specificTitle(finding) === title);
+  const [sentence, secondSentence] = unique(sameTitle.map(({ headline }) => headline));
+  if (sentence === undefined || sameTitle.some(({ headline }) => headline === undefined)) return titleWithObjects(sameTitle);
+  if (secondSentence === undefined) return sentence;
+  const [, ...otherLabels] = unique(sameTitle.map(({ label }) => label));
+  return otherLabels.length === 0
+    ? titleWithObjects(sameTitle)
+    : `${sentence} (also affected: ${shortList(otherLabels, MAX_NAMED_OBJECTS)})`;
 }
 
-export function titleWithObjects(all: readonly Worded[]): string {
-  const title = unique(all.map(ownTitle)).join('; ');
-  const parts = unique(all.map(({ label }) => label)).filter((label) => !WHOLES.includes(label));
-  const objects = title.includes('Ceph') ? parts.map((label) => label.replace(/^Ceph /, '')) : parts;
-  return objects.length === 0 ? title : `${title} (${shortList(objects, MAX_NAMED)})`;
+export function titleWithObjects(findings: readonly Worded[]): string {
+  const title = unique(findings.map(specificTitle)).join('; ');
+  const labels = unique(findings.map(({ label }) => label)).filter((label) => !IMPLIED_OBJECTS.includes(label));
+  const objects = title.includes('Ceph') ? labels.map((label) => label.replace(/^Ceph /, '')) : labels;
+  return objects.length === 0 ? title : `${title} (${shortList(objects, MAX_NAMED_OBJECTS)})`;
 }
