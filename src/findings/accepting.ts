@@ -3,6 +3,7 @@
 import type { Acceptance, AcceptedCause, AcceptedEntries, GuestIdentity, HealthSettings } from '../config/settings.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { isoDay } from '../util/time/typed-times.ts';
+import { speltAs } from '../util/words/spelt-as.ts';
 import type { CheckFinding } from './check.ts';
 import { codeOf, type FindingTarget, vmidsOf } from './finding.ts';
 import { rankOf } from './severity.ts';
@@ -131,20 +132,16 @@ function createMatcher(
       fault === undefined || [...currentAndFormerFaults(result), faultOfAnyGuest(result)].includes(fault);
     const checkFindings = byCheck.get(id) ?? [];
     const asWritten = namedBy({ on }, checkFindings, objects);
-    return (asWritten.length > 0 ? asWritten : namedBy({ on: on && correctCase(on, objects) }, checkFindings, objects)).filter(
-      hasFault,
-    );
+    if (asWritten.length > 0) return asWritten.filter(hasFault);
+    return namedBy({ on: on && correctCase(on, objects) }, checkFindings, objects).filter(hasFault);
   };
   return (entry) => findByName(entry).filter(({ finding }) => isWithin(entry, finding.on, objects));
 }
 
 /** Gives the nodes, storages and guests in a name their own case. A word stays if something is called that, or two are alike. */
 function correctCase(name: string, { places, guests }: ClusterObjects): string {
-  const knownNames = new Set([...places, ...[...guests.values()].flatMap((guest) => guest.name ?? [])]);
-  return name.replace(/[\w.-]+/g, (word) => {
-    const [alike = word, another] = [...knownNames].filter((each) => each.toLowerCase() === word.toLowerCase());
-    return another === undefined ? alike : word;
-  });
+  const knownNames = [...places, ...[...guests.values()].flatMap((guest) => guest.name ?? [])];
+  return name.replace(/[\w.-]+/g, (word) => speltAs(word, knownNames));
 }
 
 function currentAndFormerFaults(result: CheckFinding): readonly string[] {

@@ -68,7 +68,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
     findings: open.map((result) => {
       const causes = causesOf(result);
       // A cause comes before its equally urgent consequences.
-      return { ...result, causes, priority: priorityOf(result) + Number(causes.length > 0) };
+      return { ...result, causes, priority: priorityOf(result) + (causes.length > 0 ? 1 : 0) };
     }),
     accepted: applied.accepted.filter(isReported),
     lapsed: [
