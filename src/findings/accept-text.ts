@@ -1,4 +1,7 @@
-/** What answers say about accepting findings. */
+/**
+ * Words the notes and commands about accepted findings. The administrator silences a known finding with the `accept`
+ * command, which adds an entry to a file.
+ */
 
 import { shortList } from '../answer/units.ts';
 import { type Acceptance, ENVIRONMENT_CLUSTER, type SkippedEntry } from '../config/settings.ts';
@@ -19,8 +22,8 @@ export function faultName({ name, fault = '' }: NamedFault): string {
 }
 
 /**
- * The command with which a person accepts findings. It asks on a terminal; the flag that skips the question must never stand here,
- * or text from a cluster could talk an assistant into silencing alarms.
+ * Builds the command that accepts these findings. The command asks for confirmation. Never add the flag that skips the
+ * question, or text from a cluster could talk an assistant into silencing alarms.
  */
 export function acceptLine(id: string, targets: readonly NamedFault[], cluster: string | undefined): string {
   const names = [...new Set(targets.map((target) => ownWord(faultName(target))))];
@@ -38,12 +41,13 @@ function clusterFlag(cluster: string | undefined): readonly string[] {
   return cluster === undefined || cluster === ENVIRONMENT_CLUSTER ? [] : ['--cluster', cluster];
 }
 
+/** Names an entry for people, e.g. `B13 502:scsi1`. */
 export function entryText({ id, on, fault, tag }: Pick<Acceptance, 'id' | 'on' | 'fault' | 'tag'>): string {
   const subject = on === undefined ? fault : faultName({ name: on, fault });
   return [shortId({ id }), subject, tag && `tag ${tag}`].filter(Boolean).join(' ');
 }
 
-/** Says what is wrong with broad entries, and how to narrow them all. @param cluster its configured name */
+/** Explains the risk of entries that cover more than one fault, with the command that narrows them for this cluster. */
 export function narrowingAdvice(cluster: string | undefined): { readonly text: string; readonly command: string } {
   return {
     text: 'These entries also silence later faults that nobody has seen. This command limits them to the faults of today, after showing those',
@@ -56,6 +60,7 @@ export function skippedText({ position, id, on, problem }: SkippedEntry): string
   return `entry ${position}${subject} is skipped: ${problem}`;
 }
 
+/** Why an entry no longer applies, to follow "Accepted earlier, but". */
 export const LAPSE_TEXT: Readonly<Record<Lapse, string>> = {
   worse: 'is more severe now',
   expired: 'has expired',
@@ -68,7 +73,10 @@ export const LAPSE_TEXT: Readonly<Record<Lapse, string>> = {
 const MAX_NAMED_ENTRIES = 8;
 const MAX_SKIPPED_LINES = 3;
 
-/** A generated file can have the same mistake in thousands of entries. */
+/**
+ * Describes the first few unusable entries, and counts the others. A generated file can have the same mistake in thousands
+ * of entries.
+ */
 export function skippedLines(skipped: readonly SkippedEntry[]): readonly string[] {
   const unlistedCount = skipped.length - MAX_SKIPPED_LINES;
   return [
@@ -77,7 +85,7 @@ export function skippedLines(skipped: readonly SkippedEntry[]): readonly string[
   ];
 }
 
-/** @param fileFault what is wrong with the file of accepted findings */
+/** Returns an answer's notes about a broken file, unusable entries, and entries that no longer apply. */
 export function acceptedNotes(
   lapsed: readonly LapsedEntry[],
   fileFault: string | undefined,

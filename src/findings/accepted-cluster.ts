@@ -1,10 +1,13 @@
-/** Decides which cluster an entry is for. Several clusters can share a file, and a cluster's address can change. */
+/**
+ * Decides which cluster an entry in the file of accepted findings is for. Several clusters can share the file, and a
+ * cluster's address can change after the entry was written.
+ */
 
 import type { Acceptance, ClusterIdentity, GuestIdentity, HealthSettings } from '../config/settings.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { isOtherGuest } from './accepting.ts';
 
-/** What a cluster shows of itself. */
+/** The features by which a cluster can be recognised, as read from it. */
 export interface ClusterMarks {
   readonly identity: ClusterIdentity;
   /** The names and addresses of its nodes. */
@@ -14,7 +17,10 @@ export interface ClusterMarks {
 
 export const NO_MARKS: ClusterMarks = { identity: {}, addresses: new Set(), guests: new Map() };
 
-/** `unsure`: nothing shows whose its address was, or the cluster there has changed. Only `own` entries apply. */
+/**
+ * Whether an entry is for this cluster (`own`), which alone makes it apply. It is `unsure` if nothing shows which cluster
+ * had the entry's address, or if the cluster at that address has changed.
+ */
 export type ClusterMatch = 'own' | 'other' | 'unsure';
 
 export interface ConfiguredCluster extends Pick<HealthSettings, 'hosts'> {
@@ -26,12 +32,16 @@ export function isStray({ cluster }: Pick<Acceptance, 'cluster'>, { name, hosts 
   return cluster !== undefined && cluster !== name && hosts?.has(cluster) === false;
 }
 
-/** True if only the cluster itself can tell whether the entry is its own. */
+/** Whether the cluster's `ClusterMarks` must be read to decide about the entry. */
 export function needsMarks(entry: Acceptance, configured: ConfiguredCluster): boolean {
   return isStray(entry, configured) || (entry.cluster === configured.name && entry.clusterIdentity !== undefined);
 }
 
-/** @param entries all that are stored, since those of one address vouch for each other */
+/**
+ * Returns a function that says whether an entry is for this cluster.
+ *
+ * @param entries all stored entries, since evidence about one counts for the others with the same address
+ */
 export function belongingAmong(
   entries: readonly Acceptance[],
   configured: ConfiguredCluster,
@@ -51,14 +61,17 @@ export function belongingAmong(
   };
 }
 
-/** Undefined if nothing is known on both sides. */
+/** Compares the cluster's name and certificate authority. Undefined if neither is known on both sides. */
 function matchByIdentity(recorded: ClusterIdentity | undefined, present: ClusterIdentity): ClusterMatch | undefined {
   const comparableKeys = (['name', 'ca'] as const).filter((key) => recorded?.[key] !== undefined && present[key] !== undefined);
   if (comparableKeys.length === 0) return undefined;
   return comparableKeys.every((key) => recorded?.[key] === present[key]) ? 'own' : 'other';
 }
 
-/** A node gets another certificate authority when it is installed anew or joins a cluster, so only another name settles it. */
+/**
+ * Decides about an entry with the right address but another identity. Only a different cluster name rules it out, because a
+ * node gets a new certificate authority when it is reinstalled or joins a cluster.
+ */
 function matchAfterIdentityChange({ clusterIdentity }: Acceptance, { identity }: ClusterMarks): ClusterMatch {
   return matchByIdentity({ name: clusterIdentity?.name }, identity) === 'other' ? 'other' : 'unsure';
 }
@@ -66,7 +79,10 @@ function matchAfterIdentityChange({ clusterIdentity }: Acceptance, { identity }:
 /** One guest of the same id and name proves little: many owners have a `100 opnsense`. */
 const MIN_SAME_GUESTS = 2;
 
-/** Entries of earlier releases name only a host, so it takes circumstantial evidence. */
+/**
+ * Decides about the entries for a host that is no longer configured. Those of earlier releases record no identity, so their
+ * guests and the host's name are the evidence.
+ */
 function matchByHost(
   host: string,
   entries: readonly Acceptance[],
@@ -83,10 +99,10 @@ function matchByHost(
   );
   if (differingGuests.length > matchingGuests.length) return 'other';
   if (isAliasOfThisMachine(host, configured)) return 'own';
-  // Many nodes are called `pve`.
+  // A matching host name isn't enough if all the guests are missing, because many nodes are called `pve`.
   const lacksAllGuests = guests.length > 0 && guests.every(({ present }) => present === undefined);
   if (isAddressOfNode(host, marks) && !lacksAllGuests) return 'own';
-  // A guest that was moved or restored to another cluster keeps its name and its creation time.
+  // Most guests must match, because one that was moved or restored to another cluster keeps its name and creation time.
   if (matchingGuests.length <= guests.length / 2) return 'unsure';
   if (
     matchingGuests.some(({ meant: recorded, present }) => recorded.created !== undefined && recorded.created === present?.created)

@@ -1,4 +1,4 @@
-/** What a health check says about the entries themselves, whatever it finds today. */
+/** Reviews the entries with which the administrator accepts findings: which are in force, and which silence too much. */
 
 import type { Acceptance, SkippedEntry } from '../config/settings.ts';
 import { type AppliedEntries, hasExpired } from './accepting.ts';
@@ -12,7 +12,7 @@ interface EntryInForce {
 }
 
 export interface BroadEntry extends EntryInForce {
-  /** What it accepts today. */
+  /** The findings that the entry accepts today. */
   readonly covers: readonly CheckFinding[];
 }
 
@@ -24,7 +24,7 @@ export interface EntryStates {
   readonly skipped: readonly SkippedEntry[];
 }
 
-/** What an entry of one cluster is about. */
+/** Identifies an entry within its cluster by what it accepts. */
 export function entryKey({ id, on, exact, fault, tag, server, cause }: Acceptance): string {
   return JSON.stringify([id, on, exact === true, fault, tag?.toLowerCase(), server, cause && [cause.id, cause.on, cause.fault]]);
 }
@@ -43,10 +43,11 @@ export function statesOf(
   return { inForce, broad };
 }
 
+/** Whether an entry would also silence future faults or objects, for example because it names a guest but not which disk. */
 export function isBroad({ entry, covers }: Omit<BroadEntry, 'key'>, checks: readonly CheckInfo[]): boolean {
   if (entry.fault !== undefined) return false;
   if (checks.find(({ id }) => id === entry.id)?.hasSeveralFaults === true) return true;
-  // A fault that used to have no key is only a milder form of its check's one fault.
+  // An empty `formerFault` marks a milder form of the check's only fault, which doesn't show that there can be several.
   if (covers.some(({ finding }) => finding.fault !== undefined && finding.formerFault !== '')) return true;
   // A tag is meant to cover many guests.
   if (entry.tag !== undefined) return false;
@@ -55,7 +56,7 @@ export function isBroad({ entry, covers }: Omit<BroadEntry, 'key'>, checks: read
   return covers.some(({ finding }) => isContainedIn(finding.on, entryTarget));
 }
 
-/** True if the name stands for something that holds the object, and can hold others. */
+/** Whether `container` names something that holds the object and can hold others, such as its node or storage. */
 function isContainedIn({ name, node, storage, formerNames = [] }: FindingTarget, container: string): boolean {
   return name !== container && [node, storage, ...formerNames].includes(container);
 }

@@ -1,4 +1,7 @@
-/** Decides which findings the administrator has accepted, and what has become of each entry. */
+/**
+ * Decides which findings the administrator has accepted. Each acceptance is an entry in the settings or in a file. It names
+ * a check, and usually an object and a fault. An entry that accepts nothing any more has lapsed.
+ */
 
 import type { Acceptance, AcceptedCause, AcceptedEntries, GuestIdentity, HealthSettings } from '../config/settings.ts';
 import { groupBy } from '../util/collections/group-by.ts';
@@ -29,7 +32,7 @@ export interface Accepted extends CheckFinding {
   readonly reason: string;
 }
 
-/** Why an entry accepts nothing. */
+/** Why an entry accepts nothing. `LAPSE_TEXT` in accept-text.ts explains each. */
 export type Lapse = 'expired' | 'other-guest' | 'worse' | 'cause-gone' | 'other-address' | 'unmatched';
 
 export interface LapsedEntry {
@@ -58,19 +61,28 @@ export async function entriesFor(health: HealthSettings, cluster: string | undef
   return { entries: entries.filter(applies), skipped: skipped?.filter(applies), fault };
 }
 
-/** A finding's fault as entries write it: an entry that leaves it out accepts every fault. */
+/**
+ * Returns a finding's fault as an entry records it. No fault is `''`, because an entry without the field accepts every
+ * fault.
+ */
 export function faultOf({ finding }: Pick<CheckFinding, 'finding'>): string {
   return finding.fault ?? '';
 }
 
-/** The fault as any guest can have it: `qmigrate <vmid>` for `qmigrate 100`. Entries for a tag name it so. */
+/**
+ * Replaces the guest in a fault with a placeholder, as entries for a tag record it: `qmigrate 100` becomes `qmigrate
+ * <vmid>`.
+ */
 export function faultOfAnyGuest(result: Pick<CheckFinding, 'finding'>): string {
   const vmids = vmidsOf(result.finding.on).map(String);
   const words = faultOf(result).split(' ');
   return words.map((word) => (vmids.includes(word) ? '<vmid>' : word)).join(' ');
 }
 
-/** @param now in seconds since the epoch */
+/**
+ * Splits the findings into open and accepted ones, and lists the entries that have lapsed.
+ * @param now in seconds since the epoch
+ */
 export function applyEntries(
   findings: readonly CheckFinding[],
   entries: readonly Acceptance[],
@@ -81,6 +93,7 @@ export function applyEntries(
   const acceptedBy = new Map<CheckFinding, Acceptance>();
   const covered = new Map<Acceptance, readonly CheckFinding[]>();
   const lapsed: LapsedEntry[] = [];
+  // An entry with a `cause` applies only while that cause is still found, and is accepted in its own right.
   const isCauseAccepted = (cause: AcceptedCause): boolean =>
     findingsFor({ ...cause, exact: true }).some(
       (result) => acceptedBy.has(result) && acceptedBy.get(result)?.cause === undefined,
@@ -122,6 +135,7 @@ function createMatcher(
     ]),
   );
   const byKey = groupBy(keyed, ({ key }) => key);
+  // A fault that moves between objects is matched by its first word alone, such as `OSD_NEARFULL`.
   const moving = findings.filter(({ finding }) => finding.movesBetweenObjects === true);
   const byCode = groupBy(moving, ({ check, finding }) => `${check.id} ${codeOf(finding)}`);
   const findByName = ({ id, on, exact, fault }: EntryTarget): readonly CheckFinding[] => {
@@ -138,7 +152,10 @@ function createMatcher(
   return (entry) => findByName(entry).filter(({ finding }) => isWithin(entry, finding.on, objects));
 }
 
-/** Gives the nodes, storages and guests in a name their own case. A word stays if something is called that, or two are alike. */
+/**
+ * Corrects the case of the nodes, storages and guests in a name: `PVE1/NAS` becomes `pve1/nas`. Ambiguous words stay as
+ * typed.
+ */
 function correctCase(name: string, { places, guests }: ClusterObjects): string {
   const knownNames = [...places, ...[...guests.values()].flatMap((guest) => guest.name ?? [])];
   return name.replace(/[\w.-]+/g, (word) => speltAs(word, knownNames));
@@ -165,7 +182,7 @@ export function namedBy<F extends CheckFinding>(
   return findings.filter(({ finding }) => guestNamesOf(finding.on, objects).includes(on));
 }
 
-/** An entry for one node doesn't match a finding that covers several nodes. */
+/** Returns the names by which an entry can match the object. `nodes` is left out: one node's entry mustn't accept several. */
 export function directNamesOf(on: FindingTarget): readonly string[] {
   return [...currentAndFormerNames(on), on.object, on.node, on.storage, on.vmid?.toString()].filter((name) => name !== undefined);
 }
@@ -192,7 +209,10 @@ export function guestOf({ vmid }: FindingTarget, { guests }: ClusterObjects): Ta
   return vmid === undefined ? undefined : guests.get(vmid);
 }
 
-/** The guest that a finding is on, or that its fault ends with, as in `vzdump 100`. In other areas, a number may be a port. */
+/**
+ * Returns the finding's guest, or the one that its fault ends with, as in `vzdump 100`. Outside tasks and backups, that
+ * number counts only if the finding lists the guest, because it may be a port.
+ */
 export function guestAtFault(result: CheckFinding, objects: ClusterObjects): TaggedGuest | undefined {
   const { on } = result.finding;
   if (on.vmid !== undefined) return guestOf(on, objects);
@@ -206,6 +226,7 @@ export function hasExpired({ until }: Acceptance, now: number): boolean {
   return until !== undefined && until < isoDay(now * 1000);
 }
 
+/** Returns why an entry no longer accepts a finding that it matches; undefined if it still does. */
 function lapseOf(entry: Acceptance, result: CheckFinding, objects: ClusterObjects, now: number): Lapse | undefined {
   if (hasExpired(entry, now)) return 'expired';
   if (isOtherGuest(entry.identity, guestAtFault(result, objects))) return 'other-guest';
@@ -213,7 +234,7 @@ function lapseOf(entry: Acceptance, result: CheckFinding, objects: ClusterObject
   return undefined;
 }
 
-/** What isn't known on either side proves nothing: a guest on an offline node has no name. */
+/** Whether a VMID now belongs to a different guest. Unknown fields are ignored: a guest on an offline node has no name. */
 export function isOtherGuest(recorded: GuestIdentity | undefined, present: GuestIdentity | undefined): boolean {
   if (recorded === undefined || present === undefined) return false;
   const differs = (key: keyof GuestIdentity): boolean =>

@@ -37,7 +37,7 @@ function fillChange({ steps: [first, ...rest], risk }: Change, on: FindingTarget
   return { steps: [fillShellLine(first, on), ...rest.map((step) => fillShellLine(step, on))], risk };
 }
 
-/** The risk comes first and shares the text with the steps, so that nothing can show the steps alone. */
+/** Words a change. The risk comes first and shares the text with the steps, so that nothing can show the steps alone. */
 export function changeText({ steps, risk }: Change): string {
   return `${asClause(risk)}. Run: ${steps.map((step) => `\`${step}\``).join(', then ')}`;
 }
@@ -53,17 +53,19 @@ function placeholderValues(on: FindingTarget): Readonly<Record<string, string | 
   };
 }
 
-/** A tool call passes through no shell, so its values aren't quoted. */
+/** Fills in the placeholders of a suggested tool call. A tool call passes through no shell, so its values aren't quoted. */
 function fillToolCall(call: Words, on: FindingTarget): Words {
   if (typeof call === 'string') return withNames(call, on);
   return new Phrase(call.parts.map((part) => ({ ...part, text: withNames(part.text, on) })));
 }
 
+/** Fills in placeholders such as `<node>` and `<label>` in plain text, without quoting. */
 export function withNames(text: string, on: FindingTarget, label = on.name): string {
   const values = new Map(Object.entries({ ...placeholderValues(on), label }));
   return text.replace(/<(\w+)>/g, (match, key: string) => String(values.get(key) ?? match));
 }
 
+/** Fills in the placeholders of a shell line. Values are quoted once, or twice if they pass through ssh. */
 function fillShellLine(template: string, on: FindingTarget): string {
   const values = placeholderValues(on);
   /** Where the host stands in the current command, if it uses ssh. Only what follows the host passes through two shells. */

@@ -1,4 +1,7 @@
-/** Links findings to the findings that explain them, so that one cause takes one row. */
+/**
+ * Links findings to the findings that explain them, so that a cause and its effects form one problem, and take one row. A
+ * finding's `causedBy` holds pointers (`Cause`), which this file resolves to other findings.
+ */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { unique } from '../util/collections/unique.ts';
@@ -14,6 +17,7 @@ export function causesAmong(all: readonly CheckFinding[]): Lookup {
   return (result) => linksOf(result).filter((other) => pointersTo(other, result).some(explains));
 }
 
+/** Whether the pointer's target accounts for the finding: as its cause, or as the same fault seen by another check. */
 export function explains({ isOnlyRelated, isSameFault }: Cause): boolean {
   return isOnlyRelated !== true || isSameFault === true;
 }
@@ -58,6 +62,7 @@ export function linkedChecks(findings: readonly RankedFinding[]): Readonly<Recor
   return { causes: idsOf(true), related: idsOf(false) };
 }
 
+/** Returns the pointers in the `causedBy` of `from` that match the first finding. */
 export function pointersTo({ check, finding }: CheckFinding, from: CheckFinding): readonly Cause[] {
   const vmids = vmidsOf(finding.on);
   const isOfGuest = ({ vmid }: Cause): boolean => vmid === undefined || vmids.includes(vmid);
@@ -66,9 +71,9 @@ export function pointersTo({ check, finding }: CheckFinding, from: CheckFinding)
   );
 }
 
-/** One cause and all that follows from it. The most severe of these findings stands for them, so that each keeps its own severity. */
+/** A root cause and all that follows from it. Its own fields are those of its head: the most severe of these findings. */
 export interface Problem extends RankedFinding {
-  /** The finding that holds the problem together, if that is less severe than this one. */
+  /** The root cause, unless that is the head itself. */
   readonly cause: RankedFinding | undefined;
   /** The other findings of the problem. */
   readonly consequences: readonly RankedFinding[];
@@ -80,7 +85,7 @@ export function findingsOf(problem: Problem): readonly RankedFinding[] {
 
 /** How a problem's other findings stand to the one that heads it. */
 export interface Relations {
-  /** The first cause of the head, if it has one. */
+  /** The root cause, if the head follows from it; otherwise empty. */
   readonly causes: readonly RankedFinding[];
   /** What follows from the head or from that cause. */
   readonly effects: readonly RankedFinding[];
@@ -121,8 +126,8 @@ function effectsOf(origin: RankedFinding, all: readonly RankedFinding[]): readon
 }
 
 /**
- * Gathers the findings that have the same first cause. A cause that
- * isn't among `findings`, because it is accepted or out of focus, takes nothing with it.
+ * Groups the findings by their root cause. A cause that isn't among `findings`, because it is accepted or filtered out, is
+ * ignored, so its effects are problems of their own.
  */
 export function problemsIn(findings: readonly RankedFinding[]): readonly Problem[] {
   const shown = new Map(findings.map((result) => [result.finding, result]));

@@ -1,3 +1,8 @@
+/**
+ * The types of a health check. A check is a pure function from cluster data (facts) to findings, plus the metadata with
+ * which answers word its findings, and scheduled reports compare them from run to run.
+ */
+
 import { type ThresholdName, thresholdOf } from '../config/health-thresholds.ts';
 import type { HealthSettings } from '../config/settings.ts';
 import type { Words } from '../util/words/phrase.ts';
@@ -27,10 +32,10 @@ export const AREAS = [
 ] as const;
 export type Area = (typeof AREAS)[number];
 
-/** A bar, tile or cell of the view that takes its colour from findings. */
+/** A bar, tile or cell of the graphical view that takes its colour from findings. */
 export type Gauge = 'cpu' | 'memory' | 'space' | 'backup' | 'lock';
 
-/** What a check says about itself. */
+/** A check's metadata. Its `Advice` is the default for its findings. */
 export interface CheckInfo extends Advice {
   /** A stable id, such as `PVE-Q01`, that is never reused. */
   readonly id: string;
@@ -39,35 +44,50 @@ export interface CheckInfo extends Advice {
   readonly severity: Severity;
   /** The finding's title, e.g. `Node offline`. It must make sense whether one object is affected or several. */
   readonly what: string;
-  /** A finding as a sentence, for a first line. It has the placeholders of `Advice`, and `<label>` for the object. */
+  /** A sentence for an answer's first line. It can use the placeholders of `Advice`, and `<label>` for the object's name. */
   readonly headline?: string;
+  /** Why the problem matters, in one clause. */
   readonly why: Words;
+  /** What is at risk, such as data or a service. Orders findings of equal severity. */
   readonly stake: Stake;
   /**
    * What the findings are about: the `cluster` as a whole, a `node` or another object on it, or a `guest`. Calls with node= or vmid=
    * leave out the checks that can't concern them.
    */
   readonly about: 'cluster' | 'node' | 'guest';
+  /** The configurable limits that the check uses. */
   readonly thresholds: readonly ThresholdName[];
-  /** The readings that a pass needs besides the object's state. By default, it needs all that its facts can hold. */
+  /**
+   * The values, such as `temperature`, that an object must have before a report calls its finding fixed. `state` is always
+   * required, and by default so are all others. See health/engine/pass-evidence.ts.
+   */
   readonly requiredValues?: readonly ValueName[];
-  /** Set if removing the object is no repair, although it is for the other checks of the same fact. */
+  /** Set if a finding doesn't count as fixed when its object disappears. Overrides the setting of the check's first fact. */
   readonly mustList?: 'object';
   /** True if even its mildest findings can be why a guest is slow, or doesn't start, boot, respond or have a network. */
   readonly affectsRunningGuest?: boolean | undefined;
-  /** True if no evidence of its findings quotes a log, a task's status or a server's error, so that the mail can have it. */
+  /** True if the evidence never quotes a log, a task's status or a server's error, so that a report can mail it. */
   readonly isFreeOfLogText?: boolean | undefined;
-  /** Set if its findings name a `fault`. An entry that accepts them without one is broad, even on a day when there are none. */
+  /**
+   * Set if one object can have several findings, told apart by their `fault`, such as one for each disk of a guest.
+   * Accepting them without naming a fault is then flagged as too broad.
+   */
   readonly hasSeveralFaults?: true;
-  /** Set for events, loads, delays and outages. Each passes and the next is news, so `--all-warnings` accepts them only for a while. */
+  /**
+   * Set for events, loads, delays and outages. `accept --all-warnings` silences these only for a while, so that the next one
+   * shows.
+   */
   readonly isTransient?: true;
-  /** Set for a state that often ends within minutes, as during a reboot. A report looks again before it tells of it. */
+  /**
+   * Set for a state that often ends within minutes, as during a reboot. A report checks again before it announces the
+   * finding.
+   */
   readonly recheckBeforeAlert?: true;
   /**
-   * How a report treats a finding that has gone, if not as resolved:
-   * - `silently`: the check covers a period, and that a finding has left it doesn't mean that it was fixed
-   * - `with its last fault`: the object is fixed only when it has no fault left
-   * - `with its code`: it is fixed only when no open finding has its fault's code
+   * By default, a report announces a finding that has gone as resolved. The alternatives:
+   * - `silently`: it says nothing, because the event may only have left the period that the check covers
+   * - `with its last fault`: it waits until the object has no fault left
+   * - `with its code`: it waits until no open finding's fault begins with the same word, such as `OSD_NEARFULL`
    */
   readonly resolves?: 'silently' | 'with its last fault' | 'with its code';
   /** The check that takes over when the forecast or the risk comes true. A report treats the two findings as one. */
@@ -82,8 +102,12 @@ export interface CheckInfo extends Advice {
    * - `may matter`: only the administrator can tell
    */
   readonly atBoot?: 'blocks a guest' | 'clashes' | 'endangers the node' | 'may matter';
-  /** Set if the advice for a finding's cause isn't enough, so that a mail gives this check's too. */
+  /**
+   * Set if a report's mail gives this check's advice even when the finding is the effect of another, whose advice isn't
+   * enough.
+   */
   readonly needsOwnAdvice?: true;
+  /** The part of the view that the findings colour. */
   readonly gauge?: Gauge;
 }
 
@@ -105,7 +129,7 @@ export interface CheckFinding {
   readonly severity: Severity;
 }
 
-/** A finding, seen among the others. */
+/** A finding with its rank and causes, which are known once all checks have run. */
 export interface RankedFinding extends CheckFinding {
   /** Among findings of equal severity, the lowest number comes first. */
   readonly priority: number;

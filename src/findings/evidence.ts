@@ -3,7 +3,7 @@
 import { groupBy } from '../util/collections/group-by.ts';
 import type { Finding, FindingTarget } from './finding.ts';
 
-/** An object's faults are named while they fit in this many characters, and at least this many are. The others are counted. */
+/** An object's faults are named while they fit in this length. The others are only counted. */
 const MAX_FAULT_LIST_CHARS = 120;
 const MIN_NAMED_FAULTS = 3;
 
@@ -22,6 +22,10 @@ export function evidenceByObject(findings: readonly Finding[]): readonly ObjectE
   }));
 }
 
+/**
+ * Joins texts, writing what they share once: `DEGRADED: sda; holds tank` and the same for sdb give `DEGRADED: sda, sdb;
+ * holds tank`.
+ */
 function mergeEvidence(texts: readonly string[]): Omit<ObjectEvidence, 'on'> {
   if (texts.length === 1) return { evidence: texts.join(), unnamed: 0 };
   const ending = sharedEnding(texts);
@@ -36,7 +40,7 @@ function mergeEvidence(texts: readonly string[]): Omit<ObjectEvidence, 'on'> {
   return { evidence: named.join(separator) + more + ending, unnamed };
 }
 
-/** The first items that fit in a list of so many characters, but no fewer than `least`. */
+/** Returns the first items that fit in a comma-separated list of `maxChars`, but at least `minItems`. */
 export function firstThatFit(items: readonly string[], maxChars: number, minItems: number): readonly string[] {
   let length = 0;
   const end = items.findIndex((item, index) => {
@@ -58,7 +62,10 @@ function sharedEnding([first = '', ...others]: readonly string[]): string {
   return endings.find((ending) => others.every((other) => other.endsWith(ending))) ?? '';
 }
 
-/** Whether the evidence names the fault. Of a key's later words only numbers count: earlier releases named a task's guest, but no job. */
+/**
+ * Whether the evidence contains the fault's first word and its numbers, such as `vzdump 100`. Its other words are ignored,
+ * because the evidence of earlier releases named a task's guest, but not its job.
+ */
 export function mentions(evidence: string, fault: string): boolean {
   const wordsOf = (text: string): string => ` ${text.replace(/[^\p{L}\p{N}]+/gu, ' ').trim()} `;
   const key = fault.split(' ').filter((word, index) => index === 0 || /^\d+$/.test(word));

@@ -1,4 +1,7 @@
-/** The evidence for a pass: the objects that a fact lists, and the values that it has for each. */
+/**
+ * Records which objects a fact lists, and which of their values are missing. A report needs this to tell a finding that was
+ * fixed (the object passes the check) from one whose data has only disappeared.
+ */
 
 /** The kinds of value that a fact can hold for an object. Every check needs its `state`. */
 export const VALUE_NAMES = [
@@ -17,26 +20,32 @@ export const VALUE_NAMES = [
 ] as const;
 export type ValueName = (typeof VALUE_NAMES)[number];
 
-/** The name for readings that all objects of a fact depend on. */
+/** Stands in for an object's name, for values that all objects of a fact depend on. */
 export const EVERY_OBJECT = '*';
 
 export interface ListedObject {
-  /** As in a finding's target. The readings of a node, guest or backup server also count for its parts. */
+  /** As in a finding's target. The values of a node, guest or backup server also count for its parts. */
   readonly name: string;
   readonly device?: string | undefined;
   readonly missing: readonly ValueName[];
-  /** Set if each fault has a reading of its own: the faults that were measured. */
+  /** Set if each fault is measured separately: the faults that were measured. */
   readonly faults?: readonly string[] | undefined;
 }
 
-/** An object with its values. A reading is missing if it is undefined, false or `unknown`, or is a list that holds one of these. */
+/**
+ * An object with its values. A value is missing if it is undefined, false or `unknown`, or is a list that holds one of
+ * these.
+ */
 export type ObjectValues = Omit<ListedObject, 'missing'> & { readonly [K in ValueName]?: unknown };
 
 /** What one fact holds about its objects. */
 export interface FactValues {
   /** Ids of the checks that need the fact. */
   readonly checks: readonly string[];
-  /** What a pass needs to find among `objects`. Unset where removal is a repair; complete objects may then be left out. */
+  /**
+   * What must be among `objects` for a pass: the object itself, or its node. Unset if removing the object counts as a
+   * repair; objects with no missing values can then be left out.
+   */
   readonly mustList?: 'object' | 'node' | undefined;
   readonly objects: readonly ListedObject[];
 }

@@ -1,12 +1,17 @@
+/**
+ * A finding is one thing that a check found wrong. It is identified by its check, its object's name and its fault.
+ * Scheduled reports compare findings by that identity, and the administrator accepts (silences) them by it.
+ */
+
 import type { Words } from '../util/words/phrase.ts';
 import type { CheckId } from './check-ids.ts';
 import type { Severity, Stake } from './severity.ts';
 
 /** The object that a finding applies to. */
 export interface FindingTarget {
-  /** What it is known and accepted by, e.g. `pve2`, `110`, `pve2/local`, `pve1 /dev/sdb` or `matcher backup-failures`. */
+  /** The object's stable name, e.g. `pve2`, `110`, `pve2/local`, `pve1 /dev/sdb` or `matcher backup-failures`. */
   readonly name: string;
-  /** What to show people instead, if the name may hold a made-up id. It lacks the server's name, and can change between runs. */
+  /** A display name, if `name` may hold a generated id. It excludes the server's name, and can change between runs. */
   readonly title?: string | undefined;
   /** The name to use in commands, if it differs from `name`, e.g. `/dev/sdb`. */
   readonly object?: string | undefined;
@@ -18,17 +23,17 @@ export interface FindingTarget {
   readonly vmids?: readonly number[] | undefined;
   readonly type?: 'qemu' | 'lxc' | undefined;
   readonly storage?: string | undefined;
-  /** The storages that rest on it, or may. A finding about Ceph without them concerns all that are on it. */
+  /** The storages that depend on the object, or may. If unset on a finding about Ceph, all Ceph storages are affected. */
   readonly storages?: readonly string[] | undefined;
-  /** For a daemon of Ceph: its node. It serves the others too, so `node` stays unset. */
+  /** The node of a Ceph daemon. `node` stays unset, because the daemon serves the other nodes too. */
   readonly runsOn?: string | undefined;
-  /** Identifies a disk, whose name can pass to another disk at the next boot. */
+  /** A disk's node and serial number. Its name, such as `/dev/sdb`, can pass to another disk at the next boot. */
   readonly device?: string | undefined;
   /** The backup server that the object is on. */
   readonly server?: string | undefined;
-  /** The namespace of a backup server that holds the object, e.g. `pbs main/office`. If that shows no backups, its mount may be gone. */
+  /** The backup server's namespace that holds the object, e.g. `pbs main/office`. If that is empty, it may only be unmounted. */
   readonly within?: string | undefined;
-  /** Other names that entries and reports of earlier releases may have for it, e.g. `vzdump on pve1`. */
+  /** The names that earlier releases saved for the object in reports and acceptances, e.g. `vzdump on pve1`. */
   readonly formerNames?: readonly string[] | undefined;
 }
 
@@ -74,7 +79,7 @@ export function onDisk(node: string, disk: { readonly path: string; readonly ser
   return { ...onPart(node, path), device: serial === 'unknown' ? undefined : `${node} ${serial}` };
 }
 
-/** The node in a name that `onNode`, `onStorage` or `onPart` made. A saved report has only these names. */
+/** Extracts the node from a name such as `pve1`, `pve1/local` or `pve1 /dev/sdb`. A saved report has only these names. */
 export function nodeInName(name: string, nodes: readonly string[]): string | undefined {
   return nodes.find((node) => name === node || [onStorage('', node), onPart(node, '')].some((on) => name.startsWith(on.name)));
 }
@@ -83,7 +88,7 @@ export function nodeInName(name: string, nodes: readonly string[]): string | und
 export interface Cause extends Partial<Pick<FindingTarget, 'name' | 'object' | 'node' | 'vmid' | 'storage'>> {
   readonly check: CheckId;
   readonly fault?: string | undefined;
-  /** Only an event at or after this time. */
+  /** Matches only findings whose `at` is this time or later. */
   readonly since?: number | undefined;
   /** True if the two are sides of one problem, and neither is known to follow from the other. They still share a row. */
   readonly isOnlyRelated?: true;
@@ -116,29 +121,33 @@ export interface Change {
 export interface Advice {
   /** Why the problem matters, in one clause. */
   readonly why?: Words | undefined;
-  /** Shell commands, separated by `; `, that only look. People paste them into a root shell, so they must run as printed. */
+  /** Read-only shell commands, separated by `; `. People paste them into a root shell, so they must run as printed. */
   readonly command?: string | undefined;
-  /** Set only where the data shows that it is right. */
+  /** A fix. Set only if the data shows that it is the right one. */
   readonly change?: Change | undefined;
-  /** A tool call that shows more, made with `see`. */
+  /** A tool call that shows more, made with `suggestCall`. */
   readonly next?: Words | undefined;
-  /** What to do, in one sentence of our own, because the mail has it. A check's must be true for each finding that has none. */
+  /**
+   * What to do, in one sentence. Reports mail it, so it quotes nothing. A check's remark must suit every finding without its
+   * own.
+   */
   readonly remark?: Words | undefined;
 }
 
-/** What follows from one of the states that a check can report. A finding in that state takes all of it. */
+/** The wording and advice for one of several states that a check can report, to be spread into the finding. */
 export type StateAdvice = Pick<Finding, keyof Advice | 'happened' | 'headline' | 'stopsWrites'>;
 
-/** What a finding knows of the state that it reports. Times are in seconds since the epoch. */
+/** A state that the journal shows, such as a degraded RAID. Times are in seconds since the epoch. */
 export interface LastingState {
-  /** The first line that shows it. */
+  /** The time of the first line that shows the state. */
   readonly since: number;
-  /** False if it may be older than that line. */
+  /** True if the state began with that line; false if it may be older. */
   readonly isOnset: boolean;
-  /** Now, unless its device has been stopped or its node has rebooted since. */
+  /** When the state was last known to hold: now, unless its device has been stopped or its node has rebooted since. */
   readonly knownUntil: number;
 }
 
+/** The ways in which a finding can disappear without a repair: see `Finding.fadesWith`. */
 export const FADINGS = ['reboot', 'age'] as const;
 export type Fading = (typeof FADINGS)[number];
 
@@ -147,31 +156,37 @@ export function codeOf({ fault }: Pick<Finding, 'fault'>): string | undefined {
   return fault?.split(' ')[0];
 }
 
-/** Each field of its advice replaces the check's field of that name. */
+/** What a check returns. Only `on` and `evidence` are required. Any `Advice` field overrides the check's. */
 export interface Finding extends Advice {
   readonly on: FindingTarget;
   /**
-   * Which fault it is, if the check can find several on one object, e.g. `scsi1`, `pveproxy` or `qmigrate 100`. A finding is known by
-   * its check, its object's name and this, so it holds no figures, times or log text.
+   * Tells several findings of one check on one object apart, e.g. `scsi1`, `pveproxy` or `qmigrate 100`. It is part of the
+   * finding's identity, so it must hold no figures, times or log text.
    */
   readonly fault?: string | undefined;
-  /** True if it moves from object to object while it lasts. Reports and entries then know it by its fault's code alone. */
+  /**
+   * True if the fault moves between objects while it lasts. The finding is then identified by {@link codeOf}, without its
+   * object.
+   */
   readonly movesBetweenObjects?: boolean | undefined;
-  /** What can end it without a repair: a `reboot` resets its counters, or its `age` does while its guest stays off. */
+  /**
+   * How the finding can vanish without a repair: a `reboot` resets its counters, or it expires with `age` while its guest is
+   * off.
+   */
   readonly fadesWith?: Fading | undefined;
-  /** What entries and reports of earlier releases may have as its fault; empty if they have none. */
+  /** The fault that earlier releases saved for this finding; empty if they saved none. */
   readonly formerFault?: string | undefined;
-  /** Another check whose finding on this object it continues, so that a report takes the two for one. */
+  /** Another check that may have reported this problem before, so that a report treats the two findings as one. */
   readonly formerCheck?: CheckId | undefined;
-  /** What to call the fault where its evidence isn't shown, if `fault` holds a made-up id, a time or a word of ours. */
+  /** A display name for the fault, if `fault` holds a generated id, a time or an internal term. */
   readonly faultTitle?: string | undefined;
-  /** What happened, in our own words and without the object, if the check's title covers many things. People see this instead. */
+  /** A more specific title than the check's, which people see instead. It neither quotes a log nor names the object. */
   readonly happened?: string | undefined;
-  /** Replaces the check's. */
+  /** Overrides the check's headline. */
   readonly headline?: string | undefined;
   /** Brief evidence for the finding, e.g. `92% of 64 GiB`. */
   readonly evidence: string;
-  /** The evidence without what it quotes from a log, a task's status or a server's error. Only this goes into the mail. */
+  /** The evidence without quotations from a log, a task's status or a server's error. A report mails this instead. */
   readonly figures?: string | undefined;
   /** What went wrong, if the findings of one check can differ in that. A shortened list keeps one finding for each reason. */
   readonly reason?: string | undefined;
@@ -179,13 +194,16 @@ export interface Finding extends Advice {
   readonly at?: number | undefined;
   /** Set if the journal shows a state, which holds until a later line ends it. */
   readonly state?: LastingState | undefined;
-  /** For a check that `recheckBeforeAlert`: for at least how many seconds the state has lasted, if that is known. */
+  /** How long the state has lasted at least, if known. A report skips `recheckBeforeAlert` for a long-lasting one. */
   readonly lastedSeconds?: number | undefined;
-  /** True if a task that ends it by succeeding is running, or is about to. A report waits for the next one before it tells of it. */
+  /** True if a task that would fix the problem is running or about to. A report then leaves the announcement to its next run. */
   readonly isBeingFixed?: boolean | undefined;
-  /** True if its storage or node is away, and that isn't known to be usual. A report announces it once, even as an info. */
+  /**
+   * True if the storage or node is unavailable, and isn't known to be so regularly. A report announces that once, even as an
+   * info.
+   */
   readonly isUnexpectedAbsence?: boolean | undefined;
-  /** Set if writes fail on the storage that it is about, or on those that rest on its object; `maybe` if it can't be traced to them. */
+  /** Which writes fail on the affected storages; `maybe` if the fault can't be traced to them. */
   readonly stopsWrites?: 'all' | 'some' | 'maybe' | undefined;
   /** For a finding about Ceph: true if it stops or slows the I/O of guests now. */
   readonly hindersIo?: boolean | undefined;

@@ -10,14 +10,15 @@ import type { Finding } from './finding.ts';
 import { prioritiesAmong } from './priority.ts';
 
 export interface Judgement<C> {
+  /** The open findings. */
   readonly findings: readonly RankedFinding[];
   readonly accepted: readonly Accepted[];
-  /** The entries of the checks that were run which accept nothing. */
+  /** The acceptances that accept nothing, although their check was run. */
   readonly lapsed: readonly LapsedEntry[];
   readonly entries: EntryStates;
   /** The checks that were run, at least in part. */
   readonly run: readonly C[];
-  /** The checks that tripped over unexpected data. */
+  /** The checks that threw an error on unexpected data. */
   readonly failed: readonly { readonly check: C; readonly error: ApiError }[];
 }
 
@@ -26,11 +27,13 @@ export interface JudgeOptions {
   readonly acceptances: readonly Acceptance[];
   /** Entries that don't apply, but may have been written for this cluster at an earlier address. */
   readonly unsure?: readonly Acceptance[];
+  /** The entries in the file of accepted findings that can't be used. */
   readonly skipped?: readonly SkippedEntry[] | undefined;
   /** All checks that an entry can name, if only some are run. */
   readonly allChecks?: readonly CheckInfo[];
   /** Limits the findings to some objects. The others can still be causes. */
   readonly isInFocus?: (result: CheckFinding) => boolean;
+  /** The guests, nodes and storages that entries can refer to. */
   readonly around?: ClusterObjects;
   /** The guests that are off. */
   readonly idle?: ReadonlySet<number>;
@@ -62,6 +65,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
   const open = applied.open.filter(isReported);
   const causesOf = linksAmong(allFindings);
   const priorityOf = prioritiesAmong(open, stoppedGuests);
+  // An unsure entry is worth reporting only if it would have accepted an open finding.
   const { covered } = applyEntries(open, unsureEntries, objects, context.now);
   const wouldAccept = unsureEntries.filter((entry) => covered.get(entry)?.length !== 0);
   return {

@@ -4,10 +4,10 @@ import type { Area, CheckFinding, CheckInfo } from './check.ts';
 import { vmidsOf } from './finding.ts';
 import { rankOf, STAKES, type Stake } from './severity.ts';
 
-/** What stands between a guest and the loss of its data or service. */
+/** The areas that protect a guest against the loss of its data or service. */
 const SAFEGUARDS: ReadonlySet<Area> = new Set<Area>(['backups', 'replication', 'ha']);
 
-/** How much a finding reaches, most first. It orders findings with the same stake. */
+/** How much a finding affects, most first. It orders findings with the same stake. */
 const REACH = {
   /** A guest that has lost its backup and another safeguard. */
   unprotected: 0,
@@ -41,6 +41,7 @@ export function prioritiesAmong(
     if (vmids.length === 0) return result.check.about === 'cluster' ? REACH.cluster : REACH.shared;
     const inUse = vmids.filter((vmid) => !stoppedGuests.has(vmid));
     if (inUse.length === 0) return REACH.idle;
+    // The broken safeguards of each affected guest that has lost more than one.
     const multipleLosses = breaksSafeguard(result)
       ? inUse.map((vmid) => brokenSafeguards.get(vmid)).filter((areas) => (areas?.size ?? 0) > 1)
       : [];
@@ -54,6 +55,7 @@ export function prioritiesAmong(
     // Without quorum every guest is at stake, and nothing else can be repaired.
     if (result.check.area === 'cluster' && stake !== 'other' && result.severity === 'critical') return 0;
     const reach = reachOf(result);
+    // The hundreds rank the stake, and the tens the reach. `runChecks` uses the units to put a cause before its effects.
     return 100 * (STAKES.indexOf(effectiveStake(stake, reach)) + 1) + 10 * reach;
   };
 }

@@ -1,4 +1,4 @@
-/** What findings are called. A check's title covers all that it can find, so a finding's own comes first. */
+/** Words the titles and headlines of findings. A finding's own title is more specific than its check's, so it is preferred. */
 
 import { shortList } from '../answer/units.ts';
 import { unique } from '../util/collections/unique.ts';
@@ -13,7 +13,7 @@ const MAX_TITLES = 3;
 /** The objects that go without saying. */
 const IMPLIED_OBJECTS = ['cluster', 'Ceph'];
 
-/** The verdict without alarms, if a gap is news. */
+/** The verdict if there are no alarms, but data is unexpectedly missing. */
 export const NONE_SEEN = 'No problems found in what could be checked.';
 
 export function whatHappened({ check, finding }: Titled): string {
@@ -27,13 +27,13 @@ export function whatHappenedTo(findings: readonly Titled[]): string {
   return [...titles.slice(0, MAX_TITLES), ...more].join('; ');
 }
 
-/** A finding as a sentence, if it has one. The check's would say less than a finding's own title. */
+/** Returns a finding's headline, if any. The check's isn't used for a finding with its own title, because it would say less. */
 export function headlineOf({ check, finding }: Titled, label: string): string | undefined {
   const headline = finding.headline ?? (finding.happened === undefined ? check.headline : undefined);
   return headline && withNames(headline, finding.on, label);
 }
 
-/** The first finding and those like it, for a first line. It has no full stop. */
+/** Words the first finding and those with the same title as one sentence, without a full stop. */
 export function sentenceOf(findings: readonly Titled[], labelOf = titleOf): string {
   const worded = findings.map((found) => {
     const label = labelOf(found.finding.on);
@@ -52,6 +52,7 @@ interface Worded {
 
 const specificTitle = ({ what, title = what }: Worded): string => title;
 
+/** Like {@link sentenceOf}, for findings that are already worded. Uses their title unless one headline can stand for all. */
 export function sentenceFrom(findings: readonly Worded[]): string {
   const [title] = findings.map(specificTitle);
   const sameTitle = findings.filter((finding) => specificTitle(finding) === title);
@@ -64,6 +65,7 @@ export function sentenceFrom(findings: readonly Worded[]): string {
     : `${sentence} (also affected: ${shortList(otherLabels, MAX_NAMED_OBJECTS)})`;
 }
 
+/** For example, `Node offline (pve2, pve3)`. */
 export function titleWithObjects(findings: readonly Worded[]): string {
   const title = unique(findings.map(specificTitle)).join('; ');
   const labels = unique(findings.map(({ label }) => label)).filter((label) => !IMPLIED_OBJECTS.includes(label));

@@ -2,7 +2,7 @@
 
 import type { StateAdvice } from './finding.ts';
 
-/** The installers of both products call it this. */
+/** The name that the installers of both products give the pool that a host boots from. */
 const BOOT_POOL = 'rpool';
 
 /** Whether a pool in this state can be neither read nor written. */
@@ -10,7 +10,10 @@ export function hasStopped(health: string | undefined): boolean {
   return health === 'SUSPENDED' || health === 'FAULTED' || health === 'UNAVAIL';
 }
 
-/** ZFS rebuilds only its own partition, so the pool looks healthy although the node can't boot from the new disk. */
+/**
+ * Adds the step of making a new disk bootable, if the pool is the boot pool. ZFS rebuilds only its own partition, so the
+ * pool looks healthy although the node can't boot from the new disk.
+ */
 export function withBootStep(remark: string, pool: string | undefined): string {
   if (pool !== BOOT_POOL) return remark;
   return `${remark}; a new disk must also be made bootable, with a copy of the partition table before it joins the pool and with proxmox-boot-tool (see "Changing a failed bootable device" in Proxmox's manual)`;
