@@ -27,10 +27,10 @@ export function badArguments(tool: string, known: readonly string[], given: unkn
   const names = issues.flatMap(({ path: [name] }) => (typeof name === 'string' ? [name] : []));
   const tools = new Set(names.flatMap((name) => SHOWN_BY.get(name) ?? []));
   // List the accepted parameters only if an argument was unknown or missing; the list doesn't help with an invalid value.
-  const named = issues.every((issue) => issue.path.length > 0 && !isMissing(issue, given));
+  const hasOnlyBadValues = issues.every((issue) => issue.path.length > 0 && !isMissing(issue, given));
   const hint = [
-    ...[...tools].map((by) => suggestCall(by, 'lists them.')),
-    ...(named ? [] : [`Accepted: ${known.length === 0 ? 'no arguments' : known.join(', ')}.`]),
+    ...[...tools].map((listingTool) => suggestCall(listingTool, 'lists them.')),
+    ...(hasOnlyBadValues ? [] : [`Accepted: ${known.length === 0 ? 'no arguments' : known.join(', ')}.`]),
   ];
   return new ApiError('bad-argument', `${tool}: ${messages.join(' ')}`, hint.length === 0 ? {} : { hint: joinWords(hint, ' ') });
 }

@@ -48,14 +48,14 @@ export function coerceArguments({ shape }: z.ZodObject, written: unknown, prefer
   const result: Record<string, unknown> = {};
   const isKnown = (key: string): boolean => Object.hasOwn(shape, key);
   for (const [key, value] of given) if (isKnown(key)) result[key] = coerce(key, shape[key], value);
-  const isFree = (key: string): boolean => !Object.hasOwn(result, key);
+  const isUnset = (key: string): boolean => !Object.hasOwn(result, key);
   for (const [key, value] of given) {
     if (isKnown(key)) continue;
-    const meant = resolveParameter(key, Object.keys(shape).filter(isFree)) ?? key;
-    result[meant] = coerce(meant, isKnown(meant) ? shape[meant] : undefined, value);
+    const parameter = resolveParameter(key, Object.keys(shape).filter(isUnset)) ?? key;
+    result[parameter] = coerce(parameter, isKnown(parameter) ? shape[parameter] : undefined, value);
   }
   for (const [key, value] of Object.entries(result)) if (isKnown(key) && isFiller(shape[key], value)) delete result[key];
-  return withGuests(result, isKnown('name') && isFree('name'), prefersVmid);
+  return resolveGuestArgument(result, isKnown('name') && isUnset('name'), prefersVmid);
 }
 
 /**
@@ -63,18 +63,18 @@ export function coerceArguments({ shape }: z.ZodObject, written: unknown, prefer
  *
  * @param prefersVmid takes it as the id instead, since a filter also finds the tasks and backups of a deleted guest
  */
-function withGuests(
+function resolveGuestArgument(
   { vmid, ...rest }: Record<string, unknown>,
   takesName: boolean,
   prefersVmid: boolean,
 ): Record<string, unknown> {
   if (vmid === undefined) return rest;
-  const idIn = (value: unknown): unknown => (typeof value === 'string' ? (guestInLabel(value)?.vmid ?? value) : value);
-  const [first, another] = [vmid].flat();
+  const toVmid = (value: unknown): unknown => (typeof value === 'string' ? (guestInLabel(value)?.vmid ?? value) : value);
+  const [first, second] = [vmid].flat();
   const isAmbiguous = typeof first === 'string' && !prefersVmid && /^[\w.-]+$/.test(first);
-  const canBeName = typeof first === 'string' && (idIn(first) === first || isAmbiguous);
-  if (takesName && canBeName && another === undefined) return { ...rest, name: first };
-  return { vmid: Array.isArray(vmid) ? vmid.map(idIn) : idIn(vmid), ...rest };
+  const canBeName = typeof first === 'string' && (toVmid(first) === first || isAmbiguous);
+  if (takesName && canBeName && second === undefined) return { ...rest, name: first };
+  return { vmid: Array.isArray(vmid) ? vmid.map(toVmid) : toVmid(vmid), ...rest };
 }
 
 /** The parts of a schema's definition that matter here. */
@@ -111,20 +111,20 @@ function coerce(key: string, schema: unknown, value: unknown): unknown {
     return items.map((item) => coerce(key, element, item));
   }
   // Unwrap a single-item list.
-  const only: unknown = Array.isArray(value) && value.length === 1 ? value[0] : value;
-  if (type === 'number' && typeof only === 'string') {
-    const text = only.trim().replace(/^(?:qemu|lxc|vm|ct)[/:]/i, '');
-    return /^-?\d+(?:\.\d+)?$/.test(text) ? Number(text) : only;
+  const scalar: unknown = Array.isArray(value) && value.length === 1 ? value[0] : value;
+  if (type === 'number' && typeof scalar === 'string') {
+    const text = scalar.trim().replace(/^(?:qemu|lxc|vm|ct)[/:]/i, '');
+    return /^-?\d+(?:\.\d+)?$/.test(text) ? Number(text) : scalar;
   }
   if (type === 'boolean') {
-    if (only === 1 || only === '1' || only === 'true' || only === 'yes') return true;
-    if (only === 0 || only === '0' || only === 'false' || only === 'no') return false;
+    if (scalar === 1 || scalar === '1' || scalar === 'true' || scalar === 'yes') return true;
+    if (scalar === 0 || scalar === '0' || scalar === 'false' || scalar === 'no') return false;
   }
-  if (key === 'check' && typeof only === 'string') return currentCheckId(only);
-  if (type === 'string' && typeof only === 'number') return String(only);
-  if (type === 'enum' && typeof only === 'string' && typeof entries === 'object' && entries !== null)
-    return resolveValue(only, Object.keys(entries)) ?? only;
-  return only;
+  if (key === 'check' && typeof scalar === 'string') return currentCheckId(scalar);
+  if (type === 'string' && typeof scalar === 'number') return String(scalar);
+  if (type === 'enum' && typeof scalar === 'string' && typeof entries === 'object' && entries !== null)
+    return resolveValue(scalar, Object.keys(entries)) ?? scalar;
+  return scalar;
 }
 
 /** Converts a value to a list. Accepts an array, a string such as `a, b` or `["a", "b"]`, or a single item. */

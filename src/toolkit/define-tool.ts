@@ -106,11 +106,13 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
     const given = coerceArguments(schema, raw, filtersByVmid);
     const checked = schema.safeParse(given);
     if (!checked.success) throw badArguments(name, Object.keys(schema.shape), given, checked.error);
-    const isOwn = (key: string): boolean => !Object.hasOwn(pageParams, key);
-    const args = Object.fromEntries(Object.entries(checked.data).filter(([key, value]) => value !== undefined && isOwn(key)));
-    const typed = ownSchema.parse(args);
+    const isToolParam = (key: string): boolean => !Object.hasOwn(pageParams, key);
+    const args = Object.fromEntries(
+      Object.entries(checked.data).filter(([key, value]) => value !== undefined && isToolParam(key)),
+    );
+    const typedArgs = ownSchema.parse(args);
     const { limit, cursor, fields } = pagingSchema.parse(
-      Object.fromEntries(Object.entries(checked.data).filter(([key]) => !isOwn(key))),
+      Object.fromEntries(Object.entries(checked.data).filter(([key]) => !isToolParam(key))),
     );
     return {
       args,
@@ -118,7 +120,7 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
       cursor,
       fields,
       async run(context, position) {
-        const answer = await definition.run(typed, context, { ...position, limit, fields });
+        const answer = await definition.run(typedArgs, context, { ...position, limit, fields });
         const isLate = context.remaining() < LIMIT_MS.batch;
         const { next, ...rest } = newsFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) }, product, isLate);
         const steps = next?.map((step) => stepFor(context.missing, step)).filter((step) => step !== '');

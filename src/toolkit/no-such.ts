@@ -21,7 +21,7 @@ export function noSuch(
 ): ApiError {
   const names = [...new Set(known)];
   const near = closest(given, names);
-  const some = names.slice(0, MAX_NAMES).map(plain).join(', ');
+  const some = names.slice(0, MAX_NAMES).map(quoteIfNeeded).join(', ');
   const all = coverage === 'complete';
   const wanted = `${what} ${JSON.stringify(given.slice(0, 60))}`;
   const message = all
@@ -30,7 +30,7 @@ export function noSuch(
   return new ApiError('not-found', message, {
     hint:
       near !== undefined
-        ? `Did you mean ${plain(near)}?`
+        ? `Did you mean ${quoteIfNeeded(near)}?`
         : names.length === 0
           ? all
             ? suggestCall('search_inventory', 'shows what exists.')
@@ -40,6 +40,6 @@ export function noSuch(
 }
 
 /** Names from the cluster are quoted unless they are plain words. */
-function plain(name: string): string {
+function quoteIfNeeded(name: string): string {
   return /^[\w./:@!+-]+$/.test(name) ? name : JSON.stringify(name);
 }

@@ -64,26 +64,26 @@ export interface AnswerContext
 /**
  * Runs a tool. Never throws.
  *
- * @param given the sessions that the tool can query: at most one cluster, and any servers of other products
+ * @param sessionOrSessions the sessions that the tool can query: at most one cluster, and any servers of other products
  */
 export async function runTool(
   tool: Tool,
-  raw: unknown,
-  given: Session | readonly Session[],
+  rawArguments: unknown,
+  sessionOrSessions: Session | readonly Session[],
   options: RunOptions,
 ): Promise<ToolOutcome> {
-  const sessions = [given].flat();
+  const sessions = [sessionOrSessions].flat();
   const context = createCallContext(sessions, options);
-  const ownCalls = context.callsOn(tool.product);
+  const productCalls = context.callsOn(tool.product);
   const scrub = combineScrubbers(sessions.map(({ scrubber }) => scrubber));
   // Failed reads are normally reported as missing data, but if every read of the tool's own product failed, the call fails.
   const totalFailure = () => {
-    const failures = ownCalls.map((call) => call.failure());
+    const failures = productCalls.map((call) => call.failure());
     return failures.includes(undefined) ? undefined : failures[0];
   };
   const outcome = await respond({ ...options, stats: context.stats, scrub, now: context.now }, () => {
-    const scope = { tool: tool.name, identity: ownCalls.map(({ session }) => session.key).join(' ') };
-    const prepared = tool.prepare(withCursorArgs(raw, scope));
+    const scope = { tool: tool.name, identity: productCalls.map(({ session }) => session.key).join(' ') };
+    const prepared = tool.prepare(withCursorArgs(rawArguments, scope));
     return {
       output: tool.output,
       prepared,
@@ -115,7 +115,7 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
     const keptFields = answer.keepsFields === true ? prepared.fields : undefined;
     const options = {
       now: around.now(),
-      ...pageOf(prepared),
+      ...pagingOptions(prepared),
       after,
       before,
       cursorFor: (last: SortKey, reached: number, reachedBeside?: number) =>
@@ -149,8 +149,8 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
   }
 }
 
-function withRedactionCount(whole: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-  return { ...whole, redacted: redactionsIn(JSON.stringify(whole)) };
+function withRedactionCount(viewData: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  return { ...viewData, redacted: redactionsIn(JSON.stringify(viewData)) };
 }
 
 /** The arguments as they were understood, so that a view can name its filters. */
@@ -158,7 +158,7 @@ function argumentsOf({ args, cursor, fields = [] }: PreparedCall): Readonly<Reco
   return { ...args, ...(cursor === undefined ? {} : { cursor }), ...(fields.length === 0 ? {} : { fields }) };
 }
 
-function pageOf({ limit, fields }: PreparedCall): { limit?: number; fields?: readonly string[] } {
+function pagingOptions({ limit, fields }: PreparedCall): { limit?: number; fields?: readonly string[] } {
   return { ...(limit === undefined ? {} : { limit }), ...(fields === undefined ? {} : { fields }) };
 }
 

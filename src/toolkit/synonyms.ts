@@ -89,7 +89,7 @@ export const VALUE_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** `guestType`, `guest-type` and `guest_type` count as the same name. */
-function plainName(name: string): string {
+function toSnakeCase(name: string): string {
   return name
     .replace(/([a-z])([A-Z])/g, '$1_$2')
     .replace(/[-\s]+/g, '_')
@@ -102,20 +102,20 @@ function plainName(name: string): string {
  * @param free the parameters that the caller hasn't already supplied
  */
 export function resolveParameter(name: string, free: readonly string[]): string | undefined {
-  const plain = plainName(name);
-  const one = plain.replace(/s$/, '');
+  const plain = toSnakeCase(name);
+  const singular = plain.replace(/s$/, '');
   return (
-    free.find((key) => key === plain || key.replace(/s$/, '') === one) ??
-    free.find((key) => PARAMETER_SYNONYMS[key]?.some((other) => other === plain || other === one))
+    free.find((key) => key === plain || key.replace(/s$/, '') === singular) ??
+    free.find((key) => PARAMETER_SYNONYMS[key]?.some((alias) => alias === plain || alias === singular))
   );
 }
 
 /** Resolves an alias to an accepted value; undefined if there is none. */
 export function resolveValue(value: string, known: readonly string[]): string | undefined {
   const plain = value.trim().toLowerCase();
-  const spelled = (text: string) => text.toLowerCase().replace(/[-_\s]+/g, ' ');
+  const normalise = (text: string) => text.toLowerCase().replace(/[-_\s]+/g, ' ');
   return (
-    known.find((one) => spelled(one) === spelled(plain)) ??
-    known.find((one) => VALUE_SYNONYMS[one]?.map(spelled).includes(spelled(plain)))
+    known.find((accepted) => normalise(accepted) === normalise(plain)) ??
+    known.find((accepted) => VALUE_SYNONYMS[accepted]?.map(normalise).includes(normalise(plain)))
   );
 }

@@ -33,7 +33,7 @@ export function parsePeriod(args: PeriodArguments, clocks: Clocks): AskedPeriod 
   const since = args.since === undefined ? undefined : parseMoment('since', args.since, clocks);
   const until = args.until === undefined ? undefined : parseMoment('until', args.until, clocks);
   const from = since?.at;
-  const to = until && endOf(until, since);
+  const to = until && endOfPeriod(until, since);
   // Soon after midnight, "this evening" is meant of the day before. An empty answer would hide that.
   if (since?.assumed === 'local' && since.at > clocks.now)
     throw new ApiError('bad-argument', `since must be in the past, but means ${localMinute(since.at, since.zone ?? UTC)}.`);
@@ -45,24 +45,24 @@ export function parsePeriod(args: PeriodArguments, clocks: Clocks): AskedPeriod 
 }
 
 function parseMoment(name: string, text: string, { now, zone = UTC }: Clocks): Moment {
-  const meant = momentsMeant(text, now, zone);
+  const candidates = momentsMeant(text, now, zone);
   const subject = `${name}: ${JSON.stringify(text.trim().slice(0, 40))}`;
-  if (meant.length > 1)
-    throw new ApiError('bad-argument', `${subject} ${ambiguityText(meant.map(({ day = 0 }) => isoDay(day * 1000)))}.`);
-  const [moment] = meant;
+  if (candidates.length > 1)
+    throw new ApiError('bad-argument', `${subject} ${ambiguityText(candidates.map(({ day = 0 }) => isoDay(day * 1000)))}.`);
+  const [moment] = candidates;
   if (moment !== undefined) return moment;
   throw new ApiError('bad-argument', `${subject} is not a time.`, {
     hint: "Use an age (24h, 7d), the nodes' local time (03:00, yesterday 22:00, Dec 24) or an ISO time (2026-11-29T02:00Z).",
   });
 }
 
-function endOf(until: Moment, since: Moment | undefined): number {
+function endOfPeriod(until: Moment, since: Moment | undefined): number {
   const isSameDayTwice = until.form === 'day' && since?.form === 'day' && until.day === since.day;
   if (isSameDayTwice || until.form === 'part of a day') return until.end ?? until.at;
   if (until.form !== 'clock' || since === undefined || since.form === 'age') return until.at;
   // As in "from monday 23:00 until 01:00": the first such time from the start on, on the same clock unless it names another.
-  const { zone: own = UTC, timeOfDay = 0 } = until;
-  const zone = until.assumed === undefined ? own : (since.zone ?? own);
+  const { zone: untilZone = UTC, timeOfDay = 0 } = until;
+  const zone = until.assumed === undefined ? untilZone : (since.zone ?? untilZone);
   const earliest = toLocal(since.at, zone) + (since.form === 'clock' ? 0 : 1);
   const midnight = Math.ceil((earliest - timeOfDay) / DAY) * DAY;
   return fromLocal(midnight + timeOfDay, zone);
