@@ -38,13 +38,7 @@ export function badArguments(tool: string, known: readonly string[], given: unkn
 function describeIssue(issue: z.core.$ZodIssue, known: readonly string[], given: unknown): string {
   const name = issue.path[0] === undefined ? 'the arguments' : String(issue.path[0]);
   if (isMissing(issue, given)) return `${name} is missing.`;
-  const value = valueAt(given, issue.path);
-  const shown =
-    typeof value === 'object' && value !== null
-      ? 'the value'
-      : /^-?[\d.]{1,20}$/.test(String(value))
-        ? String(value)
-        : quoted(String(value));
+  const shown = describeValue(valueAt(given, issue.path));
   switch (issue.code) {
     case 'unrecognized_keys':
       return issue.keys.map((key) => unknownName(key, known)).join(' ');
@@ -60,6 +54,13 @@ function describeIssue(issue: z.core.$ZodIssue, known: readonly string[], given:
     default:
       return `${name}: ${shown} is not accepted. Use ${issue.message}.`;
   }
+}
+
+function describeValue(value: unknown): string {
+  if (typeof value === 'object' && value !== null) return 'the value';
+  const text = String(value);
+  const isNumeric = /^-?[\d.]{1,20}$/.test(text);
+  return isNumeric ? text : quoted(text);
 }
 
 const KINDS: Readonly<Record<string, string>> = {

@@ -13,7 +13,7 @@ const CLIENT_KEYS: ReadonlySet<string> = new Set(['toolCallId', 'sessionId', 'ch
 
 /** Models and gateways fill the arguments that they don't use with null, `""` or `[]`. */
 function isBlank(value: unknown): boolean {
-  if (Array.isArray(value)) return value.length <= 1 && !value.some((item) => Array.isArray(item) || !isBlank(item));
+  if (Array.isArray(value)) return value.length <= 1 && value.every((item) => !Array.isArray(item) && isBlank(item));
   return value === null || value === undefined || (typeof value === 'string' && value.trim() === '');
 }
 
@@ -87,10 +87,12 @@ interface Definition {
   readonly entries?: unknown;
 }
 
+const MAX_SCHEMA_WRAPPERS = 6;
+
 /** Unwraps `optional` and similar wrappers to get the underlying definition. */
 function innermost(schema: unknown): Definition {
   let current = schema;
-  for (let depth = 0; depth < 6; depth += 1) {
+  for (let depth = 0; depth < MAX_SCHEMA_WRAPPERS; depth += 1) {
     const def = definitionOf(current);
     if (def.type !== 'optional' && def.type !== 'default' && def.type !== 'nullable') return def;
     current = def.innerType;

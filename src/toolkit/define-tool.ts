@@ -99,7 +99,8 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
   const { name, title, toolset, description, searchHint, params, paged = false, filtersByVmid = false, output } = definition;
   const ownSchema = z.strictObject(params);
   const fields = definition.aboutFields === undefined ? paging.fields : paging.fields.describe(definition.aboutFields);
-  const pageParams = paged ? { ...paging, fields } : definition.resumable === true ? { cursor: paging.cursor } : {};
+  const unpagedParams = definition.resumable === true ? { cursor: paging.cursor } : {};
+  const pageParams = paged ? { ...paging, fields } : unpagedParams;
   const schema = z.strictObject({ ...params, ...pageParams });
 
   function prepare(raw: unknown): PreparedCall {

@@ -1,6 +1,7 @@
 import { ApiError } from '../api/errors.ts';
 import { NO_GAPS, type Reading } from '../api/reading.ts';
 import { closest } from '../config/suggest.ts';
+import type { Words } from '../util/words/phrase.ts';
 import { suggestCall } from '../util/words/phrase.ts';
 
 /** Maximum number of known names to list when there is no close match. */
@@ -20,23 +21,23 @@ export function noSuch(
   { coverage }: Pick<Reading<unknown>, 'coverage'> = NO_GAPS,
 ): ApiError {
   const names = [...new Set(known)];
-  const near = closest(given, names);
-  const some = names.slice(0, MAX_NAMES).map(quoteIfNeeded).join(', ');
-  const all = coverage === 'complete';
+  const isComplete = coverage === 'complete';
   const wanted = `${what} ${JSON.stringify(given.slice(0, 60))}`;
-  const message = all
-    ? `There is no ${wanted}${names.length === 0 ? '; there are none at all' : ''}.`
-    : `No ${wanted} is visible to this token.`;
-  return new ApiError('not-found', message, {
-    hint:
-      near !== undefined
-        ? `Did you mean ${quoteIfNeeded(near)}?`
-        : names.length === 0
-          ? all
-            ? suggestCall('search_inventory', 'shows what exists.')
-            : suggestCall('check_token_access', 'shows what this token can see.')
-          : `${all && names.length === 1 ? 'The only valid value is' : 'Use one of these:'} ${some}${names.length > MAX_NAMES ? ', ...' : '.'}`,
-  });
+  const noneAtAll = names.length === 0 ? '; there are none at all' : '';
+  const message = isComplete ? `There is no ${wanted}${noneAtAll}.` : `No ${wanted} is visible to this token.`;
+  return new ApiError('not-found', message, { hint: suggestNames(given, names, isComplete) });
+}
+
+function suggestNames(given: string, names: readonly string[], isComplete: boolean): Words {
+  const similar = closest(given, names);
+  if (similar !== undefined) return `Did you mean ${quoteIfNeeded(similar)}?`;
+  if (names.length === 0)
+    return isComplete
+      ? suggestCall('search_inventory', 'shows what exists.')
+      : suggestCall('check_token_access', 'shows what this token can see.');
+  const list = names.slice(0, MAX_NAMES).map(quoteIfNeeded).join(', ');
+  if (isComplete && names.length === 1) return `The only valid value is ${list}.`;
+  return `Use one of these: ${list}${names.length > MAX_NAMES ? ', ...' : '.'}`;
 }
 
 /** Names from the cluster are quoted unless they are plain words. */

@@ -1,11 +1,12 @@
-import type { Answer } from '../answer/answer.ts';
+import type { Answer, RenderOptions } from '../answer/answer.ts';
+import type { Position } from '../answer/cursor.ts';
 import { type CursorScope, decodeCursor, encodeCursor, withCursorArgs } from '../answer/cursor.ts';
 import { redactionsIn } from '../answer/notices.ts';
 import { renderAnswer } from '../answer/render.ts';
 import { renderError } from '../answer/render-error.ts';
 import { renderTables, type Tables } from '../answer/render-tables.ts';
 import { renderViewData } from '../answer/render-view-data.ts';
-import type { OutputSpec, SortKey } from '../answer/spec.ts';
+import type { OutputSpec } from '../answer/spec.ts';
 import { withEarlierNames } from '../answer/with-earlier-names.ts';
 import { type CallOptions, type CallStats, createCallContext } from '../api/call.ts';
 import { toApiError } from '../api/errors.ts';
@@ -102,51 +103,84 @@ export async function runTool(
 }
 
 /** Handles a tool call: validates, reads, renders and scrubs. Never throws; failures are returned as error results. */
-export async function respond(around: AnswerContext, ask: () => ValidatedCall): Promise<ToolOutcome> {
-  const { stats, form, maxChars, scrub } = around;
+export async function respond(context: AnswerContext, validate: () => ValidatedCall): Promise<ToolOutcome> {
+  const { stats, scrub } = context;
   try {
-    const { output, prepared, scope, read } = ask();
-    const { after, before, beside, asked } =
-      prepared.cursor === undefined
-        ? { after: undefined, before: 0, beside: undefined, asked: Math.floor(around.now() / 1000) }
-        : decodeCursor(prepared.cursor, scope);
-    const answer = await read({ after, asked });
-    const declared = withEarlierNames(scope.tool, answer.output ?? output);
-    const keptFields = answer.keepsFields === true ? prepared.fields : undefined;
-    const options = {
-      now: around.now(),
-      ...pagingOptions(prepared),
-      after,
-      before,
-      cursorFor: (last: SortKey, reached: number, reachedBeside?: number) =>
-        encodeCursor({ ...scope, after: last, before: reached, beside: reachedBeside, asked }, keptFields),
-    };
-    const render = (redacted: number) => renderAnswer(declared, answer, { form, maxChars, redacted, beside, ...options });
-    const first = render(0);
-    const scrubbed = scrub.text(first.text);
-    // If scrubbing the rendered text finds more secrets, render again so that the redaction count includes them.
-    const rendered = scrubbed.redacted === 0 ? first : render(scrubbed.redacted);
+    const call = validate();
+    const start = startOfPage(call, context);
+    const answer = await call.read({ after: start.after, asked: start.asked });
+    const page = preparePage(call, answer, start, context.now());
     return {
-      text: rendered === first ? scrubbed.text : scrub.text(rendered.text).text,
-      structured: rendered.structured === undefined ? undefined : asRecord(scrub.value(rendered.structured).value),
-      viewData:
-        around.withViewData === true
-          ? withRedactionCount(
-              asRecord(scrub.value({ ...renderViewData(declared, answer, options), asked: argumentsOf(prepared) }).value),
-            )
-          : undefined,
-      // The cast is safe: scrubbing replaces only strings, with strings.
-      tables: around.tables === true ? (scrub.value(renderTables(declared, answer, options)).value as Tables) : undefined,
-      reportData: around.withReportData === true ? scrub.value(answer.reportData?.()).value : undefined,
+      ...renderScrubbed(page, start, context),
+      viewData: context.withViewData === true ? scrubbedViewData(page, call.prepared, scrub) : undefined,
+      tables: context.tables === true ? scrubbedTables(page, scrub) : undefined,
+      reportData: context.withReportData === true ? scrub.value(answer.reportData?.()).value : undefined,
       isError: false,
       stats,
       errorKind: undefined,
     };
   } catch (thrown) {
     const error = toApiError(thrown);
-    const text = scrub.text(renderError(error, { maxChars: MAX_ERROR_CHARS, missing: around.missing })).text;
+    const text = scrub.text(renderError(error, { maxChars: MAX_ERROR_CHARS, missing: context.missing })).text;
     return { text, structured: undefined, isError: true, stats, errorKind: error.kind };
   }
+}
+
+/** Where a page begins: after which row, with how many rows before it, and when the first page was requested. */
+type PageStart = PagePosition & Omit<Position, 'after'>;
+
+/** What every renderer needs. */
+interface AnswerPage {
+  readonly output: OutputSpec;
+  readonly answer: Answer;
+  readonly options: Omit<RenderOptions, 'form' | 'maxChars' | 'redacted'>;
+}
+
+function startOfPage({ prepared, scope }: ValidatedCall, context: AnswerContext): PageStart {
+  if (prepared.cursor !== undefined) return decodeCursor(prepared.cursor, scope);
+  return { after: undefined, before: 0, asked: Math.floor(context.now() / 1000) };
+}
+
+function preparePage({ output, prepared, scope }: ValidatedCall, answer: Answer, start: PageStart, now: number): AnswerPage {
+  const cursorFields = answer.keepsFields === true ? prepared.fields : undefined;
+  const cursorFor: RenderOptions['cursorFor'] = (after, before, beside) =>
+    encodeCursor({ ...scope, after, before, beside, asked: start.asked }, cursorFields);
+  return {
+    output: withEarlierNames(scope.tool, answer.output ?? output),
+    answer,
+    options: { now, ...pagingOptions(prepared), after: start.after, before: start.before, cursorFor },
+  };
+}
+
+function renderScrubbed(
+  { output, answer, options }: AnswerPage,
+  { beside }: PageStart,
+  { form, maxChars, scrub }: AnswerContext,
+): Pick<ToolOutcome, 'text' | 'structured'> {
+  const render = (redacted: number) => renderAnswer(output, answer, { form, maxChars, redacted, beside, ...options });
+  let rendered = render(0);
+  let scrubbed = scrub.text(rendered.text);
+  // If scrubbing the rendered text finds more secrets, render again so that the redaction count includes them.
+  if (scrubbed.redacted > 0) {
+    rendered = render(scrubbed.redacted);
+    scrubbed = scrub.text(rendered.text);
+  }
+  const structured = rendered.structured === undefined ? undefined : asRecord(scrub.value(rendered.structured).value);
+  return { text: scrubbed.text, structured };
+}
+
+function scrubbedViewData(
+  { output, answer, options }: AnswerPage,
+  prepared: PreparedCall,
+  scrub: Scrubber,
+): ToolOutcome['viewData'] {
+  const viewData = { ...renderViewData(output, answer, options), asked: argumentsOf(prepared) };
+  return withRedactionCount(asRecord(scrub.value(viewData).value));
+}
+
+function scrubbedTables({ output, answer, options }: AnswerPage, scrub: Scrubber): Tables {
+  // The cast is safe: scrubbing replaces only strings, with strings.
+  return scrub.value(renderTables(output, answer, options)).value as Tables;
 }
 
 function withRedactionCount(viewData: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
