@@ -4,11 +4,14 @@ import { ApiError } from '../api/errors.ts';
 import { guestInLabel } from '../util/words/guest-label.ts';
 import { resolveParameter, resolveValue } from './synonyms.ts';
 
-/** Far more than any tool takes. Validation reports each bad name or item, so without a limit its cost is the sender's choice. */
+/**
+ * Far more than any tool takes. Validation reports each bad name or item, so without limits a caller could make it very
+ * slow.
+ */
 const MAX_ARGUMENTS = 100;
 const MAX_ITEMS = 1_000;
 
-/** What n8n adds to every call from its own context. */
+/** The arguments that the n8n client adds to every call, which are ignored. */
 const CLIENT_KEYS: ReadonlySet<string> = new Set(['toolCallId', 'sessionId', 'chatInput', 'action']);
 
 /** Models and gateways fill the arguments that they don't use with null, `""` or `[]`. */
@@ -59,9 +62,11 @@ export function coerceArguments({ shape }: z.ZodObject, written: unknown, prefer
 }
 
 /**
- * A vmid that is no number is a guest's name, or a label with its id. `vm502` can be either, so it is tried as a name first.
+ * Interprets a `vmid` that isn't a number. A label such as `502 erp-db` gives its id, and a guest's name moves to `name` if
+ * the tool takes one. `vm502` can be either, so it is tried as a name first.
  *
- * @param prefersVmid takes it as the id instead, since a filter also finds the tasks and backups of a deleted guest
+ * @param prefersVmid takes `vm502` as an id instead, since a filter by id also finds the tasks and backups of a deleted
+ * guest
  */
 function resolveGuestArgument(
   { vmid, ...rest }: Record<string, unknown>,

@@ -53,7 +53,7 @@ export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec, C
   readonly params: S;
   /** True if one of the tool's tables is paginated; adds `limit`, `cursor` and `fields`. */
   readonly paged?: boolean;
-  /** Describes `fields`, if it takes more than the columns that an answer shows unasked. */
+  /** Replaces the description of `fields`, if it accepts more than the default columns. */
   readonly aboutFields?: string;
   /** True if the answer is paginated as a whole; adds only `cursor`. */
   readonly resumable?: boolean;
@@ -73,7 +73,7 @@ export interface PreparedCall {
 
 /** A tool with its argument and row types erased, for use in the rest of the program. */
 export interface Tool extends ToolLabels {
-  /** The product without which the tool has nothing to say. It may read others too. */
+  /** The product that must be configured for the tool to work. The tool may read others too. */
   readonly product: Product;
   readonly paged: boolean;
   readonly output: OutputSpec;
@@ -85,13 +85,14 @@ export interface Tool extends ToolLabels {
   prepare(raw: unknown): PreparedCall;
 }
 
-/** The form of a tool that suits what is configured. */
+/** Returns the tool, or its stand-in if no cluster is configured. */
 export function formFor(tool: Tool, { withoutCluster }: Pick<ToolChoice, 'withoutCluster'>): Tool {
   return withoutCluster === true ? (tool.withoutCluster ?? tool) : tool;
 }
 
 const pagingSchema = z.object(paging);
 
+/** Turns a definition into a `Tool`, which validates its arguments, and adds unexpected gaps to its answer's headline. */
 export function defineToolFor<const S extends z.ZodRawShape, const O extends OutputSpec>(
   product: Product,
   definition: ToolDefinition<S, O>,
@@ -124,6 +125,7 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
         const answer = await definition.run(typedArgs, context, { ...position, limit, fields });
         const isLate = context.remaining() < LIMIT_MS.batch;
         const { next, ...rest } = newsFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) }, product, isLate);
+        // Suggest only the tools that this caller has.
         const steps = next?.map((step) => stepFor(context.missing, step)).filter((step) => step !== '');
         return { ...rest, next: steps && [...new Set(steps)], switchedOff: switchedOffNote(context.missing, next ?? []) };
       },

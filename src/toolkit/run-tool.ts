@@ -1,3 +1,5 @@
+/** Runs one tool call: validates its arguments, lets the tool read, renders the answer and scrubs secrets from it. */
+
 import type { Answer, RenderOptions } from '../answer/answer.ts';
 import type { Position } from '../answer/cursor.ts';
 import { type CursorScope, decodeCursor, encodeCursor, withCursorArgs } from '../answer/cursor.ts';
@@ -19,15 +21,15 @@ import type { PagePosition, PreparedCall, Tool } from './define-tool.ts';
 export interface ToolOutcome {
   readonly text: string;
   readonly structured: Readonly<Record<string, unknown>> | undefined;
-  /** The full answer as data for the view. Set only if `RunOptions.whole` is true. */
+  /** The full answer as data for the graphical view. Set only if `RunOptions.withViewData` is true. */
   readonly viewData?: Readonly<Record<string, unknown>> | undefined;
   /** The answer's tables in full, for export. Set only if `RunOptions.tables` is true. */
   readonly tables?: Tables | undefined;
-  /** What `Answer.kept` returned. Set only if `RunOptions.keeps` is true. */
+  /** What `Answer.reportData` returned. Set only if `RunOptions.withReportData` is true. */
   readonly reportData?: unknown;
   readonly isError: boolean;
   readonly stats: CallStats;
-  /** The error kind, for exit codes and the audit log. An answer that reports that no server responded has one too. */
+  /** The error kind, for exit codes and the audit log. Also set for an answer which says that no server responded. */
   readonly errorKind: string | undefined;
 }
 
@@ -38,7 +40,7 @@ export interface RunOptions extends CallOptions {
   readonly withViewData?: boolean | undefined;
   /** Also return the answer's tables in full, for export. */
   readonly tables?: boolean | undefined;
-  /** Also return what the answer keeps for the report. */
+  /** Also return the data that a scheduled report saves and compares. */
   readonly withReportData?: boolean | undefined;
 }
 
@@ -48,6 +50,7 @@ const MAX_ERROR_CHARS = 1_000;
 export interface ValidatedCall {
   readonly output: OutputSpec;
   readonly prepared: PreparedCall;
+  /** The tool, token and arguments that a pagination cursor is valid for. */
   readonly scope: CursorScope;
   read(position: PagePosition): Promise<Answer>;
 }
@@ -65,7 +68,7 @@ export interface AnswerContext
 /**
  * Runs a tool. Never throws.
  *
- * @param sessionOrSessions the sessions that the tool can query: at most one cluster, and any servers of other products
+ * @param sessionOrSessions what the tool can query: at most one cluster, and any servers of other products
  */
 export async function runTool(
   tool: Tool,
@@ -97,7 +100,8 @@ export async function runTool(
       },
     };
   });
-  // A client can kill the server once it has its answer, and a request in the second slot would then be lost too.
+  // Wait for requests to nodes where another request already hangs. A client can kill this process once it has its answer,
+  // and an abandoned request would use up the node's last slot (see src/api/workers/limiter.ts).
   for (const request of context.inSecondSlot) await Promise.allSettled([request]);
   return { ...outcome, errorKind: outcome.errorKind ?? totalFailure()?.kind };
 }

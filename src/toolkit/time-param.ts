@@ -19,12 +19,13 @@ export interface AskedPeriod {
   readonly notes: readonly string[];
 }
 
+/** The time and the zone in which typed times are interpreted. */
 export interface Clocks {
   /** When the first page was requested, in seconds since the epoch. */
   readonly now: number;
   /** Undefined if it couldn't be read. */
   readonly zone: TimeZone | undefined;
-  /** Such as `the nodes`. */
+  /** Whose time zone it is, as in a sentence: `the nodes`. */
   readonly of: string;
 }
 
@@ -34,7 +35,8 @@ export function parsePeriod(args: PeriodArguments, clocks: Clocks): AskedPeriod 
   const until = args.until === undefined ? undefined : parseMoment('until', args.until, clocks);
   const from = since?.at;
   const to = until && endOfPeriod(until, since);
-  // Soon after midnight, "this evening" is meant of the day before. An empty answer would hide that.
+  // Soon after midnight, "this evening" lies in the future, although the user means yesterday. An empty answer would hide
+  // that.
   if (since?.assumed === 'local' && since.at > clocks.now)
     throw new ApiError('bad-argument', `since must be in the past, but means ${localMinute(since.at, since.zone ?? UTC)}.`);
   if (from !== undefined && to !== undefined && from >= to)
@@ -56,11 +58,13 @@ function parseMoment(name: string, text: string, { now, zone = UTC }: Clocks): M
   });
 }
 
+/** Returns the time that `until` stands for. It includes a part of a day such as `morning`, or a day that `since` names too. */
 function endOfPeriod(until: Moment, since: Moment | undefined): number {
   const isSameDayTwice = until.form === 'day' && since?.form === 'day' && until.day === since.day;
   if (isSameDayTwice || until.form === 'part of a day') return until.end ?? until.at;
   if (until.form !== 'clock' || since === undefined || since.form === 'age') return until.at;
-  // As in "from monday 23:00 until 01:00": the first such time from the start on, on the same clock unless it names another.
+  // `until` is a bare time of day, as in "from monday 23:00 until 01:00". Take its first occurrence from the start on, in
+  // the start's zone unless it names its own.
   const { zone: untilZone = UTC, timeOfDay = 0 } = until;
   const zone = until.assumed === undefined ? untilZone : (since.zone ?? untilZone);
   const earliest = toLocal(since.at, zone) + (since.form === 'clock' ? 0 : 1);
@@ -68,6 +72,7 @@ function endOfPeriod(until: Moment, since: Moment | undefined): number {
   return fromLocal(midnight + timeOfDay, zone);
 }
 
+/** Returns a note that gives the period in local time, or says that the zone is unknown. There is none if local time is UTC. */
 export function zoneNotes(
   { from, to }: Pick<AskedPeriod, 'from' | 'to'>,
   assumed: readonly Moment['assumed'][],
