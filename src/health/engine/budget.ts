@@ -12,28 +12,28 @@ import type { Check } from './define-check.ts';
 import { type Budget, type FactDefinition, FULLY_CHECKED, withSources } from './define-fact.ts';
 
 /** In a cluster with more guests than that and more nodes than this, nodes are asked only for what critical checks need. */
-const MANY_NODES = 16;
+const MAX_FULLY_CHECKED_NODES = 16;
 /** If the budget doesn't cover everything, one kind of data takes at most this share of what is left. */
-const LARGEST_SHARE = 2 / 3;
+const MAX_SHARE_PER_FACT = 2 / 3;
 
 export { FULLY_CHECKED };
 export const NO_BUDGET: Budget = { guests: [], limits: new Map(), leftOut: new Set() };
 
 /** Returns the facts of these checks that cost requests for each guest, with their sources. */
 function guestFactsOf(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
-  return entriesOf(checks).filter(({ requestsPerGuest: guest = 0 }) => guest > 0);
+  return factsUsedBy(checks).filter(({ requestsPerGuest: guest = 0 }) => guest > 0);
 }
 
-function entriesOf(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
-  const entries = checks.flatMap(({ needs, also, uses }) => [...needs, ...also, ...uses]).map(entryOf);
-  return [...new Set(entries.flatMap(withSources))];
+function factsUsedBy(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
+  const facts = checks.flatMap(({ needs, also, uses }) => [...needs, ...also, ...uses]).map(entryOf);
+  return [...new Set(facts.flatMap(withSources))];
 }
 
 /** Returns the facts that cost requests on each node, but that no critical check needs. */
 function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
   // A node's status also shows whether its figures in the inventory are current.
-  const vital = new Set([entryOf('nodeStatus'), ...entriesOf(healthChecks.filter(({ severity }) => severity === 'critical'))]);
-  return entriesOf(healthChecks).filter((entry) => entry.requestsPerNode !== undefined && !vital.has(entry));
+  const vital = new Set([entryOf('nodeStatus'), ...factsUsedBy(healthChecks.filter(({ severity }) => severity === 'critical'))]);
+  return factsUsedBy(healthChecks).filter((entry) => entry.requestsPerNode !== undefined && !vital.has(entry));
 }
 
 function costOf(facts: readonly FactDefinition<unknown>[]): number {
@@ -46,24 +46,25 @@ export function requestsPerGuest(checks: readonly Check[]): number {
 }
 
 /** Shares the budget among the kinds of data, starting with those that the most severe checks need. */
-export function budgetFor(checks: readonly Check[], guests: readonly Guest[], nodes: number): Budget {
+export function budgetFor(checks: readonly Check[], guests: readonly Guest[], nodeCount: number): Budget {
   const unbudgeted = new Set(guestFactsOf([...checks].sort(bySeverity)));
   const limits = new Map<FactDefinition<unknown>, number>();
-  let left = FULLY_CHECKED * requestsPerGuest(healthChecks);
+  let requestsLeft = FULLY_CHECKED * requestsPerGuest(healthChecks);
   for (const fact of unbudgeted) {
     // Data that only leads to other data, such as whether an agent answers, is useless alone, so both are paid for together.
-    const together = [...unbudgeted].filter((other) => other === fact || (fact.disturbs && withSources(other).includes(fact)));
-    const isLast = together.length === unbudgeted.size;
-    const share = isLast || costOf([...unbudgeted]) * guests.length <= left ? left : left * LARGEST_SHARE;
-    const ofSources = together.flatMap(withSources).flatMap((source) => limits.get(source) ?? []);
-    const limit = Math.min(guests.length, Math.floor(share / costOf(together)), ...ofSources);
-    left -= limit * costOf(together);
-    for (const funded of together) {
+    const bundle = [...unbudgeted].filter((other) => other === fact || (fact.disturbs && withSources(other).includes(fact)));
+    const isLast = bundle.length === unbudgeted.size;
+    const share =
+      isLast || costOf([...unbudgeted]) * guests.length <= requestsLeft ? requestsLeft : requestsLeft * MAX_SHARE_PER_FACT;
+    const sourceLimits = bundle.flatMap(withSources).flatMap((source) => limits.get(source) ?? []);
+    const limit = Math.min(guests.length, Math.floor(share / costOf(bundle)), ...sourceLimits);
+    requestsLeft -= limit * costOf(bundle);
+    for (const funded of bundle) {
       limits.set(funded, limit);
       unbudgeted.delete(funded);
     }
   }
-  const isLarge = guests.length > FULLY_CHECKED && nodes > MANY_NODES && checks.length === healthChecks.length;
+  const isLarge = guests.length > FULLY_CHECKED && nodeCount > MAX_FULLY_CHECKED_NODES && checks.length === healthChecks.length;
   return { guests: [...guests].sort(byRisk), limits, leftOut: new Set(isLarge ? nonCriticalNodeFacts() : []) };
 }
 

@@ -7,7 +7,7 @@ import { type Outlook, reliablyFullIn, type StorageForecast, soonest } from '../
 import { noRoomText } from '../../pve/storage/read-space.ts';
 import { entryOf, type FactData, type FactName, type HealthFacts } from '../all-facts.ts';
 
-const USUAL_ABOUT: Partial<Record<Area, Check['about']>> = {
+const DEFAULT_ABOUT: Partial<Record<Area, Check['about']>> = {
   access: 'cluster',
   notifications: 'cluster',
   ceph: 'cluster',
@@ -19,7 +19,7 @@ const USUAL_ABOUT: Partial<Record<Area, Check['about']>> = {
   tasks: 'guest',
 };
 
-const USUAL_STAKE: Partial<Record<Area, Stake>> = {
+const DEFAULT_STAKE: Partial<Record<Area, Stake>> = {
   disks: 'data',
   backups: 'copy',
   replication: 'copy',
@@ -55,9 +55,9 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
   /** Optional data that describes, names or grades a finding. */
   readonly uses?: readonly U[];
   readonly thresholds?: readonly ThresholdName[];
-  judge(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly Finding[];
+  judge(facts: RequiredFacts<N> & OptionalFacts<A | U>, context: CheckContext): readonly Finding[];
   /** The objects that it can't judge, besides those that lack one of their fact's `readings`. They don't pass. */
-  unknown?(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly FindingTarget[];
+  unknown?(facts: RequiredFacts<N> & OptionalFacts<A | U>, context: CheckContext): readonly FindingTarget[];
   /** These don't pass either, and the answer says why. */
   undecided?(facts: RequiredFacts<N> & OptionalFacts<A | U>): readonly Undecided[];
 }
@@ -68,7 +68,7 @@ export interface Check extends CheckOn<HealthFacts> {
   readonly also: readonly FactName[];
   readonly uses: readonly FactName[];
   undecided(facts: HealthFacts): readonly Undecided[];
-  unknown(facts: HealthFacts, by: CheckContext): readonly FindingTarget[];
+  unknown(facts: HealthFacts, context: CheckContext): readonly FindingTarget[];
 }
 
 /** Declares a check: a pure function of the cluster data, plus the messages that describe its findings. */
@@ -77,22 +77,22 @@ export function defineCheck<const N extends FactName, const A extends FactName =
 ): Check {
   const { needs, also = [], uses = [] } = definition;
   const canRun = (facts: HealthFacts): boolean => needs.every((name) => facts[name].data !== undefined);
-  function dataIn(facts: HealthFacts): RequiredFacts<N> & OptionalFacts<A | U> {
-    const given = Object.fromEntries([...needs, ...also, ...uses].map((name) => [name, facts[name].data]));
+  function pickData(facts: HealthFacts): RequiredFacts<N> & OptionalFacts<A | U> {
+    const dataByName = Object.fromEntries([...needs, ...also, ...uses].map((name) => [name, facts[name].data]));
     // The cast is safe: `given` has exactly the facts that the definition lists, and `canRun` checks the required ones.
-    return given as unknown as RequiredFacts<N> & OptionalFacts<A | U>;
+    return dataByName as unknown as RequiredFacts<N> & OptionalFacts<A | U>;
   }
   return {
     ...definition,
-    stake: definition.stake ?? USUAL_STAKE[definition.area] ?? 'other',
-    about: definition.about ?? USUAL_ABOUT[definition.area] ?? 'node',
+    stake: definition.stake ?? DEFAULT_STAKE[definition.area] ?? 'other',
+    about: definition.about ?? DEFAULT_ABOUT[definition.area] ?? 'node',
     also,
     uses,
     thresholds: definition.thresholds ?? [],
     isFreeOfLogText: definition.isFreeOfLogText ?? [...needs, ...also, ...uses].every((name) => entryOf(name).isFreeOfLogText),
-    judge: (facts, by) => (canRun(facts) ? definition.judge(dataIn(facts), by) : undefined),
-    undecided: (facts) => (canRun(facts) ? (definition.undecided?.(dataIn(facts)) ?? []) : []),
-    unknown: (facts, by) => (canRun(facts) ? (definition.unknown?.(dataIn(facts), by) ?? []) : []),
+    judge: (facts, context) => (canRun(facts) ? definition.judge(pickData(facts), context) : undefined),
+    undecided: (facts) => (canRun(facts) ? (definition.undecided?.(pickData(facts)) ?? []) : []),
+    unknown: (facts, context) => (canRun(facts) ? (definition.unknown?.(pickData(facts), context) ?? []) : []),
   };
 }
 
@@ -137,14 +137,14 @@ export function limitCheck<const N extends FactName, const U extends FactName = 
     thresholds: critical === undefined ? [warning] : [warning, critical],
     requiredValues: [],
     unknown: (facts) => measure(facts).flatMap(({ on, share }) => (share === undefined ? [on] : [])),
-    judge: (facts, by) =>
+    judge: (facts, context) =>
       measure(facts).flatMap(({ share, of, outlooks = [], severity, ...finding }) => {
-        const isOver = (limit: ThresholdName) => share !== undefined && share * 100 >= by.threshold(limit);
+        const isOver = (limit: ThresholdName) => share !== undefined && share * 100 >= context.threshold(limit);
         const isCritical = critical !== undefined && isOver(critical);
         if (share === undefined || !(isCritical || isOver(warning))) return [];
         const grade = critical === undefined ? severity : isCritical ? ('critical' as const) : ('warning' as const);
         const usage = `${wholePercent(share)}${of === undefined ? '' : ` of ${of}`}`;
-        return [{ ...finding, severity: grade, evidence: [usage, ...whenFull(soonest(outlooks), by)].join(', ') }];
+        return [{ ...finding, severity: grade, evidence: [usage, ...whenFull(soonest(outlooks), context)].join(', ') }];
       }),
   });
 }

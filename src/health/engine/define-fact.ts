@@ -125,8 +125,8 @@ export interface FactDefinition<T> extends FactUse<T> {
 export type Facts = Readonly<Record<string, FactDefinition<unknown>>>;
 
 /** Returns a `FactDefinition` and all its transitive dependencies. */
-export function withSources(entry: FactDefinition<unknown>): readonly FactDefinition<unknown>[] {
-  return [...(entry.dependsOn ?? []).flatMap(withSources), entry];
+export function withSources(fact: FactDefinition<unknown>): readonly FactDefinition<unknown>[] {
+  return [...(fact.dependsOn ?? []).flatMap(withSources), fact];
 }
 
 type FactOptions<T> = FactUse<T> &
@@ -137,12 +137,12 @@ export function clusterFact<T>(
   what: string,
   requests: number,
   read: (context: ReadContext) => Promise<Reading<T | undefined>>,
-  rest: NoInfer<FactOptions<T>>,
+  options: NoInfer<FactOptions<T>>,
 ): FactDefinition<T> {
   return {
     what,
     requestsPerCluster: requests,
-    ...rest,
+    ...options,
     read: async (context) => {
       const { data, ...gaps } = await attemptReading(() => read(context));
       return { data, factGaps: toFactGaps(gaps) };
@@ -156,21 +156,21 @@ export function denied(needs: Requirement, nodes?: readonly string[]): FactGap {
 }
 
 export function sysAuditFact<T>(...definition: Parameters<typeof clusterFact<T>>): FactDefinition<T> {
-  const entry = clusterFact(...definition);
+  const fact = clusterFact(...definition);
   const refused = { data: undefined, factGaps: [denied({ privilege: 'Sys.Audit', path: '/' })] };
-  return { ...entry, read: async (context) => (context.base.seesCluster ? entry.read(context) : refused) };
+  return { ...fact, read: async (context) => (context.base.seesCluster ? fact.read(context) : refused) };
 }
 
 /** Defines a `Fact` that is read from each online node. */
 export function nodeFact<T>(
   what: string,
   read: (call: Call, node: string) => Promise<T>,
-  rest: NoInfer<FactOptions<PerNode<T>>>,
+  options: NoInfer<FactOptions<PerNode<T>>>,
 ): FactDefinition<PerNode<T>> {
   return {
     what,
     requestsPerNode: 1,
-    ...rest,
+    ...options,
     read: (context) => askNodes(context, nodesInScope(context), (node) => read(context.call, node)),
   };
 }
@@ -191,13 +191,13 @@ export function baseFact<T>(
 }
 
 /** Marks the data as missing for offline nodes. */
-export function onlineOnly<T>(entry: FactDefinition<T>): FactDefinition<T> {
+export function onlineOnly<T>(fact: FactDefinition<T>): FactDefinition<T> {
   return {
-    ...entry,
+    ...fact,
     async read(context) {
       const offline = offlineNodeGaps(context);
       if (nodesInScope(context).length === 0) return { data: undefined, factGaps: offline };
-      const { data, factGaps } = await entry.read(context);
+      const { data, factGaps } = await fact.read(context);
       return { data, factGaps: [...factGaps, ...offline] };
     },
   };
@@ -249,13 +249,13 @@ export async function askNodes<T>(
   nodes: readonly string[],
   read: (node: string) => Promise<T>,
 ): Promise<Fact<PerNode<T>>> {
-  const out = await fanOut(context.call, nodes, (node) => ({ node }), read);
+  const byNode = await fanOut(context.call, nodes, (node) => ({ node }), read);
   return unknownIfEmpty({
-    data: out.byItem,
+    data: byNode.byItem,
     factGaps: [
       ...offlineNodeGaps(context),
-      ...out.gaps.problems.map(toFactGap),
-      ...(out.left.length === 0 ? [] : [{ why: 'not read in time', nodes: out.left, isLate: true }]),
+      ...byNode.gaps.problems.map(toFactGap),
+      ...(byNode.left.length === 0 ? [] : [{ why: 'not read in time', nodes: byNode.left, isLate: true }]),
     ],
   });
 }

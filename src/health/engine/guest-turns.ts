@@ -11,11 +11,11 @@ import { isRunningVm } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 
 /** A report reads only a few guests at a time, so that thousands of waiting requests don't fill the memory. */
-const GUESTS_PER_NODE = 4;
+const CONCURRENT_GUESTS_PER_NODE = 4;
 /** The share of a report's time in which guests are read. The rest is for the reads that depend on them. */
-const OF_REPORT = 0.9;
+const GUESTS_TIME_SHARE = 0.9;
 /** The share of that after which the agents get their turn in any case. */
-const BEFORE_AGENTS = 0.7;
+const FIRST_PASS_TIME_SHARE = 0.7;
 
 export interface Pass {
   readonly guests: readonly Guest[];
@@ -23,29 +23,29 @@ export interface Pass {
 }
 
 /** Agents come last, so that the silent ones hold up nothing else. Returns the problems of guests that couldn't be read at all. */
-export async function readInTurns(call: Call, outside: Pass, agents: Pass): Promise<readonly ReadProblem[]> {
+export async function readInTurns(call: Call, nodeData: Pass, agentData: Pass): Promise<readonly ReadProblem[]> {
   const { backlog } = call;
-  const whole = backlog === undefined ? call : withTimeout(call, call.remaining() * OF_REPORT);
-  const early = backlog === undefined ? call : withTimeout(call, whole.remaining() * BEFORE_AGENTS);
-  const first = await readPass(early, 'guests', outside);
-  const inside = await readPass(whole, 'agents', agents);
-  const rest = await readPass(whole, 'guests', { ...outside, guests: first.left });
-  addToBacklog(backlog, 'guests', rest.left.map(nameOf));
-  addToBacklog(backlog, 'agents', inside.left.filter(isRunningVm).map(nameOf));
-  return [first, inside, rest].flatMap(({ gaps }) => gaps.problems);
+  const guestsCall = backlog === undefined ? call : withTimeout(call, call.remaining() * GUESTS_TIME_SHARE);
+  const firstPassCall = backlog === undefined ? call : withTimeout(call, guestsCall.remaining() * FIRST_PASS_TIME_SHARE);
+  const firstPass = await readPass(firstPassCall, 'guests', nodeData);
+  const agentPass = await readPass(guestsCall, 'agents', agentData);
+  const lastPass = await readPass(guestsCall, 'guests', { ...nodeData, guests: firstPass.left });
+  addToBacklog(backlog, 'guests', lastPass.left.map(backlogName));
+  addToBacklog(backlog, 'agents', agentPass.left.filter(isRunningVm).map(backlogName));
+  return [firstPass, agentPass, lastPass].flatMap(({ gaps }) => gaps.problems);
 }
 
 function readPass(call: Call, kind: BacklogKind, { guests, read }: Pass): Promise<FanOut<Guest, void>> {
   const queues = new Map<string, LimitFunction>();
-  function readInTurn(guest: Guest): Promise<void> {
-    const queue = queues.get(guest.node) ?? pLimit(GUESTS_PER_NODE);
+  function readQueued(guest: Guest): Promise<void> {
+    const queue = queues.get(guest.node) ?? pLimit(CONCURRENT_GUESTS_PER_NODE);
     queues.set(guest.node, queue);
     return queue(() => (isOutOfTime(call) ? Promise.reject(outOfTimeError()) : read(guest)));
   }
-  const ordered = backlogFirst(call.backlog, kind, guests, nameOf);
-  return fanOut(call, ordered, ({ node, vmid }) => ({ node, vmid }), call.backlog === undefined ? read : readInTurn);
+  const ordered = backlogFirst(call.backlog, kind, guests, backlogName);
+  return fanOut(call, ordered, ({ node, vmid }) => ({ node, vmid }), call.backlog === undefined ? read : readQueued);
 }
 
-function nameOf({ vmid }: Guest): string {
+function backlogName({ vmid }: Guest): string {
   return String(vmid);
 }

@@ -5,13 +5,13 @@ import { onStorage } from '../../findings/finding.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 
-interface Around {
+interface ClusterLists {
   readonly storages: readonly Storage[];
   readonly guests: readonly Guest[];
 }
 
 export interface PassEvidence<T> extends Pick<FactValues, 'mustList'> {
-  objects(data: T, around: Around): readonly ObjectValues[];
+  objects(data: T, cluster: ClusterLists): readonly ObjectValues[];
 }
 
 type Values = Omit<ObjectValues, 'name'>;
@@ -35,25 +35,30 @@ export function perNode<T>(valuesOf: (data: T) => Values): PassEvidence<Readonly
   return { mustList: 'node', objects: (nodes) => [...nodes].map(([name, data]) => ({ name, ...valuesOf(data) })) };
 }
 
-export function perPart<T>(readingsOf: (part: T, node: string) => ObjectValues): PassEvidence<ReadonlyMap<string, readonly T[]>> {
+export function perPart<T>(valuesOf: (part: T, node: string) => ObjectValues): PassEvidence<ReadonlyMap<string, readonly T[]>> {
   return {
     mustList: 'object',
-    objects: (nodes) => [...nodes].flatMap(([node, parts]) => [{ name: node }, ...parts.map((part) => readingsOf(part, node))]),
+    objects: (nodes) => [...nodes].flatMap(([node, parts]) => [{ name: node }, ...parts.map((part) => valuesOf(part, node))]),
   };
 }
 
 export function perGuest<T>(valuesOf: (detail: T) => Values): PassEvidence<ReadonlyMap<number, T>> {
-  const valuesIn = (detail: T | undefined): Values => (detail === undefined ? { state: undefined } : valuesOf(detail));
-  return { objects: (details, { guests }) => guests.map(({ vmid }) => ({ name: String(vmid), ...valuesIn(details.get(vmid)) })) };
+  const valuesOrMissing = (detail: T | undefined): Values => (detail === undefined ? { state: undefined } : valuesOf(detail));
+  return {
+    objects: (details, { guests }) => guests.map(({ vmid }) => ({ name: String(vmid), ...valuesOrMissing(details.get(vmid)) })),
+  };
 }
 
 /** A finding names a storage with or without its node, or only the node if it can't tell which storage hangs. */
 export function perStorage<T>(valuesOf: (data: T, storage: Storage) => Values): PassEvidence<T> {
-  const readingsOf = (data: T, one: Storage): readonly ObjectValues[] => [
-    ...[undefined, ...one.nodes].map((node) => ({ ...onStorage(one.storage, node), ...valuesOf(data, one) })),
-    ...one.unreachableFrom.map((node) => ({ ...onStorage(one.storage, node), space: undefined })),
-    ...one.nodes.map((name) => ({ name })),
+  const objectsFor = (data: T, storage: Storage): readonly ObjectValues[] => [
+    ...[undefined, ...storage.nodes].map((node) => ({ ...onStorage(storage.storage, node), ...valuesOf(data, storage) })),
+    ...storage.unreachableFrom.map((node) => ({ ...onStorage(storage.storage, node), space: undefined })),
+    ...storage.nodes.map((name) => ({ name })),
   ];
-  const enabledIn = ({ storages }: Around): readonly Storage[] => storages.filter((s) => s.state !== 'disabled');
-  return { mustList: 'object', objects: (data, around) => enabledIn(around).flatMap((one) => readingsOf(data, one)) };
+  const enabledStorages = ({ storages }: ClusterLists): readonly Storage[] => storages.filter((s) => s.state !== 'disabled');
+  return {
+    mustList: 'object',
+    objects: (data, cluster) => enabledStorages(cluster).flatMap((storage) => objectsFor(data, storage)),
+  };
 }

@@ -54,9 +54,9 @@ export function guestFact(
   requests: number,
   readPart: GuestFact['readPart'],
   {
-    dependsOn: from = [],
+    dependsOn = [],
     right,
-    ...rest
+    ...options
   }: FactUse<Details> &
     Partial<Pick<GuestFact, 'dependsOn' | 'after' | 'isOf' | 'right' | 'disturbs' | 'cacheSeconds' | 'isFreeOfLogText'>>,
 ): GuestFact {
@@ -64,8 +64,8 @@ export function guestFact(
     what,
     requestsPerGuest: requests,
     cacheSeconds: RECENT_S,
-    ...rest,
-    dependsOn: from,
+    ...options,
+    dependsOn,
     right,
     readPart,
     async read(context) {
@@ -128,14 +128,14 @@ export interface GuestScan {
 }
 
 /** Number of guests that a deep check reads before checking the remaining time again. */
-const CHUNK = 24;
+const GUESTS_PER_BATCH = 24;
 
 /** Returns the guests that can be read one by one: all non-template guests on online nodes, sorted by vmid. */
 export function guestsToScan(scope: Pick<HealthScope, 'base' | 'node' | 'vmid'>): readonly Guest[] {
-  return readableGuests(scope.base.inventory).filter((g) => !g.template && isAbout(g, scope));
+  return readableGuests(scope.base.inventory).filter((g) => !g.template && isInScope(g, scope));
 }
 
-function isAbout(guest: Guest, { node, vmid }: Pick<HealthScope, 'node' | 'vmid'>): boolean {
+function isInScope(guest: Guest, { node, vmid }: Pick<HealthScope, 'node' | 'vmid'>): boolean {
   return (node === undefined || guest.node === node) && (vmid === undefined || guest.vmid === vmid);
 }
 
@@ -144,10 +144,10 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
   const { call, budget, after = 0, upTo = Number.POSITIVE_INFINITY } = context;
   const { allowed, denied } = await splitByPrivilege(context);
   const reader = createGuestReader(context, allowed);
-  const asked = guestsToScan(context).filter((g) => g.vmid > after && g.vmid <= upTo);
+  const requested = guestsToScan(context).filter((g) => g.vmid > after && g.vmid <= upTo);
   const { lost, stoppedAfter } =
-    budget === undefined ? await readInOrder(call, asked, reader) : await readWithinBudget(call, budget, reader);
-  const onPage = asked.filter(({ vmid }) => vmid <= (stoppedAfter ?? upTo));
+    budget === undefined ? await readInOrder(call, requested, reader) : await readWithinBudget(call, budget, reader);
+  const onPage = requested.filter(({ vmid }) => vmid <= (stoppedAfter ?? upTo));
   return {
     read: onPage.filter(({ vmid }) => reader.details.has(vmid)).length,
     details: new Map(reader.details),
@@ -215,7 +215,7 @@ function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
     try {
       const part = lacksSource ? {} : await fact.readPart(call, details.get(vmid) ?? { guest }, context);
       const known = { ...details.get(vmid), ...part };
-      details.set(vmid, { ...known, guest: corrected(guest, known) });
+      details.set(vmid, { ...known, guest: correctGuest(guest, known) });
     } catch (thrown) {
       // The guest is not at fault, and is left for a later call.
       if (isOutOfTime(call) && toApiError(thrown).kind === 'timeout') throw thrown;
@@ -246,13 +246,15 @@ function placeOf({ node, vmid }: Guest): Where {
 }
 
 /** While a node isn't reporting, the inventory doesn't even say which guests are templates. */
-function corrected(guest: Guest, { live, config }: Partial<GuestDetail>): Guest {
+function correctGuest(guest: Guest, { live, config }: Partial<GuestDetail>): Guest {
   if (live !== undefined) return withLiveStatus(guest, live);
   return config?.values.get('template') === '1' ? { ...guest, template: true } : guest;
 }
 
 async function readInOrder(call: Call, guests: readonly Guest[], reader: GuestReader) {
-  const { gaps, stoppedAfter } = await readByGuest(call, guests, (guest) => reader.read(guest, reader.facts), { chunk: CHUNK });
+  const { gaps, stoppedAfter } = await readByGuest(call, guests, (guest) => reader.read(guest, reader.facts), {
+    chunk: GUESTS_PER_BATCH,
+  });
   return { lost: [...gaps.problems], stoppedAfter };
 }
 
@@ -265,9 +267,9 @@ async function readWithinBudget(call: Call, { guests, limits }: NonNullable<Heal
       read: (guest) => reader.read(guest, fundedFor(guest)),
     };
   }
-  const outside = passFor(reader.facts.filter((fact) => !entersGuests(fact)));
-  const agents = passFor(reader.facts.filter(entersGuests));
-  return { lost: [...(await readInTurns(call, outside, agents))], stoppedAfter: undefined };
+  const nodeData = passFor(reader.facts.filter((fact) => !entersGuests(fact)));
+  const agentData = passFor(reader.facts.filter(entersGuests));
+  return { lost: [...(await readInTurns(call, nodeData, agentData))], stoppedAfter: undefined };
 }
 
 /** Explains why checks that compare all guests can't run, if `fact` wasn't read for all of them in this call. */
@@ -277,9 +279,9 @@ async function whyNotAllRead(context: ReadContext, fact: GuestFact, advice: stri
   if (unread !== undefined) return unread;
   const all = guestsToScan(context);
   const { after = 0, upTo = Number.POSITIVE_INFINITY } = context;
-  const isWhole = stoppedAfter === undefined && all.every(({ vmid }) => vmid > after && vmid <= upTo);
+  const isComplete = stoppedAfter === undefined && all.every(({ vmid }) => vmid > after && vmid <= upTo);
   const why = `only ${read} of ${all.length} guests could be read in one call: ${advice}`;
-  return isWhole ? undefined : { why, isLate: stoppedAfter !== undefined || undefined };
+  return isComplete ? undefined : { why, isLate: stoppedAfter !== undefined || undefined };
 }
 
 /**
@@ -329,20 +331,20 @@ function missingFact(...factGaps: readonly FactGap[]): Fact<never> {
 
 /** Reports missing data for each offline node that has guests in scope. */
 function offlineGuestFactGaps(scope: HealthScope): readonly FactGap[] {
-  const homes = new Set(scope.base.inventory.guests.filter((g) => isAbout(g, scope)).map((g) => g.node));
-  return offlineNodeGaps(scope, homes);
+  const hostNodes = new Set(scope.base.inventory.guests.filter((g) => isInScope(g, scope)).map((g) => g.node));
+  return offlineNodeGaps(scope, hostNodes);
 }
 
 /** Returns the guests whose current state is known. For the rest, the cluster only has the last reported state. */
 export function guestsWithKnownState(scope: HealthScope): Fact<readonly Guest[]> {
   const { inventory, guests } = scope.base;
-  const stale = new Set(inventory.nodes.filter(({ reportedAgo }) => reportedAgo !== undefined).map(({ node }) => node));
-  const isKnown = ({ node, template, vitals }: Guest): boolean => vitals !== undefined || template || !stale.has(node);
-  const asked = readableGuests(inventory).filter((g) => isAbout(g, scope));
-  const unknownOn = inventory.nodes.filter(({ node }) => asked.some((g) => g.node === node && !isKnown(g)));
+  const staleNodes = new Set(inventory.nodes.filter(({ reportedAgo }) => reportedAgo !== undefined).map(({ node }) => node));
+  const isKnown = ({ node, template, vitals }: Guest): boolean => vitals !== undefined || template || !staleNodes.has(node);
+  const inScope = readableGuests(inventory).filter((g) => isInScope(g, scope));
+  const nodesWithUnknownGuests = inventory.nodes.filter(({ node }) => inScope.some((g) => g.node === node && !isKnown(g)));
   return {
-    data: asked.map((guest) => (stale.has(guest.node) ? withoutStaleFigures(guest) : guest)),
-    factGaps: [...offlineGuestFactGaps(scope), ...staleNodeGaps(unknownOn), ...toFactGaps(guests)],
+    data: inScope.map((guest) => (staleNodes.has(guest.node) ? withoutStaleFigures(guest) : guest)),
+    factGaps: [...offlineGuestFactGaps(scope), ...staleNodeGaps(nodesWithUnknownGuests), ...toFactGaps(guests)],
   };
 }
 
@@ -355,16 +357,16 @@ function withoutStaleFigures(guest: Guest): Guest {
 /** Groups guests that couldn't be read for the same reason into one entry. */
 function problemFactGaps(problems: readonly ReadProblem[]): readonly FactGap[] {
   const reasonOf = ({ kind, needs, message }: ReadProblem): string => `${kind} ${needs?.privilege ?? withBlanks(message)}`;
-  return [...groupBy(problems, reasonOf).values()].map((same): FactGap => {
-    const vmids = [...new Set(same.flatMap(({ where }) => where.vmid ?? []))].sort((a, b) => a - b);
-    const who = vmids.length === 0 ? '' : `${vmids.length === 1 ? 'guest' : 'guests'} ${shortList(vmids, 3)}: `;
-    const [problem] = same.sort((a, b) => (a.where.vmid ?? 0) - (b.where.vmid ?? 0));
+  return [...groupBy(problems, reasonOf).values()].map((group): FactGap => {
+    const vmids = [...new Set(group.flatMap(({ where }) => where.vmid ?? []))].sort((a, b) => a - b);
+    const guestPrefix = vmids.length === 0 ? '' : `${vmids.length === 1 ? 'guest' : 'guests'} ${shortList(vmids, 3)}: `;
+    const [problem] = group.sort((a, b) => (a.where.vmid ?? 0) - (b.where.vmid ?? 0));
     const { needs, kind, message, broken, about } = problem;
-    if (needs !== undefined) return { why: `${who}needs ${requirementText(needs)}`, needs };
-    const nodes = unique(same.flatMap(({ where }) => where.node ?? []));
+    if (needs !== undefined) return { why: `${guestPrefix}needs ${requirementText(needs)}`, needs };
+    const nodes = unique(group.flatMap(({ where }) => where.node ?? []));
     // Each kind of data concerns other guests, and would get a line of its own.
     if (kind === 'node-unreachable' && nodes.length === 1) return { why: asClause(message), nodes, kind, broken, about };
-    const why = `${who}${asClause(message)}`;
+    const why = `${guestPrefix}${asClause(message)}`;
     return isNotApplicable(problem) ? { why, skipped: 'unable' } : { why, kind, broken, about };
   });
 }

@@ -36,15 +36,15 @@ export interface SubjectOutline extends Dependencies {
 
 export type WhenToRead = When | ((subject: SubjectOutline) => When);
 
-export function isDue(rule: WhenToRead, subject: SubjectOutline, symptoms: readonly SuspectedCause[]): boolean {
+export function isDue(rule: WhenToRead, subject: SubjectOutline, causes: readonly SuspectedCause[]): boolean {
   const when = typeof rule === 'function' ? rule(subject) : rule;
   if (typeof when === 'string') return when === 'at once';
-  return when.some((symptom) => symptoms.includes(symptom));
+  return when.some((cause) => causes.includes(cause));
 }
 
 /** Whether a fact isn't due with these symptoms, but would be with others. */
-export function awaitsSymptom(rule: WhenToRead, subject: SubjectOutline, symptoms: readonly SuspectedCause[]): boolean {
-  return isDue(rule, subject, IF_WRONG) && !isDue(rule, subject, symptoms);
+export function awaitsSymptom(rule: WhenToRead, subject: SubjectOutline, causes: readonly SuspectedCause[]): boolean {
+  return isDue(rule, subject, IF_WRONG) && !isDue(rule, subject, causes);
 }
 
 export function onlyIf(applies: boolean, when: When = 'at once'): When {
