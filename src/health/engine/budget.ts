@@ -21,7 +21,7 @@ export const NO_BUDGET: Budget = { guests: [], limits: new Map(), leftOut: new S
 
 /** Returns the facts of these checks that cost requests for each guest, with their sources. */
 function guestFactsOf(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
-  return factsUsedBy(checks).filter(({ requestsPerGuest: guest = 0 }) => guest > 0);
+  return factsUsedBy(checks).filter((fact) => (fact.requestsPerGuest ?? 0) > 0);
 }
 
 function factsUsedBy(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
@@ -37,7 +37,7 @@ function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
 }
 
 function costOf(facts: readonly FactDefinition<unknown>[]): number {
-  return facts.reduce((sum, { requestsPerGuest: guest = 0 }) => sum + guest, 0);
+  return facts.reduce((sum, fact) => sum + (fact.requestsPerGuest ?? 0), 0);
 }
 
 /** Maximum number of requests per guest for these checks. */
@@ -54,8 +54,9 @@ export function budgetFor(checks: readonly Check[], guests: readonly Guest[], no
     // Data that only leads to other data, such as whether an agent answers, is useless alone, so both are paid for together.
     const bundle = [...unbudgeted].filter((other) => other === fact || (fact.disturbs && withSources(other).includes(fact)));
     const isLast = bundle.length === unbudgeted.size;
-    const share =
-      isLast || costOf([...unbudgeted]) * guests.length <= requestsLeft ? requestsLeft : requestsLeft * MAX_SHARE_PER_FACT;
+    const coversEverything = costOf([...unbudgeted]) * guests.length <= requestsLeft;
+    const share = isLast || coversEverything ? requestsLeft : requestsLeft * MAX_SHARE_PER_FACT;
+    // A fact can't be read for more guests than the facts that it depends on.
     const sourceLimits = bundle.flatMap(withSources).flatMap((source) => limits.get(source) ?? []);
     const limit = Math.min(guests.length, Math.floor(share / costOf(bundle)), ...sourceLimits);
     requestsLeft -= limit * costOf(bundle);
@@ -64,8 +65,9 @@ export function budgetFor(checks: readonly Check[], guests: readonly Guest[], no
       unbudgeted.delete(funded);
     }
   }
-  const isLarge = guests.length > FULLY_CHECKED && nodeCount > MAX_FULLY_CHECKED_NODES && checks.length === healthChecks.length;
-  return { guests: [...guests].sort(byRisk), limits, leftOut: new Set(isLarge ? nonCriticalNodeFacts() : []) };
+  const isLarge = guests.length > FULLY_CHECKED && nodeCount > MAX_FULLY_CHECKED_NODES;
+  const runsAllChecks = checks.length === healthChecks.length;
+  return { guests: [...guests].sort(byRisk), limits, leftOut: new Set(isLarge && runsAllChecks ? nonCriticalNodeFacts() : []) };
 }
 
 /** A report reads everything of every guest. */

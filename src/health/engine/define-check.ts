@@ -142,9 +142,10 @@ export function limitCheck<const N extends FactName, const U extends FactName = 
         const isOver = (limit: ThresholdName) => share !== undefined && share * 100 >= context.threshold(limit);
         const isCritical = critical !== undefined && isOver(critical);
         if (share === undefined || !(isCritical || isOver(warning))) return [];
-        const grade = critical === undefined ? severity : isCritical ? ('critical' as const) : ('warning' as const);
+        const severityByLimit: Severity = isCritical ? 'critical' : 'warning';
         const usage = `${wholePercent(share)}${of === undefined ? '' : ` of ${of}`}`;
-        return [{ ...finding, severity: grade, evidence: [usage, ...whenFull(soonest(outlooks), context)].join(', ') }];
+        const evidence = [usage, ...whenFull(soonest(outlooks), context)].join(', ');
+        return [{ ...finding, severity: critical === undefined ? severity : severityByLimit, evidence }];
       }),
   });
 }

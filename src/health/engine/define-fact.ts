@@ -263,8 +263,10 @@ export async function askNodes<T>(
 /** Reports any requested node that isn't online as not checked. */
 export function offlineNodeGaps({ base, node }: HealthScope, among?: ReadonlySet<string>): readonly FactGap[] {
   return base.inventory.nodes
-    .filter((n) => !isReachable(n) && (node === undefined || n.node === node) && among?.has(n.node) !== false)
-    .map((n) => ({ why: `${n.node} is ${stateText(n)}`, nodes: [n.node] }));
+    .filter((member) => !isReachable(member))
+    .filter((member) => node === undefined || member.node === node)
+    .filter((member) => among === undefined || among.has(member.node))
+    .map((member) => ({ why: `${member.node} is ${stateText(member)}`, nodes: [member.node] }));
 }
 
 /** Reports those of these nodes whose part of the inventory is too old to conclude anything from. */
@@ -287,10 +289,11 @@ export function toFactGaps(gaps: Gaps): readonly FactGap[] {
     ...gaps.hidden.map(({ what, ...needs }) => ({ why: `reading ${what} needs ${requirementText(needs)}`, needs })),
   ];
   if (gaps.coverage === 'complete') return factGaps;
+  const isFullyExplained = factGaps.length > 0 && gaps.why === undefined;
+  if (isFullyExplained) return factGaps;
+  const why = gaps.why?.join('; ') ?? "this token can't see all of it";
   const isByDesign = gaps.why?.every((clause) => isLimit(gaps, clause)) || undefined;
-  return factGaps.length > 0 && gaps.why === undefined
-    ? factGaps
-    : [...factGaps, { why: gaps.why?.join('; ') ?? "this token can't see all of it", isByDesign, isLate: gaps.isLate }];
+  return [...factGaps, { why, isByDesign, isLate: gaps.isLate }];
 }
 
 function toFactGap(problem: ReadProblem): FactGap {

@@ -16,88 +16,99 @@ import { isUnbounded } from '../../pve/api/endpoints.ts';
 import { overdueOn } from '../../pve/api/lost-requests.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 
-const GUESTS_AT_ONCE = 3;
+const CONCURRENT_GUEST_READS = 3;
 
 interface Read {
   /** Empty for a cluster-wide read. */
   readonly node: string;
-  /** What may hang, as the subject of a sentence. Undefined for other reads. */
-  readonly hangs?: string;
-  /** Whether it is waiting for its slot, or has only just got it. The check doesn't stall meanwhile. */
+  /** Set if the read is prone to hanging: names its target in the error message, e.g. `The storage`. */
+  readonly hangProneTarget?: string;
+  /** Whether the read is still waiting for the limiter, or has only just been sent. */
   isQueued?(): boolean;
-  readonly queue?: { readonly name: string; readonly width: number };
-}
-
-function readOf(call: Call, path: string, { node: given = '', storage, vmid }: Params): Read {
-  const node = String(given);
-  const [resource] = resourcesOf({ path });
-  if (resource === 'vm') {
-    const hangs = path.includes('/agent/') ? 'The guest agent' : "The VM's status";
-    return { node, hangs, queue: { name: hangs, width: SLOTS } };
-  }
-  // A read that waits for its slot behind a disk that spins up is worth waiting for.
-  const isQueued = (): boolean =>
-    isUnbounded(path) &&
-    !overdueOn(call.session, node).some(({ state, resources }) => state === 'awaited' && resources[0] === resource);
-  if (resource === 'storage') return { node, hangs: 'The storage', isQueued, queue: { name: `storage ${storage}`, width: 1 } };
-  return vmid === undefined
-    ? { node, isQueued }
-    : { node, isQueued, queue: { name: resource ?? 'guests', width: GUESTS_AT_ONCE } };
+  /** The queue in which the read waits. Each node has its own. */
+  readonly queue?: { readonly name: string; readonly concurrency: number };
 }
 
 /**
- * Returns the same call, which waits for its reads until the check stalls: its time is up, a read that can hang is still open, and
- * nothing else arrives. From then on reads fail, also those that are only stuck behind it.
+ * Returns a copy of the call that queues its requests, and gives up on them if the health check stalls.
  *
- * @param patient whether to wait for storages and agents as long as for anything else
+ * @param isPatient true to wait for storages and agents as long as for anything else
  */
-export function paced(call: Call, patient: boolean): Call {
+export function paced(call: Call, isPatient: boolean): Call {
   const queues = new Map<string, LimitFunction>();
-  const open = new Set<Read>();
-  /** Reads from other nodes are waited for, because their time-out shows that the whole node is silent. */
-  const answering = new Set<string>();
-  let stallsAt = call.now() + LIMIT_MS.optionalPart;
-  let isStalled = false;
-  const mayHang = (): boolean => [...open].some(({ hangs }) => hangs !== undefined);
-  const isGivenUp = ({ node, hangs }: Read): boolean =>
-    isStalled && (hangs !== undefined || (node !== '' && answering.has(node)));
+  const sendUnlessStalled = createStallGuard(call);
+  const get: Call['get'] = (path, params, query, options) => {
+    const read = classifyRead(call, path, params);
+    const send = (): Promise<ApiResponse> => call.get(path, params, query, options);
+    const run = isPatient ? send : () => sendUnlessStalled(path, read, send);
+    if (read.queue === undefined) return run();
+    const key = `${read.node} ${read.queue.name}`;
+    const enqueue = queues.get(key) ?? pLimit(read.queue.concurrency);
+    queues.set(key, enqueue);
+    return enqueue(run);
+  };
+  return { ...call, get };
+}
 
-  function extend(): void {
-    stallsAt = Math.max(stallsAt, call.now() + LIMIT_MS.nextResponse);
+function classifyRead(call: Call, path: string, { node: nodeParam = '', storage, vmid }: Params): Read {
+  const node = String(nodeParam);
+  const [resource] = resourcesOf({ path });
+  if (resource === 'vm') {
+    const hangProneTarget = path.includes('/agent/') ? 'The guest agent' : "The VM's status";
+    return { node, hangProneTarget, queue: { name: hangProneTarget, concurrency: SLOTS } };
+  }
+  const isResourceOverdue = (): boolean =>
+    overdueOn(call.session, node).some(({ state, resources }) => state === 'awaited' && resources[0] === resource);
+  // Requests that can hang for ever are sent one at a time, so this one may only be waiting behind a disk that spins up.
+  const isQueued = (): boolean => isUnbounded(path) && !isResourceOverdue();
+  if (resource === 'storage')
+    return { node, hangProneTarget: 'The storage', isQueued, queue: { name: `storage ${storage}`, concurrency: 1 } };
+  if (vmid === undefined) return { node, isQueued };
+  return { node, isQueued, queue: { name: resource ?? 'guests', concurrency: CONCURRENT_GUEST_READS } };
+}
+
+/**
+ * Returns a function that sends a read, and waits for it until the health check stalls. That happens when the grace period is
+ * over, a hang-prone read is open, and no read is merely queued. Each response extends the grace period a little.
+ */
+function createStallGuard(call: Call) {
+  const openReads = new Set<Read>();
+  const respondingNodes = new Set<string>();
+  let graceEndsAt = call.now() + LIMIT_MS.optionalPart;
+  let isStalled = false;
+  const hasHangProneRead = (): boolean => [...openReads].some(({ hangProneTarget }) => hangProneTarget !== undefined);
+
+  function shouldGiveUp({ node, hangProneTarget }: Read): boolean {
+    if (!isStalled) return false;
+    if (hangProneTarget !== undefined) return true;
+    // If its node has responded, the read is stuck behind the hang. Otherwise wait: its timeout shows that the node is silent.
+    return node !== '' && respondingNodes.has(node);
+  }
+
+  function extendGrace(): void {
+    graceEndsAt = Math.max(graceEndsAt, call.now() + LIMIT_MS.nextResponse);
   }
 
   function checkForStall(): void {
-    if (call.now() < stallsAt) return;
-    isStalled ||= mayHang() && ![...open].some(({ isQueued }) => isQueued?.());
-    extend();
+    if (call.now() < graceEndsAt) return;
+    isStalled ||= hasHangProneRead() && ![...openReads].some(({ isQueued }) => isQueued?.());
+    extendGrace();
   }
 
-  async function unlessStalled(path: string, read: Read, send: () => Promise<ApiResponse>): Promise<ApiResponse> {
-    if (read.hangs !== undefined && !mayHang()) extend();
+  return async function sendUnlessStalled(path: string, read: Read, send: () => Promise<ApiResponse>): Promise<ApiResponse> {
+    if (read.hangProneTarget !== undefined && !hasHangProneRead()) extendGrace();
     let request: Promise<ApiResponse> | undefined;
-    while (!isGivenUp(read)) {
-      open.add(read);
-      request ??= send().finally(() => open.delete(read));
-      const response = await withTimeout(call, stallsAt - call.now()).wait(request);
+    while (!shouldGiveUp(read)) {
+      openReads.add(read);
+      request ??= send().finally(() => openReads.delete(read));
+      const response = await withTimeout(call, graceEndsAt - call.now()).wait(request);
       if (response !== undefined) {
-        answering.add(read.node);
-        extend();
+        respondingNodes.add(read.node);
+        extendGrace();
         return response;
       }
       checkForStall();
     }
-    throw lateError(read.hangs ?? 'Some data', dataAt(call.session.product, path));
-  }
-
-  const get: Call['get'] = (path, params, query, options) => {
-    const read = readOf(call, path, params);
-    const send = (): Promise<ApiResponse> => call.get(path, params, query, options);
-    const ask = patient ? send : () => unlessStalled(path, read, send);
-    if (read.queue === undefined) return ask();
-    const key = `${read.node} ${read.queue.name}`;
-    const limit = queues.get(key) ?? pLimit(read.queue.width);
-    queues.set(key, limit);
-    return limit(ask);
+    throw lateError(read.hangProneTarget ?? 'Some data', dataAt(call.session.product, path));
   };
-  return { ...call, get };
 }

@@ -119,12 +119,23 @@ export interface GuestScan {
   readonly denied: ReadonlyMap<GuestFact, FactGap>;
   /** Tries the agents again that were left alone. False if there were none. */
   retrySpared(): Promise<boolean>;
-  resultOf(fact: GuestFact): {
-    readonly details: Details;
-    readonly problems: readonly ReadProblem[];
-    /** Set if the budget or the time didn't reach every guest. The later pages of a deep check don't count. */
-    readonly unread: readonly FactGap[];
-  };
+  resultOf(fact: GuestFact): ScanResult;
+}
+
+/** One fact's part of the scan. */
+interface ScanResult {
+  readonly details: Details;
+  readonly problems: readonly ReadProblem[];
+  /** Holds a gap if the budget or the time didn't reach every guest. The later pages of a deep check don't count. */
+  readonly unread: readonly FactGap[];
+}
+
+/** The guests that one call covers. A deep check continues with the others on its next page. */
+interface ScannedPage {
+  readonly guests: readonly Guest[];
+  readonly lastVmid: number;
+  /** The problems of the guests that couldn't be read at all. */
+  readonly guestFailures: readonly ReadProblem[];
 }
 
 /** Number of guests that a deep check reads before checking the remaining time again. */
@@ -145,9 +156,10 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
   const { allowed, denied } = await splitByPrivilege(context);
   const reader = createGuestReader(context, allowed);
   const requested = guestsToScan(context).filter((g) => g.vmid > after && g.vmid <= upTo);
-  const { lost, stoppedAfter } =
+  const { guestFailures, stoppedAfter } =
     budget === undefined ? await readInOrder(call, requested, reader) : await readWithinBudget(call, budget, reader);
-  const onPage = requested.filter(({ vmid }) => vmid <= (stoppedAfter ?? upTo));
+  const lastVmid = stoppedAfter ?? upTo;
+  const onPage = requested.filter(({ vmid }) => vmid <= lastVmid);
   return {
     read: onPage.filter(({ vmid }) => reader.details.has(vmid)).length,
     details: new Map(reader.details),
@@ -156,28 +168,33 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
     async retrySpared() {
       const spared = sparedAmong(reader.details);
       const { gaps } = await fanOut(call, spared, placeOf, (guest) => reader.readAgain(guest, allowed.filter(entersGuests)));
-      lost.push(...gaps.problems);
+      guestFailures.push(...gaps.problems);
       return spared.length > 0;
     },
-    resultOf(fact) {
-      const isRead = ({ vmid }: Guest): boolean => reader.done.get(fact)?.has(vmid) === true;
-      const failures = withSources(fact).flatMap((part) => reader.problems.get(part) ?? []);
-      // A guest that couldn't be read at all lacks all of its data.
-      const problems = [...failures, ...lost].filter(({ where }) => (where.vmid ?? 0) <= (stoppedAfter ?? upTo));
-      const failed = new Set(problems.map(({ where }) => where.vmid));
-      const read = onPage.filter(isRead);
-      const due = onPage.filter((guest) => fact.isOf?.(reader.details.get(guest.vmid)?.guest ?? guest) ?? true);
-      const sound = due.filter(({ vmid }) => !failed.has(vmid));
-      const guests = sound.filter((guest) => !isRead(guest)).length;
-      const isLate = read.length + lost.length < (budget?.limits.get(fact) ?? 0) || undefined;
-      const why = `${fact.what} were read for ${sound.length - guests} of ${due.length} guests`;
-      const details = read.map((guest) => reader.details.get(guest.vmid) ?? { guest }).filter(({ guest }) => !guest.template);
-      return {
-        details: new Map(details.map((detail) => [detail.guest.vmid, detail])),
-        problems,
-        unread: guests === 0 ? [] : [{ why, skipped: 'budget', guests, isLate }],
-      };
-    },
+    resultOf: (fact) => collectResult(fact, reader, { guests: onPage, lastVmid, guestFailures }, budget?.limits.get(fact) ?? 0),
+  };
+}
+
+/** @param budgetedGuests for how many guests the budget allowed the fact to be read */
+function collectResult(fact: GuestFact, reader: GuestReader, page: ScannedPage, budgetedGuests: number): ScanResult {
+  const isRead = ({ vmid }: Guest): boolean => reader.done.get(fact)?.has(vmid) === true;
+  const detailOf = (guest: Guest): GuestDetail => reader.details.get(guest.vmid) ?? { guest };
+  const readGuests = page.guests.filter(isRead);
+  const details = readGuests.map(detailOf).filter(({ guest }) => !guest.template);
+
+  const factFailures = withSources(fact).flatMap((source) => reader.problems.get(source) ?? []);
+  const problems = [...factFailures, ...page.guestFailures].filter(({ where }) => (where.vmid ?? 0) <= page.lastVmid);
+  const failedVmids = new Set(problems.map(({ where }) => where.vmid));
+
+  const applicable = page.guests.filter((guest) => fact.isOf === undefined || fact.isOf(detailOf(guest).guest));
+  const withoutFailure = applicable.filter(({ vmid }) => !failedVmids.has(vmid));
+  const unreadCount = withoutFailure.filter((guest) => !isRead(guest)).length;
+  const ranOutOfTime = readGuests.length + page.guestFailures.length < budgetedGuests;
+  const why = `${fact.what} were read for ${withoutFailure.length - unreadCount} of ${applicable.length} guests`;
+  return {
+    details: new Map(details.map((detail) => [detail.guest.vmid, detail])),
+    problems,
+    unread: unreadCount === 0 ? [] : [{ why, skipped: 'budget', guests: unreadCount, isLate: ranOutOfTime || undefined }],
   };
 }
 
@@ -255,7 +272,7 @@ async function readInOrder(call: Call, guests: readonly Guest[], reader: GuestRe
   const { gaps, stoppedAfter } = await readByGuest(call, guests, (guest) => reader.read(guest, reader.facts), {
     chunk: GUESTS_PER_BATCH,
   });
-  return { lost: [...gaps.problems], stoppedAfter };
+  return { guestFailures: [...gaps.problems], stoppedAfter };
 }
 
 async function readWithinBudget(call: Call, { guests, limits }: NonNullable<HealthScope['budget']>, reader: GuestReader) {
@@ -269,7 +286,7 @@ async function readWithinBudget(call: Call, { guests, limits }: NonNullable<Heal
   }
   const nodeData = passFor(reader.facts.filter((fact) => !entersGuests(fact)));
   const agentData = passFor(reader.facts.filter(entersGuests));
-  return { lost: [...(await readInTurns(call, nodeData, agentData))], stoppedAfter: undefined };
+  return { guestFailures: [...(await readInTurns(call, nodeData, agentData))], stoppedAfter: undefined };
 }
 
 /** Explains why checks that compare all guests can't run, if `fact` wasn't read for all of them in this call. */
@@ -359,7 +376,8 @@ function problemFactGaps(problems: readonly ReadProblem[]): readonly FactGap[] {
   const reasonOf = ({ kind, needs, message }: ReadProblem): string => `${kind} ${needs?.privilege ?? withBlanks(message)}`;
   return [...groupBy(problems, reasonOf).values()].map((group): FactGap => {
     const vmids = [...new Set(group.flatMap(({ where }) => where.vmid ?? []))].sort((a, b) => a - b);
-    const guestPrefix = vmids.length === 0 ? '' : `${vmids.length === 1 ? 'guest' : 'guests'} ${shortList(vmids, 3)}: `;
+    const noun = vmids.length === 1 ? 'guest' : 'guests';
+    const guestPrefix = vmids.length === 0 ? '' : `${noun} ${shortList(vmids, 3)}: `;
     const [problem] = group.sort((a, b) => (a.where.vmid ?? 0) - (b.where.vmid ?? 0));
     const { needs, kind, message, broken, about } = problem;
     if (needs !== undefined) return { why: `${guestPrefix}needs ${requirementText(needs)}`, needs };
