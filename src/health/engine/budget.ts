@@ -1,6 +1,6 @@
 /**
- * Decides what a health check reads unless it is deep. Up to `FULLY_CHECKED` guests that is everything. Above that, the requests go
- * where the most could be lost.
+ * Limits the requests of an ordinary (not deep) health check. Up to `FULLY_CHECKED` guests, it reads everything. In a larger
+ * cluster, it reads the facts that the most severe checks need, for the guests with the most to lose.
  */
 
 import { bySeverity } from '../../findings/priority.ts';
@@ -11,9 +11,9 @@ import { entryOf } from '../all-facts.ts';
 import type { Check } from './define-check.ts';
 import { type Budget, type FactDefinition, FULLY_CHECKED, withSources } from './define-fact.ts';
 
-/** In a cluster with more guests than that and more nodes than this, nodes are asked only for what critical checks need. */
+/** If a cluster exceeds both this and `FULLY_CHECKED` guests, its nodes are asked only for what critical checks need. */
 const MAX_FULLY_CHECKED_NODES = 16;
-/** If the budget doesn't cover everything, one kind of data takes at most this share of what is left. */
+/** If the budget doesn't cover everything, one fact takes at most this share of the remaining requests. */
 const MAX_SHARE_PER_FACT = 2 / 3;
 
 export { FULLY_CHECKED };
@@ -24,6 +24,7 @@ function guestFactsOf(checks: readonly Check[]): readonly FactDefinition<unknown
   return factsUsedBy(checks).filter((fact) => (fact.requestsPerGuest ?? 0) > 0);
 }
 
+/** Returns the definitions of all facts that these checks use, and of the facts that those depend on. */
 function factsUsedBy(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
   const facts = checks.flatMap(({ needs, also, uses }) => [...needs, ...also, ...uses]).map(entryOf);
   return [...new Set(facts.flatMap(withSources))];
@@ -45,13 +46,14 @@ export function requestsPerGuest(checks: readonly Check[]): number {
   return costOf(guestFactsOf(checks));
 }
 
-/** Shares the budget among the kinds of data, starting with those that the most severe checks need. */
+/** Decides for how many guests each fact is read, starting with the facts that the most severe checks need. */
 export function budgetFor(checks: readonly Check[], guests: readonly Guest[], nodeCount: number): Budget {
   const unbudgeted = new Set(guestFactsOf([...checks].sort(bySeverity)));
   const limits = new Map<FactDefinition<unknown>, number>();
   let requestsLeft = FULLY_CHECKED * requestsPerGuest(healthChecks);
   for (const fact of unbudgeted) {
-    // Data that only leads to other data, such as whether an agent answers, is useless alone, so both are paid for together.
+    // A fact that `disturbs` guests, such as whether the agent answers, is useless alone. It is funded with those that
+    // depend on it.
     const bundle = [...unbudgeted].filter((other) => other === fact || (fact.disturbs && withSources(other).includes(fact)));
     const isLast = bundle.length === unbudgeted.size;
     const coversEverything = costOf([...unbudgeted]) * guests.length <= requestsLeft;
@@ -70,13 +72,13 @@ export function budgetFor(checks: readonly Check[], guests: readonly Guest[], no
   return { guests: [...guests].sort(byRisk), limits, leftOut: new Set(isLarge && runsAllChecks ? nonCriticalNodeFacts() : []) };
 }
 
-/** A report reads everything of every guest. */
+/** Returns the budget of a scheduled report, which reads every fact for every guest. */
 export function wholeBudget(guests: readonly Guest[]): Budget {
   const limits = new Map(guestFactsOf(healthChecks).map((fact) => [fact, guests.length]));
   return { guests: guests.toSorted(byRisk), limits, leftOut: new Set() };
 }
 
-/** VMs that pvestatd got no answer from come first, then guests in use, then those that HA protects, then the largest. */
+/** Sorts guests: first VMs that didn't answer pvestatd, then guests in use, then those under HA, then the largest. */
 export function byRisk(a: Guest, b: Guest): number {
   return (
     Number(b.isGuessed ?? false) - Number(a.isGuessed ?? false) ||

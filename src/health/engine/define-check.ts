@@ -1,3 +1,5 @@
+/** Declares health checks. A check names the facts (pieces of cluster data) that it needs, and turns them into findings. */
+
 import { formatBytes, fullText, shareOf, wholePercent } from '../../answer/units.ts';
 import type { ThresholdName } from '../../config/health-thresholds.ts';
 import type { Area, CheckContext, CheckInfo, CheckOn } from '../../findings/check.ts';
@@ -7,6 +9,7 @@ import { type Outlook, reliablyFullIn, type StorageForecast, soonest } from '../
 import { noRoomText } from '../../pve/storage/read-space.ts';
 import { entryOf, type FactData, type FactName, type HealthFacts } from '../all-facts.ts';
 
+/** What the findings of an area are usually about. For the other areas, it is a node. */
 const DEFAULT_ABOUT: Partial<Record<Area, Check['about']>> = {
   access: 'cluster',
   notifications: 'cluster',
@@ -19,6 +22,7 @@ const DEFAULT_ABOUT: Partial<Record<Area, Check['about']>> = {
   tasks: 'guest',
 };
 
+/** What the findings of an area usually put at risk: see `STAKES`. */
 const DEFAULT_STAKE: Partial<Record<Area, Stake>> = {
   disks: 'data',
   backups: 'copy',
@@ -55,10 +59,14 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
   /** Optional data that describes, names or grades a finding. */
   readonly uses?: readonly U[];
   readonly thresholds?: readonly ThresholdName[];
+  /** Returns the findings, or an empty list if all is well. */
   judge(facts: RequiredFacts<N> & OptionalFacts<A | U>, context: CheckContext): readonly Finding[];
-  /** The objects that it can't judge, besides those that lack one of their fact's `readings`. They don't pass. */
+  /**
+   * Returns the objects whose data is too incomplete to judge, beyond what their fact's `passEvidence` shows. A report
+   * doesn't take their lack of a finding for a repair.
+   */
   unknown?(facts: RequiredFacts<N> & OptionalFacts<A | U>, context: CheckContext): readonly FindingTarget[];
-  /** These don't pass either, and the answer says why. */
+  /** Like `unknown`, but with a reason, which the answer shows. */
   undecided?(facts: RequiredFacts<N> & OptionalFacts<A | U>): readonly Undecided[];
 }
 
@@ -79,7 +87,7 @@ export function defineCheck<const N extends FactName, const A extends FactName =
   const canRun = (facts: HealthFacts): boolean => needs.every((name) => facts[name].data !== undefined);
   function pickData(facts: HealthFacts): RequiredFacts<N> & OptionalFacts<A | U> {
     const dataByName = Object.fromEntries([...needs, ...also, ...uses].map((name) => [name, facts[name].data]));
-    // The cast is safe: `given` has exactly the facts that the definition lists, and `canRun` checks the required ones.
+    // The cast is safe: the object has exactly the facts that the definition lists, and `canRun` checks the required ones.
     return dataByName as unknown as RequiredFacts<N> & OptionalFacts<A | U>;
   }
   return {
@@ -102,7 +110,7 @@ export interface Usage extends Omit<Finding, 'evidence' | 'severity'> {
   readonly share: number | undefined;
   /** The total capacity, formatted for display in a finding, e.g. `64 GiB`. */
   readonly of?: string | undefined;
-  /** The forecasts of the storages that take their space from it. */
+  /** The forecasts of the storages that take their space from this resource. */
   readonly outlooks?: readonly StorageForecast[] | undefined;
   /** Overrides the check's default severity. Ignored if the check has a critical threshold. */
   readonly severity?: Severity | undefined;
@@ -112,6 +120,7 @@ export function bytesUsed(on: FindingTarget, used: number | undefined, total: nu
   return { on, share: shareOf(used, total), of: formatBytes(total ?? 0) };
 }
 
+/** Returns a clause such as `full in 9 d, around 2027-01-05`, or none if there is no reliable forecast. */
 export function whenFull(outlook: Outlook | undefined, { now }: CheckContext): readonly string[] {
   const seconds = outlook === undefined ? undefined : reliablyFullIn(outlook);
   if (seconds === undefined) return [];

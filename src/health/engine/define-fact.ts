@@ -22,7 +22,7 @@ export interface Fact<T> {
   readonly factGaps: readonly FactGap[];
 }
 
-/** The fact of a product that isn't configured. A check that needs it counts neither as a check nor as not looked at. */
+/** Stands for the fact of a product that isn't configured. A check that needs it counts neither as run nor as a gap. */
 export const ABSENT: Fact<never> = { data: undefined, factGaps: [{ why: 'not configured', skipped: 'absent' }] };
 
 export type PerNode<T> = ReadonlyMap<string, T>;
@@ -38,12 +38,13 @@ export interface HealthBase {
   readonly seesCluster: boolean;
 }
 
-/** How long data about guests is reused unless its fact says otherwise, and the most that a deep check accepts, in seconds. */
+/** How many seconds per-guest data is cached by default. A deep check caps every fact's `cacheSeconds` at this. */
 export const RECENT_S = 60;
 
 /** The budget is enough to run every check on this many guests. */
 export const FULLY_CHECKED = 60;
 
+/** How an ordinary health check limits its requests in a large cluster: see budget.ts. */
 export interface Budget {
   /** The guests in scope, those with the most to lose first. */
   readonly guests: readonly Guest[];
@@ -60,9 +61,12 @@ export interface HealthScope {
   readonly node: string | undefined;
   /** Whether to wait for slow storages and agents, and to accept only recent responses. */
   readonly deep: boolean;
-  /** True for the overview. It begins most chats, so it spares disks and servers, and says what it left. */
+  /** True for the cluster overview. Most chats begin with it, so it avoids reads that load disks and servers, and says so. */
   readonly isOverview?: boolean | undefined;
-  /** Set for an answer about one thing. It wakes no disk, and its first look lists only what its own node can reach. */
+  /**
+   * Set if the answer is about one guest, node, task or storage, and holds the storages that this subject uses. Such an
+   * answer wakes no disk, and its first pass lists only what the subject's own node can reach.
+   */
   readonly subject?: { readonly storages: readonly string[] | 'all'; readonly isFirstPass: boolean } | undefined;
   /** Without a budget, guests are read in vmid order until time runs out. */
   readonly budget?: Budget | undefined;
@@ -72,6 +76,7 @@ export interface HealthScope {
   readonly after?: number | undefined;
   /** Only guests with a vmid up to and including this one. */
   readonly upTo?: number | undefined;
+  /** Checks the storages of guests' replicas, for the HA facts. */
   readonly judgeReplicas?: ReplicaJudge;
   /** Advice to show if a check needs data from every guest, but time runs out before all of them are read. */
   readonly advice: { readonly fullScan: string; readonly everyFirewall: string };
@@ -84,16 +89,17 @@ export interface ReadContext extends HealthScope {
   readonly wanted: readonly FactDefinition<unknown>[];
   /** Runs a read function only once, however many checks need its result. */
   once<T>(read: (context: ReadContext) => Promise<T>): Promise<T>;
-  /** Returns `base`, corrected by all that this health check reads live. It waits for those reads. */
+  /** Returns `base` with its inventory corrected by the live statuses that this health check reads. Waits for those reads. */
   currentBase(): Promise<HealthBase>;
-  /** Returns the call with which to read another fact. */
+  /** Returns the call with which to read another fact, so that its caching applies. */
   callFor(fact: FactDefinition<unknown>): Call;
 }
 
 /** What every fact has to declare. */
 export interface FactUse<T> {
-  /** When an answer about one guest, node, task or storage reads it. check_health doesn't ask. */
+  /** When an answer about one guest, node, task or storage reads the fact. `check_health` ignores this. */
   readonly when: WhenToRead;
+  /** The values that must be present before an object without a finding counts as healthy. */
   readonly passEvidence: PassEvidence<NoInfer<T>>;
 }
 
@@ -103,7 +109,7 @@ export const SOURCE_ONLY: FactUse<unknown> = { when: 'never', passEvidence: NO_P
 export interface FactDefinition<T> extends FactUse<T> {
   /** Human-readable description of the data, used in messages. */
   readonly what?: string | undefined;
-  /** Maximum number of requests: `cluster` for the whole cluster, `node` for each node, `guest` for each guest. */
+  /** The maximum numbers of requests, from which the budget is calculated. */
   readonly requestsPerCluster?: number | undefined;
   readonly requestsPerNode?: number | undefined;
   readonly requestsPerGuest?: number | undefined;
@@ -113,9 +119,9 @@ export interface FactDefinition<T> extends FactUse<T> {
   readonly disturbs?: 'disks' | 'storages' | 'guests' | undefined;
   /** How long responses from nodes are reused, in seconds. For data that is costly to read and slow to change. */
   readonly cacheSeconds?: number | undefined;
-  /** True if it is read after all others, in the time that they leave, so that no other check loses anything to it. */
+  /** True if the fact is read after all others, in the time that remains, so that it can't delay them. */
   readonly isReadLast?: boolean | undefined;
-  /** True if it holds no text from a log, a task's status or a server's error, so that evidence made from it can go into the mail. */
+  /** True if the data quotes no log, task status or server error, so that evidence made from it can go into a report's mail. */
   readonly isFreeOfLogText?: boolean | undefined;
   /** Says why this call can never have the data, if so. The fact is then absent: see `ABSENT`. */
   whyAbsent?(call: Call): Promise<string | undefined>;
@@ -155,6 +161,7 @@ export function denied(needs: Requirement, nodes?: readonly string[]): FactGap {
   return { why: `needs ${requirementText(needs)}`, needs, nodes };
 }
 
+/** Like {@link clusterFact}, for data that needs Sys.Audit on /. Without that privilege, it reports a gap and sends nothing. */
 export function sysAuditFact<T>(...definition: Parameters<typeof clusterFact<T>>): FactDefinition<T> {
   const fact = clusterFact(...definition);
   const refused = { data: undefined, factGaps: [denied({ privilege: 'Sys.Audit', path: '/' })] };
@@ -175,7 +182,7 @@ export function nodeFact<T>(
   };
 }
 
-/** Defines a `Fact` that is computed from `HealthBase` and needs no extra requests. It sees what other facts have read live. */
+/** Defines a `Fact` that is computed from `currentBase()`, and needs no requests of its own. */
 export function baseFact<T>(
   compute: (base: HealthBase, scope: HealthScope) => Fact<T>,
   use: NoInfer<FactUse<T>>,
@@ -203,6 +210,7 @@ export function onlineOnly<T>(fact: FactDefinition<T>): FactDefinition<T> {
   };
 }
 
+/** Defines a `Fact` that is computed from another, and has the same gaps. */
 export function derivedFact<S, T>(
   source: FactDefinition<S>,
   make: (data: S) => T | undefined,
@@ -219,7 +227,7 @@ export function derivedFact<S, T>(
   };
 }
 
-/** The same data as `source`, for a detail that neither names nor grades a finding. Without it, no finding is in doubt. */
+/** The same data as `source`, but without its gaps. For details that affect neither a finding's identity nor its severity. */
 export function detailOnly<T>(source: FactDefinition<T>): FactDefinition<T> {
   const read = async (context: ReadContext): Promise<Fact<T>> => ({ ...(await context.once(source.read)), factGaps: [] });
   return { dependsOn: [source], isFreeOfLogText: source.isFreeOfLogText, when: 'never', passEvidence: NO_PASS_EVIDENCE, read };
@@ -244,6 +252,7 @@ export function nodesInScope({ base, node }: Pick<HealthScope, 'base' | 'node'>)
   return onlineNodes(base.inventory).filter((n) => node === undefined || n === node);
 }
 
+/** Reads from each of the nodes, and reports a gap for those that are offline, fail or answer too late. */
 export async function askNodes<T>(
   context: ReadContext,
   nodes: readonly string[],
@@ -260,7 +269,7 @@ export async function askNodes<T>(
   });
 }
 
-/** Reports any requested node that isn't online as not checked. */
+/** Returns a gap for each node in scope that isn't online. `among` narrows the scope further. */
 export function offlineNodeGaps({ base, node }: HealthScope, among?: ReadonlySet<string>): readonly FactGap[] {
   return base.inventory.nodes
     .filter((member) => !isReachable(member))
@@ -269,7 +278,7 @@ export function offlineNodeGaps({ base, node }: HealthScope, among?: ReadonlySet
     .map((member) => ({ why: `${member.node} is ${stateText(member)}`, nodes: [member.node] }));
 }
 
-/** Reports those of these nodes whose part of the inventory is too old to conclude anything from. */
+/** Returns a gap for each node that has stopped reporting, so that its part of the inventory is too old to judge. */
 export function staleNodeGaps(nodes: readonly Node[]): readonly FactGap[] {
   return nodes
     .filter(({ reportedAgo }) => reportedAgo !== undefined)

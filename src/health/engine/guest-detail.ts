@@ -8,14 +8,18 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 
 /** The data collected for one guest. A field is absent if it wasn't requested or couldn't be read. */
 export interface GuestDetail {
-  /** Corrected by `live` and `config`. */
+  /** The guest as the cluster's inventory lists it, corrected by `live` and `config`. */
   readonly guest: Guest;
+  /** The status as read from the guest's own node. */
   readonly live?: GuestStatus | undefined;
   readonly config?: GuestConfig | undefined;
   readonly changes?: readonly PendingChange[] | undefined;
   readonly snapshots?: SnapshotTree | undefined;
   readonly firewall?: LevelRules | undefined;
-  /** Undefined if the guest isn't running, or its agent is disabled or wasn't queried. `spared`: see spare-agent.ts. */
+  /**
+   * Undefined if the guest isn't running, or its agent is disabled or wasn't queried. `spared` means that the agent was left
+   * alone because a backup, snapshot or clone is running.
+   */
   readonly agent?: 'answers' | 'silent' | 'spared' | undefined;
   readonly fileSystems?: readonly FileSystem[] | undefined;
 }

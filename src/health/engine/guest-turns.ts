@@ -1,4 +1,7 @@
-/** The order in which a health check reads the guests of its budget, and how it shares its time among them. */
+/**
+ * Reads the guests of a health check in passes. A scheduled report, which is a call with a `backlog`, also divides its time
+ * among the passes, and saves the guests that it didn't reach for the next report.
+ */
 
 import pLimit, { type LimitFunction } from 'p-limit';
 import { addToBacklog, type BacklogKind, backlogFirst } from '../../api/backlog.ts';
@@ -14,7 +17,7 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 const CONCURRENT_GUESTS_PER_NODE = 4;
 /** The share of a report's time in which guests are read. The rest is for the reads that depend on them. */
 const GUESTS_TIME_SHARE = 0.9;
-/** The share of that after which the agents get their turn in any case. */
+/** The share of the guests' time that the first pass can take, so that some is always left for the agents. */
 const FIRST_PASS_TIME_SHARE = 0.7;
 
 export interface Pass {
@@ -22,7 +25,12 @@ export interface Pass {
   read(guest: Guest): Promise<void>;
 }
 
-/** Agents come last, so that the silent ones hold up nothing else. Returns the problems of guests that couldn't be read at all. */
+/**
+ * Reads what the nodes know about the guests, then queries the guest agents, and then catches up on what the first pass
+ * missed. Agents don't go first, because silent ones would hold up the rest.
+ *
+ * @returns the problems of the guests that couldn't be read at all
+ */
 export async function readInTurns(call: Call, nodeData: Pass, agentData: Pass): Promise<readonly ReadProblem[]> {
   const { backlog } = call;
   const guestsCall = backlog === undefined ? call : withTimeout(call, call.remaining() * GUESTS_TIME_SHARE);

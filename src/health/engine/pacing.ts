@@ -1,6 +1,7 @@
 /**
- * Paces the requests of one health check. Those that come by the hundred wait in queues of their own, so that they don't crowd out
- * the others, and aren't sent once the check has stopped waiting. Protecting the node is the limiter's job.
+ * Keeps one hanging storage or guest agent from holding up a whole health check. Requests per guest or storage wait in small
+ * queues, so that they don't crowd out the others, and aren't sent once the check has given up on them. Protecting the node
+ * is the job of the limiter in src/api/workers/.
  */
 
 import pLimit, { type LimitFunction } from 'p-limit';

@@ -1,4 +1,8 @@
-/** A fact's readings are the values that a response can lack without any error. A check passes an object only if it has them. */
+/**
+ * When a finding disappears, a report must know whether it was fixed, or whether its data is merely missing: a response can
+ * lack a disk's temperature without any error. So each fact lists its objects, with the values that it has for each. An
+ * object passes a check only if none of the values that the check needs is marked as missing, as in `{ state: undefined }`.
+ */
 
 import { EVERY_OBJECT, type FactValues, type ObjectValues } from '../../findings/fact-values.ts';
 import { onStorage } from '../../findings/finding.ts';
@@ -16,17 +20,19 @@ export interface PassEvidence<T> extends Pick<FactValues, 'mustList'> {
 
 type Values = Omit<ObjectValues, 'name'>;
 
-/** Settings and lists, in which whatever is absent has been removed. */
+/** For settings and lists, where no value can be missing: whatever is absent has been removed. */
 export const COMPLETE: PassEvidence<unknown> = { objects: () => [] };
+/** Like `COMPLETE`, but the object's node must have answered. */
 export const NODE_SETTINGS: PassEvidence<ReadonlyMap<string, unknown>> = perNode(() => ({}));
-/** For a fact that no check has in `needs`: such a check would never pass. */
+/** Lets nothing pass, because every check needs a `state`. Only for facts that no check lists in `needs`. */
 export const NO_PASS_EVIDENCE: PassEvidence<unknown> = whole(() => ({ state: undefined }));
 
-/** A fact's `when` and `readings`, for settings or a list that needn't wait for a symptom. */
+/** The usual options of a fact that holds settings or a list, and is always read. */
 export const LISTING = { when: 'at once', passEvidence: COMPLETE } as const;
-/** The same for a fact that checks have only in `also` or `uses`. */
+/** The usual options of a fact that is always read, but that checks list only in `also` or `uses`. */
 export const EXTRA = { when: 'at once', passEvidence: NO_PASS_EVIDENCE } as const;
 
+/** For a fact with one set of values, on which all objects depend. */
 export function whole<T>(valuesOf: (data: T) => Values): PassEvidence<T> {
   return { objects: (data) => [{ name: EVERY_OBJECT, ...valuesOf(data) }] };
 }
@@ -35,6 +41,7 @@ export function perNode<T>(valuesOf: (data: T) => Values): PassEvidence<Readonly
   return { mustList: 'node', objects: (nodes) => [...nodes].map(([name, data]) => ({ name, ...valuesOf(data) })) };
 }
 
+/** For a fact that lists the parts of each node, such as its disks. A part that is no longer listed doesn't pass. */
 export function perPart<T>(valuesOf: (part: T, node: string) => ObjectValues): PassEvidence<ReadonlyMap<string, readonly T[]>> {
   return {
     mustList: 'object',
@@ -49,7 +56,10 @@ export function perGuest<T>(valuesOf: (detail: T) => Values): PassEvidence<Reado
   };
 }
 
-/** A finding names a storage with or without its node, or only the node if it can't tell which storage hangs. */
+/**
+ * Lists each storage under every name that a finding can have for it: `nas`, `pve1/nas`, or just `pve1` if the check can't
+ * tell which storage hangs. A storage's `space` is missing on the nodes that can't reach it.
+ */
 export function perStorage<T>(valuesOf: (data: T, storage: Storage) => Values): PassEvidence<T> {
   const objectsFor = (data: T, storage: Storage): readonly ObjectValues[] => [
     ...[undefined, ...storage.nodes].map((node) => ({ ...onStorage(storage.storage, node), ...valuesOf(data, storage) })),

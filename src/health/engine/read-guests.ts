@@ -1,4 +1,7 @@
-/** Reads the health check data that needs requests for each guest. */
+/**
+ * Reads the facts that need requests for each guest, such as configurations and snapshots. One scan (`scanGuests`) reads
+ * them all, guest by guest, and each fact then takes its own part of the result.
+ */
 
 import { shortList } from '../../answer/units.ts';
 import { isOutOfTime } from '../../api/call.ts';
@@ -39,16 +42,17 @@ type Details = ReadonlyMap<number, GuestDetail>;
 /** One kind of per-guest data, such as snapshots. */
 interface GuestFact extends FactDefinition<Details> {
   readonly dependsOn: readonly FactDefinition<unknown>[];
-  /** Facts that it waits for if they are read anyway. */
+  /** Facts to read before this one, but only if the health check needs them anyway. */
   readonly after?: readonly FactDefinition<unknown>[];
   /** The guests that have such data, if not all do. Coverage counts only these. */
   readonly isOf?: (guest: Guest) => boolean;
   /** Checks for the privilege needed to read this data. If the token lacks it, no guests are queried. */
   readonly right: typeof agentPrivilege | undefined;
-  /** @param known the guest, plus the data already read for the facts in `from` */
+  /** Reads this data for one guest. `known` holds the guest, and the data already read for the facts in `dependsOn`. */
   readPart(call: Call, known: GuestDetail, context: ReadContext): Promise<Partial<GuestDetail>>;
 }
 
+/** Defines a fact that is read for each guest, with at most this many requests per guest. */
 export function guestFact(
   what: string,
   requests: number,
@@ -94,10 +98,12 @@ function isGuestFact(fact: FactDefinition<unknown>): fact is GuestFact {
   return 'readPart' in fact;
 }
 
+/** Whether the fact, or one that it depends on, queries the guest agent. */
 export function entersGuests(fact: FactDefinition<unknown>): boolean {
   return withSources(fact).some(({ disturbs }) => disturbs === 'guests');
 }
 
+/** Returns the guests whose agent wasn't queried, because a backup, snapshot or clone is running. */
 function sparedAmong(details: Details): readonly Guest[] {
   return [...details.values()].filter(({ agent }) => agent === 'spared').map(({ guest }) => guest);
 }
@@ -117,7 +123,7 @@ export interface GuestScan {
   readonly stoppedAfter: number | undefined;
   /** Data that the token lacks the privilege to read. */
   readonly denied: ReadonlyMap<GuestFact, FactGap>;
-  /** Tries the agents again that were left alone. False if there were none. */
+  /** Queries the agents that were skipped because of a backup, snapshot or clone. Returns false if there were none. */
   retrySpared(): Promise<boolean>;
   resultOf(fact: GuestFact): ScanResult;
 }
@@ -227,20 +233,21 @@ function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
   async function readPart(call: Call, guest: Guest, fact: GuestFact): Promise<void> {
     const { node, vmid } = guest;
     await read(guest, [...fact.dependsOn, ...(fact.after ?? [])]);
-    // A source that failed has been reported, and what it lacks mustn't be taken for an answer.
+    // Skip the read if a fact that it depends on has failed. That is reported already, and its missing data would mislead.
     const lacksSource = fact.dependsOn.some((source) => problems.get(source)?.some(({ where }) => where.vmid === vmid));
     try {
       const part = lacksSource ? {} : await fact.readPart(call, details.get(vmid) ?? { guest }, context);
       const known = { ...details.get(vmid), ...part };
       details.set(vmid, { ...known, guest: correctGuest(guest, known) });
     } catch (thrown) {
-      // The guest is not at fault, and is left for a later call.
+      // Running out of time isn't the guest's problem, so leave the guest for a later call.
       if (isOutOfTime(call) && toApiError(thrown).kind === 'timeout') throw thrown;
       problems.get(fact)?.push(...gapFrom(thrown, { node, vmid }).problems);
     }
     done.get(fact)?.add(vmid);
   }
 
+  /** Reads these facts for one guest, each at most once. */
   async function read(guest: Guest, wanted: readonly FactDefinition<unknown>[]): Promise<void> {
     const reads = [...readers].flatMap(([fact, { call, started }]) => {
       if (!wanted.includes(fact)) return [];
@@ -262,7 +269,10 @@ function placeOf({ node, vmid }: Guest): Where {
   return { node, vmid };
 }
 
-/** While a node isn't reporting, the inventory doesn't even say which guests are templates. */
+/**
+ * Updates the inventory's guest from its live status or configuration. While a node isn't reporting, the inventory doesn't
+ * even say which guests are templates.
+ */
 function correctGuest(guest: Guest, { live, config }: Partial<GuestDetail>): Guest {
   if (live !== undefined) return withLiveStatus(guest, live);
   return config?.values.get('template') === '1' ? { ...guest, template: true } : guest;
@@ -275,6 +285,7 @@ async function readInOrder(call: Call, guests: readonly Guest[], reader: GuestRe
   return { guestFailures: [...gaps.problems], stoppedAfter };
 }
 
+/** Reads each fact for as many guests as the budget allows, from the top of the budget's list. */
 async function readWithinBudget(call: Call, { guests, limits }: NonNullable<HealthScope['budget']>, reader: GuestReader) {
   const ranks = new Map(guests.map((guest, rank) => [guest, rank]));
   function passFor(facts: readonly GuestFact[]): Pass {
@@ -352,7 +363,7 @@ function offlineGuestFactGaps(scope: HealthScope): readonly FactGap[] {
   return offlineNodeGaps(scope, hostNodes);
 }
 
-/** Returns the guests whose current state is known. For the rest, the cluster only has the last reported state. */
+/** Returns the readable guests in scope. If a node has stopped reporting, its guests lose their outdated status and usage. */
 export function guestsWithKnownState(scope: HealthScope): Fact<readonly Guest[]> {
   const { inventory, guests } = scope.base;
   const staleNodes = new Set(inventory.nodes.filter(({ reportedAgo }) => reportedAgo !== undefined).map(({ node }) => node));
@@ -365,7 +376,10 @@ export function guestsWithKnownState(scope: HealthScope): Fact<readonly Guest[]>
   };
 }
 
-/** A lock doesn't come from pvestatd, and a disk's usage outlasts a few minutes. A live status has no CPU usage. */
+/**
+ * Clears the values that go stale when pvestatd stops reporting. A live status (`vitals`) has refreshed all but the CPU
+ * usage. The lock stays because it doesn't come from pvestatd, and the disk usage because it changes slowly.
+ */
 function withoutStaleFigures(guest: Guest): Guest {
   if (guest.vitals !== undefined) return { ...guest, cpu: undefined };
   return { ...guest, status: 'unknown', cpu: undefined, mem: undefined };
@@ -382,7 +396,7 @@ function problemFactGaps(problems: readonly ReadProblem[]): readonly FactGap[] {
     const { needs, kind, message, broken, about } = problem;
     if (needs !== undefined) return { why: `${guestPrefix}needs ${requirementText(needs)}`, needs };
     const nodes = unique(group.flatMap(({ where }) => where.node ?? []));
-    // Each kind of data concerns other guests, and would get a line of its own.
+    // For an unreachable node, name no guests. They differ from fact to fact, so each fact would get a line of its own.
     if (kind === 'node-unreachable' && nodes.length === 1) return { why: asClause(message), nodes, kind, broken, about };
     const why = `${guestPrefix}${asClause(message)}`;
     return isNotApplicable(problem) ? { why, skipped: 'unable' } : { why, kind, broken, about };
