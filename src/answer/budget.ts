@@ -52,10 +52,10 @@ export function fitToBudget<T extends { readonly text: string }>(
   for (let attempt = 1; ; attempt += 1) {
     const shown = unitsWithin(room, parts);
     const draft = compose(shown);
-    const over = draft.text.length - maxChars;
-    if (over <= 0 || attempt === MAX_ATTEMPTS) return draft;
+    const excess = draft.text.length - maxChars;
+    if (excess <= 0 || attempt === MAX_ATTEMPTS) return draft;
     const used = parts.reduce((sum, part, index) => sum + sizeOf(part, shown[index] ?? 0), 0);
-    room = Math.min(room, used) - over;
+    room = Math.min(room, used) - excess;
   }
 }
 
@@ -66,18 +66,18 @@ function unitsWithin(room: number, parts: readonly Part[]): readonly number[] {
     return { min: Math.min(full, sizeOf(part, Math.min(part.least, part.sizes.length))), full, weight: part.weight };
   });
   const grants = allocate(room, claims);
-  return parts.map((part, index) => unitsOf(part, grants[index] ?? 0));
+  return parts.map((part, index) => unitsThatFit(part, grants[index] ?? 0));
 }
 
-function unitsOf(part: Part, room: number): number {
+function unitsThatFit(part: Part, room: number): number {
   const { sizes, units, least } = part;
   if (sizes.length === units && sizeOf(part, units) <= room) return units;
   let size = part.around + part.more(0);
-  const over = sizes.findIndex((each) => {
-    size += each;
+  const firstTooLong = sizes.findIndex((unitSize) => {
+    size += unitSize;
     return size > room;
   });
-  return Math.max(over < 0 ? sizes.length : over, Math.min(least, sizes.length));
+  return Math.max(firstTooLong < 0 ? sizes.length : firstTooLong, Math.min(least, sizes.length));
 }
 
 function sizeOf(part: Part, shown: number): number {
@@ -103,11 +103,11 @@ interface Claim {
 export function allocate(room: number, claims: readonly Claim[]): number[] {
   const grants = claims.map((claim) => claim.min);
   let left = Math.max(0, room - grants.reduce((sum, min) => sum + min, 0));
-  const open = claims
+  const smallestFirst = claims
     .map((claim, index) => ({ index, extra: Math.max(0, claim.full - claim.min), weight: claim.weight }))
     .sort((a, b) => a.extra / a.weight - b.extra / b.weight || a.index - b.index);
-  let weights = open.reduce((sum, { weight }) => sum + weight, 0);
-  for (const { index, extra, weight } of open) {
+  let weights = smallestFirst.reduce((sum, { weight }) => sum + weight, 0);
+  for (const { index, extra, weight } of smallestFirst) {
     const share = Math.min(extra, Math.floor((left * weight) / weights));
     grants[index] = (grants[index] ?? 0) + share;
     left -= share;

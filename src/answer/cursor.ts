@@ -15,9 +15,9 @@ const VERSION = 4;
 /** Length of the HMAC signature at the start of a cursor. */
 const SIGNATURE_CHARS = 16;
 /** Arguments up to this length are stored in the cursor. Longer ones are stored as a hash, so the caller must repeat them. */
-const MAX_ARGS = 200;
+const MAX_ARGS_CHARS = 200;
 /** The caller must repeat a longer list of fields. */
-const MAX_FIELDS = 300;
+const MAX_FIELDS_CHARS = 300;
 
 /** The point at which a list resumes. */
 export interface Position {
@@ -56,7 +56,7 @@ function canonical(value: unknown): string {
 
 function boundArgs(args: Readonly<Record<string, unknown>>): string {
   const text = canonical(Object.fromEntries(Object.entries(args).filter(([name]) => !FREE_ARGS.has(name))));
-  return text.length <= MAX_ARGS ? text : createHash('sha256').update(text).digest('base64url').slice(0, 12);
+  return text.length <= MAX_ARGS_CHARS ? text : createHash('sha256').update(text).digest('base64url').slice(0, 12);
 }
 
 function signatureOf(content: string, { identity }: Pick<CursorScope, 'identity'>): string {
@@ -77,7 +77,7 @@ const Content = z.tuple([
 export function encodeCursor(cursor: CursorScope & Position, fields: readonly string[] = []): string {
   const { tool, args, after, before, beside, asked } = cursor;
   const content: z.infer<typeof Content> = [tool, boundArgs(args), asked, before, [...foldKey(after)]];
-  if (fields.length > 0 && canonical(fields).length <= MAX_FIELDS) content.push(beside ?? null, [...fields]);
+  if (fields.length > 0 && canonical(fields).length <= MAX_FIELDS_CHARS) content.push(beside ?? null, [...fields]);
   else if (beside !== undefined) content.push(beside);
   const text = Buffer.from(JSON.stringify(content)).toString('base64url');
   return signatureOf(text, cursor) + text;
@@ -104,7 +104,7 @@ export function withCursorArgs(raw: unknown, scope: Pick<CursorScope, 'tool' | '
     : raw;
 }
 
-function refuse(why: string): ApiError {
+function cursorError(why: string): ApiError {
   return new ApiError('bad-argument', `cursor: ${why}`, { hint: 'Repeat the call without cursor to start over.' });
 }
 
@@ -115,10 +115,10 @@ function refuse(why: string): ApiError {
  */
 export function decodeCursor(text: string, scope: CursorScope): Position {
   const content = contentOf(text, scope);
-  if (content === undefined) throw refuse('it was not created for this cluster and token');
+  if (content === undefined) throw cursorError('it was not created for this cluster and token');
   const [tool, args, asked, before, after, beside] = content;
-  if (tool !== scope.tool) throw refuse(`it belongs to ${tool}, not to ${scope.tool}`);
+  if (tool !== scope.tool) throw cursorError(`it belongs to ${tool}, not to ${scope.tool}`);
   if (args !== boundArgs(scope.args))
-    throw refuse('it was created with different arguments; only limit and fields can change between pages');
+    throw cursorError('it was created with different arguments; only limit and fields can change between pages');
   return { after, before, beside: beside ?? undefined, asked };
 }

@@ -11,7 +11,7 @@ import { compareNatural, compareSortKeys } from './sort-key.ts';
 import { LABELS } from './text-lines.ts';
 
 /** Names, paths and privileges are shortened to this many characters. */
-const NAME_CHARS = 80;
+const MAX_NAME_CHARS = 80;
 
 export interface ProblemGroup {
   readonly kind: ErrorKind;
@@ -34,7 +34,7 @@ export interface HiddenGroup {
 const PLACES = ['node', 'storage', 'vmid'] as const;
 
 /** Words a problem, with `<node>`, `<storage>` or `<vmid>` instead of its own name for each of the given parts of its location. */
-function worded({ message, needs, where }: ReadProblem, blanked: readonly (typeof PLACES)[number][]) {
+function wordWithPlaceholders({ message, needs, where }: ReadProblem, blanked: readonly (typeof PLACES)[number][]) {
   const names = new Map<Variable, string>(
     blanked.flatMap((part) => (where[part] === undefined ? [] : [[part, `${where[part]}`]])),
   );
@@ -53,7 +53,7 @@ function placeKey(where: Where): (string | number)[] {
 /** Merges identical problems from different locations. The result doesn't depend on the input order. */
 export function groupProblems(problems: readonly ReadProblem[]): ProblemGroup[] {
   const groups = groupBy(problems, (problem) => {
-    const { message, needs = '' } = worded(problem, PLACES);
+    const { message, needs = '' } = wordWithPlaceholders(problem, PLACES);
     return JSON.stringify([problem.kind, message, needs]);
   });
   return [...groups.entries()]
@@ -61,7 +61,7 @@ export function groupProblems(problems: readonly ReadProblem[]): ProblemGroup[] 
     .map(([, members]) => {
       const [first] = members.sort((a, b) => compareSortKeys(placeKey(a.where), placeKey(b.where)));
       const differing = PLACES.filter((part) => members.some(({ where }) => where[part] !== first.where[part]));
-      return { kind: first.kind, ...worded(first, differing), places: members.map(({ where }) => where) };
+      return { kind: first.kind, ...wordWithPlaceholders(first, differing), places: members.map(({ where }) => where) };
     });
 }
 
@@ -70,26 +70,26 @@ export function groupHidden(hidden: readonly Hidden[]): HiddenGroup[] {
   const groups = groupBy(hidden, (each) => JSON.stringify([each.what, privilegesText(each), each.cluster]));
   return [...groups.entries()]
     .sort(([a], [b]) => byText(a, b))
-    .map(([, same]) => {
-      const [{ what, cluster, allowsChanges }] = same;
-      const paths = [...new Set(same.map(({ path }) => path))].sort(compareNatural);
-      return { what, privilege: privilegesText(same[0]), allowsChanges, cluster, paths };
+    .map(([, members]) => {
+      const [{ what, cluster, allowsChanges }] = members;
+      const paths = [...new Set(members.map(({ path }) => path))].sort(compareNatural);
+      return { what, privilege: privilegesText(members[0]), allowsChanges, cluster, paths };
     });
 }
 
 /** Formats a location: `pve2`, `pve2/local`, `storage nfs` or `guest 100 on pve2`. Empty for the cluster itself. */
 function placeName(where: Where, withCluster: boolean): string {
-  const node = where.node === undefined ? undefined : oneLine(where.node, NAME_CHARS);
-  const storage = where.storage === undefined ? undefined : oneLine(where.storage, NAME_CHARS);
+  const node = where.node === undefined ? undefined : oneLine(where.node, MAX_NAME_CHARS);
+  const storage = where.storage === undefined ? undefined : oneLine(where.storage, MAX_NAME_CHARS);
   let name = node ?? '';
   if (storage !== undefined) name = node === undefined ? `storage ${storage}` : `${node}/${storage}`;
   if (where.vmid !== undefined) name = `guest ${where.vmid}${name === '' ? '' : ` on ${name}`}`;
   if (where.server !== undefined) {
-    const datastore = where.datastore === undefined ? '' : `datastore ${oneLine(where.datastore, NAME_CHARS)} on `;
-    return `${datastore}backup server ${oneLine(where.server, NAME_CHARS)}`;
+    const datastore = where.datastore === undefined ? '' : `datastore ${oneLine(where.datastore, MAX_NAME_CHARS)} on `;
+    return `${datastore}backup server ${oneLine(where.server, MAX_NAME_CHARS)}`;
   }
   if (!withCluster || where.cluster === undefined) return name;
-  const cluster = `cluster ${oneLine(where.cluster, NAME_CHARS)}`;
+  const cluster = `cluster ${oneLine(where.cluster, MAX_NAME_CHARS)}`;
   return name === '' ? cluster : `${name} (${cluster})`;
 }
 
@@ -129,19 +129,19 @@ export function hiddenLines(hidden: readonly Hidden[], max: number): readonly st
   const kinds = groupBy(groupHidden(hidden), ({ what, cluster, allowsChanges }) =>
     JSON.stringify([what, cluster, allowsChanges === true]),
   );
-  return [...kinds.values()].flatMap((same) =>
-    same.length > PRIVILEGES_PER_LINE ? same.map((group) => hiddenLine([group], max)) : [hiddenLine(same, max)],
+  return [...kinds.values()].flatMap((members) =>
+    members.length > PRIVILEGES_PER_LINE ? members.map((group) => hiddenLine([group], max)) : [hiddenLine(members, max)],
   );
 }
 
-function hiddenLine(same: readonly [HiddenGroup, ...HiddenGroup[]], max: number): string {
-  const [{ what, cluster, allowsChanges }] = same;
-  const needs = same.map(({ privilege, paths }) => {
-    const names = paths.map((path) => oneLine(path, NAME_CHARS));
-    return `${oneLine(privilege, NAME_CHARS)} on ${truncatedList(names, Math.floor(max / 3))}`;
+function hiddenLine(members: readonly [HiddenGroup, ...HiddenGroup[]], max: number): string {
+  const [{ what, cluster, allowsChanges }] = members;
+  const needs = members.map(({ privilege, paths }) => {
+    const names = paths.map((path) => oneLine(path, MAX_NAME_CHARS));
+    return `${oneLine(privilege, MAX_NAME_CHARS)} on ${truncatedList(names, Math.floor(max / 3))}`;
   });
   const risk = allowsChanges === true ? ' (also allows changes)' : '';
-  const where = cluster === undefined ? '' : ` (cluster ${oneLine(cluster, NAME_CHARS)})`;
+  const where = cluster === undefined ? '' : ` (cluster ${oneLine(cluster, MAX_NAME_CHARS)})`;
   return `${LABELS.hidden}: ${oneLine(what, Math.floor(max / 2))}${where}: needs ${needs.join(', and ')}${risk}`;
 }
 

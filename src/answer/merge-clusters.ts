@@ -34,15 +34,17 @@ interface ClusterData<T> {
 }
 
 /** If the clusters' combined headlines are longer than this, they are moved to the answer's notes. */
-const HEADLINE_CHARS = 380;
-const MAX_NAMED = 3;
+const MAX_HEADLINE_CHARS = 380;
+const MAX_NAMED_CLUSTERS = 3;
 
 /** Builds the output spec for a merged answer: tables and records become tables with the cluster as the first column. */
 export function multiClusterOutput(output: OutputSpec): OutputSpec {
   return Object.fromEntries(
     Object.entries(output).map(([name, section]): [string, SectionSpec] => {
       if (section.form !== 'table' && section.form !== 'record') return [name, section];
-      const columns = Object.fromEntries(Object.entries(section.columns).map(([key, column]) => [ownColumn(key), column]));
+      const columns = Object.fromEntries(
+        Object.entries(section.columns).map(([key, column]) => [avoidClusterClash(key), column]),
+      );
       const about = section.about === undefined ? {} : { about: section.about };
       // A table whose columns are all hidden would otherwise show nothing but the clusters' names.
       const isHidden = Object.values(columns).every((column) => column.extra || column.detail || column.deprecated);
@@ -52,7 +54,7 @@ export function multiClusterOutput(output: OutputSpec): OutputSpec {
 }
 
 /** Renames a tool's own `cluster` column so that it doesn't clash with the one added by the merge. */
-function ownColumn(key: string): string {
+function avoidClusterClash(key: string): string {
   return key === 'cluster' ? 'cluster_name' : key;
 }
 
@@ -61,43 +63,45 @@ function ownColumn(key: string): string {
  * broken by cluster; everything else is listed cluster by cluster. A cluster that failed is reported as a problem.
  *
  * @param parts the clusters' answers, in display order
- * @param place the part of the paged table that will be shown
+ * @param pageWindow the part of the paged table that will be shown
  */
-export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[], place: PageWindow = {}): Answer {
+export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[], pageWindow: PageWindow = {}): Answer {
   const answered = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [] : [{ cluster, answer }]));
   const failed = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [{ cluster, error: answer }] : []));
-  const { output: asked, leadingFields = [], keepsFields } = answered[0]?.answer ?? {};
-  const merged = (sectionsOf: (answer: Answer) => Answer['sections']) =>
+  const { output: answerOutput, leadingFields = [], keepsFields } = answered[0]?.answer ?? {};
+  const mergeSections = (sectionsOf: (answer: Answer) => Answer['sections']) =>
     Object.entries(output).flatMap(([name, spec]) => {
-      const own = answered.flatMap(({ cluster, answer }): ClusterData<unknown>[] => {
+      const perCluster = answered.flatMap(({ cluster, answer }): ClusterData<unknown>[] => {
         const data: unknown = sectionsOf(answer)[name];
         return data === undefined || data === null ? [] : [{ cluster, data }];
       });
-      return own.length === 0 ? [] : [[name, mergeSection(spec, own, place)] as const];
+      return perCluster.length === 0 ? [] : [[name, mergeSection(spec, perCluster, pageWindow)] as const];
     });
-  const replaced = (form: 'inText' | 'inExport'): Answer['inText'] => {
+  const mergeOverrides = (form: 'inText' | 'inExport'): Answer['inText'] => {
     if (answered.every(({ answer }) => answer[form] === undefined)) return undefined;
     return {
       ...Object.fromEntries(Object.keys(output).map((name) => [name, undefined])),
-      ...Object.fromEntries(merged((answer) => ({ ...answer.sections, ...answer[form] }))),
+      ...Object.fromEntries(mergeSections((answer) => ({ ...answer.sections, ...answer[form] }))),
     };
   };
-  const { notes, ...opening } = openingOf(answered, failed);
+  const { notes, ...opening } = mergeOpening(answered, failed);
   const gapsIn = (key: 'gaps' | 'essentialGaps' | 'incidentalGaps'): Gaps =>
-    mergeGaps(...answered.map(({ cluster, answer }) => gapsOf(cluster, answer[key] ?? NO_GAPS)));
+    mergeGaps(...answered.map(({ cluster, answer }) => labelGaps(cluster, answer[key] ?? NO_GAPS)));
   return {
     ...opening,
-    output: multiClusterOutput(withFurtherColumns(output, asked)),
+    output: multiClusterOutput(withFurtherColumns(output, answerOutput)),
     keepsFields,
     leadingFields: leadingFields.length === 0 ? [] : ['cluster', ...leadingFields],
-    sections: Object.fromEntries(merged(({ sections }) => sections)),
-    inText: replaced('inText'),
-    inExport: replaced('inExport'),
+    sections: Object.fromEntries(mergeSections(({ sections }) => sections)),
+    inText: mergeOverrides('inText'),
+    inExport: mergeOverrides('inExport'),
     gaps: mergeGaps(gapsIn('gaps'), failureGaps(failed)),
     essentialGaps: gapsIn('essentialGaps'),
     incidentalGaps: gapsIn('incidentalGaps'),
     notes: [...notes, ...answered.flatMap(({ cluster, answer }) => (answer.notes ?? []).map((note) => `${cluster}: ${note}`))],
-    next: answered.flatMap(({ cluster, answer }) => (answer.next ?? []).map((step) => stepOn(cluster, String(step)))),
+    next: answered.flatMap(({ cluster, answer }) =>
+      (answer.next ?? []).map((step) => withClusterArgument(cluster, String(step))),
+    ),
     switchedOff: answered.flatMap(({ answer }) => answer.switchedOff ?? [])[0],
   };
 }
@@ -108,12 +112,12 @@ interface Failure {
 }
 
 /** Each cluster's own first lines if they fit. Otherwise the worst one's, and the names of those with problems or news. */
-function openingOf(answered: readonly { readonly cluster: string; readonly answer: Answer }[], failed: readonly Failure[]) {
+function mergeOpening(answered: readonly { readonly cluster: string; readonly answer: Answer }[], failed: readonly Failure[]) {
   const namesOf = (those: readonly { readonly cluster: string }[]): string =>
     inSentence(
       those.map(({ cluster }) => cluster),
       'and',
-      MAX_NAMED,
+      MAX_NAMED_CLUSTERS,
     );
   const withProblems = answered
     .filter(({ answer }) => answer.priority !== undefined)
@@ -134,10 +138,10 @@ function openingOf(answered: readonly { readonly cluster: string; readonly answe
     ([headline, same]) => `${same.length > 1 ? 'each of ' : ''}${namesOf(same)}: ${headline}`,
   );
   const forms = [each(({ headline }) => headline), grouped].map((lines) => `${lead}: ${lines.join(' | ')}`);
-  const verdicts = forms.find(({ length }) => length <= HEADLINE_CHARS);
+  const verdicts = forms.find(({ length }) => length <= MAX_HEADLINE_CHARS);
   if (verdicts !== undefined) {
     const counts = each(({ subline }) => subline);
-    const fits = verdicts.length + counts.join().length <= HEADLINE_CHARS;
+    const fits = verdicts.length + counts.join().length <= MAX_HEADLINE_CHARS;
     const rest = fits ? [] : counts;
     // A group names only its first clusters.
     const notes = verdicts === forms[0] ? rest : each(summaryOf);
@@ -156,11 +160,11 @@ function openingOf(answered: readonly { readonly cluster: string; readonly answe
 }
 
 /** Adds the columns that `fields` has made up, such as a guest's settings, and shows those that the answer adds to the usual ones. */
-function withFurtherColumns(output: OutputSpec, own: OutputSpec = {}): OutputSpec {
+function withFurtherColumns(output: OutputSpec, answerOutput: OutputSpec = {}): OutputSpec {
   const sections = Object.entries(output).map(([name, section]): [string, SectionSpec] => {
-    const further = own[name];
-    if (section.form !== 'table' || further?.form !== 'table') return [name, section];
-    const added = Object.entries(further.columns).filter(([key, { extra }]) =>
+    const answerSection = answerOutput[name];
+    if (section.form !== 'table' || answerSection?.form !== 'table') return [name, section];
+    const added = Object.entries(answerSection.columns).filter(([key, { extra }]) =>
       extra ? !Object.hasOwn(section.columns, key) : section.columns[key]?.extra,
     );
     return [name, { ...section, columns: { ...section.columns, ...Object.fromEntries(added) } }];
@@ -169,11 +173,11 @@ function withFurtherColumns(output: OutputSpec, own: OutputSpec = {}): OutputSpe
 }
 
 /** A call names its cluster already; advice for a person doesn't. */
-function stepOn(cluster: string, step: string): string {
+function withClusterArgument(cluster: string, step: string): string {
   return step.includes(`cluster=${cluster}`) ? step : `${step} (cluster=${cluster})`;
 }
 
-function gapsOf(cluster: string, gaps: Gaps): Gaps {
+function labelGaps(cluster: string, gaps: Gaps): Gaps {
   return {
     coverage: gaps.coverage,
     problems: gaps.problems.map((problem) => ({ ...problem, where: { ...problem.where, cluster } })),
@@ -196,25 +200,25 @@ function failureGaps(failed: readonly Failure[]): Gaps {
 
 function mergeSection(
   spec: SectionSpec,
-  own: readonly ClusterData<unknown>[],
-  place: PageWindow,
+  perCluster: readonly ClusterData<unknown>[],
+  pageWindow: PageWindow,
 ): readonly Row[] | Paged<Row> | Row | string {
   switch (spec.form) {
     case 'record':
-      return own.flatMap(({ cluster, data }) => (isRow(data) ? [ownRow(cluster, data)] : []));
+      return perCluster.flatMap(({ cluster, data }) => (isRow(data) ? [labelRow(cluster, data)] : []));
     case 'table': {
-      const paged = own.flatMap(({ cluster, data }) => (isPaged(data) ? [{ cluster, data }] : []));
-      if (paged.length === own.length) return mergePaged(paged, place);
-      return own.flatMap(({ cluster, data }) => rowsOf(data).map((row) => ownRow(cluster, row)));
+      const paged = perCluster.flatMap(({ cluster, data }) => (isPaged(data) ? [{ cluster, data }] : []));
+      if (paged.length === perCluster.length) return mergePaged(paged, pageWindow);
+      return perCluster.flatMap(({ cluster, data }) => rowsOf(data).map((row) => labelRow(cluster, row)));
     }
     case 'entries':
       return Object.fromEntries(
-        own.flatMap(({ cluster, data }) =>
+        perCluster.flatMap(({ cluster, data }) =>
           isRow(data) ? Object.entries(data).map(([key, value]): [string, Cell] => [`${cluster} ${key}`, value]) : [],
         ),
       );
     case 'prose':
-      return own.map(({ cluster, data }) => `${cluster}:\n${String(data)}`).join('\n\n');
+      return perCluster.map(({ cluster, data }) => `${cluster}:\n${String(data)}`).join('\n\n');
   }
 }
 
@@ -223,8 +227,8 @@ export function rowsOf(data: unknown): readonly Row[] {
   return Array.isArray(data) ? data.filter(isRow) : [];
 }
 
-function ownRow(cluster: string, row: Row): Row {
-  return { cluster, ...Object.fromEntries(Object.entries(row).map(([key, value]) => [ownColumn(key), value])) };
+function labelRow(cluster: string, row: Row): Row {
+  return { cluster, ...Object.fromEntries(Object.entries(row).map(([key, value]) => [avoidClusterClash(key), value])) };
 }
 
 /** Returns the sort key element for a cluster. The `@` prefix distinguishes it from the key's other elements. */
@@ -232,18 +236,20 @@ function clusterPart(cluster: string): string {
   return `@${cluster}`;
 }
 
-function mergePaged(own: readonly ClusterData<Paged<Row>>[], place: PageWindow): Paged<Row> {
-  return own.some(({ data }) => data.unfinished !== undefined) ? mergeUnfinished(own) : mergePages(own, place);
+function mergePaged(perCluster: readonly ClusterData<Paged<Row>>[], pageWindow: PageWindow): Paged<Row> {
+  return perCluster.some(({ data }) => data.unfinished !== undefined)
+    ? mergeUnfinished(perCluster)
+    : mergePages(perCluster, pageWindow);
 }
 
 /** Takes at most a page of rows from each cluster, because copying all rows of large clusters would be slow. */
-function mergePages(own: readonly ClusterData<Paged<Row>>[], { after, limit = MAX_ROWS }: PageWindow): Paged<Row> {
+function mergePages(perCluster: readonly ClusterData<Paged<Row>>[], { after, limit = MAX_ROWS }: PageWindow): Paged<Row> {
   const keys = new Map<Row, SortKey>();
   const beyond = { before: 0, behind: 0 };
   const ends: SortKey[] = [];
-  for (const { cluster, data } of own) {
+  for (const { cluster, data } of perCluster) {
     const page = pageOf<Row>({ ...data, key: (row) => [...data.key(row), clusterPart(cluster)] }, { after, limit });
-    for (const { row, key } of page.rows) keys.set(ownRow(cluster, row), key);
+    for (const { row, key } of page.rows) keys.set(labelRow(cluster, row), key);
     beyond.before += page.before;
     beyond.behind += page.available - page.rows.length;
     if (page.available > page.rows.length) ends.push(...page.rows.slice(-1).map(({ key }) => key));
@@ -254,19 +260,19 @@ function mergePages(own: readonly ClusterData<Paged<Row>>[], { after, limit = MA
   return { rows, key: (row) => keys.get(row) ?? [], beyond: { ...beyond, behind: beyond.behind + keys.size - rows.length } };
 }
 
-function mergeUnfinished(own: readonly ClusterData<Paged<Row>>[]): Paged<Row> {
+function mergeUnfinished(perCluster: readonly ClusterData<Paged<Row>>[]): Paged<Row> {
   const keys = new Map<Row, SortKey>();
-  let first: { readonly after: SortKey; readonly why: string } | undefined;
-  for (const { cluster, data } of own) {
-    for (const row of data.rows) keys.set(ownRow(cluster, row), [...data.key(row), clusterPart(cluster)]);
+  let earliestEnd: { readonly after: SortKey; readonly why: string } | undefined;
+  for (const { cluster, data } of perCluster) {
+    for (const row of data.rows) keys.set(labelRow(cluster, row), [...data.key(row), clusterPart(cluster)]);
     const end = endOf(cluster, data);
-    if (end !== undefined && (first === undefined || compareSortKeys(end.after, first.after) < 0)) first = end;
+    if (end !== undefined && (earliestEnd === undefined || compareSortKeys(end.after, earliestEnd.after) < 0)) earliestEnd = end;
   }
   return {
     rows: [...keys.keys()],
     key: (row) => keys.get(row) ?? [],
     // If a cluster was only partly read, end the page where its rows end. Otherwise the next page would skip its remaining rows.
-    ...(first === undefined ? {} : { unfinished: first }),
+    ...(earliestEnd === undefined ? {} : { unfinished: earliestEnd }),
   };
 }
 
@@ -287,15 +293,15 @@ export function resumeAt(after: SortKey | undefined, cluster: string): SortKey |
   const last = after.at(-1);
   // Find the cluster name in the key. It is the last element, unless a sequence number was appended to tell rows with equal keys
   // apart.
-  const at = typeof last === 'number' ? after.length - 2 : after.length - 1;
-  const part = after[at];
+  const clusterIndex = typeof last === 'number' ? after.length - 2 : after.length - 1;
+  const part = after[clusterIndex];
   if (typeof part !== 'string' || !part.startsWith('@')) return after;
-  const own = after.slice(0, at);
+  const rowKey = after.slice(0, clusterIndex);
   const order = byText(clusterPart(cluster), part);
-  if (order === 0) return orNone([...own, ...after.slice(at + 1)]);
+  if (order === 0) return orNone([...rowKey, ...after.slice(clusterIndex + 1)]);
   // Ties are broken by cluster. If this cluster comes after the cursor's cluster, it may still have unshown rows with the same key,
   // so resume just before that key.
-  return orNone(order < 0 ? own : justBefore(own));
+  return orNone(order < 0 ? rowKey : justBefore(rowKey));
 }
 
 function orNone(key: SortKey): SortKey | undefined {
@@ -307,14 +313,14 @@ function orNone(key: SortKey): SortKey | undefined {
  * otherwise keep rereading the same rows.
  */
 function justBefore(key: SortKey): SortKey {
-  const rest = key.slice(0, -1);
+  const prefix = key.slice(0, -1);
   const last = key.at(-1);
   if (typeof last === 'number') {
     const before = last - Math.max(Number.MIN_VALUE, Math.abs(last) * Number.EPSILON);
-    return Number.isFinite(before) ? [...rest, before] : rest;
+    return Number.isFinite(before) ? [...prefix, before] : prefix;
   }
   // Truncate the string so that `foldKey` won't replace its end with a hash, which would change the sort order.
   const start = (last ?? '').slice(0, /^[\x20-\x7e]*$/.test(last ?? '') ? 40 : 14);
   const code = start.charCodeAt(start.length - 1);
-  return start === '' || code === 0 ? rest : [...rest, `${start.slice(0, -1)}${String.fromCharCode(code - 1)}\uffff`];
+  return start === '' || code === 0 ? prefix : [...prefix, `${start.slice(0, -1)}${String.fromCharCode(code - 1)}\uffff`];
 }

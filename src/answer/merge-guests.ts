@@ -16,12 +16,12 @@ export interface GuestAnswer extends Reading<Answer | undefined> {
 
 /** Builds the output spec for several guests: records become tables, and each table gets a vmid column. */
 function multiGuestOutput(output: OutputSpec): OutputSpec {
-  const own = Object.entries(output).map(([name, section]): [string, SectionSpec] =>
+  const sections = Object.entries(output).map(([name, section]): [string, SectionSpec] =>
     section.form === 'table' || section.form === 'record'
       ? [mergedSectionName(name, section), { ...section, form: 'table', columns: { vmid: int(), ...section.columns } }]
       : [name, section],
   );
-  return { guests: table({ vmid: extra(int()), guest: text() }), ...Object.fromEntries(own) };
+  return { guests: table({ vmid: extra(int()), guest: text() }), ...Object.fromEntries(sections) };
 }
 
 /**
@@ -35,13 +35,13 @@ function mergedSectionName(name: string, { form }: SectionSpec): string {
 
 export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): Answer {
   const answered = parts.flatMap(({ vmid, data }) => (data === undefined ? [] : [{ vmid, answer: data }]));
-  const unknown = parts.filter(({ problems }) => problems.some(({ kind }) => kind === 'not-found'));
+  const notFound = parts.filter(({ problems }) => problems.some(({ kind }) => kind === 'not-found'));
   const sections = Object.entries(output).flatMap(([name, spec]) => {
-    const own = answered.flatMap(({ vmid, answer }) => {
+    const perGuest = answered.flatMap(({ vmid, answer }) => {
       const data: unknown = answer.sections[name];
       return data === undefined || data === null ? [] : [{ vmid, data }];
     });
-    return own.length === 0 ? [] : [[mergedSectionName(name, spec), joined(spec, own)] as const];
+    return perGuest.length === 0 ? [] : [[mergedSectionName(name, spec), mergeSection(spec, perGuest)] as const];
   });
   return {
     output: multiGuestOutput(output),
@@ -53,7 +53,7 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
     gaps: mergeGaps(...parts, ...answered.map(({ answer }) => answer.gaps)),
     essentialGaps: mergeGaps(...parts, ...answered.flatMap(({ answer }) => answer.essentialGaps ?? [])),
     // A guest that doesn't exist has no data that could be missing, and the count shows that it is left out.
-    gapsInHeadline: unknown.length === 0 ? undefined : mergeGaps(...unknown),
+    gapsInHeadline: notFound.length === 0 ? undefined : mergeGaps(...notFound),
     incidentalGaps: mergeGaps(...answered.flatMap(({ answer }) => answer.incidentalGaps ?? [])),
     notes: mergeNotes(answered.flatMap(({ vmid, answer }) => (answer.notes ?? []).map((text) => ({ vmid, text })))),
     next: answered.flatMap(({ answer }) => answer.next ?? []),
@@ -62,8 +62,8 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
 
 /** For example, `: 2 running (100, 101) and 1 stopped (107)`. */
 function verdictsOf(answered: readonly { readonly vmid: number; readonly answer: Answer }[]): string {
-  const groups = [...groupBy(answered, ({ answer }) => answer.shortVerdict)].flatMap(([verdict, same]) =>
-    verdict === undefined ? [] : `${same.length} ${verdict} (${shortList(same.map(({ vmid }) => vmid))})`,
+  const groups = [...groupBy(answered, ({ answer }) => answer.shortVerdict)].flatMap(([verdict, members]) =>
+    verdict === undefined ? [] : `${members.length} ${verdict} (${shortList(members.map(({ vmid }) => vmid))})`,
   );
   return groups.length === 0 ? '' : `: ${inSentence(groups)}`;
 }
@@ -81,11 +81,11 @@ export function pageOfGuests(output: OutputSpec, parts: readonly GuestAnswer[], 
     const key = (row: Readonly<Record<string, unknown>>) => [Number(row['position'])];
     return { sections: { ...sections, guests: { rows: shown, key, beyond: { before: 0, behind: rows.length - count } } }, notes };
   };
-  const whole = mergeGuests(output, parts);
+  const merged = mergeGuests(output, parts);
   return {
-    ...whole,
+    ...merged,
     ...firstGuests(rows.length),
-    headline: before === 0 ? whole.headline : `${before + parts.length} guests.`,
+    headline: before === 0 ? merged.headline : `${before + parts.length} guests.`,
     *shorter() {
       for (let count = rows.length - 1; count > 0; count -= 1) yield firstGuests(count);
     },
@@ -97,13 +97,15 @@ interface GuestData {
   readonly data: unknown;
 }
 
-function joined({ form }: SectionSpec, own: readonly GuestData[]) {
-  if (form === 'prose') return own.map(({ vmid, data }) => `${vmid}:\n${String(data)}`).join('\n\n');
+function mergeSection({ form }: SectionSpec, perGuest: readonly GuestData[]) {
+  if (form === 'prose') return perGuest.map(({ vmid, data }) => `${vmid}:\n${String(data)}`).join('\n\n');
   if (form === 'entries')
     return Object.fromEntries(
-      own.flatMap(({ vmid, data }) => (isRow(data) ? Object.entries(data).map(([key, value]) => [`${vmid} ${key}`, value]) : [])),
+      perGuest.flatMap(({ vmid, data }) =>
+        isRow(data) ? Object.entries(data).map(([key, value]) => [`${vmid} ${key}`, value]) : [],
+      ),
     );
-  return own.flatMap(({ vmid, data }) =>
+  return perGuest.flatMap(({ vmid, data }) =>
     (form === 'record' ? [data].filter(isRow) : rowsOf(data)).map((row) => ({ ...row, vmid })),
   );
 }

@@ -15,8 +15,8 @@ import { few, hiddenSentences, OUT_OF_TIME, sortedNames, unreadSentence, unreadT
 import { weighGaps, without } from './weigh-gaps.ts';
 
 const MAX_OUTAGES = 3;
-const MAX_NAMED = 2;
-const MAX_REASON = 100;
+const NAMED_OUTAGES_IF_TOO_MANY = 2;
+const MAX_REASON_CHARS = 100;
 
 /**
  * Outages come before the headline, and their advice first in the next steps. Other news follows the headline.
@@ -28,14 +28,14 @@ export function newsFirst<O extends OutputSpec>(
   product: Pick<Product, 'filtersBy'>,
   isLate = false,
 ): Answer<O> {
-  const unsaid = without(weighGaps(answer).news, answer.gapsInHeadline ?? NO_GAPS);
-  const outages = answer.outages ?? brokenIn(unsaid.problems);
+  const unmentioned = without(weighGaps(answer).news, answer.gapsInHeadline ?? NO_GAPS);
+  const outages = answer.outages ?? brokenIn(unmentioned.problems);
   const advice = outageSteps(answer.outages ?? brokenIn(answer.gaps.problems));
-  const news = new Set(newsSentences(unsaid, outages, product));
+  const gapSentences = new Set(describeGaps(unmentioned, outages, product));
   // What the next page will read is no gap.
   const isUnfinished = Object.values(answer.sections).some((section) => isPaged(section) && section.unfinished !== undefined);
-  if (isLate && isUnfinished && answer.gapsInHeadline === undefined) news.add(OUT_OF_TIME);
-  const parts = [...outageSentences(outages), answer.headline, ...lagSentences(outages), ...news];
+  if (isLate && isUnfinished && answer.gapsInHeadline === undefined) gapSentences.add(OUT_OF_TIME);
+  const parts = [...outageSentences(outages), answer.headline, ...lagSentences(outages), ...gapSentences];
   return {
     ...answer,
     headline: parts.length === 1 ? answer.headline : sentences(parts),
@@ -49,7 +49,9 @@ export function outageSteps(outages: readonly Outage[]): readonly Words[] {
 
 export function outageSentences(outages: readonly Outage[]): readonly string[] {
   const all = unique(outages.flatMap(({ what, isLag }) => (isLag ? [] : what)));
-  return all.length > MAX_OUTAGES ? [...all.slice(0, MAX_NAMED), `There are ${all.length - MAX_NAMED} more outages`] : all;
+  return all.length > MAX_OUTAGES
+    ? [...all.slice(0, NAMED_OUTAGES_IF_TOO_MANY), `There are ${all.length - NAMED_OUTAGES_IF_TOO_MANY} more outages`]
+    : all;
 }
 
 export function lagSentences(outages: readonly Outage[]): readonly string[] {
@@ -59,23 +61,25 @@ export function lagSentences(outages: readonly Outage[]): readonly string[] {
 }
 
 /** @param outages those that the line has already, which stand for all that they hide */
-function newsSentences(news: Gaps, outages: readonly Outage[], product: Pick<Product, 'filtersBy'>): readonly string[] {
-  const silent = nodesLostTo(outages);
-  const isTold = ({ broken, where }: ReadProblem): boolean => broken !== undefined || silent.has(where.node);
-  const failed = news.problems.filter((problem) => !isTold(problem) && !problem.hasFallback && !isNotApplicable(problem));
-  const named = [...failureSentences(failed), ...hiddenSentences(news.hidden, product)];
-  const reason = coverageReason(news);
-  if (reason === undefined) return named;
-  if (news.isLate) return [...named, OUT_OF_TIME];
+function describeGaps(gaps: Gaps, outages: readonly Outage[], product: Pick<Product, 'filtersBy'>): readonly string[] {
+  const unreachableNodes = nodesLostTo(outages);
+  const isCoveredByOutage = ({ broken, where }: ReadProblem): boolean => broken !== undefined || unreachableNodes.has(where.node);
+  const failed = gaps.problems.filter(
+    (problem) => !isCoveredByOutage(problem) && !problem.hasFallback && !isNotApplicable(problem),
+  );
+  const specific = [...failureSentences(failed), ...hiddenSentences(gaps.hidden, product)];
+  const reason = coverageReason(gaps);
+  if (reason === undefined) return specific;
+  if (gaps.isLate) return [...specific, OUT_OF_TIME];
   // The line says already that the answer is incomplete.
-  if (named.length > 0) return named;
-  const brief = [reason, ...(news.why ?? [])].find(({ length }) => length <= MAX_REASON);
-  const verdict = news.coverage === 'partial' ? 'This is incomplete' : 'This may be incomplete';
-  return [brief === undefined ? verdict : `${verdict}: ${brief}`];
+  if (specific.length > 0) return specific;
+  const shortReason = [reason, ...(gaps.why ?? [])].find(({ length }) => length <= MAX_REASON_CHARS);
+  const verdict = gaps.coverage === 'partial' ? 'This is incomplete' : 'This may be incomplete';
+  return [shortReason === undefined ? verdict : `${verdict}: ${shortReason}`];
 }
 
 function failureSentences(problems: readonly ReadProblem[]): readonly string[] {
-  const nodesOf = (those: readonly ReadProblem[]) => sortedNames(those.flatMap(({ where }) => where.node ?? []));
+  const nodesOf = (subset: readonly ReadProblem[]) => sortedNames(subset.flatMap(({ where }) => where.node ?? []));
   const offline = nodesOf(problems.filter(({ isOffline }) => isOffline));
   const others = problems.filter(({ where: { node = '' } }) => !offline.includes(node));
   const isLate = others.every(({ kind }) => kind === 'timeout');

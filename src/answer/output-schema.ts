@@ -19,13 +19,13 @@ function cellSchema(kind: Kind): z.ZodType {
   return z.number();
 }
 
-function described(schema: z.ZodType, ...words: (string | undefined)[]): z.ZodType {
+function withDescription(schema: z.ZodType, ...words: (string | undefined)[]): z.ZodType {
   const about = words.filter((word) => word !== undefined).join('; ');
   return about === '' ? schema : schema.describe(about);
 }
 
 /** Makes a key optional and, if it is deprecated, says so and names its successor. */
-function marked(schema: z.ZodType, deprecated: boolean | undefined, successor: string | undefined): z.ZodType {
+function asOptional(schema: z.ZodType, deprecated: boolean | undefined, successor: string | undefined): z.ZodType {
   if (!deprecated) return schema.optional();
   return schema.optional().meta({ deprecated, ...(successor === undefined ? {} : { description: `Use ${successor}` }) });
 }
@@ -37,7 +37,10 @@ function rowSchema(columns: Columns): z.ZodType {
   const shape = Object.entries(columns).map(([name, column]) => {
     const { kind, about, deprecated, from } = column;
     const successor = from === undefined ? undefined : columnKey(from, columns[from]?.kind ?? kind);
-    return [columnKey(name, kind), marked(described(cellSchema(kind), about, UNITS[kind]), deprecated, successor)] as const;
+    return [
+      columnKey(name, kind),
+      asOptional(withDescription(cellSchema(kind), about, UNITS[kind]), deprecated, successor),
+    ] as const;
   });
   return z.looseObject(Object.fromEntries(shape));
 }
@@ -45,13 +48,13 @@ function rowSchema(columns: Columns): z.ZodType {
 function sectionSchema(section: SectionSpec): z.ZodType {
   switch (section.form) {
     case 'table':
-      return described(z.array(rowSchema(section.columns)), section.about);
+      return withDescription(z.array(rowSchema(section.columns)), section.about);
     case 'record':
-      return described(rowSchema(section.columns), section.about);
+      return withDescription(rowSchema(section.columns), section.about);
     case 'entries':
-      return described(z.looseObject({}), section.about);
+      return withDescription(z.looseObject({}), section.about);
     case 'prose':
-      return described(z.string(), section.about);
+      return withDescription(z.string(), section.about);
   }
 }
 
@@ -68,7 +71,7 @@ export function outputSchema(output: OutputSpec): z.ZodObject {
   });
   const shown = z.looseObject({ rows: z.number(), of: z.number(), from: z.number().optional(), so_far: z.boolean().optional() });
   const sections = Object.entries(output).map(
-    ([name, section]) => [sectionKey(name), marked(sectionSchema(section), section.deprecated, section.from)] as const,
+    ([name, section]) => [sectionKey(name), asOptional(sectionSchema(section), section.deprecated, section.from)] as const,
   );
   return z.looseObject({
     summary: z.string(),

@@ -22,7 +22,7 @@ export interface Page<R> {
   readonly unfinished?: { readonly after: SortKey; readonly why: string } | undefined;
 }
 
-function sorted<R>(rows: readonly R[], key: (row: R) => SortKey): PageRow<R>[] {
+function sortByKey<R>(rows: readonly R[], key: (row: R) => SortKey): PageRow<R>[] {
   return rows
     .map((row) => ({ row, key: foldKey(key(row)) }))
     .sort((a, b) => compareFolded(a.key, b.key) || byText(JSON.stringify(a.row), JSON.stringify(b.row)));
@@ -30,17 +30,17 @@ function sorted<R>(rows: readonly R[], key: (row: R) => SortKey): PageRow<R>[] {
 
 /** Sorts rows by key for an `ordered` table. Useful when many answers are built from the same rows. */
 export function inOrder<R>(rows: readonly R[], key: (row: R) => SortKey): readonly R[] {
-  return sorted(rows, key).map(({ row }) => row);
+  return sortByKey(rows, key).map(({ row }) => row);
 }
 
 /** Makes keys unique by numbering duplicates, so that a page can end between rows with the same key. */
-function numbered<R>(rows: readonly PageRow<R>[]): PageRow<R>[] {
+function numberDuplicates<R>(rows: readonly PageRow<R>[]): PageRow<R>[] {
   let last: SortKey | undefined;
-  let equal = 0;
+  let duplicates = 0;
   return rows.map(({ row, key }) => {
-    equal = last !== undefined && compareFolded(last, key) === 0 ? equal + 1 : 0;
+    duplicates = last !== undefined && compareFolded(last, key) === 0 ? duplicates + 1 : 0;
     last = key;
-    return { row, key: equal > 0 && key.length < MAX_PARTS ? [...key, equal] : key };
+    return { row, key: duplicates > 0 && key.length < MAX_PARTS ? [...key, duplicates] : key };
   });
 }
 
@@ -59,15 +59,15 @@ export function pageOf<R>(
   if (paged.ordered === true && paged.unfinished === undefined) return pageOfOrdered(paged, options);
   const end = paged.unfinished === undefined ? undefined : foldKey(paged.unfinished.after);
   // If reading stopped early, save any rows beyond that point for the next page. Otherwise the cursor would skip the unread rows.
-  const all = numbered(sorted(paged.rows, (row) => paged.key(row))).filter(
+  const all = numberDuplicates(sortByKey(paged.rows, (row) => paged.key(row))).filter(
     ({ key }) => end === undefined || compareFolded(key, end) <= 0,
   );
-  const rest = after === undefined ? all : all.filter(({ key }) => compareFolded(key, after) > 0);
+  const afterCursor = after === undefined ? all : all.filter(({ key }) => compareFolded(key, after) > 0);
   const beyond = paged.beyond ?? { before: 0, behind: 0 };
-  const before = Math.max(beyond.before + all.length - rest.length, options.before ?? 0);
-  const available = rest.length + beyond.behind;
+  const before = Math.max(beyond.before + all.length - afterCursor.length, options.before ?? 0);
+  const available = afterCursor.length + beyond.behind;
   return {
-    rows: rest.slice(0, Math.max(1, options.limit ?? rest.length)),
+    rows: afterCursor.slice(0, Math.max(1, options.limit ?? afterCursor.length)),
     available,
     before,
     of: before + available,
@@ -81,18 +81,18 @@ function pageOfOrdered<R>(
   { after, limit }: { readonly after?: SortKey | undefined; readonly limit?: number | undefined },
 ): Page<R> {
   const { rows } = paged;
-  const most = Math.max(1, limit ?? rows.length);
+  const pageSize = Math.max(1, limit ?? rows.length);
   const keyOf = (row: R): SortKey => foldKey(paged.key(row));
   const first = after === undefined ? 0 : firstWhere(rows, (row) => compareFolded(keyOf(row), after) > 0);
   // Rows with equal keys are numbered to make them unique. Start at the first of these rows, so that they get the same numbers on
   // every page.
   const last = rows[first - 1];
   const from = last === undefined ? first : firstWhere(rows, (row) => compareFolded(keyOf(row), keyOf(last)) >= 0);
-  const looked = numbered(rows.slice(from, first + most).map((row) => ({ row, key: keyOf(row) })));
-  const rest = after === undefined ? looked : looked.filter(({ key }) => compareFolded(key, after) > 0);
-  const before = from + looked.length - rest.length;
+  const candidates = numberDuplicates(rows.slice(from, first + pageSize).map((row) => ({ row, key: keyOf(row) })));
+  const afterCursor = after === undefined ? candidates : candidates.filter(({ key }) => compareFolded(key, after) > 0);
+  const before = from + candidates.length - afterCursor.length;
   return {
-    rows: rest.slice(0, most),
+    rows: afterCursor.slice(0, pageSize),
     available: rows.length - before,
     before,
     of: rows.length,
@@ -130,7 +130,7 @@ export interface Progress {
 }
 
 export function progressOf<R>(page: Page<R>, shown: number): Progress {
-  const cut = shown < page.available;
+  const hasMoreRows = shown < page.available;
   const lastShown = shown > 0 ? page.rows[shown - 1]?.key : undefined;
   return {
     shown,
@@ -138,7 +138,7 @@ export function progressOf<R>(page: Page<R>, shown: number): Progress {
     reached: page.before + shown,
     from: page.before > 0 && shown > 0 ? page.before + 1 : undefined,
     soFar: page.unfinished !== undefined,
-    after: cut ? lastShown : page.unfinished?.after,
+    after: hasMoreRows ? lastShown : page.unfinished?.after,
   };
 }
 

@@ -6,22 +6,22 @@ import { oneLine } from '../redact/plain-text.ts';
 import { shorten } from '../util/words/cut.ts';
 import { type MissingTools, onlyWith, stepFor, textFor, type Words } from '../util/words/phrase.ts';
 
-function use(tool: string, purpose: string): Words {
+function suggestTool(tool: string, purpose: string): Words {
   return onlyWith(tool, `Use ${tool} to ${purpose}.`);
 }
 
 /** The default next step for each error kind, used if the error has no hint. */
-const NEXT: Readonly<Record<ErrorKind, Words | undefined>> = {
+const DEFAULT_NEXT_STEP: Readonly<Record<ErrorKind, Words | undefined>> = {
   unauthenticated: 'Check the token id and its secret in the configuration; the token may have expired or been deleted.',
-  forbidden: use('check_token_access', 'see which privileges are missing and how to grant them'),
-  'not-found': use('search_inventory', 'find what exists'),
+  forbidden: suggestTool('check_token_access', 'see which privileges are missing and how to grant them'),
+  'not-found': suggestTool('search_inventory', 'find what exists'),
   'wrong-node': 'Omit node=; the guest is located automatically.',
-  'node-unreachable': use('get_cluster_overview', 'see which nodes are online'),
+  'node-unreachable': suggestTool('get_cluster_overview', 'see which nodes are online'),
   unreachable: 'Check the configured URL and that the API port (8006) can be reached from here.',
-  timeout: use('check_health', 'see whether something hangs; if nothing does, request less data'),
+  timeout: suggestTool('check_health', 'see whether something hangs; if nothing does, request less data'),
   'bad-parameter': 'Correct the arguments and repeat the call.',
   'bad-argument': 'Correct the arguments and repeat the call.',
-  'unsupported-by-this-release': use('get_cluster_overview', 'see which releases are running'),
+  'unsupported-by-this-release': suggestTool('get_cluster_overview', 'see which releases are running'),
   'not-configured': undefined,
   'malformed-answer': 'Check that PROXMOX_URL points to a Proxmox VE node, not to a proxy or another product.',
   'too-large': 'Ask for less: a narrower filter or a smaller limit.',
@@ -40,7 +40,7 @@ export function renderError(
   options: { readonly maxChars: number; readonly missing?: MissingTools | undefined },
 ): string {
   const { kind, words, needs, hint } = toApiError(thrown);
-  const next = stepFor(options.missing, hint ?? NEXT[kind] ?? '');
+  const next = stepFor(options.missing, hint ?? DEFAULT_NEXT_STEP[kind] ?? '');
   const share = Math.floor(options.maxChars / 4);
   // A next step can list every accepted value, so it gets two shares.
   const extra = [

@@ -22,11 +22,11 @@ const MAX_PLACES = 10;
 export type Value = string | number | boolean | readonly string[];
 
 /** Rounds non-integers to six significant digits, since measurements are no more precise than that. */
-function tidy(value: number): number {
+function roundMeasurement(value: number): number {
   return Number.isInteger(value) ? value : Number(value.toPrecision(6));
 }
 
-function numeric(kind: Kind, value: number): number | string | undefined {
+function convertNumber(kind: Kind, value: number): number | string | undefined {
   switch (kind) {
     case 'percent':
       // A value above zero must never be rounded to 0.
@@ -39,15 +39,15 @@ function numeric(kind: Kind, value: number): number | string | undefined {
     case 'duration':
       return Number(value.toFixed(1));
     default:
-      return tidy(value);
+      return roundMeasurement(value);
   }
 }
 
 /** Truncates a list and limits each item to `cap` characters. Omitted items are counted in a final `+N more`. */
 function listValue(items: readonly string[], cap: number): string[] {
-  const most = Math.max(3, Math.floor(cap / 10));
-  const shown = items.slice(0, most).map((item) => oneLine(item, cap));
-  return items.length > most ? [...shown, `+${items.length - most} more`] : shown;
+  const maxItems = Math.max(3, Math.floor(cap / 10));
+  const shown = items.slice(0, maxItems).map((item) => oneLine(item, cap));
+  return items.length > maxItems ? [...shown, `+${items.length - maxItems} more`] : shown;
 }
 
 /** Converts a cell to its column's type. A value of the wrong type is omitted, so that the data always matches its schema. */
@@ -56,13 +56,13 @@ export function typedValue(kind: Kind, value: unknown, cap: number): Value | und
   if (kind === 'list') return Array.isArray(value) ? listValue(textItems(value), cap) : undefined;
   if (kind === 'text') return Array.isArray(value) ? undefined : oneLine(String(value), cap);
   if (kind === 'bool') return typeof value === 'boolean' ? value : undefined;
-  return typeof value === 'number' ? numeric(kind, value) : undefined;
+  return typeof value === 'number' ? convertNumber(kind, value) : undefined;
 }
 
 /** Converts a value with no declared type, such as a setting from the API. */
 export function looseValue(value: unknown, cap: number): Value | undefined {
   if (isAbsent(value)) return undefined;
-  if (typeof value === 'number') return tidy(value);
+  if (typeof value === 'number') return roundMeasurement(value);
   if (typeof value === 'boolean') return value;
   return Array.isArray(value) ? listValue(textItems(value), cap) : shorten(cleanText(String(value), { multiline: true }), cap);
 }
@@ -193,10 +193,10 @@ export function hiddenObject(group: HiddenGroup, max: number): Record<string, un
 }
 
 type OutsideSections = Pick<Answer, 'headline' | 'subline' | 'gaps' | 'notes' | 'next'>;
-type Frame = Record<string, unknown>;
+type JsonObject = Record<string, unknown>;
 
 /** Builds the `shown` entry for a partially shown paged table. */
-function shownEntry(progress: Progress): Frame {
+function shownEntry(progress: Progress): JsonObject {
   return {
     rows: progress.shown,
     of: progress.of,
@@ -227,9 +227,9 @@ export function renderStructured(sections: readonly Section[], answer: OutsideSe
   const next = listBlock('next', 1, answer.next ?? [], maxChars, (call) => oneLine(String(call), footerMax));
   const blocks = [...bodies, problems, hidden, notes, next];
 
-  const compose = (counts: readonly number[]): { text: string; structured: Frame } => {
+  const compose = (counts: readonly number[]): { text: string; structured: JsonObject } => {
     const values = new Map<string, unknown>();
-    const shown: Frame = {};
+    const shown: JsonObject = {};
     let progress: Progress | undefined;
     let beside: number | undefined;
     let cut = false;
@@ -276,11 +276,11 @@ export function renderStructured(sections: readonly Section[], answer: OutsideSe
   };
 
   const draft = fitToBudget(blocks, maxChars, compose);
-  return draft.text.length <= maxChars ? draft : tooSmall(headline, answer, options);
+  return draft.text.length <= maxChars ? draft : minimalAnswer(headline, answer, options);
 }
 
 /** Builds the minimal answer, used if nothing else fits. It has no cursor, because no rows are shown. */
-function tooSmall(headline: string, { gaps }: OutsideSections, { maxChars }: RenderOptions): Rendered {
+function minimalAnswer(headline: string, { gaps }: OutsideSections, { maxChars }: RenderOptions): Rendered {
   const summary = shorten(headline, 60);
   const structured = {
     summary,

@@ -13,8 +13,8 @@ import { LABELS } from './text-lines.ts';
 import { weighGaps } from './weigh-gaps.ts';
 
 /** The most that a spreadsheet's cell can hold. */
-const MAX_CELL = 32_000;
-const MAX_FOOTER = 400;
+const MAX_CELL_CHARS = 32_000;
+const MAX_LINE_CHARS = 400;
 
 export type ExportedTable = {
   readonly name: string;
@@ -46,7 +46,7 @@ export function renderTables(
   const { news: gaps, standing } = weighGaps(answer);
   const why = coverageReason(gaps);
   return {
-    headline: oneLine(summaryOf(answer), MAX_FOOTER),
+    headline: oneLine(summaryOf(answer), MAX_LINE_CHARS),
     tables: sections.flatMap((section) => {
       if (section.form !== 'table' && section.form !== 'record') return [];
       const { name, columns } = section;
@@ -55,14 +55,14 @@ export function renderTables(
         name: sectionKey(name),
         paged: name === paged?.name,
         keys: columns.map(([key, { kind }]) => columnKey(key, kind)),
-        rows: rows.map((row) => columns.map((column) => typedValue(column[1].kind, cellOf(row, column), MAX_CELL) ?? null)),
+        rows: rows.map((row) => columns.map((column) => typedValue(column[1].kind, cellOf(row, column), MAX_CELL_CHARS) ?? null)),
       };
     }),
     gaps: [
-      ...groupProblems(gaps.problems).map((group) => problemLine(group, MAX_FOOTER, manyClusters(gaps.problems))),
-      ...hiddenLines(gaps.hidden, MAX_FOOTER),
-      ...(why === undefined ? [] : [`${LABELS.coverage}: ${oneLine(why, MAX_FOOTER)}`]),
-      ...(standing === undefined ? [] : [oneLine(standing, MAX_FOOTER)]),
+      ...groupProblems(gaps.problems).map((group) => problemLine(group, MAX_LINE_CHARS, manyClusters(gaps.problems))),
+      ...hiddenLines(gaps.hidden, MAX_LINE_CHARS),
+      ...(why === undefined ? [] : [`${LABELS.coverage}: ${oneLine(why, MAX_LINE_CHARS)}`]),
+      ...(standing === undefined ? [] : [oneLine(standing, MAX_LINE_CHARS)]),
     ],
     cursor: progress?.after === undefined ? undefined : cursorFor(progress.after, progress.reached),
   };

@@ -87,7 +87,7 @@ function block(parts: ListParts): Block {
   };
 }
 
-const cutLine = (units: number) => (shown: number) => `... ${shown} of ${units} shown`;
+const truncationLine = (units: number) => (shown: number) => `... ${shown} of ${units} shown`;
 
 /** Empty lists and strings count as blank too, so a column that contains nothing else is omitted. */
 function isBlank(value: unknown): boolean {
@@ -120,12 +120,14 @@ function tableBlock(section: TableSection, title: readonly string[], limits: Lim
   const parts = { head: [...title, ...header], lines, units: rows.length };
   // A paged table needs no truncation notice, because the headline has the row counts. It always shows at least one row, so that
   // paging advances.
-  return block(page === undefined ? { ...parts, weight: 3, more: cutLine(rows.length) } : { ...parts, weight: 4, least: 1 });
+  return block(
+    page === undefined ? { ...parts, weight: 3, more: truncationLine(rows.length) } : { ...parts, weight: 4, least: 1 },
+  );
 }
 
 function pairBlock(pairs: readonly (readonly [string, string | undefined])[], title: readonly string[]): Block {
   const lines = pairs.flatMap(([key, value]) => (value === undefined ? [] : [`${key}: ${value}`.trimEnd()]));
-  return block({ weight: 3, head: title, lines: lines.length === 0 ? ['(empty)'] : lines, more: cutLine(lines.length) });
+  return block({ weight: 3, head: title, lines: lines.length === 0 ? ['(empty)'] : lines, more: truncationLine(lines.length) });
 }
 
 function recordBlock(section: RecordSection, title: readonly string[], limits: Limits): Block {
@@ -137,7 +139,7 @@ function recordBlock(section: RecordSection, title: readonly string[], limits: L
 }
 
 /** The cluster chooses these keys, and the colon after one can make it a label. */
-function entryKey(key: string): string {
+function safeEntryKey(key: string): string {
   const shown = oneLine(key, 100);
   return beginsLikeOurs(`${shown}:`) ? `"${shown}"` : shown;
 }
@@ -145,7 +147,7 @@ function entryKey(key: string): string {
 function entriesBlock(section: EntriesSection, title: readonly string[], limits: Limits): Block {
   const options = { now: limits.now, max: Math.min(limits.row, 1000) };
   return pairBlock(
-    section.entries.map(([key, value]) => [entryKey(key), formatCell(undefined, value, options)] as const),
+    section.entries.map(([key, value]) => [safeEntryKey(key), formatCell(undefined, value, options)] as const),
     title,
   );
 }
@@ -167,10 +169,10 @@ function proseBlock(section: ProseSection, title: readonly string[], limits: Lim
 }
 
 /** Builds a section title: `## guests (12)`, or `## guests (0 visible)` if the list is empty but may be incomplete. */
-function titleOf(section: Section, partly: boolean): string {
+function titleOf(section: Section, isIncomplete: boolean): string {
   if (section.form === 'record' || section.form === 'prose') return `## ${section.name}`;
   const count = section.form === 'entries' ? section.entries.length : (section.page?.of ?? section.rows.length);
-  return `## ${section.name} (${count === 0 && partly ? '0 visible' : count})`;
+  return `## ${section.name} (${count === 0 && isIncomplete ? '0 visible' : count})`;
 }
 
 function sectionBlock(section: Section, title: readonly string[], limits: Limits): Block {
@@ -217,7 +219,7 @@ function openingLines(answer: OutsideSections, limits: Limits, progress: string 
   return answer.subline ? [first, withProgress(lineOf(answer.subline), shown)] : [withProgress(first, shown)];
 }
 
-function continuation(
+function cursorLines(
   progress: Progress | undefined,
   page: Page<Row> | undefined,
   cursorFor: RenderOptions['cursorFor'],
@@ -244,14 +246,16 @@ function clamp(body: readonly string[], end: readonly string[], maxChars: number
 export function renderText(sections: readonly Section[], answer: OutsideSections, options: RenderOptions): string {
   const limits = limitsOf(options);
   const { maxChars } = options;
-  const several = sections.length > 1;
-  const partly = answer.gaps.coverage !== 'complete';
+  const hasSeveralSections = sections.length > 1;
+  const isIncomplete = answer.gaps.coverage !== 'complete';
   const paged = pagedTable(sections);
   const unfinished = paged?.page.unfinished;
   const { news, standing } = weighGaps(answer);
   const why = coverageReason(news);
 
-  const bodies = sections.map((section) => sectionBlock(section, several ? [titleOf(section, partly)] : [], limits));
+  const bodies = sections.map((section) =>
+    sectionBlock(section, hasSeveralSections ? [titleOf(section, isIncomplete)] : [], limits),
+  );
   const pagedBody = bodies[sections.findIndex((section) => section.name === paged?.name)];
   const problems = problemsBlock(news, limits);
   const hidden = hiddenBlock(news, limits);
@@ -259,8 +263,8 @@ export function renderText(sections: readonly Section[], answer: OutsideSections
   const next = labelledBlock(LABELS.next, answer.next?.map(String) ?? [], limits);
   // This one line holds what would otherwise take several.
   const lastLine = standing === undefined ? [] : [oneLine(standing, 2 * limits.footer)];
-  const unchecked = block({ weight: 1, lines: lastLine, more: () => `${LABELS.standing}: 1 more, not shown` });
-  const blocks = [...bodies, problems, hidden, notes, next, unchecked];
+  const notChecked = block({ weight: 1, lines: lastLine, more: () => `${LABELS.standing}: 1 more, not shown` });
+  const blocks = [...bodies, problems, hidden, notes, next, notChecked];
 
   const unfinishedLine = unfinished === undefined ? [] : [`${LABELS.note}: ${unfinishedNotice(unfinished.why, limits.footer)}`];
   const coverageLine = why === undefined ? [] : [`${LABELS.coverage}: ${answer.gaps.coverage} - ${oneLine(why, limits.footer)}`];
@@ -269,26 +273,26 @@ export function renderText(sections: readonly Section[], answer: OutsideSections
     const lines = new Map(blocks.map((each, index) => [each, each.lines(shown[index] ?? 0)]));
     const linesOf = (each: Block) => lines.get(each) ?? [];
     let progress: Progress | undefined;
-    let cut = false;
+    let isCut = false;
     for (const [index, each] of bodies.entries()) {
       const count = shown[index] ?? 0;
       if (each === pagedBody && paged !== undefined) progress = progressOf(paged.page, count);
-      else if (count < each.units) cut = true;
+      else if (count < each.units) isCut = true;
     }
     const outputLines = [
-      ...openingLines(answer, limits, progress && describeProgress(progress), several ? paged?.name : undefined),
+      ...openingLines(answer, limits, progress && describeProgress(progress), hasSeveralSections ? paged?.name : undefined),
       ...bodies.flatMap(linesOf),
       ...unfinishedLine,
       ...linesOf(problems),
       ...linesOf(hidden),
       ...coverageLine,
       ...linesOf(notes),
-      ...(cut ? [`${LABELS.note}: ${truncationNotice(maxChars)}`] : []),
+      ...(isCut ? [`${LABELS.note}: ${truncationNotice(maxChars)}`] : []),
     ];
     const redacted = options.redacted + redactionsIn([...outputLines, ...linesOf(next)].join('\n'));
     const redactedLine = redacted > 0 ? [`${LABELS.redacted}: ${redactionNotice(redacted)}`] : [];
-    const body = [...outputLines, ...redactedLine, ...linesOf(next), ...linesOf(unchecked)];
-    const end = continuation(progress, paged?.page, options.cursorFor);
+    const body = [...outputLines, ...redactedLine, ...linesOf(next), ...linesOf(notChecked)];
+    const end = cursorLines(progress, paged?.page, options.cursorFor);
     return { text: [...body, ...end].join('\n'), body, end };
   };
 

@@ -12,14 +12,14 @@ import { summaryOf } from './summary.ts';
 import { isoTime } from './units.ts';
 import { weighGaps } from './weigh-gaps.ts';
 
-const MAX_TEXT = 1_000;
+const MAX_TEXT_CHARS = 1_000;
 
 /** Maps each column key to an array of values, with null for missing cells. Empty columns are omitted. */
 function columnsOf(columns: readonly NamedColumn[], rows: readonly Row[]): Record<string, readonly (Value | null)[]> {
   return Object.fromEntries(
     columns.flatMap((column) => {
       const [name, { kind }] = column;
-      const values = rows.map((row) => typedValue(kind, cellOf(row, column), MAX_TEXT) ?? null);
+      const values = rows.map((row) => typedValue(kind, cellOf(row, column), MAX_TEXT_CHARS) ?? null);
       return values.every((value) => value === null) ? [] : [[columnKey(name, kind), values] as const];
     }),
   );
@@ -28,7 +28,7 @@ function columnsOf(columns: readonly NamedColumn[], rows: readonly Row[]): Recor
 function objectOf(entries: readonly (readonly [string, unknown])[]): Record<string, Value> {
   return Object.fromEntries(
     entries.flatMap(([name, given]) => {
-      const value = looseValue(given, MAX_TEXT);
+      const value = looseValue(given, MAX_TEXT_CHARS);
       return value === undefined ? [] : [[oneLine(name, 100), value] as const];
     }),
   );
@@ -39,7 +39,7 @@ function dataOf(section: Section): unknown {
     case 'table':
       return columnsOf(section.columns, section.rows);
     case 'record':
-      return Object.fromEntries(rowPairs(section.columns, section.row, MAX_TEXT));
+      return Object.fromEntries(rowPairs(section.columns, section.row, MAX_TEXT_CHARS));
     case 'entries':
       return objectOf(section.entries);
     case 'prose':
@@ -63,25 +63,25 @@ export function renderViewData<O extends OutputSpec>(
   const why = coverageReason(answer.gaps);
   // A page puts many answers together, so what one of them was asked for is no news to its reader.
   const { news } = weighGaps({ gaps: answer.gaps });
-  const isUsual = why !== undefined && coverageReason(news) === undefined && progress?.after === undefined;
-  const lacking = new Set(groupHidden(news.hidden).map(({ privilege }) => privilege));
+  const isByDesign = why !== undefined && coverageReason(news) === undefined && progress?.after === undefined;
+  const unexpectedlyMissing = new Set(groupHidden(news.hidden).map(({ privilege }) => privilege));
   return {
     as_of: isoTime(now / 1000),
-    summary: oneLine(summaryOf(answer), MAX_TEXT),
+    summary: oneLine(summaryOf(answer), MAX_TEXT_CHARS),
     // The view makes a title of the first line alone.
-    ...(answer.subline ? { headline: oneLine(answer.headline, MAX_TEXT) } : {}),
+    ...(answer.subline ? { headline: oneLine(answer.headline, MAX_TEXT_CHARS) } : {}),
     ...(answer.subject === undefined ? {} : { subject: objectOf(Object.entries(answer.subject)) }),
     ...Object.fromEntries(sections.map((section) => [sectionKey(section.name), dataOf(section)])),
     coverage: answer.gaps.coverage,
-    ...(why === undefined ? {} : { coverage_why: oneLine(why, MAX_TEXT) }),
-    ...(isUsual && { by_design: true }),
-    problems: groupProblems(answer.gaps.problems).map((group) => problemObject(group, MAX_TEXT)),
+    ...(why === undefined ? {} : { coverage_why: oneLine(why, MAX_TEXT_CHARS) }),
+    ...(isByDesign && { by_design: true }),
+    problems: groupProblems(answer.gaps.problems).map((group) => problemObject(group, MAX_TEXT_CHARS)),
     hidden: groupHidden(answer.gaps.hidden).map((group) => ({
-      ...hiddenObject(group, MAX_TEXT),
+      ...hiddenObject(group, MAX_TEXT_CHARS),
       ...(group.allowsChanges && { allows_changes: true }),
-      ...(!lacking.has(group.privilege) && { by_design: true }),
+      ...(!unexpectedlyMissing.has(group.privilege) && { by_design: true }),
     })),
-    notes: (answer.notes ?? []).map((note) => oneLine(note, MAX_TEXT)),
+    notes: (answer.notes ?? []).map((note) => oneLine(note, MAX_TEXT_CHARS)),
     ...(progress?.after === undefined ? {} : { cursor: cursorFor(progress.after, progress.reached) }),
   };
 }

@@ -110,7 +110,7 @@ function tableSection(
 }
 
 /** If the cursor doesn't count its rows, the first page had them all. */
-function restOf(section: TableSection, { after, beside }: SectionOptions): readonly TableSection[] {
+function remainingRows(section: TableSection, { after, beside }: SectionOptions): readonly TableSection[] {
   if (after === undefined) return [{ ...section, skipped: 0 }];
   return beside === undefined ? [] : [{ ...section, rows: section.rows.slice(beside), skipped: beside }];
 }
@@ -140,7 +140,7 @@ export function resolveSections<O extends OutputSpec>(output: O, answer: Answer<
       const section = tableSection(name, spec.columns, plain, options, answer.leadingFields);
       if (section.columns.length === 0) continue;
       paged ||= section.page !== undefined;
-      sections.push(...(spec.continued ? restOf(section, options) : [section]));
+      sections.push(...(spec.continued ? remainingRows(section, options) : [section]));
     } else if (spec.form === 'record') {
       const columns = shownColumns(spec.columns, options);
       if (isRow(data) && columns.length > 0) sections.push({ form: 'record', name, columns, row: data });

@@ -4,9 +4,9 @@ import { scrubFreeText } from '../redact/text/scrub-text.ts';
 
 /** Sanitises a short API string, such as a name, for display. Returns undefined if it is missing or blank. */
 export function cleaned(value: unknown): string | undefined {
-  const found = textOf(value);
-  if (found === undefined) return undefined;
-  const text = cleanText(found).trim();
+  const raw = textOf(value);
+  if (raw === undefined) return undefined;
+  const text = cleanText(raw).trim();
   return text === '' ? undefined : text;
 }
 

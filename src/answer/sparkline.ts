@@ -5,7 +5,7 @@ const GAP = '·';
 
 export type Series = readonly (number | null | undefined)[];
 
-function known(value: number | null | undefined): value is number {
+function isKnown(value: number | null | undefined): value is number {
   return typeof value === 'number' && Number.isFinite(value);
 }
 
@@ -58,7 +58,7 @@ export interface Digest {
 export function digest(values: Series): Digest {
   const points: { at: number; value: number }[] = [];
   values.forEach((value, at) => {
-    if (known(value)) points.push({ at, value });
+    if (isKnown(value)) points.push({ at, value });
   });
   const count = points.length;
   const gaps = values.length - count;

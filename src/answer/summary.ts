@@ -6,8 +6,8 @@ export function summaryOf({ headline, subline }: Pick<Answer, 'headline' | 'subl
 }
 
 /** Joins sentences, and gives each its full stop. */
-export function sentences(all: readonly (string | false | undefined)[]): string {
-  return all.flatMap((one) => (one ? one.replace(/(?<![.?!…])$/, '.') : [])).join(' ');
+export function sentences(parts: readonly (string | false | undefined)[]): string {
+  return parts.flatMap((part) => (part ? part.replace(/(?<![.?!…])$/, '.') : [])).join(' ');
 }
 
 /** Adds how many rows are shown, inside the line's last sentence. */

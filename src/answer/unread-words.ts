@@ -5,8 +5,8 @@ import type { Hidden, ReadProblem, Where } from '../api/reading.ts';
 import { unique } from '../util/collections/unique.ts';
 import { counted, inSentence } from './units.ts';
 
-const MAX_NAMED = 2;
-const MAX_KINDS = 4;
+const MAX_NAMED_PLACES = 2;
+const MAX_DATA_NAMES = 4;
 
 export const OUT_OF_TIME = 'Time ran out before everything was read';
 
@@ -35,11 +35,11 @@ export function dataOn(data: string, place: string): string {
 
 /** Saved reports have these names, so they must stay as they are. Undefined for the cluster as a whole. */
 export function placeName(where: Where): string | undefined {
-  const part = partOf(where);
-  if (part === undefined) return undefined;
-  const name = `${NOUNS[part]} ${where[part]}`;
-  if (part === 'datastore') return `${name} on ${where.server}`;
-  return part === 'storage' && where.node !== undefined ? `${name} on ${where.node}` : name;
+  const field = narrowestField(where);
+  if (field === undefined) return undefined;
+  const name = `${NOUNS[field]} ${where[field]}`;
+  if (field === 'datastore') return `${name} on ${where.server}`;
+  return field === 'storage' && where.node !== undefined ? `${name} on ${where.node}` : name;
 }
 
 const NOUNS = { vmid: 'guest', storage: 'storage', datastore: 'datastore', server: 'backup server', node: 'node' } as const;
@@ -47,34 +47,34 @@ const NARROWEST_FIRST = ['vmid', 'storage', 'datastore', 'server', 'node'] as co
 
 /** For example `storage nas, or the usage history on pve1`. */
 export function unreadText(problems: readonly ReadProblem[]): string {
-  const wholes = problems.filter(hidesItsPlace);
-  const parts = problems.filter((problem) => !hidesItsPlace(problem));
-  return [inSentence(placesOf(wholes), 'or'), partsText(parts)].filter(Boolean).join(', or ');
+  const unreadPlaces = problems.filter(affectsWholePlace);
+  const unreadData = problems.filter((problem) => !affectsWholePlace(problem));
+  return [inSentence(describePlaces(unreadPlaces), 'or'), describeUnreadData(unreadData)].filter(Boolean).join(', or ');
 }
 
 /** One failed read doesn't hide a whole node or guest. */
-function hidesItsPlace({ where, kind }: ReadProblem): boolean {
-  const part = partOf(where);
-  return part === 'storage' || part === 'datastore' || (part !== undefined && kind === 'unreachable');
+function affectsWholePlace({ where, kind }: ReadProblem): boolean {
+  const field = narrowestField(where);
+  return field === 'storage' || field === 'datastore' || (field !== undefined && kind === 'unreachable');
 }
 
-function partsText(problems: readonly ReadProblem[]): string {
+function describeUnreadData(problems: readonly ReadProblem[]): string {
   if (problems.length === 0) return '';
-  const data = inSentence(unique(problems.flatMap(({ about = ['some data'] }) => about)), 'and', MAX_KINDS);
-  const [part, ...others] = unique(problems.map(({ where }) => partOf(where)));
-  if (part === undefined || others.length > 0) return data;
-  const places = inSentence(placesOf(problems));
-  return part === 'vmid' ? `${data} for ${places}` : dataOn(data, places);
+  const data = inSentence(unique(problems.flatMap(({ about = ['some data'] }) => about)), 'and', MAX_DATA_NAMES);
+  const [field, ...others] = unique(problems.map(({ where }) => narrowestField(where)));
+  if (field === undefined || others.length > 0) return data;
+  const places = inSentence(describePlaces(problems));
+  return field === 'vmid' ? `${data} for ${places}` : dataOn(data, places);
 }
 
-const partOf = (where: Where) => NARROWEST_FIRST.find((part) => where[part] !== undefined);
+const narrowestField = (where: Where) => NARROWEST_FIRST.find((field) => where[field] !== undefined);
 
-function placesOf(problems: readonly ReadProblem[]): readonly string[] {
-  return NARROWEST_FIRST.flatMap((part) => {
-    const names = sortedNames(problems.flatMap(({ where }) => (partOf(where) === part ? String(where[part]) : [])));
+function describePlaces(problems: readonly ReadProblem[]): readonly string[] {
+  return NARROWEST_FIRST.flatMap((field) => {
+    const names = sortedNames(problems.flatMap(({ where }) => (narrowestField(where) === field ? String(where[field]) : [])));
     if (names.length === 0) return [];
-    if (part === 'node' || names.length > MAX_NAMED) return few(names, NOUNS[part]);
-    return `${NOUNS[part]}${names.length === 1 ? '' : 's'} ${inSentence(names)}`;
+    if (field === 'node' || names.length > MAX_NAMED_PLACES) return few(names, NOUNS[field]);
+    return `${NOUNS[field]}${names.length === 1 ? '' : 's'} ${inSentence(names)}`;
   });
 }
 
@@ -83,7 +83,7 @@ export function sortedNames(names: readonly string[]): readonly string[] {
 }
 
 export function few(names: readonly string[], noun: string): string {
-  return names.length > MAX_NAMED ? counted(names.length, noun) : inSentence(names);
+  return names.length > MAX_NAMED_PLACES ? counted(names.length, noun) : inSentence(names);
 }
 
 export function hiddenSentences(hidden: readonly Hidden[], { filtersBy = [] }: Pick<Product, 'filtersBy'>): readonly string[] {
@@ -94,7 +94,7 @@ export function hiddenSentences(hidden: readonly Hidden[], { filtersBy = [] }: P
   const names = all.filter((name) => !all.some((other) => other.startsWith(`${name} on `)));
   if (names.length === 0) return [];
   if (hidden.some(({ isTotal }) => isTotal))
-    return [`This token has no permissions, so it can't see ${inSentence(names, 'or', MAX_KINDS)}`];
-  if (partly.length === 0) return [`This token can't see ${inSentence(names, 'or', MAX_KINDS)}`];
-  return [`This token has a limited view of ${inSentence(names, 'and', MAX_KINDS)}`];
+    return [`This token has no permissions, so it can't see ${inSentence(names, 'or', MAX_DATA_NAMES)}`];
+  if (partly.length === 0) return [`This token can't see ${inSentence(names, 'or', MAX_DATA_NAMES)}`];
+  return [`This token has a limited view of ${inSentence(names, 'and', MAX_DATA_NAMES)}`];
 }

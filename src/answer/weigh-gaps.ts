@@ -23,7 +23,7 @@ export function weighGaps({
   subject,
 }: AnswerGaps): Weighed {
   const { why = [], limits = [] } = gaps;
-  const [isAsked, isAside] = [hiddenIn(asked), hiddenIn(aside)];
+  const [isAsked, isAside] = [createHiddenTest(asked), createHiddenTest(aside)];
   const isUsual = (needs: Hidden): boolean => isExpectedGap({ needs, isAsked: isAsked(needs) });
   const usual = why.filter((clause) => isExpectedGap({ isLimit: isLimit(gaps, clause), isAsked: asked.why?.includes(clause) }));
   const hidden = gaps.hidden.filter((needs) => isUsual(needs) && !isAside(needs));
@@ -31,7 +31,7 @@ export function weighGaps({
   const bearing = reached.filter(({ what }) => !aside.limits?.some((other) => other.what === what));
   return {
     news: without(gaps, { ...NO_GAPS, hidden: gaps.hidden.filter(isUsual), why: usual }),
-    standing: standingText([...bearing, ...asLimits(hidden, subject?.id)]),
+    standing: notCheckedLine([...bearing, ...toExpectedGaps(hidden, subject?.id)]),
   };
 }
 
@@ -46,18 +46,18 @@ export function withoutMadeUpFor(gaps: Gaps): Gaps {
 
 /** The gaps that aren't among `others`. */
 export function without(gaps: Gaps, others: Gaps): Gaps {
-  const failed = new Set(others.problems.map(({ where, kind }) => JSON.stringify([where, kind])));
-  const isAmong = hiddenIn(others);
+  const otherProblems = new Set(others.problems.map(({ where, kind }) => JSON.stringify([where, kind])));
+  const isInOthers = createHiddenTest(others);
   const why = gaps.why?.filter((clause) => !others.why?.includes(clause)) ?? [];
-  const rest = {
+  const remaining = {
     coverage: gaps.coverage,
     isLate: gaps.isLate,
-    problems: gaps.problems.filter(({ where, kind }) => !failed.has(JSON.stringify([where, kind]))),
-    hidden: gaps.hidden.filter((needs) => !isAmong(needs)),
+    problems: gaps.problems.filter(({ where, kind }) => !otherProblems.has(JSON.stringify([where, kind]))),
+    hidden: gaps.hidden.filter((needs) => !isInOthers(needs)),
     why: why.length === 0 ? undefined : why,
   };
   // Coverage that is incomplete for no given reason stays so.
-  return countOf(rest) === 0 && countOf(gaps) > 0 ? NO_GAPS : rest;
+  return countOf(remaining) === 0 && countOf(gaps) > 0 ? NO_GAPS : remaining;
 }
 
 function countOf({ problems, hidden, why = [] }: Gaps): number {
@@ -65,7 +65,7 @@ function countOf({ problems, hidden, why = [] }: Gaps): number {
 }
 
 /** Goes by the privilege, because the data may have been given another name on its way. */
-function hiddenIn(gaps: Gaps): (needs: Hidden) => boolean {
+function createHiddenTest(gaps: Gaps): (needs: Hidden) => boolean {
   const keyOf = ({ privilege, or, and, path, cluster }: Hidden): string => JSON.stringify([privilege, or, and, path, cluster]);
   const keys = new Set(deniedAsHidden(gaps).hidden.map(keyOf));
   return (needs) => keys.has(keyOf(needs));
@@ -84,22 +84,22 @@ export function clearerName(data: string): string {
   return CLEARER_NAMES.get(data) ?? data;
 }
 
-/** @param own the guest that the answer is about, which needs no naming */
-function asLimits(hidden: readonly Hidden[], own: string | undefined): readonly ExpectedGap[] {
+/** @param subjectId the guest that the answer is about, which needs no naming */
+function toExpectedGaps(hidden: readonly Hidden[], subjectId: string | undefined): readonly ExpectedGap[] {
   const guestAt = new Map(hidden.map(({ path, vmid }) => [path, vmid]));
   return groupHidden(hidden).map(({ what, paths }) => {
-    const vmids = paths.flatMap((path) => guestAt.get(path) ?? []).filter((vmid) => vmid !== own);
+    const vmids = paths.flatMap((path) => guestAt.get(path) ?? []).filter((vmid) => vmid !== subjectId);
     const name = clearerName(what);
     return { what: vmids.length === paths.length ? `${name} (${shortList(vmids)})` : name, isOfToken: true };
   });
 }
 
 /** Names no privilege, which would read as advice to grant it. */
-function standingText(limits: readonly ExpectedGap[]): string | undefined {
-  const listed = (those: readonly ExpectedGap[]): string => unique(those.flatMap(({ what }) => what ?? [])).join('; ');
-  const ours = listed(limits.filter(({ isOfToken }) => !isOfToken));
-  const ofToken = listed(limits.filter(({ isOfToken }) => isOfToken));
-  if (ofToken === '') return ours === '' ? undefined : `${LABELS.standing}: ${ours}.`;
-  if (ours === '') return `${LABELS.standing} (hidden from this token): ${ofToken}.`;
-  return `${LABELS.standing}: ${ours}. Hidden from this token: ${ofToken}.`;
+function notCheckedLine(limits: readonly ExpectedGap[]): string | undefined {
+  const listNames = (gaps: readonly ExpectedGap[]): string => unique(gaps.flatMap(({ what }) => what ?? [])).join('; ');
+  const byLimits = listNames(limits.filter(({ isOfToken }) => !isOfToken));
+  const byToken = listNames(limits.filter(({ isOfToken }) => isOfToken));
+  if (byToken === '') return byLimits === '' ? undefined : `${LABELS.standing}: ${byLimits}.`;
+  if (byLimits === '') return `${LABELS.standing} (hidden from this token): ${byToken}.`;
+  return `${LABELS.standing}: ${byLimits}. Hidden from this token: ${byToken}.`;
 }
