@@ -1,5 +1,8 @@
 /** Decides how much of an answer fits into its character limit. */
 
+/** The usual values of `Part.weight`. */
+export const WEIGHT = { pagedTable: 4, section: 3, gaps: 2, notes: 1 } as const;
+
 /** A part of an answer that can be truncated after any of its units (rows, lines, entries). Sizes are in characters. */
 export interface Part {
   /** This part's relative share of the available space if not everything fits. */

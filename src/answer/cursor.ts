@@ -97,11 +97,13 @@ export function isCursorOf(cursor: string, identity: string): boolean {
 /** If the cursor contains the original call's arguments, merges them with this call's. */
 export function withCursorArgs(raw: unknown, scope: Pick<CursorScope, 'tool' | 'identity'>): unknown {
   const given: Readonly<Record<string, unknown>> = typeof raw === 'object' && raw !== null ? { ...raw } : {};
-  const [tool, args, , , , , fields] = (typeof given['cursor'] === 'string' && contentOf(given['cursor'], scope)) || [];
+  const content = typeof given['cursor'] === 'string' ? contentOf(given['cursor'], scope) : undefined;
+  if (content === undefined) return raw;
+  const [tool, args, , , , , fields] = content;
+  const areArgsHashed = !args.startsWith('{');
+  if (tool !== scope.tool || areArgsHashed) return raw;
   const hasFields = 'fields' in given || 'columns' in given;
-  return tool === scope.tool && args?.startsWith('{') === true
-    ? { ...JSON.parse(args), ...(fields && !hasFields && { fields }), ...given }
-    : raw;
+  return { ...JSON.parse(args), ...(fields && !hasFields && { fields }), ...given };
 }
 
 function cursorError(why: string): ApiError {

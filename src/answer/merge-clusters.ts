@@ -111,52 +111,73 @@ interface Failure {
   readonly error: ApiError;
 }
 
-/** Each cluster's own first lines if they fit. Otherwise the worst one's, and the names of those with problems or news. */
-function mergeOpening(answered: readonly { readonly cluster: string; readonly answer: Answer }[], failed: readonly Failure[]) {
-  const namesOf = (those: readonly { readonly cluster: string }[]): string =>
-    inSentence(
-      those.map(({ cluster }) => cluster),
-      'and',
-      MAX_NAMED_CLUSTERS,
-    );
+interface Success {
+  readonly cluster: string;
+  readonly answer: Answer;
+}
+
+type Opening = Pick<Answer, 'headline' | 'subline'> & { readonly notes: readonly string[] };
+
+/** Joins all clusters' headlines if they fit. Otherwise quotes only the worst, and sums up each cluster in a note. */
+function mergeOpening(answered: readonly Success[], failed: readonly Failure[]): Opening {
   const withProblems = answered
     .filter(({ answer }) => answer.priority !== undefined)
     .sort((a, b) => compareSortKeys(a.answer.priority ?? [], b.answer.priority ?? []));
   const worstFirst = [...new Set([...withProblems, ...answered])];
-  const each = (lineOf: (answer: Answer) => string | undefined): readonly string[] =>
-    worstFirst.flatMap(({ cluster, answer }) => (lineOf(answer) ? `${cluster}: ${lineOf(answer)}` : []));
+  const { lead, failures } = describeResponses(answered, failed);
+  const fullOpening = joinHeadlines(worstFirst, lead);
+  if (fullOpening !== undefined) return { ...fullOpening, headline: sentences([fullOpening.headline, failures]) };
+
+  const notes = linePerCluster(worstFirst, summaryOf);
+  const partial = answered.filter(({ answer }) => answer.outages?.length || weighGaps(answer).news.coverage !== 'complete');
+  const missing = partial.length > 0 && `Some data of ${clusterNames(partial)} is missing`;
+  const [worst, ...others] = withProblems;
+  if (worst === undefined) return { headline: sentences([`${lead}, each summed up in a note`, failures, missing]), notes };
+  const worstProblem = `The worst is ${worst.cluster}: ${worst.answer.headline}`;
+  const otherProblems = others.length > 0 && `There are problems on ${clusterNames(others)} too`;
+  return { headline: sentences([lead, failures, worstProblem, otherProblems, missing]), notes };
+}
+
+/** Says how many clusters answered (`lead`), and which didn't (`failures`). */
+function describeResponses(answered: readonly Success[], failed: readonly Failure[]): { lead: string; failures: string } {
   const total = answered.length + failed.length;
   // A cluster that lacks the guest or node in question has answered.
-  const lacking = failed.filter(({ error }) => error.kind === 'not-found');
-  const unread = failed.filter((one) => !lacking.includes(one));
-  const lead = unread.length === 0 ? `${total} clusters` : `${total - unread.length} of ${total} clusters answered`;
-  const lost = sentences([
-    unread.length > 0 && `Couldn't read ${namesOf(unread)}`,
-    lacking.length > 0 && `Not found on ${namesOf(lacking)}`,
-  ]);
-  const grouped = [...groupBy(worstFirst, ({ answer }) => answer.headline)].map(
-    ([headline, same]) => `${same.length > 1 ? 'each of ' : ''}${namesOf(same)}: ${headline}`,
-  );
-  const forms = [each(({ headline }) => headline), grouped].map((lines) => `${lead}: ${lines.join(' | ')}`);
-  const verdicts = forms.find(({ length }) => length <= MAX_HEADLINE_CHARS);
-  if (verdicts !== undefined) {
-    const counts = each(({ subline }) => subline);
-    const fits = verdicts.length + counts.join().length <= MAX_HEADLINE_CHARS;
-    const rest = fits ? [] : counts;
-    // A group names only its first clusters.
-    const notes = verdicts === forms[0] ? rest : each(summaryOf);
-    return { headline: sentences([verdicts, lost]), subline: fits ? counts.join(' | ') : undefined, notes };
-  }
-  const partial = answered.filter(({ answer }) => answer.outages?.length || weighGaps(answer).news.coverage !== 'complete');
-  const missing = partial.length > 0 && `Some data of ${namesOf(partial)} is missing`;
-  const [worst, ...others] = withProblems;
-  if (worst === undefined)
-    return { headline: sentences([`${lead}, each summed up in a note`, lost, missing]), notes: each(summaryOf) };
-  const also = others.length > 0 && `There are problems on ${namesOf(others)} too`;
+  const notFound = failed.filter(({ error }) => error.kind === 'not-found');
+  const unread = failed.filter(({ error }) => error.kind !== 'not-found');
   return {
-    headline: sentences([lead, lost, `The worst is ${worst.cluster}: ${worst.answer.headline}`, also, missing]),
-    notes: each(summaryOf),
+    lead: unread.length === 0 ? `${total} clusters` : `${total - unread.length} of ${total} clusters answered`,
+    failures: sentences([
+      unread.length > 0 && `Couldn't read ${clusterNames(unread)}`,
+      notFound.length > 0 && `Not found on ${clusterNames(notFound)}`,
+    ]),
   };
+}
+
+/** Puts every cluster's headline on one line, grouping equal ones if necessary. Undefined if even that is too long. */
+function joinHeadlines(answered: readonly Success[], lead: string): Opening | undefined {
+  const groups = [...groupBy(answered, ({ answer }) => answer.headline)].map(
+    ([text, members]) => `${members.length > 1 ? 'each of ' : ''}${clusterNames(members)}: ${text}`,
+  );
+  const separate = `${lead}: ${linePerCluster(answered, (answer) => answer.headline).join(' | ')}`;
+  const isGrouped = separate.length > MAX_HEADLINE_CHARS;
+  const headline = isGrouped ? `${lead}: ${groups.join(' | ')}` : separate;
+  if (headline.length > MAX_HEADLINE_CHARS) return undefined;
+
+  const sublines = linePerCluster(answered, (answer) => answer.subline);
+  const sublinesFit = headline.length + sublines.join().length <= MAX_HEADLINE_CHARS;
+  const subline = sublinesFit ? sublines.join(' | ') : undefined;
+  // A group names only its first clusters, so each cluster gets a note.
+  if (isGrouped) return { headline, subline, notes: linePerCluster(answered, summaryOf) };
+  return { headline, subline, notes: sublinesFit ? [] : sublines };
+}
+
+function linePerCluster(answered: readonly Success[], lineOf: (answer: Answer) => string | undefined): readonly string[] {
+  return answered.flatMap(({ cluster, answer }) => (lineOf(answer) ? `${cluster}: ${lineOf(answer)}` : []));
+}
+
+function clusterNames(items: readonly { readonly cluster: string }[]): string {
+  const names = items.map(({ cluster }) => cluster);
+  return inSentence(names, 'and', MAX_NAMED_CLUSTERS);
 }
 
 /** Adds the columns that `fields` has made up, such as a guest's settings, and shows those that the answer adds to the usual ones. */
@@ -308,6 +329,9 @@ function orNone(key: SortKey): SortKey | undefined {
   return key.length === 0 ? undefined : key;
 }
 
+/** The lengths up to which `foldKey` leaves a string as it is. */
+const UNFOLDED_CHARS = { ascii: 40, other: 14 };
+
 /**
  * Returns a key that sorts immediately before `key`. It has to be close: a tool that reads a fixed number of rows per page could
  * otherwise keep rereading the same rows.
@@ -320,7 +344,9 @@ function justBefore(key: SortKey): SortKey {
     return Number.isFinite(before) ? [...prefix, before] : prefix;
   }
   // Truncate the string so that `foldKey` won't replace its end with a hash, which would change the sort order.
-  const start = (last ?? '').slice(0, /^[\x20-\x7e]*$/.test(last ?? '') ? 40 : 14);
+  const lastText = last ?? '';
+  const isAscii = /^[\x20-\x7e]*$/.test(lastText);
+  const start = lastText.slice(0, isAscii ? UNFOLDED_CHARS.ascii : UNFOLDED_CHARS.other);
   const code = start.charCodeAt(start.length - 1);
   return start === '' || code === 0 ? prefix : [...prefix, `${start.slice(0, -1)}${String.fromCharCode(code - 1)}\uffff`];
 }

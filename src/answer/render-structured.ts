@@ -4,9 +4,10 @@ import type { Where } from '../api/reading.ts';
 import { cleanText, oneLine } from '../redact/plain-text.ts';
 import { portion, shorten, wholeWithin } from '../util/words/cut.ts';
 import type { Answer, Rendered, RenderOptions } from './answer.ts';
-import { buildUpTo, fitToBudget, type Part } from './budget.ts';
+import { buildUpTo, fitToBudget, type Part, WEIGHT } from './budget.ts';
 import { coverageReason, groupHidden, groupProblems, type HiddenGroup, type ProblemGroup } from './gap-groups.ts';
 import { redactionsIn, truncationNotice, unfinishedNotice } from './notices.ts';
+import type { Page } from './page.ts';
 import { describeProgress, type Progress, progressOf } from './page.ts';
 import { cellOf, type NamedColumn, pagedTable, type Row, type Section } from './sections.ts';
 import type { Kind } from './spec.ts';
@@ -126,7 +127,7 @@ function listBlock<T>(
 
 function pairBlock(key: string, pairs: readonly Pair[]): Block {
   const sizes = pairs.map(([name, value]) => jsonSize(name) + jsonSize(value) + 2);
-  return block(key, 3, sizes, (count) => Object.fromEntries(pairs.slice(0, count)));
+  return block(key, WEIGHT.section, sizes, (count) => Object.fromEntries(pairs.slice(0, count)));
 }
 
 function sectionBlock(section: Section, total: number, rowMax: number): Block {
@@ -134,9 +135,9 @@ function sectionBlock(section: Section, total: number, rowMax: number): Block {
   switch (section.form) {
     case 'table': {
       const build = (row: Row) => rowObject(section.columns, row, rowMax);
-      return section.page === undefined
-        ? listBlock(key, 3, section.rows, total, build, section.skipped === undefined ? 0 : 1)
-        : listBlock(key, 4, section.rows, total, build, 1);
+      // A table that spans pages shows at least one row, so that paging advances.
+      if (section.page !== undefined) return listBlock(key, WEIGHT.pagedTable, section.rows, total, build, 1);
+      return listBlock(key, WEIGHT.section, section.rows, total, build, section.skipped === undefined ? 0 : 1);
     }
     case 'record':
       return pairBlock(key, rowPairs(section.columns, section.row, Math.min(rowMax, 1000)));
@@ -153,7 +154,7 @@ function sectionBlock(section: Section, total: number, rowMax: number): Block {
         .split('\n')
         .map((line) => shorten(line, rowMax));
       // `jsonSize` counts two quotes per line. Lines are actually joined with an escaped `\n`, which happens to be the same length.
-      return block(key, 3, lines.map(jsonSize), (count) => lines.slice(0, count).join('\n'));
+      return block(key, WEIGHT.section, lines.map(jsonSize), (count) => lines.slice(0, count).join('\n'));
     }
   }
 }
@@ -205,6 +206,58 @@ function shownEntry(progress: Progress): JsonObject {
   };
 }
 
+/** What a draft leaves out. */
+interface Truncation {
+  /** The answer's `shown` field, with an entry for each block that isn't complete. */
+  shown: JsonObject;
+  /** How much of the paged table is shown. */
+  progress?: Progress;
+  /** The row at which the `continued` table resumes, if it has more. */
+  beside?: number;
+  /** True if something is left out that no later page will show. */
+  isCut: boolean;
+}
+
+/** @param counts how many rows, lines or entries of each block are shown */
+function measureTruncation(sections: readonly Section[], blocks: readonly Block[], counts: readonly number[]): Truncation {
+  const paged = pagedTable(sections);
+  const continued = sections.filter((section) => section.form === 'table').find(({ skipped }) => skipped !== undefined);
+  const result: Truncation = { shown: {}, isCut: false };
+  for (const [index, { key, units }] of blocks.entries()) {
+    const count = counts[index] ?? 0;
+    if (paged !== undefined && key === sectionKey(paged.name)) {
+      result.progress = progressOf(paged.page, count);
+      if (describeProgress(result.progress) !== undefined) result.shown[key] = shownEntry(result.progress);
+    } else if (continued?.skipped !== undefined && key === sectionKey(continued.name)) {
+      const { skipped } = continued;
+      if (count < units) result.beside = skipped + count;
+      if (count < skipped + units) result.shown[key] = { rows: count, of: skipped + units };
+    } else if (count < units) {
+      result.shown[key] = { rows: count, of: units };
+      result.isCut = true;
+    }
+  }
+  return result;
+}
+
+/** Returns the cursor for the next page, or undefined if there is none. */
+function nextCursor({ progress, beside }: Truncation, page: Page<Row> | undefined, options: RenderOptions): string | undefined {
+  let after = progress?.after;
+  // The paged table can end before the continued one does.
+  if (after === undefined && beside !== undefined) after = page?.rows.at(-1)?.key ?? options.after;
+  return after === undefined ? undefined : options.cursorFor(after, progress?.reached ?? 0, beside);
+}
+
+/** Builds the blocks that follow the sections. `textMax` limits each text in them. */
+function footerBlocks({ gaps, notes, next }: OutsideSections, maxChars: number, textMax: number): readonly Block[] {
+  return [
+    listBlock('problems', WEIGHT.gaps, groupProblems(gaps.problems), maxChars, (group) => problemObject(group, textMax)),
+    listBlock('hidden', WEIGHT.gaps, groupHidden(gaps.hidden), maxChars, (group) => hiddenObject(group, textMax)),
+    listBlock('notes', WEIGHT.notes, notes ?? [], maxChars, (note) => oneLine(note, textMax)),
+    listBlock('next', WEIGHT.notes, next ?? [], maxChars, (call) => oneLine(String(call), textMax)),
+  ];
+}
+
 /**
  * Renders the structured form. Its JSON text has at most `options.maxChars` characters. A limit below 300 may be exceeded, because
  * JSON can't be truncated at an arbitrary point.
@@ -214,52 +267,26 @@ export function renderStructured(sections: readonly Section[], answer: OutsideSe
   const rowMax = portion(maxChars, 0.2, 60, 4000);
   const footerMax = portion(maxChars, 0.12, 60, 400);
   const headline = oneLine(summaryOf(answer), portion(maxChars, 0.15, 60, 900));
-  const paged = pagedTable(sections);
-  const continued = sections.filter((section) => section.form === 'table').find(({ skipped }) => skipped !== undefined);
+  const page = pagedTable(sections)?.page;
+  const unfinishedNotes = page?.unfinished === undefined ? [] : [unfinishedNotice(page.unfinished.why, footerMax)];
   const why = coverageReason(answer.gaps);
-
   const bodies = sections.map((section) => sectionBlock(section, maxChars, rowMax));
-  const problems = listBlock('problems', 2, groupProblems(answer.gaps.problems), maxChars, (group) =>
-    problemObject(group, footerMax),
-  );
-  const hidden = listBlock('hidden', 2, groupHidden(answer.gaps.hidden), maxChars, (group) => hiddenObject(group, footerMax));
-  const notes = listBlock('notes', 1, answer.notes ?? [], maxChars, (note) => oneLine(note, footerMax));
-  const next = listBlock('next', 1, answer.next ?? [], maxChars, (call) => oneLine(String(call), footerMax));
-  const blocks = [...bodies, problems, hidden, notes, next];
+  const blocks = [...bodies, ...footerBlocks(answer, maxChars, footerMax)];
 
   const compose = (counts: readonly number[]): { text: string; structured: JsonObject } => {
-    const values = new Map<string, unknown>();
-    const shown: JsonObject = {};
-    let progress: Progress | undefined;
-    let beside: number | undefined;
-    let cut = false;
-    for (const [index, each] of blocks.entries()) {
-      const count = counts[index] ?? 0;
-      values.set(each.key, each.value(count));
-      if (paged !== undefined && each.key === sectionKey(paged.name)) {
-        progress = progressOf(paged.page, count);
-        if (describeProgress(progress) !== undefined) shown[each.key] = shownEntry(progress);
-      } else if (continued?.skipped !== undefined && each.key === sectionKey(continued.name)) {
-        const { skipped } = continued;
-        if (count < each.units) beside = skipped + count;
-        if (count < skipped + each.units) shown[each.key] = { rows: count, of: skipped + each.units };
-      } else if (count < each.units) {
-        shown[each.key] = { rows: count, of: each.units };
-        cut = true;
-      }
-    }
-    const words = progress === undefined ? undefined : describeProgress(progress);
-    const given = values.get('notes');
+    const values = new Map(blocks.map(({ key, value }, index) => [key, value(counts[index] ?? 0)]));
+    const truncation = measureTruncation(sections, blocks, counts);
+    const { shown, progress, isCut } = truncation;
+    const toolNotes = values.get('notes');
     const allNotes: unknown[] = [
-      ...(paged?.page.unfinished === undefined ? [] : [unfinishedNotice(paged.page.unfinished.why, footerMax)]),
-      ...(Array.isArray(given) ? given : []),
-      ...(cut ? [truncationNotice(maxChars)] : []),
+      ...unfinishedNotes,
+      ...(Array.isArray(toolNotes) ? toolNotes : []),
+      ...(isCut ? [truncationNotice(maxChars)] : []),
     ];
     const steps = values.get('next');
-    // The paged table can end before the continued one does.
-    const after = progress?.after ?? (beside === undefined ? undefined : (paged?.page.rows.at(-1)?.key ?? options.after));
+    const cursor = nextCursor(truncation, page, options);
     const structured = {
-      summary: withProgress(headline, words),
+      summary: withProgress(headline, progress && describeProgress(progress)),
       ...(Object.keys(shown).length === 0 ? {} : { shown }),
       ...Object.fromEntries(bodies.map(({ key }) => [key, values.get(key)])),
       coverage: answer.gaps.coverage,
@@ -269,7 +296,7 @@ export function renderStructured(sections: readonly Section[], answer: OutsideSe
       redacted: options.redacted,
       ...(allNotes.length === 0 ? {} : { notes: allNotes }),
       ...(Array.isArray(steps) && steps.length > 0 ? { next: steps } : {}),
-      ...(after === undefined ? {} : { cursor: options.cursorFor(after, progress?.reached ?? 0, beside) }),
+      ...(cursor === undefined ? {} : { cursor }),
     };
     structured.redacted += redactionsIn(JSON.stringify(structured));
     return { text: JSON.stringify(structured), structured };

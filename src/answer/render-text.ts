@@ -4,7 +4,7 @@ import type { Gaps } from '../api/reading.ts';
 import { cleanText, fenceText, oneLine } from '../redact/plain-text.ts';
 import { firstFitting, portion, shorten, wholeWithin } from '../util/words/cut.ts';
 import type { Answer, RenderOptions } from './answer.ts';
-import { buildUpTo, fitToBudget, type Part } from './budget.ts';
+import { buildUpTo, fitToBudget, type Part, WEIGHT } from './budget.ts';
 import { countKinds, coverageReason, groupProblems, hiddenLines, manyClusters, problemLine } from './gap-groups.ts';
 import { redactionNotice, redactionsIn, truncationNotice, unfinishedNotice } from './notices.ts';
 import { describeProgress, type Page, type Progress, progressOf } from './page.ts';
@@ -120,9 +120,8 @@ function tableBlock(section: TableSection, title: readonly string[], limits: Lim
   const parts = { head: [...title, ...header], lines, units: rows.length };
   // A paged table needs no truncation notice, because the headline has the row counts. It always shows at least one row, so that
   // paging advances.
-  return block(
-    page === undefined ? { ...parts, weight: 3, more: truncationLine(rows.length) } : { ...parts, weight: 4, least: 1 },
-  );
+  if (page !== undefined) return block({ ...parts, weight: WEIGHT.pagedTable, least: 1 });
+  return block({ ...parts, weight: WEIGHT.section, more: truncationLine(rows.length) });
 }
 
 function pairBlock(pairs: readonly (readonly [string, string | undefined])[], title: readonly string[]): Block {

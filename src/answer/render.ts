@@ -42,8 +42,8 @@ function renderPage<O extends OutputSpec>(output: O, page: Answer<O>, options: R
   const shown = options.form === 'text' ? { ...answer, sections: { ...answer.sections, ...answer.inText } } : answer;
   const sections = resolveSections(output, shown, options);
   if (options.form === 'text') return { text: renderText(sections, answer, options) };
-  // The data has no other place for a limit that leaves the coverage as it is.
-  const unlisted = answer.gaps.limits?.flatMap(({ what = [], why }) => (why === undefined ? what : [])) ?? [];
+  // An expected gap without a `why` doesn't show in `coverage_why`, so it becomes a note.
+  const unlisted = (answer.gaps.limits ?? []).filter(({ why }) => why === undefined).flatMap(({ what }) => what ?? []);
   const notes = unlisted.length === 0 ? answer.notes : [...(answer.notes ?? []), `${LABELS.standing}: ${unlisted.join(', ')}.`];
   return renderStructured(sections, { ...answer, notes }, options);
 }

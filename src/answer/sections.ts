@@ -1,9 +1,10 @@
 /** An answer's sections, checked against their declaration and ready to be shown as text or as structured data. */
+
 import { ApiError } from '../api/errors.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { type Page, pageOf } from './page.ts';
 import { compareNatural } from './sort-key.ts';
-import type { Cell, Column, Columns, OutputSpec, Paged } from './spec.ts';
+import type { Cell, Column, Columns, OutputSpec, Paged, SectionSpec } from './spec.ts';
 
 export type Row = Readonly<Record<string, Cell>>;
 export type NamedColumn = readonly [key: string, column: Column];
@@ -115,43 +116,56 @@ function remainingRows(section: TableSection, { after, beside }: SectionOptions)
   return beside === undefined ? [] : [{ ...section, rows: section.rows.slice(beside), skipped: beside }];
 }
 
+/** Repeats a section under its name from an earlier release. The cursor follows only the current one. */
+function underOldName(section: Section, name: string): Section {
+  return section.form === 'table' ? { ...section, name, page: undefined } : { ...section, name };
+}
+
+function withoutPaging(data: unknown): unknown {
+  return isPaged(data) ? pageOf(data, {}).rows.map(({ row }) => row) : data;
+}
+
+/** Resolves a section that isn't a table. Returns none if there is nothing to show. */
+function plainSection(name: string, spec: SectionSpec, data: unknown, options: SectionOptions): readonly Section[] {
+  if (spec.form === 'record') {
+    const columns = shownColumns(spec.columns, options);
+    return isRow(data) && columns.length > 0 ? [{ form: 'record', name, columns, row: data }] : [];
+  }
+  if (spec.form === 'entries') {
+    const entries = isRow(data) ? Object.entries(data).sort(([a], [b]) => compareNatural(a, b)) : [];
+    return [{ form: 'entries', name, entries }];
+  }
+  return [{ form: 'prose', name, text: String(data) }];
+}
+
 /**
  * Returns an answer's sections in declaration order.
  *
  * @throws ApiError `bad-argument` if a field is not in the paged table, or if fields are given but there is no paged table
  */
 export function resolveSections<O extends OutputSpec>(output: O, answer: Answer<O>, options: SectionOptions): Section[] {
-  // The cast is safe: the sections were type-checked when the answer was built, and only `spec.form` is used below.
-  const given: ReadonlyMap<string, unknown> = new Map<string, unknown>(Object.entries(answer.sections));
+  // The types aren't needed here: the sections were type-checked when the answer was built.
+  const dataByName = new Map<string, unknown>(Object.entries(answer.sections));
+  const specs = Object.entries(output).filter(([, spec]) => !spec.deprecated || options.form === 'structured');
   const sections: Section[] = [];
-  let paged = false;
-  for (const [name, spec] of Object.entries(output)) {
-    const data = given.get(spec.from ?? name);
-    if (data === undefined || data === null || (spec.deprecated && options.form !== 'structured')) continue;
-    const today = sections.find((section) => section.name === spec.from);
-    // An old name shows the same rows as today's, but the cursor follows only one of them.
-    if (today !== undefined) {
-      sections.push(today.form === 'table' ? { ...today, name, page: undefined } : { ...today, name });
-      continue;
-    }
-    if (spec.form === 'table') {
+  let hasPagedTable = false;
+  for (const [name, spec] of specs) {
+    const data = dataByName.get(spec.from ?? name);
+    if (data === undefined || data === null) continue;
+    const successor = sections.find((section) => section.name === spec.from);
+    if (successor !== undefined) {
+      sections.push(underOldName(successor, name));
+    } else if (spec.form === 'table') {
       // Only one table per answer can be paged; any others are sorted and shown as plain tables.
-      const plain = paged && isPaged(data) ? pageOf(data, {}).rows.map(({ row }) => row) : data;
-      const section = tableSection(name, spec.columns, plain, options, answer.leadingFields);
+      const section = tableSection(name, spec.columns, hasPagedTable ? withoutPaging(data) : data, options, answer.leadingFields);
       if (section.columns.length === 0) continue;
-      paged ||= section.page !== undefined;
+      hasPagedTable ||= section.page !== undefined;
       sections.push(...(spec.continued ? remainingRows(section, options) : [section]));
-    } else if (spec.form === 'record') {
-      const columns = shownColumns(spec.columns, options);
-      if (isRow(data) && columns.length > 0) sections.push({ form: 'record', name, columns, row: data });
-    } else if (spec.form === 'entries') {
-      const entries = isRow(data) ? Object.entries(data).sort(([a], [b]) => compareNatural(a, b)) : [];
-      sections.push({ form: 'entries', name, entries });
     } else {
-      sections.push({ form: 'prose', name, text: String(data) });
+      sections.push(...plainSection(name, spec, data, options));
     }
   }
-  if (!paged && options.fields !== undefined && options.fields.length > 0) {
+  if (!hasPagedTable && options.fields !== undefined && options.fields.length > 0) {
     throw new ApiError('bad-argument', 'fields: this answer has no table to choose fields from', { hint: 'Omit fields=.' });
   }
   return sections;

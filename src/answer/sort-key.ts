@@ -83,7 +83,8 @@ export function compareNatural(a: string, b: string): number {
   for (let i = 0; i < Math.min(left.length, right.length); i += 1) {
     const x = left[i] ?? '';
     const y = right[i] ?? '';
-    const order = (i % 2 === 1 ? Number(x) - Number(y) || 0 : 0) || byText(x, y);
+    const numericOrder = i % 2 === 1 ? Number(x) - Number(y) : 0;
+    const order = numericOrder || byText(x, y);
     if (order !== 0) return order;
   }
   return left.length - right.length;

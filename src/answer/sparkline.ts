@@ -66,16 +66,11 @@ export function digest(values: Series): Digest {
   const last = points[count - 1]?.value;
   if (first === undefined || last === undefined) return { count, gaps };
   const sorted = points.map((point) => point.value).sort((a, b) => a - b);
-  // Rounding must not move the average outside the range of values.
   const min = sorted[0] ?? first;
   const max = sorted[count - 1] ?? first;
-  const avg = Math.min(
-    Math.max(
-      sorted.reduce((sum, value) => sum + value / count, 0),
-      min,
-    ),
-    max,
-  );
+  const mean = sorted.reduce((sum, value) => sum + value / count, 0);
+  // Rounding must not move the average outside the range of values.
+  const avg = Math.min(Math.max(mean, min), max);
   const p95 = sorted[Math.ceil(count * 0.95) - 1] ?? max;
   const numbers = { count, gaps, min, avg, p95, max, first, last };
   const middle = points.reduce((sum, point) => sum + point.at / count, 0);

@@ -10,11 +10,17 @@ export const LABELS = {
   standing: 'Not checked',
 } as const;
 
-/** How the lines begin that an answer or an error writes itself: a title, a label, a count of what was left out, or a delimiter. */
-const OWN_BEGINNING = new RegExp(
-  `^[\\s*_>-]{0,20}(?:##|(?:${Object.values(LABELS).join('|')}|Needs)[\\s*_]{0,8}[:：]|(?:${LABELS.problem}|${LABELS.standing}|Error) \\(|\\.\\.\\. \\d|\\(empty\\)|</?upstream-text)`,
-  'i',
-);
+/** The beginnings of the lines that this program writes itself, as patterns. */
+const OWN_BEGINNINGS = [
+  '##', // a section's title
+  `(?:${Object.values(LABELS).join('|')}|Needs)[\\s*_]{0,8}[:：]`, // Next:
+  `(?:${LABELS.problem}|${LABELS.standing}|Error) \\(`, // Error (timeout)
+  '\\.\\.\\. \\d', // ... 5 of 9 shown
+  '\\(empty\\)',
+  '</?upstream-text', // the delimiter around text from the cluster
+];
+/** Matches any of them, even behind Markdown such as `**` or `> `. */
+const OWN_BEGINNING = new RegExp(`^[\\s*_>-]{0,20}(?:${OWN_BEGINNINGS.join('|')})`, 'i');
 
 /** Whether a line that begins with this text could be taken for one of the program's own. */
 export function beginsLikeOurs(text: string): boolean {

@@ -16,22 +16,22 @@ interface Weighed {
   readonly standing: string | undefined;
 }
 
-export function weighGaps({
-  gaps,
-  essentialGaps: asked = NO_GAPS,
-  incidentalGaps: aside = NO_GAPS,
-  subject,
-}: AnswerGaps): Weighed {
+export function weighGaps({ gaps, essentialGaps = NO_GAPS, incidentalGaps = NO_GAPS, subject }: AnswerGaps): Weighed {
   const { why = [], limits = [] } = gaps;
-  const [isAsked, isAside] = [createHiddenTest(asked), createHiddenTest(aside)];
-  const isUsual = (needs: Hidden): boolean => isExpectedGap({ needs, isAsked: isAsked(needs) });
-  const usual = why.filter((clause) => isExpectedGap({ isLimit: isLimit(gaps, clause), isAsked: asked.why?.includes(clause) }));
-  const hidden = gaps.hidden.filter((needs) => isUsual(needs) && !isAside(needs));
-  const reached = limits.filter((limit) => limit.why === undefined || usual.includes(limit.why));
-  const bearing = reached.filter(({ what }) => !aside.limits?.some((other) => other.what === what));
+  const isEssential = createHiddenTest(essentialGaps);
+  const expectedHidden = gaps.hidden.filter((needs) => isExpectedGap({ needs, isAsked: isEssential(needs) }));
+  const expectedReasons = why.filter((clause) =>
+    isExpectedGap({ isLimit: isLimit(gaps, clause), isAsked: essentialGaps.why?.includes(clause) }),
+  );
+  const expectedLimits = limits.filter((limit) => limit.why === undefined || expectedReasons.includes(limit.why));
+
+  // Expected gaps that don't matter to the question aren't mentioned at all.
+  const isIncidental = createHiddenTest(incidentalGaps);
+  const relevantHidden = expectedHidden.filter((needs) => !isIncidental(needs));
+  const relevantLimits = expectedLimits.filter(({ what }) => !incidentalGaps.limits?.some((other) => other.what === what));
   return {
-    news: without(gaps, { ...NO_GAPS, hidden: gaps.hidden.filter(isUsual), why: usual }),
-    standing: notCheckedLine([...bearing, ...toExpectedGaps(hidden, subject?.id)]),
+    news: without(gaps, { ...NO_GAPS, hidden: expectedHidden, why: expectedReasons }),
+    standing: notCheckedLine([...relevantLimits, ...toExpectedGaps(relevantHidden, subject?.id)]),
   };
 }
 
