@@ -1,8 +1,14 @@
+/**
+ * What a tool returns. The same `Answer` is rendered as text for a model, as structured data, as tables for export, and as
+ * data for the graphical view.
+ */
+
 import type { Outage } from '../api/outage.ts';
 import type { Gaps } from '../api/reading.ts';
 import type { Words } from '../util/words/phrase.ts';
 import type { OutputSpec, SectionsOf, SortKey } from './spec.ts';
 
+/** The guest, node or other object that an answer is about. */
 export interface Subject {
   readonly kind: string;
   /** What a call would name it by: a guest's vmid, or the name of anything else. */
@@ -10,17 +16,17 @@ export interface Subject {
   readonly name?: string | undefined;
   readonly node?: string | undefined;
   readonly status?: string | undefined;
-  /** What its status doesn't show. */
+  /** A problem that `status` doesn't show, such as a running guest that isn't responding. */
   readonly condition?: 'not responding' | 'went down' | undefined;
 }
 
 /** A tool's result, before it is rendered as text or structured data. */
 export interface Answer<O extends OutputSpec = OutputSpec> {
-  /** The first line: a sentence of about 120 characters, with the verdict and the worst thing by name. */
+  /** The first line: a sentence of about 120 characters that gives the verdict and names the worst problem. */
   readonly headline: string;
   /** The second line: counts, versions and periods. The renderer appends "N of M shown" if it omits rows. */
   readonly subline?: string | undefined;
-  /** Ranks its worst problem, if it has one. Among several clusters, the lowest leads. */
+  /** Ranks the answer's worst problem, if it has one. When answers from several clusters are merged, the lowest comes first. */
   readonly priority?: SortKey | undefined;
   /** A guest's verdict in a word or two, such as `running`. An answer about several guests groups them by it. */
   readonly shortVerdict?: string | undefined;
@@ -30,35 +36,41 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   readonly inText?: SectionsOf<O> | undefined;
   /** Replaces or adds sections for the view only, which has room for what a model would have to ask for separately. */
   readonly inView?: SectionsOf<O> | undefined;
-  /** Replaces some of the sections for export only, where no row stands for several. */
+  /** Replaces some of the sections for export only, which lists each object where the text combines several in a row. */
   readonly inExport?: SectionsOf<O> | undefined;
   /** Plain data for the report, which compares it with the next run's. Nothing renders it. */
   reportData?(): object;
   /** The one object that the answer is about, however the arguments named it. Only the view gets it. */
   readonly subject?: Subject | undefined;
-  /** Records what data is missing and why, across all of the tool's API reads. */
+  /**
+   * What data is missing and why. Unexpected gaps, such as a failed read, are added to the headline. Expected ones, which a
+   * healthy cluster has too, go into the last line. The next three fields are subsets that adjust this.
+   */
   readonly gaps: Gaps;
-  /** Those of `gaps` that are in the very thing that was asked for. They are news, whatever their reason. */
+  /** The gaps in the very data that was asked for. They always count as unexpected. */
   readonly essentialGaps?: Gaps | undefined;
-  /** Those of `gaps` that the headline words itself. The renderer adds the other news to it. */
+  /** The gaps that the tool's own headline already mentions, so that they aren't added again. */
   readonly gapsInHeadline?: Gaps | undefined;
-  /** Those of `gaps` that don't bear on the question. The text leaves them out, unless they are news. */
+  /** The gaps that don't matter to the question. The text leaves them out, unless they are unexpected. */
   readonly incidentalGaps?: Gaps | undefined;
   /** Cluster outages to mention before the headline. By default, they are derived from `gaps.problems`. */
   readonly outages?: readonly Outage[] | undefined;
-  /** True if a server that doesn't respond is among its findings. Otherwise a call fails if none of its servers responded. */
+  /** True if the answer itself reports unresponsive servers. Otherwise the call fails if none of its servers responded. */
   readonly reportsUnreachable?: boolean | undefined;
   /** One-sentence notes that help the reader interpret the data. */
   readonly notes?: readonly string[] | undefined;
   /** Overrides the tool's output declaration. For example, an answer about several guests has different columns. */
   readonly output?: OutputSpec | undefined;
-  /** Columns that come before those named in `fields`, because the rows mean nothing without them. */
+  /** Columns to show before those that the caller chose with `fields=`, because the rows mean nothing without them. */
   readonly leadingFields?: readonly string[] | undefined;
-  /** True if `fields` decided what was read. The cursor then holds them, so that it continues the same table by itself. */
+  /** True if `fields=` decided what was read. The cursor then stores the fields, so that the next page has the same columns. */
   readonly keepsFields?: boolean | undefined;
-  /** Ever shorter first pages. The renderer takes the first that fits, instead of cutting every section. */
+  /**
+   * Yields progressively shorter versions of the answer. The renderer takes the first that fits, instead of cutting every
+   * section.
+   */
   shorter?(): Iterable<Pick<Answer<O>, 'sections' | 'inText' | 'notes'>>;
-  /** Suggested follow-up calls, made with `see`. Repeats and the tools that the caller lacks are left out. */
+  /** Suggested follow-up calls, made with `suggestCall`. Duplicates and the tools that the caller lacks are left out. */
   readonly next?: readonly Words[] | undefined;
   /** The note about a tool that `next` would name if it weren't switched off. Tools don't set it. */
   readonly switchedOff?: string | undefined;
@@ -81,7 +93,7 @@ export interface RenderOptions {
   readonly after?: SortKey | undefined;
   /** Number of rows shown on earlier pages, taken from the cursor. */
   readonly before?: number | undefined;
-  /** Number of rows of a `continued` table shown on earlier pages, taken from the cursor. */
+  /** Like `before`, for a second table that spans pages: see `continued` in spec.ts. */
   readonly beside?: number | undefined;
   /** Creates a cursor that resumes after the row with this key. `before` is the number of rows shown so far. */
   readonly cursorFor: (after: SortKey, before: number, beside?: number) => string;

@@ -11,6 +11,7 @@ export interface Part {
   readonly around: number;
   /** The length of each row, line or entry. The list can stop at the last item that could possibly fit. */
   readonly sizes: readonly number[];
+  /** The total number of rows, lines or entries. */
   readonly units: number;
   /** Minimum number of rows, lines or entries to show. */
   readonly least: number;

@@ -54,6 +54,7 @@ function canonical(value: unknown): string {
   return JSON.stringify(value) ?? 'null';
 }
 
+/** Returns the arguments that a cursor is tied to: as JSON, or as a hash if they are long. */
 function boundArgs(args: Readonly<Record<string, unknown>>): string {
   const text = canonical(Object.fromEntries(Object.entries(args).filter(([name]) => !FREE_ARGS.has(name))));
   return text.length <= MAX_ARGS_CHARS ? text : createHash('sha256').update(text).digest('base64url').slice(0, 12);
@@ -63,6 +64,7 @@ function signatureOf(content: string, { identity }: Pick<CursorScope, 'identity'
   return createHmac('sha256', identity).update(`cursor ${VERSION} ${content}`).digest('base64url').slice(0, SIGNATURE_CHARS);
 }
 
+/** A cursor's content: `[tool, args, asked, before, after, beside?, fields?]`. */
 const Content = z.tuple([
   z.string(),
   z.string(),

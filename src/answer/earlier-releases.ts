@@ -119,7 +119,7 @@ export const EARLIER_NAMES: Readonly<Record<string, EarlierNames>> = {
   review_access: {
     keys: {
       acl: { below: 'propagates' },
-      // Programs take `fix` for a line to paste, so it only looks.
+      // Programs treat `fix` as a line to paste, so it maps to the read-only command.
       findings: { fix: 'command' },
       groups: { entries: 'permissions' },
       holders: { below: 'propagates', may: 'can' },

@@ -59,11 +59,10 @@ function avoidClusterClash(key: string): string {
 }
 
 /**
- * Merges the answers. Paged tables keep the tool's sort order across clusters (so the newest task overall comes first), with ties
- * broken by cluster; everything else is listed cluster by cluster. A cluster that failed is reported as a problem.
+ * Merges the answers. Paged tables keep the tool's sort order across clusters (so the newest task overall comes first), with
+ * ties broken by cluster; everything else is listed cluster by cluster. A cluster that failed is reported as a problem.
  *
  * @param parts the clusters' answers, in display order
- * @param pageWindow the part of the paged table that will be shown
  */
 export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[], pageWindow: PageWindow = {}): Answer {
   const answered = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [] : [{ cluster, answer }]));
@@ -180,7 +179,10 @@ function clusterNames(items: readonly { readonly cluster: string }[]): string {
   return inSentence(names, 'and', MAX_NAMED_CLUSTERS);
 }
 
-/** Adds the columns that `fields` has made up, such as a guest's settings, and shows those that the answer adds to the usual ones. */
+/**
+ * Adds the columns that an answer created for `fields=`, such as a guest's settings, and unhides those that it chose to
+ * show.
+ */
 function withFurtherColumns(output: OutputSpec, answerOutput: OutputSpec = {}): OutputSpec {
   const sections = Object.entries(output).map(([name, section]): [string, SectionSpec] => {
     const answerSection = answerOutput[name];
@@ -193,7 +195,7 @@ function withFurtherColumns(output: OutputSpec, answerOutput: OutputSpec = {}): 
   return Object.fromEntries(sections);
 }
 
-/** A call names its cluster already; advice for a person doesn't. */
+/** Appends the cluster to a next step. A suggested tool call names it already, but advice for a person doesn't. */
 function withClusterArgument(cluster: string, step: string): string {
   return step.includes(`cluster=${cluster}`) ? step : `${step} (cluster=${cluster})`;
 }

@@ -52,7 +52,7 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
     },
     gaps: mergeGaps(...parts, ...answered.map(({ answer }) => answer.gaps)),
     essentialGaps: mergeGaps(...parts, ...answered.flatMap(({ answer }) => answer.essentialGaps ?? [])),
-    // A guest that doesn't exist has no data that could be missing, and the count shows that it is left out.
+    // Keeps unknown guests from being reported as missing data: the headline's count already shows that they are left out.
     gapsInHeadline: notFound.length === 0 ? undefined : mergeGaps(...notFound),
     incidentalGaps: mergeGaps(...answered.flatMap(({ answer }) => answer.incidentalGaps ?? [])),
     notes: mergeNotes(answered.flatMap(({ vmid, answer }) => (answer.notes ?? []).map((text) => ({ vmid, text })))),

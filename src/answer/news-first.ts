@@ -1,4 +1,4 @@
-/** Sees to it that a gap that is news is in an answer's first line. Its labelled line has the details. */
+/** Adds outages and unexpected gaps, such as a failed read, to an answer's headline. Its `Problem:` lines have the details. */
 
 import { brokenIn, nodesLostTo, type Outage } from '../api/outage.ts';
 import type { Product } from '../api/product.ts';
@@ -19,7 +19,7 @@ const NAMED_OUTAGES_IF_TOO_MANY = 2;
 const MAX_REASON_CHARS = 100;
 
 /**
- * Outages come before the headline, and their advice first in the next steps. Other news follows the headline.
+ * Puts outages before the headline, and their advice first in the next steps. Other unexpected gaps follow the headline.
  *
  * @param isLate true if the call has no time left
  */
@@ -32,7 +32,7 @@ export function newsFirst<O extends OutputSpec>(
   const outages = answer.outages ?? brokenIn(unmentioned.problems);
   const advice = outageSteps(answer.outages ?? brokenIn(answer.gaps.problems));
   const gapSentences = new Set(describeGaps(unmentioned, outages, product));
-  // What the next page will read is no gap.
+  // Rows that are left for the next page aren't among the gaps, so running out of time is mentioned separately.
   const isUnfinished = Object.values(answer.sections).some((section) => isPaged(section) && section.unfinished !== undefined);
   if (isLate && isUnfinished && answer.gapsInHeadline === undefined) gapSentences.add(OUT_OF_TIME);
   const parts = [...outageSentences(outages), answer.headline, ...lagSentences(outages), ...gapSentences];
@@ -54,13 +54,14 @@ export function outageSentences(outages: readonly Outage[]): readonly string[] {
     : all;
 }
 
+/** Words the outages that only make a node's data out of date. */
 export function lagSentences(outages: readonly Outage[]): readonly string[] {
   const lags = outages.filter(({ isLag }) => isLag);
   if (lags.length > 1) return [`Status and usage data from ${lags.length} nodes are out of date`];
   return lags.map(({ what }) => capitalise(what));
 }
 
-/** @param outages those that the line has already, which stand for all that they hide */
+/** Words the gaps, except for those that follow from `outages`, which the headline already has. */
 function describeGaps(gaps: Gaps, outages: readonly Outage[], product: Pick<Product, 'filtersBy'>): readonly string[] {
   const unreachableNodes = nodesLostTo(outages);
   const isCoveredByOutage = ({ broken, where }: ReadProblem): boolean => broken !== undefined || unreachableNodes.has(where.node);

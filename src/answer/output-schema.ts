@@ -32,7 +32,7 @@ function asOptional(schema: z.ZodType, deprecated: boolean | undefined, successo
 
 /** Every cell is optional, because values that the API doesn't report are omitted. */
 function rowSchema(columns: Columns): z.ZodType {
-  // Such a section exists only for the view.
+  // A section whose columns are all hidden exists only for the view, so its columns aren't published.
   if (Object.values(columns).every(({ extra, deprecated }) => extra && !deprecated)) return z.looseObject({});
   const shape = Object.entries(columns).map(([name, column]) => {
     const { kind, about, deprecated, from } = column;

@@ -102,6 +102,7 @@ function cellText(row: Row, column: NamedColumn, max: number, { now, row: rowMax
   return wholeWithin(formatCell(kind, value, { now, max: 2 * rowMax }) ?? '', rowMax);
 }
 
+/** Joins cells with tabs, and quotes the first if it could pass for one of the answer's own labels. */
 function lineOfCells(cells: readonly string[]): string {
   // Empty cells are invisible, so the first one with text begins the line.
   const first = cells.findIndex((cell) => cell !== '');
@@ -137,7 +138,7 @@ function recordBlock(section: RecordSection, title: readonly string[], limits: L
   );
 }
 
-/** The cluster chooses these keys, and the colon after one can make it a label. */
+/** Quotes a key from the cluster if, with its colon, it would look like one of the answer's own labels, such as `Next:`. */
 function safeEntryKey(key: string): string {
   const shown = oneLine(key, 100);
   return beginsLikeOurs(`${shown}:`) ? `"${shown}"` : shown;
@@ -260,7 +261,7 @@ export function renderText(sections: readonly Section[], answer: OutsideSections
   const hidden = hiddenBlock(news, limits);
   const notes = labelledBlock(LABELS.note, answer.notes ?? [], limits);
   const next = labelledBlock(LABELS.next, answer.next?.map(String) ?? [], limits);
-  // This one line holds what would otherwise take several.
+  // The `Not checked:` line lists all expected gaps, so it gets twice the usual length.
   const lastLine = standing === undefined ? [] : [oneLine(standing, 2 * limits.footer)];
   const notChecked = block({ weight: 1, lines: lastLine, more: () => `${LABELS.standing}: 1 more, not shown` });
   const blocks = [...bodies, problems, hidden, notes, next, notChecked];

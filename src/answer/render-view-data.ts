@@ -61,7 +61,8 @@ export function renderViewData<O extends OutputSpec>(
   // No rows are dropped here, so there is a cursor only if the tool stopped before reading all the data.
   const progress = page === undefined ? undefined : progressOf(page, page.rows.length);
   const why = coverageReason(answer.gaps);
-  // A page puts many answers together, so what one of them was asked for is no news to its reader.
+  // `essentialGaps` is ignored: the view combines many answers, so what one of them was asked for means nothing to its
+  // reader.
   const { news } = weighGaps({ gaps: answer.gaps });
   const isByDesign = why !== undefined && coverageReason(news) === undefined && progress?.after === undefined;
   const unexpectedlyMissing = new Set(groupHidden(news.hidden).map(({ privilege }) => privilege));

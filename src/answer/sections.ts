@@ -110,7 +110,7 @@ function tableSection(
   return { form: 'table', name, columns: all, asked: false, rows: Array.isArray(data) ? data.filter(isRow) : [] };
 }
 
-/** If the cursor doesn't count its rows, the first page had them all. */
+/** Returns what earlier pages haven't shown of a `continued` table: nothing, if the cursor holds no position for it. */
 function remainingRows(section: TableSection, { after, beside }: SectionOptions): readonly TableSection[] {
   if (after === undefined) return [{ ...section, skipped: 0 }];
   return beside === undefined ? [] : [{ ...section, rows: section.rows.slice(beside), skipped: beside }];

@@ -10,7 +10,7 @@ export function cleaned(value: unknown): string | undefined {
   return text === '' ? undefined : text;
 }
 
-/** For a field that holds either one value or a list. */
+/** Like {@link cleaned}, for a field that holds either one value or a list. */
 export function cleanedList(value: unknown): readonly string[] {
   const list: readonly unknown[] = Array.isArray(value) ? value : [value];
   return list.flatMap((item) => cleaned(item) ?? []);

@@ -36,7 +36,7 @@ export interface Column<K extends Kind = Kind> extends Named {
   readonly long?: true;
   /** Shown whole or not at all. */
   readonly whole?: true;
-  /** A duration that the text gives only up to a year. */
+  /** A duration that the text shows as `over a year` if it is longer than that. */
   readonly forecast?: true;
 }
 
@@ -86,7 +86,7 @@ export function extra<K extends Kind>(shown: Column<K>): Column<K> {
   return { ...shown, extra: true };
 }
 
-/** Marks a column of a paged table that its usual question doesn't need. */
+/** Marks a column of a paged table as left out of the text, unless it is listed in `fields`. */
 export function detail<K extends Kind>(shown: Column<K>): Column<K> {
   return { ...shown, detail: true };
 }
@@ -96,7 +96,7 @@ export function long<K extends Kind>(column: Column<K>): Column<K> {
   return { ...column, long: true };
 }
 
-/** Marks a column whose cells are never cut, since half of a command can do something else than all of it. */
+/** Marks a column whose cells are never truncated, since half a command can do something different from the whole. */
 export function whole<K extends Kind>(column: Column<K>): Column<K> {
   return { ...column, whole: true };
 }

@@ -1,4 +1,7 @@
-/** The labels of a text answer's lines. A terminal that shortens an answer asks here what a line is, and knows no wording. */
+/**
+ * The labels that begin a text answer's lines, and the functions that recognise such lines. The command line uses these to
+ * shorten an answer, and the renderer to keep text from the cluster from posing as the program's own.
+ */
 
 export const LABELS = {
   problem: 'Problem',

@@ -24,7 +24,7 @@ export function unreadSentence(what: string, how: keyof typeof SENTENCES): strin
   return SENTENCES[how](what);
 }
 
-/** Apart from the others, because the page's script needs only this one. */
+/** Not in `SENTENCES`, because the script of the web page needs only this sentence. */
 export function partlyUnread(subjects: readonly string[]): string {
   return `Couldn't read all data about ${inSentence(subjects)}`;
 }
@@ -33,7 +33,10 @@ export function dataOn(data: string, place: string): string {
   return `${data} on ${place}`;
 }
 
-/** Saved reports have these names, so they must stay as they are. Undefined for the cluster as a whole. */
+/**
+ * Names a place, e.g. `storage nas on pve1`; undefined for the whole cluster. Saved reports hold these names, so don't
+ * change them.
+ */
 export function placeName(where: Where): string | undefined {
   const field = narrowestField(where);
   if (field === undefined) return undefined;
@@ -45,19 +48,23 @@ export function placeName(where: Where): string | undefined {
 const NOUNS = { vmid: 'guest', storage: 'storage', datastore: 'datastore', server: 'backup server', node: 'node' } as const;
 const NARROWEST_FIRST = ['vmid', 'storage', 'datastore', 'server', 'node'] as const;
 
-/** For example `storage nas, or the usage history on pve1`. */
+/** Names what couldn't be read, e.g. `storage nas, or the usage history on pve1`. */
 export function unreadText(problems: readonly ReadProblem[]): string {
   const unreadPlaces = problems.filter(affectsWholePlace);
   const unreadData = problems.filter((problem) => !affectsWholePlace(problem));
   return [inSentence(describePlaces(unreadPlaces), 'or'), describeUnreadData(unreadData)].filter(Boolean).join(', or ');
 }
 
-/** One failed read doesn't hide a whole node or guest. */
+/**
+ * Whether to name the place itself as unread. For a node, guest or server, that takes more than one failed read: it is
+ * unreachable.
+ */
 function affectsWholePlace({ where, kind }: ReadProblem): boolean {
   const field = narrowestField(where);
   return field === 'storage' || field === 'datastore' || (field !== undefined && kind === 'unreachable');
 }
 
+/** Names the kinds of data, and their places if these are all of one type: `disks and services on pve1`. */
 function describeUnreadData(problems: readonly ReadProblem[]): string {
   if (problems.length === 0) return '';
   const data = inSentence(unique(problems.flatMap(({ about = ['some data'] }) => about)), 'and', MAX_DATA_NAMES);
@@ -82,10 +89,12 @@ export function sortedNames(names: readonly string[]): readonly string[] {
   return unique(names).toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 }
 
+/** Returns `pve1 and pve2`, or `3 nodes` if there are too many to name. */
 export function few(names: readonly string[], noun: string): string {
   return names.length > MAX_NAMED_PLACES ? counted(names.length, noun) : inSentence(names);
 }
 
+/** Says what the token can't see. Without a privilege by which the API filters lists, it may still see a part. */
 export function hiddenSentences(hidden: readonly Hidden[], { filtersBy = [] }: Pick<Product, 'filtersBy'>): readonly string[] {
   const isFiltered = ({ privilege }: Hidden): boolean => filtersBy.includes(privilege);
   const [partly, wholly] = [hidden.filter(isFiltered), hidden.filter((needs) => !isFiltered(needs))];

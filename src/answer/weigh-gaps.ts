@@ -1,4 +1,7 @@
-/** Sorts an answer's gaps into news, which belongs in its first line, and standing gaps, which share its last. */
+/**
+ * Splits an answer's gaps in two. Unexpected gaps, such as a failed read, belong in its headline. Expected gaps, which a
+ * healthy cluster has too, share its last line, `Not checked:`.
+ */
 
 import { isExpectedGap } from '../api/expected-gaps.ts';
 import { deniedAsHidden, type ExpectedGap, type Gaps, type Hidden, isLimit, NO_GAPS, problemGaps } from '../api/reading.ts';
@@ -11,6 +14,7 @@ import { shortList } from './units.ts';
 export type AnswerGaps = Pick<Answer, 'gaps' | 'essentialGaps' | 'incidentalGaps' | 'subject'>;
 
 interface Weighed {
+  /** The unexpected gaps. */
   readonly news: Gaps;
   /** The `Not checked` line, with its label, if there is one. */
   readonly standing: string | undefined;
@@ -40,6 +44,7 @@ export function hasNews(gaps: Gaps): boolean {
   return news.coverage !== 'complete' || countOf(news) > 0;
 }
 
+/** Drops the failed reads whose data was obtained in another way. */
 export function withoutMadeUpFor(gaps: Gaps): Gaps {
   return { ...without(gaps, problemGaps(gaps.problems.filter(({ hasFallback }) => hasFallback))), limits: gaps.limits };
 }
@@ -64,14 +69,17 @@ function countOf({ problems, hidden, why = [] }: Gaps): number {
   return problems.length + hidden.length + why.length;
 }
 
-/** Goes by the privilege, because the data may have been given another name on its way. */
+/**
+ * Returns a test for whether hidden data is among these gaps. It compares privileges, because the data may have been
+ * relabelled.
+ */
 function createHiddenTest(gaps: Gaps): (needs: Hidden) => boolean {
   const keyOf = ({ privilege, or, and, path, cluster }: Hidden): string => JSON.stringify([privilege, or, and, path, cluster]);
   const keys = new Set(deniedAsHidden(gaps).hidden.map(keyOf));
   return (needs) => keys.has(keyOf(needs));
 }
 
-/** Saved reports and programs know data by its name, so that can't change where it would mislead in the last line. */
+/** Better names for the `Not checked:` line. The original names must stay, because saved reports and programs rely on them. */
 const CLEARER_NAMES: ReadonlyMap<string, string> = new Map([
   ['available updates', 'the full list of updates'],
   ['configurations of containers with environment variables (a Proxmox VE bug hides them)', 'container settings'],
@@ -84,7 +92,7 @@ export function clearerName(data: string): string {
   return CLEARER_NAMES.get(data) ?? data;
 }
 
-/** @param subjectId the guest that the answer is about, which needs no naming */
+/** Names the hidden data, with its guests if it is hidden only for some. The guest that the answer is about isn't named. */
 function toExpectedGaps(hidden: readonly Hidden[], subjectId: string | undefined): readonly ExpectedGap[] {
   const guestAt = new Map(hidden.map(({ path, vmid }) => [path, vmid]));
   return groupHidden(hidden).map(({ what, paths }) => {
@@ -94,7 +102,7 @@ function toExpectedGaps(hidden: readonly Hidden[], subjectId: string | undefined
   });
 }
 
-/** Names no privilege, which would read as advice to grant it. */
+/** Builds the `Not checked:` line. It names no privilege, because that would read as advice to grant it. */
 function notCheckedLine(limits: readonly ExpectedGap[]): string | undefined {
   const listNames = (gaps: readonly ExpectedGap[]): string => unique(gaps.flatMap(({ what }) => what ?? [])).join('; ');
   const byLimits = listNames(limits.filter(({ isOfToken }) => !isOfToken));

@@ -2,7 +2,7 @@ import { EARLIER_NAMES, type EarlierNames } from './earlier-releases.ts';
 import type { Column, Columns, OutputSpec, SectionSpec } from './spec.ts';
 import { columnKey } from './structured-shape.ts';
 
-/** Adds a tool's earlier names to its declaration, as deprecated twins of today's sections and columns. */
+/** Adds the names that earlier releases used to a tool's output, as deprecated aliases of the current sections and columns. */
 export function withEarlierNames(tool: string, output: OutputSpec): OutputSpec {
   const earlier = EARLIER_NAMES[tool];
   if (earlier === undefined) return output;
@@ -29,14 +29,17 @@ function withEarlierColumns({ keys, kept }: EarlierNames, section: string, colum
   return Object.fromEntries(firstOfEachName([...current, ...aliases]));
 }
 
-/** A column's name is its key without the unit. An old key that had no unit is a plain number. */
+/**
+ * Declares the column for an old key, such as `disk` for `disk_bytes`. A key without its unit's suffix becomes a plain
+ * number.
+ */
 function aliasColumn(oldKey: string, from: string, kind: Column['kind']): [string, Column] {
   const unit = columnKey('', kind);
   if (!oldKey.endsWith(unit)) return [oldKey, { kind: 'number', deprecated: true, from }];
   return [oldKey.slice(0, oldKey.length - unit.length), { kind, deprecated: true, from }];
 }
 
-/** Where one name can't have both meanings, the first entry, which is today's, stays. */
+/** If an old name is now used for something else, the current meaning wins, because it comes first. */
 function firstOfEachName<T>(entries: readonly [string, T][]): readonly [string, T][] {
   return entries.filter(([name], index) => entries.findIndex(([other]) => other === name) === index);
 }
