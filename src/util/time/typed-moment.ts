@@ -28,14 +28,14 @@ const ZONES = new Map([
   ...Object.entries({ awst: 8, acst: 9.5, aest: 10, acdt: 10.5, aedt: 11, nzst: 12, nzdt: 13 }),
 ]);
 /** What these mean on nodes in China, Ireland, Israel and the Philippines. */
-const ALSO: Readonly<Record<string, readonly number[]>> = { cst: [8], ist: [1, 2], pst: [8] };
+const OTHER_ZONE_MEANINGS: Readonly<Record<string, readonly number[]>> = { cst: [8], ist: [1, 2], pst: [8] };
 const ZONE = `(?<zone>${[...ZONES.keys()].join('|')}|[a-z]+/[a-z_/]+)?(?:(?<sign>[+-])(?<hours>\\d\\d?):?(?<minutes>\\d\\d)?)?`;
 const TIME =
   '(?<hour>[01]?\\d|2[0-4])(?=:| ?[ap]m)(?::(?<minute>[0-5]\\d))?(?::(?<second>[0-5]\\d)(?:\\.\\d+)?)? ?(?<half>[ap]m\\b)?';
 const CLOCK = new RegExp(`(?:^| |(?<=\\d)t)(?:at )?${TIME} ?${ZONE}(?= |$)`);
 
 /** From and to, in hours after midnight. They are generous, because people remember roughly. */
-const PARTS = new Map([
+const PARTS_OF_DAY = new Map([
   ['morning', { from: 0, to: 12 }],
   ['afternoon', { from: 12, to: 18 }],
   ['evening', { from: 18, to: 24 }],
@@ -43,9 +43,9 @@ const PARTS = new Map([
 ]);
 const DAYS_BACK = new Map(Object.entries({ tomorrow: -1, today: 0, yesterday: 1, 'day before yesterday': 2 }));
 /** `until` is exclusive, so people name a day that is still to come. A date this near isn't last year's. */
-const NEAR = 7 * DAY;
+const MAX_FUTURE_S = 7 * DAY;
 const WEEKDAYS = 'sunday monday tuesday wednesday thursday friday saturday'.split(' ');
-const SAME_AS: readonly (readonly [RegExp, string])[] = [
+const REWRITES: readonly (readonly [RegExp, string])[] = [
   [/\b(?:on|the|of|and|since|about|around|earlier|early|late) /g, ''],
   [/([ap])\.m\.?/, '$1m'],
   [/\bat (\d\d?)$/, '$1:00'],
@@ -70,7 +70,7 @@ export function momentsMeant(text: string, now: number, local: TimeZone): readon
     .replace(/^(now ?- ?\d+)M$/, '$1mo')
     .toLowerCase()
     .replace(/\s+/g, ' ');
-  const plain = SAME_AS.reduce((words, [saying, same]) => words.replace(saying, same), typed);
+  const plain = REWRITES.reduce((words, [pattern, replacement]) => words.replace(pattern, replacement), typed);
   const age = ageIn(plain);
   if (age !== undefined) return [{ at: Math.floor(now - age), form: 'age' }];
   const [, seconds] = /^@?(\d{9,10})(?:\d{3})?$/.exec(typed) ?? [];
@@ -78,13 +78,13 @@ export function momentsMeant(text: string, now: number, local: TimeZone): readon
 
   const clock = CLOCK.exec(plain)?.groups;
   const words = plain.replace(CLOCK, ' ').split(/[ ,]+/).filter(Boolean);
-  const part = PARTS.get(words.at(-1) ?? '');
+  const part = PARTS_OF_DAY.get(words.at(-1) ?? '');
   const day = (part === undefined ? words : words.slice(0, -1)).join(' ');
   if (day === '' && clock === undefined && part === undefined) return [];
   const isFullDate = /\d{4}/.test(day);
   const hasZone = clock?.['zone'] !== undefined || clock?.['sign'] !== undefined;
   const assumed = isFullDate ? 'UTC' : 'local';
-  const zone = hasZone ? zoneIn(clock, local.offsetAt(now)) : { UTC, local }[assumed];
+  const zone = hasZone ? parseZone(clock, local.offsetAt(now)) : { UTC, local }[assumed];
   if (zone === undefined) return [];
 
   const start = clock === undefined ? (part?.from ?? 0) * HOUR : timeOfDay(clock, part);
@@ -103,26 +103,26 @@ export function momentsMeant(text: string, now: number, local: TimeZone): readon
   });
 }
 
-type Clock = Readonly<Partial<Record<string, string>>>;
+type ClockGroups = Readonly<Partial<Record<string, string>>>;
 
-function zoneIn({ zone = 'z', sign, hours = '0', minutes = '0' }: Clock, localOffset: number): TimeZone | undefined {
-  const known = ALSO[zone]?.find((ahead) => ahead * HOUR === localOffset) ?? ZONES.get(zone);
-  if (known === undefined) return zoneNamed(zone);
+function parseZone({ zone = 'z', sign, hours = '0', minutes = '0' }: ClockGroups, localOffset: number): TimeZone | undefined {
+  const hoursAhead = OTHER_ZONE_MEANINGS[zone]?.find((ahead) => ahead * HOUR === localOffset) ?? ZONES.get(zone);
+  if (hoursAhead === undefined) return zoneNamed(zone);
   const offset = Number(hours) * HOUR + Number(minutes) * MINUTE;
   if (offset >= DAY) return undefined;
-  return fixedZone(known * HOUR + (sign === '-' ? -offset : offset));
+  return fixedZone(hoursAhead * HOUR + (sign === '-' ? -offset : offset));
 }
 
 /** In seconds after midnight. The small hours of a night belong to the next day, and 8:30 in the evening is 20:30. */
 function timeOfDay(
-  { hour = '0', minute = '0', second = '0', half }: Clock,
+  { hour = '0', minute = '0', second = '0', half }: ClockGroups,
   part: { readonly from: number; readonly to: number } | undefined,
 ): number {
   const hours = half === undefined ? Number(hour) : (Number(hour) % 12) + (half === 'pm' ? 12 : 0);
   const canBePm = half === undefined && !hour.startsWith('0');
-  const readings = canBePm ? [hours, hours + 12, hours + 24] : [hours, hours + 24];
-  const meant = readings.find((each) => part !== undefined && each >= part.from && each <= part.to) ?? hours;
-  return meant * HOUR + Number(minute) * MINUTE + Number(second);
+  const candidates = canBePm ? [hours, hours + 12, hours + 24] : [hours, hours + 24];
+  const hourOfDay = candidates.find((candidate) => part !== undefined && candidate >= part.from && candidate <= part.to) ?? hours;
+  return hourOfDay * HOUR + Number(minute) * MINUTE + Number(second);
 }
 
 function midnightOf(time: number): number {
@@ -130,13 +130,13 @@ function midnightOf(time: number): number {
 }
 
 function midnightsMeant(day: string, today: number): readonly number[] {
-  const back = DAYS_BACK.get(day) ?? /^(\d{1,3}) days? ago$/.exec(day)?.[1];
-  if (back !== undefined) return [today - Number(back) * DAY];
-  const [, isLast, first = '', rest = ''] = /^(last )?(\S+) ?(.*)$/.exec(day) ?? [];
+  const daysAgo = DAYS_BACK.get(day) ?? /^(\d{1,3}) days? ago$/.exec(day)?.[1];
+  if (daysAgo !== undefined) return [today - Number(daysAgo) * DAY];
+  const [, isLast, first = '', date = ''] = /^(last )?(\S+) ?(.*)$/.exec(day) ?? [];
   const weekday = first.length < 3 ? -1 : WEEKDAYS.findIndex((name) => name.startsWith(first));
-  if (weekday < 0) return midnightsOfDate(day, today + NEAR);
+  if (weekday < 0) return midnightsOfDate(day, today + MAX_FUTURE_S);
   // Logs put the weekday before the date.
-  if (rest !== '') return midnightsOfDate(rest, today + NEAR);
+  if (date !== '') return midnightsOfDate(date, today + MAX_FUTURE_S);
   const latest = isLast === undefined ? today : today - DAY;
   const daysBack = (new Date(latest * 1000).getUTCDay() - weekday + 7) % 7;
   return [latest - daysBack * DAY];
@@ -147,7 +147,5 @@ function midnightsOfDate(date: string, latest: number): readonly number[] {
   if (/\d{4}/.test(date)) return midnights(date);
   const year = new Date(latest * 1000).getUTCFullYear();
   const inLastYear = midnights(`${date} ${year - 1}`);
-  return midnights(`${date} ${year}`).flatMap((midnight, reading) =>
-    midnight <= latest ? midnight : (inLastYear[reading] ?? []),
-  );
+  return midnights(`${date} ${year}`).flatMap((midnight, index) => (midnight <= latest ? midnight : (inLastYear[index] ?? [])));
 }

@@ -49,8 +49,8 @@ export function daysMeant(text: string): readonly string[] {
     .split(/[\s,./-]+/);
   if (parts.length !== 3) return [];
   const [first = '', second = '', third = ''] = parts;
-  const readings = isYear(first) ? [dayOf(first, second, third)] : [dayOf(third, second, first), dayOf(third, first, second)];
-  const days = [...new Set(readings.flatMap((day) => day ?? []))];
+  const candidates = isYear(first) ? [dayOf(first, second, third)] : [dayOf(third, second, first), dayOf(third, first, second)];
+  const days = [...new Set(candidates.flatMap((day) => day ?? []))];
   return /^\d+\. ?\d/.test(text.trim()) ? days.slice(0, 1) : days;
 }
 

@@ -10,7 +10,7 @@ export interface JobMarks {
 }
 
 /** The ids that Proxmox makes up. Digits alone are more likely a date that someone typed. */
-const MADE_UP = [
+const GENERATED_IDS = [
   // The dialogs and the API take all or part of a UUID.
   /(?:^|-)(?!\d{8}-\d{4}(?:-|$))[\da-f]{8}-[\da-f]{4}(?:-|$)/,
   // A job from vzdump.cron has that file's digest and its own position in it.
@@ -26,7 +26,7 @@ const MAX_CHARS = 50;
  * is its name already. Two jobs can have the same title, so commands and a finding's identity take the id.
  */
 export function jobTitle({ id, comment = '', schedule = 'unscheduled', target }: JobMarks): string {
-  if (!MADE_UP.some((pattern) => pattern.test(id))) return id;
+  if (!GENERATED_IDS.some((pattern) => pattern.test(id))) return id;
   const title = oneLine(comment, MAX_CHARS) || `${oneLine(schedule, MAX_CHARS)} ${target}`;
   return `"${title.replaceAll('"', "'")}"`;
 }

@@ -15,8 +15,8 @@ export const ANYWHERE: Invocation = { program: 'mcp-proxmox', settingsFlags: [],
 let invocation = ANYWHERE;
 
 /** The entry point calls this before it loads a command, so that constants can hold commands too. */
-export function setInvocation(own: Invocation): void {
-  invocation = own;
+export function setInvocation(actual: Invocation): void {
+  invocation = actual;
 }
 
 /** @param rest what follows the program's name, with values quoted by `ownWord` */

@@ -97,19 +97,20 @@ export interface MissingTools {
 
 /** The text of a next step, which is empty if the caller can't take any of it. */
 export function stepFor(missing: MissingTools | undefined, words: Words): string {
-  const works = ({ tools = [], grant }: Part): boolean => grant === undefined && !tools.some((tool) => missing?.names.has(tool));
+  const canFollow = ({ tools = [], grant }: Part): boolean =>
+    grant === undefined && !tools.some((tool) => missing?.names.has(tool));
   const withScope = (text: string, tool: string): string => {
     const scope = missing?.scopes?.get(tool);
     return scope === undefined ? text : text.replace(new RegExp(`\\b${tool}\\b`), `${tool} ${scope}`);
   };
-  const scoped = ({ text, tools }: Part): string => [...new Set(tools)].reduce(withScope, text);
-  return partsOf(words).filter(works).map(scoped).join('').trim();
+  const renderPart = ({ text, tools }: Part): string => [...new Set(tools)].reduce(withScope, text);
+  return partsOf(words).filter(canFollow).map(renderPart).join('').trim();
 }
 
 /** Names the first tool that the steps would lead to if it weren't switched off. */
 export function switchedOffNote(missing: MissingTools | undefined, steps: readonly Words[]): string | undefined {
-  const named = steps.flatMap(partsOf).flatMap(({ tools = [] }) => tools);
-  const tool = named.find((name) => missing?.settings?.has(name));
+  const suggestedTools = steps.flatMap(partsOf).flatMap(({ tools = [] }) => tools);
+  const tool = suggestedTools.find((name) => missing?.settings?.has(name));
   return tool && `${tool} shows more, but is switched off. The setting ${missing?.settings?.get(tool)} switches it on.`;
 }
 
