@@ -75,7 +75,11 @@ export function momentsMeant(text: string, now: number, local: TimeZone): readon
   if (age !== undefined) return [{ at: Math.floor(now - age), form: 'age' }];
   const [, seconds] = /^@?(\d{9,10})(?:\d{3})?$/.exec(typed) ?? [];
   if (seconds !== undefined) return [{ at: Number(seconds), form: 'time' }];
+  return parseDayAndTime(plain, now, local);
+}
 
+/** Parses any combination of a day, a part of a day and a clock time, such as `yesterday evening 8:30`. */
+function parseDayAndTime(plain: string, now: number, local: TimeZone): readonly Moment[] {
   const clock = CLOCK.exec(plain)?.groups;
   const words = plain.replace(CLOCK, ' ').split(/[ ,]+/).filter(Boolean);
   const part = PARTS_OF_DAY.get(words.at(-1) ?? '');
@@ -84,7 +88,8 @@ export function momentsMeant(text: string, now: number, local: TimeZone): readon
   const isFullDate = /\d{4}/.test(day);
   const hasZone = clock?.['zone'] !== undefined || clock?.['sign'] !== undefined;
   const assumed = isFullDate ? 'UTC' : 'local';
-  const zone = hasZone ? parseZone(clock, local.offsetAt(now)) : { UTC, local }[assumed];
+  const assumedZone = isFullDate ? UTC : local;
+  const zone = hasZone ? parseZone(clock, local.offsetAt(now)) : assumedZone;
   if (zone === undefined) return [];
 
   const start = clock === undefined ? (part?.from ?? 0) * HOUR : timeOfDay(clock, part);
@@ -118,7 +123,8 @@ function timeOfDay(
   { hour = '0', minute = '0', second = '0', half }: ClockGroups,
   part: { readonly from: number; readonly to: number } | undefined,
 ): number {
-  const hours = half === undefined ? Number(hour) : (Number(hour) % 12) + (half === 'pm' ? 12 : 0);
+  const pmOffset = half === 'pm' ? 12 : 0;
+  const hours = half === undefined ? Number(hour) : (Number(hour) % 12) + pmOffset;
   const canBePm = half === undefined && !hour.startsWith('0');
   const candidates = canBePm ? [hours, hours + 12, hours + 24] : [hours, hours + 24];
   const hourOfDay = candidates.find((candidate) => part !== undefined && candidate >= part.from && candidate <= part.to) ?? hours;

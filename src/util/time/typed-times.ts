@@ -51,7 +51,8 @@ export function daysMeant(text: string): readonly string[] {
   const [first = '', second = '', third = ''] = parts;
   const candidates = isYear(first) ? [dayOf(first, second, third)] : [dayOf(third, second, first), dayOf(third, first, second)];
   const days = [...new Set(candidates.flatMap((day) => day ?? []))];
-  return /^\d+\. ?\d/.test(text.trim()) ? days.slice(0, 1) : days;
+  const isDotted = /^\d+\. ?\d/.test(text.trim());
+  return isDotted ? days.slice(0, 1) : days;
 }
 
 export function ambiguityText(days: readonly string[]): string {

@@ -22,6 +22,7 @@ export function zoneNamed(timeZone: string): TimeZone | undefined {
   if (timeZone.endsWith('UTC')) return UTC;
   let format: Intl.DateTimeFormat;
   try {
+    // Swedish dates have nearly the ISO format: `2026-12-25 03:00:00`.
     format = new Intl.DateTimeFormat('sv', { timeZone, dateStyle: 'short', timeStyle: 'medium' });
   } catch (thrown) {
     if (thrown instanceof RangeError) return undefined;
