@@ -20,7 +20,7 @@ export const systemClock: Clock = {
   sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
 };
 
-/** Undefined if the work takes longer; it then goes on, and its result is ignored. Readers use their call's `wait`. */
+/** Waits for `work`, and returns undefined if it takes longer than `ms`. The work isn't cancelled. Readers use `call.wait`. */
 export function waitAtMost<T>(clock: Clock, ms: number, work: Promise<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const cancel = clock.after(ms, () => resolve(undefined));

@@ -1,21 +1,21 @@
 /** How long the program waits for what, in milliseconds. One request's own timeout is a setting. */
 export const LIMIT_MS = {
   // Whole calls
-  /** A model is waiting, so it gets what has been read by then. */
+  /** A tool call. A model is waiting, so it gets what has been read by then. */
   call: 20_000,
-  /** No model is waiting for the `check` command. */
+  /** The `check` command, for which no model is waiting. */
   check: 90_000,
-  /** No client is waiting for an export, and totals are whole only if one call reads all guests. */
+  /** An export. No client is waiting for an export, and totals are whole only if one call reads all guests. */
   export: 180_000,
-  /** What a report doesn't reach by then, the next one reads first. */
+  /** A scheduled report. What it doesn't reach by then, the next one reads first. */
   report: 5 * 60_000,
   /** For `report --deep`, and for `accept`, which must find what that report showed. */
   everyGuest: 30 * 60_000,
-  /** A client's list of resources and its completions can do without the nodes and guests. */
+  /** Listing nodes and guests for a client's resources and completions, which can do without them. */
   suggestions: 5_000,
   /** Kept back for building the answer, but never more than a tenth of the call. */
   reserve: 1_500,
-  /** Timers for one deadline fire this far apart. A read whose requests have run out of time can still return what it has. */
+  /** The grace after a deadline, in which a read whose requests have timed out can still return what it has. */
   slack: 50,
   /** Must remain to start reading another batch of guests. */
   batch: 750,
@@ -27,45 +27,48 @@ export const LIMIT_MS = {
   nextResponse: 1_000,
   /** A node's pools and disks, in an answer about something else. It also applies to the request ahead in the queue. */
   impatient: 6_000,
-  /** Listing them takes about a second, and the loss of quorum mustn't go unreported if it hangs. */
+  /** Listing a node's services. It takes about a second, and a loss of quorum mustn't go unreported if it hangs. */
   services: 5_000,
-  /** A node that doesn't answer must not cost the answer its backups. */
+  /** Reading backup runs. A node that doesn't answer must not cost the answer its backups. */
   backupRun: 3_000,
-  /** The log of a run over many guests has many pages. */
+  /** Reading a backup's log, which has many pages if the run covered many guests. */
   backupLog: 10_000,
   /** Left for the reads that follow the search of those logs. */
   afterBackupLogs: 1_000,
-  /** A refusal comes at once, so a slow first answer needn't hold up the other guests. */
+  /** Learning whether a prune preview is refused. A refusal comes at once, so a slow answer needn't hold up the other guests. */
   previewRefusal: 500,
-  /** People look at their backups when the cluster is down, so it must not hold up the answer. */
+  /** Reading the cluster for an answer about backups. People look at their backups when the cluster is down. */
   clusterOfBackups: 3_000,
-  /** The server may be down, which must not hold up an answer about the cluster. */
+  /** Reading a backup server's privileges. The server may be down, which must not hold up an answer about the cluster. */
   backupServerRights: 2_000,
-  /** A server that hangs must leave the call time for its answer. */
+  /** Reading the time zone. A server that hangs must leave the call time for its answer. */
   timeZone: 2_500,
-  /** A healthy one takes under 100 ms. The entry node tries for 30 s, without a worker; we give up before `beforeNodeCheck`. */
+  /**
+   * Asking a node that has dropped out of the cluster. A healthy one takes under 100 ms. The entry node tries for 30 s,
+   * without using a worker; we give up before `beforeNodeCheck`.
+   */
   nodeOutOfCluster: 2_000,
-  /** The owner usually asks soon after a restart of pvedaemon, so it is near the end of the journal. */
+  /** Searching the journal for a restart of pvedaemon. People usually ask soon after one, so it is near the end. */
   restartSearch: 2_000,
   /** A node that takes this long to tell the time is slow as a whole. */
   slowNode: 1_500,
-  /** It only confirms what the list of tasks says. */
+  /** Reading a task's status, which only confirms what the list of tasks says. */
   taskStatus: 1_500,
-  /** The browser shows nothing meanwhile. */
+  /** Reading the cluster's name. The browser shows nothing meanwhile. */
   clusterName: 1_000,
-  /** A datastore's disks may be asleep. */
+  /** Waiting for a datastore's disks, which may be asleep. */
   spinUp: 15_000,
-  /** The pattern is the administrator's, and one that the server matches in linear time can take years here. */
+  /** Matching an administrator's pattern. One that the server matches in linear time can take years in JavaScript. */
   regex: 200,
 
   // Requests
-  /** Short if there is another entry node to try, otherwise long enough for a distant node. */
+  /** Connecting. Short if there is another entry node to try, otherwise long enough for a distant node. */
   connect: { several: 4_000, only: 12_000 },
   /** Many backup servers are switched off by day, and answers about the cluster wait for this. */
   connectToBackupServer: 3_000,
   /** Without a response by then, the entry node and the target node are asked whether they still respond. */
   beforeNodeCheck: 3_000,
-  /** It allows for the 3 s that a node takes to reject a token. */
+  /** That check. It allows for the 3 s that a node takes to reject a token. */
   nodeCheck: 4_000,
   /** Without a response by then, a backup server is asked whether it still responds at all. */
   beforePing: 2_000,
@@ -76,15 +79,21 @@ export const LIMIT_MS = {
    * responded has no such limit, because cold disks can take longer than a call to list it.
    */
   backupServerSilence: { unopened: 3_000, small: 8_000, server: 5_000 },
-  /** A node or component that was silent probably still is, so a call hardly waits for it. */
+  /** Retrying a node or component that was silent. It probably still is, so a call hardly waits for it. */
   recovery: 1_000,
-  /** A read that the gate makes on no call's behalf has no other deadline. */
+  /** A background read that looks for signs of a hang, and so has no call's deadline. */
   gateAlone: 5_000,
-  /** A node's proxy gives up after 30 s and says so. If not even that has arrived by now, the connection is dead. */
+  /**
+   * Listening for a request that may hang. A node's proxy gives up after 30 s and says so; after this long, the connection
+   * is dead.
+   */
   listen: 45_000,
-  /** Longer than any request's own timeout. */
+  /** The same for a backup server. Longer than any request's own timeout. */
   listenToBackupServer: 3_600_000,
-  /** A command that has finished waits for a backup server's last answer, or the next would take the request for lost. */
+  /**
+   * Waiting for a backup server's last answer before exiting. Otherwise the next command would assume that the request
+   * hangs.
+   */
   close: 30_000,
 
   // Outside any call

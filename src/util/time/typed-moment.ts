@@ -27,11 +27,14 @@ const ZONES = new Map([
   ...Object.entries({ sast: 2, msk: 3, ist: 5.5, hkt: 8, jst: 9, kst: 9 }),
   ...Object.entries({ awst: 8, acst: 9.5, aest: 10, acdt: 10.5, aedt: 11, nzst: 12, nzdt: 13 }),
 ]);
-/** What these mean on nodes in China, Ireland, Israel and the Philippines. */
+/** What these abbreviations mean on nodes in China, Ireland, Israel and the Philippines. */
 const OTHER_ZONE_MEANINGS: Readonly<Record<string, readonly number[]>> = { cst: [8], ist: [1, 2], pst: [8] };
+/** Matches `cet`, `europe/berlin`, `+01:00` or `utc-5`. */
 const ZONE = `(?<zone>${[...ZONES.keys()].join('|')}|[a-z]+/[a-z_/]+)?(?:(?<sign>[+-])(?<hours>\\d\\d?):?(?<minutes>\\d\\d)?)?`;
+/** Matches `3pm`, `03:00` or `03:00:15.5`, but not a bare number. */
 const TIME =
   '(?<hour>[01]?\\d|2[0-4])(?=:| ?[ap]m)(?::(?<minute>[0-5]\\d))?(?::(?<second>[0-5]\\d)(?:\\.\\d+)?)? ?(?<half>[ap]m\\b)?';
+/** Finds a time with its optional zone, as a word or after the `t` of an ISO time. */
 const CLOCK = new RegExp(`(?:^| |(?<=\\d)t)(?:at )?${TIME} ?${ZONE}(?= |$)`);
 
 /** From and to, in hours after midnight. They are generous, because people remember roughly. */
@@ -42,9 +45,13 @@ const PARTS_OF_DAY = new Map([
   ['night', { from: 18, to: 32 }],
 ]);
 const DAYS_BACK = new Map(Object.entries({ tomorrow: -1, today: 0, yesterday: 1, 'day before yesterday': 2 }));
-/** `until` is exclusive, so people name a day that is still to come. A date this near isn't last year's. */
+/**
+ * A date without a year can lie this far ahead before it means last year's. `until` is exclusive, so people name future
+ * days.
+ */
 const MAX_FUTURE_S = 7 * DAY;
 const WEEKDAYS = 'sunday monday tuesday wednesday thursday friday saturday'.split(' ');
+/** Reduces everyday phrases to the forms that are parsed below. */
 const REWRITES: readonly (readonly [RegExp, string])[] = [
   [/\b(?:on|the|of|and|since|about|around|earlier|early|late) /g, ''],
   [/([ap])\.m\.?/, '$1m'],
@@ -73,6 +80,7 @@ export function momentsMeant(text: string, now: number, local: TimeZone): readon
   const plain = REWRITES.reduce((words, [pattern, replacement]) => words.replace(pattern, replacement), typed);
   const age = ageIn(plain);
   if (age !== undefined) return [{ at: Math.floor(now - age), form: 'age' }];
+  // A Unix timestamp, in seconds or milliseconds.
   const [, seconds] = /^@?(\d{9,10})(?:\d{3})?$/.exec(typed) ?? [];
   if (seconds !== undefined) return [{ at: Number(seconds), form: 'time' }];
   return parseDayAndTime(plain, now, local);
@@ -135,6 +143,7 @@ function midnightOf(time: number): number {
   return Math.floor(time / DAY) * DAY;
 }
 
+/** Returns the starts of the days that `yesterday`, `3 days ago`, `last monday` or a date can mean, as local times. */
 function midnightsMeant(day: string, today: number): readonly number[] {
   const daysAgo = DAYS_BACK.get(day) ?? /^(\d{1,3}) days? ago$/.exec(day)?.[1];
   if (daysAgo !== undefined) return [today - Number(daysAgo) * DAY];
@@ -148,6 +157,7 @@ function midnightsMeant(day: string, today: number): readonly number[] {
   return [latest - daysBack * DAY];
 }
 
+/** Returns the starts of the days that a date can mean. Without a year, it is the last such day up to `latest`. */
 function midnightsOfDate(date: string, latest: number): readonly number[] {
   const midnights = (text: string): number[] => daysMeant(text).map((day) => Date.parse(day) / 1000);
   if (/\d{4}/.test(date)) return midnights(date);

@@ -18,7 +18,7 @@ export function fixedZone(offset: number): TimeZone {
 
 /** Undefined for a name that this computer doesn't know. */
 export function zoneNamed(timeZone: string): TimeZone | undefined {
-  // Loading the tables of zones takes a while.
+  // A shortcut, because loading the tables of zones takes a while.
   if (timeZone.endsWith('UTC')) return UTC;
   let format: Intl.DateTimeFormat;
   try {
@@ -52,7 +52,10 @@ export function toLocal(time: number, zone: TimeZone): number {
   return time + zone.offsetAt(time);
 }
 
-/** When summer time ends, an hour comes twice: this gives the first. When it begins, a skipped time is taken an hour later. */
+/**
+ * Converts a local time to a timestamp. When summer time ends, an hour comes twice: this gives the first. When it begins, a
+ * skipped time is taken an hour later.
+ */
 export function fromLocal(local: number, zone: TimeZone): number {
   const early = local - zone.offsetAt(local - DAY);
   const late = local - zone.offsetAt(local + DAY);

@@ -8,7 +8,7 @@ export function shorten(text: string, max: number): string {
   return `${last >= 0xd800 && last <= 0xdbff ? kept.slice(0, -1) : kept}…`;
 }
 
-/** For text that must not be cut. */
+/** Returns the whole text if it fits, or else a placeholder. For text that must not be truncated, such as a command. */
 export function wholeWithin(text: string, max: number): string {
   return text.length <= max ? text : '(too long to show)';
 }

@@ -1,6 +1,6 @@
 import { oneLine } from '../../redact/plain-text.ts';
 
-/** What a job of either product can be called by. */
+/** The fields from which a job of Proxmox VE or Backup Server gets its title. */
 export interface JobMarks {
   readonly id: string;
   readonly comment?: string | undefined;
@@ -9,7 +9,7 @@ export interface JobMarks {
   readonly target: string;
 }
 
-/** The ids that Proxmox makes up. Digits alone are more likely a date that someone typed. */
+/** Matches the ids that Proxmox generates. One like `20261224-0300` is excluded, because it is more likely a typed date. */
 const GENERATED_IDS = [
   // The dialogs and the API take all or part of a UUID.
   /(?:^|-)(?!\d{8}-\d{4}(?:-|$))[\da-f]{8}-[\da-f]{4}(?:-|$)/,

@@ -1,4 +1,4 @@
-/** Commands that the user runs on their own machine. Every text that tells them to run this program gets its name here. */
+/** Builds the mcp-proxmox commands that messages tell the user to run, in the way that this user starts the program. */
 import { wordFor } from './shell-word.ts';
 
 export interface Invocation {

@@ -1,12 +1,15 @@
 /**
- * Text that keeps what it names as data. An answer leaves out advice about a tool that its caller lacks, and merges failures that
- * differ only in their place, without having to read the sentence.
+ * A `Phrase` is a string whose parts carry tags, so that it can be adapted later without being parsed:
+ *
+ * - A part can need a tool or a privilege. `suggestCall('list_nodes', 'shows the names.')` is dropped if the caller lacks
+ *   that tool.
+ * - A part can be a variable. "pve1 is down" and "pve2 is down" then merge into "<node> is down".
  */
 
 /** What can differ between two reports of the same failure. */
 export type Variable = 'node' | 'storage' | 'vmid' | 'number';
 
-/** A privilege on one path of a server's permissions. */
+/** A privilege on an ACL path. */
 export interface Grant {
   readonly privilege: string;
   readonly path: string;
@@ -16,7 +19,7 @@ interface Part {
   readonly text: string;
   /** The text makes sense only to someone who has all of these tools. */
   readonly tools?: readonly string[];
-  /** As a next step, the text leads nowhere for a token without this. */
+  /** The privilege that a token needs in order to follow this advice. */
   readonly grant?: Grant | undefined;
   readonly variable?: Variable;
 }
@@ -33,13 +36,14 @@ export class Phrase {
   }
 }
 
+/** Any text for an answer, with or without tags. */
 export type Words = string | Phrase;
 
 function partsOf(words: Words): readonly Part[] {
   return typeof words === 'string' ? [{ text: words }] : words.parts;
 }
 
-/** A template tag that keeps the parts of the phrases in it. */
+/** Like a template literal, but the interpolated phrases keep their tags. */
 export function phrase(strings: TemplateStringsArray, ...values: readonly (Words | number)[]): Phrase {
   const all = strings.flatMap((text, index) => [text, values[index] ?? '']);
   return new Phrase(all.flatMap((value) => (value === '' ? [] : partsOf(typeof value === 'number' ? String(value) : value))));
@@ -54,18 +58,19 @@ export function onlyWith(tools: string | readonly string[], words: Words): Phras
   return new Phrase(partsOf(words).map((part) => ({ ...part, tools: [...(part.tools ?? []), tools].flat() })));
 }
 
-/** A next step that is left out unless `keepGranted` finds that the token has the privilege. */
+/** Tags advice with the privilege that it needs. `stepFor` drops it unless `keepGranted` has confirmed that privilege. */
 export function onlyGranted(grant: Grant, words: Words): Phrase {
   return new Phrase(partsOf(words).map((part) => ({ ...part, grant })));
 }
 
+/** Drops the parts whose privilege the token lacks, and removes the privilege tag from the others. */
 export async function keepGranted(words: Words, isHeld: (grant: Grant) => Promise<boolean>): Promise<Phrase> {
   const parts = partsOf(words);
   const held = await Promise.all(parts.map(({ grant }) => grant === undefined || isHeld(grant)));
   return new Phrase(parts.filter((_, at) => held[at]).map((part) => ({ ...part, grant: undefined })));
 }
 
-/** Advice that starts with the tool to call: `see('list_nodes', 'shows the names.')`. */
+/** Builds advice that starts with the tool to call: `suggestCall('list_nodes', 'shows the names.')`. */
 export function suggestCall(tool: string, rest: string): Phrase {
   return onlyWith(tool, `${tool} ${rest}`);
 }
@@ -84,18 +89,18 @@ export function variable(kind: Variable, value: string | number): Phrase {
   return new Phrase([{ text: String(value), variable: kind }]);
 }
 
-/** The tools that a caller doesn't have, and what a call to the others must add. */
+/** The tools that a caller doesn't have, and what else is needed to suggest calls to that caller. */
 export interface MissingTools {
   readonly names: ReadonlySet<string>;
-  /** Whether to drop every mention, not just the `Next:` lines. A small model calls any tool that it reads of. */
+  /** Whether to drop every mention of them, and not just the `Next:` lines. A small model tries any tool that it sees named. */
   readonly everywhere: boolean;
-  /** For those that are merely switched off, the setting that switches each on. */
+  /** For each tool that is merely switched off, the setting that switches it on. */
   readonly settings?: ReadonlyMap<string, string>;
-  /** With several clusters, the argument that takes each tool to the one that is answering. */
+  /** With several clusters: for each tool, the argument that selects the current one, such as `cluster=prod`. */
   readonly scopes?: ReadonlyMap<string, string>;
 }
 
-/** The text of a next step, which is empty if the caller can't take any of it. */
+/** Renders a next step for this caller: drops the parts that they can't follow, and adds the cluster to suggested calls. */
 export function stepFor(missing: MissingTools | undefined, words: Words): string {
   const canFollow = ({ tools = [], grant }: Part): boolean =>
     grant === undefined && !tools.some((tool) => missing?.names.has(tool));
@@ -107,14 +112,14 @@ export function stepFor(missing: MissingTools | undefined, words: Words): string
   return partsOf(words).filter(canFollow).map(renderPart).join('').trim();
 }
 
-/** Names the first tool that the steps would lead to if it weren't switched off. */
+/** Returns a note on how to switch on the first suggested tool that is switched off, if there is one. */
 export function switchedOffNote(missing: MissingTools | undefined, steps: readonly Words[]): string | undefined {
   const suggestedTools = steps.flatMap(partsOf).flatMap(({ tools = [] }) => tools);
   const tool = suggestedTools.find((name) => missing?.settings?.has(name));
   return tool && `${tool} shows more, but is switched off. The setting ${missing?.settings?.get(tool)} switches it on.`;
 }
 
-/** The text of a note, a cell or a message. */
+/** Renders a note, a cell or a message. Mentions of missing tools stay, unless `missing.everywhere` is set. */
 export function textFor(missing: MissingTools | undefined, words: Words): string {
   return missing?.everywhere === true ? stepFor(missing, words) : String(words);
 }

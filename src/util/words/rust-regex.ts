@@ -3,11 +3,12 @@
 import { type Context, createContext, Script } from 'node:vm';
 import { LIMIT_MS } from '../time/limits.ts';
 
+/** Matching runs as a script, so that it can be given a timeout. */
 const MATCH_ALL = new Script('names.map((name) => pattern.test(name))');
 /** Kept, because making one takes far longer than a match. */
 let regexContext: Context | undefined;
 
-/** Whether it matches each name, or undefined if it can't be evaluated here. */
+/** Returns whether the expression matches each name, or undefined if JavaScript can't evaluate it faithfully and in time. */
 export function regexMatches(regex: string, names: readonly string[]): readonly boolean[] | undefined {
   // Rust's POSIX classes and class operators would be read differently here, without an error.
   if (/\[:|&&|--|~~/.test(regex)) return undefined;
