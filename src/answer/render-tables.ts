@@ -43,7 +43,7 @@ export function renderTables(
   const sections = resolveSections(output, exported, { fields, after, before });
   const paged = pagedTable(sections);
   const progress = paged === undefined ? undefined : progressOf(paged.page, paged.page.rows.length);
-  const { news: gaps, standing } = weighGaps(answer);
+  const { news: gaps, standing: notCheckedLine } = weighGaps(answer);
   const why = coverageReason(gaps);
   return {
     headline: oneLine(summaryOf(answer), MAX_LINE_CHARS),
@@ -62,7 +62,7 @@ export function renderTables(
       ...groupProblems(gaps.problems).map((group) => problemLine(group, MAX_LINE_CHARS, manyClusters(gaps.problems))),
       ...hiddenLines(gaps.hidden, MAX_LINE_CHARS),
       ...(why === undefined ? [] : [`${LABELS.coverage}: ${oneLine(why, MAX_LINE_CHARS)}`]),
-      ...(standing === undefined ? [] : [oneLine(standing, MAX_LINE_CHARS)]),
+      ...(notCheckedLine === undefined ? [] : [oneLine(notCheckedLine, MAX_LINE_CHARS)]),
     ],
     cursor: progress?.after === undefined ? undefined : cursorFor(progress.after, progress.reached),
   };

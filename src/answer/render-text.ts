@@ -127,7 +127,12 @@ function tableBlock(section: TableSection, title: readonly string[], limits: Lim
 
 function pairBlock(pairs: readonly (readonly [string, string | undefined])[], title: readonly string[]): Block {
   const lines = pairs.flatMap(([key, value]) => (value === undefined ? [] : [`${key}: ${value}`.trimEnd()]));
-  return block({ weight: 3, head: title, lines: lines.length === 0 ? ['(empty)'] : lines, more: truncationLine(lines.length) });
+  return block({
+    weight: WEIGHT.section,
+    head: title,
+    lines: lines.length === 0 ? ['(empty)'] : lines,
+    more: truncationLine(lines.length),
+  });
 }
 
 function recordBlock(section: RecordSection, title: readonly string[], limits: Limits): Block {
@@ -154,11 +159,11 @@ function entriesBlock(section: EntriesSection, title: readonly string[], limits:
 
 function proseBlock(section: ProseSection, title: readonly string[], limits: Limits): Block {
   const cleaned = cleanText(section.text, { multiline: true }).trimEnd();
-  if (cleaned.trim() === '') return block({ weight: 3, head: title, lines: ['(empty)'] });
+  if (cleaned.trim() === '') return block({ weight: WEIGHT.section, head: title, lines: ['(empty)'] });
   const all = cleaned.split('\n');
   const lines = buildUpTo(limits.total, all, (line) => shorten(setApart(line), limits.row), lineSize);
   return block({
-    weight: 3,
+    weight: WEIGHT.section,
     head: title,
     lines,
     units: all.length,
@@ -199,17 +204,17 @@ function problemsBlock(gaps: Gaps, limits: Limits): Block {
     const count = rest.reduce((sum, group) => sum + group.places.length, 0);
     return shorten(`${LABELS.problem}: ${count} more, not shown (${countKinds(rest)})`, Math.min(limits.footer, 160));
   };
-  return block({ weight: 2, lines, more });
+  return block({ weight: WEIGHT.gaps, lines, more });
 }
 
 function hiddenBlock(gaps: Gaps, limits: Limits): Block {
   const lines = hiddenLines(gaps.hidden, limits.footer);
-  return block({ weight: 2, lines, more: (shown) => `${LABELS.hidden}: ${lines.length - shown} more, not shown` });
+  return block({ weight: WEIGHT.gaps, lines, more: (shown) => `${LABELS.hidden}: ${lines.length - shown} more, not shown` });
 }
 
 function labelledBlock(label: string, texts: readonly string[], limits: Limits): Block {
   const lines = texts.map((text) => `${label}: ${oneLine(text, limits.footer)}`);
-  return block({ weight: 1, lines, more: (shown) => `${label}: ${lines.length - shown} more, not shown` });
+  return block({ weight: WEIGHT.notes, lines, more: (shown) => `${label}: ${lines.length - shown} more, not shown` });
 }
 
 function openingLines(answer: OutsideSections, limits: Limits, progress: string | undefined, name: string | undefined): string[] {
@@ -250,20 +255,20 @@ export function renderText(sections: readonly Section[], answer: OutsideSections
   const isIncomplete = answer.gaps.coverage !== 'complete';
   const paged = pagedTable(sections);
   const unfinished = paged?.page.unfinished;
-  const { news, standing } = weighGaps(answer);
-  const why = coverageReason(news);
+  const { news: unexpectedGaps, standing: notCheckedLine } = weighGaps(answer);
+  const why = coverageReason(unexpectedGaps);
 
   const bodies = sections.map((section) =>
     sectionBlock(section, hasSeveralSections ? [titleOf(section, isIncomplete)] : [], limits),
   );
   const pagedBody = bodies[sections.findIndex((section) => section.name === paged?.name)];
-  const problems = problemsBlock(news, limits);
-  const hidden = hiddenBlock(news, limits);
+  const problems = problemsBlock(unexpectedGaps, limits);
+  const hidden = hiddenBlock(unexpectedGaps, limits);
   const notes = labelledBlock(LABELS.note, answer.notes ?? [], limits);
   const next = labelledBlock(LABELS.next, answer.next?.map(String) ?? [], limits);
   // The `Not checked:` line lists all expected gaps, so it gets twice the usual length.
-  const lastLine = standing === undefined ? [] : [oneLine(standing, 2 * limits.footer)];
-  const notChecked = block({ weight: 1, lines: lastLine, more: () => `${LABELS.standing}: 1 more, not shown` });
+  const lastLine = notCheckedLine === undefined ? [] : [oneLine(notCheckedLine, 2 * limits.footer)];
+  const notChecked = block({ weight: WEIGHT.notes, lines: lastLine, more: () => `${LABELS.standing}: 1 more, not shown` });
   const blocks = [...bodies, problems, hidden, notes, next, notChecked];
 
   const unfinishedLine = unfinished === undefined ? [] : [`${LABELS.note}: ${unfinishedNotice(unfinished.why, limits.footer)}`];

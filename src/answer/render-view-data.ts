@@ -63,9 +63,9 @@ export function renderViewData<O extends OutputSpec>(
   const why = coverageReason(answer.gaps);
   // `essentialGaps` is ignored: the view combines many answers, so what one of them was asked for means nothing to its
   // reader.
-  const { news } = weighGaps({ gaps: answer.gaps });
-  const isByDesign = why !== undefined && coverageReason(news) === undefined && progress?.after === undefined;
-  const unexpectedlyMissing = new Set(groupHidden(news.hidden).map(({ privilege }) => privilege));
+  const { news: unexpectedGaps } = weighGaps({ gaps: answer.gaps });
+  const isByDesign = why !== undefined && coverageReason(unexpectedGaps) === undefined && progress?.after === undefined;
+  const unexpectedlyMissing = new Set(groupHidden(unexpectedGaps.hidden).map(({ privilege }) => privilege));
   return {
     as_of: isoTime(now / 1000),
     summary: oneLine(summaryOf(answer), MAX_TEXT_CHARS),

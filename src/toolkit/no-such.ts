@@ -1,8 +1,7 @@
 import { ApiError } from '../api/errors.ts';
 import { NO_GAPS, type Reading } from '../api/reading.ts';
 import { closest } from '../config/suggest.ts';
-import type { Words } from '../util/words/phrase.ts';
-import { suggestCall } from '../util/words/phrase.ts';
+import { suggestCall, type Words } from '../util/words/phrase.ts';
 
 /** Maximum number of known names to list when there is no close match. */
 const MAX_NAMES = 20;

@@ -1,8 +1,7 @@
 /** Runs one tool call: validates its arguments, lets the tool read, renders the answer and scrubs secrets from it. */
 
 import type { Answer, RenderOptions } from '../answer/answer.ts';
-import type { Position } from '../answer/cursor.ts';
-import { type CursorScope, decodeCursor, encodeCursor, withCursorArgs } from '../answer/cursor.ts';
+import { type CursorScope, decodeCursor, encodeCursor, type Position, withCursorArgs } from '../answer/cursor.ts';
 import { redactionsIn } from '../answer/notices.ts';
 import { renderAnswer } from '../answer/render.ts';
 import { renderError } from '../answer/render-error.ts';
