@@ -65,7 +65,7 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     await reviewLost(await startReview(readAlone, node, 0));
     const [firstLost, secondLost] = lostOn(ledger, node);
     if (firstLost?.status !== 'too slow' || secondLost !== undefined) return;
-    // If pvedaemon doesn't answer a ping either, other clients hold all workers, and the listing may only have waited for
+    // If pvedaemon doesn't answer a ping either, other clients may hold all workers, so that the listing only waited for
     // one. Recording that as an outage allows a retry, though never with the last worker.
     if ((await pingDaemon(readAlone, node)) !== undefined) ledger.amend(firstLost, { [HAD_OUTAGE]: true });
   }

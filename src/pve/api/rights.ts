@@ -109,7 +109,7 @@ export function createRights(get: Get, identity: string): Rights {
     const propagates = (await at(under)).get(privilege);
     if (propagates === undefined && (await readPermissions()).size === 0)
       return hiddenGaps([{ what, privilege, path: under, isTotal: true }]);
-    // Undefined means that the privilege isn't held. If it is held but doesn't propagate, objects can only inherit it from the root.
+    // Undefined means not held. If the privilege is held but doesn't propagate, objects can only inherit it from the root.
     if (propagates === undefined) return hiddenGaps([{ what, privilege, path: under }]);
     const reachesObjects = propagates || (await readPermissions()).get('/')?.get(privilege) === true;
     if (!reachesObjects) return hiddenGaps([{ what, privilege, path: under }]);

@@ -29,7 +29,7 @@ export const LIMIT_MS = {
   impatient: 6_000,
   /** Listing a node's services. It takes about a second, and a loss of quorum mustn't go unreported if it hangs. */
   services: 5_000,
-  /** Reading backup runs on other nodes. A node that doesn't answer must not cost the answer its backups. */
+  /** Backup tasks of nodes other than the guests' own. One that doesn't answer must not cost the answer its backups. */
   backupRun: 3_000,
   /** Reading a backup's log, which has many pages if the run covered many guests. */
   backupLog: 10_000,
