@@ -68,6 +68,6 @@ export function withOnly(facts: Partial<HealthFacts>): HealthFacts {
 /** Looks up a `FactDefinition` by name, with its data typed as unknown. */
 export function entryOf(name: FactName): FactDefinition<unknown> {
   // The type holds each fact's readings against its data.
-  const entries: { readonly [K in FactName]: FactDefinition<FactData[K]> } = FACTS;
-  return entries[name];
+  const definitions: { readonly [K in FactName]: FactDefinition<FactData[K]> } = FACTS;
+  return definitions[name];
 }

@@ -22,7 +22,7 @@ export function collectCheckGaps(checks: readonly Check[], facts: HealthFacts): 
     const status = another === undefined && factGap.needs === undefined ? down.get(node) : undefined;
     return status === undefined ? factGap : { why: `${node} is ${status}`, nodes: [node], isDown: true };
   };
-  const read = new Set(FACT_NAMES.filter((name) => facts[name].data !== undefined).map(nameOf));
+  const read = new Set(FACT_NAMES.filter((name) => facts[name].data !== undefined).map(dataNameOf));
   return checks.flatMap((check) => {
     const missing = check.needs.filter((name) => facts[name].data === undefined);
     // A check that wasn't run at all must not also be listed as partly run.
@@ -31,7 +31,7 @@ export function collectCheckGaps(checks: readonly Check[], facts: HealthFacts): 
       return (data === undefined && factGaps.length === 0 ? [{ why: 'not reported' }] : factGaps)
         .map(blamed)
         .filter(({ skipped }) => skipped !== 'absent')
-        .map(({ what = nameOf(name), ...factGap }) => ({
+        .map(({ what = dataNameOf(name), ...factGap }) => ({
           ...factGap,
           check,
           preventsCheck: missing.length > 0,
@@ -61,14 +61,14 @@ export function undecidedOf(
 /** The failed reads of data that the checks can do without. It can still decide a finding's name or grade. */
 export function unsureOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const failed = optionalGapsOf(checks, facts).filter((factGap) => hasFailed(factGap) || factGap.isDown === true);
-  return [...failed, ...unsureOfFailover(checks, facts)];
+  return [...failed, ...failoverGaps(checks, facts)];
 }
 
 /** The refused reads of such data. */
 export function withheldFrom(checks: readonly Check[], facts: HealthFacts): readonly WithheldData[] {
   const refused = optionalGapsOf(checks, facts).filter(({ needs, kind }) => needs !== undefined || kind === 'forbidden');
   const byData = groupBy(refused, ({ what, needs }) => `${what} without ${needs?.privilege ?? 'permission'}`);
-  return [...byData].map(([id, same]) => ({ id, checks: unique(same.map(({ check }) => check.id)) }));
+  return [...byData].map(([id, gaps]) => ({ id, checks: unique(gaps.map(({ check }) => check.id)) }));
 }
 
 function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
@@ -77,11 +77,11 @@ function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly 
 }
 
 /** While a node is down, where HA could start a guest is judged without it, also for the guests of the other nodes. */
-function unsureOfFailover(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
-  const ofSetUp = checks.filter(({ needs, isTransient }) => needs.includes('placement') && isTransient !== true);
-  const down = (facts.nodes.data ?? []).filter((node) => !isReachable(node));
-  return ofSetUp.flatMap((check) =>
-    down.map(({ node }) => ({
+function failoverGaps(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
+  const failoverChecks = checks.filter(({ needs, isTransient }) => needs.includes('placement') && isTransient !== true);
+  const downNodes = (facts.nodes.data ?? []).filter((node) => !isReachable(node));
+  return failoverChecks.flatMap((check) =>
+    downNodes.map(({ node }) => ({
       check,
       what: `failover to ${node}`,
       why: `${node} is down`,
@@ -91,47 +91,51 @@ function unsureOfFailover(checks: readonly Check[], facts: HealthFacts): readonl
   );
 }
 
-function nameOf(name: FactName): string | undefined {
+function dataNameOf(name: FactName): string | undefined {
   return withSources(entryOf(name)).findLast(({ what }) => what !== undefined)?.what;
 }
 
 /** Whether trouble could hide behind this omission. Something that doesn't apply hides nothing. */
-export function hidesProblem({ skipped, preventsCheck: whole }: CheckGap): boolean {
-  return skipped !== 'asked' || whole;
+export function hidesProblem({ skipped, preventsCheck }: CheckGap): boolean {
+  return skipped !== 'asked' || preventsCheck;
 }
 
 /** Names the data that the same missing privileges hide. */
-type Label = (hidden: readonly CheckGap[]) => string;
+type HiddenDataLabel = (hidden: readonly CheckGap[]) => string;
 
 /**
  * Reports missing privileges as `hidden` and failed reads as `problems`.
  *
- * @param told the missing privileges that the answer names already
+ * @param alreadyReported the missing privileges that the answer names already
  */
-export function gapsOf(checkGaps: readonly CheckGap[], label: Label, told: readonly Hidden[] = []): Gaps {
+export function gapsOf(checkGaps: readonly CheckGap[], label: HiddenDataLabel, alreadyReported: readonly Hidden[] = []): Gaps {
   const problems = checkGaps.flatMap(({ needs, kind, skipped, nodes, why, about, problem }): ReadProblem[] => {
     if (needs !== undefined || kind === undefined || skipped !== undefined) return [];
     if (problem?.where.node !== undefined && kind !== 'node-unreachable') return [problem];
     return (nodes?.map((node) => ({ node })) ?? [{}]).map((where) => ({ where, kind, message: why, about }));
   });
-  const hidden = hiddenOf(checkGaps, label, told);
+  const hidden = groupByPrivileges(checkGaps, label, alreadyReported);
   const isPartial = checkGaps.some(({ skipped }) => skipped !== 'unable' && skipped !== 'asked');
   return { ...NO_GAPS, problems, hidden, coverage: isPartial ? 'partial' : 'complete' };
 }
 
 /** Each kind of data is named once, together with those that need the same privileges. */
-function hiddenOf(checkGaps: readonly CheckGap[], label: Label, told: readonly Hidden[]): readonly Hidden[] {
-  const known = new Set(told.map(requirementText));
+function groupByPrivileges(
+  checkGaps: readonly CheckGap[],
+  label: HiddenDataLabel,
+  alreadyReported: readonly Hidden[],
+): readonly Hidden[] {
+  const reportedPrivileges = new Set(alreadyReported.map(requirementText));
   const denied = checkGaps.flatMap(({ needs, ...gap }) => (needs === undefined ? [] : [{ ...gap, needs }]));
-  const unlisted = denied.filter(({ needs }) => !known.has(requirementText(needs)));
-  const kinds = [...groupBy(unlisted, ({ what }) => what).values()];
-  const alike = groupBy(kinds, (kind) =>
-    unique(kind.map(({ needs }) => privilegesText(needs)))
+  const unreported = denied.filter(({ needs }) => !reportedPrivileges.has(requirementText(needs)));
+  const gapsByData = [...groupBy(unreported, ({ what }) => what).values()];
+  const byPrivileges = groupBy(gapsByData, (sameData) =>
+    unique(sameData.map(({ needs }) => privilegesText(needs)))
       .toSorted()
       .join(),
   );
-  return [...alike.values()].flatMap((same) => {
-    const gaps = same.flat();
+  return [...byPrivileges.values()].flatMap((samePrivileges) => {
+    const gaps = samePrivileges.flat();
     const what = label(gaps);
     return [...groupBy(gaps, ({ needs }) => requirementText(needs)).values()].map(([{ needs }]) => ({ ...needs, what }));
   });
@@ -153,12 +157,12 @@ export function uncheckedRows(checkGaps: readonly CheckGap[]) {
   // The same privilege missing on several nodes is one reason.
   const reasonOf = ({ needs, nodes, why }: CheckGap): string =>
     needs !== undefined && nodes !== undefined ? `needs ${privilegesText(needs)}` : String(why);
-  const rows = [...groupBy(checkGaps, (u) => `${u.preventsCheck} ${reasonOf(u)}`).values()].map((same) => {
-    const nodes = [...new Set(same.flatMap(({ nodes = [] }) => nodes))].sort();
-    const paths = [...new Set(same.flatMap(({ needs }) => needs?.path ?? []))];
-    const [first] = same;
+  const rows = [...groupBy(checkGaps, (gap) => `${gap.preventsCheck} ${reasonOf(gap)}`).values()].map((sameReason) => {
+    const nodes = [...new Set(sameReason.flatMap(({ nodes = [] }) => nodes))].sort();
+    const paths = [...new Set(sameReason.flatMap(({ needs }) => needs?.path ?? []))];
+    const [first] = sameReason;
     return {
-      checks: idRanges(same.map(({ check }) => check)),
+      checks: idRanges(sameReason.map(({ check }) => check)),
       nodes: nonEmpty(nodes),
       run: first.preventsCheck ? 'no' : 'partly',
       why: nodes.length > 1 && paths.length > 1 ? `${reasonOf(first)} on ${paths.join(', ')}` : String(first.why),

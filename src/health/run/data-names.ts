@@ -19,9 +19,9 @@ export function hiddenData(hidden: readonly CheckGap[]): string {
 export function missingData(checkGaps: readonly CheckGap[]): readonly string[] {
   // All kinds of data are missing from a datastore that can't be read, so it stands for them.
   const kinds = groupBy(checkGaps, (gap) => (isInDatastores(gap) ? DATASTORES : gap.what));
-  return [...kinds].flatMap(([what, same]) => {
+  return [...kinds].flatMap(([what, gaps]) => {
     if (what === undefined) return [];
-    return what === DATASTORES ? datastoresOf(same) : withPlaces(what, same);
+    return what === DATASTORES ? datastoresText(gaps) : withPlaces(what, gaps);
   });
 }
 
@@ -31,7 +31,7 @@ function isInDatastores({ places }: CheckGap): boolean {
   return places?.every(({ datastore }) => datastore !== undefined) === true;
 }
 
-function datastoresOf(gaps: readonly CheckGap[]): string {
+function datastoresText(gaps: readonly CheckGap[]): string {
   const places = gaps.flatMap(({ places = [] }) => places);
   const isOneServer = unique(places.map(({ server }) => server)).length === 1;
   const names = unique(places.map(({ server, datastore }) => (isOneServer ? datastore : `${datastore} on ${server}`) ?? ''));
@@ -42,15 +42,15 @@ function datastoresOf(gaps: readonly CheckGap[]): string {
 
 function withPlaces(what: string, gaps: readonly CheckGap[]): string {
   if (gaps.every(({ isUnread }) => isUnread)) return what;
-  const places = gaps.map(placesOf);
+  const places = gaps.map(placeNamesOf);
   if (places.some(({ length }) => length === 0)) return `${what} (partly)`;
   return `${what} (${shortList(unique(places.flat()), MAX_NAMED)})`;
 }
 
 /** Empty if it can't be told where the data is missing. */
-function placesOf({ places, nodes = [], needs }: CheckGap): readonly string[] {
-  const named = places?.flatMap(placeName) ?? [];
-  if (named.length > 0) return named;
+function placeNamesOf({ places, nodes = [], needs }: CheckGap): readonly string[] {
+  const names = places?.flatMap(placeName) ?? [];
+  if (names.length > 0) return names;
   const [, kind, id] = needs?.path.split('/') ?? [];
   if (id === undefined || !['vms', 'storage', 'nodes'].includes(kind ?? '')) return nodes;
   return [kind === 'vms' ? `guest ${id}` : id];

@@ -20,9 +20,9 @@ export type InSight = Pick<RunResults, 'backups' | 'counted' | 'uncounted' | 'no
 export function inSightOf(facts: HealthFacts, guests: readonly Guest[]): InSight {
   const reports = facts.serverSnapshots.data ?? [];
   return {
-    counted: [...reports.flatMap(listedPlaces).map(placeName), ...countedStorages(facts)],
-    uncounted: reports.flatMap(uncountedOn),
-    backups: [...reports.flatMap((report) => countsOn(report, guests)), ...countsOnStorages(facts, guests)],
+    counted: [...reports.flatMap(listedNamespaces).map(placeName), ...countedStorages(facts)],
+    uncounted: reports.flatMap(uncountedNamespaces),
+    backups: [...reports.flatMap((report) => countServerBackups(report, guests)), ...countStorageBackups(facts, guests)],
     withSmart: [...(facts.disks.data ?? [])].flatMap(([node, disks]) =>
       disks.filter(({ health }) => health !== undefined).flatMap((disk) => onDisk(node, disk).device ?? []),
     ),
@@ -31,22 +31,22 @@ export function inSightOf(facts: HealthFacts, guests: readonly Guest[]): InSight
   };
 }
 
-function listedPlaces({ survey }: ServerReport): readonly ServerPlace[] {
+function listedNamespaces({ survey }: ServerReport): readonly ServerPlace[] {
   const places = placesOf(survey.stores.filter(({ namespaces }) => namespaces !== undefined));
   return places.map((place) => ({ ...place, server: survey.server }));
 }
 
 /** The server leaves a namespace that the token can't see out of its list, just like one that was removed. */
-function uncountedOn(report: ServerReport): readonly string[] {
+function uncountedNamespaces(report: ServerReport): readonly string[] {
   const { survey } = report;
-  return listedPlaces(report).flatMap((place) => {
+  return listedNamespaces(report).flatMap((place) => {
     if (!isKnownAt(survey, place)) return [placeName(place)];
     const { hidden } = survey.rights.canSeeAll('backups', 'Datastore.Audit', aclPathOf(place));
     return hidden.map(({ path }) => findingName(survey.server, path.replace('/datastore/', '')));
   });
 }
 
-function countsOn({ groups }: ServerReport, guests: readonly Guest[]): readonly BackupCount[] {
+function countServerBackups({ groups }: ServerReport, guests: readonly Guest[]): readonly BackupCount[] {
   const ids = new Set(guests.map(({ vmid }) => String(vmid)));
   const finished = groups.filter(({ group }) => hasFinished(group));
   return finished.map(({ group, state }) => {
@@ -59,20 +59,22 @@ function countsOn({ groups }: ServerReport, guests: readonly Guest[]): readonly 
 /** A configured backup server counts its own. Any other may have been asked guest by guest. */
 function countedStorages({ backups: { data } }: HealthFacts): readonly string[] {
   if (data === undefined) return [];
-  const ofServers = new Set(data.listing?.joined.map(({ storage }) => storage));
+  const serverStorages = new Set(data.listing?.joined.map(({ storage }) => storage));
   const storages = [...groupBy(data.places, ({ storage }) => storage)];
-  const whole = storages.filter(([storage, parts]) => !ofServers.has(storage) && parts.every(({ state }) => state === 'read'));
-  const answered = [...data.server.asked].filter((vmid) => !data.server.failed.has(vmid));
+  const fullyRead = storages.filter(
+    ([storage, parts]) => !serverStorages.has(storage) && parts.every(({ state }) => state === 'read'),
+  );
+  const answeredVmids = [...data.server.asked].filter((vmid) => !data.server.failed.has(vmid));
   return [
-    ...whole.map(([storage]) => `storage ${storage}`),
-    ...data.byGuest.flatMap(({ storage }) => answered.map((vmid) => `storage ${storage}/guest ${vmid}`)),
+    ...fullyRead.map(([storage]) => `storage ${storage}`),
+    ...data.byGuest.flatMap(({ storage }) => answeredVmids.map((vmid) => `storage ${storage}/guest ${vmid}`)),
   ];
 }
 
-function countsOnStorages({ backups: { data } }: HealthFacts, guests: readonly Guest[]): readonly BackupCount[] {
+function countStorageBackups({ backups: { data } }: HealthFacts, guests: readonly Guest[]): readonly BackupCount[] {
   const vmids = new Set<number | undefined>(guests.map(({ vmid }) => vmid));
-  const all = data === undefined ? [] : [...data.backups, ...data.server.backups];
-  const listed = all.filter(({ source }) => source !== 'log');
+  const backups = data === undefined ? [] : [...data.backups, ...data.server.backups];
+  const listed = backups.filter(({ source }) => source !== 'log');
   return [...groupBy(listed, ({ storage, vmid }) => `${storage} ${vmid}`).values()].map((copies) => {
     const [{ storage, vmid }] = copies;
     return { place: `storage ${storage}`, owner: `guest ${vmid}`, count: copies.length, isUnused: !vmids.has(vmid) };

@@ -13,38 +13,38 @@ export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, by
   const { data: backups } = facts.backups;
   if (backups === undefined) return undefined;
   const { data: guests = [] } = facts.guests;
-  const refused = backups.places.filter(({ state }) => state === 'logs');
-  const unlisted = refused.filter((place) =>
+  const refusedPlaces = backups.places.filter(({ state }) => state === 'logs');
+  const unlistedPlaces = refusedPlaces.filter((place) =>
     guests.some((guest) => !guest.template && unlistedPlace([place], place.storage, guest)),
   );
-  const given = {
+  const otherFacts = {
     jobs: facts.jobs.data,
     nodes: facts.nodes.data,
     definitions: facts.definitions.data,
     allStorages: facts.allStorages.data,
   };
   const coverage =
-    unlisted.length > 0 || backups.places.some(({ standIn }) => standIn)
-      ? [...coverageByVmid({ ...given, backups, guests }, by).values()]
+    unlistedPlaces.length > 0 || backups.places.some(({ standIn }) => standIn)
+      ? [...coverageByVmid({ ...otherFacts, backups, guests }, by).values()]
       : [];
   const targets = coverage.flatMap(({ targets = [] }) => targets);
-  const inUse = new Set([...targets, ...backups.backups].map(({ storage }) => storage));
-  const whole = [...groupBy(backups.places, ({ storage }) => storage)].filter(([, parts]) =>
-    parts.every((part) => part.state !== 'unreachable' && part.standIn === undefined && !unlisted.includes(part)),
+  const storagesInUse = new Set([...targets, ...backups.backups].map(({ storage }) => storage));
+  const fullyListed = [...groupBy(backups.places, ({ storage }) => storage)].filter(([, parts]) =>
+    parts.every((part) => part.state !== 'unreachable' && part.standIn === undefined && !unlistedPlaces.includes(part)),
   );
   // Sizes, verification and a backup server's copies never come from logs.
-  const onLogs = checks.filter(({ needs }) => !needs.includes('backupDetails') && !needs.includes('serverBackups'));
+  const checksUsingLogs = checks.filter(({ needs }) => !needs.includes('backupDetails') && !needs.includes('serverBackups'));
   return {
-    places: unlisted.map(({ storage }) => ({ storage, isInUse: inUse.has(storage) })),
-    listed: whole.map(([storage]) => storage),
-    finds: onLogs.filter(({ needs }) => needs.includes('backups')).map(({ id }) => id),
-    grades: onLogs.filter(({ id, uses }) => uses.includes('backups') && id.startsWith('PVE-')).map(({ id }) => id),
+    places: unlistedPlaces.map(({ storage }) => ({ storage, isInUse: storagesInUse.has(storage) })),
+    listed: fullyListed.map(([storage]) => storage),
+    finds: checksUsingLogs.filter(({ needs }) => needs.includes('backups')).map(({ id }) => id),
+    grades: checksUsingLogs.filter(({ id, uses }) => uses.includes('backups') && id.startsWith('PVE-')).map(({ id }) => id),
     needLists: checks.filter(({ needs }) => needs.includes('backupDetails')).map(({ id }) => id),
-    guests: coverage.map((one) => ({
-      vmid: one.guest.vmid,
-      isByLogs: one.source === undefined || restsOnLogs(one),
-      hasVerdict: one.state !== 'hidden',
-      newest: [...groupBy(one.good, ({ storage }) => storage)].map(([storage, [{ time = 0 }]]) => ({ storage, time })),
+    guests: coverage.map((guestCoverage) => ({
+      vmid: guestCoverage.guest.vmid,
+      isByLogs: guestCoverage.source === undefined || restsOnLogs(guestCoverage),
+      hasVerdict: guestCoverage.state !== 'hidden',
+      newest: [...groupBy(guestCoverage.good, ({ storage }) => storage)].map(([storage, [{ time = 0 }]]) => ({ storage, time })),
     })),
   };
 }

@@ -27,20 +27,22 @@ export async function readClusterMatch(
   inventory: Inventory,
   entries: readonly Acceptance[],
 ): Promise<(entry: Acceptance) => ClusterMatch> {
-  const here = configuredAs(call);
-  if (!entries.some((entry) => needsMarks(entry, here))) return belongingAmong(entries, here, NO_MARKS);
-  const unproven = entries.filter((entry) => isStray(entry, here) && entry.clusterIdentity === undefined);
-  return belongingAmong(entries, here, await readClusterMarks(call, inventory, guestsNamedIn(unproven)));
+  const thisCluster = configuredAs(call);
+  if (!entries.some((entry) => needsMarks(entry, thisCluster))) return belongingAmong(entries, thisCluster, NO_MARKS);
+  const unproven = entries.filter((entry) => isStray(entry, thisCluster) && entry.clusterIdentity === undefined);
+  return belongingAmong(entries, thisCluster, await readClusterMarks(call, inventory, guestsNamedIn(unproven)));
 }
 
 export async function readAcceptedEntries(call: Call, inventory: Inventory): Promise<ClusterEntries> {
   const { entries, skipped = [], fault } = await allEntries(call.session.health);
-  const belonging = await readClusterMatch(call, inventory, entries);
-  const here = configuredAs(call);
+  const matchCluster = await readClusterMatch(call, inventory, entries);
+  const thisCluster = configuredAs(call);
   return {
-    entries: entries.filter((entry) => belonging(entry) === 'own'),
-    unsure: entries.filter((entry) => belonging(entry) === 'unsure'),
-    skipped: skipped.filter((entry) => entry.cluster === undefined || entry.cluster === here.name || isStray(entry, here)),
+    entries: entries.filter((entry) => matchCluster(entry) === 'own'),
+    unsure: entries.filter((entry) => matchCluster(entry) === 'unsure'),
+    skipped: skipped.filter(
+      (entry) => entry.cluster === undefined || entry.cluster === thisCluster.name || isStray(entry, thisCluster),
+    ),
     fault,
   };
 }
@@ -62,27 +64,27 @@ const HIDDEN_FAULT = "the server's log says why";
  * name what a caller's own token isn't allowed to see.
  */
 export function shownTo({ session, lacksClusters }: Call, outcome: Outcome): Outcome {
-  const { isSupplied, name, health } = session;
-  if (!isSupplied && !lacksClusters) return outcome;
+  const { isSupplied: isCallersToken, name, health } = session;
+  if (!isCallersToken && !lacksClusters) return outcome;
   const { verdict, acceptedFault } = outcome;
   const isOnlyCluster = !lacksClusters && (health.hosts?.size ?? 1) === 1;
   const isOfThisCluster = ({ cluster }: Pick<Acceptance, 'cluster'>): boolean => isOnlyCluster || cluster === name;
-  const isListed = (entry: Pick<Acceptance, 'cluster'>): boolean => !isSupplied && isOfThisCluster(entry);
-  const accepted = verdict.accepted.map((found) =>
-    isOfThisCluster(found.entry)
-      ? found
-      : { ...found, reason: HIDDEN_REASON, entry: { id: found.check.id, reason: HIDDEN_REASON } },
+  const canBeShown = (entry: Pick<Acceptance, 'cluster'>): boolean => !isCallersToken && isOfThisCluster(entry);
+  const accepted = verdict.accepted.map((finding) =>
+    isOfThisCluster(finding.entry)
+      ? finding
+      : { ...finding, reason: HIDDEN_REASON, entry: { id: finding.check.id, reason: HIDDEN_REASON } },
   );
   const { inForce, broad, skipped } = verdict.entries;
   return {
     verdict: {
       ...verdict,
       accepted,
-      lapsed: verdict.lapsed.filter(({ entry }) => isListed(entry)),
+      lapsed: verdict.lapsed.filter(({ entry }) => canBeShown(entry)),
       entries: {
-        inForce: inForce.filter(({ entry }) => isListed(entry)),
-        broad: broad.filter(({ entry }) => isListed(entry)),
-        skipped: skipped.filter(isListed),
+        inForce: inForce.filter(({ entry }) => canBeShown(entry)),
+        broad: broad.filter(({ entry }) => canBeShown(entry)),
+        skipped: skipped.filter(canBeShown),
       },
     },
     acceptedFault: acceptedFault && HIDDEN_FAULT,

@@ -12,28 +12,28 @@ import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts'
 import { readCertificates } from '../../pve/maintenance/read-certificates.ts';
 import { HOUR } from '../../util/time/durations.ts';
 
-const CA_DIGITS = 16;
-const MAX_DATED = 3;
+const CA_FINGERPRINT_DIGITS = 16;
+const MAX_CONFIGS_READ = 3;
 
 /**
  * Source: GET /cluster/status, one node's /certificates/info, and the configurations of a few of the guests in `meant`.
  *
- * @param meant the guests that entries under an unknown address were written for
+ * @param expectedGuests the guests that entries under an unknown address were written for
  */
 export async function readClusterMarks(
   call: Call,
   inventory: Inventory,
-  meant: ReadonlyMap<number, GuestIdentity> = new Map(),
+  expectedGuests: ReadonlyMap<number, GuestIdentity> = new Map(),
 ): Promise<ClusterMarks> {
-  const lasting = withCache(call, HOUR * 1000);
+  const cachingCall = withCache(call, HOUR * 1000);
   const [{ identity, addresses }, guests] = await Promise.all([
-    readNames(lasting, inventory),
-    readGuests(lasting, inventory, meant),
+    readIdentityAndAddresses(cachingCall, inventory),
+    readGuestIdentities(cachingCall, inventory, expectedGuests),
   ]);
   return { identity, addresses, guests };
 }
 
-async function readNames(call: Call, { nodes }: Inventory): Promise<Omit<ClusterMarks, 'guests'>> {
+async function readIdentityAndAddresses(call: Call, { nodes }: Inventory): Promise<Omit<ClusterMarks, 'guests'>> {
   const { data: status } = await attempt({}, async () => parseClusterStatus((await call.get('/cluster/status', {})).data));
   const members = status?.members ?? [];
   // The node that takes our requests is the one that is known to answer.
@@ -44,24 +44,26 @@ async function readNames(call: Call, { nodes }: Inventory): Promise<Omit<Cluster
   const ca = certificates
     .find(({ use }) => use === 'ca')
     ?.fingerprint?.replaceAll(':', '')
-    .slice(0, CA_DIGITS);
-  const certified = certificates.flatMap(({ san }) => san);
-  const domains = certified.filter((name) => name.startsWith(`${node}.`)).map((name) => name.slice(name.indexOf('.')));
-  const named = nodes.flatMap((other) => ['', ...domains].map((domain) => other.node + domain));
-  const addresses = [...certified, ...named, ...members.flatMap(({ ip }) => ip ?? [])];
+    .slice(0, CA_FINGERPRINT_DIGITS);
+  const certificateNames = certificates.flatMap(({ san }) => san);
+  const domains = certificateNames.filter((name) => name.startsWith(`${node}.`)).map((name) => name.slice(name.indexOf('.')));
+  const hostNames = nodes.flatMap((other) => ['', ...domains].map((domain) => other.node + domain));
+  const addresses = [...certificateNames, ...hostNames, ...members.flatMap(({ ip }) => ip ?? [])];
   return { identity: { name: status?.name, ca }, addresses: new Set(addresses.map((address) => address.toLowerCase())) };
 }
 
-async function readGuests(
+async function readGuestIdentities(
   call: Call,
   { guests, nodes }: Inventory,
-  meant: ReadonlyMap<number, GuestIdentity>,
+  expectedGuests: ReadonlyMap<number, GuestIdentity>,
 ): Promise<ClusterMarks['guests']> {
-  const dated = guests
-    .filter((guest) => meant.get(guest.vmid)?.created !== undefined && !isOtherGuest(meant.get(guest.vmid), guest))
+  const guestsToDate = guests
+    .filter(
+      (guest) => expectedGuests.get(guest.vmid)?.created !== undefined && !isOtherGuest(expectedGuests.get(guest.vmid), guest),
+    )
     .filter(({ node }) => isOnline(nodes, node))
-    .slice(0, MAX_DATED);
-  const configs = await Promise.all(dated.map((guest) => attempt({}, () => readGuestConfig(call, guest))));
-  const created = new Map(dated.map(({ vmid }, index) => [vmid, creationTimeOf(configs[index]?.data)]));
-  return new Map(guests.map(({ vmid, type, name }) => [vmid, { type, name, created: created.get(vmid) }]));
+    .slice(0, MAX_CONFIGS_READ);
+  const configs = await Promise.all(guestsToDate.map((guest) => attempt({}, () => readGuestConfig(call, guest))));
+  const creationTimes = new Map(guestsToDate.map(({ vmid }, index) => [vmid, creationTimeOf(configs[index]?.data)]));
+  return new Map(guests.map(({ vmid, type, name }) => [vmid, { type, name, created: creationTimes.get(vmid) }]));
 }

@@ -27,19 +27,19 @@ const MAX_ROWS = 6;
  *
  * Source: GET /cluster/status, /cluster/config/nodes (Sys.Audit on /), /nodes/{node}/network.
  */
-export async function readCorosyncAddresses(call: Call, { nodes }: Inventory, focus?: string) {
+export async function readCorosyncAddresses(call: Call, { nodes }: Inventory, focusNode?: string) {
   if (nodes.length > 1 && nodes.every(({ status }) => status === 'online')) return NOT_ASKED;
   // The checks of the quorum report it if the status can't be read.
   const { data: status } = await attempt({}, () => readClusterStatus(call));
-  const isOut = nodes.some(({ node, status }) => node === focus && status !== 'online');
-  if (status === undefined || (status.quorate !== false && !isOut)) return NOT_ASKED;
-  const { data: configured = [], ...unread } = await attempt({}, () => readCorosyncNodes(call));
+  const isFocusOffline = nodes.some(({ node, status }) => node === focusNode && status !== 'online');
+  if (status === undefined || (status.quorate !== false && !isFocusOffline)) return NOT_ASKED;
+  const { data: corosyncNodes = [], ...configGaps } = await attempt({}, () => readCorosyncNodes(call));
   const memberOf = (name: string) => status.members.find(({ node }) => node === name);
-  const comesFirst = (name: string): number => Number(name === focus || memberOf(name)?.local === true);
-  const shown = configured.toSorted((a, b) => comesFirst(b.node) - comesFirst(a.node)).slice(0, MAX_ROWS);
-  const asked = shown.map(({ node }) => node).filter((node) => isOnline(nodes, node));
-  const { byItem: networks, gaps } = await eachNode(call, asked, readNodeNetwork);
-  const rows = shown.map(({ node, links }) => ({
+  const comesFirst = (name: string): number => Number(name === focusNode || memberOf(name)?.local === true);
+  const shownNodes = corosyncNodes.toSorted((a, b) => comesFirst(b.node) - comesFirst(a.node)).slice(0, MAX_ROWS);
+  const nodesToAsk = shownNodes.map(({ node }) => node).filter((node) => isOnline(nodes, node));
+  const { byItem: networks, gaps } = await eachNode(call, nodesToAsk, readNodeNetwork);
+  const rows = shownNodes.map(({ node, links }) => ({
     node,
     corosync_links: [...links].sort(([a], [b]) => a - b).map(([link, address]) => `link${link} ${address}`),
     node_address: memberOf(node)?.ip,
@@ -48,6 +48,6 @@ export async function readCorosyncAddresses(call: Call, { nodes }: Inventory, fo
       ?.data.interfaces.flatMap(({ name, addresses }) => addresses.map((address) => `${name} ${address}`)),
   }));
   const why = `corosync's addresses are shown for ${MAX_ROWS} nodes`;
-  const cut = capGaps(shown.length < configured.length, 'the other nodes', why);
-  return withGaps(nonEmpty(rows), unread, cut, deniedAsHidden(gaps, "the nodes' addresses"), ...networks.values());
+  const rowLimitGaps = capGaps(shownNodes.length < corosyncNodes.length, 'the other nodes', why);
+  return withGaps(nonEmpty(rows), configGaps, rowLimitGaps, deniedAsHidden(gaps, "the nodes' addresses"), ...networks.values());
 }

@@ -10,7 +10,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import type { Examination } from './examine.ts';
 
-const MAX_NAMED = 3;
+const MAX_ERRORS_SHOWN = 3;
 
 /** One line of text. It sends no request, because the call has kept the digests that the checks read. */
 export async function readOngoingErrors(
@@ -22,15 +22,15 @@ export async function readOngoingErrors(
   const isWanted = (group: LineGroup): boolean =>
     group.isOngoingError === true && !hasOwnCheck(group) && (vmid === undefined || group.vmids.includes(vmid));
   const errors = digests.flatMap(({ node, linesAbout }) => {
-    const { news, chronic } = linesAbout(isWanted);
-    return [...news, ...chronic].map((group, place) => ({ node, group, place }));
+    const { news: unusual, chronic } = linesAbout(isWanted);
+    return [...unusual, ...chronic].map((group, place) => ({ node, group, place }));
   });
-  const inTurns = errors.toSorted((a, b) => a.place - b.place);
-  const texts = [...groupBy(inTurns, ({ group }) => `${group.program} ${group.example}`).values()].map(
-    (same) => `${shortList(unique(same.map(({ node }) => node)))}: ${groupText(same[0].group)}`,
+  const interleaved = errors.toSorted((a, b) => a.place - b.place);
+  const texts = [...groupBy(interleaved, ({ group }) => `${group.program} ${group.example}`).values()].map(
+    (sameError) => `${shortList(unique(sameError.map(({ node }) => node)))}: ${groupText(sameError[0].group)}`,
   );
-  const more = texts.length > MAX_NAMED ? [`and ${texts.length - MAX_NAMED} more`] : [];
-  return texts.length === 0 ? undefined : [...texts.slice(0, MAX_NAMED), ...more].join('; ');
+  const more = texts.length > MAX_ERRORS_SHOWN ? [`and ${texts.length - MAX_ERRORS_SHOWN} more`] : [];
+  return texts.length === 0 ? undefined : [...texts.slice(0, MAX_ERRORS_SHOWN), ...more].join('; ');
 }
 
 function hasOwnCheck({ fault, isOfTask }: LineGroup): boolean {

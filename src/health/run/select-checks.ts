@@ -22,8 +22,8 @@ export function selectChecks(args: CheckSelection): readonly Check[] {
   const { node, vmid } = args;
   const chosen = chosenChecks(args);
   if (node === undefined && vmid === undefined) return chosen;
-  const narrow = chosen.filter((c) => c.about !== 'cluster');
-  if (narrow.length > 0) return narrow;
+  const applicable = chosen.filter((c) => c.about !== 'cluster');
+  if (applicable.length > 0) return applicable;
   throw new ApiError('bad-argument', `${idList(chosen)}: only available for the whole cluster, not for one node or guest.`, {
     hint: 'Leave out node= and vmid=.',
   });
@@ -41,22 +41,22 @@ export function chosenChecks({ area = [], check = [], vmid }: CheckSelection): r
 }
 
 /** Finds a check that one call can run. */
-export function checkOf(given: string): Check {
-  const { id } = knownCheckOf(given);
-  const found = healthChecks.find((check) => check.id === id);
-  if (found !== undefined) return found;
+export function checkOf(typedId: string): Check {
+  const { id } = knownCheckOf(typedId);
+  const match = healthChecks.find((check) => check.id === id);
+  if (match !== undefined) return match;
   throw new ApiError('bad-argument', `check: ${shortId({ id })} compares two runs, so only a report has it.`, {
     hint: "check_health without check= shows what can't be read now, and why.",
   });
 }
 
 /** Finds a check by id, with or without the `PVE-` prefix. */
-export function knownCheckOf(given: string): CheckInfo {
-  const id = fullCheckId(given);
-  const found = knownChecks.find((c) => c.id === id);
-  if (found !== undefined) return found;
+export function knownCheckOf(typedId: string): CheckInfo {
+  const id = fullCheckId(typedId);
+  const match = knownChecks.find((c) => c.id === id);
+  if (match !== undefined) return match;
   const ids = healthChecks.map((c) => c.id);
-  throw new ApiError('bad-argument', `check: ${JSON.stringify(given)} is not a check.`, {
+  throw new ApiError('bad-argument', `check: ${JSON.stringify(typedId)} is not a check.`, {
     hint: `For example ${closest(id, ids) ?? ids[0]}; check_health without check= shows the id of each finding.`,
   });
 }
@@ -67,21 +67,21 @@ export function namesChecks({ check }: CheckSelection): boolean {
 }
 
 /** The health checks that need data from every guest, grouped by what they read: configurations or firewall rules. */
-const BY_CONFIG = healthChecks.filter((c) => c.needs.includes('fullScan') || c.needs.includes('peers'));
-const BY_RULES = healthChecks.filter((c) => c.needs.includes('everyFirewall') || c.also.includes('everyFirewall'));
+const NEED_ALL_CONFIGS = healthChecks.filter((c) => c.needs.includes('fullScan') || c.needs.includes('peers'));
+const NEED_ALL_FIREWALLS = healthChecks.filter((c) => c.needs.includes('everyFirewall') || c.also.includes('everyFirewall'));
 
-function compares(check: Check): boolean {
-  return BY_CONFIG.includes(check) || BY_RULES.includes(check);
+function comparesGuests(check: Check): boolean {
+  return NEED_ALL_CONFIGS.includes(check) || NEED_ALL_FIREWALLS.includes(check);
 }
 
 /** Whether a check evaluates each guest independently, so that it can be split across pages. */
 export function isPerGuestCheck(check: Check): boolean {
-  return check.needs.some(isPerGuestFact) && !compares(check);
+  return check.needs.some(isPerGuestFact) && !comparesGuests(check);
 }
 
 /** Formats the IDs of the cross-guest checks as a `check` argument, e.g. `S07,G20`. */
 export function comparingIds(checks: readonly Check[]): string {
-  return idList(checks.filter(compares));
+  return idList(checks.filter(comparesGuests));
 }
 
 /**
@@ -89,7 +89,7 @@ export function comparingIds(checks: readonly Check[]): string {
  * check=F01,F10 (2 requests per guest)`.
  */
 export function howToCompare(checks: readonly Check[]): string {
-  return [BY_CONFIG, BY_RULES]
+  return [NEED_ALL_CONFIGS, NEED_ALL_FIREWALLS]
     .map((group) => group.filter((c) => checks.includes(c)))
     .filter((group) => group.length > 0)
     .map((group) => `check=${idList(group)} (${counted(requestsPerGuest(group), 'request')} per guest)`)
@@ -101,16 +101,16 @@ export function howToCompare(checks: readonly Check[]): string {
  * the caller has already tried that, it suggests a workaround.
  */
 export function compareAdvice(checks: readonly Check[], node: string | undefined): HealthScope['advice'] {
-  const alone = (group: readonly Check[]): string | undefined =>
+  const adviseRunningAlone = (group: readonly Check[]): string | undefined =>
     checks.every((c) => group.includes(c)) ? undefined : `ask for ${howToCompare(group.filter((c) => checks.includes(c)))}`;
   return {
     fullScan:
-      alone(BY_CONFIG) ??
+      adviseRunningAlone(NEED_ALL_CONFIGS) ??
       (node === undefined
         ? 'the cluster is too large for one call; node= compares the guests of one node'
         : 'the node has too many guests for one call'),
     everyFirewall:
-      alone(BY_RULES) ??
+      adviseRunningAlone(NEED_ALL_FIREWALLS) ??
       "the cluster is too large for one call; to see where a security group is used, run on a node: grep -rl 'GROUP NAME' /etc/pve --include='*.fw'",
   };
 }

@@ -40,29 +40,31 @@ export async function examineOperations(
 ): Promise<Reading<Examined>> {
   const needs = await readNeedsByNode(call, inventory, operations);
   const readings = await Promise.all(
-    needs.data.map((ofNode) => examineSubject(call, inventory, { needs: { ...ofNode, withoutNode }, symptoms: ['unexplained'] })),
+    needs.data.map((nodeNeeds) =>
+      examineSubject(call, inventory, { needs: { ...nodeNeeds, withoutNode }, symptoms: ['unexplained'] }),
+    ),
   );
   const examinations = readings.map(({ data }) => data);
   const gaps = mergeGaps(needs, ...readings);
-  const checkGaps = examinations.flatMap((one) => one.checkGaps);
-  return withGaps(joined(examinations, home), gaps, toAnswerGaps(checkGaps, gaps));
+  const checkGaps = examinations.flatMap((examination) => examination.checkGaps);
+  return withGaps(mergeExaminations(examinations, home), gaps, toAnswerGaps(checkGaps, gaps));
 }
 
-function joined(examinations: readonly SubjectExamination[], home: string): Examined {
-  const dependencies = examinations.flatMap((one) => one.dependencies);
+function mergeExaminations(examinations: readonly SubjectExamination[], home: string): Examined {
+  const dependencies = examinations.flatMap((examination) => examination.dependencies);
   const distinct = groupBy(dependencies, ({ kind, name, node }) => `${kind} ${name} ${node}`);
   return {
     subject: { needs: { node: home, storages: [] } },
     dependencies: [...distinct.values()].map(([first]) => first),
-    findings: distinctFindings(examinations.flatMap((one) => one.findings)),
+    findings: distinctFindings(examinations.flatMap((examination) => examination.findings)),
     isWrong: examinations.length > 0,
   };
 }
 
 /** Worst first. A finding about a shared storage or the cluster is made for each node. */
 export function distinctFindings(findings: readonly RankedFinding[]): readonly RankedFinding[] {
-  const same = groupBy(findings, ({ check, finding }) => `${check.id} ${finding.on.name} ${finding.fault}`);
-  return groupsOf([...same.values()].map(([first]) => first)).flatMap(({ members }) => members);
+  const byIdentity = groupBy(findings, ({ check, finding }) => `${check.id} ${finding.on.name} ${finding.fault}`);
+  return groupsOf([...byIdentity.values()].map(([first]) => first)).flatMap(({ members }) => members);
 }
 
 async function readNeedsByNode(
@@ -70,20 +72,25 @@ async function readNeedsByNode(
   inventory: Inventory,
   operations: readonly Operation[],
 ): Promise<Reading<readonly Needs[]>> {
-  const named = new Set(operations.flatMap(({ guest }) => guest ?? []));
-  const guests = [...named].filter(({ node }) => isOnline(inventory.nodes, node));
+  const involvedGuests = new Set(operations.flatMap(({ guest }) => guest ?? []));
+  const guests = [...involvedGuests].filter(({ node }) => isOnline(inventory.nodes, node));
   const { data: configs, ...gaps } = await readCurrentConfigs(call, guests.slice(0, MAX_GUESTS));
   const isZfs = (id: string): boolean => inventory.storages.some((row) => row.storage === id && row.plugin === 'zfspool');
   const needsOf = ({ node, guest, storages = [], usesNetwork, isZfsOnly }: Operation) => {
-    const own = needsOfGuest({ node }, configs.find((one) => one.guest === guest)?.config);
-    const used = isZfsOnly === true ? own.storages.filter(isZfs) : own.storages;
-    return { node, storages: [...storages, ...used], withWayTo: storages, bridges: usesNetwork === true ? own.bridges : [] };
+    const guestNeeds = needsOfGuest({ node }, configs.find((entry) => entry.guest === guest)?.config);
+    const guestStorages = isZfsOnly === true ? guestNeeds.storages.filter(isZfs) : guestNeeds.storages;
+    return {
+      node,
+      storages: [...storages, ...guestStorages],
+      withWayTo: storages,
+      bridges: usesNetwork === true ? guestNeeds.bridges : [],
+    };
   };
-  const byNode = [...groupBy(operations.map(needsOf), ({ node }) => node)].map(([node, all]) => ({
+  const byNode = [...groupBy(operations.map(needsOf), ({ node }) => node)].map(([node, operationNeeds]) => ({
     node,
-    storages: [...new Set(all.flatMap(({ storages }) => storages))],
-    withWayTo: all.flatMap(({ withWayTo }) => withWayTo),
-    bridges: all.flatMap(({ bridges }) => bridges),
+    storages: [...new Set(operationNeeds.flatMap(({ storages }) => storages))],
+    withWayTo: operationNeeds.flatMap(({ withWayTo }) => withWayTo),
+    bridges: operationNeeds.flatMap(({ bridges }) => bridges),
   }));
   return withGaps(
     byNode.slice(0, MAX_NODES),

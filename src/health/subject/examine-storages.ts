@@ -25,9 +25,9 @@ import { readStoragesWithJournalFaults } from './journal-faults.ts';
 import { isAbout } from './subject.ts';
 import { storagesAffectedBy, writeStopsOf } from './write-stops.ts';
 
-const OF_CEPH: readonly FactName[] = ['ceph', 'cephPools', 'cephParts', 'silentMonitors'];
+const CEPH_FACTS: readonly FactName[] = ['ceph', 'cephPools', 'cephParts', 'silentMonitors'];
 /** What a list of storages has read already. */
-const AT_HAND: ReadonlySet<FactName> = new Set([
+const SCREENING_FACTS: ReadonlySet<FactName> = new Set([
   'nodes',
   'figures',
   'storages',
@@ -36,12 +36,12 @@ const AT_HAND: ReadonlySet<FactName> = new Set([
   'zfsPools',
   'thinPools',
   'volumeGroups',
-  ...OF_CEPH,
+  ...CEPH_FACTS,
 ]);
-const SCREENING = healthChecks.filter(({ needs }) => needs.every((name) => AT_HAND.has(name)));
+const SCREENING_CHECKS = healthChecks.filter(({ needs }) => needs.every((name) => SCREENING_FACTS.has(name)));
 /** These grade their findings without further facts. */
-const CONCLUSIVE: ReadonlySet<string> = new Set(
-  SCREENING.filter(({ uses, also }) => [...uses, ...also].every((name) => AT_HAND.has(name))).map(({ id }) => id),
+const CONCLUSIVE_CHECK_IDS: ReadonlySet<string> = new Set(
+  SCREENING_CHECKS.filter(({ uses, also }) => [...uses, ...also].every((name) => SCREENING_FACTS.has(name))).map(({ id }) => id),
 );
 
 interface StorageList extends Partial<LiveState> {
@@ -103,7 +103,7 @@ export async function examineStorages(
   const suspects = [...(wanted === 'causes' ? onBadPools : []), ...logged.data, ...operations];
   const home = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : node;
   const examined = await examineOperations(call, inventory, suspects, { home, withoutNode: true });
-  const conclusive = findings.filter(({ check }) => CONCLUSIVE.has(check.id));
+  const conclusive = findings.filter(({ check }) => CONCLUSIVE_CHECK_IDS.has(check.id));
   const all = distinctFindings([...examined.data.findings, ...conclusive]);
   // What was examined in full replaces the first look at it.
   const latest = [...distinctFindings([...all, ...screened]), ...verdict.accepted];
@@ -126,10 +126,10 @@ async function readPools(
 ): Promise<Reading<ReadonlyMap<string, Dependencies>>> {
   const readings = await Promise.all(
     nodes.map(async (node) => {
-      const here = storages.filter((one) => one.nodes.includes(node)).map(({ storage }) => storage);
+      const nodeStorages = storages.filter((storage) => storage.nodes.includes(node)).map(({ storage }) => storage);
       return {
         node,
-        ...(await readDependencies(assumingFullView(call), inventory, { node, storages: here, withoutNode: true })),
+        ...(await readDependencies(assumingFullView(call), inventory, { node, storages: nodeStorages, withoutNode: true })),
       };
     }),
   );
@@ -146,14 +146,14 @@ async function screen(
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: true };
   const subject = { storages: 'all', isFirstPass: true } as const;
   const hasCeph = [...pools.values()].some(({ list }) => list.some(({ kind }) => kind === 'Ceph'));
-  const needed = new Set([...AT_HAND].filter((name) => hasCeph || !OF_CEPH.includes(name)));
+  const needed = new Set([...SCREENING_FACTS].filter((name) => hasCeph || !CEPH_FACTS.includes(name)));
   const scope = { ...focus, base, subject, deep: false, budget: NO_BUDGET, advice: compareAdvice([], undefined) };
   const outlooks = [...(free ?? [])].map(([storage, bytes]) => ({ storage, free: bytes, forecast: undefined }));
-  const live = { silentStorages: { data: silent, factGaps: [] }, fillings: { data: outlooks, factGaps: [] } };
+  const liveFacts = { silentStorages: { data: silent, factGaps: [] }, fillings: { data: outlooks, factGaps: [] } };
   const [{ facts }, { entries: acceptances }] = await Promise.all([
-    readHealthFacts(call, needed, scope, { ...poolFacts(pools), ...live }),
+    readHealthFacts(call, needed, scope, { ...poolFacts(pools), ...liveFacts }),
     readAcceptedEntries(call, inventory),
   ]);
   const by = checkContext(call.now(), call.session.health.thresholds);
-  return judgeHealth(SCREENING, facts, { by, focus, guests: inventory.guests, acceptances });
+  return judgeHealth(SCREENING_CHECKS, facts, { by, focus, guests: inventory.guests, acceptances });
 }

@@ -45,9 +45,9 @@ export type Examined = Pick<SubjectExamination, 'subject' | 'dependencies' | 'fi
   Partial<Pick<SubjectExamination, 'symptoms'>>;
 
 /** Some checks find nothing without these, which cost no request of their own. */
-const FREE: readonly FactName[] = ['nodes', 'guests', 'storageMap', 'cpuUse'];
+const FREE_FACTS: readonly FactName[] = ['nodes', 'guests', 'storageMap', 'cpuUse'];
 /** Without these, a fault in any part of Ceph would concern every subject. */
-const PLACING: readonly FactName[] = ['cephPools', 'cephParts'];
+const CEPH_LAYOUT_FACTS: readonly FactName[] = ['cephPools', 'cephParts'];
 export const NOT_READ: Fact<never> = { data: undefined, factGaps: [{ why: 'not needed for this answer', skipped: 'asked' }] };
 
 /**
@@ -84,7 +84,7 @@ export async function examineSubject(
   async function look(symptoms: readonly SuspectedCause[]): Promise<HealthVerdict & Pick<SubjectExamination, 'symptoms'>> {
     const skipped = FACT_NAMES.filter((name) => !(name in known) && !isDue(entryOf(name).when, outline, symptoms));
     const checks = checksFor(subject).filter((check) => essentialFacts(check).every((name) => !skipped.includes(name)));
-    const needed = [...FREE, ...PLACING, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
+    const needed = [...FREE_FACTS, ...CEPH_LAYOUT_FACTS, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
     const given = { ...Object.fromEntries(skipped.map((name) => [name, NOT_READ])), ...known };
     const facts = await readFacts(assumingFullView(call), needed, { base, subject, given, isFirstPass: true });
     const verdict = judge(checks, facts);
@@ -100,7 +100,9 @@ export async function examineSubject(
   const needed = factsOf([...checks, ...causeChecksOf(checks, acceptances)]);
   const guests = otherGuestsFor(checks, screened.findings, inventory);
   const [facts, others] = await Promise.all([
-    readBase(call, base, needed).then((seen) => readFacts(call, ['nodes', ...needed], { base: seen, subject, given: known })),
+    withInventoryGaps(call, base, needed).then((seen) =>
+      readFacts(call, ['nodes', ...needed], { base: seen, subject, given: known }),
+    ),
     guests && readOtherGuests(call, guests, subject),
   ]);
   const verdict = judge(checks, others === undefined ? facts : withOtherGuests(facts, others));
@@ -157,11 +159,11 @@ function essentialFacts({ needs, uses }: Check): readonly FactName[] {
 /** Only the pools that the subject rests on were read in detail. */
 export function poolFacts(byNode: ReadonlyMap<string, Dependencies>): Partial<HealthFacts> {
   function factOf<T>(pick: (parts: Dependencies['parts']) => T | undefined): Fact<PerNode<T>> {
-    const read = [...byNode].flatMap(([node, { parts }]) => {
+    const entries = [...byNode].flatMap(([node, { parts }]) => {
       const data = pick(parts);
       return data === undefined ? [] : [[node, data] as const];
     });
-    return read.length === 0 ? NOT_READ : { data: new Map(read), factGaps: [] };
+    return entries.length === 0 ? NOT_READ : { data: new Map(entries), factGaps: [] };
   }
   return {
     zfsPools: factOf(({ zfs }) => zfs),
@@ -170,20 +172,20 @@ export function poolFacts(byNode: ReadonlyMap<string, Dependencies>): Partial<He
   };
 }
 
-async function readBase(call: Call, base: HealthBase, needed: ReadonlySet<FactName>): Promise<HealthBase> {
+async function withInventoryGaps(call: Call, base: HealthBase, needed: ReadonlySet<FactName>): Promise<HealthBase> {
   if (!needed.has('allGuests')) return base;
   const [guests, storages] = await Promise.all([guestCoverage(call), storageCoverage(call)]);
   return { ...base, guests, storages };
 }
 
-interface Look {
+interface PassOptions {
   readonly base: HealthBase;
   readonly subject: Subject;
   readonly given: Partial<HealthFacts>;
   readonly isFirstPass?: boolean;
 }
 
-async function readFacts(call: Call, names: readonly FactName[], { base, subject, given, isFirstPass = false }: Look) {
+async function readFacts(call: Call, names: readonly FactName[], { base, subject, given, isFirstPass = false }: PassOptions) {
   const { guest, needs, judgeReplicas } = subject;
   const scope = {
     base,

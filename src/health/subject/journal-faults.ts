@@ -7,39 +7,41 @@ import type { Call } from '../../pve/api/call.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import type { Operation } from './examine-operations.ts';
 
-const ARRAY = /^\/dev\/md/;
+const MD_DEVICE = /^\/dev\/md/;
 
 /** @param byNode what the storages rest on */
 export async function readStoragesWithJournalFaults(
   call: Call,
   byNode: ReadonlyMap<string, Dependencies>,
 ): Promise<Reading<readonly Operation[]>> {
-  const suspects = [...byNode]
-    .map(([node, dependencies]) => ({ node, storages: judgedByJournal(node, dependencies, byNode.size === 1) }))
+  const candidates = [...byNode]
+    .map(([node, dependencies]) => ({ node, storages: storagesNeedingJournal(node, dependencies, byNode.size === 1) }))
     .filter(({ storages }) => storages.length > 0);
   const { data: digests, problems } = await readLastDayDigests(
     call,
-    suspects.map(({ node }) => node),
+    candidates.map(({ node }) => node),
   );
-  const inState = digests.filter(({ histories }) => histories.some(({ state }) => state !== undefined)).map(({ node }) => node);
+  const faultyNodes = digests
+    .filter(({ histories }) => histories.some(({ state }) => state !== undefined))
+    .map(({ node }) => node);
   // Leaving the journal closed is a choice, so only a read that failed is a gap.
   return withGaps(
-    suspects.filter(({ node }) => inState.includes(node)),
+    candidates.filter(({ node }) => faultyNodes.includes(node)),
     { ...NO_GAPS, problems },
   );
 }
 
 /** Every node has a root file system, and most have a volume group. These alone aren't worth the journals of a whole cluster. */
-function judgedByJournal(node: string, { list, parts }: Dependencies, isOnlyNode: boolean): readonly string[] {
+function storagesNeedingJournal(node: string, { list, parts }: Dependencies, isOnlyNode: boolean): readonly string[] {
   const listed = list.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
   const local = neededStorages({ node, storages: listed }, parts).filter(({ shared }) => !shared);
-  const judged = local.filter(({ storage, plugin }) => {
+  const atRisk = local.filter(({ storage, plugin }) => {
     const beneath = dependenciesOf({ node, storages: [storage], withoutNode: true }, parts);
     const pool = beneath.find(({ kind }) => kind === 'volume group' || kind === 'ZFS pool');
     if (pool === undefined && plugin === 'dir') return isOnlyNode || beneath.every(({ isOnRoot }) => isOnRoot !== true);
     if (pool === undefined) return plugin === 'btrfs';
-    if (pool.devices?.some((device) => ARRAY.test(device)) === true) return true;
+    if (pool.devices?.some((device) => MD_DEVICE.test(device)) === true) return true;
     return isOnlyNode && pool.kind === 'volume group';
   });
-  return judged.map(({ storage }) => storage);
+  return atRisk.map(({ storage }) => storage);
 }

@@ -15,14 +15,14 @@ export async function judgeTargets(
   isReplication = false,
 ): Promise<Reading<Model>> {
   const { inventory, storages: definitions = [] } = model.facts;
-  const local = mergeStorages(inventory, definitions).filter(({ shared, state }) => !shared && state === 'available');
-  const used = storagesUsedBy(model, guests).filter((name) => model.storages.get(name)?.shared !== true);
+  const localStorages = mergeStorages(inventory, definitions).filter(({ shared, state }) => !shared && state === 'available');
+  const usedNames = storagesUsedBy(model, guests).filter((name) => model.storages.get(name)?.shared !== true);
   const storages = nodes.flatMap((node) => {
-    const here = storagesOf(node, local);
-    const same = here.filter(({ storage }) => used.includes(storage));
-    if (isReplication) return same.filter(({ plugin }) => plugin === 'zfspool');
+    const nodeStorages = storagesOf(node, localStorages);
+    const matching = nodeStorages.filter(({ storage }) => usedNames.includes(storage));
+    if (isReplication) return matching.filter(({ plugin }) => plugin === 'zfspool');
     // If the node lacks one of them, any other could become the target storage.
-    return same.length < used.length ? here : same;
+    return matching.length < usedNames.length ? nodeStorages : matching;
   });
   const stops = await readWriteStops(call, inventory, { storages });
   return withGaps(modelOf({ ...model.facts, writeStops: stops.data }), stops);

@@ -20,9 +20,9 @@ type Configs = ConfigScan['configs'];
 export function otherGuestsFor(checks: readonly Check[], findings: readonly RankedFinding[], inventory: Inventory) {
   const guests = readableGuests(inventory);
   if (factsOf(checks).has('peers')) return guests;
-  const graded = findings.filter((found) => checks.some((check) => check === found.check && gradesByUsers(check)));
-  if (!graded.some(isFault)) return undefined;
-  return guests.filter((guest) => graded.some((found) => canUse(guest, found, inventory)));
+  const findingsToGrade = findings.filter((finding) => checks.some((check) => check === finding.check && gradesByUsers(check)));
+  if (!findingsToGrade.some(isFault)) return undefined;
+  return guests.filter((guest) => findingsToGrade.some((finding) => canUse(guest, finding, inventory)));
 }
 
 /** The grade of a fault in a storage, a pool or a bridge depends on the guests that use it. */
@@ -42,15 +42,15 @@ function canUse({ node }: Guest, { check, finding: { on } }: RankedFinding, { st
 /** Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/config. */
 export async function readOtherGuests(call: Call, guests: readonly Guest[], subject: Subject): Promise<Reading<Configs>> {
   const others = guests.filter(({ vmid, template }) => !template && vmid !== subject.guest?.vmid);
-  const likeliest = others.toSorted((a, b) => nearness(b, subject) - nearness(a, subject)).slice(0, MAX_OTHER_GUESTS);
-  const asked = others.length <= FULLY_CHECKED ? others : likeliest.sort((a, b) => a.vmid - b.vmid);
-  const { data: configs, ...gaps } = await readCurrentConfigs(call, asked);
-  const why = `the configurations of only ${asked.length} of ${others.length} other guests were read`;
-  return withGaps(configs, gaps, capGaps(asked.length < others.length, 'the remaining guests', why));
+  const likeliest = others.toSorted((a, b) => relevance(b, subject) - relevance(a, subject)).slice(0, MAX_OTHER_GUESTS);
+  const guestsToRead = others.length <= FULLY_CHECKED ? others : likeliest.sort((a, b) => a.vmid - b.vmid);
+  const { data: configs, ...gaps } = await readCurrentConfigs(call, guestsToRead);
+  const why = `the configurations of only ${guestsToRead.length} of ${others.length} other guests were read`;
+  return withGaps(configs, gaps, capGaps(guestsToRead.length < others.length, 'the remaining guests', why));
 }
 
 /** A restored or copied guest keeps its name. A guest that is down can be the server of a storage that is away. */
-function nearness({ name, node, status }: Guest, { guest, needs }: Subject): number {
+function relevance({ name, node, status }: Guest, { guest, needs }: Subject): number {
   if (guest !== undefined && name === guest.name) return 3;
   if (guest === undefined && status !== 'running') return 2;
   return Number(node === needs.node);
@@ -59,12 +59,13 @@ function nearness({ name, node, status }: Guest, { guest, needs }: Subject): num
 /** Returns the facts as a health check of all these guests would have them. */
 export function withOtherGuests(facts: HealthFacts, others: Reading<Configs>): HealthFacts {
   const { details, storageMap } = facts;
-  const inOrder = <T extends { readonly guest: Guest }>(all: readonly T[]) => all.toSorted((a, b) => a.guest.vmid - b.guest.vmid);
-  const all = inOrder([...(details.data?.values() ?? []), ...others.data]);
-  const map = storageMap.data && { ...storageMap.data, configs: inOrder([...storageMap.data.configs, ...others.data]) };
+  const sortByVmid = <T extends { readonly guest: Guest }>(entries: readonly T[]) =>
+    entries.toSorted((a, b) => a.guest.vmid - b.guest.vmid);
+  const allDetails = sortByVmid([...(details.data?.values() ?? []), ...others.data]);
+  const map = storageMap.data && { ...storageMap.data, configs: sortByVmid([...storageMap.data.configs, ...others.data]) };
   return {
     ...facts,
-    details: { ...details, data: new Map(all.map((detail) => [detail.guest.vmid, detail])) },
+    details: { ...details, data: new Map(allDetails.map((detail) => [detail.guest.vmid, detail])) },
     storageMap: { ...storageMap, data: map },
     peers: { data: [], factGaps: toFactGaps(others) },
   };

@@ -28,16 +28,23 @@ export interface Subject {
 }
 
 /** The areas of what guests, tasks and storages rest on. */
-const INFRASTRUCTURE: ReadonlySet<Area> = new Set(['cluster', 'nodes', 'storage', 'disks', 'network', 'ceph', 'ha']);
+const INFRASTRUCTURE_AREAS: ReadonlySet<Area> = new Set(['cluster', 'nodes', 'storage', 'disks', 'network', 'ceph', 'ha']);
 
 /** These say what would happen if a node failed, not what is wrong now. */
-const FAILOVER: ReadonlySet<CheckInfo> = new Set(healthChecks.filter(({ needs }) => needs.includes('placement')));
+const FAILOVER_CHECKS: ReadonlySet<CheckInfo> = new Set(healthChecks.filter(({ needs }) => needs.includes('placement')));
 
 /** A guest's full file systems and wrong settings. */
-const SELF_EVIDENT: ReadonlySet<string> = new Set<CheckId>(['PVE-G03', 'PVE-G28', 'PVE-G21', 'PVE-G27', 'PVE-G36', 'PVE-G39']);
+const SELF_EVIDENT_CHECKS: ReadonlySet<string> = new Set<CheckId>([
+  'PVE-G03',
+  'PVE-G28',
+  'PVE-G21',
+  'PVE-G27',
+  'PVE-G36',
+  'PVE-G39',
+]);
 
 /** No quorum, or a node, storage, volume or network that is gone or hangs. */
-const OUTAGES: ReadonlySet<string> = new Set<CheckId>([
+const OUTAGE_CHECKS: ReadonlySet<string> = new Set<CheckId>([
   'PVE-Q01',
   'PVE-Q02',
   'PVE-N16',
@@ -59,43 +66,48 @@ export function checksFor({ guest, isNode = false }: Subject): readonly Check[] 
   return healthChecks.filter((check) => {
     const { area, about } = check;
     if (about === 'guest' && area !== 'nodes') return guest !== undefined;
-    if (FAILOVER.has(check) || area === 'backups' || area === 'notifications') return false;
-    return INFRASTRUCTURE.has(area) || (isNode && about === 'node');
+    if (FAILOVER_CHECKS.has(check) || area === 'backups' || area === 'notifications') return false;
+    return INFRASTRUCTURE_AREAS.has(area) || (isNode && about === 'node');
   });
 }
 
 /** Whether a check's findings can be about what a guest rests on. */
 export function isOfInfrastructure({ area, about }: CheckInfo): boolean {
-  return INFRASTRUCTURE.has(area) && (about !== 'guest' || area === 'nodes');
+  return INFRASTRUCTURE_AREAS.has(area) && (about !== 'guest' || area === 'nodes');
 }
 
 /** Whether something is broken or about to break, as opposed to a missing backup or another safeguard. */
 export function isFault({ finding, check, severity }: CheckFinding): boolean {
   const stake = finding.stake ?? check.stake;
-  return severity !== 'info' && !FAILOVER.has(check) && (stake === 'service' || stake === 'data');
+  return severity !== 'info' && !FAILOVER_CHECKS.has(check) && (stake === 'service' || stake === 'data');
 }
 
 /** Whether a fault stops or slows what depends on its object. Lost redundancy doesn't, however grave it is. */
-export function hinders(found: CheckFinding): boolean {
-  const { check, finding } = found;
-  if (!isFault(found)) return false;
+export function hinders(checkFinding: CheckFinding): boolean {
+  const { check, finding } = checkFinding;
+  if (!isFault(checkFinding)) return false;
   return (
-    finding.stopsWrites !== undefined || finding.hindersIo === true || check.affectsRunningGuest === true || OUTAGES.has(check.id)
+    finding.stopsWrites !== undefined ||
+    finding.hindersIo === true ||
+    check.affectsRunningGuest === true ||
+    OUTAGE_CHECKS.has(check.id)
   );
 }
 
 /** Ceph lies under almost everything, so its findings explain nothing about a subject whose I/O they leave alone. */
-export function isBackground(found: CheckFinding, subject: Subject): boolean {
-  if (found.check.area !== 'ceph' || hinders(found) || isOwn(found, subject)) return false;
+export function isBackground(checkFinding: CheckFinding, subject: Subject): boolean {
+  if (checkFinding.check.area !== 'ceph' || hinders(checkFinding) || isOwn(checkFinding, subject)) return false;
   const isAboutStorages = subject.guest === undefined && subject.isNode !== true;
   // A pool's space is its storage's.
-  return !(isAboutStorages && found.check.id === 'PVE-E07');
+  return !(isAboutStorages && checkFinding.check.id === 'PVE-E07');
 }
 
 /** Whether a fault is a reason to look closer. A storage that is filling up, for one, leaves its guests healthy. */
-export function isPressing(found: CheckFinding, subject: Subject): boolean {
-  if (!isFault(found) || isBackground(found, subject)) return false;
-  return subject.guest === undefined || isOwn(found, subject) || found.severity === 'critical' || hinders(found);
+export function isPressing(checkFinding: CheckFinding, subject: Subject): boolean {
+  if (!isFault(checkFinding) || isBackground(checkFinding, subject)) return false;
+  return (
+    subject.guest === undefined || isOwn(checkFinding, subject) || checkFinding.severity === 'critical' || hinders(checkFinding)
+  );
 }
 
 /** Whether a backup or a replica that should have been made wasn't. The cause can be a service of the node. */
@@ -104,53 +116,56 @@ function isOverdue({ check, severity }: CheckFinding): boolean {
 }
 
 /** Undefined if the finding is no reason to read further. */
-export function symptomOf(found: CheckFinding, subject: Subject): SuspectedCause | undefined {
-  if (isOverdue(found)) return 'infrastructure';
-  if (!isPressing(found, subject)) return undefined;
-  const { id, area, gauge } = found.check;
-  if (SELF_EVIDENT.has(id) || gauge === 'cpu' || gauge === 'memory') return 'self-evident';
-  const isOfGuest = found.finding.on.vmid !== undefined;
-  return INFRASTRUCTURE.has(area) && !isOfGuest ? 'infrastructure' : 'unexplained';
+export function symptomOf(checkFinding: CheckFinding, subject: Subject): SuspectedCause | undefined {
+  if (isOverdue(checkFinding)) return 'infrastructure';
+  if (!isPressing(checkFinding, subject)) return undefined;
+  const { id, area, gauge } = checkFinding.check;
+  if (SELF_EVIDENT_CHECKS.has(id) || gauge === 'cpu' || gauge === 'memory') return 'self-evident';
+  const isOfGuest = checkFinding.finding.on.vmid !== undefined;
+  return INFRASTRUCTURE_AREAS.has(area) && !isOfGuest ? 'infrastructure' : 'unexplained';
 }
 
 /** Whether a finding is about the subject itself, or a part of it. One about a pool also names the guests on it, but isn't theirs. */
 export function isOwn({ finding: { on }, check }: CheckFinding, { guest, isNode = false, needs }: Subject): boolean {
   if (guest === undefined) return isNode && (on.node ?? on.runsOn) === needs.node;
-  return on.vmid === guest.vmid || (!INFRASTRUCTURE.has(check.area) && vmidsOf(on).includes(guest.vmid));
+  return on.vmid === guest.vmid || (!INFRASTRUCTURE_AREAS.has(check.area) && vmidsOf(on).includes(guest.vmid));
 }
 
 export function concerns(
-  found: CheckFinding,
+  checkFinding: CheckFinding,
   { guest, isNode = false, needs }: Subject,
   dependencies: readonly Dependency[],
 ): boolean {
-  const { on } = found.finding;
+  const { on } = checkFinding.finding;
   if (guest !== undefined && vmidsOf(on).includes(guest.vmid)) return true;
-  if (isNode && (on.node !== undefined || on.nodes !== undefined)) return isOn(on, needs.node);
+  if (isNode && (on.node !== undefined || on.nodes !== undefined)) return appliesToNode(on, needs.node);
   if (isNode && on.runsOn === needs.node) return true;
-  return dependencies.some((dependency) => isAbout(found, dependency));
+  return dependencies.some((dependency) => isAbout(checkFinding, dependency));
 }
 
 /** Whether a finding is about one of the things that the subject rests on. */
-export function isAbout(found: CheckFinding, { kind, name, node = '', devices = [], isOnRoot, storage }: Dependency): boolean {
-  const { on, fault } = found.finding;
-  const { area } = found.check;
+export function isAbout(
+  checkFinding: CheckFinding,
+  { kind, name, node = '', devices = [], isOnRoot, storage }: Dependency,
+): boolean {
+  const { on, fault } = checkFinding.finding;
+  const { area } = checkFinding.check;
   if (kind === 'Ceph')
     return area === 'ceph' && (storage === undefined ? on.storages === undefined : on.storages?.includes(storage) === true);
   if (area === 'ceph') return false;
-  if (!isOn(on, node)) return false;
+  if (!appliesToNode(on, node)) return false;
   const object = on.object ?? on.name;
   switch (kind) {
     case 'node':
-      if (on.name === CLUSTER.name) return found.severity === 'critical' && isFault(found);
+      if (on.name === CLUSTER.name) return checkFinding.severity === 'critical' && isFault(checkFinding);
       // A node's network matters only through the interfaces that the subject uses.
-      return on.name === name && found.severity !== 'info' && area !== 'network';
+      return on.name === name && checkFinding.severity !== 'info' && area !== 'network';
     case 'storage':
       if (on.storages?.includes(name) === true) return true;
       // The root file system's check stands for the storages on it.
-      if (isOnRoot === true && found.check.id === 'PVE-N02') return true;
+      if (isOnRoot === true && checkFinding.check.id === 'PVE-N02') return true;
       // Nothing shows which of its storages a node hangs on.
-      return on.storage === name || (on.storage === undefined && found.check.id === 'PVE-S20');
+      return on.storage === name || (on.storage === undefined && checkFinding.check.id === 'PVE-S20');
     case 'interface':
       return area === 'network' && devices.some((device) => device === object || device === fault);
     default:
@@ -159,6 +174,6 @@ export function isAbout(found: CheckFinding, { kind, name, node = '', devices = 
 }
 
 /** What names no node is on all of them. */
-function isOn({ node, nodes }: FindingTarget, name: string): boolean {
+function appliesToNode({ node, nodes }: FindingTarget, name: string): boolean {
   return node === undefined ? (nodes?.includes(name) ?? true) : node === name;
 }

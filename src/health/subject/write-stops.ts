@@ -17,28 +17,31 @@ export interface JudgedDependency extends Dependency {
  */
 export function withWriteStops(dependencies: Dependencies, findings: readonly CheckFinding[]): readonly JudgedDependency[] {
   const stops = writeStopsOf(dependencies, findings);
-  return dependencies.list.map((one) => {
-    const writeStop = one.kind === 'storage' ? stopOf({ storage: one.name, nodes: [one.node ?? ''] }, stops) : undefined;
-    return writeStop === undefined ? one : { ...one, writeStop, figures: STOPPED_STATES[writeStop.extent] ?? one.figures };
+  return dependencies.list.map((dependency) => {
+    const writeStop =
+      dependency.kind === 'storage' ? stopOf({ storage: dependency.name, nodes: [dependency.node ?? ''] }, stops) : undefined;
+    return writeStop === undefined
+      ? dependency
+      : { ...dependency, writeStop, figures: STOPPED_STATES[writeStop.extent] ?? dependency.figures };
   });
 }
 
 export function writeStopsOf(dependencies: Dependencies, findings: readonly CheckFinding[]): readonly WriteStop[] {
-  return findings.flatMap((found) => {
-    const extent = found.finding.stopsWrites;
+  return findings.flatMap((checkFinding) => {
+    const extent = checkFinding.finding.stopsWrites;
     if (extent === undefined) return [];
-    return storagesAffectedBy(found, dependencies).map((place) => ({ ...place, extent, cause: found.finding }));
+    return storagesAffectedBy(checkFinding, dependencies).map((place) => ({ ...place, extent, cause: checkFinding.finding }));
   });
 }
 
 /** The active storages that a finding is about, or that rest on what it is about. */
 export function storagesAffectedBy(
-  found: CheckFinding,
+  checkFinding: CheckFinding,
   { list, parts }: Dependencies,
 ): readonly Pick<WriteStop, 'storage' | 'node'>[] {
   return list.flatMap(({ kind, name, node, isMissing }) => {
     if (kind !== 'storage' || node === undefined || isMissing === true) return [];
     const beneath = dependenciesOf({ node, storages: [name], withoutNode: true }, parts);
-    return beneath.some((one) => isAbout(found, one)) ? [{ storage: name, node }] : [];
+    return beneath.some((dependency) => isAbout(checkFinding, dependency)) ? [{ storage: name, node }] : [];
   });
 }
