@@ -14,32 +14,39 @@ import { withSources } from '../engine/define-fact.ts';
 import { type CheckGap, type FactGap, hasFailed } from '../engine/missing-data.ts';
 import { idRanges } from './id-ranges.ts';
 
+/** Returns the gaps in the facts that each check examines: those in its `needs` and `also`. */
 export function collectCheckGaps(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
-  const down = new Map((facts.nodes.data ?? []).filter((n) => !isReachable(n)).map((n) => [n.node, stateText(n)]));
-  // All errors from a node that is down have the same cause.
-  const blamed = (factGap: FactGap): FactGap => {
-    const [node = '', another] = factGap.nodes ?? [];
-    const status = another === undefined && factGap.needs === undefined ? down.get(node) : undefined;
-    return status === undefined ? factGap : { why: `${node} is ${status}`, nodes: [node], isDown: true };
-  };
-  const read = new Set(FACT_NAMES.filter((name) => facts[name].data !== undefined).map(dataNameOf));
+  const downNodes = (facts.nodes.data ?? []).filter((node) => !isReachable(node));
+  const downStates = new Map(downNodes.map((node) => [node.node, stateText(node)]));
+  const readDataNames = new Set(FACT_NAMES.filter((name) => facts[name].data !== undefined).map(dataNameOf));
   return checks.flatMap((check) => {
-    const missing = check.needs.filter((name) => facts[name].data === undefined);
+    const missingFacts = check.needs.filter((name) => facts[name].data === undefined);
+    const preventsCheck = missingFacts.length > 0;
     // A check that wasn't run at all must not also be listed as partly run.
-    return (missing.length > 0 ? missing : [...check.needs, ...check.also]).flatMap((name) => {
+    const factNames = preventsCheck ? missingFacts : [...check.needs, ...check.also];
+    return factNames.flatMap((name) => {
       const { data, factGaps } = facts[name];
-      return (data === undefined && factGaps.length === 0 ? [{ why: 'not reported' }] : factGaps)
-        .map(blamed)
+      const lacksReason = data === undefined && factGaps.length === 0;
+      return (lacksReason ? [{ why: 'not reported' }] : factGaps)
+        .map((factGap) => blameDownNode(factGap, downStates))
         .filter(({ skipped }) => skipped !== 'absent')
         .map(({ what = dataNameOf(name), ...factGap }) => ({
           ...factGap,
           check,
-          preventsCheck: missing.length > 0,
+          preventsCheck,
           what,
-          isUnread: !read.has(what),
+          isUnread: !readDataNames.has(what),
         }));
     });
   });
+}
+
+/** Replaces a gap on a node that is down with one such as `pve3 is offline`, because all its errors have that cause. */
+function blameDownNode(factGap: FactGap, downStates: ReadonlyMap<string, string>): FactGap {
+  const [node = '', secondNode] = factGap.nodes ?? [];
+  if (secondNode !== undefined || factGap.needs !== undefined) return factGap;
+  const state = downStates.get(node);
+  return state === undefined ? factGap : { why: `${node} is ${state}`, nodes: [node], isDown: true };
 }
 
 export const UNKNOWN_RULES = 'rules with unknown settings';

@@ -43,57 +43,61 @@ export interface Examination extends FactReading {
 }
 
 export async function examine(call: Call, base: HealthBase, request: HealthRequest): Promise<Examination> {
-  const { checks, host, node, vmid, after, upTo, isOverview: brief, deep = false } = request;
-  const place = { base, node: host, vmid };
+  const { checks, host, node, vmid, after, upTo, isOverview, deep = false } = request;
+  const scope = { base, node: host, vmid };
   const { health } = call.session;
-  const causes = causeChecksOf(checks, (await allEntries(health)).entries);
-  const budget = await chooseBudget(call, { ...place, deep }, [...checks, ...causes]);
-  const absent = await absencesAmong(call, factsOf(checks));
-  const possible = checks.filter(({ needs }) => !needs.some((name) => absent.has(name)));
-  const needed = new Set<FactName>(['nodes', ...factsOf(possible.sort(bySeverity)), ...factsOf(causes), ...absent.keys()]);
-  const [{ entries: acceptances, unsure, skipped, fault }, { base: current, facts, scan, remembered }] = await Promise.all([
+  const causeChecks = causeChecksOf(checks, (await allEntries(health)).entries);
+  const budget = await chooseBudget(call, { ...scope, deep }, [...checks, ...causeChecks]);
+  const factNames = await chooseFacts(call, checks, causeChecks);
+
+  const [accepted, { base: currentBase, facts, scan, remembered }] = await Promise.all([
     readAcceptedEntries(call, base.inventory),
-    readHealthFacts(deep ? { ...call, readsAll: true } : call, needed, {
-      ...place,
+    readHealthFacts(deep ? { ...call, readsAll: true } : call, factNames, {
+      ...scope,
       after,
       upTo,
       deep,
-      isOverview: brief,
+      isOverview,
       budget,
       judgeReplicas,
       advice: compareAdvice(checks, node),
     }),
   ]);
-  const { inventory } = current;
-  const by = checkContext(call.now(), health.thresholds);
-  const judged = judgeHealth(checks, facts, {
-    by,
+  const { inventory } = currentBase;
+
+  const fullVerdict = judgeHealth(checks, facts, {
+    by: checkContext(call.now(), health.thresholds),
     focus: { node, vmid, includes: request.includes },
     guests: inventory.guests,
-    acceptances,
-    unsure,
-    skipped,
+    acceptances: accepted.entries,
+    unsure: accepted.unsure,
+    skipped: accepted.skipped,
   });
-  const { verdict, acceptedFault } = shownTo(call, { verdict: judged, acceptedFault: fault });
+  const { verdict, acceptedFault } = shownTo(call, { verdict: fullVerdict, acceptedFault: accepted.fault });
+
   const gaps = mergeGaps(base.guests, base.storages, staleInventoryGaps(inventory));
+  const tokenOutages = (await lacksPrivileges(call, base)) ? [NO_PRIVILEGES] : [];
+  const outages = [...tokenOutages, ...findOutages({ inventory, facts, gaps }, request)];
+  const cluster = facts.membership.data?.name;
+  return { base: currentBase, inventory, facts, scan, remembered, verdict, gaps, outages, acceptedFault, cluster };
+}
+
+/** Returns the facts to read, in the order of their checks' severity. Nothing is read for a check that needs an absent fact. */
+async function chooseFacts(call: Call, checks: readonly Check[], causeChecks: readonly Check[]): Promise<ReadonlySet<FactName>> {
+  const absentFacts = await absencesAmong(call, factsOf(checks));
+  const runnable = checks.filter(({ needs }) => !needs.some((name) => absentFacts.has(name)));
+  return new Set<FactName>(['nodes', ...factsOf(runnable.sort(bySeverity)), ...factsOf(causeChecks), ...absentFacts.keys()]);
+}
+
+/** Returns the outages that failed reads have shown, and those in the inventory that concern the request. */
+function findOutages(
+  { inventory, facts, gaps }: Pick<Examination, 'inventory' | 'facts' | 'gaps'>,
+  { isAboutAll, host }: HealthRequest,
+): readonly Outage[] {
   const observed = brokenIn([...Object.values(facts).flatMap(({ factGaps }) => factGaps), ...gaps.problems]);
-  const inFocus = { ...inventory, nodes: inventory.nodes.filter((n) => n.node === host || n.lacksCorosync) };
-  const blind = (await lacksPrivileges(call, base)) ? [NO_PRIVILEGES] : [];
-  const outages = request.isAboutAll
-    ? outageOf(inventory, facts.membership.data?.quorate, observed)
-    : [...outageOf(inFocus, undefined, []), ...observed];
-  return {
-    base: current,
-    inventory,
-    facts,
-    scan,
-    remembered,
-    verdict,
-    gaps,
-    outages: [...blind, ...outages],
-    acceptedFault,
-    cluster: facts.membership.data?.name,
-  };
+  if (isAboutAll) return outageOf(inventory, facts.membership.data?.quorate, observed);
+  const nodes = inventory.nodes.filter(({ node, lacksCorosync }) => node === host || lacksCorosync);
+  return [...outageOf({ ...inventory, nodes }, undefined, []), ...observed];
 }
 
 async function chooseBudget(
@@ -101,6 +105,7 @@ async function chooseBudget(
   scope: Pick<HealthScope, 'base' | 'node' | 'vmid' | 'deep'>,
   checks: readonly Check[],
 ): Promise<Budget | undefined> {
+  // A cluster without quorum has one problem that matters, and its nodes are better left alone.
   if (!scope.deep && (await lacksQuorum(call, scope.base))) return NO_BUDGET;
   if (call.backlog !== undefined) return wholeBudget(guestsToScan(scope));
   return scope.deep ? undefined : budgetFor(checks, guestsToScan(scope), nodesInScope(scope).length);

@@ -14,8 +14,8 @@ interface ClusterData {
 
 export function collectFactValues(checks: readonly Check[], cluster: ClusterData, by: CheckContext): readonly FactValues[] {
   // A check's findings are about the objects of its first fact.
-  const requirements = checks.flatMap(({ id, needs: requirements, mustList }) =>
-    requirements.map((fact, index) => ({
+  const requirements = checks.flatMap(({ id, needs, mustList }) =>
+    needs.map((fact, index) => ({
       id,
       fact,
       mustList: index === 0 ? (mustList ?? entryOf(fact).passEvidence.mustList) : undefined,

@@ -23,10 +23,8 @@ export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, by
     definitions: facts.definitions.data,
     allStorages: facts.allStorages.data,
   };
-  const coverage =
-    unlistedPlaces.length > 0 || backups.places.some(({ standIn }) => standIn)
-      ? [...coverageByVmid({ ...otherFacts, backups, guests }, by).values()]
-      : [];
+  const reliesOnLogs = unlistedPlaces.length > 0 || backups.places.some(({ standIn }) => standIn);
+  const coverage = reliesOnLogs ? [...coverageByVmid({ ...otherFacts, backups, guests }, by).values()] : [];
   const targets = coverage.flatMap(({ targets = [] }) => targets);
   const storagesInUse = new Set([...targets, ...backups.backups].map(({ storage }) => storage));
   const fullyListed = [...groupBy(backups.places, ({ storage }) => storage)].filter(([, parts]) =>

@@ -35,8 +35,8 @@ export async function readCorosyncAddresses(call: Call, { nodes }: Inventory, fo
   if (status === undefined || (status.quorate !== false && !isFocusOffline)) return NOT_ASKED;
   const { data: corosyncNodes = [], ...configGaps } = await attempt({}, () => readCorosyncNodes(call));
   const memberOf = (name: string) => status.members.find(({ node }) => node === name);
-  const comesFirst = (name: string): number => Number(name === focusNode || memberOf(name)?.local === true);
-  const shownNodes = corosyncNodes.toSorted((a, b) => comesFirst(b.node) - comesFirst(a.node)).slice(0, MAX_ROWS);
+  const rank = (name: string): number => (name === focusNode || memberOf(name)?.local === true ? 0 : 1);
+  const shownNodes = corosyncNodes.toSorted((a, b) => rank(a.node) - rank(b.node)).slice(0, MAX_ROWS);
   const nodesToAsk = shownNodes.map(({ node }) => node).filter((node) => isOnline(nodes, node));
   const { byItem: networks, gaps } = await eachNode(call, nodesToAsk, readNodeNetwork);
   const rows = shownNodes.map(({ node, links }) => ({

@@ -1,37 +1,50 @@
 import { inSentence } from '../../answer/units.ts';
+import type { ReadProblem } from '../../api/reading.ts';
 import { type Gaps, mergeGaps, truncationGaps, unreadGaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type CheckGap, isUnexpectedGap } from '../engine/missing-data.ts';
 import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../run/check-gaps.ts';
 import { hiddenData, INVENTORY, missingData } from '../run/data-names.ts';
 
-/** What the checks couldn't read, besides what the answer reports already. */
-export function toAnswerGaps(checkGaps: readonly CheckGap[], told: Gaps): Gaps {
-  const lacking = new Set(
-    [...told.hidden, ...told.problems.flatMap(({ needs }) => needs ?? [])].map(({ privilege }) => privilege),
-  );
-  const isTold = ({ places = [], broken, needs, kind, nodes = [] }: CheckGap): boolean =>
-    (needs !== undefined && lacking.has(needs.privilege)) ||
-    told.problems.some(
-      (problem) =>
-        (broken !== undefined && problem.broken !== undefined) ||
-        (kind === 'timeout' && problem.kind === kind && nodes.length === 1 && nodes[0] === problem.where.node) ||
-        places.some(({ storage }) => storage !== undefined && storage === problem.where.storage),
-    );
-  const unreported = checkGaps.filter(
-    (one) => [undefined, 'spared'].includes(one.skipped) && one.isByDesign !== true && !isTold(one),
-  );
-  const unexplained = unreported.filter((one) => !isReportedElsewhere(one));
-  const [news, usual] = [unexplained.filter((one) => isUnexpectedGap(one)), unexplained.filter((one) => !isUnexpectedGap(one))];
-  const rules = unique(checkGaps.filter(({ what }) => what === UNKNOWN_RULES).map(({ why }) => String(why)));
+const MAX_RULES_NAMED = 2;
+
+/** Returns what the checks couldn't read, without what the answer has `reported` already. */
+export function toAnswerGaps(checkGaps: readonly CheckGap[], reported: Gaps): Gaps {
+  const unreported = findUnreported(checkGaps, reported);
+  // A gap that is no outage, failed read or missing privilege needs a note of its own.
+  const needingNote = unreported.filter((gap) => !isReportedElsewhere(gap));
+  const unexpected = needingNote.filter((gap) => isUnexpectedGap(gap));
+  const expected = needingNote.filter((gap) => !isUnexpectedGap(gap));
+  const unknownRules = unique(checkGaps.filter(({ what }) => what === UNKNOWN_RULES).map(({ why }) => String(why)));
   return mergeGaps(
-    unreadGaps(rules.length > 0, inSentence(rules, 'and', 2)),
-    gapsOf(unreported, hiddenData, told.hidden),
-    unreadGaps(news.length > 0, `${namesOf(news)} couldn't be checked`),
-    truncationGaps(usual.length > 0, `not checked: ${namesOf(usual)}`, namesOf(usual)),
+    unreadGaps(unknownRules.length > 0, inSentence(unknownRules, 'and', MAX_RULES_NAMED)),
+    gapsOf(unreported, hiddenData, reported.hidden),
+    unreadGaps(unexpected.length > 0, `${missingText(unexpected)} couldn't be checked`),
+    truncationGaps(expected.length > 0, `not checked: ${missingText(expected)}`, missingText(expected)),
   );
 }
 
-function namesOf(checkGaps: readonly CheckGap[]): string {
+/** Returns the gaps left to report. Data that was skipped on purpose counts only if it is `spared`: left to the full health check. */
+function findUnreported(checkGaps: readonly CheckGap[], { hidden, problems }: Gaps): readonly CheckGap[] {
+  const requirements = [...hidden, ...problems.flatMap(({ needs }) => needs ?? [])];
+  const reportedPrivileges = new Set(requirements.map(({ privilege }) => privilege));
+  return checkGaps.filter((gap) => {
+    if (gap.skipped !== undefined && gap.skipped !== 'spared') return false;
+    if (gap.isByDesign === true) return false;
+    if (gap.needs !== undefined && reportedPrivileges.has(gap.needs.privilege)) return false;
+    return !problems.some((problem) => repeatsProblem(gap, problem));
+  });
+}
+
+/** Whether both are outages, both are timeouts on one node, or both concern one storage. */
+function repeatsProblem({ places = [], broken, kind, nodes = [] }: CheckGap, problem: ReadProblem): boolean {
+  if (broken !== undefined && problem.broken !== undefined) return true;
+  const isSameNode = nodes.length === 1 && nodes[0] === problem.where.node;
+  if (isSameNode && kind === 'timeout' && problem.kind === 'timeout') return true;
+  return places.some(({ storage }) => storage !== undefined && storage === problem.where.storage);
+}
+
+/** Lists the missing kinds of data. Gaps in the inventory have no name, so they are described by their reasons. */
+function missingText(checkGaps: readonly CheckGap[]): string {
   return inSentence(missingData(checkGaps)) || `${INVENTORY} (${inSentence(unique(checkGaps.map(({ why }) => String(why))))})`;
 }

@@ -19,6 +19,7 @@ import { readHealthFacts } from '../engine/read-facts.ts';
 import { type HealthVerdict, judgeHealth } from '../run/judge.ts';
 import { readAcceptedEntries } from '../run/read-accepted.ts';
 import { compareAdvice } from '../run/select-checks.ts';
+import type { Operation } from './examine-operations.ts';
 import { distinctFindings, examineOperations } from './examine-operations.ts';
 import { type Examined, poolFacts } from './examine-subject.ts';
 import { readStoragesWithJournalFaults } from './journal-faults.ts';
@@ -66,50 +67,87 @@ export async function readWriteStops(
   return withGaps(examined.data.stops, examined);
 }
 
-/** To find the causes, a storage with a finding, or with an alarm about its pool, is examined in full, from one node. */
+/**
+ * @param wanted `causes` examines in full, from one node, each storage with a finding or with an alarm about its pool. `verdicts`
+ *   does so only where that can decide whether the storage takes writes.
+ */
 export async function examineStorages(
   call: Call,
   inventory: Inventory,
   list: StorageList,
   wanted: 'verdicts' | 'causes',
 ): Promise<Reading<ExaminedStorages>> {
-  const { storages, silent = [], node } = list;
-  const nodesOf = (storage: Storage) => storage.nodes.filter((name) => (node ?? name) === name);
-  const concerns = (found: RankedFinding, storage: Storage, from: string): boolean =>
-    isAbout(found, { kind: 'storage', name: storage.storage, node: from, isOnRoot: isOnRoot(storage, inventory.nodes) });
-  // A node that hangs on a storage has few workers left.
-  const canBeAsked = (name: string): boolean =>
-    isOnline(inventory.nodes, name) && silent.every((one) => one.node !== name || one.how !== 'hangs');
-
-  const available = storages.filter(({ state }) => state === 'available');
-  const pools = await readPools(call, inventory, available, unique(available.flatMap(nodesOf)).filter(canBeAsked));
-  const [verdict, logged] = await Promise.all([
+  const available = list.storages.filter(({ state }) => state === 'available');
+  const nodes = unique(available.flatMap((storage) => nodesToExamine(storage, list)));
+  const pools = await readPools(
+    call,
+    inventory,
+    available,
+    nodes.filter((node) => canAsk(node, inventory, list)),
+  );
+  const [screening, withJournalFaults] = await Promise.all([
     screen(call, inventory, list, pools.data),
     readStoragesWithJournalFaults(call, pools.data),
   ]);
-  const screened = distinctFindings(verdict.findings);
-  const findings = screened.filter((found) => storages.some((one) => nodesOf(one).some((from) => concerns(found, one, from))));
-  const operations = findings.flatMap((found) =>
-    storages.flatMap((storage) => {
-      if (wanted === 'verdicts' && !mayBeOnlyReserved(storage)) return [];
-      const from = nodesOf(storage).find((name) => canBeAsked(name) && concerns(found, storage, name));
-      return from === undefined ? [] : [{ node: from, storages: [storage.storage] }];
+  const screened = distinctFindings(screening.findings);
+  const storageFindings = screened.filter((finding) => concernsList(finding, inventory, list));
+  const otherAlarms = screened.filter((finding) => finding.severity !== 'info' && !storageFindings.includes(finding));
+
+  const candidates = wanted === 'causes' ? list.storages : list.storages.filter(mayBeOnlyReserved);
+  const suspects = [
+    ...(wanted === 'causes' ? storagesOnFaultyPools(otherAlarms, pools.data) : []),
+    ...withJournalFaults.data,
+    ...storagesWithFindings(storageFindings, inventory, { ...list, storages: candidates }),
+  ];
+  const home = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : list.node;
+  const examined = await examineOperations(call, inventory, suspects, { home, withoutNode: true });
+
+  const conclusive = storageFindings.filter(({ check }) => CONCLUSIVE_CHECK_IDS.has(check.id));
+  const findings = distinctFindings([...examined.data.findings, ...conclusive]);
+  // A finding of the full examination replaces the same finding of the screening.
+  const allFindings = [...distinctFindings([...findings, ...screened]), ...screening.accepted];
+  const stops = [
+    ...[...pools.data.values()].flatMap((dependencies) => writeStopsOf(dependencies, allFindings)),
+    ...examined.data.dependencies.flatMap(({ writeStop }) => writeStop ?? []),
+  ];
+  return withGaps({ ...examined.data, findings, stops }, examined, pools, withJournalFaults);
+}
+
+function nodesToExamine(storage: Storage, { node }: StorageList): readonly string[] {
+  return storage.nodes.filter((name) => node === undefined || name === node);
+}
+
+/** Whether a node is online and doesn't hang on a storage. A node that does has few API workers left. */
+function canAsk(node: string, { nodes }: Inventory, { silent = [] }: StorageList): boolean {
+  return isOnline(nodes, node) && !silent.some((storage) => storage.node === node && storage.how === 'hangs');
+}
+
+function concernsStorage(finding: RankedFinding, storage: Storage, node: string, { nodes }: Inventory): boolean {
+  return isAbout(finding, { kind: 'storage', name: storage.storage, node, isOnRoot: isOnRoot(storage, nodes) });
+}
+
+function concernsList(finding: RankedFinding, inventory: Inventory, list: StorageList): boolean {
+  return list.storages.some((storage) =>
+    nodesToExamine(storage, list).some((node) => concernsStorage(finding, storage, node, inventory)),
+  );
+}
+
+/** Returns each storage that a finding concerns, with one node to examine it from. */
+function storagesWithFindings(findings: readonly RankedFinding[], inventory: Inventory, list: StorageList): readonly Operation[] {
+  return findings.flatMap((finding) =>
+    list.storages.flatMap((storage) => {
+      const node = nodesToExamine(storage, list).find(
+        (name) => canAsk(name, inventory, list) && concernsStorage(finding, storage, name, inventory),
+      );
+      return node === undefined ? [] : [{ node, storages: [storage.storage] }];
     }),
   );
-  const ofPools = screened.filter((found) => found.severity !== 'info' && !findings.includes(found));
-  const onBadPools = ofPools
-    .flatMap((found) => [...pools.data.values()].flatMap((ofNode) => storagesAffectedBy(found, ofNode)))
-    .map((place) => ({ node: place.node, storages: [place.storage] }));
-  const suspects = [...(wanted === 'causes' ? onBadPools : []), ...logged.data, ...operations];
-  const home = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : node;
-  const examined = await examineOperations(call, inventory, suspects, { home, withoutNode: true });
-  const conclusive = findings.filter(({ check }) => CONCLUSIVE_CHECK_IDS.has(check.id));
-  const all = distinctFindings([...examined.data.findings, ...conclusive]);
-  // What was examined in full replaces the first look at it.
-  const latest = [...distinctFindings([...all, ...screened]), ...verdict.accepted];
-  const judged = [...pools.data.values()].flatMap((ofNode) => writeStopsOf(ofNode, latest));
-  const stops = [...judged, ...examined.data.dependencies.flatMap(({ writeStop }) => writeStop ?? [])];
-  return withGaps({ ...examined.data, findings: all, stops }, examined, pools, logged);
+}
+
+function storagesOnFaultyPools(alarms: readonly RankedFinding[], pools: ReadonlyMap<string, Dependencies>): readonly Operation[] {
+  return alarms
+    .flatMap((alarm) => [...pools.values()].flatMap((dependencies) => storagesAffectedBy(alarm, dependencies)))
+    .map(({ node, storage }) => ({ node, storages: [storage] }));
 }
 
 /** Only its guests tell whether a full ZFS storage stops writes, or has merely set all its space aside for them. */

@@ -1,6 +1,7 @@
 /** Runs the health checks on one guest, node, task or storage, and on what it rests on. No answer about one thing has another judge. */
 
 import { attempt, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import type { CheckContext } from '../../findings/check.ts';
 import { checkContext, type RankedFinding } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { type Dependencies, readDependencies } from '../../models/needs/read-dependencies.ts';
@@ -16,6 +17,7 @@ import { readHealthFacts } from '../engine/read-facts.ts';
 import { awaitsSymptom, isDue, type SubjectOutline, type SuspectedCause } from '../engine/when.ts';
 import { UNKNOWN_RULES, undecidedOf } from '../run/check-gaps.ts';
 import { causeChecksOf, factsOf, type HealthVerdict, judgeHealth } from '../run/judge.ts';
+import type { ClusterEntries } from '../run/read-accepted.ts';
 import { readAcceptedEntries } from '../run/read-accepted.ts';
 import { compareAdvice } from '../run/select-checks.ts';
 import { otherGuestsFor, readOtherGuests, withOtherGuests } from './other-guests.ts';
@@ -50,90 +52,105 @@ const FREE_FACTS: readonly FactName[] = ['nodes', 'guests', 'storageMap', 'cpuUs
 const CEPH_LAYOUT_FACTS: readonly FactName[] = ['cephPools', 'cephParts'];
 export const NOT_READ: Fact<never> = { data: undefined, factGaps: [{ why: 'not needed for this answer', skipped: 'asked' }] };
 
-/**
- * A first look runs the checks with the facts that they can't do without, and each new symptom adds those that can explain it.
- * The checks that have found something then get all their facts, so that they grade it as in check_health.
- */
+/** What both passes over a subject share. */
+interface Setup {
+  readonly call: Call;
+  readonly base: HealthBase;
+  readonly subject: Subject;
+  readonly outline: SubjectOutline;
+  /** The facts that were read already. */
+  readonly preloaded: Partial<HealthFacts>;
+  readonly acceptances: ClusterEntries['entries'];
+  readonly context: CheckContext;
+}
+
+type Screening = HealthVerdict & Pick<SubjectExamination, 'symptoms'>;
+
+/** Examines a subject in two passes: `screen` finds the faults cheaply, and `grade` judges them as check_health would. */
 export async function examineSubject(
-  wholeCall: Call,
+  originalCall: Call,
   inventory: Inventory,
   subject: Subject,
 ): Promise<Reading<SubjectExamination>> {
-  const call = failingFast(wholeCall);
-  const [dependencies, { entries: acceptances }, sees] = await Promise.all([
-    readDependencies(assumingFullView(wholeCall), inventory, subject.needs),
+  const call = failingFast(originalCall);
+  const [dependencies, { entries: acceptances }, hasSysAudit] = await Promise.all([
+    readDependencies(assumingFullView(originalCall), inventory, subject.needs),
     readAcceptedEntries(call, inventory),
     attempt({}, () => call.rights.has('Sys.Audit', '/')),
   ]);
-  const { list } = dependencies.data;
-  const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: sees.data ?? true };
-  const known = { ...poolFacts(new Map([[subject.needs.node, dependencies.data]])), ...subject.preloadedFacts };
+  const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: hasSysAudit.data ?? true };
+  const preloaded = { ...poolFacts(new Map([[subject.needs.node, dependencies.data]])), ...subject.preloadedFacts };
   const outline = outlineOf(subject, dependencies.data);
-  const by = checkContext(call.now(), call.session.health.thresholds);
+  const context = checkContext(call.now(), call.session.health.thresholds);
+  const setup: Setup = { call, base, subject, outline, preloaded, acceptances, context };
 
-  function judge(checks: readonly Check[], facts: HealthFacts) {
-    const focus = { node: undefined, vmid: undefined };
-    const verdict = judgeHealth(checks, facts, { by, focus, guests: inventory.guests, acceptances });
-    const checkGaps = [
-      ...verdict.checkGaps.filter(({ what }) => what !== UNKNOWN_RULES),
-      ...undecidedOf(verdict.run, facts, ({ vmid }) => vmid === subject.guest?.vmid),
-    ];
-    return { ...verdict, checkGaps, findings: verdict.findings.filter((found) => concerns(found, subject, list)) };
-  }
+  const screening = await screen(setup, subject.symptoms ?? []);
+  const { verdict, checkGaps, otherGuestGaps } = await grade(setup, screening);
 
-  async function look(symptoms: readonly SuspectedCause[]): Promise<HealthVerdict & Pick<SubjectExamination, 'symptoms'>> {
-    const skipped = FACT_NAMES.filter((name) => !(name in known) && !isDue(entryOf(name).when, outline, symptoms));
-    const checks = checksFor(subject).filter((check) => essentialFacts(check).every((name) => !skipped.includes(name)));
-    const needed = [...FREE_FACTS, ...CEPH_LAYOUT_FACTS, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
-    const given = { ...Object.fromEntries(skipped.map((name) => [name, NOT_READ])), ...known };
-    const facts = await readFacts(assumingFullView(call), needed, { base, subject, given, isFirstPass: true });
-    const verdict = judge(checks, facts);
-    const all = [...symptoms, ...verdict.findings.flatMap((found) => symptomOf(found, subject) ?? [])];
-    return skipped.some((name) => isDue(entryOf(name).when, outline, all)) ? look(all) : { ...verdict, symptoms: all };
-  }
-
-  const screened = await look(subject.symptoms ?? []);
-  const { symptoms, run } = screened;
-
-  const hasFound = (check: Check): boolean => screened.findings.some((found) => found.check === check);
-  const checks = run.filter((check) => hasFound(check) || check.needs.includes('peers'));
-  const needed = factsOf([...checks, ...causeChecksOf(checks, acceptances)]);
-  const guests = otherGuestsFor(checks, screened.findings, inventory);
-  const [facts, others] = await Promise.all([
-    withInventoryGaps(call, base, needed).then((seen) =>
-      readFacts(call, ['nodes', ...needed], { base: seen, subject, given: known }),
-    ),
-    guests && readOtherGuests(call, guests, subject),
-  ]);
-  const verdict = judge(checks, others === undefined ? facts : withOtherGuests(facts, others));
-
-  const checkGaps = [
-    ...screened.checkGaps.filter(({ check }) => !checks.some(({ id }) => id === check.id)),
-    ...verdict.checkGaps,
-  ];
+  const { symptoms, run } = screening;
   const findings = groupsOf(verdict.findings).flatMap(({ members }) => members);
-  // The checks that compare a guest with the others report these gaps themselves.
-  const ofOthers = subject.guest === undefined ? (others ?? NO_GAPS) : NO_GAPS;
-  const isWrong = symptoms.length > 0;
-  const spared = FACT_NAMES.filter((name) => !(name in known) && awaitsSymptom(entryOf(name).when, outline, symptoms));
-  const accepted = [...screened.accepted, ...verdict.accepted];
-  const judged = withWriteStops(dependencies.data, [...findings, ...screened.accepted]);
-  return withGaps(
-    {
-      subject,
-      dependencies: judged,
-      findings,
-      accepted,
-      symptoms,
-      isWrong,
-      run,
-      spared,
-      checkGaps,
-      dependencyGaps: mergeGaps(dependencies),
-    },
-    dependencies,
-    ofOthers,
-  );
+  const examination: SubjectExamination = {
+    subject,
+    dependencies: withWriteStops(dependencies.data, [...findings, ...screening.accepted]),
+    findings,
+    accepted: [...screening.accepted, ...verdict.accepted],
+    symptoms,
+    isWrong: symptoms.length > 0,
+    run,
+    spared: FACT_NAMES.filter((name) => !(name in preloaded) && awaitsSymptom(entryOf(name).when, outline, symptoms)),
+    checkGaps,
+    dependencyGaps: mergeGaps(dependencies),
+  };
+  return withGaps(examination, dependencies, otherGuestGaps);
+}
+
+/** The first pass: runs the checks without their optional facts, and repeats while new symptoms call for further facts. */
+async function screen(setup: Setup, symptoms: readonly SuspectedCause[]): Promise<Screening> {
+  const { call, base, subject, outline, preloaded } = setup;
+  const skippedFacts = FACT_NAMES.filter((name) => !(name in preloaded) && !isDue(entryOf(name).when, outline, symptoms));
+  const checks = checksFor(subject).filter((check) => essentialFacts(check).every((name) => !skippedFacts.includes(name)));
+  const factNames = [...FREE_FACTS, ...CEPH_LAYOUT_FACTS, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
+  const given = { ...Object.fromEntries(skippedFacts.map((name) => [name, NOT_READ])), ...preloaded };
+  const facts = await readFacts(assumingFullView(call), factNames, { base, subject, given, isFirstPass: true });
+  const verdict = judge(setup, checks, facts);
+  const allSymptoms = [...symptoms, ...verdict.findings.flatMap((finding) => symptomOf(finding, subject) ?? [])];
+  const needsMoreFacts = skippedFacts.some((name) => isDue(entryOf(name).when, outline, allSymptoms));
+  return needsMoreFacts ? screen(setup, allSymptoms) : { ...verdict, symptoms: allSymptoms };
+}
+
+/** The second pass: reruns, with all their facts, the checks that found something and those that compare guests. */
+async function grade(setup: Setup, screening: Screening) {
+  const { call, base, subject, preloaded, acceptances } = setup;
+  const hasFinding = (check: Check): boolean => screening.findings.some((finding) => finding.check === check);
+  const checks = screening.run.filter((check) => hasFinding(check) || check.needs.includes('peers'));
+  const factNames = factsOf([...checks, ...causeChecksOf(checks, acceptances)]);
+  const otherGuests = otherGuestsFor(checks, screening.findings, base.inventory);
+  const [facts, otherConfigs] = await Promise.all([
+    withInventoryGaps(call, base, factNames).then((fullBase) =>
+      readFacts(call, ['nodes', ...factNames], { base: fullBase, subject, given: preloaded }),
+    ),
+    otherGuests && readOtherGuests(call, otherGuests, subject),
+  ]);
+  const verdict = judge(setup, checks, otherConfigs === undefined ? facts : withOtherGuests(facts, otherConfigs));
+  const gapsOfOtherChecks = screening.checkGaps.filter(({ check }) => !checks.some(({ id }) => id === check.id));
+  // For a guest, the checks that compare it with the others report these gaps themselves.
+  const otherGuestGaps = subject.guest === undefined ? (otherConfigs ?? NO_GAPS) : NO_GAPS;
+  return { verdict, checkGaps: [...gapsOfOtherChecks, ...verdict.checkGaps], otherGuestGaps };
+}
+
+/** Runs the checks, and keeps only the findings and unknown rules that concern the subject. */
+function judge(
+  { base, subject, outline, acceptances, context }: Setup,
+  checks: readonly Check[],
+  facts: HealthFacts,
+): HealthVerdict {
+  const focus = { node: undefined, vmid: undefined };
+  const verdict = judgeHealth(checks, facts, { by: context, focus, guests: base.inventory.guests, acceptances });
+  const checkGaps = [
+    ...verdict.checkGaps.filter(({ what }) => what !== UNKNOWN_RULES),
+    ...undecidedOf(verdict.run, facts, ({ vmid }) => vmid === subject.guest?.vmid),
+  ];
+  return { ...verdict, checkGaps, findings: verdict.findings.filter((finding) => concerns(finding, subject, outline.list)) };
 }
 
 function outlineOf({ guest, isNode = false, needs }: Subject, dependencies: Dependencies): SubjectOutline {

@@ -36,7 +36,7 @@ function gradesByUsers(check: Check): boolean {
 function canUse({ node }: Guest, { check, finding: { on } }: RankedFinding, { storages }: Inventory): boolean {
   const isShared = storages.some(({ storage, shared }) => shared && storage === on.storage);
   const isLocal = check.area === 'disks' || (check.gauge === 'space' && !isShared);
-  return !isLocal || (on.node ?? node) === node;
+  return !isLocal || on.node === undefined || on.node === node;
 }
 
 /** Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/config. */
@@ -49,11 +49,13 @@ export async function readOtherGuests(call: Call, guests: readonly Guest[], subj
   return withGaps(configs, gaps, capGaps(guestsToRead.length < others.length, 'the remaining guests', why));
 }
 
-/** A restored or copied guest keeps its name. A guest that is down can be the server of a storage that is away. */
+/** Scores how likely another guest is to be involved in the subject's problem. The highest scores are read. */
 function relevance({ name, node, status }: Guest, { guest, needs }: Subject): number {
+  // A restored or copied guest keeps its name.
   if (guest !== undefined && name === guest.name) return 3;
+  // A guest that is down can be the server of an unreachable storage.
   if (guest === undefined && status !== 'running') return 2;
-  return Number(node === needs.node);
+  return node === needs.node ? 1 : 0;
 }
 
 /** Returns the facts as a health check of all these guests would have them. */

@@ -150,8 +150,11 @@ export function isAbout(
 ): boolean {
   const { on, fault } = checkFinding.finding;
   const { area } = checkFinding.check;
-  if (kind === 'Ceph')
-    return area === 'ceph' && (storage === undefined ? on.storages === undefined : on.storages?.includes(storage) === true);
+  if (kind === 'Ceph') {
+    if (area !== 'ceph') return false;
+    // Without a storage, the dependency is Ceph as a whole.
+    return storage === undefined ? on.storages === undefined : on.storages?.includes(storage) === true;
+  }
   if (area === 'ceph') return false;
   if (!appliesToNode(on, node)) return false;
   const object = on.object ?? on.name;
