@@ -70,5 +70,5 @@ export const healthChecks: readonly Check[] = [
   ...networkChecks,
 ];
 
-/** With the one that only a report can complete. */
+/** The health checks plus PVE-N20 (data unreadable for a day), which compares two runs, so only a report can complete it. */
 export const knownChecks: readonly CheckInfo[] = [...healthChecks, unreadCheck];

@@ -1,4 +1,7 @@
-/** Collects what the checks couldn't look at, and why. */
+/**
+ * Collects the data that each check had to do without (its `CheckGap`s), and converts that into the gaps and rows of an
+ * answer.
+ */
 
 import { type Gaps, type Hidden, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
 import { privilegesText, requirementText } from '../../api/requirement.ts';
@@ -51,7 +54,10 @@ function blameDownNode(factGap: FactGap, downStates: ReadonlyMap<string, string>
 
 export const UNKNOWN_RULES = 'rules with unknown settings';
 
-/** The administrator can't fix these, so a report doesn't take them for lost visibility. */
+/**
+ * Returns a gap for each rule of Proxmox VE that a check can't evaluate. The administrator can't fix that, so the gaps are
+ * marked `unable`, and a report doesn't take them for lost visibility.
+ */
 export function undecidedOf(
   checks: readonly Check[],
   facts: HealthFacts,
@@ -65,13 +71,13 @@ export function undecidedOf(
   });
 }
 
-/** The failed reads of data that the checks can do without. It can still decide a finding's name or grade. */
+/** Returns the failed reads of the checks' optional data (`uses`), which can still decide a finding's name or severity. */
 export function unsureOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const failed = optionalGapsOf(checks, facts).filter((factGap) => hasFailed(factGap) || factGap.isDown === true);
   return [...failed, ...failoverGaps(checks, facts)];
 }
 
-/** The refused reads of such data. */
+/** Returns the checks' optional data that the token isn't allowed to read. */
 export function withheldFrom(checks: readonly Check[], facts: HealthFacts): readonly WithheldData[] {
   const refused = optionalGapsOf(checks, facts).filter(({ needs, kind }) => needs !== undefined || kind === 'forbidden');
   const byData = groupBy(refused, ({ what, needs }) => `${what} without ${needs?.privilege ?? 'permission'}`);
@@ -83,7 +89,10 @@ function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly 
   return collectCheckGaps(optional, facts);
 }
 
-/** While a node is down, where HA could start a guest is judged without it, also for the guests of the other nodes. */
+/**
+ * Returns a gap for each failover check and each node that is down. While a node is down, where HA could start a guest is
+ * judged without it, also for the guests of the other nodes.
+ */
 function failoverGaps(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const failoverChecks = checks.filter(({ needs, isTransient }) => needs.includes('placement') && isTransient !== true);
   const downNodes = (facts.nodes.data ?? []).filter((node) => !isReachable(node));
@@ -98,11 +107,12 @@ function failoverGaps(checks: readonly Check[], facts: HealthFacts): readonly Ch
   );
 }
 
+/** Returns what messages call a fact's data. A derived fact without a name takes that of its source. */
 function dataNameOf(name: FactName): string | undefined {
   return withSources(entryOf(name)).findLast(({ what }) => what !== undefined)?.what;
 }
 
-/** Whether trouble could hide behind this omission. Something that doesn't apply hides nothing. */
+/** Whether a problem could hide behind this gap. Data that doesn't apply (`asked`) hides nothing, if the check still ran. */
 export function hidesProblem({ skipped, preventsCheck }: CheckGap): boolean {
   return skipped !== 'asked' || preventsCheck;
 }
@@ -111,7 +121,7 @@ export function hidesProblem({ skipped, preventsCheck }: CheckGap): boolean {
 type HiddenDataLabel = (hidden: readonly CheckGap[]) => string;
 
 /**
- * Reports missing privileges as `hidden` and failed reads as `problems`.
+ * Converts check gaps to an answer's gaps: missing privileges become `hidden`, and failed reads `problems`.
  *
  * @param alreadyReported the missing privileges that the answer names already
  */
@@ -126,7 +136,10 @@ export function gapsOf(checkGaps: readonly CheckGap[], label: HiddenDataLabel, a
   return { ...NO_GAPS, problems, hidden, coverage: isPartial ? 'partial' : 'complete' };
 }
 
-/** Each kind of data is named once, together with those that need the same privileges. */
+/**
+ * Returns the `hidden` entries for the missing privileges. Each kind of data is named once, together with those that need
+ * the same privileges.
+ */
 function groupByPrivileges(
   checkGaps: readonly CheckGap[],
   label: HiddenDataLabel,
@@ -148,7 +161,10 @@ function groupByPrivileges(
   });
 }
 
-/** Gives incomplete coverage a reason in the data, if no problem or missing privilege does. The text names what is missing. */
+/**
+ * Adds `clause` as the reason for incomplete coverage, unless the gaps have a reason already. It is meant for the structured
+ * data: the answer's text names what is missing.
+ */
 export function explainedBy(clause: string, gaps: Gaps): Gaps {
   const isExplained = gaps.coverage === 'complete' || gaps.problems.length + gaps.hidden.length > 0 || gaps.why !== undefined;
   return isExplained ? gaps : { ...gaps, why: [clause], limits: [...(gaps.limits ?? []), { why: clause }] };

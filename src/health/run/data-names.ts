@@ -7,17 +7,17 @@ import { unique } from '../../util/collections/unique.ts';
 import type { CheckGap } from '../engine/missing-data.ts';
 
 const MAX_NAMED = 3;
-/** Only this list has no name of its own. */
+/** The name for a gap without a `what`. Only the inventory has no name of its own. */
 export const INVENTORY = 'nodes, guests or storages';
 
-/** For a `Hidden:` line, which goes on with the privilege and its paths. */
+/** Lists the kinds of data for a `Hidden:` line, which continues with the privilege and its paths. */
 export function hiddenData(hidden: readonly CheckGap[]): string {
   return shortList(unique(hidden.map(({ what = INVENTORY }) => what)), MAX_NAMED);
 }
 
 /** One name for each kind of data, in their order: `certificates`, `backups on storages (nas)`, `2 datastores (cold, usb)`. */
 export function missingData(checkGaps: readonly CheckGap[]): readonly string[] {
-  // All kinds of data are missing from a datastore that can't be read, so it stands for them.
+  // A datastore that can't be read lacks every kind of data, so the datastore is named instead.
   const kinds = groupBy(checkGaps, (gap) => (isInDatastores(gap) ? DATASTORES : gap.what));
   return [...kinds].flatMap(([what, gaps]) => {
     if (what === undefined) return [];
@@ -25,6 +25,7 @@ export function missingData(checkGaps: readonly CheckGap[]): readonly string[] {
   });
 }
 
+/** The grouping key for all gaps in datastores. */
 const DATASTORES = Symbol('datastores');
 
 function isInDatastores({ places }: CheckGap): boolean {
@@ -40,6 +41,7 @@ function datastoresText(gaps: readonly CheckGap[]): string {
     : `${counted(names.length, 'datastore')} (${shortList(names, MAX_NAMED)})`;
 }
 
+/** Adds where the data is missing, unless none of it was read: `certificates (pve2)` or `certificates (partly)`. */
 function withPlaces(what: string, gaps: readonly CheckGap[]): string {
   if (gaps.every(({ isUnread }) => isUnread)) return what;
   const places = gaps.map(placeNamesOf);
@@ -47,10 +49,11 @@ function withPlaces(what: string, gaps: readonly CheckGap[]): string {
   return `${what} (${shortList(unique(places.flat()), MAX_NAMED)})`;
 }
 
-/** Empty if it can't be told where the data is missing. */
+/** Names where a gap's data is missing. Empty if that is unknown. */
 function placeNamesOf({ places, nodes = [], needs }: CheckGap): readonly string[] {
   const names = places?.flatMap(placeName) ?? [];
   if (names.length > 0) return names;
+  // The path of a missing privilege can name the place, as in `/vms/100`.
   const [, kind, id] = needs?.path.split('/') ?? [];
   if (id === undefined || !['vms', 'storage', 'nodes'].includes(kind ?? '')) return nodes;
   return [kind === 'vms' ? `guest ${id}` : id];

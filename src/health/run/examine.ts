@@ -38,7 +38,7 @@ export interface Examination extends FactReading {
   readonly outages: readonly Outage[];
   /** The name that the cluster gives itself. */
   readonly cluster: string | undefined;
-  /** What is wrong with the file of accepted findings. */
+  /** The error in the file of accepted findings, if it has one. */
   readonly acceptedFault: string | undefined;
 }
 
@@ -100,6 +100,7 @@ function findOutages(
   return [...outageOf({ ...inventory, nodes }, undefined, []), ...observed];
 }
 
+/** Decides for how many guests the facts are read. Undefined means as many as time allows. */
 async function chooseBudget(
   call: Call,
   scope: Pick<HealthScope, 'base' | 'node' | 'vmid' | 'deep'>,
@@ -116,7 +117,6 @@ async function lacksPrivileges(call: Call, { seesCluster }: HealthBase): Promise
   return !seesCluster && !(await call.rights.holdsAny());
 }
 
-/** A cluster without quorum has one problem that matters, and its nodes are better left alone. */
 async function lacksQuorum(call: Call, { inventory, seesCluster }: HealthBase): Promise<boolean> {
   if (!seesCluster || inventory.nodes.every(({ status }) => status === 'online')) return false;
   // If this fails, so does the check of the quorum, which reports it.

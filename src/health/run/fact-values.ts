@@ -1,4 +1,7 @@
-/** Collects the evidence for a pass: which objects the checks' facts list, and which of their readings are missing. */
+/**
+ * Collects the evidence that an object has passed a check: which objects the facts list, and which of their values are
+ * missing. A report needs this, because a finding also disappears when a response merely lacks the object or a value.
+ */
 
 import type { CheckContext } from '../../findings/check.ts';
 import { EVERY_OBJECT, type FactValues, type ListedObject, type ObjectValues, VALUE_NAMES } from '../../findings/fact-values.ts';
@@ -13,7 +16,7 @@ interface ClusterData {
 }
 
 export function collectFactValues(checks: readonly Check[], cluster: ClusterData, by: CheckContext): readonly FactValues[] {
-  // A check's findings are about the objects of its first fact.
+  // Only a check's first fact must list its objects, because its findings are about those.
   const requirements = checks.flatMap(({ id, needs, mustList }) =>
     needs.map((fact, index) => ({
       id,
@@ -32,6 +35,7 @@ export function collectFactValues(checks: readonly Check[], cluster: ClusterData
   return [...factValues, ...checks.flatMap((check) => valuesOfUncheckedObjects(check, cluster.facts, by))];
 }
 
+/** Returns a fact's objects with their values. If the fact wasn't read, every object lacks its state. */
 function listObjects(fact: FactName, { facts, guests }: ClusterData): readonly ObjectValues[] {
   const { data } = facts[fact];
   if (data === undefined) return [{ name: EVERY_OBJECT, state: undefined }];
@@ -53,6 +57,7 @@ function isMissing(value: unknown): boolean {
   return value === undefined || value === false || value === 'unknown';
 }
 
+/** Lists the objects that a check can't judge as lacking their state, so that they don't pass. */
 function valuesOfUncheckedObjects(check: Check, facts: HealthFacts, by: CheckContext): readonly FactValues[] {
   const targets = [...check.unknown(facts, by), ...check.undecided(facts).map(({ on }) => on)];
   const objects = targets.map(({ name, device }): ListedObject => ({ name, device, missing: ['state'] }));

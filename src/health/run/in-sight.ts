@@ -36,7 +36,10 @@ function listedNamespaces({ survey }: ServerReport): readonly ServerPlace[] {
   return places.map((place) => ({ ...place, server: survey.server }));
 }
 
-/** The server leaves a namespace that the token can't see out of its list, just like one that was removed. */
+/**
+ * Names the namespaces that couldn't be listed or are hidden from the token. The server leaves a namespace that the token
+ * can't see out of its list, just like one that was removed.
+ */
 function uncountedNamespaces(report: ServerReport): readonly string[] {
   const { survey } = report;
   return listedNamespaces(report).flatMap((place) => {
@@ -46,6 +49,7 @@ function uncountedNamespaces(report: ServerReport): readonly string[] {
   });
 }
 
+/** Counts the backups in each group on a backup server. A group holds the backups of one guest or host. */
 function countServerBackups({ groups }: ServerReport, guests: readonly Guest[]): readonly BackupCount[] {
   const ids = new Set(guests.map(({ vmid }) => String(vmid)));
   const finished = groups.filter(({ group }) => hasFinished(group));
@@ -56,7 +60,10 @@ function countServerBackups({ groups }: ServerReport, guests: readonly Guest[]):
   });
 }
 
-/** A configured backup server counts its own. Any other may have been asked guest by guest. */
+/**
+ * Names the storages whose backups were all counted. Those of a configured backup server are left out, because it counts its
+ * own. Any other backup server may have been asked guest by guest, and then has a name for each guest.
+ */
 function countedStorages({ backups: { data } }: HealthFacts): readonly string[] {
   if (data === undefined) return [];
   const serverStorages = new Set(data.listing?.joined.map(({ storage }) => storage));
@@ -71,6 +78,7 @@ function countedStorages({ backups: { data } }: HealthFacts): readonly string[] 
   ];
 }
 
+/** Counts each guest's backups on each storage, without those that are known only from task logs. */
 function countStorageBackups({ backups: { data } }: HealthFacts, guests: readonly Guest[]): readonly BackupCount[] {
   const vmids = new Set<number | undefined>(guests.map(({ vmid }) => vmid));
   const backups = data === undefined ? [] : [...data.backups, ...data.server.backups];

@@ -1,4 +1,7 @@
-/** What the report must know about the backups that are judged by task logs. */
+/**
+ * If a storage's backups can't be listed, the logs of backup tasks stand in for the list. This file tells the report which
+ * storages, checks and guests that concerns. `LoggedBackups` describes the fields.
+ */
 
 import type { CheckContext } from '../../findings/check.ts';
 import type { LoggedBackups } from '../../findings/health-run.ts';

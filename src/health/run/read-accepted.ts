@@ -1,4 +1,7 @@
-/** The accepted entries of one cluster, and what a caller is told about them. */
+/**
+ * An entry (`Acceptance`) accepts findings, so that they raise no alarm. Several clusters can share the entries, so this
+ * file selects those of the call's cluster, and hides those that the caller isn't allowed to see.
+ */
 
 import type { Acceptance, AcceptedEntries } from '../../config/settings.ts';
 import {
@@ -17,11 +20,14 @@ import type { HealthVerdict } from './judge.ts';
 import { readClusterMarks } from './read-cluster-marks.ts';
 
 export interface ClusterEntries extends AcceptedEntries {
-  /** These don't apply, but may have been written for this cluster at an earlier address. */
+  /** The entries that don't apply, but may have been written for this cluster at an earlier address. */
   readonly unsure: readonly Acceptance[];
 }
 
-/** Sends requests only if an entry's cluster can't be told from the settings. */
+/**
+ * Returns a function that tells whether an entry belongs to this cluster. Sends requests only if the settings can't tell
+ * that.
+ */
 export async function readClusterMatch(
   call: Call,
   inventory: Inventory,
@@ -53,6 +59,7 @@ function configuredAs({ session }: Call): ConfiguredCluster {
 
 interface Outcome {
   readonly verdict: HealthVerdict;
+  /** The error in the file of accepted findings, if it has one. */
   readonly acceptedFault: string | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** Reads what tells one cluster from another. What can't be read proves nothing, either way. */
+/**
+ * Reads a cluster's marks: the name, certificate authority, addresses and guests that tell it from another cluster. They
+ * show whether an accepted finding was meant for this one. A mark that can't be read proves nothing, either way.
+ */
 
 import { attempt } from '../../api/reading.ts';
 import type { GuestIdentity } from '../../config/settings.ts';
@@ -16,9 +19,9 @@ const CA_FINGERPRINT_DIGITS = 16;
 const MAX_CONFIGS_READ = 3;
 
 /**
- * Source: GET /cluster/status, one node's /certificates/info, and the configurations of a few of the guests in `meant`.
+ * Source: GET /cluster/status, one node's /certificates/info, and the configurations of a few of the expected guests.
  *
- * @param expectedGuests the guests that entries under an unknown address were written for
+ * @param expectedGuests the guests named by accepted findings that were saved for an unknown address
  */
 export async function readClusterMarks(
   call: Call,
@@ -46,12 +49,17 @@ async function readIdentityAndAddresses(call: Call, { nodes }: Inventory): Promi
     ?.fingerprint?.replaceAll(':', '')
     .slice(0, CA_FINGERPRINT_DIGITS);
   const certificateNames = certificates.flatMap(({ san }) => san);
+  // If this node is `pve1.example.com`, the others are taken to be in `.example.com` too.
   const domains = certificateNames.filter((name) => name.startsWith(`${node}.`)).map((name) => name.slice(name.indexOf('.')));
   const hostNames = nodes.flatMap((other) => ['', ...domains].map((domain) => other.node + domain));
   const addresses = [...certificateNames, ...hostNames, ...members.flatMap(({ ip }) => ip ?? [])];
   return { identity: { name: status?.name, ca }, addresses: new Set(addresses.map((address) => address.toLowerCase())) };
 }
 
+/**
+ * Returns each guest's type and name. The creation time costs a request, so it is read only for a few that match an expected
+ * guest.
+ */
 async function readGuestIdentities(
   call: Call,
   { guests, nodes }: Inventory,

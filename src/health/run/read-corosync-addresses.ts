@@ -1,4 +1,4 @@
-/** The addresses that corosync uses, beside those that the nodes have. It judges nothing. */
+/** Builds a table of the addresses that corosync uses, beside those that the nodes have. It makes no findings. */
 
 import { list, table, text } from '../../answer/spec.ts';
 import { eachNode } from '../../api/fan-out.ts';

@@ -1,4 +1,7 @@
-/** The errors that keep coming in the journals. They quote lines, so they are no fact: a check can't put them into a finding. */
+/**
+ * Summarises the recurring errors in the journals. They quote log lines, so they aren't a fact: no check can put them into a
+ * finding.
+ */
 
 import { shortList } from '../../answer/units.ts';
 import type { LineGroup } from '../../logs/digest.ts';
@@ -12,7 +15,10 @@ import type { Examination } from './examine.ts';
 
 const MAX_ERRORS_SHOWN = 3;
 
-/** One line of text. It sends no request, because the call has kept the digests that the checks read. */
+/**
+ * Returns one line of text, or undefined if there are no such errors. It sends no request, because the call has cached the
+ * journal digests that the checks read.
+ */
 export async function readOngoingErrors(
   call: Call,
   { facts }: Examination,
@@ -25,6 +31,7 @@ export async function readOngoingErrors(
     const { news: unusual, chronic } = linesAbout(isWanted);
     return [...unusual, ...chronic].map((group, place) => ({ node, group, place }));
   });
+  // Every node's first error comes before any node's second.
   const interleaved = errors.toSorted((a, b) => a.place - b.place);
   const texts = [...groupBy(interleaved, ({ group }) => `${group.program} ${group.example}`).values()].map(
     (sameError) => `${shortList(unique(sameError.map(({ node }) => node)))}: ${groupText(sameError[0].group)}`,
@@ -33,6 +40,7 @@ export async function readOngoingErrors(
   return texts.length === 0 ? undefined : [...texts.slice(0, MAX_ERRORS_SHOWN), ...more].join('; ');
 }
 
+/** Whether a check reports these lines already: those of a task, or of a known fault other than a `background` one. */
 function hasOwnCheck({ fault, isOfTask }: LineGroup): boolean {
   return isOfTask || (fault !== undefined && FAULTS[fault].course !== 'background');
 }

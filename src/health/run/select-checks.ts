@@ -29,6 +29,7 @@ export function selectChecks(args: CheckSelection): readonly Check[] {
   });
 }
 
+/** Returns the checks that the arguments select, including any that can't be limited to one node or guest. */
 export function chosenChecks({ area = [], check = [], vmid }: CheckSelection): readonly Check[] {
   const named = check.map(checkOf);
   if (named.length > 0) {

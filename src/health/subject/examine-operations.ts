@@ -31,7 +31,11 @@ interface Options extends Pick<Needs, 'withoutNode'> {
   readonly home?: string | undefined;
 }
 
-/** @param operations those that are in trouble, the most important first */
+/**
+ * Examines what the operations use on each node, and merges the results.
+ *
+ * @param operations those that have a problem, the most important first
+ */
 export async function examineOperations(
   call: Call,
   inventory: Inventory,
@@ -61,12 +65,16 @@ function mergeExaminations(examinations: readonly SubjectExamination[], home: st
   };
 }
 
-/** Worst first. A finding about a shared storage or the cluster is made for each node. */
+/**
+ * Removes duplicates and sorts the findings, worst first. A finding about a shared storage or the cluster is made once for
+ * each node.
+ */
 export function distinctFindings(findings: readonly RankedFinding[]): readonly RankedFinding[] {
   const byIdentity = groupBy(findings, ({ check, finding }) => `${check.id} ${finding.on.name} ${finding.fault}`);
   return groupsOf([...byIdentity.values()].map(([first]) => first)).flatMap(({ members }) => members);
 }
 
+/** Returns the storages and bridges that the operations use, with one entry for each node. */
 async function readNeedsByNode(
   call: Call,
   inventory: Inventory,

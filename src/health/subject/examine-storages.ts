@@ -1,4 +1,7 @@
-/** Runs the health checks on a list of storages. While their figures show nothing wrong, only the pools under them are read. */
+/**
+ * Runs the health checks on a list of storages, in two passes. The screening uses only the storages' figures and the pools
+ * under them. Only a storage that looks wrong is then examined in full.
+ */
 
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { checkContext, type RankedFinding } from '../../findings/check.ts';
@@ -27,7 +30,7 @@ import { isAbout } from './subject.ts';
 import { storagesAffectedBy, writeStopsOf } from './write-stops.ts';
 
 const CEPH_FACTS: readonly FactName[] = ['ceph', 'cephPools', 'cephParts', 'silentMonitors'];
-/** What a list of storages has read already. */
+/** The facts whose data an answer that lists storages has read already. */
 const SCREENING_FACTS: ReadonlySet<FactName> = new Set([
   'nodes',
   'figures',
@@ -40,14 +43,14 @@ const SCREENING_FACTS: ReadonlySet<FactName> = new Set([
   ...CEPH_FACTS,
 ]);
 const SCREENING_CHECKS = healthChecks.filter(({ needs }) => needs.every((name) => SCREENING_FACTS.has(name)));
-/** These grade their findings without further facts. */
+/** The screening checks that grade their findings without further facts. */
 const CONCLUSIVE_CHECK_IDS: ReadonlySet<string> = new Set(
   SCREENING_CHECKS.filter(({ uses, also }) => [...uses, ...also].every((name) => SCREENING_FACTS.has(name))).map(({ id }) => id),
 );
 
 interface StorageList extends Partial<LiveState> {
   readonly storages: readonly Storage[];
-  /** The only node to look from. */
+  /** If set, the storages are examined only on this node. */
   readonly node?: string | undefined;
 }
 
@@ -56,7 +59,7 @@ interface ExaminedStorages extends Examined {
   readonly stops: readonly WriteStop[];
 }
 
-/** Whether these storages take writes, for an answer that shows no findings. */
+/** Returns the storages on which writes fail, for an answer that shows no findings. */
 export async function readWriteStops(
   call: Call,
   inventory: Inventory,
@@ -150,12 +153,15 @@ function storagesOnFaultyPools(alarms: readonly RankedFinding[], pools: Readonly
     .map(({ node, storage }) => ({ node, storages: [storage] }));
 }
 
-/** Only its guests tell whether a full ZFS storage stops writes, or has merely set all its space aside for them. */
+/**
+ * Whether a ZFS storage is full, but may merely have reserved all its space for its guests. Only the guests tell whether
+ * writes stop.
+ */
 function mayBeOnlyReserved({ plugin, sparse, used, total }: Storage): boolean {
   return plugin === 'zfspool' && sparse !== true && isUsedUp(used, total);
 }
 
-/** What the storages rest on, node by node. */
+/** Reads the pools and devices under the storages, by node. */
 async function readPools(
   call: Call,
   inventory: Inventory,
@@ -174,6 +180,7 @@ async function readPools(
   return withGaps(new Map(readings.map(({ node, data }) => [node, data])), ...readings);
 }
 
+/** Runs the screening checks, reusing the pools and live figures that were read already. */
 async function screen(
   call: Call,
   inventory: Inventory,

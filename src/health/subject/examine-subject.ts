@@ -1,4 +1,7 @@
-/** Runs the health checks on one guest, node, task or storage, and on what it rests on. No answer about one thing has another judge. */
+/**
+ * Runs the health checks on a subject (one guest, node, task or storage), and on what it depends on. Every answer about one
+ * thing gets its verdict here. To keep that cheap, a costly fact is read only if a symptom calls for it: see engine/when.ts.
+ */
 
 import { attempt, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { CheckContext } from '../../findings/check.ts';
@@ -27,11 +30,11 @@ import { type JudgedDependency, withWriteStops } from './write-stops.ts';
 export interface SubjectExamination {
   readonly subject: Subject;
   readonly dependencies: readonly JudgedDependency[];
-  /** Those that haven't been accepted, worst first. */
+  /** The findings that haven't been accepted, worst first. */
   readonly findings: readonly RankedFinding[];
   readonly accepted: HealthVerdict['accepted'];
   readonly symptoms: readonly SuspectedCause[];
-  /** Whether it has any symptom. */
+  /** Whether the subject has any symptom. */
   readonly isWrong: boolean;
   /** The checks that ran. */
   readonly run: readonly Check[];
@@ -46,9 +49,9 @@ export interface SubjectExamination {
 export type Examined = Pick<SubjectExamination, 'subject' | 'dependencies' | 'findings' | 'isWrong'> &
   Partial<Pick<SubjectExamination, 'symptoms'>>;
 
-/** Some checks find nothing without these, which cost no request of their own. */
+/** Facts that cost no request of their own. Some checks find nothing without them. */
 const FREE_FACTS: readonly FactName[] = ['nodes', 'guests', 'storageMap', 'cpuUse'];
-/** Without these, a fault in any part of Ceph would concern every subject. */
+/** The facts that tie a fault in Ceph to its storages. Without them, it would concern every subject. */
 const CEPH_LAYOUT_FACTS: readonly FactName[] = ['cephPools', 'cephParts'];
 export const NOT_READ: Fact<never> = { data: undefined, factGaps: [{ why: 'not needed for this answer', skipped: 'asked' }] };
 
@@ -168,12 +171,15 @@ function outlineOf({ guest, isNode = false, needs }: Subject, dependencies: Depe
   };
 }
 
-/** How a check that compares with a guest's neighbours grades its finding can't be told without them. */
+/**
+ * Returns the facts that a check needs in the first pass. `neighbours` counts even if optional: no severity can be told
+ * without it.
+ */
 function essentialFacts({ needs, uses }: Check): readonly FactName[] {
   return [...needs, ...uses.filter((name) => name === 'neighbours')];
 }
 
-/** Only the pools that the subject rests on were read in detail. */
+/** Makes facts of the pools that were read as dependencies. Only those under the subject were read in detail. */
 export function poolFacts(byNode: ReadonlyMap<string, Dependencies>): Partial<HealthFacts> {
   function factOf<T>(pick: (parts: Dependencies['parts']) => T | undefined): Fact<PerNode<T>> {
     const entries = [...byNode].flatMap(([node, { parts }]) => {
@@ -189,6 +195,7 @@ export function poolFacts(byNode: ReadonlyMap<string, Dependencies>): Partial<He
   };
 }
 
+/** Adds which guests and storages the token can't see, if a check needs the complete list of guests. */
 async function withInventoryGaps(call: Call, base: HealthBase, needed: ReadonlySet<FactName>): Promise<HealthBase> {
   if (!needed.has('allGuests')) return base;
   const [guests, storages] = await Promise.all([guestCoverage(call), storageCoverage(call)]);
@@ -198,6 +205,7 @@ async function withInventoryGaps(call: Call, base: HealthBase, needed: ReadonlyS
 interface PassOptions {
   readonly base: HealthBase;
   readonly subject: Subject;
+  /** The facts to take as they are, without reading them. */
   readonly given: Partial<HealthFacts>;
   readonly isFirstPass?: boolean;
 }

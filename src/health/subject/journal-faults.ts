@@ -1,4 +1,4 @@
-/** Finds the storages of a list that a state in their node's journal may concern. The API calls these active, whatever their state. */
+/** The API calls a storage active even if its RAID is degraded or its file system is read-only. Only the journal shows that. */
 
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { dependenciesOf, neededStorages } from '../../models/needs/dependencies.ts';
@@ -9,7 +9,11 @@ import type { Operation } from './examine-operations.ts';
 
 const MD_DEVICE = /^\/dev\/md/;
 
-/** @param byNode what the storages rest on */
+/**
+ * Returns, for each node whose journal shows such a fault, the storages that it may affect.
+ *
+ * @param byNode the pools and devices under the storages
+ */
 export async function readStoragesWithJournalFaults(
   call: Call,
   byNode: ReadonlyMap<string, Dependencies>,
@@ -24,14 +28,17 @@ export async function readStoragesWithJournalFaults(
   const faultyNodes = digests
     .filter(({ histories }) => histories.some(({ state }) => state !== undefined))
     .map(({ node }) => node);
-  // Leaving the journal closed is a choice, so only a read that failed is a gap.
+  // Only failed reads are gaps: a token may lack Sys.Syslog on purpose.
   return withGaps(
     candidates.filter(({ node }) => faultyNodes.includes(node)),
     { ...NO_GAPS, problems },
   );
 }
 
-/** Every node has a root file system, and most have a volume group. These alone aren't worth the journals of a whole cluster. */
+/**
+ * Returns the local storages that justify reading the node's journal: those on md RAID, btrfs or a mount of their own. Root
+ * directories and plain LVM count only if one node is listed, or every node's journal would be read.
+ */
 function storagesNeedingJournal(node: string, { list, parts }: Dependencies, isOnlyNode: boolean): readonly string[] {
   const listed = list.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
   const local = neededStorages({ node, storages: listed }, parts).filter(({ shared }) => !shared);

@@ -1,3 +1,5 @@
+/** Tells the placement model, which decides where a guest can run, which storages on the target nodes take no writes. */
+
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { configuredGuests, type Model, modelOf } from '../../models/placement/model.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -6,7 +8,7 @@ import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { readWriteStops } from './examine-storages.ts';
 
-/** Gives a model the checks' verdicts on the local storages that these guests would need on these nodes. */
+/** Checks the local storages that these guests would need on these nodes, and returns the model with their `writeStops`. */
 export async function judgeTargets(
   call: Call,
   model: Model,
@@ -28,7 +30,10 @@ export async function judgeTargets(
   return withGaps(modelOf({ ...model.facts, writeStops: stops.data }), stops);
 }
 
-/** HA can't start a guest from a replica whose storage takes no writes. */
+/**
+ * Does the same for the nodes that the guests are replicated to. HA can't start a guest from a replica whose storage takes
+ * no writes.
+ */
 export function judgeReplicas(call: Call, model: Model, guests: readonly Guest[]): Promise<Reading<Model>> {
   const replicated = guests.filter(({ vmid }) => model.replicas.has(vmid));
   const replicas = replicated.flatMap(({ vmid }) => model.replicas.get(vmid) ?? []);

@@ -11,7 +11,7 @@ import { FULLY_CHECKED, toFactGaps } from '../engine/define-fact.ts';
 import { factsOf } from '../run/judge.ts';
 import { isFault, type Subject } from './subject.ts';
 
-/** Of a cluster that is too large to be read in full, this many guests are. */
+/** How many guests are read in a cluster that is too large to read in full. */
 export const MAX_OTHER_GUESTS = 30;
 
 type Configs = ConfigScan['configs'];
@@ -25,14 +25,14 @@ export function otherGuestsFor(checks: readonly Check[], findings: readonly Rank
   return guests.filter((guest) => findingsToGrade.some((finding) => canUse(guest, finding, inventory)));
 }
 
-/** The grade of a fault in a storage, a pool or a bridge depends on the guests that use it. */
+/** Whether a check's severity depends on the guests that use its object: a storage, a pool or a bridge. */
 function gradesByUsers(check: Check): boolean {
   if (check.about === 'guest' && check.area !== 'nodes') return false;
   const facts = factsOf([check]);
   return facts.has('details') || facts.has('storageMap');
 }
 
-/** A node's disks, pools and local space serve only its own guests. */
+/** Whether a guest could use a finding's object. A node's disks, pools and local space serve only its own guests. */
 function canUse({ node }: Guest, { check, finding: { on } }: RankedFinding, { storages }: Inventory): boolean {
   const isShared = storages.some(({ storage, shared }) => shared && storage === on.storage);
   const isLocal = check.area === 'disks' || (check.gauge === 'space' && !isShared);

@@ -1,4 +1,7 @@
-/** The one thing that an answer is about, and which checks and findings concern it. */
+/**
+ * A subject is the one guest, node, task or storage that an answer is about. This file decides which checks and findings
+ * concern it.
+ */
 
 import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
@@ -13,7 +16,7 @@ import type { Check } from '../engine/define-check.ts';
 import type { SuspectedCause } from '../engine/when.ts';
 
 export interface Subject {
-  /** What it rests on. A task or a storage has nothing else. */
+  /** The node, storages and bridges that the subject depends on. For a task or a storage, they are all that is examined. */
   readonly needs: Needs;
   /** Set if it is a guest. */
   readonly guest?: Guest | undefined;
@@ -23,17 +26,20 @@ export interface Subject {
   readonly symptoms?: readonly SuspectedCause[] | undefined;
   /** The facts that the answer has read in its own way. It reports their gaps itself. */
   readonly preloadedFacts?: Partial<HealthFacts> | undefined;
-  /** For a guest's failover. It is passed in, because it examines storages as subjects. */
+  /**
+   * Checks the storages of a guest's replicas, for its failover. It is passed in, because it examines those as subjects in
+   * turn.
+   */
   readonly judgeReplicas?: ReplicaJudge;
 }
 
 /** The areas of what guests, tasks and storages rest on. */
 const INFRASTRUCTURE_AREAS: ReadonlySet<Area> = new Set(['cluster', 'nodes', 'storage', 'disks', 'network', 'ceph', 'ha']);
 
-/** These say what would happen if a node failed, not what is wrong now. */
+/** The checks that say what would happen if a node failed, not what is wrong now. */
 const FAILOVER_CHECKS: ReadonlySet<CheckInfo> = new Set(healthChecks.filter(({ needs }) => needs.includes('placement')));
 
-/** A guest's full file systems and wrong settings. */
+/** The checks whose findings need no further cause: a guest's full file systems (G03, G28) and wrong settings. */
 const SELF_EVIDENT_CHECKS: ReadonlySet<string> = new Set<CheckId>([
   'PVE-G03',
   'PVE-G28',
@@ -82,7 +88,7 @@ export function isFault({ finding, check, severity }: CheckFinding): boolean {
   return severity !== 'info' && !FAILOVER_CHECKS.has(check) && (stake === 'service' || stake === 'data');
 }
 
-/** Whether a fault stops or slows what depends on its object. Lost redundancy doesn't, however grave it is. */
+/** Whether a fault stops or slows what depends on its object. Lost redundancy doesn't, however severe it is. */
 export function hinders(checkFinding: CheckFinding): boolean {
   const { check, finding } = checkFinding;
   if (!isFault(checkFinding)) return false;
@@ -94,11 +100,14 @@ export function hinders(checkFinding: CheckFinding): boolean {
   );
 }
 
-/** Ceph lies under almost everything, so its findings explain nothing about a subject whose I/O they leave alone. */
+/**
+ * Whether a finding about Ceph is mere background. Almost everything depends on Ceph, so a finding that leaves the subject's
+ * I/O alone explains nothing.
+ */
 export function isBackground(checkFinding: CheckFinding, subject: Subject): boolean {
   if (checkFinding.check.area !== 'ceph' || hinders(checkFinding) || isOwn(checkFinding, subject)) return false;
   const isAboutStorages = subject.guest === undefined && subject.isNode !== true;
-  // A pool's space is its storage's.
+  // PVE-E07 (Ceph filling up) does concern a storage, whose space is its pool's.
   return !(isAboutStorages && checkFinding.check.id === 'PVE-E07');
 }
 
@@ -115,7 +124,7 @@ function isOverdue({ check, severity }: CheckFinding): boolean {
   return severity !== 'info' && check.stake === 'copy' && check.isTransient === true;
 }
 
-/** Undefined if the finding is no reason to read further. */
+/** Returns where a finding's cause can lie, or undefined if the finding is no reason to read further. */
 export function symptomOf(checkFinding: CheckFinding, subject: Subject): SuspectedCause | undefined {
   if (isOverdue(checkFinding)) return 'infrastructure';
   if (!isPressing(checkFinding, subject)) return undefined;
@@ -131,6 +140,7 @@ export function isOwn({ finding: { on }, check }: CheckFinding, { guest, isNode 
   return on.vmid === guest.vmid || (!INFRASTRUCTURE_AREAS.has(check.area) && vmidsOf(on).includes(guest.vmid));
 }
 
+/** Whether a finding is about the subject or any of its dependencies. */
 export function concerns(
   checkFinding: CheckFinding,
   { guest, isNode = false, needs }: Subject,
@@ -165,9 +175,9 @@ export function isAbout(
       return on.name === name && checkFinding.severity !== 'info' && area !== 'network';
     case 'storage':
       if (on.storages?.includes(name) === true) return true;
-      // The root file system's check stands for the storages on it.
+      // PVE-N02 (root file system nearly full) also concerns the storages on that file system.
       if (isOnRoot === true && checkFinding.check.id === 'PVE-N02') return true;
-      // Nothing shows which of its storages a node hangs on.
+      // PVE-S20 (storage doesn't answer) concerns every storage of a node if nothing shows which one hangs.
       return on.storage === name || (on.storage === undefined && checkFinding.check.id === 'PVE-S20');
     case 'interface':
       return area === 'network' && devices.some((device) => device === object || device === fault);
@@ -176,7 +186,7 @@ export function isAbout(
   }
 }
 
-/** What names no node is on all of them. */
+/** Whether a finding's target is on this node. A target that names no node is on all of them. */
 function appliesToNode({ node, nodes }: FindingTarget, name: string): boolean {
   return node === undefined ? (nodes?.includes(name) ?? true) : node === name;
 }

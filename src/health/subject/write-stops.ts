@@ -1,4 +1,7 @@
-/** Whether a storage takes writes. Proxmox VE calls it available as long as it reports its size, whatever has happened beneath it. */
+/**
+ * Finds the storages on which writes fail (write stops). Proxmox VE calls a storage available as long as it reports its
+ * size, whatever has happened beneath it.
+ */
 
 import type { CheckFinding } from '../../findings/check.ts';
 import { type Dependency, dependenciesOf } from '../../models/needs/dependencies.ts';
