@@ -8,16 +8,20 @@ import { suggestCall } from '../../util/words/phrase.ts';
 import { ageText, type Limits, type ServerFinding } from './check.ts';
 
 export function about({ group, name }: GroupVerdict, evidence: string): ServerFinding {
-  const which = group.type === 'host' ? `name=${group.id}` : `vmid=${group.id}`;
-  const next = suggestCall('list_backup_snapshots', `datastore=${group.datastore} namespace=${group.namespace || '/'} ${which}`);
+  const groupArgument = group.type === 'host' ? `name=${group.id}` : `vmid=${group.id}`;
+  const next = suggestCall(
+    'list_backup_snapshots',
+    `datastore=${group.datastore} namespace=${group.namespace || '/'} ${groupArgument}`,
+  );
   return { on: groupText(group), group, evidence: name === undefined ? evidence : `${shorten(name, 40)}: ${evidence}`, next };
 }
 
 /** What is left to restore from. */
 export function fallbackText({ snapshots, damaged, doubtful, copies }: GroupVerdict, by: Limits): string {
-  const other = snapshots?.find((snapshot) => isUsable(snapshot) && !damaged.includes(snapshot));
-  if (other === undefined) return `there is no usable backup${copies.synced.length > 0 ? ' on this datastore' : ''}`;
-  const age = ageText(other.time, by);
-  if (doubtful.has(other)) return `the other backups (the latest is ${age} old) are in doubt, as they may share the damaged data`;
+  const fallback = snapshots?.find((snapshot) => isUsable(snapshot) && !damaged.includes(snapshot));
+  if (fallback === undefined) return `there is no usable backup${copies.synced.length > 0 ? ' on this datastore' : ''}`;
+  const age = ageText(fallback.time, by);
+  if (doubtful.has(fallback))
+    return `the other backups (the latest is ${age} old) are in doubt, as they may share the damaged data`;
   return `the last usable backup is ${age} old`;
 }

@@ -17,9 +17,9 @@ import { about, fallbackText } from './about-group.ts';
 import { ageText, causedBySpace, type Limits, type ServerCheck, type ServerFinding } from './check.ts';
 
 /** Most backups take less than this. */
-const USUAL_BACKUP = 6 * HOUR;
+const USUAL_BACKUP_S = 6 * HOUR;
 /** A new datastore has no verify job, and gets this long to be given one. */
-const SETTING_UP = 7 * DAY;
+const NEW_DATASTORE_GRACE_S = 7 * DAY;
 
 export const backupChecks: readonly ServerCheck[] = [
   {
@@ -87,7 +87,7 @@ export const backupChecks: readonly ServerCheck[] = [
       groups.flatMap((verdict) => {
         const { group, state, interval, hasOtherOwner, usable } = verdict;
         if (state !== 'stale' || isCopy(verdict) || by.retired(group) !== undefined) return [];
-        const facts = [
+        const clauses = [
           `the newest backup is ${ageText(usable?.time ?? group.lastFinished ?? by.now, by)} old`,
           ...(interval === undefined ? [] : [`though one came at least every ${formatDuration(interval)}`]),
           ...(hasOtherOwner ? [`and it has another owner (${group.owner}), so new backups would be refused`] : []),
@@ -95,7 +95,7 @@ export const backupChecks: readonly ServerCheck[] = [
         // A template or a guest that is backed up by hand has no next backup to miss.
         const isByHand = interval === undefined && !hasOtherOwner && !isPrunedShort(group, survey);
         const severity = isByHand ? 'info' : 'warning';
-        return [{ ...about(verdict, facts.join(', ')), severity, reason: hasOtherOwner ? 'another owner' : undefined }];
+        return [{ ...about(verdict, clauses.join(', ')), severity, reason: hasOtherOwner ? 'another owner' : undefined }];
       }),
   },
   {
@@ -152,12 +152,12 @@ function unfinishedFindings(verdict: GroupVerdict, by: Limits): readonly ServerF
   const failure = isCopy(verdict) ? undefined : backupFailureOf(verdict, by);
   if (failure === undefined) return [];
   const { group, longTask, failedTask } = verdict;
-  const { what, rest, severity, remark } = failure;
+  const { what, rest: suffix, severity, remark } = failure;
   const why = failedTask === undefined || longTask !== undefined ? '' : ` (${reasonText(failedTask.status)})`;
   return [
     {
-      ...about(verdict, what + why + rest),
-      figures: what + rest,
+      ...about(verdict, what + why + suffix),
+      figures: what + suffix,
       fault: longTask === undefined ? 'failed' : 'stuck',
       severity: by.retired(group) === 'gone' ? 'info' : severity,
       remark,
@@ -192,15 +192,15 @@ function backupFailureOf(verdict: GroupVerdict, by: Limits): BackupFailure | und
   }
   // A group also stays when all of its snapshots are deleted by hand.
   if (state === 'empty') return { what: 'the group is empty', rest: '', severity: failedTask === undefined ? 'info' : 'warning' };
-  const rest = `; ${fallbackText(verdict, by)}`;
+  const suffix = `; ${fallbackText(verdict, by)}`;
   if (state === 'unfinished' && writing?.maybe === true) {
-    if (by.now - writing.snapshot.time < USUAL_BACKUP) return undefined;
-    return { what: 'its newest snapshot is unfinished, or still being written', rest, severity: 'warning' };
+    if (by.now - writing.snapshot.time < USUAL_BACKUP_S) return undefined;
+    return { what: 'its newest snapshot is unfinished, or still being written', rest: suffix, severity: 'warning' };
   }
   if (state === 'unfinished')
-    return { what: 'its newest snapshot is unfinished', rest, severity: usable === undefined ? 'critical' : 'warning' };
+    return { what: 'its newest snapshot is unfinished', rest: suffix, severity: usable === undefined ? 'critical' : 'warning' };
   if (failedTask === undefined || snapshots === undefined || writing !== undefined) return undefined;
-  return { what: `failed ${ageText(failedTask.start, by)} ago`, rest, severity: 'warning' };
+  return { what: `failed ${ageText(failedTask.start, by)} ago`, rest: suffix, severity: 'warning' };
 }
 
 function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFinding[] {
@@ -214,7 +214,7 @@ function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFi
     verifyJobs?.every((job) => !isScheduled(job) || !covers(job, group)) === true;
   // A datastore can verify each new snapshot without a job, which takes a while.
   const unverified = groups.filter(({ verified }) =>
-    [...verified].some(([{ time }, mark]) => (mark === 'never' || mark === 'elsewhere') && by.now - time > USUAL_BACKUP),
+    [...verified].some(([{ time }, mark]) => (mark === 'never' || mark === 'elsewhere') && by.now - time > USUAL_BACKUP_S),
   );
   const places = [...groupBy(unverified, ({ group }) => placeText(group)).values()].filter(([first]) => isUncovered(first));
   return datastores.flatMap((store): ServerFinding[] => {
@@ -224,7 +224,8 @@ function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFi
     const finding = (members: readonly GroupVerdict[], where: string): ServerFinding => ({
       on: datastore,
       evidence: `never verified here: ${counted(countMarks(members, 'never', 'elsewhere'), 'snapshot')}${where}`,
-      severity: members.some((verdict) => isNobodyVerifying(verdict, by)) && !isNew(store, report, by) ? 'warning' : 'info',
+      severity:
+        members.some((verdict) => isNobodyVerifying(verdict, by)) && !isNewDatastore(store, report, by) ? 'warning' : 'info',
       next: suggestCall('list_backup_snapshots', `datastore=${datastore} state=unverified`),
     });
     const hasJob = verifyJobs?.some((job) => job.datastore === datastore && isScheduled(job));
@@ -267,16 +268,16 @@ function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
 
 /** False if its recent backups get verified anyway: on arrival, by hand, or before they are synced here. */
 function isNobodyVerifying({ verified }: GroupVerdict, by: Limits): boolean {
-  const [, mark] = [...verified].find(([{ time }]) => by.now - time > USUAL_BACKUP) ?? [];
+  const [, mark] = [...verified].find(([{ time }]) => by.now - time > USUAL_BACKUP_S) ?? [];
   return mark === 'never';
 }
 
 /** Its oldest snapshot tells a datastore's age only while nothing is pruned. */
-function isNew({ datastore, space }: DatastoreReport, { groups, survey }: ServerReport, by: Limits): boolean {
-  if ((space?.knownFor ?? 0) >= SETTING_UP) return false;
+function isNewDatastore({ datastore, space }: DatastoreReport, { groups, survey }: ServerReport, by: Limits): boolean {
+  if ((space?.knownFor ?? 0) >= NEW_DATASTORE_GRACE_S) return false;
   if (survey.pruneJobs?.some((job) => job.datastore === datastore && isScheduled(job)) && !space?.knownFor) return false;
-  const held = groups.filter(({ group }) => group.datastore === datastore);
-  return held.every(({ snapshots = [] }) => snapshots.every(({ time }) => by.now - time < SETTING_UP));
+  const storeGroups = groups.filter(({ group }) => group.datastore === datastore);
+  return storeGroups.every(({ snapshots = [] }) => snapshots.every(({ time }) => by.now - time < NEW_DATASTORE_GRACE_S));
 }
 
 export function countMarks(groups: readonly GroupVerdict[], ...marks: readonly Verified[]): number {

@@ -63,16 +63,22 @@ export function onEveryServer({ parts: _, judge, thresholds = [], ...info }: Ser
     thresholds,
     judge: ({ reports, retired, sameInCluster }, by) =>
       reports.flatMap((report) =>
-        judge(report, { ...by, retired }).map((finding) => named(report.survey.server, finding, sameInCluster?.(finding))),
+        judge(report, { ...by, retired }).map((finding) =>
+          withServerName(report.survey.server, finding, sameInCluster?.(finding)),
+        ),
       ),
   };
 }
 
-function named(server: string, finding: ServerFinding, others: readonly Cause[] = []): Finding {
-  const { on, title, causedBy = [], group, place = group, ...rest } = finding;
+function withServerName(server: string, finding: ServerFinding, clusterCauses: readonly Cause[] = []): Finding {
+  const { on, title, causedBy = [], group, place = group, ...fields } = finding;
   const within = place && placeName(place);
-  const own = causedBy.map(({ on: object, ...cause }) => ({ ...cause, name: findingName(server, object) }));
-  return { ...rest, on: { name: findingName(server, on), title, object: on, server, within }, causedBy: [...own, ...others] };
+  const serverCauses = causedBy.map(({ on: object, ...cause }) => ({ ...cause, name: findingName(server, object) }));
+  return {
+    ...fields,
+    on: { name: findingName(server, on), title, object: on, server, within },
+    causedBy: [...serverCauses, ...clusterCauses],
+  };
 }
 
 /** A finding's name in answers and among accepted findings. */

@@ -13,7 +13,7 @@ import type { Limits, ServerCheck, ServerFinding } from './check.ts';
 import { onJob } from './jobs.ts';
 
 /** Damage to an older backup stops being an alarm this long after it was found, if the newest backup has passed since. */
-const DAMAGE_IS_NEWS = 30 * DAY;
+const RECENT_DAMAGE_S = 30 * DAY;
 
 export const damageChecks: readonly ServerCheck[] = [
   {
@@ -73,14 +73,14 @@ function damageFindings(verdict: GroupVerdict, by: Limits): readonly ServerFindi
   const isNewestSound = usable !== undefined && usable === newestWritten && !doubtful.has(usable);
   const fallback = isNewestSound ? '' : `; ${fallbackText(verdict, by)}`;
   const severity = damageSeverity(verdict, by);
-  const lacking = damaged.find(lacksChunk);
-  const faulty = damaged.filter((snapshot) => snapshot === lacking || !lacksChunk(snapshot));
-  return faulty.map((snapshot) => ({
+  const firstLackingChunk = damaged.find(lacksChunk);
+  const snapshotsToReport = damaged.filter((snapshot) => snapshot === firstLackingChunk || !lacksChunk(snapshot));
+  return snapshotsToReport.map((snapshot) => ({
     ...about(verdict, damageText(snapshot, verdict) + fallback),
     // A snapshot's time is its name on the server.
-    fault: snapshot === lacking ? 'missing-chunk' : isoTime(snapshot.time),
-    faultTitle: snapshot === lacking ? 'a missing chunk' : `snapshot of ${isoTime(snapshot.time)}`,
-    happened: DAMAGES[damageOf(snapshot) ?? ''] ?? 'Backup failed verification',
+    fault: snapshot === firstLackingChunk ? 'missing-chunk' : isoTime(snapshot.time),
+    faultTitle: snapshot === firstLackingChunk ? 'a missing chunk' : `snapshot of ${isoTime(snapshot.time)}`,
+    happened: DAMAGE_TITLES[damageOf(snapshot) ?? ''] ?? 'Backup failed verification',
     headline: damageHeadline(snapshot, verdict),
     severity,
     remark: snapshot.hasDamagedManifest
@@ -89,11 +89,14 @@ function damageFindings(verdict: GroupVerdict, by: Limits): readonly ServerFindi
   }));
 }
 
-const DAMAGES: Readonly<Record<string, string>> = { chunk: 'Backup data is missing', manifest: "Backup's manifest is damaged" };
+const DAMAGE_TITLES: Readonly<Record<string, string>> = {
+  chunk: 'Backup data is missing',
+  manifest: "Backup's manifest is damaged",
+};
 
 function damageHeadline(snapshot: Snapshot, { group, damaged, newestWritten }: GroupVerdict): string {
   // The findings of a group share one sentence, about its worst damage.
-  const worst = damaged.find((one) => one === newestWritten) ?? snapshot;
+  const worst = damaged.find((candidate) => candidate === newestWritten) ?? snapshot;
   const which = worst === newestWritten ? 'The newest backup' : 'An older backup';
   const owner = `${group.type === 'host' ? 'host' : group.type.toUpperCase()} ${group.id}`;
   const damage = lacksChunk(worst) || worst.hasDamagedManifest ? 'is damaged' : 'failed verification';
@@ -117,20 +120,20 @@ function damageText(snapshot: Snapshot, { newestWritten }: GroupVerdict): string
 
 /** Whether the newest backup is damaged, or has taken over a chunk that is known to be missing. */
 function isNewestLost({ damaged, doubtful, newestWritten }: GroupVerdict): boolean {
-  const known = damaged.filter((snapshot) => !(lacksChunk(snapshot) && snapshot.isChunkOfRemoved));
+  const certainlyDamaged = damaged.filter((snapshot) => !(lacksChunk(snapshot) && snapshot.isChunkOfRemoved));
   if (newestWritten === undefined) return false;
-  return known.includes(newestWritten) || (doubtful.has(newestWritten) && known.some(lacksChunk));
+  return certainlyDamaged.includes(newestWritten) || (doubtful.has(newestWritten) && certainlyDamaged.some(lacksChunk));
 }
 
 function damageSeverity(verdict: GroupVerdict, by: Limits): Severity {
   const { group, damaged, usable, verified } = verdict;
   if (isNewestLost(verdict)) return by.retired(group) === 'gone' ? 'warning' : 'critical';
-  const isNews = damaged.some((snapshot) => by.now - foundAt(snapshot, by.now) < DAMAGE_IS_NEWS);
+  const isRecent = damaged.some((snapshot) => by.now - damageFoundAt(snapshot, by.now) < RECENT_DAMAGE_S);
   const hasPassedSince = usable !== undefined && verified.get(usable) === 'ok';
-  return hasPassedSince && !isNews ? 'info' : 'warning';
+  return hasPassedSince && !isRecent ? 'info' : 'warning';
 }
 
 /** Only a verification dates its damage. */
-function foundAt({ time, verification }: Snapshot, now: number): number {
+function damageFoundAt({ time, verification }: Snapshot, now: number): number {
   return verification?.state === 'failed' ? (verification.time ?? time) : now;
 }

@@ -15,7 +15,7 @@ import { ageText, type Limits, type ServerCause, type ServerCheck, type ServerFi
 import { jobName, lackedSpace } from './jobs.ts';
 
 /** A garbage collection without a schedule is taken care of if it ran within this time. */
-const COLLECTED_BY_HAND = 30 * DAY;
+const MANUAL_GC_MAX_AGE_S = 30 * DAY;
 
 export const datastoreChecks: readonly ServerCheck[] = [
   {
@@ -77,17 +77,17 @@ export const datastoreChecks: readonly ServerCheck[] = [
       datastores.flatMap((store): ServerFinding[] => {
         const job = store.collection?.job;
         if (job === undefined || isScheduled(job) || !isReadable(store)) return [];
-        const last = job.figures?.time;
+        const lastRun = job.figures?.time;
         // Some start it by hand or by script, for example before switching the server off.
-        if (last !== undefined && by.now - last < COLLECTED_BY_HAND) return [];
-        const evidence = `no schedule; ${last === undefined ? 'it has never been collected' : `last collected ${ageText(last, by)} ago`}`;
+        if (lastRun !== undefined && by.now - lastRun < MANUAL_GC_MAX_AGE_S) return [];
+        const evidence = `no schedule; ${lastRun === undefined ? 'it has never been collected' : `last collected ${ageText(lastRun, by)} ago`}`;
         const isInUse = store.state !== 'read-only' && !isEmpty(store, survey);
         return [{ on: store.datastore, evidence, severity: isInUse ? 'warning' : 'info' }];
       }),
   },
 ];
 
-const SILENT = 'it did not respond in time';
+const NO_RESPONSE = 'it did not respond in time';
 
 function accessFindings(store: DatastoreReport, report: ServerReport): readonly ServerFinding[] {
   const { datastore: on, state, isSilent, reason = state } = store;
@@ -106,7 +106,14 @@ function accessFindings(store: DatastoreReport, report: ServerReport): readonly 
   // Disks that have to spin up look the same as a dead mount.
   if (isSilent)
     return [
-      { on, fault: 'silent', happened: "Datastore doesn't respond", evidence: SILENT, figures: SILENT, severity: 'warning' },
+      {
+        on,
+        fault: 'silent',
+        happened: "Datastore doesn't respond",
+        evidence: NO_RESPONSE,
+        figures: NO_RESPONSE,
+        severity: 'warning',
+      },
     ];
   const loss = lossIn(store, report);
   return loss === undefined ? [] : [lossFinding(store, loss)];
@@ -115,13 +122,13 @@ function accessFindings(store: DatastoreReport, report: ServerReport): readonly 
 function lossFinding({ datastore, space, isS3, collection }: DatastoreReport, loss: Loss): ServerFinding {
   const { onDisk = 0 } = collection?.job.figures ?? {};
   // Removing backups frees no space until the next garbage collection, so this can't be their file system.
-  const isElsewhere = space !== undefined && !isS3 && space.used < onDisk / 2;
-  const now = loss.left === 0 ? '' : `, where about ${loss.left} are left`;
-  const facts = [
-    `it ${lossText(loss)}, but its last garbage collection counted ${counted(loss.counted, 'index file')}${now}`,
-    ...(isElsewhere ? [`their ${formatBytes(onDisk)} are not on its file system either`] : []),
+  const isOtherFileSystem = space !== undefined && !isS3 && space.used < onDisk / 2;
+  const remainingText = loss.left === 0 ? '' : `, where about ${loss.left} are left`;
+  const clauses = [
+    `it ${lossText(loss)}, but its last garbage collection counted ${counted(loss.counted, 'index file')}${remainingText}`,
+    ...(isOtherFileSystem ? [`their ${formatBytes(onDisk)} are not on its file system either`] : []),
   ];
-  const evidence = `${facts.join(', and ')}; ${lossQuestion(loss)}`;
+  const evidence = `${clauses.join(', and ')}; ${lossQuestion(loss)}`;
   return {
     on: datastore,
     fault: 'emptied',
@@ -129,7 +136,7 @@ function lossFinding({ datastore, space, isS3, collection }: DatastoreReport, lo
     headline: 'Datastore <name> has lost backups',
     evidence,
     figures: evidence,
-    severity: isElsewhere ? 'critical' : 'warning',
+    severity: isOtherFileSystem ? 'critical' : 'warning',
     remark:
       'check on the backup server that its file systems are mounted, before a garbage collection deletes the data of the missing backups; if they were removed on purpose, the next one ends this finding',
   };
@@ -152,27 +159,27 @@ function fillFindings(store: DatastoreReport, { survey, datastores }: ServerRepo
   const isUnpruned =
     survey.rights.has('Datastore.Audit', `/datastore/${datastore}`) &&
     survey.pruneJobs?.every((job) => job.datastore !== datastore || !isScheduled(job));
-  const facts = [
+  const clauses = [
     `${Math.round((100 * space.used) / space.total)}% of ${formatBytes(space.total)}`,
     space.fullAt !== undefined && fullText(space.fullAt - by.now, by.now),
     isUnpruned && 'no prune job removes anything',
     collection !== undefined && !isScheduled(collection.job) && 'no garbage collection is scheduled',
     collection?.state === 'failed' && 'its garbage collection fails',
   ];
-  const before = datastores.slice(0, datastores.indexOf(store));
-  const neighbours = before.filter((other) => other.space !== undefined && isSameFileSystem(other.space, space));
+  const earlierStores = datastores.slice(0, datastores.indexOf(store));
+  const onSameFileSystem = earlierStores.filter((other) => other.space !== undefined && isSameFileSystem(other.space, space));
   const causedBy: ServerCause[] = [
     { check: 'PBS-D04', on: datastore },
     ...(collection?.state === 'failed' && !lackedSpace(collection)
       ? [{ check: 'PBS-S01', on: jobName(collection.job) } as const]
       : []),
-    ...related(...neighbours.map((other) => ({ check: 'PBS-D03', on: other.datastore }) as const)),
+    ...related(...onSameFileSystem.map((other) => ({ check: 'PBS-D03', on: other.datastore }) as const)),
   ];
   return [
     {
       on: datastore,
       severity: state === 'read-only' ? 'info' : severity,
-      evidence: facts.filter(Boolean).join(', '),
+      evidence: clauses.filter(Boolean).join(', '),
       remark: space.free === 0 ? NO_ROOM_TO_COLLECT : undefined,
       causedBy,
       next: suggestCall('get_backup_server', `datastore=${datastore}`),

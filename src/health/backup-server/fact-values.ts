@@ -30,9 +30,12 @@ export function datastoreValues({ survey, datastores }: ServerReport): readonly 
 /** The server forgets a job's last result when it starts the next run, and keeps an old one while the job can't start. */
 export function jobValues(report: ServerReport): readonly ObjectValues[] {
   const { server } = report.survey;
-  const unread = report.datastores.filter(({ collection }) => collection === undefined);
+  const storesWithoutGcStatus = report.datastores.filter(({ collection }) => collection === undefined);
   return [
-    ...unread.map(({ datastore }) => ({ name: findingName(server, jobName({ kind: 'gc', id: datastore })), state: undefined })),
+    ...storesWithoutGcStatus.map(({ datastore }) => ({
+      name: findingName(server, jobName({ kind: 'gc', id: datastore })),
+      state: undefined,
+    })),
     ...allJobs(report).map(({ job, state }) => ({
       name: findingName(server, jobName(job)),
       state,

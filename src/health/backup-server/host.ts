@@ -5,7 +5,7 @@ import { DAY } from '../../util/time/durations.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import type { ServerCheck } from './check.ts';
 
-const POOL_DEGRADED =
+const DEGRADED_POOL_ADVICE =
   "see in the pool's status on the backup server which disk is affected; reconnect it and bring it online, or replace it if it is dead; remove no disk during the resilver, and then reset the error counts with zpool clear";
 
 export const hostChecks: readonly ServerCheck[] = [
@@ -17,7 +17,7 @@ export const hostChecks: readonly ServerCheck[] = [
     headline: "The backup server's ZFS <name> is not healthy",
     why: 'another failure could take the backups with it',
     command: 'zpool status -v',
-    remark: POOL_DEGRADED,
+    remark: DEGRADED_POOL_ADVICE,
     parts: ['host'],
     isFreeOfLogText: true,
     requiredValues: [],
@@ -29,7 +29,7 @@ export const hostChecks: readonly ServerCheck[] = [
               {
                 on: `pool ${name}`,
                 evidence: `the pool is ${health}`,
-                remark: withBootStep(POOL_DEGRADED, name),
+                remark: withBootStep(DEGRADED_POOL_ADVICE, name),
                 ...stoppedPoolAdvice(health),
               },
             ],
@@ -53,7 +53,7 @@ export const hostChecks: readonly ServerCheck[] = [
       const percent = 100 * (shareOf(used, total) ?? 0);
       const isCritical = percent >= by.threshold('root-critical');
       if (used === undefined || (!isCritical && percent < by.threshold('root-warning'))) return [];
-      const onRoot = datastores.filter(
+      const datastoresOnRoot = datastores.filter(
         ({ space }) => space !== undefined && isSameFileSystem(space, { used, free: free ?? total - used }),
       );
       return [
@@ -61,7 +61,7 @@ export const hostChecks: readonly ServerCheck[] = [
           on: '',
           evidence: `${Math.round(percent)}% of ${formatBytes(total)}`,
           severity: isCritical ? 'critical' : 'warning',
-          causedBy: onRoot.map(({ datastore }) => ({ check: 'PBS-D03', on: datastore })),
+          causedBy: datastoresOnRoot.map(({ datastore }) => ({ check: 'PBS-D03', on: datastore })),
         },
       ];
     },
@@ -97,10 +97,12 @@ export const hostChecks: readonly ServerCheck[] = [
     thresholds: ['certificate-warning'],
     requiredValues: ['age'],
     judge: ({ host }, by) => {
-      const left = (host?.certificateExpires ?? Number.POSITIVE_INFINITY) - by.now;
-      if (left > by.threshold('certificate-warning') * DAY) return [];
-      if (left >= 0) return [{ on: '', evidence: `expires in ${formatDuration(left)}` }];
-      return [{ on: '', happened: "Backup server's certificate has expired", evidence: `expired ${formatDuration(-left)} ago` }];
+      const secondsLeft = (host?.certificateExpires ?? Number.POSITIVE_INFINITY) - by.now;
+      if (secondsLeft > by.threshold('certificate-warning') * DAY) return [];
+      if (secondsLeft >= 0) return [{ on: '', evidence: `expires in ${formatDuration(secondsLeft)}` }];
+      return [
+        { on: '', happened: "Backup server's certificate has expired", evidence: `expired ${formatDuration(-secondsLeft)} ago` },
+      ];
     },
   },
 ];

@@ -22,8 +22,8 @@ export function jobName({ kind, id }: Pick<Job, 'kind' | 'id'>): string {
 
 /** @param otherServer the server that runs the job, if that isn't the one that the finding is on */
 export function onJob(job: Job, otherServer?: string): Pick<ServerFinding, 'on' | 'title'> {
-  const of = otherServer === undefined ? '' : ` of ${otherServer}`;
-  return { on: jobName(job) + of, title: jobName({ kind: job.kind, id: serverJobTitle(job) }) + of };
+  const serverSuffix = otherServer === undefined ? '' : ` of ${otherServer}`;
+  return { on: jobName(job) + serverSuffix, title: jobName({ kind: job.kind, id: serverJobTitle(job) }) + serverSuffix };
 }
 
 /** Whether its last run failed because its datastore was full. */
@@ -67,7 +67,9 @@ export const jobChecks: readonly ServerCheck[] = [
     requiredValues: [],
     mustList: 'object',
     judge: (report, by) =>
-      allJobs(report).flatMap((verdict) => (verdict.state === 'cannot-start' ? stuckFindings(verdict.job, report, by) : [])),
+      allJobs(report).flatMap((verdict) =>
+        verdict.state === 'cannot-start' ? cannotStartFindings(verdict.job, report, by) : [],
+      ),
   },
   {
     id: 'PBS-S03',
@@ -78,7 +80,7 @@ export const jobChecks: readonly ServerCheck[] = [
     remark: "change the job's group filter, or accept this finding if that is intended",
     parts: ['jobs', 'backups'],
     requiredValues: [],
-    judge: filterFindings,
+    judge: filteredOutFindings,
   },
   {
     id: 'PBS-S04',
@@ -117,24 +119,27 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, by: Limits):
   if (job.last === undefined || (state !== 'failed' && state !== 'warning')) return [];
   const { status, end, upid } = job.last;
   const isPush = job.kind === 'sync' && job.target.remote !== undefined;
-  const bySpace = causedBySpace(job.datastore, isPush ? [] : [status, ...reasons]);
+  const spaceCauses = causedBySpace(job.datastore, isPush ? [] : [status, ...reasons]);
   const outcome = state === 'failed' ? 'failed' : 'warned';
   const ended = `${outcome}${end === undefined ? '' : ` ${ageText(end, by)} ago`}`;
   const reason = reasonText(status, reasons);
-  const byGroup = groupCauseOf(verdict, report);
+  const groupCause = groupCauseOf(verdict, report);
   // A sync goes on after a group has failed, and no other check would name the next one.
-  const faults = job.kind === 'sync' && bySpace.length === 0 ? reasons.map((line) => failedGroupIn(line) ?? outcome) : [];
+  const faults = job.kind === 'sync' && spaceCauses.length === 0 ? reasons.map((line) => failedGroupIn(line) ?? outcome) : [];
   return (faults.length === 0 ? [outcome] : [...new Set(faults)]).map((fault, index) => ({
     ...onJob(job),
     fault,
     happened: `${job.kind === 'gc' ? 'Garbage collection' : `${capitalise(job.kind)} job`} ${outcome}`,
-    place: byGroup?.group,
+    place: groupCause?.group,
     evidence: `${ended}: ${index === 0 ? reason : `also ${fault === outcome ? 'for other reasons' : `for ${fault}`}`}`,
     figures: fault === outcome ? ended : `${ended}: ${fault}`,
     reason,
     // The last result of a job that is only started by hand stays for ever.
     severity: isScheduled(job) || by.now - (end ?? by.now) < UNKNOWN_SCHEDULE ? 'warning' : 'info',
-    causedBy: [...(byGroup === undefined ? [] : [{ check: byGroup.check, on: groupText(byGroup.group) }]), ...bySpace],
+    causedBy: [
+      ...(groupCause === undefined ? [] : [{ check: groupCause.check, on: groupText(groupCause.group) }]),
+      ...spaceCauses,
+    ],
     next: seeTask(upid, report),
   }));
 }
@@ -142,28 +147,28 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, by: Limits):
 /** The group whose unfinished or damaged snapshot a job's log complains of. */
 function groupCauseOf({ job, reasons }: JobVerdict, { groups }: ServerReport) {
   if (job.kind !== 'verify' && job.kind !== 'gc') return undefined;
-  const named = groups.filter(
+  const mentionedGroups = groups.filter(
     ({ group }) => covers(job, group) && reasons.some((reason) => reason.includes(`${groupName(group)}/`)),
   );
-  const unfinished = onlyUnfinished(reasons) && named.find(({ state }) => state === 'unfinished');
+  const unfinished = onlyUnfinished(reasons) && mentionedGroups.find(({ state }) => state === 'unfinished');
   if (unfinished !== undefined) return { check: 'PBS-B01', group: unfinished.group } as const;
-  const damaged = named.find((verdict) => verdict.damaged.length > 0);
+  const damaged = mentionedGroups.find((verdict) => verdict.damaged.length > 0);
   return damaged && ({ check: 'PBS-V01', group: damaged.group } as const);
 }
 
-function stuckFindings(job: Job, { datastores }: ServerReport, by: Limits): readonly ServerFinding[] {
+function cannotStartFindings(job: Job, { datastores }: ServerReport, by: Limits): readonly ServerFinding[] {
   const state = datastores.find(({ datastore }) => datastore === job.datastore)?.state;
   // A removable datastore is meant to be away at times.
   if (state === 'unplugged') return [];
   const blocked = isBlocked(job, state);
   const { status, end } = job.last ?? {};
   const due = dueTimeOf(job) ?? by.now;
-  const facts = [
+  const clauses = [
     ...(blocked ? [`datastore ${job.datastore} ${state === 'error' ? "can't be opened" : `is ${state}`}`] : []),
     ...(due < by.now ? [`due ${ageText(due, by)} ago`] : []),
     ...(status === 'OK' && end !== undefined ? [`still shows the OK of ${ageText(end, by)} ago`] : []),
   ];
-  const finding = { ...onJob(job), evidence: facts.join(', ') };
+  const finding = { ...onJob(job), evidence: clauses.join(', ') };
   if (!blocked || state === 'error') return [{ ...finding, causedBy: [{ check: 'PBS-D01', on: job.datastore }] }];
   // Maintenance is the owner's act. It costs something only if a copy isn't made.
   const severity = job.kind === 'sync' || job.kind === 'tape' ? 'warning' : 'info';
@@ -179,7 +184,7 @@ function isLeftBehind({ state, isFiltered, isOverdue, obstacle, route: { job } }
 }
 
 /** The groups in use that a sync job leaves without a current copy, unless another job makes one. */
-function skippedIn({ groups, survey }: ServerReport, isSkipped: (copy: SyncedCopy) => boolean) {
+function findUncopiedGroups({ groups, survey }: ServerReport, isSkipped: (copy: SyncedCopy) => boolean) {
   const uncopied = groups.filter(
     (verdict) => isCurrent(verdict) && !verdict.copies.synced.some(({ state }) => state === 'current' || state === 'unseen'),
   );
@@ -197,8 +202,8 @@ function skippedIn({ groups, survey }: ServerReport, isSkipped: (copy: SyncedCop
   );
 }
 
-function filterFindings(report: ServerReport): readonly ServerFinding[] {
-  const skipped = skippedIn(report, (copy) => copy.isFiltered && isScheduled(copy.route.job) && !isLeftBehind(copy));
+function filteredOutFindings(report: ServerReport): readonly ServerFinding[] {
+  const skipped = findUncopiedGroups(report, (copy) => copy.isFiltered && isScheduled(copy.route.job) && !isLeftBehind(copy));
   return [...groupBy(skipped, ({ on }) => on)].map(([on, members]) => ({
     on,
     title: members[0].title,
@@ -218,21 +223,21 @@ const OBSTACLES = {
 };
 
 function behindFindings(report: ServerReport, by: Limits): readonly ServerFinding[] {
-  return skippedIn(report, isLeftBehind).map(({ group, copy: { newest, obstacle }, job, on, title, name }) => {
-    const facts = [
+  return findUncopiedGroups(report, isLeftBehind).map(({ group, copy: { newest, obstacle }, job, on, title, name }) => {
+    const clauses = [
       `no current copy: ${name}${newest === undefined ? '' : ` (${ageText(newest, by)} old)`}`,
       ...(obstacle === undefined ? [] : [OBSTACLES[obstacle]]),
       ...(isScheduled(job) ? [] : ['the job has no schedule']),
     ];
-    const ofJob: readonly CheckId[] = ['PBS-S06', 'PBS-S02', 'PBS-S01'];
+    const jobCheckIds: readonly CheckId[] = ['PBS-S06', 'PBS-S02', 'PBS-S01'];
     const unverified: readonly ServerCause[] = obstacle === 'unverified' ? [{ check: 'PBS-V03', on: group.datastore }] : [];
     return {
       on,
       title,
       fault: name,
       group,
-      evidence: facts.join('; '),
-      causedBy: [...ofJob.map((check) => ({ check, on: jobName(job) })), ...unverified],
+      evidence: clauses.join('; '),
+      causedBy: [...jobCheckIds.map((check) => ({ check, on: jobName(job) })), ...unverified],
       remark: obstacle && "have the source's backups verified or encrypted again, or let the job copy them as they are",
       next: suggestCall('list_backup_snapshots', 'state=uncopied'),
     };

@@ -30,7 +30,7 @@ function stuckJobs(report: ServerReport): readonly ServerFinding[] {
       ? []
       : [
           {
-            ...findingOf(hang, job.datastore),
+            ...hangFinding(hang, job.datastore),
             ...onJob(job),
             happened: 'Job hangs on the backup server',
             next: seeTask(job.last?.upid, report),
@@ -42,14 +42,14 @@ function stuckJobs(report: ServerReport): readonly ServerFinding[] {
 /** The tasks that belong to no job. A backup that hangs is PBS-B01's, which knows its group. */
 function stuckTasks(report: ServerReport): readonly ServerFinding[] {
   const { survey, datastores } = report;
-  const ofJobs = new Set(allJobs(report).map(({ job }) => job.last?.upid));
-  const unselected = survey.datastores.filter((name) => datastores.every(({ datastore }) => datastore !== name));
+  const jobUpids = new Set(allJobs(report).map(({ job }) => job.last?.upid));
+  const datastoresOutOfScope = survey.datastores.filter((name) => datastores.every(({ datastore }) => datastore !== name));
   const findings = survey.problemTasks.flatMap((task): ServerFinding[] => {
     const { hang, type, upid } = task;
     const datastore = datastoreOf(task) ?? '';
-    if (hang === undefined || type === 'backup' || ofJobs.has(upid) || unselected.includes(datastore)) return [];
+    if (hang === undefined || type === 'backup' || jobUpids.has(upid) || datastoresOutOfScope.includes(datastore)) return [];
     const happened = `${type === 'reader' ? 'Restore' : 'Task'} hangs on the backup server`;
-    return [{ ...findingOf(hang, datastore), on: taskName(task), happened, next: seeTask(upid, report) }];
+    return [{ ...hangFinding(hang, datastore), on: taskName(task), happened, next: seeTask(upid, report) }];
   });
   // A guest's restore reads each disk in a task of its own.
   return [...groupBy(findings, ({ on }) => on).values()].map(([first]) => first);
@@ -59,7 +59,7 @@ function taskName(task: Task): string {
   return task.type === 'reader' ? `restore of ${datastoreOf(task)} ${groupOf(task)}` : `task ${task.type} ${task.id}`.trim();
 }
 
-function findingOf(hang: Hang, datastore: string): Omit<ServerFinding, 'on'> {
+function hangFinding(hang: Hang, datastore: string): Omit<ServerFinding, 'on'> {
   const { runningFor, silence } = hang;
   const running = `running for ${formatDuration(runningFor)}`;
   return {

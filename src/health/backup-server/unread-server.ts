@@ -23,14 +23,14 @@ export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>>
   judge: ({ unread, awaited }) => unread.map((server) => findingOn(server, awaited?.(server))),
 };
 
-function findingOn({ server, kind, reason }: UnreadServer, awaited: ExpectedBackups = { storages: [], overdue: [] }): Finding {
+function findingOn({ server, kind, reason }: UnreadServer, expected: ExpectedBackups = { storages: [], overdue: [] }): Finding {
   const evidence = asClause(reason).toString();
   const finding = { on: { name: server, object: '', server }, evidence, figures: kind };
   if (kind === 'unauthenticated') return { ...finding, severity: 'critical' };
   if (kind === 'forbidden') return { ...finding, severity: 'warning' };
-  const causedBy = sameFault(...awaited.storages.map((storage) => ({ check: 'PVE-S01' as const, storage })));
+  const causedBy = sameFault(...expected.storages.map((storage) => ({ check: 'PVE-S01' as const, storage })));
   // Some servers are switched on only for the night's backups.
-  if (awaited.overdue.length === 0) return { ...finding, severity: 'warning', causedBy };
-  const overdue = `backups of ${shortList(awaited.overdue)} to it are overdue`;
+  if (expected.overdue.length === 0) return { ...finding, severity: 'warning', causedBy };
+  const overdue = `backups of ${shortList(expected.overdue)} to it are overdue`;
   return { ...finding, evidence: `${evidence}; ${overdue}`, figures: `${kind}; ${overdue}`, severity: 'critical', causedBy };
 }

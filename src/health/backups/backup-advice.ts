@@ -26,20 +26,20 @@ export function backupNow(coverage: GuestCoverage | undefined, storage?: string)
   const interruption = INTERRUPTION[target?.job.mode ?? ''];
   if (target === undefined || interruption === undefined) return undefined;
   // The backup would be refused, or would miss the hook script that prepares the guest or the storage.
-  const isForeign = copies.some(({ otherOwner }) => otherOwner !== undefined);
-  if (!isNodeOnline || guest.lock !== undefined || isForeign || target.job.hasHook) return undefined;
-  const options = ['--storage', target.storage, ...optionsOf(target.job, guest), '--prune-backups', 'keep-all=1'];
-  const fallback = guest.type === 'lxc' && target.job.mode === 'snapshot' ? WITHOUT_SNAPSHOTS : '';
+  const hasOtherOwner = copies.some(({ otherOwner }) => otherOwner !== undefined);
+  if (!isNodeOnline || guest.lock !== undefined || hasOtherOwner || target.job.hasHook) return undefined;
+  const options = ['--storage', target.storage, ...vzdumpOptions(target.job, guest), '--prune-backups', 'keep-all=1'];
+  const snapshotCaveat = guest.type === 'lxc' && target.job.mode === 'snapshot' ? WITHOUT_SNAPSHOTS : '';
   return {
     steps: [overSsh(guest.node, 'vzdump', String(guest.vmid), ...options)],
-    risk: `Backs the guest up now, which ${interruption}${fallback}; it prunes nothing, so ${target.storage} needs room for one more backup`,
+    risk: `Backs the guest up now, which ${interruption}${snapshotCaveat}; it prunes nothing, so ${target.storage} needs room for one more backup`,
   };
 }
 
 /** The job's settings that decide how large a backup gets and how much it disturbs. Without them it isn't even compressed. */
-function optionsOf(job: BackupJob, { type }: Guest): readonly string[] {
-  const ofVm = [['--fleecing', job.fleecingStorage && `enabled=1,storage=${job.fleecingStorage}`]] as const;
-  const ofContainer = [
+function vzdumpOptions(job: BackupJob, { type }: Guest): readonly string[] {
+  const vmOptions = [['--fleecing', job.fleecingStorage && `enabled=1,storage=${job.fleecingStorage}`]] as const;
+  const containerOptions = [
     ['--tmpdir', job.temporaryDirectory],
     ...job.excludedPaths.map((path) => ['--exclude-path', path] as const),
   ] as const;
@@ -47,7 +47,7 @@ function optionsOf(job: BackupJob, { type }: Guest): readonly string[] {
     ['--mode', job.mode],
     ['--compress', job.compress],
     ['--bwlimit', job.bandwidthLimit?.toString()],
-    ...(type === 'lxc' ? ofContainer : ofVm),
+    ...(type === 'lxc' ? containerOptions : vmOptions),
   ] as const;
   return options.flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
 }

@@ -15,14 +15,14 @@ export function causedByJob(job: BackupJob, ...checks: readonly CheckId[]): read
   return checks.map((check) => ({ check, name: onJob(job).name }));
 }
 
-export function causedByFull(part: Storage, nodes: readonly Node[]): readonly Cause[] {
-  const { storage, shared } = part;
-  const node = shared ? undefined : part.nodes[0];
+export function causedByFull(target: Storage, nodes: readonly Node[]): readonly Cause[] {
+  const { storage, shared } = target;
+  const node = shared ? undefined : target.nodes[0];
   const causedBy: Cause[] = [
     { check: 'PVE-S03', storage, node },
     { check: 'PVE-S08', storage, node },
   ];
-  if (isOnRoot(part, nodes)) causedBy.push({ check: 'PVE-N02', node });
+  if (isOnRoot(target, nodes)) causedBy.push({ check: 'PVE-N02', node });
   return causedBy;
 }
 
@@ -30,7 +30,7 @@ export function causedByFull(part: Storage, nodes: readonly Node[]): readonly Ca
  * Whether a backup is running that can save this guest or, without a vmid, the node's guests. A task of several guests names none, nor
  * its job, so one that began when a job was due is taken for that job's.
  *
- * @param helps whether a run of that job would save them
+ * @param wouldSave whether a run of that job would save them
  */
 export function isBackingUp(
   {
@@ -38,13 +38,13 @@ export function isBackingUp(
     jobs = [],
   }: { readonly running?: readonly Task[] | undefined; readonly jobs?: readonly BackupJob[] | undefined },
   { node, vmid }: Pick<FindingTarget, 'node' | 'vmid'>,
-  helps: (job: BackupJob) => boolean,
+  wouldSave: (job: BackupJob) => boolean,
 ): boolean {
-  const backups = running.filter((task) => isTaskType(task, 'backup') && task.node === node);
-  const here = jobs.filter((job) => job.enabled && (job.node ?? node) === node);
-  return backups.some((task) => {
+  const backupTasks = running.filter((task) => isTaskType(task, 'backup') && task.node === node);
+  const nodeJobs = jobs.filter((job) => job.enabled && (job.node ?? node) === node);
+  return backupTasks.some((task) => {
     if (task.id !== undefined && taskVmid(task) !== vmid) return false;
-    const due = here.filter((job) => isOnSchedule(task, job));
-    return due.length === 0 || due.some(helps);
+    const dueJobs = nodeJobs.filter((job) => isOnSchedule(task, job));
+    return dueJobs.length === 0 || dueJobs.some(wouldSave);
   });
 }

@@ -14,13 +14,13 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 import { backupNow } from './backup-advice.ts';
 import { FOR_JUDGE, judged } from './judged-backups.ts';
 
-const JOINED = { area: 'backups', ...FOR_JUDGE, needs: [...FOR_JUDGE.needs, 'serverBackups'] } as const;
+const WITH_SERVER_FACTS = { area: 'backups', ...FOR_JUDGE, needs: [...FOR_JUDGE.needs, 'serverBackups'] } as const;
 
 /** The health checks that need both a cluster and its backup server. */
 export const backupCopyChecks: readonly Check[] = [
   defineCheck({
     id: 'PBS-J01',
-    ...JOINED,
+    ...WITH_SERVER_FACTS,
     severity: 'critical',
     hasSeveralFaults: true,
     isTransient: true,
@@ -35,12 +35,14 @@ export const backupCopyChecks: readonly Check[] = [
     judge: (facts, by) =>
       judged(facts, by).flatMap((coverage) => {
         const { guest, copies, best } = coverage;
-        const rest = best === undefined ? 'no usable one found' : bestCopyText(best, by.now);
-        const failed = [...groupBy(copies, ({ storage }) => storage).values()].flatMap((there) => failedNewest(there) ?? []);
+        const fallback = best === undefined ? 'no usable one found' : bestCopyText(best, by.now);
+        const failed = [...groupBy(copies, ({ storage }) => storage).values()].flatMap(
+          (storageCopies) => failedNewest(storageCopies) ?? [],
+        );
         return failed.map((copy) => ({
           on: { ...onGuest(guest), storage: copy.storage, within: placeOfStorage(facts.backups.listing, copy.storage) },
           fault: copy.storage,
-          evidence: `made ${formatDuration(by.now - (copy.time ?? by.now))} ago on ${copy.storage}; ${rest}`,
+          evidence: `made ${formatDuration(by.now - (copy.time ?? by.now))} ago on ${copy.storage}; ${fallback}`,
           severity: gradeDamage(copy, coverage),
           change: backupNow(coverage, copy.storage),
         }));
@@ -48,7 +50,7 @@ export const backupCopyChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PBS-J02',
-    ...JOINED,
+    ...WITH_SERVER_FACTS,
     severity: 'warning',
     hasSeveralFaults: true,
     what: 'Sync job leaves out guests',
@@ -56,7 +58,7 @@ export const backupCopyChecks: readonly Check[] = [
     remark: "change the job's group filter on the backup server",
     isFreeOfLogText: true,
     judge: (facts, by) =>
-      mirrorsOf(judged(facts, by), missedBy).map(({ on, fault, mirror, safety }) => {
+      findSyncFaults(judged(facts, by), missedBy).map(({ on, fault, mirror, safety }) => {
         const finding = { on, fault, evidence: `not copied to ${mirror.label}: ${fault}` };
         const excuse = whyLeftOut(mirror, safety, by.now);
         if (excuse !== undefined) return { ...finding, evidence: `${finding.evidence}; ${excuse}`, severity: 'info' };
@@ -67,7 +69,7 @@ export const backupCopyChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PBS-J03',
-    ...JOINED,
+    ...WITH_SERVER_FACTS,
     severity: 'warning',
     hasSeveralFaults: true,
     isTransient: true,
@@ -76,12 +78,12 @@ export const backupCopyChecks: readonly Check[] = [
     remark: "read the log of the job's last run on the backup server, remove the cause, and run it again",
     isFreeOfLogText: true,
     judge: (facts, by) =>
-      mirrorsOf(judged(facts, by), ({ mirrors }) => mirrors.filter(({ state }) => state === 'behind')).map(
+      findSyncFaults(judged(facts, by), ({ mirrors }) => mirrors.filter(({ state }) => state === 'behind')).map(
         ({ on, fault, mirror: { label, server, isScheduled }, safety }) => ({
           on,
           fault,
           // A job that is only run by hand promises nothing, so it matters only if no other copy keeps up.
-          severity: isScheduled || !hasRecentSecond(safety, by.now) ? 'warning' : 'info',
+          severity: isScheduled || !hasRecentSecondCopy(safety, by.now) ? 'warning' : 'info',
           remark: isScheduled ? undefined : 'run the job on the backup server, and give it a schedule',
           causedBy: (['PBS-S06', 'PBS-S01', 'PBS-S02'] as const).map((check) => ({ check, name: findingName(server, on.name) })),
           evidence: `${label} lacks recent backups: ${fault}${isScheduled ? '' : '; the job has no schedule'}`,
@@ -90,7 +92,7 @@ export const backupCopyChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PBS-J04',
-    ...JOINED,
+    ...WITH_SERVER_FACTS,
     severity: 'critical',
     hasSeveralFaults: true,
     gauge: 'backup',
@@ -103,7 +105,7 @@ export const backupCopyChecks: readonly Check[] = [
     judge: (facts, by) =>
       judged(facts, by).flatMap(({ guest, copies, targets = [] }) => {
         const foreign = copies.filter(
-          ({ otherOwner, storage }) => otherOwner !== undefined && targets.some((t) => t.storage === storage),
+          ({ otherOwner, storage }) => otherOwner !== undefined && targets.some((target) => target.storage === storage),
         );
         return [...groupBy(foreign, ({ storage }) => storage)].map(([storage, [{ otherOwner }]]) => ({
           on: { ...onGuest(guest), within: placeOfStorage(facts.backups.listing, storage) },
@@ -122,17 +124,17 @@ export function gradeDamage({ storage, time = 0 }: BackupCopy, { good }: GuestCo
 
 /** Returns why it needs no action that a sync job leaves a guest out, or undefined if it may be an oversight. */
 function whyLeftOut({ isExcluded }: GuestMirror, safety: Safety, now: number): string | undefined {
-  if (hasRecentSecond(safety, now)) return `there is a second copy on ${safety.second?.storage}`;
+  if (hasRecentSecondCopy(safety, now)) return `there is a second copy on ${safety.second?.storage}`;
   return isExcluded ? 'excluded by its filter' : undefined;
 }
 
-function hasRecentSecond({ hasSecond, second }: Safety, now: number): boolean {
+function hasRecentSecondCopy({ hasSecond, second }: Safety, now: number): boolean {
   return hasSecond === 'yes' && now - (second?.time ?? 0) <= UNKNOWN_SCHEDULE;
 }
 
 /** The sync jobs that `pick` finds for each guest in a backup job. A job is the object, and each guest a fault of its own. */
-function mirrorsOf(covered: readonly GuestCoverage[], pick: (safety: Safety) => readonly GuestMirror[]) {
-  return covered.flatMap(({ guest: { vmid }, safety, targets = [] }) => {
+function findSyncFaults(coverage: readonly GuestCoverage[], pick: (safety: Safety) => readonly GuestMirror[]) {
+  return coverage.flatMap(({ guest: { vmid }, safety, targets = [] }) => {
     if (safety === undefined || targets.length === 0) return [];
     return [...groupBy(pick(safety), ({ job }) => job)].map(([job, [mirror]]) => ({
       on: {
@@ -150,6 +152,6 @@ function mirrorsOf(covered: readonly GuestCoverage[], pick: (safety: Safety) => 
 
 /** Names the namespace behind a storage, if a backup server has listed it. */
 export function placeOfStorage(listing: ServerListing | undefined, storage: string): string | undefined {
-  const joined = listing?.joined.find((one) => one.storage === storage);
+  const joined = listing?.joined.find((entry) => entry.storage === storage);
   return joined && placeName(joined.listed);
 }

@@ -10,7 +10,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { defineCheck } from '../engine/define-check.ts';
 
-const QUOTED_CHARS = 100;
+const MAX_QUOTED_CHARS = 100;
 
 export const backupErrorsCheck = defineCheck({
   id: 'PVE-T05',
@@ -25,23 +25,23 @@ export const backupErrorsCheck = defineCheck({
   judge: ({ lastRuns, guests }, { now }) => [
     ...guests.flatMap((guest) => {
       const run = recentRunsOf(lastRuns, guest.vmid).find(({ errors }) => errors !== undefined);
-      return run === undefined ? [] : findingsOn(onGuest(guest), run.task, errorsThatStand(run, guest, now), now);
+      return run === undefined ? [] : findingPerErrorKind(onGuest(guest), run.task, errorsThatStand(run, guest, now), now);
     }),
     ...latestRuns(lastRuns).flatMap(({ task, log }) => {
       // PVE-T01 reports a run that failed, and PVE-M08 the notifications.
-      const ofRun = (log?.errors ?? []).filter(({ vmid, kind }) => vmid === undefined && kind !== 'notification');
-      return hasSucceeded(task) ? findingsOn(onNode(task.node), task, ofRun, now) : [];
+      const runErrors = (log?.errors ?? []).filter(({ vmid, kind }) => vmid === undefined && kind !== 'notification');
+      return hasSucceeded(task) ? findingPerErrorKind(onNode(task.node), task, runErrors, now) : [];
     }),
   ],
 });
 
-function findingsOn(on: FindingTarget, task: Task, errors: readonly SurvivedError[], now: number): readonly Finding[] {
+function findingPerErrorKind(on: FindingTarget, task: Task, errors: readonly SurvivedError[], now: number): readonly Finding[] {
   const when = `backup of ${formatDuration(Math.max(0, now - (task.start ?? now)))} ago`;
   return [...groupBy(errors, ({ kind }) => kind)].map(([kind, [error]]) => ({
     on,
     fault: kind,
     faultTitle: error.means,
-    evidence: `${when}: ${describeError(error, QUOTED_CHARS)}`,
+    evidence: `${when}: ${describeError(error, MAX_QUOTED_CHARS)}`,
     figures: `${when}: ${error.means}`,
     severity: isHarmful(error) ? 'warning' : 'info',
     command: overSsh(task.node, 'pvenode', 'task', 'log', task.upid),

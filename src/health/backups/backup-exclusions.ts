@@ -35,34 +35,34 @@ export const excludedVolumesCheck = defineCheck({
     return [...details.values()].flatMap(({ guest, config, changes = [] }) => {
       const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetOf(job, guest.node));
       if (config === undefined || targets.length === 0) return [];
-      const room = largestOf(targets, guest, storages);
-      const asSaved = withSkippedVolumes(config, guest, { jobs, nodePatterns });
-      const excluding = { guest, config: asSaved, definitions, guestAddresses, vmids, room };
-      return findingsFor(excluding, leftOutFileSystems?.get(guest.vmid), changes);
+      const room = largestStorageSize(targets, guest, storages);
+      const effectiveConfig = withSkippedVolumes(config, guest, { jobs, nodePatterns });
+      const excluding = { guest, config: effectiveConfig, definitions, guestAddresses, vmids, room };
+      return exclusionFindings(excluding, leftOutFileSystems?.get(guest.vmid), changes);
     });
   },
 });
 
 const OTHER_MEANS = 'if that data matters, back it up by other means';
 
-function findingsFor(
+function exclusionFindings(
   excluding: ExcludingGuest,
-  inside: readonly FileSystem[] | undefined,
+  fileSystems: readonly FileSystem[] | undefined,
   pending: readonly PendingChange[],
 ): readonly Finding[] {
   const { guest, config, definitions } = excluding;
-  const { volumes, data } = leftOutOf(guest, config, definitions, inside);
-  const pathOn = (disk: GuestDisk): string | undefined => dataPathOn(disk, config, inside);
+  const { volumes, data: dataVolumes } = leftOutOf(guest, config, definitions, fileSystems);
+  const pathOn = (disk: GuestDisk): string | undefined => dataPathOn(disk, config, fileSystems);
   // Tools write `backup=0` by default, so no flag speaks for a volume that holds a database.
   const isForgotten = (disk: GuestDisk): boolean =>
-    pathOn(disk) !== undefined || (data.includes(disk) && whyExcluded(disk, excluding) === undefined);
+    pathOn(disk) !== undefined || (dataVolumes.includes(disk) && whyExcluded(disk, excluding) === undefined);
   const forgotten = volumes.filter(isForgotten);
-  if (forgotten.length === 0) return notesOn(volumes, data, excluding);
+  if (forgotten.length === 0) return deliberateExclusionFindings(volumes, dataVolumes, excluding);
 
   const isOff = usageOf(guest, config) === 'off';
   const severity = lossOf(config, forgotten) === 'some' ? 'warning' : 'critical';
-  const meant = data.filter((disk) => !forgotten.includes(disk));
-  const besides = [meant.length > 0 && `also left out: ${volumesText(meant)}`, isOff && 'switched off'];
+  const deliberate = dataVolumes.filter((disk) => !forgotten.includes(disk));
+  const extraEvidence = [deliberate.length > 0 && `also left out: ${volumesText(deliberate)}`, isOff && 'switched off'];
   return forgotten.map((disk) => {
     const volume = [volumesText([disk]), pathOn(disk)].filter(Boolean).join(' at ');
     const isPending = pending.some(({ key }) => key === disk.key);
@@ -70,38 +70,46 @@ function findingsFor(
     return {
       on: onGuest(guest),
       fault: disk.key,
-      evidence: [volume, ...besides].filter(Boolean).join('; '),
+      evidence: [volume, ...extraEvidence].filter(Boolean).join('; '),
       severity: isOff ? 'info' : severity,
-      change: canBeSaved && !isPending && !disk.isSkipped ? inclusion(excluding, disk) : undefined,
+      change: canBeSaved && !isPending && !disk.isSkipped ? includeDiskAdvice(excluding, disk) : undefined,
       remark: canBeSaved ? undefined : OTHER_MEANS,
     };
   });
 }
 
 /** For a guest whose volumes all seem to be left out on purpose. Scratch space is only named if nothing else is left out. */
-function notesOn(volumes: readonly GuestDisk[], data: readonly GuestDisk[], excluding: ExcludingGuest): readonly Finding[] {
-  const noteOn = (disk: GuestDisk): Finding => ({
+function deliberateExclusionFindings(
+  volumes: readonly GuestDisk[],
+  dataVolumes: readonly GuestDisk[],
+  excluding: ExcludingGuest,
+): readonly Finding[] {
+  const infoFinding = (disk: GuestDisk): Finding => ({
     on: onGuest(excluding.guest),
     fault: disk.key,
     evidence: volumesText([disk]),
     severity: 'info',
   });
-  if (data.length === 0) return volumes.filter(({ kind }) => kind !== 'bind').map(noteOn);
-  return data.map((disk) => ({
-    ...noteOn(disk),
+  if (dataVolumes.length === 0) return volumes.filter(({ kind }) => kind !== 'bind').map(infoFinding);
+  return dataVolumes.map((disk) => ({
+    ...infoFinding(disk),
     evidence: `${volumesText([disk])}; ${whyExcluded(disk, excluding)}`,
     remark: OTHER_MEANS,
   }));
 }
 
 /** The size in bytes of the largest of a guest's backup storages; undefined unless all sizes are known. */
-function largestOf(targets: readonly (string | undefined)[], { node }: Guest, storages: readonly Storage[]): number | undefined {
+function largestStorageSize(
+  targets: readonly (string | undefined)[],
+  { node }: Guest,
+  storages: readonly Storage[],
+): number | undefined {
   const sizes = targets.map((target) => storages.find((s) => s.storage === target && s.nodes.includes(node))?.total ?? 0);
   return sizes.includes(0) ? undefined : Math.max(...sizes);
 }
 
 /** Setting a volume replaces all its options, so each must be repeated exactly. */
-function inclusion({ guest: { node, vmid, type }, config }: ExcludingGuest, disk: GuestDisk): Change | undefined {
+function includeDiskAdvice({ guest: { node, vmid, type }, config }: ExcludingGuest, disk: GuestDisk): Change | undefined {
   const options = (config.values.get(disk.key) ?? '').split(',');
   if (options.some((option) => !PLAIN_OPTION.test(option))) return undefined;
   const value = [...options.filter((option) => !option.startsWith('backup=')), 'backup=1'].join(',');

@@ -38,12 +38,12 @@ export const backupJobChecks: readonly Check[] = [
         .map((job) => onJob(job));
     },
     judge: (facts, by) => {
-      const lost = lostCopiesInUse(coverageByVmid(facts, by).values());
+      const lostCopies = lostCopiesInUse(coverageByVmid(facts, by).values());
       return facts.jobs
         .filter((job) => !job.enabled)
         .map((job) => {
           const evidence = `it would back up ${selectionText(job)}${job.schedule === undefined ? '' : ` (${job.schedule})`}`;
-          const vmids = lost.filter((copy) => copy.job === job).map(({ guest }) => guest.vmid);
+          const vmids = lostCopies.filter((copy) => copy.job === job).map(({ guest }) => guest.vmid);
           // PVE-B01 and PVE-B02 report the guests that have no other job.
           if (vmids.length === 0) return { on: onJob(job), evidence, severity: 'info' };
           return {
@@ -65,10 +65,10 @@ export const backupJobChecks: readonly Check[] = [
     // Needs the complete guest list; otherwise a guest that the token can't see would appear to be deleted.
     needs: ['jobs', 'allGuests'],
     judge: ({ jobs, allGuests }) => {
-      const vmids = new Set(allGuests.map((g) => g.vmid));
-      return jobs.flatMap((j) => {
-        const gone = j.selection.kind === 'guests' ? j.selection.vmids.filter((v) => !vmids.has(v)) : [];
-        return gone.length === 0 ? [] : [{ on: onJob(j), evidence: `there is no guest ${shortList(gone)}` }];
+      const vmids = new Set(allGuests.map((guest) => guest.vmid));
+      return jobs.flatMap((job) => {
+        const missingVmids = job.selection.kind === 'guests' ? job.selection.vmids.filter((vmid) => !vmids.has(vmid)) : [];
+        return missingVmids.length === 0 ? [] : [{ on: onJob(job), evidence: `there is no guest ${shortList(missingVmids)}` }];
       });
     },
   }),
@@ -86,14 +86,17 @@ export const backupJobChecks: readonly Check[] = [
     uses: ['storages', 'nodes'],
     judge: ({ jobs, definitions, storages = [], nodes = [] }) =>
       definitions.flatMap(({ storage, plugin }) => {
-        const writers = jobs.filter(
-          (j) => j.enabled && targetsOf(j).includes(storage) && keepsAll(retentionOf(j, storage, definitions)),
+        const jobsKeepingAll = jobs.filter(
+          (job) => job.enabled && targetsOf(job).includes(storage) && keepsAll(retentionOf(job, storage, definitions)),
         );
-        if (writers.length === 0) return [];
-        const finding = { on: onStorage(storage), evidence: `job ${shortList(writers.map(backupJobTitle))} keeps every backup` };
+        if (jobsKeepingAll.length === 0) return [];
+        const finding = {
+          on: onStorage(storage),
+          evidence: `job ${shortList(jobsKeepingAll.map(backupJobTitle))} keeps every backup`,
+        };
         // A backup server usually prunes by jobs of its own.
         const fullest = plugin === 'pbs' ? undefined : fullestOf(storages.filter((s) => s.storage === storage));
-        return [fullest === undefined ? finding : filling(finding, fullest, nodes)];
+        return [fullest === undefined ? finding : withFillLevel(finding, fullest, nodes)];
       }),
   }),
   defineCheck({
@@ -140,9 +143,9 @@ export const backupJobChecks: readonly Check[] = [
     needs: ['jobs', 'allGuests'],
     unknown: ({ jobs }) => jobs.filter(({ enabled, unknown }) => enabled && unknown !== undefined).map((job) => onJob(job)),
     judge: ({ jobs, allGuests }) =>
-      jobs.flatMap((j) =>
-        j.enabled && allGuests.every((g) => jobSelects(j, g) === false)
-          ? [{ on: onJob(j), evidence: `it selects ${selectionText(j)}`, causedBy: causedByJob(j, 'PVE-B05', 'PVE-B07') }]
+      jobs.flatMap((job) =>
+        job.enabled && allGuests.every((guest) => jobSelects(job, guest) === false)
+          ? [{ on: onJob(job), evidence: `it selects ${selectionText(job)}`, causedBy: causedByJob(job, 'PVE-B05', 'PVE-B07') }]
           : [],
       ),
   }),
@@ -150,14 +153,14 @@ export const backupJobChecks: readonly Check[] = [
 ];
 
 /** A local storage counts once for each node. */
-function fullestOf(parts: readonly Storage[]): Storage | undefined {
-  const measured = parts.filter(({ used, total }) => shareOf(used, total) !== undefined);
+function fullestOf(instances: readonly Storage[]): Storage | undefined {
+  const measured = instances.filter(({ used, total }) => shareOf(used, total) !== undefined);
   return measured.sort((a, b) => (shareOf(b.used, b.total) ?? 0) - (shareOf(a.used, a.total) ?? 0))[0];
 }
 
 /** Says what the backups fill, and shares the row that says so if there is one. */
-function filling({ on, evidence }: Finding, part: Storage, nodes: readonly Node[]): Finding {
-  const place = isOnRoot(part, nodes) ? `the root file system of ${part.nodes[0]}` : 'it';
-  const share = wholePercent(shareOf(part.used, part.total) ?? 0);
-  return { on, evidence: `${evidence}, and fills ${place}, now at ${share}`, causedBy: related(...causedByFull(part, nodes)) };
+function withFillLevel({ on, evidence }: Finding, storage: Storage, nodes: readonly Node[]): Finding {
+  const place = isOnRoot(storage, nodes) ? `the root file system of ${storage.nodes[0]}` : 'it';
+  const share = wholePercent(shareOf(storage.used, storage.total) ?? 0);
+  return { on, evidence: `${evidence}, and fills ${place}, now at ${share}`, causedBy: related(...causedByFull(storage, nodes)) };
 }

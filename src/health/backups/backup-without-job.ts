@@ -37,30 +37,30 @@ export const withoutJobChecks: readonly Check[] = [
       const { jobs, guests, details, definitions = [] } = facts;
       if (!jobs.some((job) => job.enabled)) return [];
       const coverage = coverageByVmid(facts, by);
-      const written = new Set(jobs.filter((job) => job.enabled).flatMap(targetsOf));
-      const targets = definitions.filter(({ storage }) => written.has(storage));
+      const targetNames = new Set(jobs.filter((job) => job.enabled).flatMap(targetsOf));
+      const targets = definitions.filter(({ storage }) => targetNames.has(storage));
       return jobCoverage(jobs, guests).uncovered.map((guest) => {
         const backups = coverage.get(guest.vmid);
         const { runs = [], dump } = backups ?? {};
         const config = details?.get(guest.vmid)?.config;
         const isOff = usageOf(guest, config) === 'off';
         // The jobs could only back such a guest up to itself.
-        const isTarget =
+        const servesTargets =
           config !== undefined &&
           targets.length > 0 &&
           targets.every((target) => servesBackups(guest, config, [target], facts.guestAddresses));
-        const miss = nearMissOf(jobs, guest, backups?.good[0]);
+        const nearMiss = nearMissOf(jobs, guest, backups?.good[0]);
         // An exclusion that has stopped a guest's backups may have been meant for one night, or for an earlier guest.
         const wasBackedUp = (backups?.copies[0] ?? backups?.others[0] ?? runs.find(({ ok }) => ok)) !== undefined;
-        const isChoice = miss?.why === 'excluded' && !wasBackedUp;
+        const isExcludedOnPurpose = nearMiss?.why === 'excluded' && !wasBackedUp;
         const reasons = [
           isOff && 'switched off',
-          isTarget && "it serves the jobs' storage",
-          miss && nearMissText(miss, guest),
+          servesTargets && "it serves the jobs' storage",
+          nearMiss && nearMissText(nearMiss, guest),
           dump === undefined
             ? backups && lastBackupText(backups)
             : `saved outside the storages ${formatDuration(by.now - dump.time)} ago`,
-          isChoice &&
+          isExcludedOnPurpose &&
             backups?.isAllRead !== true &&
             !backups?.isByLogs &&
             'not every storage was read, so it may have had backups',
@@ -68,8 +68,10 @@ export const withoutJobChecks: readonly Check[] = [
         return {
           on: onGuest(guest),
           evidence: reasons.filter(Boolean).join('; ') || 'not selected by any enabled job',
-          severity: isOff || isTarget || isChoice || backups?.isRecent ? 'info' : 'warning',
-          remark: isTarget ? 'a job could only back it up to itself, so give it one that writes to another storage' : undefined,
+          severity: isOff || servesTargets || isExcludedOnPurpose || backups?.isRecent ? 'info' : 'warning',
+          remark: servesTargets
+            ? 'a job could only back it up to itself, so give it one that writes to another storage'
+            : undefined,
         };
       });
     },
@@ -97,13 +99,16 @@ export const withoutJobChecks: readonly Check[] = [
       const coverage = coverageByVmid(facts, by);
       const unsaved = guests.filter(({ vmid }) => coverage.get(vmid)?.isRecent !== true);
       const inUse = unsaved.filter((guest) => usageOf(guest, details?.get(guest.vmid)?.config) !== 'off');
-      const state = jobs.length === 0 ? 'none defined' : `${counted(jobs.length, 'job')}, all disabled`;
+      const jobsText = jobs.length === 0 ? 'none defined' : `${counted(jobs.length, 'job')}, all disabled`;
       const ages = [...coverage.values()].flatMap(({ age }) => age ?? []);
       const newest =
         ages.length === 0 || unsaved.length < guests.length
           ? ''
           : `; the newest backup is ${formatDuration(Math.min(...ages))} old`;
-      return withoutAnyJob(state + newest, guests.length, unsaved, inUse).map((finding) => ({ on: CLUSTER, ...finding }));
+      return findingsWithoutAnyJob(jobsText + newest, guests.length, unsaved, inUse).map((finding) => ({
+        on: CLUSTER,
+        ...finding,
+      }));
     },
   }),
 ];
@@ -113,23 +118,23 @@ export const withoutJobChecks: readonly Check[] = [
  *
  * @param inUse those of the guests without a recent backup that run or start at boot
  */
-function withoutAnyJob(
-  state: string,
-  guests: number,
+function findingsWithoutAnyJob(
+  jobsText: string,
+  guestCount: number,
   unsaved: readonly Guest[],
   inUse: readonly Guest[],
 ): readonly Pick<Finding, 'fault' | 'faultTitle' | 'severity' | 'evidence'>[] {
-  const ofAll = (severity: Severity, evidence: string) => [{ fault: 'all', faultTitle: 'all guests', severity, evidence }];
-  const saved = `${state}, but ${guests - unsaved.length} of ${guests} guests have a recent backup`;
-  if (unsaved.length === 0) return ofAll('info', `${state}, but every guest has a recent backup`);
-  if (unsaved.length === guests && inUse.length > 0) return ofAll('critical', state);
-  if (unsaved.length === guests) return ofAll('warning', `${state}; all guests are switched off`);
+  const forAllGuests = (severity: Severity, evidence: string) => [{ fault: 'all', faultTitle: 'all guests', severity, evidence }];
+  const savedText = `${jobsText}, but ${guestCount - unsaved.length} of ${guestCount} guests have a recent backup`;
+  if (unsaved.length === 0) return forAllGuests('info', `${jobsText}, but every guest has a recent backup`);
+  if (unsaved.length === guestCount && inUse.length > 0) return forAllGuests('critical', jobsText);
+  if (unsaved.length === guestCount) return forAllGuests('warning', `${jobsText}; all guests are switched off`);
   if (inUse.length === 0)
-    return ofAll('info', `${saved}; switched off without one: ${shortList(unsaved.map(({ vmid }) => vmid))}`);
+    return forAllGuests('info', `${savedText}; switched off without one: ${shortList(unsaved.map(({ vmid }) => vmid))}`);
   return inUse.map(({ vmid }) => ({
     fault: String(vmid),
     severity: 'warning',
-    evidence: `${saved}; in use without one: ${vmid}`,
+    evidence: `${savedText}; in use without one: ${vmid}`,
   }));
 }
 
@@ -138,6 +143,6 @@ function lastBackupText({ good, age, allowed, isRecent, others, isAllRead, isByL
   if (good.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old${overdue}`;
   if (isByLogs && runs.some(({ ok }) => ok)) return 'none of its logged backups is known to be left on an available storage';
   if (isByLogs) return "its backups can't be listed, and the logs read show none";
-  const none = isAllRead ? 'has no backup' : 'no backup found in what could be read';
-  return others.length === 0 ? none : `${none}, only an earlier guest's`;
+  const noBackupText = isAllRead ? 'has no backup' : 'no backup found in what could be read';
+  return others.length === 0 ? noBackupText : `${noBackupText}, only an earlier guest's`;
 }

@@ -26,10 +26,10 @@ import { coverageByVmid, FOR_JUDGE, judged, lacksBackup, onJob, unprovenGuests }
 import { leftJobFindings, stillLeft } from './left-jobs.ts';
 
 /** A guest that is in use shouldn't wait longer for its first backup, however rarely its job runs. */
-const MAX_WAIT_FOR_FIRST = UNKNOWN_SCHEDULE;
+const MAX_WAIT_FOR_FIRST_BACKUP_S = UNKNOWN_SCHEDULE;
 
 /** The health checks that cover backup jobs and the backups themselves. */
-const FLAWS = {
+const FLAW_TITLES = {
   verification: 'Backup failed verification',
   manifest: "Backup's manifest is damaged",
   unfinished: 'Backup did not finish',
@@ -61,13 +61,13 @@ export const backupChecks: readonly Check[] = [
     judge: (facts, by) =>
       judged(facts, by)
         .filter(({ state }) => state === 'stale')
-        .map((c) => ({
-          on: onGuest(c.guest),
-          evidence: `${c.judged?.mayBeUnfinished ? 'at least ' : ''}${formatDuration(c.age ?? 0)} old, should be under ${formatDuration(c.allowed ?? 0)}`,
-          causedBy: causesOf(c),
-          isBeingFixed: isBackingUp(facts, c.guest, (job) => jobSelects(job, c.guest) !== false),
-          command: c.isNodeOnline ? undefined : 'pvecm status',
-          ...asWaiting(c),
+        .map((coverage) => ({
+          on: onGuest(coverage.guest),
+          evidence: `${coverage.judged?.mayBeUnfinished ? 'at least ' : ''}${formatDuration(coverage.age ?? 0)} old, should be under ${formatDuration(coverage.allowed ?? 0)}`,
+          causedBy: causesOf(coverage),
+          isBeingFixed: isBackingUp(facts, coverage.guest, (job) => jobSelects(job, coverage.guest) !== false),
+          command: coverage.isNodeOnline ? undefined : 'pvecm status',
+          ...firstRunOverrides(coverage),
         })),
   }),
   defineCheck({
@@ -90,10 +90,10 @@ export const backupChecks: readonly Check[] = [
     judge: (facts, by) =>
       judged(facts, by)
         .filter(({ state }) => state === 'no-usable-backup-found')
-        .map((c) => ({
-          ...withoutBackup(c, usageOf(c.guest, facts.details?.get(c.guest.vmid)?.config), by.now),
-          ...asWaiting(c),
-          isBeingFixed: isBackingUp(facts, c.guest, (job) => jobSelects(job, c.guest) !== false),
+        .map((coverage) => ({
+          ...noBackupFinding(coverage, usageOf(coverage.guest, facts.details?.get(coverage.guest.vmid)?.config), by.now),
+          ...firstRunOverrides(coverage),
+          isBeingFixed: isBackingUp(facts, coverage.guest, (job) => jobSelects(job, coverage.guest) !== false),
         })),
   }),
   defineCheck({
@@ -116,21 +116,21 @@ export const backupChecks: readonly Check[] = [
       const coverage = coverageByVmid(facts, by);
       return guests.flatMap((guest): Finding[] => {
         const { vmid, lock } = guest;
-        const { own } = copiesOf(guest);
-        return flawsIn(own, lock, by.now).map((flaw): Finding => {
+        const { own: guestCopies } = copiesOf(guest);
+        return flawsIn(guestCopies, lock, by.now).map((flaw): Finding => {
           const { kind, copy, text } = flaw;
           const on = { ...onGuest(guest), within: placeOfStorage(backups.listing, copy.storage) ?? `storage ${copy.storage}` };
           const finding: Finding = {
             on,
             fault: `${copy.storage} ${kind}`,
-            happened: FLAWS[kind],
+            happened: FLAW_TITLES[kind],
             evidence: text,
             causedBy: sameFault({ check: 'PBS-J01', vmid }),
           };
-          if (!stillMatters(flaw, own, by.now)) return { ...finding, severity: 'info' };
-          const covered = coverage.get(vmid);
-          const severity = kind === 'verification' && covered !== undefined ? gradeDamage(copy, covered) : 'warning';
-          return { ...finding, severity, change: backupNow(covered, copy.storage) };
+          if (!stillMatters(flaw, guestCopies, by.now)) return { ...finding, severity: 'info' };
+          const guestCoverage = coverage.get(vmid);
+          const severity = kind === 'verification' && guestCoverage !== undefined ? gradeDamage(copy, guestCoverage) : 'warning';
+          return { ...finding, severity, change: backupNow(guestCoverage, copy.storage) };
         });
       });
     },
@@ -150,9 +150,9 @@ export const backupChecks: readonly Check[] = [
       orphansOf([...backups.backups, ...backups.server.backups], allGuests, backups.creationTimes)
         // Another owner's backups are for that owner to prune.
         .filter(({ newest }) => newest.otherOwner === undefined)
-        .map((o) => ({
-          on: onStorage(o.storage),
-          evidence: `${o.type === 'lxc' ? 'CT' : 'VM'} ${o.vmid ?? '?'}: ${counted(o.count, 'backup')}${o.numberReused ? `, and the ${REUSED}` : ''}`,
+        .map((orphan) => ({
+          on: onStorage(orphan.storage),
+          evidence: `${orphan.type === 'lxc' ? 'CT' : 'VM'} ${orphan.vmid ?? '?'}: ${counted(orphan.count, 'backup')}${orphan.numberReused ? `, and the ${REUSED}` : ''}`,
         })),
   }),
   excludedVolumesCheck,
@@ -185,8 +185,8 @@ export const backupChecks: readonly Check[] = [
           targets.some((target) => target.job === job && good.some(({ storage }) => storage === target.storage)) &&
           lateJobs.every((other) => other.job !== job);
         // A job that has stopped is one fault. One that still saves others has a fault for each guest that it misses.
-        if (!coverage.some(isSaved)) return [lateJob(missed, name)];
-        return missed.map((one) => lateJob([one], `${name} ${one.vmid}`));
+        if (!coverage.some(isSaved)) return [lateJobFinding(missed, name)];
+        return missed.map((one) => lateJobFinding([one], `${name} ${one.vmid}`));
       });
       return [...stopped, ...leftJobFindings(coverage)];
     },
@@ -195,9 +195,9 @@ export const backupChecks: readonly Check[] = [
   ...backupCopyChecks,
 ];
 
-type Missed = LateJob & { readonly vmid: number };
+type MissedGuest = LateJob & { readonly vmid: number };
 
-function lateJob(missed: readonly [Missed, ...Missed[]], fault: string): Finding {
+function lateJobFinding(missed: readonly [MissedGuest, ...MissedGuest[]], fault: string): Finding {
   const [{ job, storage, isByLogs }] = missed;
   const vmids = missed.map(({ vmid }) => vmid);
   const ages = missed.flatMap(({ age }) => age ?? []);
@@ -215,7 +215,7 @@ function lateJob(missed: readonly [Missed, ...Missed[]], fault: string): Finding
 }
 
 /** Rewords the finding on a guest that has just joined its jobs, so that it doesn't blame them. A new guest has its own words. */
-function asWaiting(coverage: GuestCoverage): Partial<Finding> {
+function firstRunOverrides(coverage: GuestCoverage): Partial<Finding> {
   const { targets, age, newFor, isNodeOnline, vanished, flaws } = coverage;
   const hasOtherFault = !isNodeOnline || vanished !== undefined || flaws.length > 0;
   if (!awaitsAllJobs(targets) || newFor !== undefined || hasOtherFault) return {};
@@ -232,7 +232,7 @@ function asWaiting(coverage: GuestCoverage): Partial<Finding> {
   };
 }
 
-function withoutBackup(coverage: GuestCoverage, usage: GuestUsage, now: number): Finding {
+function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number): Finding {
   const { guest, targets = [], best, newFor, isNodeOnline, vanished } = coverage;
   const finding = {
     on: onGuest(guest),
@@ -260,25 +260,25 @@ function withoutBackup(coverage: GuestCoverage, usage: GuestUsage, now: number):
     };
   if (newFor === undefined) return finding;
   const evidence = `created ${formatDuration(newFor)} ago, and its job hasn't backed it up yet`;
-  return { ...finding, evidence, severity: usage !== 'off' && newFor > MAX_WAIT_FOR_FIRST ? 'warning' : 'info' };
+  return { ...finding, evidence, severity: usage !== 'off' && newFor > MAX_WAIT_FOR_FIRST_BACKUP_S ? 'warning' : 'info' };
 }
 
 /** A backup that broke off or came out empty is over once a later one on the same storage is whole. Damage isn't. */
-function stillMatters({ kind, copy }: Flaw, all: readonly BackupCopy[], now: number): boolean {
+function stillMatters({ kind, copy }: Flaw, copies: readonly BackupCopy[], now: number): boolean {
   if (kind === 'verification' || kind === 'shrunk') return true;
-  const newestWhole = all.find((other) => other.storage === copy.storage && flawOf(other, now) === undefined);
-  return (newestWhole?.time ?? 0) <= (copy.time ?? 0);
+  const newestSound = copies.find((other) => other.storage === copy.storage && flawOf(other, now) === undefined);
+  return (newestSound?.time ?? 0) <= (copy.time ?? 0);
 }
 
 /** What may keep a guest's jobs from backing it up, the likeliest first. Only an overdue job explains a missing backup. */
 function causesOf({ guest: { vmid, node }, targets = [], age = Number.POSITIVE_INFINITY }: GuestCoverage): readonly Cause[] {
-  const overdue = withoutAwaited(targets)
+  const overdueJobNames = withoutAwaited(targets)
     .filter(({ job }) => age > allowedAge(job))
     .map(({ job }) => onJob(job).name);
   return [
     ...(['PVE-G01', 'PBS-J01', 'PBS-J04'] as const).map((check) => ({ check, vmid })),
-    ...(['PVE-B04', 'PVE-B07', 'PVE-B14'] as const).flatMap((check) => overdue.map((name) => ({ check, name, vmid }))),
-    ...(overdue.length === 0 ? [] : [hangingBackup(node)]),
+    ...(['PVE-B04', 'PVE-B07', 'PVE-B14'] as const).flatMap((check) => overdueJobNames.map((name) => ({ check, name, vmid }))),
+    ...(overdueJobNames.length === 0 ? [] : [hangingBackup(node)]),
     { check: 'PVE-Q02', node },
   ];
 }

@@ -52,14 +52,14 @@ import { LISTS_KEPT_S, withFreshLists } from './fresh-lists.ts';
 import { readOpensGroup, serverFactGaps } from './server-facts.ts';
 
 /** Maximum number of guests to look up individually on backup servers. */
-const MAX_ASKED = 60;
+const MAX_GUESTS_ASKED = 60;
 
 const jobs = sysAuditFact('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory), {
   isFreeOfLogText: true,
   ...LISTING,
 });
 
-const backups = clusterFact('backups on storages', 4 + MAX_ASKED + MAX_LOOKUPS, readBackups, {
+const backups = clusterFact('backups on storages', 4 + MAX_GUESTS_ASKED + MAX_LOOKUPS, readBackups, {
   requestsPerNode: 4,
   disturbs: 'storages',
   dependsOn: [jobs],
@@ -92,15 +92,15 @@ export const backupFacts = {
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data, factGaps } = await context.once(backups.read);
       if (data === undefined) return { data, factGaps };
-      const all = [...data.backups, ...data.server.backups];
-      const hidden = await hiddenDetails(context.call, all);
-      const missing = toFactGaps(hidden).map((factGap) => ({
+      const copies = [...data.backups, ...data.server.backups];
+      const hidden = await hiddenDetails(context.call, copies);
+      const privilegeGaps = toFactGaps(hidden).map((factGap) => ({
         ...factGap,
         why: "backup sizes and verification state can't be read",
       }));
-      const unseen = [...missing, ...unlistedFactGaps(data)];
-      const hasNoData = unseen.length > 0 && all.every(({ source }) => source === 'dry-run' || source === 'log');
-      return { data: hasNoData ? undefined : true, factGaps: unseen };
+      const detailGaps = [...privilegeGaps, ...unlistedFactGaps(data)];
+      const hasNoData = detailGaps.length > 0 && copies.every(({ source }) => source === 'dry-run' || source === 'log');
+      return { data: hasNoData ? undefined : true, factGaps: detailGaps };
     },
   },
   /** Only set if every storage listed all its backups, those of deleted guests too. */
@@ -131,8 +131,8 @@ export const backupFacts = {
 } as const satisfies Facts;
 
 /** It names no privilege, because those that list backups can also delete them. */
-function unlistedFactGaps(found: ClusterBackups | undefined): readonly FactGap[] {
-  const places = found?.places.filter(({ state }) => state === 'logs').map(({ storage }) => ({ storage })) ?? [];
+function unlistedFactGaps(clusterBackups: ClusterBackups | undefined): readonly FactGap[] {
+  const places = clusterBackups?.places.filter(({ state }) => state === 'logs').map(({ storage }) => ({ storage })) ?? [];
   const why = "this token can't list them, and task logs only show that they were made";
   return places.length === 0
     ? []
@@ -150,10 +150,13 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   const call = await withFreshLists(context);
   const guest = base.inventory.guests.find((one) => one.vmid === vmid);
   const only = guest && { guest, isOwnNodeOnly: context.subject?.isFirstPass === true };
-  const [{ data, ...gaps }, known] = await Promise.all([readClusterBackups(call, base.inventory, only), context.once(jobs.read)]);
+  const [{ data, ...gaps }, jobsFact] = await Promise.all([
+    readClusterBackups(call, base.inventory, only),
+    context.once(jobs.read),
+  ]);
   const guests = guestsInScope(context);
-  const wanted = data.byGuest.length === 0 ? [] : worthAsking(guests, data, known.data ?? [], call.now() / 1000);
-  const asked = wanted.slice(0, capFor(call, MAX_ASKED));
+  const wanted = data.byGuest.length === 0 ? [] : guestsWorthAsking(guests, data, jobsFact.data ?? [], call.now() / 1000);
+  const asked = wanted.slice(0, capFor(call, MAX_GUESTS_ASKED));
   const [server, opened] = await Promise.all([
     readServerBackups(call, base.inventory, asked, data.byGuest, asked.length),
     readOpensGroup(context).then((opens) => withSnapshots(call, data, guests, opens)),
@@ -179,11 +182,11 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   const servers = byGuest.map((s) => s.storage).join(', ');
   const why = `backups on ${servers} were read for ${server.asked.size} of ${wanted.length} guests; check_backup_coverage reads the rest`;
   const cut = late.length > 0 ? lateGaps(why) : unreadGaps(unasked.size > 0, why);
-  const found = { ...listed.data, server, creationTimes: creationTimes.data };
-  const unlogged = unloggedGaps(context, guests, found, known.data);
+  const clusterBackups = { ...listed.data, server, creationTimes: creationTimes.data };
+  const unlogged = unloggedGaps(context, guests, clusterBackups, jobsFact.data);
   const doubts = unconfirmedGaps(guests, [...listed.data.backups, ...server.backups]);
   return {
-    data: found,
+    data: clusterBackups,
     ...mergeGaps(gaps, opened, isBrief ? withoutMadeUpFor(listed) : listed, server.gaps, creationTimes, doubts, unlogged, cut),
   };
 }
@@ -192,13 +195,20 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
 function unloggedGaps(
   { call, base }: ReadContext,
   guests: readonly Guest[],
-  found: FoundBackups,
-  all: readonly BackupJob[] | undefined,
+  clusterBackups: FoundBackups,
+  allJobs: readonly BackupJob[] | undefined,
 ): Gaps {
-  if (!found.places.some(usesLogs)) return NO_GAPS;
-  const facts = { ...found, everywhere: found, jobs: all, nodes: base.inventory.nodes, definitions: [], allStorages: false };
-  const judged = guests.map(backupJudge(facts, { now: call.now() / 1000 }));
-  const unknown = judged.filter(({ state, isRecent, newFor }) => state === 'hidden' && !isRecent && newFor === undefined);
+  if (!clusterBackups.places.some(usesLogs)) return NO_GAPS;
+  const facts = {
+    ...clusterBackups,
+    everywhere: clusterBackups,
+    jobs: allJobs,
+    nodes: base.inventory.nodes,
+    definitions: [],
+    allStorages: false,
+  };
+  const coverage = guests.map(backupJudge(facts, { now: call.now() / 1000 }));
+  const unknown = coverage.filter(({ state, isRecent, newFor }) => state === 'hidden' && !isRecent && newFor === undefined);
   const vmids = unknown.filter(({ targets }) => targets?.some(goesByLogs)).map(({ guest }) => guest.vmid);
   return unreadGaps(vmids.length > 0, `the task logs don't show whether there is a recent backup of ${shortList(vmids)}`);
 }
@@ -214,24 +224,31 @@ function unconfirmedGaps(guests: readonly Guest[], copies: readonly BackupCopy[]
 }
 
 /** The guests whose verdict a backup server can change, those with the oldest backup elsewhere first. */
-function worthAsking(guests: readonly Guest[], found: ClusterBackups, all: readonly BackupJob[], now: number): readonly Guest[] {
-  const copiesOf = copiesByGuest(found.backups, NO_CREATION_TIMES);
+function guestsWorthAsking(
+  guests: readonly Guest[],
+  clusterBackups: ClusterBackups,
+  allJobs: readonly BackupJob[],
+  now: number,
+): readonly Guest[] {
+  const copiesOf = copiesByGuest(clusterBackups.backups, NO_CREATION_TIMES);
   return guests
     .flatMap((guest) => {
-      const own = all.filter((job) => job.enabled && jobSelects(job, guest) === true);
+      const guestJobs = allJobs.filter((job) => job.enabled && jobSelects(job, guest) === true);
       const newest = copiesOf(guest).own.find(({ unfinished }) => !unfinished)?.time ?? 0;
-      const isTarget = found.byGuest.some(({ storage }) => own.some((job) => targetOf(job, guest.node) === storage));
-      const allowed = own.length === 0 ? MIN_AGE_WITHOUT_JOB : Math.min(UNKNOWN_SCHEDULE, ...own.map(allowedAge));
-      return isTarget || now - newest > allowed ? [{ guest, newest }] : [];
+      const isTarget = clusterBackups.byGuest.some(({ storage }) =>
+        guestJobs.some((job) => targetOf(job, guest.node) === storage),
+      );
+      const maxAge = guestJobs.length === 0 ? MIN_AGE_WITHOUT_JOB : Math.min(UNKNOWN_SCHEDULE, ...guestJobs.map(allowedAge));
+      return isTarget || now - newest > maxAge ? [{ guest, newest }] : [];
     })
     .sort((a, b) => a.newest - b.newest)
     .map(({ guest }) => guest);
 }
 
 async function readExcludedPaths(context: ReadContext): Promise<Reading<NodePatterns>> {
-  const [configs, { data: all = [] }] = await Promise.all([configsOf(context), context.once(jobs.read)]);
+  const [configs, { data: allJobs = [] }] = await Promise.all([configsOf(context), context.once(jobs.read)]);
   const containers = configs.filter(({ config }) => config.disks.some(isIncludedMount)).map(({ guest }) => guest);
-  return readNodePatterns(context.call, containers, all);
+  return readNodePatterns(context.call, containers, allJobs);
 }
 
 function guestsInScope({ base, node, vmid }: ReadContext): readonly Guest[] {
@@ -245,20 +262,20 @@ function readHistory(context: ReadContext): Promise<Reading<BackupHistory>> {
 }
 
 async function readFailedRuns(context: ReadContext): Promise<Fact<readonly FailedRuns[]>> {
-  const [known, { data, factGaps }] = await Promise.all([context.once(jobs.read), context.once(backupHistory.read)]);
-  const failed = known.data && data && failedRunsIn(data);
-  return { data: failed, factGaps: [...known.factGaps, ...factGaps] };
+  const [jobsFact, { data, factGaps }] = await Promise.all([context.once(jobs.read), context.once(backupHistory.read)]);
+  const failed = jobsFact.data && data && failedRunsIn(data);
+  return { data: failed, factGaps: [...jobsFact.factGaps, ...factGaps] };
 }
 
 async function readWorkingJobs({ call, base: { inventory }, once }: ReadContext): Promise<Reading<ReadonlySet<string>>> {
-  const isAway = (storage: string): boolean => {
+  const isUnavailable = (storage: string): boolean => {
     const states = inventory.storages.filter((row) => row.storage === storage).map(({ status }) => status);
     return states.includes('inactive') || !states.includes('available');
   };
-  const wanted = (await once(jobs.read)).data?.filter((job) => job.enabled && targetsOf(job).some(isAway)) ?? [];
-  if (wanted.length === 0) return withGaps(new Set());
+  const affectedJobs = (await once(jobs.read)).data?.filter((job) => job.enabled && targetsOf(job).some(isUnavailable)) ?? [];
+  if (affectedJobs.length === 0) return withGaps(new Set());
   const nodes = onlineNodes(inventory);
-  const also = wanted.flatMap((job) => nodes.map((node) => lastRunOf(job, node)));
-  const history = await readBackupHistory(call, inventory, { guests: [], nodes, also });
+  const lastRuns = affectedJobs.flatMap((job) => nodes.map((node) => lastRunOf(job, node)));
+  const history = await readBackupHistory(call, inventory, { guests: [], nodes, also: lastRuns });
   return withGaps(workingJobsIn(history.data), history);
 }

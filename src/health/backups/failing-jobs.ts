@@ -57,44 +57,54 @@ export const failingJobCheck = defineCheck({
     const { jobs = [], failedRuns } = facts;
     const online = [...coverageByVmid(facts, by).values()].filter(({ isNodeOnline }) => isNodeOnline);
     const overdue = new Set(online.flatMap(overdueJobs));
-    const quiet = jobs.filter(({ id }) => failedRuns.every(({ job }) => job.id !== id));
-    return quiet.filter((job) => !job.enabled || overdue.has(job)).map((job) => onJob(job));
+    const jobsWithoutFailure = jobs.filter(({ id }) => failedRuns.every(({ job }) => job.id !== id));
+    return jobsWithoutFailure.filter((job) => !job.enabled || overdue.has(job)).map((job) => onJob(job));
   },
   judge: (facts, by) => {
-    const { failedRuns, guests: known = [], storages = [], nodes = [] } = facts;
+    const { failedRuns, guests: clusterGuests = [], storages = [], nodes = [] } = facts;
     const { running, jobs, backups } = facts;
-    const around = { coverage: coverageByVmid(facts, by), known, storages, nodes, running, jobs, listing: backups?.listing };
-    return failedRuns.flatMap((runs) => faultsOf(runs).map(([fault, guests]) => findingOf({ ...runs, guests }, fault, around)));
+    const jobFacts = {
+      coverage: coverageByVmid(facts, by),
+      known: clusterGuests,
+      storages,
+      nodes,
+      running,
+      jobs,
+      listing: backups?.listing,
+    };
+    return failedRuns.flatMap((runs) =>
+      splitIntoFaults(runs).map(([fault, guests]) => failureFinding({ ...runs, guests }, fault, jobFacts)),
+    );
   },
 });
 
 /** Each fault's key, with the guests that it hit. A job runs on several nodes, so the node names the fault of a whole run. */
-function faultsOf({ last, guests, isOneFault }: FailedRuns): readonly (readonly [string, readonly GuestOutcome[]])[] {
+function splitIntoFaults({ last, guests, isOneFault }: FailedRuns): readonly (readonly [string, readonly GuestOutcome[]])[] {
   if (guests.length === 0) return [[last.node, []]];
-  if (isOneFault === true && guests.flatMap(ownCauses).length === 0) return [[last.node, guests]];
-  const ofGuests = guests.map((guest) => [String(guest.vmid), [guest]] as const);
+  if (isOneFault === true && guests.flatMap(guestCauses).length === 0) return [[last.node, guests]];
+  const guestFaults = guests.map((guest) => [String(guest.vmid), [guest]] as const);
   // A run that failed only on some of its guests ends with these words.
-  const brokeOff = last.id === undefined && last.state === 'failed' && last.status !== 'job errors';
-  return brokeOff ? [...ofGuests, [last.node, []]] : ofGuests;
+  const wasInterrupted = last.id === undefined && last.state === 'failed' && last.status !== 'job errors';
+  return wasInterrupted ? [...guestFaults, [last.node, []]] : guestFaults;
 }
 
-function ownCauses({ vmid, why = '' }: GuestOutcome): readonly Cause[] {
+function guestCauses({ vmid, why = '' }: GuestOutcome): readonly Cause[] {
   return CAUSES.filter(({ says }) => says.test(why)).map(({ check }) => ({ check, vmid }));
 }
 
-function findingOf(runs: FailedRuns, fault: string, around: JobFacts): Finding {
-  const { job, last, count, since, guests, isWhole } = runs;
-  const { coverage, known } = around;
-  const on = onJob(job, known);
+function failureFinding(runs: FailedRuns, fault: string, jobFacts: JobFacts): Finding {
+  const { job, last, count, since, guests, isWhole: isWholeLog } = runs;
+  const { coverage, known: clusterGuests } = jobFacts;
+  const on = onJob(job, clusterGuests);
   // A run also fails on a guest that was deleted, and on pruning after the backup is made.
-  const isGone = (vmid: number): boolean => known.length > 0 && known.every((guest) => guest.vmid !== vmid);
-  const losesNothing = isWhole && guests.length > 0 && guests.every(({ vmid, isSaved }) => isSaved || isGone(vmid));
+  const isGone = (vmid: number): boolean => clusterGuests.length > 0 && clusterGuests.every((guest) => guest.vmid !== vmid);
+  const losesNothing = isWholeLog && guests.length > 0 && guests.every(({ vmid, isSaved }) => isSaved || isGone(vmid));
   // A run that failed before its first guest, or broke off, puts all of the job's guests at risk.
   const vmids = guests.length === 0 ? on.vmids : guests.map(({ vmid }) => vmid);
-  const hasOtherBackups = isWhole && haveRecentBackups(vmids, coverage);
+  const hasOtherBackups = isWholeLog && haveRecentBackups(vmids, coverage);
   const atLeast = runs.mayBeMore ? 'at least ' : '';
   const failures = count === 1 ? 'last run failed' : `${atLeast}${count} failures in a row since ${isoTime(since)?.slice(0, 10)}`;
-  const worded = (what: string | undefined): string =>
+  const describe = (what: string | undefined): string =>
     [`${failures} on ${last.node}`, what].filter(Boolean).join(': ') +
     (losesNothing ? '; no existing guest missed its backup' : '');
   return {
@@ -103,24 +113,24 @@ function findingOf(runs: FailedRuns, fault: string, around: JobFacts): Finding {
     faultTitle: fault === last.node ? `on ${fault}` : `guest ${fault}`,
     severity: count < CRITICAL_STREAK || losesNothing || hasOtherBackups ? 'warning' : 'critical',
     at: last.start,
-    isBeingFixed: isBackingUp(around, { node: last.node, vmid: guests[0]?.vmid }, ({ id }) => id === job.id),
+    isBeingFixed: isBackingUp(jobFacts, { node: last.node, vmid: guests[0]?.vmid }, ({ id }) => id === job.id),
     causedBy: [
-      ...guests.flatMap(ownCauses),
+      ...guests.flatMap(guestCauses),
       ...(guests.length === 0 ? causedByJob(job, 'PVE-B04') : []),
       ...(guests.length > 0 && guests.every(({ vmid }) => isGone(vmid)) ? causedByJob(job, 'PVE-B05') : []),
-      ...fullTarget(runs, around),
+      ...fullStorageCauses(runs, jobFacts),
     ],
-    evidence: worded(describeFailedGuests(guests, isWhole, known) ?? (isVague(last) ? undefined : last.status)),
-    figures: worded(shortList(guests.map(({ vmid }) => labelled(vmid, known)))),
+    evidence: describe(describeFailedGuests(guests, isWholeLog, clusterGuests) ?? (isVague(last) ? undefined : last.status)),
+    figures: describe(shortList(guests.map(({ vmid }) => labelled(vmid, clusterGuests)))),
     command: overSsh(last.node, 'pvenode', 'task', 'log', last.upid),
-    next: isJoined(around.listing, targetOf(job, last.node))
-      ? serverSideStep(last, guests, around.listing?.seesTasks === true)
+    next: isJoined(jobFacts.listing, targetOf(job, last.node))
+      ? serverSideStep(last, guests, jobFacts.listing?.seesTasks === true)
       : undefined,
   };
 }
 
 /** A full storage explains a fault only if all its failures were for lack of space. */
-function fullTarget({ job, last, guests }: FailedRuns, { storages, nodes }: JobFacts): readonly Cause[] {
+function fullStorageCauses({ job, last, guests }: FailedRuns, { storages, nodes }: JobFacts): readonly Cause[] {
   const errors = guests.length === 0 ? [last.status] : guests.map(({ why }) => why);
   const target = storages.find((s) => s.storage === targetOf(job, last.node) && s.nodes.includes(last.node));
   return target !== undefined && errors.every(saysNoSpace) ? causedByFull(target, nodes) : [];

@@ -14,14 +14,14 @@ export const FOR_JUDGE = { needs: ['jobs', 'guests', 'nodes', 'backups', 'defini
 /** The same facts, for a check that can do without them. */
 export const TO_JUDGE = [...FOR_JUDGE.needs, ...FOR_JUDGE.uses] as const;
 
-type JudgeFacts = Pick<FactData, (typeof FOR_JUDGE.needs)[number]> & {
+type CoverageFacts = Pick<FactData, (typeof FOR_JUDGE.needs)[number]> & {
   readonly allStorages: FactData['allStorages'] | undefined;
 };
 
 /** The last verdicts on each reading of the backups. Several checks ask for them, and there can be thousands of guests. */
 const verdicts = new WeakMap<object, { readonly given: readonly unknown[]; readonly covered: readonly GuestCoverage[] }>();
 
-export function judged(facts: JudgeFacts, by: CheckContext): readonly GuestCoverage[] {
+export function judged(facts: CoverageFacts, by: CheckContext): readonly GuestCoverage[] {
   const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
   const given = [by.now, jobs, guests, nodes, definitions, allStorages];
   const known = verdicts.get(backups);
@@ -36,12 +36,17 @@ export function judged(facts: JudgeFacts, by: CheckContext): readonly GuestCover
 
 /** Like `judged`, but empty if any of the facts is missing. */
 export function coverageByVmid(
-  facts: { readonly [K in keyof JudgeFacts]: FactData[K] | undefined },
+  facts: { readonly [K in keyof CoverageFacts]: FactData[K] | undefined },
   by: CheckContext,
 ): ReadonlyMap<number, GuestCoverage> {
   const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
   if (!backups || !jobs || !guests || !nodes || !definitions) return new Map();
-  return new Map(judged({ backups, jobs, guests, nodes, definitions, allStorages }, by).map((c) => [c.guest.vmid, c]));
+  return new Map(
+    judged({ backups, jobs, guests, nodes, definitions, allStorages }, by).map((guestCoverage) => [
+      guestCoverage.guest.vmid,
+      guestCoverage,
+    ]),
+  );
 }
 
 /**
@@ -54,10 +59,12 @@ export function haveRecentBackups(
   coverage: ReadonlyMap<number, GuestCoverage>,
   besides?: { readonly storage: string; readonly now: number },
 ): boolean {
-  const isElsewhere = ({ good, allowed = 0 }: GuestCoverage): boolean =>
+  const hasCopyElsewhere = ({ good, allowed = 0 }: GuestCoverage): boolean =>
     besides === undefined || good.some(({ storage, time = 0 }) => storage !== besides.storage && besides.now - time <= allowed);
-  const guests = vmids.map((vmid) => coverage.get(vmid)).filter((c) => c?.state !== 'template');
-  return guests.length > 0 && guests.every((c) => c?.isRecent === true && isElsewhere(c));
+  const guests = vmids.map((vmid) => coverage.get(vmid)).filter((guestCoverage) => guestCoverage?.state !== 'template');
+  return (
+    guests.length > 0 && guests.every((guestCoverage) => guestCoverage?.isRecent === true && hasCopyElsewhere(guestCoverage))
+  );
 }
 
 /** A job from `vzdump.cron` is called by the digest of that file and its own position in it. */
@@ -72,16 +79,16 @@ export function onJob(job: BackupJob, guests: readonly Guest[] = []): FindingTar
     formerNames: job.id.length > 24 ? [`${job.id.slice(0, 20)}...`] : undefined,
     object: job.id,
     node: job.node,
-    vmids: guests.filter((g) => jobSelects(job, g)).map((g) => g.vmid),
+    vmids: guests.filter((guest) => jobSelects(job, guest)).map((guest) => guest.vmid),
   };
 }
 
 /** The guests that are neither late nor known to have a recent backup, such as one that was only taken out of its job. */
-export function unprovenGuests(facts: JudgeFacts, by: CheckContext): readonly FindingTarget[] {
-  const open = judged(facts, by).filter((one) => !lacksBackup(one) && one.state !== 'template');
+export function unprovenGuests(facts: CoverageFacts, by: CheckContext): readonly FindingTarget[] {
+  const withoutFinding = judged(facts, by).filter((coverage) => !lacksBackup(coverage) && coverage.state !== 'template');
   // Without a job, a much older backup counts as recent.
   const isSaved = ({ state, isRecent, age = 0 }: GuestCoverage): boolean => isRecent && (state !== 'no-job' || age < DAY);
-  return open.filter((one) => !isSaved(one)).map(({ guest }) => onGuest(guest));
+  return withoutFinding.filter((coverage) => !isSaved(coverage)).map(({ guest }) => onGuest(guest));
 }
 
 export function lacksBackup({ state }: GuestCoverage): boolean {

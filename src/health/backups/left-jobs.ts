@@ -33,7 +33,9 @@ export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Fin
 /** The faults that may only have aged out: the job still neither saves the guest nor excludes it. */
 export function stillLeft({ guest: { vmid }, good, targets = [] }: GuestCoverage, jobs: readonly BackupJob[]): FindingTarget[] {
   return jobs
-    .filter(({ storage }) => good.some((copy) => copy.storage === storage) && targets.every((t) => t.storage !== storage))
+    .filter(
+      ({ storage }) => good.some((copy) => copy.storage === storage) && targets.every((target) => target.storage !== storage),
+    )
     .filter(({ selection }) => selection.kind !== 'all' || !selection.exclude.includes(vmid))
     .map((job) => onObject(`${onJob(job).name} ${vmid}`));
 }

@@ -15,7 +15,12 @@ import { unreadServerCheck } from '../backup-server/unread-server.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { coverageByVmid, TO_JUDGE } from './judged-backups.ts';
 
-const FACT_OF = { datastores: 'serverDatastores', jobs: 'serverJobs', backups: 'serverSnapshots', host: 'serverHosts' } as const;
+const FACT_BY_PART = {
+  datastores: 'serverDatastores',
+  jobs: 'serverJobs',
+  backups: 'serverSnapshots',
+  host: 'serverHosts',
+} as const;
 
 /** The checks that report the same trouble from the cluster's side. They know the guest, so their row stands for both. */
 const SAME_PROBLEM: Readonly<Record<string, readonly CheckId[]>> = {
@@ -27,28 +32,28 @@ const SAME_PROBLEM: Readonly<Record<string, readonly CheckId[]>> = {
   'PBS-S04': ['PBS-J03'],
 };
 
-const IS_LATE: ReadonlySet<CoverageState> = new Set(['stale', 'no-usable-backup-found']);
+const LATE_STATES: ReadonlySet<CoverageState> = new Set(['stale', 'no-usable-backup-found']);
 
 const reportChecks: readonly Check[] = serverChecks.map((serverCheck) => {
-  const [main, ...others] = serverCheck.parts;
+  const [mainPart, ...otherParts] = serverCheck.parts;
   const check = onEveryServer(serverCheck);
   return defineCheck({
     ...check,
-    needs: [FACT_OF[main]],
-    also: others.map((part) => FACT_OF[part]),
+    needs: [FACT_BY_PART[mainPart]],
+    also: otherParts.map((part) => FACT_BY_PART[part]),
     uses: [
       ...(SAME_PROBLEM[check.id] === undefined ? [] : (['backups', 'allGuests'] as const)),
-      ...(main === 'backups' ? (['nextGroupPage'] as const) : []),
+      ...(mainPart === 'backups' ? (['nextGroupPage'] as const) : []),
     ],
     judge(facts, by) {
       const listing = facts.backups?.listing;
-      const known: ServerFacts = {
-        reports: facts[FACT_OF[main]],
+      const serverFacts: ServerFacts = {
+        reports: facts[FACT_BY_PART[mainPart]],
         unread: [],
-        retired: retiredIn(listing, facts.allGuests),
-        sameInCluster: (finding) => sameFault(...inCluster(check.id, finding, listing)),
+        retired: retirementLookup(listing, facts.allGuests),
+        sameInCluster: (finding) => sameFault(...matchingClusterFindings(check.id, finding, listing)),
       };
-      return check.judge(known, by) ?? [];
+      return check.judge(serverFacts, by) ?? [];
     },
   });
 });
@@ -58,18 +63,18 @@ const unreadCheck = defineCheck({
   needs: ['unreadServers'],
   uses: [...TO_JUDGE, 'failedRuns'],
   judge(facts, by) {
-    const awaited = (server: Identity): ExpectedBackups => {
+    const expectedBackupsOn = (server: Identity): ExpectedBackups => {
       const storages = (facts.definitions ?? [])
         .filter(({ enabled, backupServer }) => enabled && backupServer && serversMatching(backupServer, [server]).length > 0)
         .map(({ storage }) => storage);
-      const failed = (facts.failedRuns ?? []).map(({ job }) => job);
+      const failedJobs = (facts.failedRuns ?? []).map(({ job }) => job);
       // While the cluster can't list the storage either, only a failed run shows that a backup is missing.
       const isOverdue = ({ state, targets = [] }: GuestCoverage): boolean =>
-        targets.some(({ storage, job }) => storages.includes(storage) && (IS_LATE.has(state) || failed.includes(job)));
-      const overdue = [...coverageByVmid(facts, by).values()].filter((one) => !one.isRecent && isOverdue(one));
+        targets.some(({ storage, job }) => storages.includes(storage) && (LATE_STATES.has(state) || failedJobs.includes(job)));
+      const overdue = [...coverageByVmid(facts, by).values()].filter((coverage) => !coverage.isRecent && isOverdue(coverage));
       return { storages, overdue: overdue.map(({ guest }) => guest.vmid) };
     };
-    return unreadServerCheck.judge({ unread: facts.unreadServers, awaited }, by) ?? [];
+    return unreadServerCheck.judge({ unread: facts.unreadServers, awaited: expectedBackupsOn }, by) ?? [];
   },
 });
 
@@ -83,7 +88,7 @@ export function isPerGroupCheck({ needs }: Check): boolean {
 export const MORE_GROUPS = "time ran out while reading the backup server's snapshots";
 
 /** @param guests undefined unless the token sees all of them */
-function retiredIn(listing: ServerListing | undefined, guests: readonly Guest[] | undefined): ServerFacts['retired'] {
+function retirementLookup(listing: ServerListing | undefined, guests: readonly Guest[] | undefined): ServerFacts['retired'] {
   const byName = guests && new Map(guests.map((guest) => [groupNameFor(guest), guest]));
   return (group) => {
     if (listing === undefined || byName === undefined || group.type === 'host' || !isWrittenBy(listing, group)) return undefined;
@@ -93,7 +98,7 @@ function retiredIn(listing: ServerListing | undefined, guests: readonly Guest[] 
 }
 
 /** Points to the cluster's findings about the same guest or sync job. A group is a guest's only in one of the cluster's storages. */
-function inCluster(id: string, { on, group }: ServerFinding, listing: ServerListing | undefined): readonly Cause[] {
+function matchingClusterFindings(id: string, { on, group }: ServerFinding, listing: ServerListing | undefined): readonly Cause[] {
   const checks = SAME_PROBLEM[id] ?? [];
   if (group === undefined) return checks.map((check) => ({ check, name: on }));
   const joined = listing?.joined.find(({ listed }) => listed.server === group.server && placeText(listed) === placeText(group));

@@ -49,10 +49,10 @@ async function readSample(context: ReadContext): Promise<readonly ServerGroup[]>
     (guest) => listing?.joined.flatMap(({ listed }) => listed.groups.get(groupNameFor(guest)) ?? []) ?? [],
   );
   const urgentFirst = await readUrgentFirst(survey, originals.map(groupKey));
-  const inFull =
+  const guestGroups =
     listing === undefined || guests.length > FULLY_CHECKED ? [] : guests.flatMap((guest) => groupsOf(listing, guest));
-  const chosen = new Set([...sampleOf(urgentFirst), ...inFull].map(groupKey));
-  return urgentFirst.filter((group) => chosen.has(groupKey(group)));
+  const chosenKeys = new Set([...sampleOf(urgentFirst), ...guestGroups].map(groupKey));
+  return urgentFirst.filter((group) => chosenKeys.has(groupKey(group)));
 }
 
 /** Tells whether this health check reads a group's snapshots. Only the overview leaves any out. */
@@ -60,8 +60,8 @@ export async function readOpensGroup(context: ReadContext): Promise<(group: Serv
   // A later page about the servers' groups judges no guest.
   if ((context.after ?? 0) >= GROUP_PAGES) return () => false;
   if (!context.isOverview || backupServersOf(context.call).length === 0) return () => true;
-  const chosen = new Set((await context.once(readSample)).map(groupKey));
-  return (group) => chosen.has(groupKey(group));
+  const chosenKeys = new Set((await context.once(readSample)).map(groupKey));
+  return (group) => chosenKeys.has(groupKey(group));
 }
 
 /** A page that goes on with the servers' groups has their position above this in place of a vmid, which is always lower. */
@@ -75,33 +75,33 @@ interface ServerReading extends Reports {
 }
 
 async function readAll(context: ReadContext): Promise<ServerReading> {
-  const whole = await context.once(readWholeSurvey);
+  const wholeSurvey = await context.once(readWholeSurvey);
   if (context.isOverview) {
-    const opened = await context.once(readSample);
-    const what = `the backup server's ${unopenedText(whole, opened)}`;
+    const sample = await context.once(readSample);
+    const what = `the backup server's ${unopenedText(wholeSurvey, sample)}`;
     const factGap: FactGap = { what, why: 'check_health reads them all', skipped: 'spared' };
     return {
-      ...withLosses(await readReportsOn(whole, opened)),
-      spared: opened.length < whole.groups.length ? [factGap] : [],
+      ...withLosses(await readReportsOn(wholeSurvey, sample)),
+      spared: sample.length < wholeSurvey.groups.length ? [factGap] : [],
       stoppedAt: undefined,
     };
   }
-  return readPage(whole, context.after ?? 0);
+  return readPage(wholeSurvey, context.after ?? 0);
 }
 
 /** Reads the groups from a page's position on, until time runs out. */
-async function readPage(whole: Survey, position: number): Promise<ServerReading> {
-  const from = Math.max(0, position - GROUP_PAGES);
-  const survey = { ...whole, groups: whole.groups.slice(from) };
-  const [server] = whole.servers.values();
+async function readPage(wholeSurvey: Survey, position: number): Promise<ServerReading> {
+  const offset = Math.max(0, position - GROUP_PAGES);
+  const survey = { ...wholeSurvey, groups: wholeSurvey.groups.slice(offset) };
+  const [server] = wholeSurvey.servers.values();
   const backlog = server?.call.backlog;
-  const groups = from === 0 ? await readUrgentFirst(survey) : survey.groups;
-  const read = withLosses(await readReportsOn(survey, backlogFirst(backlog, 'groups', groups, groupKey)));
-  const late = new Set(read.reports.flatMap(lateGroupsOf));
-  addToBacklog(backlog, 'groups', [...late].map(groupKey));
+  const groups = offset === 0 ? await readUrgentFirst(survey) : survey.groups;
+  const reports = withLosses(await readReportsOn(survey, backlogFirst(backlog, 'groups', groups, groupKey)));
+  const lateGroups = new Set(reports.reports.flatMap(lateGroupsOf));
+  addToBacklog(backlog, 'groups', [...lateGroups].map(groupKey));
   // The first group is passed over, so that every page gets further.
-  const firstLate = survey.groups.findIndex((group, index) => index > 0 && late.has(group));
-  return { ...read, spared: [], stoppedAt: firstLate < 0 ? undefined : GROUP_PAGES + from + firstLate };
+  const firstLate = survey.groups.findIndex((group, index) => index > 0 && lateGroups.has(group));
+  return { ...reports, spared: [], stoppedAt: firstLate < 0 ? undefined : GROUP_PAGES + offset + firstLate };
 }
 
 function lateGroupsOf({ survey, groups }: ServerReport): readonly ServerGroup[] {
@@ -112,12 +112,12 @@ function lateGroupsOf({ survey, groups }: ServerReport): readonly ServerGroup[] 
 function partFact(
   what: string,
   part: ReportPart,
-  readingsOf: (report: ServerReport) => readonly ObjectValues[],
+  valuesOf: (report: ServerReport) => readonly ObjectValues[],
   mustList?: 'object',
 ): FactDefinition<readonly ServerReport[]> {
   return {
     when: 'at once',
-    passEvidence: { mustList, objects: (reports) => reports.flatMap(readingsOf) },
+    passEvidence: { mustList, objects: (reports) => reports.flatMap(valuesOf) },
     what,
     async read(context) {
       if (backupServersOf(context.call).length === 0) return ABSENT;
@@ -149,7 +149,7 @@ export function serverFactGaps(gaps: Gaps): readonly FactGap[] {
 }
 
 /** A fact that is never incomplete. */
-function wholeFact<T>(pick: (reading: ServerReading) => T | undefined, use: NoInfer<FactUse<T>>): FactDefinition<T> {
+function factWithoutGaps<T>(pick: (reading: ServerReading) => T | undefined, use: NoInfer<FactUse<T>>): FactDefinition<T> {
   return {
     ...use,
     async read(context) {
@@ -160,8 +160,8 @@ function wholeFact<T>(pick: (reading: ServerReading) => T | undefined, use: NoIn
 }
 
 export const backupServerFacts = {
-  unreadServers: wholeFact(({ unread }) => unread, LISTING),
-  nextGroupPage: wholeFact(({ stoppedAt }) => stoppedAt, EXTRA),
+  unreadServers: factWithoutGaps(({ unread }) => unread, LISTING),
+  nextGroupPage: factWithoutGaps(({ stoppedAt }) => stoppedAt, EXTRA),
   serverDatastores: partFact("backup servers' datastores", 'datastores', datastoreValues, 'object'),
   serverJobs: partFact("backup servers' jobs", 'jobs', jobValues),
   serverSnapshots: partFact("backup servers' snapshots", 'backups', groupValues),

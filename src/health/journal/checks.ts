@@ -29,11 +29,11 @@ export const journalChecks: readonly Check[] = [
     judge: ({ journal, storageMap }, { now }) =>
       [...journal].flatMap(([node, logged]) => {
         const states = stateFindings(node, logged, storageMap, now);
-        const events = logged.faults.filter(hasOwnFinding);
+        const otherFaults = logged.faults.filter(hasOwnFinding);
         return [
           ...states.map(({ finding }) => finding),
           ...diskFindings(node, logged, states, storageMap, now),
-          ...events.map((fault) => findingOf(node, fault, storageMap, now)),
+          ...otherFaults.map((fault) => faultFinding(node, fault, storageMap, now)),
         ];
       }),
   }),
@@ -45,7 +45,7 @@ function hasOwnFinding(fault: Fault): boolean {
   return !isOfDisk(fault) && course !== 'background' && course !== 'final' && course !== 'state';
 }
 
-function findingOf(node: string, fault: Fault, map: StorageMap | undefined, now: number): Finding {
+function faultFinding(node: string, fault: Fault, storageMap: StorageMap | undefined, now: number): Finding {
   const { kind, device, vmid, last } = fault;
   const { name, grade, part, course } = FAULTS[kind];
   const isEvent = course === 'fatal';
@@ -61,6 +61,6 @@ function findingOf(node: string, fault: Fault, map: StorageMap | undefined, now:
     reason: kind,
     severity: grade === 'serious' ? 'warning' : 'info',
     at: isEvent ? last : undefined,
-    causedBy: part === 'thin pool' ? fullThinPools(node, map) : undefined,
+    causedBy: part === 'thin pool' ? fullThinPools(node, storageMap) : undefined,
   };
 }

@@ -93,37 +93,47 @@ async function readFaults(context: ReadContext): Promise<Fact<PerNode<LoggedFaul
 }
 
 export async function readLastDay(
-  { call, isOverview: brief }: ReadContext,
-  wanted: readonly string[],
+  { call, isOverview }: ReadContext,
+  wantedNodes: readonly string[],
 ): Promise<Fact<readonly NodeDigest[]>> {
-  if (brief === true) return { data: undefined, factGaps: [{ why: 'check_health reads them', skipped: 'spared' }] };
+  if (isOverview === true) return { data: undefined, factGaps: [{ why: 'check_health reads them', skipped: 'spared' }] };
   const now = call.now() / 1000;
-  const { data: digests, ...gaps } = await readLastDayDigests(call, wanted);
-  const factGaps = [...toFactGaps({ ...gaps, coverage: 'complete' }), ...digests.flatMap((digest) => unreadPart(digest, now))];
+  const { data: digests, ...gaps } = await readLastDayDigests(call, wantedNodes);
+  const factGaps = [
+    ...toFactGaps({ ...gaps, coverage: 'complete' }),
+    ...digests.flatMap((digest) => partialJournalGaps(digest, now)),
+  ];
   const accountedFor = new Set([...digests.map(({ node }) => node), ...factGaps.flatMap(({ nodes = [] }) => nodes)]);
-  const late = gaps.hidden.length > 0 ? [] : wanted.filter((node) => !accountedFor.has(node));
-  if (late.length > 0)
-    factGaps.push({ why: 'the other checks left no time; check=N18 reads them', nodes: late, skipped: 'unable', isLate: true });
+  const lateNodes = gaps.hidden.length > 0 ? [] : wantedNodes.filter((node) => !accountedFor.has(node));
+  if (lateNodes.length > 0)
+    factGaps.push({
+      why: 'the other checks left no time; check=N18 reads them',
+      nodes: lateNodes,
+      skipped: 'unable',
+      isLate: true,
+    });
   return { data: digests, factGaps };
 }
 
-async function readCrashCauses({ call, base, isOverview: brief, once }: ReadContext): Promise<Fact<readonly CrashCause[]>> {
+async function readCrashCauses({ call, base, isOverview, once }: ReadContext): Promise<Fact<readonly CrashCause[]>> {
   const { data: byNode = [] } = await once(taskFacts.crashes.read);
   const crashes = [...byNode].flatMap(([node, boots]) => boots.map((boot) => ({ node, boot })));
-  const newest = brief === true ? [] : crashes.sort((a, b) => b.boot - a.boot).slice(0, capFor(call, MAX_CRASHES));
+  const newest = isOverview === true ? [] : crashes.sort((a, b) => b.boot - a.boot).slice(0, capFor(call, MAX_CRASHES));
   const usesHa = base.inventory.guests.some(({ haState }) => isManaged(haState));
   const causes = newest.map(async ({ node, boot }): Promise<readonly CrashCause[]> => {
     const { data } = await readBootDigest(call, node, { from: boot - SAME_BOOT, to: boot + SAME_BOOT });
-    const [logged] = data.flatMap(({ boots }) => boots).sort((a, b) => Math.abs(a.time - boot) - Math.abs(b.time - boot));
-    if (logged === undefined) return [];
-    const lines = problemLinesIn(logged.lastLines).filter(canEndNode);
+    const [loggedBoot] = data.flatMap(({ boots }) => boots).sort((a, b) => Math.abs(a.time - boot) - Math.abs(b.time - boot));
+    if (loggedBoot === undefined) return [];
+    const lines = problemLinesIn(loggedBoot.lastLines).filter(canEndNode);
     const faults = lines.filter(({ fault }) => fault !== undefined);
     const problems = unique((faults.length > 0 ? faults : lines).map(problemName));
-    const end = logged.lastSeen ?? logged.time;
-    const signs = data.flatMap(({ cluster }) => cluster.isolation).filter(({ time }) => time <= end && end - time < SAME_BOOT);
+    const end = loggedBoot.lastSeen ?? loggedBoot.time;
+    const isolationSigns = data
+      .flatMap(({ cluster }) => cluster.isolation)
+      .filter(({ time }) => time <= end && end - time < SAME_BOOT);
     // The reset often comes before the watchdog's line is on disk.
-    const wasFenced = signs.some(({ step }) => step === 'watchdog' || (step === 'quorum' && usesHa));
-    return [{ node, boot, problems, wasQuiet: logged.wasQuiet === true, wasFenced }];
+    const wasFenced = isolationSigns.some(({ step }) => step === 'watchdog' || (step === 'quorum' && usesHa));
+    return [{ node, boot, problems, wasQuiet: loggedBoot.wasQuiet === true, wasFenced }];
   });
   return { data: (await Promise.all(causes)).flat(), factGaps: [] };
 }
@@ -133,15 +143,15 @@ export async function withDisks(
   call: Call,
   digests: readonly Pick<NodeDigest, 'node' | 'faults' | 'stuckMail' | 'isWhole' | keyof LoggedStates>[],
 ): Promise<Fact<PerNode<LoggedFaults>>> {
-  const withProblems = digests.filter(
+  const withDiskFaults = digests.filter(
     ({ faults, histories }) =>
       faults.some(({ kind }) => FAULTS[kind].part === 'disk') ||
       histories.some(({ layer, state }) => layer === 'file system' && state !== undefined),
   );
   // If the request fails, the finding says that it can't tell whether the disk is in use.
-  const { byItem: disks, left } = await eachNode(
+  const { byItem: disks, left: unreadNodes } = await eachNode(
     call,
-    withProblems.map(({ node }) => node),
+    withDiskFaults.map(({ node }) => node),
     (_, node) => readDisks(call, node, false),
   );
   const why = 'no time was left to see whether the disks with errors are in use; check=N18 does that';
@@ -155,16 +165,16 @@ export async function withDisks(
           histories,
           watchedSince: isWhole ? watchedSince : undefined,
           disks: disks.get(node),
-          isLate: left.includes(node),
+          isLate: unreadNodes.includes(node),
         },
       ]),
     ),
-    factGaps: left.length === 0 ? [] : [{ why, what: 'disks', nodes: left, isLate: true }],
+    factGaps: unreadNodes.length === 0 ? [] : [{ why, what: 'disks', nodes: unreadNodes, isLate: true }],
   };
 }
 
 /** How much a node logs changes from day to day, so a report mustn't take a shorter reach for lost visibility. */
-function unreadPart({ node, from, isWhole }: NodeDigest, now: number): readonly FactGap[] {
+function partialJournalGaps({ node, from, isWhole }: NodeDigest, now: number): readonly FactGap[] {
   // A journal that is kept in memory is whole, but begins at the last boot.
   const isShort = now - from < DAY - HOUR;
   if (isWhole && !isShort) return [];

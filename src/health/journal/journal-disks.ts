@@ -19,10 +19,10 @@ const VOLUME = /^(?:dm-|zd|loop|rbd|md|drbd)\d/;
 /** What a node itself keeps data on. A stick has FAT, NTFS or an installer. */
 const NODE_USE = /^(?:LVM|ZFS|Ceph|mounted|ext\d|xfs|btrfs)/;
 /** One failure reaches the port, the disk and the volumes on it within this many seconds. */
-const SPREADS_IN = 5 * MINUTE;
+const SAME_FAILURE_S = 5 * MINUTE;
 const SATA_PORT = /^ata\d/;
 /** Swapping a disk resets its link on two occasions, and a few times on each. */
-const KEEPS_RESETTING = { occasions: 3, count: 10 };
+const REPEATED_RESETS = { occasions: 3, count: 10 };
 
 const CHECK_CABLE = 'find the disk on that port with ls -l /sys/block, check its SMART values, and reseat or replace its cables';
 const CHECK_POOL = "see the pool's state, and what ZFS advises for it, before you replace any disk";
@@ -52,7 +52,7 @@ export function diskFindings(
   map: StorageMap | undefined,
   now: number,
 ): readonly Finding[] {
-  const all = byDevice(logged.faults.filter(isOfDisk));
+  const all = groupByDevice(logged.faults.filter(isOfDisk));
   const real = all.filter(({ device = '' }) => REAL_DISK.test(device));
   const others = all.filter((errors) => !real.includes(errors));
   // A pool that has recovered from being read-only has no finding left to stand for its volumes' errors.
@@ -70,24 +70,24 @@ export function diskFindings(
       stake: 'data',
       reason: 'disk',
       causedBy,
-      ...wordsFor(errors, now),
+      ...describeErrors(errors, now),
     };
     const adding = (words: string): Finding => ({ ...finding, evidence: `${finding.evidence}; ${words}` });
     if (errors.arrays.length > 0) return adding(`${inSentence(errors.arrays)} disabled it`);
     if (errors.faults.every(isReset) && !errors.faults.some(keepsResetting)) return { ...finding, severity: 'info' };
     const isMissed = others.some((other) => showsUse(other) && beganTogether(other, errors));
-    const isNoStick = isMissed || stateOf(errors, states) !== undefined || errors.device?.startsWith('nvme') === true;
+    const isNoStick = isMissed || findRelatedState(errors, states) !== undefined || errors.device?.startsWith('nvme') === true;
     if (logged.isLate === true && !isNoStick)
       return { ...adding('no time was left to see whether it is in use'), severity: 'info' };
     if (logged.disks === undefined) return adding("can't tell whether it is in use");
     if (disk === undefined) {
-      const pools = others.filter((other) => beganTogether(other, errors)).flatMap((other) => poolsThatLost(node, other));
+      const pools = others.filter((other) => beganTogether(other, errors)).flatMap((other) => poolCauses(node, other));
       if (isNoStick) return { ...adding('the node no longer lists the disk'), causedBy: [...causedBy, ...pools] };
       return { ...adding('the node lists no such disk, so it may have been unplugged'), severity: 'info' };
     }
     const load = map && loadOnDisk(map, node, disk);
     const hasLoad = load !== undefined && load.guests.length + load.storages.length > 0;
-    const isUsed = hasLoad || isInUse(disk) || stateOf(errors, states) !== undefined;
+    const isUsed = hasLoad || isInUse(disk) || findRelatedState(errors, states) !== undefined;
     return isUsed ? withLoad(finding, load) : { ...adding('the node does not use it'), severity: 'info' };
   }
 
@@ -104,7 +104,7 @@ export function diskFindings(
     const earlier = failing.filter((disk) => disk.errors.first <= errors.first);
     const causedBy = related(
       ...earlier.map(({ finding }): Cause => ({ check: 'PVE-N18', name: finding.on.name })),
-      ...fullPools.filter(({ first }) => first <= errors.first).map((pool): Cause => poolCause(node, pool)),
+      ...fullPools.filter(({ first }) => first <= errors.first).map((pool): Cause => thinPoolCause(node, pool)),
     );
     return [
       {
@@ -112,7 +112,7 @@ export function diskFindings(
         fault: 'errors',
         stake: 'data',
         reason: 'volume',
-        ...wordsFor(errors, now),
+        ...describeErrors(errors, now),
         // ZFS has checks of its own, and a volume that is being removed logs read errors.
         severity: isAlarm ? 'warning' : 'info',
         causedBy,
@@ -121,11 +121,11 @@ export function diskFindings(
   }
 
   const ofOthers = others.flatMap((errors) => ofOther(errors).map((finding) => ({ errors, finding })));
-  return [...disks, ...ofOthers].map(({ errors, finding }) => underState(finding, stateOf(errors, states)));
+  return [...disks, ...ofOthers].map(({ errors, finding }) => linkToState(finding, findRelatedState(errors, states)));
 }
 
 /** A pool can't point to a disk that is no longer listed. What ties them is that the pool, or a volume, failed with the disk. */
-function poolsThatLost(node: string, { device = '' }: DeviceErrors): readonly Cause[] {
+function poolCauses(node: string, { device = '' }: DeviceErrors): readonly Cause[] {
   if (device.startsWith('dm-')) return related<Cause>({ check: 'PVE-D13', node });
   const { name } = onPart(node, device);
   return related<Cause>({ check: 'PVE-D03', name }, { check: 'PVE-D10', name }, { check: 'PVE-D09', name });
@@ -140,16 +140,18 @@ function targetOf(node: string, { device, faults }: DeviceErrors): FindingTarget
 }
 
 /** The state of the array or file system that the device is, holds or was a member of. */
-function stateOf({ device, faults }: DeviceErrors, states: readonly StateFinding[]): StateFinding | undefined {
-  const wholes = faults.flatMap(({ array, label }) => array ?? label ?? []);
-  const own = states.find((one) => wholes.includes(one.device) || withoutPartition(one.device) === device);
+function findRelatedState({ device, faults }: DeviceErrors, states: readonly StateFinding[]): StateFinding | undefined {
+  const containers = faults.flatMap(({ array, label }) => array ?? label ?? []);
+  const namedState = states.find((state) => containers.includes(state.device) || withoutPartition(state.device) === device);
   // A member that an array leaves out at its start is logged without the array's name.
   const leftOut = faults.find(({ kind, array }) => kind === 'raid-member' && array === undefined);
-  return own ?? states.find(({ layer, state }) => layer === 'array' && leftOut !== undefined && beganTogether(leftOut, state));
+  return (
+    namedState ?? states.find(({ layer, state }) => layer === 'array' && leftOut !== undefined && beganTogether(leftOut, state))
+  );
 }
 
 /** The state heads the row, and decides what to do: the disk that a failed array has dropped must not be replaced. */
-function underState(finding: Finding, state: StateFinding | undefined): Finding {
+function linkToState(finding: Finding, state: StateFinding | undefined): Finding {
   if (state === undefined) return finding;
   const { on, fault, why, remark, command } = state.finding;
   const causedBy = [...related<Cause>({ check: 'PVE-N18', name: on.name, fault }), ...(finding.causedBy ?? [])];
@@ -161,27 +163,27 @@ export function faultKey({ kind, device }: Pick<Fault, 'kind' | 'device'>): stri
   return device === undefined ? kind : `${kind} ${device}`;
 }
 
-function poolCause(node: string, pool: Fault): Cause {
+function thinPoolCause(node: string, pool: Fault): Cause {
   if (pool.device !== undefined) return { check: 'PVE-N18', name: onPart(node, `thin pool ${pool.device}`).name };
   return { check: 'PVE-N18', node, fault: faultKey(pool) };
 }
 
-function byDevice(faults: readonly Fault[]): readonly DeviceErrors[] {
+function groupByDevice(faults: readonly Fault[]): readonly DeviceErrors[] {
   // An NVMe controller stands for its disk.
   const groups = groupBy(faults, ({ device }) => device?.replace(/^nvme\d+$/, '$&n1'));
-  return [...groups].map(([device, same]) => ({
+  return [...groups].map(([device, deviceFaults]) => ({
     device,
-    faults: same,
-    arrays: [...new Set(same.flatMap(({ array }) => array ?? []))],
+    faults: deviceFaults,
+    arrays: [...new Set(deviceFaults.flatMap(({ array }) => array ?? []))],
     // One failure is logged as several kinds of fault.
-    count: Math.max(...same.map(({ count }) => count)),
-    first: Math.min(...same.map(({ first }) => first)),
-    last: Math.max(...same.map(({ last }) => last)),
+    count: Math.max(...deviceFaults.map(({ count }) => count)),
+    first: Math.min(...deviceFaults.map(({ first }) => first)),
+    last: Math.max(...deviceFaults.map(({ last }) => last)),
   }));
 }
 
 function beganTogether(a: Pick<Fault, 'first'>, b: Pick<Fault, 'first'>): boolean {
-  return Math.abs(a.first - b.first) <= SPREADS_IN;
+  return Math.abs(a.first - b.first) <= SAME_FAILURE_S;
 }
 
 /** Errors of a SATA port, a ZFS pool or a mounted volume show that a disk which vanished with them was more than a stick. */
@@ -199,7 +201,7 @@ function isReset({ kind }: Fault): boolean {
 
 function keepsResetting({ device = '', occasions, count }: Fault): boolean {
   // A USB disk logs a line for each command that one reset aborts.
-  return occasions >= KEEPS_RESETTING.occasions || (SATA_PORT.test(device) && count >= KEEPS_RESETTING.count);
+  return occasions >= REPEATED_RESETS.occasions || (SATA_PORT.test(device) && count >= REPEATED_RESETS.count);
 }
 
 /** A port recovers from a single reset, and the kernel repeats the commands that failed with it. */
@@ -214,12 +216,13 @@ function isInUse({ type, use }: Disk): boolean {
   return use !== undefined && (type !== 'usb' || NODE_USE.test(use));
 }
 
-function wordsFor(errors: DeviceErrors, now: number): Pick<Finding, 'evidence' | 'happened' | 'remark'> {
+function describeErrors(errors: DeviceErrors, now: number): Pick<Finding, 'evidence' | 'happened' | 'remark'> {
   const { faults, device = '' } = errors;
   const evidence = `${inSentence(unique(faults.map(({ kind }) => FAULTS[kind].name)))}, ${whenText(errors, now)}`;
   const serious = faults.find(({ kind }) => FAULTS[kind].grade === 'serious');
-  const lead = serious ?? faults.filter(isReset).find(keepsResetting) ?? faults.find((fault) => !isReset(fault)) ?? faults[0];
-  const advice = adviceOnFault(lead?.kind ?? 'disk');
+  const mainFault =
+    serious ?? faults.filter(isReset).find(keepsResetting) ?? faults.find((fault) => !isReset(fault)) ?? faults[0];
+  const advice = adviceOnFault(mainFault?.kind ?? 'disk');
   if (SATA_PORT.test(device)) return { evidence, ...advice, remark: CHECK_CABLE };
   if (REAL_DISK.test(device) || faults.every(isOfFileSystem)) return { evidence, ...advice };
   return { evidence, ...advice, remark: VOLUME.test(device) || device === '' ? CHECK_VOLUME : CHECK_POOL };

@@ -19,7 +19,7 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 import { START_OBSTACLES } from '../guests/guest-starts.ts';
 import { outcomeOf } from './task-aftermath.ts';
 
-const REASON_CHARS = 120;
+const MAX_REASON_CHARS = 120;
 const ENDINGS: Partial<Record<Task['state'], string>> = { unknown: 'was interrupted', warning: 'ended with warnings' };
 
 /** What went wrong in a streak of tasks. */
@@ -50,11 +50,11 @@ export const taskChecks: readonly Check[] = [
     next: suggestCall('list_recent_tasks', 'node=<node> state=failed since=24h'),
     needs: ['ended'],
     uses: ['latestTasks', 'taskCauses', 'guestOutcomes', 'guests', 'allGuests', 'failedRuns', 'lastRuns'],
-    judge: ({ ended, taskCauses, guestOutcomes, ...since }) =>
-      findingsOf(
-        streaksOf(ended, since.latestTasks ?? [], 'failed')
-          .flatMap((streak) => failuresIn(faultOf(streak, taskCauses), since.failedRuns, guestOutcomes))
-          .map((failure) => ({ ...failure, outcome: outcomeOf(failure.streak, since) })),
+    judge: ({ ended, taskCauses, guestOutcomes, ...aftermath }) =>
+      toFindings(
+        streaksOf(ended, aftermath.latestTasks ?? [], 'failed')
+          .flatMap((streak) => attributeFailure(toFault(streak, taskCauses), aftermath.failedRuns, guestOutcomes))
+          .map((failure) => ({ ...failure, outcome: outcomeOf(failure.streak, aftermath) })),
       ),
   }),
   defineCheck({
@@ -68,7 +68,7 @@ export const taskChecks: readonly Check[] = [
     why: 'they finished, but reported problems',
     next: suggestCall('list_recent_tasks', 'node=<node> state=warning since=24h'),
     needs: ['ended'],
-    judge: ({ ended }) => findingsOf(streaksOf(ended, [], 'warning').map((streak) => faultOf(streak))),
+    judge: ({ ended }) => toFindings(streaksOf(ended, [], 'warning').map((streak) => toFault(streak))),
   }),
   defineCheck({
     id: 'PVE-T03',
@@ -84,12 +84,12 @@ export const taskChecks: readonly Check[] = [
     isFreeOfLogText: true,
     judge: ({ running }, by) => {
       const ageOf = ({ start = by.now }: Task): number => by.now - start;
-      const long = running.filter((task) => hadStartedBy(task, by.now - by.threshold('task-hours') * HOUR));
-      const namesakes = groupBy(long.sort(newestTaskFirst).reverse(), (task) => `${nameOf(task)} ${task.node}`);
-      return [...namesakes.values()].flatMap((tasks) =>
-        tasks.map((task, earlier) => ({
-          on: onObject(nameOf(task), { node: task.node, vmid: taskVmid(task) }),
-          fault: earlier === 0 ? task.node : `${task.node}/${earlier + 1}`,
+      const longTasks = running.filter((task) => hadStartedBy(task, by.now - by.threshold('task-hours') * HOUR));
+      const byNameAndNode = groupBy(longTasks.sort(newestTaskFirst).reverse(), (task) => `${taskName(task)} ${task.node}`);
+      return [...byNameAndNode.values()].flatMap((tasks) =>
+        tasks.map((task, index) => ({
+          on: onObject(taskName(task), { node: task.node, vmid: taskVmid(task) }),
+          fault: index === 0 ? task.node : `${task.node}/${index + 1}`,
           evidence: `on ${task.node} for ${formatDuration(ageOf(task))}`,
           command: overSsh(task.node, 'pvenode', 'task', 'log', task.upid),
         })),
@@ -115,8 +115,8 @@ export const taskChecks: readonly Check[] = [
         // A later backup of a guest may have gone to another storage.
         ({ last, recovery }) => movesData(last) && (recovery === undefined || isTaskType(last, 'backup')),
       );
-      const faults = died.flatMap((streak) => byGuest(faultOf(streak, taskCauses), guestOutcomes));
-      return findingsOf(faults.map((fault) => ({ ...fault, causedBy: locksLeftBy(fault.streak.last) })));
+      const faults = died.flatMap((streak) => splitByGuest(toFault(streak, taskCauses), guestOutcomes));
+      return toFindings(faults.map((fault) => ({ ...fault, causedBy: locksLeftBy(fault.streak.last) })));
     },
   }),
   backupErrorsCheck,
@@ -127,20 +127,20 @@ export function hangingBackup(node: string): Cause {
   return { check: 'PVE-T03', name: 'vzdump', node };
 }
 
-function faultOf(streak: Streak, causes?: FactData['taskCauses']): TaskFault {
+function toFault(streak: Streak, causes?: FactData['taskCauses']): TaskFault {
   const { last } = streak;
-  return { streak, fault: nameOf(last), reason: causes?.get(last.upid) ?? last.status };
+  return { streak, fault: taskName(last), reason: causes?.get(last.upid) ?? last.status };
 }
 
 /** A backup task of several guests names none. Its job tells it from the others, and PVE-B14 reports that job's guests. */
-function failuresIn(
+function attributeFailure(
   failure: TaskFault,
   failedRuns: FactData['failedRuns'] | undefined,
   outcomes: FactData['guestOutcomes'] | undefined,
 ): readonly TaskFault[] {
   const { upid, id, node } = failure.streak.last;
   const job = failedRuns?.find((run) => run.last.upid === upid)?.job;
-  if (job === undefined) return byGuest(failure, outcomes).map((each) => ({ ...each, causedBy: causesOf(each) }));
+  if (job === undefined) return splitByGuest(failure, outcomes).map((entry) => ({ ...entry, causedBy: causesOf(entry) }));
   const causedBy = [...sameFault({ check: 'PVE-B14', name: onJob(job).name, node }), ...causesOf(failure)];
   return [
     {
@@ -153,14 +153,14 @@ function failuresIn(
 }
 
 /** One fault for each guest that a backup task of several guests missed. */
-function byGuest(whole: TaskFault, outcomes: FactData['guestOutcomes'] | undefined): readonly TaskFault[] {
-  const { last } = whole.streak;
+function splitByGuest(taskFault: TaskFault, outcomes: FactData['guestOutcomes'] | undefined): readonly TaskFault[] {
+  const { last } = taskFault.streak;
   const { upid, id, type } = last;
-  const all = outcomes?.get(upid) ?? [];
-  const missed = all.filter(({ result }) => result !== 'ok');
-  if (!isMultiGuestBackup({ type, id })) return [whole];
-  if (missed.length === 0 || failedAsOne(all)) return [{ ...whole, fault: nameOfRun(last, all) }];
-  return missed.map(({ vmid, why }) => ({ ...whole, fault: `vzdump ${vmid}`, reason: why ?? whole.reason }));
+  const guestOutcomes = outcomes?.get(upid) ?? [];
+  const missed = guestOutcomes.filter(({ result }) => result !== 'ok');
+  if (!isMultiGuestBackup({ type, id })) return [taskFault];
+  if (missed.length === 0 || failedAsOne(guestOutcomes)) return [{ ...taskFault, fault: nameOfRun(last, guestOutcomes) }];
+  return missed.map(({ vmid, why }) => ({ ...taskFault, fault: `vzdump ${vmid}`, reason: why ?? taskFault.reason }));
 }
 
 /** Tells the scripts on a node apart: by the first of a run's guests, or by the place that it couldn't write to. */
@@ -193,18 +193,19 @@ function locksLeftBy(task: Task): readonly Cause[] {
 }
 
 /** One finding for each fault on a node. If it has several streaks, the newest that still needs action speaks for them. */
-function findingsOf(faults: readonly TaskFault[]): readonly Finding[] {
-  return [...groupBy(faults, ({ streak, fault }) => `${streak.last.node} ${fault}`).values()].map((alike) => {
-    const { streak, fault, title, reason, outcome, causedBy } = alike.find((each) => each.outcome === undefined) ?? alike[0];
+function toFindings(faults: readonly TaskFault[]): readonly Finding[] {
+  return [...groupBy(faults, ({ streak, fault }) => `${streak.last.node} ${fault}`).values()].map((sameFaults) => {
+    const { streak, fault, title, reason, outcome, causedBy } =
+      sameFaults.find((entry) => entry.outcome === undefined) ?? sameFaults[0];
     const { type, node } = streak.last;
-    const count = alike.reduce((sum, each) => sum + each.streak.count, 0);
+    const count = sameFaults.reduce((sum, entry) => sum + entry.streak.count, 0);
     const details = [count > 1 && `${count} times`, outcome];
     return {
       on: { ...onNode(node), formerNames: [`${type} on ${node}`] },
       fault,
       faultTitle: title,
       happened: `${capitalise(actionName(streak.last))} ${ENDINGS[streak.last.state] ?? 'failed'}`,
-      evidence: withDetails(title ?? fault, [...details, reason && shortenError(reason, REASON_CHARS)]),
+      evidence: withDetails(title ?? fault, [...details, reason && shortenError(reason, MAX_REASON_CHARS)]),
       figures: withDetails(title ?? fault, details),
       reason,
       ...(outcome === undefined ? { causedBy } : { severity: 'info' }),
@@ -213,10 +214,10 @@ function findingsOf(faults: readonly TaskFault[]): readonly Finding[] {
 }
 
 function withDetails(name: string, details: readonly (string | false | undefined)[]): string {
-  const given = details.filter(Boolean);
-  return given.length === 0 ? name : `${name} (${given.join('; ')})`;
+  const presentDetails = details.filter(Boolean);
+  return presentDetails.length === 0 ? name : `${name} (${presentDetails.join('; ')})`;
 }
 
-function nameOf({ type, id }: Task): string {
+function taskName({ type, id }: Task): string {
   return id === undefined ? type : `${type} ${id}`;
 }

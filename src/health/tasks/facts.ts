@@ -35,12 +35,12 @@ import { IF_INFRASTRUCTURE, ofNode } from '../engine/when.ts';
 import { reliesOnLocalMail } from '../notifications/failure-recipients.ts';
 
 /** Maximum number of logs that are read to explain failed tasks. */
-const MAX_CAUSES = 6;
+const MAX_LOGS_READ = 6;
 
 /** A lock is dated on this many nodes, by the tasks that died in this period. An older one may have nothing to do with it. */
 const MAX_LOCKED_NODES = 3;
-const LOCK_SPAN = 30 * DAY;
-const MAX_DEAD_TASKS = 50;
+const DEAD_TASK_MAX_AGE_S = 30 * DAY;
+const MAX_DEAD_TASKS_PER_NODE = 50;
 
 const tasks = onlineOnly(
   sysAuditFact('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node), {
@@ -51,10 +51,10 @@ const tasks = onlineOnly(
 
 const failureLogs = sysAuditFact(
   'logs of failed tasks',
-  MAX_CAUSES,
+  MAX_LOGS_READ,
   async ({ call, base, once }) => {
     const explain = taskStreaks((await once(tasks.read)).data?.problemTasks ?? [], FAILURES).map(({ last }) => last);
-    return readEvidence(call, base.inventory.guests, { explain, max: capFor(call, MAX_CAUSES) });
+    return readEvidence(call, base.inventory.guests, { explain, max: capFor(call, MAX_LOGS_READ) });
   },
   { dependsOn: [tasks], ...SOURCE_ONLY },
 );
@@ -63,21 +63,25 @@ async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: Re
   const { running = [] } = (await once(tasks.read)).data ?? {};
   const inScope = inventory.guests.filter((guest) => (vmid ?? guest.vmid) === guest.vmid && (node ?? guest.node) === guest.node);
   const nodes = unique(inScope.filter((guest) => hasLeftOverLock(guest, running)).map((guest) => guest.node));
-  const query = { states: ['unknown'], since: call.now() / 1000 - LOCK_SPAN, perNode: MAX_DEAD_TASKS } as const;
+  const query = {
+    states: ['unknown'],
+    since: call.now() / 1000 - DEAD_TASK_MAX_AGE_S,
+    perNode: MAX_DEAD_TASKS_PER_NODE,
+  } as const;
   const readings = await Promise.all(
     nodes.slice(0, capFor(call, MAX_LOCKED_NODES)).map((name) => readTasks(call, inventory, { ...query, node: name })),
   );
-  const dead = readings.flatMap(({ data }) => data.tasks).sort(newestTaskFirst);
-  const logs = await eachOnItsNode(call, dead.filter(isMultiGuestBackup).slice(0, MAX_CAUSES), readBackupLog);
+  const deadTasks = readings.flatMap(({ data }) => data.tasks).sort(newestTaskFirst);
+  const logs = await eachOnItsNode(call, deadTasks.filter(isMultiGuestBackup).slice(0, MAX_LOGS_READ), readBackupLog);
   return withGaps(
-    dead.flatMap((task) => (isMultiGuestBackup(task) ? atLastGuest(task, logs.byItem.get(task)) : task)),
+    deadTasks.flatMap((task) => (isMultiGuestBackup(task) ? attributeToUnfinishedGuest(task, logs.byItem.get(task)) : task)),
     ...readings,
     logs.gaps,
   );
 }
 
 /** A backup of several guests can only have left its lock on the one that it was saving. */
-function atLastGuest(task: Task, log: BackupLog | undefined): readonly Task[] {
+function attributeToUnfinishedGuest(task: Task, log: BackupLog | undefined): readonly Task[] {
   return log?.guests.filter(({ result }) => result === 'unfinished').map(({ vmid }) => ({ ...task, id: String(vmid) })) ?? [];
 }
 

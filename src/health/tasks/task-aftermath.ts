@@ -9,7 +9,7 @@ import { MINUTE } from '../../util/time/durations.ts';
 import type { FactData } from '../all-facts.ts';
 
 /** Tasks that bring a guest into a state, with that state. */
-const AIMS: readonly (readonly [readonly Action[], string])[] = [
+const INTENDED_STATES: readonly (readonly [readonly Action[], string])[] = [
   [['start', 'resume', 'ha-start'], 'running'],
   [['shutdown', 'stop', 'ha-stop'], 'stopped'],
 ];
@@ -36,18 +36,23 @@ export function outcomeOf(streak: Streak, { guests, allGuests, latestTasks = [],
   if (isTaskType(last, 'transfer')) return 'only a file transfer';
   const vmid = taskVmid(last);
   if (vmid === undefined) return undefined;
-  const isThis = (guest: Guest): boolean => guest.vmid === vmid;
-  const later = latestTasks.filter((task) => taskVmid(task) === vmid && task.state === 'ok' && newestTaskFirst(task, last) < 0);
-  if (allGuests?.some(isThis) === false && later.some((task) => isTaskType(task, 'destroy'))) return 'removed since';
-  const [alike, aim] = AIMS.find(([actions]) => isTaskType(last, ...actions)) ?? [];
-  if (alike === undefined) return undefined;
-  if (guests?.find(isThis)?.status === aim) return `${aim} now`;
+  const isTaskGuest = (guest: Guest): boolean => guest.vmid === vmid;
+  const laterSuccesses = latestTasks.filter(
+    (task) => taskVmid(task) === vmid && task.state === 'ok' && newestTaskFirst(task, last) < 0,
+  );
+  if (allGuests?.some(isTaskGuest) === false && laterSuccesses.some((task) => isTaskType(task, 'destroy')))
+    return 'removed since';
+  const [similarActions, intendedState] = INTENDED_STATES.find(([actions]) => isTaskType(last, ...actions)) ?? [];
+  if (similarActions === undefined) return undefined;
+  if (guests?.find(isTaskGuest)?.status === intendedState) return `${intendedState} now`;
   // HA's own task only leaves a request, so its success proves nothing.
-  return later.some((next) => isTaskType(next, ...alike) && !isHaRequest(next)) ? 'succeeded later' : undefined;
+  return laterSuccesses.some((next) => isTaskType(next, ...similarActions) && !isHaRequest(next)) ? 'succeeded later' : undefined;
 }
 
 /** A task that its node's shutdown cut off has the same status as one that its user stopped. */
 function endedInShutdown({ upid, node, end = 0 }: Task, latest: readonly Task[]): boolean {
   const shutdowns = latest.filter((task) => isTaskType(task, 'stop-all') && task.node === node && task.upid !== upid);
-  return shutdowns.some(({ start = 0, end: done = start }) => end >= start - SHUTDOWN_S && end <= done + SHUTDOWN_S);
+  return shutdowns.some(
+    ({ start = 0, end: shutdownEnd = start }) => end >= start - SHUTDOWN_S && end <= shutdownEnd + SHUTDOWN_S,
+  );
 }
