@@ -43,17 +43,14 @@ export const backupChecks: readonly ServerCheck[] = [
     why: 'its verify job should have checked these backups again by now',
     remark: 'give the job a schedule, or run it by hand',
     parts: ['backups', 'jobs'],
-    judge: ({ groups }) =>
-      [
-        ...groupBy(
-          groups.filter((verdict) => countMarks([verdict], 'outdated') > 0),
-          ({ group }) => placeText(group),
-        ),
-      ].map(([on, members]) => ({
+    judge: ({ groups }) => {
+      const outdated = groups.filter((verdict) => countMarks([verdict], 'outdated') > 0);
+      return [...groupBy(outdated, ({ group }) => placeText(group))].map(([on, members]) => ({
         on,
         place: members[0].group,
         evidence: `${counted(countMarks(members, 'outdated'), 'snapshot')} of ${namesOf(members)}`,
-      })),
+      }));
+    },
   },
   {
     id: 'PBS-B01',
@@ -152,7 +149,7 @@ function unfinishedFindings(verdict: GroupVerdict, by: Limits): readonly ServerF
   const failure = isCopy(verdict) ? undefined : backupFailureOf(verdict, by);
   if (failure === undefined) return [];
   const { group, longTask, failedTask } = verdict;
-  const { what, rest: suffix, severity, remark } = failure;
+  const { what, suffix, severity, remark } = failure;
   const why = failedTask === undefined || longTask !== undefined ? '' : ` (${reasonText(failedTask.status)})`;
   return [
     {
@@ -173,7 +170,7 @@ function unfinishedFindings(verdict: GroupVerdict, by: Limits): readonly ServerF
 /** What happened to a group's last backup. The failed task's reason stands between `what` and `rest`. */
 interface BackupFailure {
   readonly what: string;
-  readonly rest: string;
+  readonly suffix: string;
   readonly severity: Severity;
   readonly remark?: string;
 }
@@ -185,65 +182,67 @@ function backupFailureOf(verdict: GroupVerdict, by: Limits): BackupFailure | und
     const isFirst = usable === undefined && by.now - longTask.start < LONG_HAUL;
     return {
       what: `its task has been running for ${ageText(longTask.start, by)}`,
-      rest: ', and blocks the next backup',
+      suffix: ', and blocks the next backup',
       severity: isFirst ? 'info' : 'warning',
       remark: 'read its log; if it is stuck, stop the task on the backup server',
     };
   }
   // A group also stays when all of its snapshots are deleted by hand.
-  if (state === 'empty') return { what: 'the group is empty', rest: '', severity: failedTask === undefined ? 'info' : 'warning' };
+  if (state === 'empty')
+    return { what: 'the group is empty', suffix: '', severity: failedTask === undefined ? 'info' : 'warning' };
   const suffix = `; ${fallbackText(verdict, by)}`;
   if (state === 'unfinished' && writing?.maybe === true) {
     if (by.now - writing.snapshot.time < USUAL_BACKUP_S) return undefined;
-    return { what: 'its newest snapshot is unfinished, or still being written', rest: suffix, severity: 'warning' };
+    return { what: 'its newest snapshot is unfinished, or still being written', suffix, severity: 'warning' };
   }
   if (state === 'unfinished')
-    return { what: 'its newest snapshot is unfinished', rest: suffix, severity: usable === undefined ? 'critical' : 'warning' };
+    return { what: 'its newest snapshot is unfinished', suffix, severity: usable === undefined ? 'critical' : 'warning' };
   if (failedTask === undefined || snapshots === undefined || writing !== undefined) return undefined;
-  return { what: `failed ${ageText(failedTask.start, by)} ago`, rest: suffix, severity: 'warning' };
+  return { what: `failed ${ageText(failedTask.start, by)} ago`, suffix, severity: 'warning' };
 }
 
+/** Returns one finding for a datastore without a verify job, or else one for each namespace that its jobs miss. */
 function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFinding[] {
   const { groups, survey, datastores } = report;
-  const { verifyJobs, rights } = survey;
-  // A job that starts above what the token can see would be hidden, so its absence proves nothing.
-  const isUncovered = ({ group }: GroupVerdict): boolean =>
-    rights
-      .canSeeAll('', 'Datastore.Audit', `/datastore/${group.datastore}`)
-      .hidden.every(({ path }) => !`${aclPathOf(group)}/`.startsWith(`${path}/`)) &&
-    verifyJobs?.every((job) => !isScheduled(job) || !covers(job, group)) === true;
-  // A datastore can verify each new snapshot without a job, which takes a while.
-  const unverified = groups.filter(({ verified }) =>
-    [...verified].some(([{ time }, mark]) => (mark === 'never' || mark === 'elsewhere') && by.now - time > USUAL_BACKUP_S),
-  );
-  const places = [...groupBy(unverified, ({ group }) => placeText(group)).values()].filter(([first]) => isUncovered(first));
+  const unverified = groups.filter((verdict) => hasUnverifiedSnapshot(verdict, by));
+  const byNamespace = groupBy(unverified, ({ group }) => placeText(group));
+  const uncovered = [...byNamespace.values()].filter(([{ group }]) => lacksVerifyJob(group, survey));
   return datastores.flatMap((store): ServerFinding[] => {
     const { datastore } = store;
-    const here = places.filter(([{ group }]) => group.datastore === datastore);
-    if (here.length === 0) return [];
-    const finding = (members: readonly GroupVerdict[], where: string): ServerFinding => ({
+    const namespaces = uncovered.filter(([{ group }]) => group.datastore === datastore);
+    if (namespaces.length === 0) return [];
+    const toFinding = (members: readonly GroupVerdict[], where: string): ServerFinding => ({
       on: datastore,
       evidence: `never verified here: ${counted(countMarks(members, 'never', 'elsewhere'), 'snapshot')}${where}`,
       severity:
         members.some((verdict) => isNobodyVerifying(verdict, by)) && !isNewDatastore(store, report, by) ? 'warning' : 'info',
       next: suggestCall('list_backup_snapshots', `datastore=${datastore} state=unverified`),
     });
-    const hasJob = verifyJobs?.some((job) => job.datastore === datastore && isScheduled(job));
-    if (!hasJob)
-      return [
-        {
-          ...finding(here.flat(), ', and no scheduled verify job'),
-          fault: 'no-job',
-          faultTitle: 'no verify job',
-          place: here[0]?.[0].group,
-        },
-      ];
-    return here.map((members) => {
+    const hasJob = survey.verifyJobs?.some((job) => job.datastore === datastore && isScheduled(job));
+    if (!hasJob) {
+      const finding = toFinding(namespaces.flat(), ', and no scheduled verify job');
+      return [{ ...finding, fault: 'no-job', faultTitle: 'no verify job', place: namespaces[0]?.[0].group }];
+    }
+    return namespaces.map((members) => {
       const [{ group }] = members;
       const where = ` in ${group.namespace || 'the root namespace'}`;
-      return { ...finding(members, where), fault: `/${group.namespace}`, faultTitle: where.trim(), place: group };
+      return { ...toFinding(members, where), fault: `/${group.namespace}`, faultTitle: where.trim(), place: group };
     });
   });
+}
+
+/** Whether a snapshot was never verified on this datastore. New ones don't count: a datastore can verify them without a job. */
+function hasUnverifiedSnapshot({ verified }: GroupVerdict, { now }: Limits): boolean {
+  return [...verified].some(([{ time }, mark]) => (mark === 'never' || mark === 'elsewhere') && now - time > USUAL_BACKUP_S);
+}
+
+/** Whether it is certain that no scheduled verify job covers the group. */
+function lacksVerifyJob(group: ServerGroup, { verifyJobs, rights }: ServerSurvey): boolean {
+  const { hidden } = rights.canSeeAll('', 'Datastore.Audit', `/datastore/${group.datastore}`);
+  // A job that starts above what the token can see would be hidden, so its absence proves nothing.
+  const mayHaveHiddenJob = hidden.some(({ path }) => `${aclPathOf(group)}/`.startsWith(`${path}/`));
+  if (mayHaveHiddenJob || verifyJobs === undefined) return false;
+  return !verifyJobs.some((job) => isScheduled(job) && covers(job, group));
 }
 
 /** A verify job skips a copy that has a result, even if that only came with the sync. */

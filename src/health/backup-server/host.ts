@@ -22,18 +22,14 @@ export const hostChecks: readonly ServerCheck[] = [
     isFreeOfLogText: true,
     requiredValues: [],
     judge: ({ host }) =>
-      (host?.zfsPools ?? []).flatMap(({ name, health }) =>
-        health === 'ONLINE' || health === 'unknown'
-          ? []
-          : [
-              {
-                on: `pool ${name}`,
-                evidence: `the pool is ${health}`,
-                remark: withBootStep(DEGRADED_POOL_ADVICE, name),
-                ...stoppedPoolAdvice(health),
-              },
-            ],
-      ),
+      (host?.zfsPools ?? [])
+        .filter(({ health }) => health !== 'ONLINE' && health !== 'unknown')
+        .map(({ name, health }) => ({
+          on: `pool ${name}`,
+          evidence: `the pool is ${health}`,
+          remark: withBootStep(DEGRADED_POOL_ADVICE, name),
+          ...stoppedPoolAdvice(health),
+        })),
   },
   {
     id: 'PBS-H02',

@@ -124,14 +124,17 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, by: Limits):
   const ended = `${outcome}${end === undefined ? '' : ` ${ageText(end, by)} ago`}`;
   const reason = reasonText(status, reasons);
   const groupCause = groupCauseOf(verdict, report);
-  // A sync goes on after a group has failed, and no other check would name the next one.
-  const faults = job.kind === 'sync' && spaceCauses.length === 0 ? reasons.map((line) => failedGroupIn(line) ?? outcome) : [];
-  return (faults.length === 0 ? [outcome] : [...new Set(faults)]).map((fault, index) => ({
+  // Each failed group of a sync is a fault: the sync continues after it, and no other check would name the next one.
+  const groupFaults =
+    job.kind === 'sync' && spaceCauses.length === 0 ? reasons.map((line) => failedGroupIn(line) ?? outcome) : [];
+  const faults = groupFaults.length === 0 ? [outcome] : [...new Set(groupFaults)];
+  const furtherFaultText = (fault: string): string => (fault === outcome ? 'also for other reasons' : `also for ${fault}`);
+  return faults.map((fault, index) => ({
     ...onJob(job),
     fault,
     happened: `${job.kind === 'gc' ? 'Garbage collection' : `${capitalise(job.kind)} job`} ${outcome}`,
     place: groupCause?.group,
-    evidence: `${ended}: ${index === 0 ? reason : `also ${fault === outcome ? 'for other reasons' : `for ${fault}`}`}`,
+    evidence: `${ended}: ${index === 0 ? reason : furtherFaultText(fault)}`,
     figures: fault === outcome ? ended : `${ended}: ${fault}`,
     reason,
     // The last result of a job that is only started by hand stays for ever.

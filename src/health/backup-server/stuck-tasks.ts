@@ -26,16 +26,9 @@ export const stuckTaskCheck: ServerCheck = {
 function stuckJobs(report: ServerReport): readonly ServerFinding[] {
   return allJobs(report).flatMap(({ job }) => {
     const hang = hangOfJob(job, report.survey);
-    return hang === undefined
-      ? []
-      : [
-          {
-            ...hangFinding(hang, job.datastore),
-            ...onJob(job),
-            happened: 'Job hangs on the backup server',
-            next: seeTask(job.last?.upid, report),
-          },
-        ];
+    if (hang === undefined) return [];
+    const next = seeTask(job.last?.upid, report);
+    return [{ ...hangFinding(hang, job.datastore), ...onJob(job), happened: 'Job hangs on the backup server', next }];
   });
 }
 
@@ -66,6 +59,7 @@ function hangFinding(hang: Hang, datastore: string): Omit<ServerFinding, 'on'> {
     evidence: `${running}; ${hangText(hang)}`,
     figures: silence === undefined ? running : `${running}, nothing logged for ${formatDuration(silence.duration)}`,
     severity: silence === undefined && runningFor < LONG_HAUL ? 'info' : 'warning',
+    // The datastore doesn't respond.
     causedBy: [{ check: 'PBS-D01', on: datastore, fault: 'silent' }],
   };
 }

@@ -22,7 +22,8 @@ const WITHOUT_SNAPSHOTS = " (if its storage can't take snapshots, it is copied t
 export function backupNow(coverage: GuestCoverage | undefined, storage?: string): Change | undefined {
   if (coverage === undefined) return undefined;
   const { guest, targets = [], copies, isNodeOnline } = coverage;
-  const target = targets.find((each) => each.state === 'read' && (storage ?? each.storage) === each.storage);
+  const candidates = targets.filter((candidate) => storage === undefined || candidate.storage === storage);
+  const target = candidates.find(({ state }) => state === 'read');
   const interruption = INTERRUPTION[target?.job.mode ?? ''];
   if (target === undefined || interruption === undefined) return undefined;
   // The backup would be refused, or would miss the hook script that prepares the guest or the storage.

@@ -26,22 +26,24 @@ export function causedByFull(target: Storage, nodes: readonly Node[]): readonly 
   return causedBy;
 }
 
+interface BackupActivity {
+  readonly running?: readonly Task[] | undefined;
+  readonly jobs?: readonly BackupJob[] | undefined;
+}
+
 /**
- * Whether a backup is running that can save this guest or, without a vmid, the node's guests. A task of several guests names none, nor
- * its job, so one that began when a job was due is taken for that job's.
+ * Whether a backup is running that can save this guest or, without a vmid, the node's guests. A task for several guests names
+ * neither them nor its job, so a task that began when a job was due is taken to be that job's.
  *
- * @param wouldSave whether a run of that job would save them
+ * @param wouldSave whether a run of the given job would save those guests
  */
 export function isBackingUp(
-  {
-    running = [],
-    jobs = [],
-  }: { readonly running?: readonly Task[] | undefined; readonly jobs?: readonly BackupJob[] | undefined },
+  { running = [], jobs = [] }: BackupActivity,
   { node, vmid }: Pick<FindingTarget, 'node' | 'vmid'>,
   wouldSave: (job: BackupJob) => boolean,
 ): boolean {
   const backupTasks = running.filter((task) => isTaskType(task, 'backup') && task.node === node);
-  const nodeJobs = jobs.filter((job) => job.enabled && (job.node ?? node) === node);
+  const nodeJobs = jobs.filter((job) => job.enabled && (job.node === undefined || job.node === node));
   return backupTasks.some((task) => {
     if (task.id !== undefined && taskVmid(task) !== vmid) return false;
     const dueJobs = nodeJobs.filter((job) => isOnSchedule(task, job));

@@ -14,6 +14,9 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 import { backupNow } from './backup-advice.ts';
 import { FOR_JUDGE, judged } from './judged-backups.ts';
 
+/** A sync job that hangs, has failed or can't start. */
+const SYNC_JOB_CHECKS = ['PBS-S06', 'PBS-S01', 'PBS-S02'] as const;
+
 const WITH_SERVER_FACTS = { area: 'backups', ...FOR_JUDGE, needs: [...FOR_JUDGE.needs, 'serverBackups'] } as const;
 
 /** The health checks that need both a cluster and its backup server. */
@@ -85,7 +88,7 @@ export const backupCopyChecks: readonly Check[] = [
           // A job that is only run by hand promises nothing, so it matters only if no other copy keeps up.
           severity: isScheduled || !hasRecentSecondCopy(safety, by.now) ? 'warning' : 'info',
           remark: isScheduled ? undefined : 'run the job on the backup server, and give it a schedule',
-          causedBy: (['PBS-S06', 'PBS-S01', 'PBS-S02'] as const).map((check) => ({ check, name: findingName(server, on.name) })),
+          causedBy: SYNC_JOB_CHECKS.map((check) => ({ check, name: findingName(server, on.name) })),
           evidence: `${label} lacks recent backups: ${fault}${isScheduled ? '' : '; the job has no schedule'}`,
         }),
       ),

@@ -115,17 +115,19 @@ export const backupJobChecks: readonly Check[] = [
         const { node, enabled } = job;
         const status = nodes.find((n) => n.node === node)?.status;
         if (!enabled || node === undefined || status === 'online') return [];
-        // A node that was renamed or removed has left its guests to others.
-        const meant = status === undefined ? { ...job, node: undefined } : job;
-        const isMissed = (guest: Guest): boolean =>
-          !guest.template &&
-          knownSettingsSelect(meant, guest) !== false &&
-          (status !== undefined || !jobs.some((other) => other.enabled && jobSelects(other, guest)));
+        const nodeExists = status !== undefined;
+        // A node that was renamed or removed has left its guests to other nodes.
+        const intendedJob = nodeExists ? job : { ...job, node: undefined };
+        const isMissed = (guest: Guest): boolean => {
+          if (guest.template || knownSettingsSelect(intendedJob, guest) === false) return false;
+          return nodeExists || !jobs.some((other) => other.enabled && jobSelects(other, guest));
+        };
+        const missesNoGuest = guests !== undefined && !guests.some(isMissed);
         return [
           {
             on: onJob(job, guests),
-            evidence: status === undefined ? `${node} does not exist` : `${node} is ${status}`,
-            severity: guests?.some(isMissed) === false ? 'info' : 'warning',
+            evidence: nodeExists ? `${node} is ${status}` : `${node} does not exist`,
+            severity: missesNoGuest ? 'info' : 'warning',
             causedBy: [{ check: 'PVE-Q02', node }],
           },
         ];

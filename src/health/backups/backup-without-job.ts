@@ -53,6 +53,7 @@ export const withoutJobChecks: readonly Check[] = [
         // An exclusion that has stopped a guest's backups may have been meant for one night, or for an earlier guest.
         const wasBackedUp = (backups?.copies[0] ?? backups?.others[0] ?? runs.find(({ ok }) => ok)) !== undefined;
         const isExcludedOnPurpose = nearMiss?.why === 'excluded' && !wasBackedUp;
+        const mayHaveUnreadBackups = !backups?.isAllRead && !backups?.isByLogs;
         const reasons = [
           isOff && 'switched off',
           servesTargets && "it serves the jobs' storage",
@@ -60,10 +61,7 @@ export const withoutJobChecks: readonly Check[] = [
           dump === undefined
             ? backups && lastBackupText(backups)
             : `saved outside the storages ${formatDuration(by.now - dump.time)} ago`,
-          isExcludedOnPurpose &&
-            backups?.isAllRead !== true &&
-            !backups?.isByLogs &&
-            'not every storage was read, so it may have had backups',
+          isExcludedOnPurpose && mayHaveUnreadBackups && 'not every storage was read, so it may have had backups',
         ];
         return {
           on: onGuest(guest),
@@ -101,10 +99,8 @@ export const withoutJobChecks: readonly Check[] = [
       const inUse = unsaved.filter((guest) => usageOf(guest, details?.get(guest.vmid)?.config) !== 'off');
       const jobsText = jobs.length === 0 ? 'none defined' : `${counted(jobs.length, 'job')}, all disabled`;
       const ages = [...coverage.values()].flatMap(({ age }) => age ?? []);
-      const newest =
-        ages.length === 0 || unsaved.length < guests.length
-          ? ''
-          : `; the newest backup is ${formatDuration(Math.min(...ages))} old`;
+      const hasOnlyOldBackups = ages.length > 0 && unsaved.length === guests.length;
+      const newest = hasOnlyOldBackups ? `; the newest backup is ${formatDuration(Math.min(...ages))} old` : '';
       return findingsWithoutAnyJob(jobsText + newest, guests.length, unsaved, inUse).map((finding) => ({
         on: CLUSTER,
         ...finding,

@@ -177,18 +177,7 @@ export const backupChecks: readonly Check[] = [
       }),
     judge: (facts, by) => {
       const coverage = judged(facts, by);
-      const late = coverage.flatMap(({ guest, lateJobs }) => lateJobs.map((job) => ({ vmid: guest.vmid, ...job })));
-      const stopped = [...groupBy(late, ({ job, storage }) => `${job.id} ${storage}`).values()].flatMap((missed) => {
-        const [{ job }] = missed;
-        const { name } = onJob(job);
-        const isSaved = ({ targets = [], good, lateJobs }: GuestCoverage): boolean =>
-          targets.some((target) => target.job === job && good.some(({ storage }) => storage === target.storage)) &&
-          lateJobs.every((other) => other.job !== job);
-        // A job that has stopped is one fault. One that still saves others has a fault for each guest that it misses.
-        if (!coverage.some(isSaved)) return [lateJobFinding(missed, name)];
-        return missed.map((one) => lateJobFinding([one], `${name} ${one.vmid}`));
-      });
-      return [...stopped, ...leftJobFindings(coverage)];
+      return [...lateJobFindings(coverage), ...leftJobFindings(coverage)];
     },
   }),
   sameDisksCheck,
@@ -196,6 +185,21 @@ export const backupChecks: readonly Check[] = [
 ];
 
 type MissedGuest = LateJob & { readonly vmid: number };
+
+/** Reports each job that has stopped as one fault. A job that still saves other guests has a fault for each guest that it misses. */
+function lateJobFindings(coverage: readonly GuestCoverage[]): readonly Finding[] {
+  const allMissed = coverage.flatMap(({ guest, lateJobs }) => lateJobs.map((job) => ({ vmid: guest.vmid, ...job })));
+  const byJobAndStorage = groupBy(allMissed, ({ job, storage }) => `${job.id} ${storage}`);
+  return [...byJobAndStorage.values()].flatMap((missed) => {
+    const [{ job }] = missed;
+    const { name } = onJob(job);
+    const isSavedByJob = ({ targets = [], good, lateJobs }: GuestCoverage): boolean =>
+      targets.some((target) => target.job === job && good.some(({ storage }) => storage === target.storage)) &&
+      lateJobs.every((other) => other.job !== job);
+    if (!coverage.some(isSavedByJob)) return [lateJobFinding(missed, name)];
+    return missed.map((guest) => lateJobFinding([guest], `${name} ${guest.vmid}`));
+  });
+}
 
 function lateJobFinding(missed: readonly [MissedGuest, ...MissedGuest[]], fault: string): Finding {
   const [{ job, storage, isByLogs }] = missed;
@@ -210,6 +214,7 @@ function lateJobFinding(missed: readonly [MissedGuest, ...MissedGuest[]], fault:
     evidence: `job ${backupJobTitle(job)} has made no backup of ${shortList(vmids)}${since}`,
     // A job that has made no backup at all may have been added since its last scheduled time.
     severity: ages.length === 0 && !isByLogs ? 'info' : undefined,
+    // The job's storage is unavailable, or its runs fail.
     causedBy: causedByJob(job, 'PVE-B04', 'PVE-B14'),
   };
 }
@@ -276,9 +281,12 @@ function causesOf({ guest: { vmid, node }, targets = [], age = Number.POSITIVE_I
     .filter(({ job }) => age > allowedAge(job))
     .map(({ job }) => onJob(job).name);
   return [
+    // A stale lock, a failed verification, or backups with another owner.
     ...(['PVE-G01', 'PBS-J01', 'PBS-J04'] as const).map((check) => ({ check, vmid })),
+    // The job's storage is unavailable, its node isn't online, or its runs fail.
     ...(['PVE-B04', 'PVE-B07', 'PVE-B14'] as const).flatMap((check) => overdueJobNames.map((name) => ({ check, name, vmid }))),
     ...(overdueJobNames.length === 0 ? [] : [hangingBackup(node)]),
+    // The guest's node is offline.
     { check: 'PVE-Q02', node },
   ];
 }

@@ -146,49 +146,51 @@ interface FoundBackups extends ClusterBackups {
 
 /** Reads the backups on all storages. Some backup servers can only be queried one guest at a time, which is slow. */
 async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>> {
-  const { base, vmid } = context;
+  const { inventory } = context.base;
   const call = await withFreshLists(context);
-  const guest = base.inventory.guests.find((one) => one.vmid === vmid);
-  const only = guest && { guest, isOwnNodeOnly: context.subject?.isFirstPass === true };
-  const [{ data, ...gaps }, jobsFact] = await Promise.all([
-    readClusterBackups(call, base.inventory, only),
+  const onlyGuest = inventory.guests.find(({ vmid }) => vmid === context.vmid);
+  const filter = onlyGuest && { guest: onlyGuest, isOwnNodeOnly: context.subject?.isFirstPass === true };
+  const [{ data: lists, ...listGaps }, { data: allJobs }] = await Promise.all([
+    readClusterBackups(call, inventory, filter),
     context.once(jobs.read),
   ]);
+
+  // Complete the storages' lists from the backup servers, and then from the task logs.
   const guests = guestsInScope(context);
-  const wanted = data.byGuest.length === 0 ? [] : guestsWorthAsking(guests, data, jobsFact.data ?? [], call.now() / 1000);
-  const asked = wanted.slice(0, capFor(call, MAX_GUESTS_ASKED));
-  const [server, opened] = await Promise.all([
-    readServerBackups(call, base.inventory, asked, data.byGuest, asked.length),
-    readOpensGroup(context).then((opens) => withSnapshots(call, data, guests, opens)),
+  const wantedGuests = lists.byGuest.length === 0 ? [] : guestsWorthAsking(guests, lists, allJobs ?? [], call.now() / 1000);
+  const guestsToAsk = wantedGuests.slice(0, capFor(call, MAX_GUESTS_ASKED));
+  const [server, listsWithSnapshots] = await Promise.all([
+    readServerBackups(call, inventory, guestsToAsk, lists.byGuest, guestsToAsk.length),
+    readOpensGroup(context).then((readsGroup) => withSnapshots(call, lists, guests, readsGroup)),
   ]);
-  const isBrief = context.subject !== undefined && guest !== undefined;
-  const listed = await withLogs(call, base.inventory, opened.data, server, {
-    guests,
-    isBrief,
-    isAboutCluster: context.node === undefined,
-  });
-  const { byGuest } = listed.data;
-  const unasked = new Set(byGuest.length === 0 ? [] : wanted.filter((guest) => !server.asked.has(guest.vmid)));
-  const late = asked.filter((guest) => unasked.has(guest)).map((guest) => String(guest.vmid));
-  addToBacklog(call.backlog, 'backups', late);
-  const settled = guests.filter((guest) => !unasked.has(guest));
-  const creationTimes = await readCreationTimes(
-    call,
-    base.inventory,
-    settled,
-    [...listed.data.backups, ...server.backups],
-    listed.data.listing,
+  const isBrief = context.subject !== undefined && onlyGuest !== undefined;
+  const isAboutCluster = context.node === undefined;
+  const completed = await withLogs(call, inventory, listsWithSnapshots.data, server, { guests, isBrief, isAboutCluster });
+
+  // Record the guests that the backup servers weren't asked about, because of the limit or for lack of time.
+  const { byGuest } = completed.data;
+  const unaskedGuests = new Set(byGuest.length === 0 ? [] : wantedGuests.filter(({ vmid }) => !server.asked.has(vmid)));
+  const lateVmids = guestsToAsk.filter((guest) => unaskedGuests.has(guest)).map(({ vmid }) => String(vmid));
+  addToBacklog(call.backlog, 'backups', lateVmids);
+  const servers = byGuest.map(({ storage }) => storage).join(', ');
+  const why = `backups on ${servers} were read for ${server.asked.size} of ${wantedGuests.length} guests; check_backup_coverage reads the rest`;
+  const unaskedGaps = lateVmids.length > 0 ? lateGaps(why) : unreadGaps(unaskedGuests.size > 0, why);
+
+  const copies = [...completed.data.backups, ...server.backups];
+  const fullyReadGuests = guests.filter((guest) => !unaskedGuests.has(guest));
+  const creationTimes = await readCreationTimes(call, inventory, fullyReadGuests, copies, completed.data.listing);
+  const data = { ...completed.data, server, creationTimes: creationTimes.data };
+  const gaps = mergeGaps(
+    listGaps,
+    listsWithSnapshots,
+    isBrief ? withoutMadeUpFor(completed) : completed,
+    server.gaps,
+    creationTimes,
+    unconfirmedGaps(guests, copies),
+    unloggedGaps(context, guests, data, allJobs),
+    unaskedGaps,
   );
-  const servers = byGuest.map((s) => s.storage).join(', ');
-  const why = `backups on ${servers} were read for ${server.asked.size} of ${wanted.length} guests; check_backup_coverage reads the rest`;
-  const cut = late.length > 0 ? lateGaps(why) : unreadGaps(unasked.size > 0, why);
-  const clusterBackups = { ...listed.data, server, creationTimes: creationTimes.data };
-  const unlogged = unloggedGaps(context, guests, clusterBackups, jobsFact.data);
-  const doubts = unconfirmedGaps(guests, [...listed.data.backups, ...server.backups]);
-  return {
-    data: clusterBackups,
-    ...mergeGaps(gaps, opened, isBrief ? withoutMadeUpFor(listed) : listed, server.gaps, creationTimes, doubts, unlogged, cut),
-  };
+  return { data, ...gaps };
 }
 
 /** Names the guests in a job that the logs leave without a verdict. One that is known to be new lacks nothing yet. */
@@ -252,7 +254,9 @@ async function readExcludedPaths(context: ReadContext): Promise<Reading<NodePatt
 }
 
 function guestsInScope({ base, node, vmid }: ReadContext): readonly Guest[] {
-  return base.inventory.guests.filter((g) => !g.template && (node ?? g.node) === g.node && (vmid ?? g.vmid) === g.vmid);
+  return base.inventory.guests.filter(
+    (guest) => !guest.template && (node === undefined || guest.node === node) && (vmid === undefined || guest.vmid === vmid),
+  );
 }
 
 function readHistory(context: ReadContext): Promise<Reading<BackupHistory>> {

@@ -32,7 +32,7 @@ const CAUSES: readonly { readonly says: RegExp; readonly check: CheckId }[] = [
 
 interface JobFacts {
   readonly coverage: ReadonlyMap<number, GuestCoverage>;
-  readonly known: readonly Guest[];
+  readonly clusterGuests: readonly Guest[];
   readonly storages: readonly Storage[];
   readonly nodes: readonly Node[];
   readonly running: readonly Task[] | undefined;
@@ -63,15 +63,8 @@ export const failingJobCheck = defineCheck({
   judge: (facts, by) => {
     const { failedRuns, guests: clusterGuests = [], storages = [], nodes = [] } = facts;
     const { running, jobs, backups } = facts;
-    const jobFacts = {
-      coverage: coverageByVmid(facts, by),
-      known: clusterGuests,
-      storages,
-      nodes,
-      running,
-      jobs,
-      listing: backups?.listing,
-    };
+    const coverage = coverageByVmid(facts, by);
+    const jobFacts = { coverage, clusterGuests, storages, nodes, running, jobs, listing: backups?.listing };
     return failedRuns.flatMap((runs) =>
       splitIntoFaults(runs).map(([fault, guests]) => failureFinding({ ...runs, guests }, fault, jobFacts)),
     );
@@ -94,7 +87,7 @@ function guestCauses({ vmid, why = '' }: GuestOutcome): readonly Cause[] {
 
 function failureFinding(runs: FailedRuns, fault: string, jobFacts: JobFacts): Finding {
   const { job, last, count, since, guests, isWhole: isWholeLog } = runs;
-  const { coverage, known: clusterGuests } = jobFacts;
+  const { coverage, clusterGuests } = jobFacts;
   const on = onJob(job, clusterGuests);
   // A run also fails on a guest that was deleted, and on pruning after the backup is made.
   const isGone = (vmid: number): boolean => clusterGuests.length > 0 && clusterGuests.every((guest) => guest.vmid !== vmid);
@@ -116,6 +109,7 @@ function failureFinding(runs: FailedRuns, fault: string, jobFacts: JobFacts): Fi
     isBeingFixed: isBackingUp(jobFacts, { node: last.node, vmid: guests[0]?.vmid }, ({ id }) => id === job.id),
     causedBy: [
       ...guests.flatMap(guestCauses),
+      // The job's storage is unavailable (B04), or the job lists guests that don't exist (B05).
       ...(guests.length === 0 ? causedByJob(job, 'PVE-B04') : []),
       ...(guests.length > 0 && guests.every(({ vmid }) => isGone(vmid)) ? causedByJob(job, 'PVE-B05') : []),
       ...fullStorageCauses(runs, jobFacts),

@@ -27,6 +27,8 @@ export async function withFreshLists({ call, base, deep }: ReadContext): Promise
   // Without the tasks, any list may be out of date.
   if (tasks === undefined) return withCache(call, 0);
   const ends = tasks.filter((task) => isTaskType(task, 'backup', 'delete-volume', 'prune')).map(({ end = 0 }) => end);
-  const quietFor = call.now() / 1000 + base.inventory.clockAhead - Math.max(0, ...ends) - MARGIN_S;
-  return quietFor >= (deep ? RECENT_S : LISTS_KEPT_S) ? call : withCache(call, 1000 * Math.max(0, quietFor));
+  const clusterNow = call.now() / 1000 + base.inventory.clockAhead;
+  const secondsSinceChange = clusterNow - Math.max(0, ...ends) - MARGIN_S;
+  const usualCacheSeconds = deep ? RECENT_S : LISTS_KEPT_S;
+  return secondsSinceChange >= usualCacheSeconds ? call : withCache(call, 1000 * Math.max(0, secondsSinceChange));
 }

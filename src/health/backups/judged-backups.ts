@@ -18,20 +18,20 @@ type CoverageFacts = Pick<FactData, (typeof FOR_JUDGE.needs)[number]> & {
   readonly allStorages: FactData['allStorages'] | undefined;
 };
 
-/** The last verdicts on each reading of the backups. Several checks ask for them, and there can be thousands of guests. */
-const verdicts = new WeakMap<object, { readonly given: readonly unknown[]; readonly covered: readonly GuestCoverage[] }>();
+/** The last coverage computed from each `backups` fact. Several checks ask for it, and there can be thousands of guests. */
+const cache = new WeakMap<object, { readonly inputs: readonly unknown[]; readonly coverage: readonly GuestCoverage[] }>();
 
 export function judged(facts: CoverageFacts, by: CheckContext): readonly GuestCoverage[] {
   const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
-  const given = [by.now, jobs, guests, nodes, definitions, allStorages];
-  const known = verdicts.get(backups);
-  if (known?.given.every((value, index) => value === given[index])) return known.covered;
+  const inputs = [by.now, jobs, guests, nodes, definitions, allStorages];
+  const cached = cache.get(backups);
+  if (cached?.inputs.every((value, index) => value === inputs[index])) return cached.coverage;
   const { server, creationTimes } = backups;
-  const covered = guests.map(
+  const coverage = guests.map(
     backupJudge({ ...facts, everywhere: backups, server, creationTimes, allStorages: allStorages !== undefined }, by),
   );
-  verdicts.set(backups, { given, covered });
-  return covered;
+  cache.set(backups, { inputs, coverage });
+  return coverage;
 }
 
 /** Like `judged`, but empty if any of the facts is missing. */

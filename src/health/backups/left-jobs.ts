@@ -20,7 +20,8 @@ export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Fin
   return lostCopiesInUse(coverage)
     .filter(({ job }) => job.enabled)
     .map(({ job, storage, age, guest: { vmid, node } }) => {
-      const why = (job.node ?? node) === node ? 'it no longer selects that guest' : `that guest is now on ${node}`;
+      const runsOnGuestsNode = job.node === undefined || job.node === node;
+      const why = runsOnGuestsNode ? 'it no longer selects that guest' : `that guest is now on ${node}`;
       return {
         on: { ...onStorage(storage), vmids: [vmid] },
         fault: `${onJob(job).name} ${vmid}`,

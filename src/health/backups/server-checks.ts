@@ -22,14 +22,14 @@ const FACT_BY_PART = {
   host: 'serverHosts',
 } as const;
 
-/** The checks that report the same trouble from the cluster's side. They know the guest, so their row stands for both. */
+/** For a server's check, those that report the same problem from the cluster's side. They know the guest, so their row stands for both. */
 const SAME_PROBLEM: Readonly<Record<string, readonly CheckId[]>> = {
-  'PBS-V01': ['PBS-J01', 'PVE-B11'],
-  'PBS-B01': ['PVE-B14', 'PVE-B11', 'PVE-B10', 'PVE-B09'],
-  'PBS-B02': ['PBS-J04', 'PVE-B09'],
-  'PBS-B03': ['PVE-B09', 'PVE-B12'],
-  'PBS-S03': ['PBS-J02'],
-  'PBS-S04': ['PBS-J03'],
+  'PBS-V01': ['PBS-J01', 'PVE-B11'], // A damaged backup
+  'PBS-B01': ['PVE-B14', 'PVE-B11', 'PVE-B10', 'PVE-B09'], // An unfinished backup
+  'PBS-B02': ['PBS-J04', 'PVE-B09'], // Backups have stopped arriving
+  'PBS-B03': ['PVE-B09', 'PVE-B12'], // A group that is no longer in use
+  'PBS-S03': ['PBS-J02'], // A sync job's filter skips backups
+  'PBS-S04': ['PBS-J03'], // A synced copy is behind
 };
 
 const LATE_STATES: ReadonlySet<CoverageState> = new Set(['stale', 'no-usable-backup-found']);
@@ -93,7 +93,8 @@ function retirementLookup(listing: ServerListing | undefined, guests: readonly G
   return (group) => {
     if (listing === undefined || byName === undefined || group.type === 'host' || !isWrittenBy(listing, group)) return undefined;
     const guest = byName.get(groupName(group));
-    return guest === undefined ? 'gone' : guest.template ? 'template' : undefined;
+    if (guest === undefined) return 'gone';
+    return guest.template ? 'template' : undefined;
   };
 }
 

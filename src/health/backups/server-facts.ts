@@ -34,10 +34,10 @@ import type { FactGap } from '../engine/missing-data.ts';
 import { EXTRA, LISTING } from '../engine/pass-evidence.ts';
 
 /** The part of the call's time that the backup servers get, so that a slow one doesn't hold up the answer about the cluster. */
-const SHARE = { brief: 1 / 2, whole: 3 / 4 };
+const TIME_SHARE = { overview: 1 / 2, healthCheck: 3 / 4 };
 
-function readWholeSurvey({ call, isOverview: brief }: ReadContext): Promise<Survey> {
-  const ms = call.remaining() * (brief ? SHARE.brief : SHARE.whole);
+function readWholeSurvey({ call, isOverview }: ReadContext): Promise<Survey> {
+  const ms = call.remaining() * (isOverview ? TIME_SHARE.overview : TIME_SHARE.healthCheck);
   return readSurvey(backupServersOf(call).map((server) => withTimeout(server, ms)));
 }
 

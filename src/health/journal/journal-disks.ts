@@ -45,83 +45,115 @@ export function whenText({ count, last }: Pick<Fault, 'count' | 'last'>, now: nu
   return count === 1 ? ago : `${count} times, last ${ago}`;
 }
 
+/** What is known about the node whose devices are judged. */
+interface NodeErrors {
+  readonly node: string;
+  readonly logged: LoggedFaults;
+  readonly states: readonly StateFinding[];
+  readonly storageMap: StorageMap | undefined;
+  readonly now: number;
+  /** The errors of physical disks. */
+  readonly diskErrors: readonly DeviceErrors[];
+  /** The errors of ports, volumes and pools. */
+  readonly otherErrors: readonly DeviceErrors[];
+  /** The faults of thin pools that have a finding, which stands for the errors of their volumes. */
+  readonly poolFaults: readonly Fault[];
+}
+
+interface DeviceFinding {
+  readonly errors: DeviceErrors;
+  readonly finding: Finding;
+}
+
+/** Returns a finding for each disk with errors, and for each other device whose errors no disk or thin pool explains. */
 export function diskFindings(
   node: string,
   logged: LoggedFaults,
   states: readonly StateFinding[],
-  map: StorageMap | undefined,
+  storageMap: StorageMap | undefined,
   now: number,
 ): readonly Finding[] {
-  const all = groupByDevice(logged.faults.filter(isOfDisk));
-  const real = all.filter(({ device = '' }) => REAL_DISK.test(device));
-  const others = all.filter((errors) => !real.includes(errors));
-  // A pool that has recovered from being read-only has no finding left to stand for its volumes' errors.
+  const allErrors = groupByDevice(logged.faults.filter(isOfDisk));
+  const diskErrors = allErrors.filter(({ device = '' }) => REAL_DISK.test(device));
+  const otherErrors = allErrors.filter((errors) => !diskErrors.includes(errors));
+  // A pool that has recovered from being read-only has no finding left.
   const hasFinding = ({ kind, device }: Fault): boolean =>
     kind === 'pool-full' || states.some((state) => state.device === device);
-  const fullPools = logged.faults.filter((fault) => FAULTS[fault.kind].part === 'thin pool' && hasFinding(fault));
+  const poolFaults = logged.faults.filter((fault) => FAULTS[fault.kind].part === 'thin pool' && hasFinding(fault));
+  const nodeErrors: NodeErrors = { node, logged, states, storageMap, now, diskErrors, otherErrors, poolFaults };
 
-  function ofDisk(errors: DeviceErrors): Finding {
-    const { name } = onPart(node, `/dev/${errors.device}`);
-    const disk = diskNamed(errors.device ?? '', logged.disks ?? []);
-    const causedBy = related<Cause>({ check: 'PVE-D01', name }, { check: 'PVE-D06', name });
-    const finding: Finding = {
-      on: targetOf(node, errors),
-      fault: 'errors',
-      stake: 'data',
-      reason: 'disk',
-      causedBy,
-      ...describeErrors(errors, now),
-    };
-    const adding = (words: string): Finding => ({ ...finding, evidence: `${finding.evidence}; ${words}` });
-    if (errors.arrays.length > 0) return adding(`${inSentence(errors.arrays)} disabled it`);
-    if (errors.faults.every(isReset) && !errors.faults.some(keepsResetting)) return { ...finding, severity: 'info' };
-    const isMissed = others.some((other) => showsUse(other) && beganTogether(other, errors));
-    const isNoStick = isMissed || findRelatedState(errors, states) !== undefined || errors.device?.startsWith('nvme') === true;
-    if (logged.isLate === true && !isNoStick)
-      return { ...adding('no time was left to see whether it is in use'), severity: 'info' };
-    if (logged.disks === undefined) return adding("can't tell whether it is in use");
-    if (disk === undefined) {
-      const pools = others.filter((other) => beganTogether(other, errors)).flatMap((other) => poolCauses(node, other));
-      if (isNoStick) return { ...adding('the node no longer lists the disk'), causedBy: [...causedBy, ...pools] };
-      return { ...adding('the node lists no such disk, so it may have been unplugged'), severity: 'info' };
-    }
-    const load = map && loadOnDisk(map, node, disk);
-    const hasLoad = load !== undefined && load.guests.length + load.storages.length > 0;
-    const isUsed = hasLoad || isInUse(disk) || findRelatedState(errors, states) !== undefined;
-    return isUsed ? withLoad(finding, load) : { ...adding('the node does not use it'), severity: 'info' };
+  const disks = diskErrors.map((errors) => ({ errors, finding: judgeDisk(errors, nodeErrors) }));
+  const failingDisks = disks.filter(({ finding }) => finding.severity !== 'info');
+  const otherDevices = otherErrors.flatMap((errors) => judgeOtherDevice(errors, failingDisks, nodeErrors) ?? []);
+  return [...disks, ...otherDevices].map(({ errors, finding }) => linkToState(finding, findRelatedState(errors, states)));
+}
+
+/** Grades a disk's errors by whether the disk is in use, or may only be a USB stick. */
+function judgeDisk(errors: DeviceErrors, { node, logged, states, storageMap, now, otherErrors }: NodeErrors): Finding {
+  const { name } = onPart(node, `/dev/${errors.device}`);
+  // The findings about the disk's SMART values.
+  const causedBy = related<Cause>({ check: 'PVE-D01', name }, { check: 'PVE-D06', name });
+  const finding: Finding = {
+    on: targetOf(node, errors),
+    fault: 'errors',
+    stake: 'data',
+    reason: 'disk',
+    causedBy,
+    ...describeErrors(errors, now),
+  };
+  const withNote = (words: string): Finding => ({ ...finding, evidence: `${finding.evidence}; ${words}` });
+  if (errors.arrays.length > 0) return withNote(`${inSentence(errors.arrays)} disabled it`);
+  if (errors.faults.every(isReset) && !errors.faults.some(keepsResetting)) return { ...finding, severity: 'info' };
+
+  const simultaneousErrors = otherErrors.filter((other) => beganTogether(other, errors));
+  const hasState = findRelatedState(errors, states) !== undefined;
+  const mayBeStick = !simultaneousErrors.some(showsUse) && !hasState && !errors.device?.startsWith('nvme');
+  if (logged.isLate === true && mayBeStick)
+    return { ...withNote('no time was left to see whether it is in use'), severity: 'info' };
+  if (logged.disks === undefined) return withNote("can't tell whether it is in use");
+
+  const disk = diskNamed(errors.device ?? '', logged.disks);
+  if (disk === undefined) {
+    if (mayBeStick) return { ...withNote('the node lists no such disk, so it may have been unplugged'), severity: 'info' };
+    const pools = simultaneousErrors.flatMap((other) => poolCauses(node, other));
+    return { ...withNote('the node no longer lists the disk'), causedBy: [...causedBy, ...pools] };
   }
+  const load = storageMap && loadOnDisk(storageMap, node, disk);
+  const holdsData = load !== undefined && load.guests.length + load.storages.length > 0;
+  if (holdsData || isInUse(disk) || hasState) return withLoad(finding, load);
+  return { ...withNote('the node does not use it'), severity: 'info' };
+}
 
-  const disks = real.map((errors) => ({ errors, finding: ofDisk(errors) }));
-  const failing = disks.filter(({ finding }) => finding.severity !== 'info');
-
-  /** A port, a volume or a pool. Its errors are most often those of a disk, or of a full thin pool, seen from another level. */
-  function ofOther(errors: DeviceErrors): readonly Finding[] {
-    const isPort = SATA_PORT.test(errors.device ?? '');
-    const isAlarm = isPort ? isFailingPort(errors) : harmsData(errors);
-    // The kernel doesn't say which disk is on a port. If one had errors with it, that disk's use decides.
-    const origins = isAlarm && !isPort ? failing.map((disk) => disk.errors) : real;
-    if ([...origins, ...fullPools].some((origin) => beganTogether(origin, errors))) return [];
-    const earlier = failing.filter((disk) => disk.errors.first <= errors.first);
-    const causedBy = related(
-      ...earlier.map(({ finding }): Cause => ({ check: 'PVE-N18', name: finding.on.name })),
-      ...fullPools.filter(({ first }) => first <= errors.first).map((pool): Cause => thinPoolCause(node, pool)),
-    );
-    return [
-      {
-        on: errors.device === undefined ? onNode(node) : onPart(node, errors.device),
-        fault: 'errors',
-        stake: 'data',
-        reason: 'volume',
-        ...describeErrors(errors, now),
-        // ZFS has checks of its own, and a volume that is being removed logs read errors.
-        severity: isAlarm ? 'warning' : 'info',
-        causedBy,
-      },
-    ];
-  }
-
-  const ofOthers = others.flatMap((errors) => ofOther(errors).map((finding) => ({ errors, finding })));
-  return [...disks, ...ofOthers].map(({ errors, finding }) => linkToState(finding, findRelatedState(errors, states)));
+/**
+ * Judges a port, a volume or a pool. Returns undefined if its errors began with those of a disk or a thin pool: most often they
+ * are the same failure, seen from another level.
+ */
+function judgeOtherDevice(
+  errors: DeviceErrors,
+  failingDisks: readonly DeviceFinding[],
+  { node, now, diskErrors, poolFaults }: NodeErrors,
+): DeviceFinding | undefined {
+  const isPort = SATA_PORT.test(errors.device ?? '');
+  const isAlarm = isPort ? isFailingPort(errors) : harmsData(errors);
+  // The kernel doesn't say which disk is on a port. If one had errors with it, that disk's use decides.
+  const origins = isAlarm && !isPort ? failingDisks.map((disk) => disk.errors) : diskErrors;
+  if ([...origins, ...poolFaults].some((origin) => beganTogether(origin, errors))) return undefined;
+  const earlierDisks = failingDisks.filter((disk) => disk.errors.first <= errors.first);
+  const causedBy = related(
+    ...earlierDisks.map(({ finding }): Cause => ({ check: 'PVE-N18', name: finding.on.name })),
+    ...poolFaults.filter(({ first }) => first <= errors.first).map((pool): Cause => thinPoolCause(node, pool)),
+  );
+  const finding: Finding = {
+    on: errors.device === undefined ? onNode(node) : onPart(node, errors.device),
+    fault: 'errors',
+    stake: 'data',
+    reason: 'volume',
+    ...describeErrors(errors, now),
+    // ZFS has checks of its own, and a volume that is being removed logs read errors.
+    severity: isAlarm ? 'warning' : 'info',
+    causedBy,
+  };
+  return { errors, finding };
 }
 
 /** A pool can't point to a disk that is no longer listed. What ties them is that the pool, or a volume, failed with the disk. */

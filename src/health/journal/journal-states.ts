@@ -156,8 +156,9 @@ function baseFinding(node: string, faulty: FaultyDevice, now: number): Finding {
   const { state, stoppedAt } = faulty;
   const { is: stateWord, ...advice } = OF_STATES[state.kind];
   const age = (time: number): string => formatDuration(Math.max(0, now - time));
-  const lasting = `${stateWord} for ${state.isOnset ? '' : 'at least '}${age(state.first)}`;
   const isRebuilding = state.isRebuilding === true && stoppedAt === undefined;
+  const lasting = `${stateWord} for ${state.isOnset ? '' : 'at least '}${age(state.first)}`;
+  const rebuilding = isRebuilding ? ', and being rebuilt' : '';
   return {
     on: targetOf(node, faulty),
     fault: state.kind,
@@ -168,7 +169,7 @@ function baseFinding(node: string, faulty: FaultyDevice, now: number): Finding {
     ...(isRebuilding && BEING_REBUILT),
     evidence:
       stoppedAt === undefined
-        ? `${lasting}${isRebuilding ? ', and being rebuilt' : ''}`
+        ? lasting + rebuilding
         : `${stateWord} when last seen ${age(stoppedAt)} ago; no later line shows it healthy`,
     stopsWrites: stoppedAt === undefined ? advice.stopsWrites : undefined,
     isBeingFixed: isRebuilding,

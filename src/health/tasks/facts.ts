@@ -61,7 +61,9 @@ const failureLogs = sysAuditFact(
 
 async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: ReadContext): Promise<Reading<readonly Task[]>> {
   const { running = [] } = (await once(tasks.read)).data ?? {};
-  const inScope = inventory.guests.filter((guest) => (vmid ?? guest.vmid) === guest.vmid && (node ?? guest.node) === guest.node);
+  const inScope = inventory.guests.filter(
+    (guest) => (vmid === undefined || guest.vmid === vmid) && (node === undefined || guest.node === node),
+  );
   const nodes = unique(inScope.filter((guest) => hasLeftOverLock(guest, running)).map((guest) => guest.node));
   const query = {
     states: ['unknown'],

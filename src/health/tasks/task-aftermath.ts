@@ -40,8 +40,8 @@ export function outcomeOf(streak: Streak, { guests, allGuests, latestTasks = [],
   const laterSuccesses = latestTasks.filter(
     (task) => taskVmid(task) === vmid && task.state === 'ok' && newestTaskFirst(task, last) < 0,
   );
-  if (allGuests?.some(isTaskGuest) === false && laterSuccesses.some((task) => isTaskType(task, 'destroy')))
-    return 'removed since';
+  const isGone = allGuests !== undefined && !allGuests.some(isTaskGuest);
+  if (isGone && laterSuccesses.some((task) => isTaskType(task, 'destroy'))) return 'removed since';
   const [similarActions, intendedState] = INTENDED_STATES.find(([actions]) => isTaskType(last, ...actions)) ?? [];
   if (similarActions === undefined) return undefined;
   if (guests?.find(isTaskGuest)?.status === intendedState) return `${intendedState} now`;
