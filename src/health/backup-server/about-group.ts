@@ -7,6 +7,7 @@ import { shorten } from '../../util/words/cut.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { ageText, type Limits, type ServerFinding } from './check.ts';
 
+/** Builds a finding about a group, with the call that lists its snapshots. */
 export function about({ group, name }: GroupVerdict, evidence: string): ServerFinding {
   const groupArgument = group.type === 'host' ? `name=${group.id}` : `vmid=${group.id}`;
   const next = suggestCall(

@@ -1,3 +1,5 @@
+/** Checks the backup groups on a backup server. A group holds the snapshots (backups) of one guest or host. */
+
 import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
@@ -140,7 +142,10 @@ function isPrunedShort(group: ServerGroup, { pruneJobs = [] }: ServerSurvey): bo
   return pruneJobs.some((job) => isScheduled(job) && covers(job, group) && keptBy(job) < REGULAR.backups);
 }
 
-/** A copy whose original can be seen. What is wrong with it is reported for the original or for the sync job. */
+/**
+ * Whether a group is a synced copy whose original can be seen. Its problems are reported for the original or for the sync
+ * job.
+ */
 export function isCopy({ copies }: GroupVerdict): boolean {
   return copies.origin?.group !== undefined;
 }
@@ -167,7 +172,7 @@ function unfinishedFindings(verdict: GroupVerdict, by: Limits): readonly ServerF
   ];
 }
 
-/** What happened to a group's last backup. The failed task's reason stands between `what` and `rest`. */
+/** What happened to a group's last backup. The evidence is `what`, the failed task's reason, and `suffix`. */
 interface BackupFailure {
   readonly what: string;
   readonly suffix: string;
@@ -245,7 +250,10 @@ function lacksVerifyJob(group: ServerGroup, { verifyJobs, rights }: ServerSurvey
   return !verifyJobs.some((job) => isScheduled(job) && covers(job, group));
 }
 
-/** A verify job skips a copy that has a result, even if that only came with the sync. */
+/**
+ * Reports a synced copy that has inherited its original's failed verification. A verify job skips a copy that has a result,
+ * even if that only came with the sync.
+ */
 function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
   const copy = verdict.snapshots?.find((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere');
   if (copy === undefined) return [];
@@ -265,13 +273,16 @@ function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
   ];
 }
 
-/** False if its recent backups get verified anyway: on arrival, by hand, or before they are synced here. */
+/**
+ * Whether a group's recent backups go unverified. Without a job, they can still be verified on arrival, by hand, or before
+ * they are synced here.
+ */
 function isNobodyVerifying({ verified }: GroupVerdict, by: Limits): boolean {
   const [, mark] = [...verified].find(([{ time }]) => by.now - time > USUAL_BACKUP_S) ?? [];
   return mark === 'never';
 }
 
-/** Its oldest snapshot tells a datastore's age only while nothing is pruned. */
+/** Whether a datastore is still in its grace period. Its oldest snapshot tells its age only while nothing is pruned. */
 function isNewDatastore({ datastore, space }: DatastoreReport, { groups, survey }: ServerReport, by: Limits): boolean {
   if ((space?.knownFor ?? 0) >= NEW_DATASTORE_GRACE_S) return false;
   if (survey.pruneJobs?.some((job) => job.datastore === datastore && isScheduled(job)) && !space?.knownFor) return false;
@@ -279,6 +290,7 @@ function isNewDatastore({ datastore, space }: DatastoreReport, { groups, survey 
   return storeGroups.every(({ snapshots = [] }) => snapshots.every(({ time }) => by.now - time < NEW_DATASTORE_GRACE_S));
 }
 
+/** Counts the snapshots that are in any of these states of verification. */
 export function countMarks(groups: readonly GroupVerdict[], ...marks: readonly Verified[]): number {
   return groups.reduce((sum, { verified }) => sum + [...verified.values()].filter((mark) => marks.includes(mark)).length, 0);
 }

@@ -1,4 +1,7 @@
-/** The checks that need only a backup server. They name objects as their own server does; this file adds the server's name. */
+/**
+ * Defines the checks that need only a backup server. They name objects as their own server does; this file adds the server's
+ * name.
+ */
 
 import { formatDuration } from '../../answer/units.ts';
 import type { CheckContext, CheckInfo, CheckOn } from '../../findings/check.ts';
@@ -41,7 +44,7 @@ export interface ServerFacts {
   awaited?(server: UnreadServer): ExpectedBackups;
   /** Why a group needs no more backups, if a cluster knows that. */
   retired(group: ServerGroup): 'gone' | 'template' | undefined;
-  /** Points to a cluster's findings about the same trouble. */
+  /** Points to a cluster's findings about the same problem. */
   sameInCluster?(finding: ServerFinding): readonly Cause[];
 }
 

@@ -64,8 +64,9 @@ export const damageChecks: readonly ServerCheck[] = [
 ];
 
 /**
- * Each snapshot is a fault of its own, so that accepting old damage doesn't hide new. All have the severity of their group. Missing
- * chunks are one fault, because each garbage collection names the newest snapshot that needs them.
+ * Returns the findings about a group's damaged snapshots. Each snapshot is a fault of its own, so that accepting old damage
+ * doesn't hide new. All have the severity of their group. Missing chunks are one fault, because each garbage collection
+ * names the newest snapshot that needs them.
  */
 function damageFindings(verdict: GroupVerdict, by: Limits): readonly ServerFinding[] {
   const { damaged, usable, doubtful, newestWritten } = verdict;
@@ -133,7 +134,7 @@ function damageSeverity(verdict: GroupVerdict, by: Limits): Severity {
   return hasPassedSince && !isRecent ? 'info' : 'warning';
 }
 
-/** Only a verification dates its damage. */
+/** Returns when the damage was found. Only a verification has a date, so other damage counts as found now. */
 function damageFoundAt({ time, verification }: Snapshot, now: number): number {
   return verification?.state === 'failed' ? (verification.time ?? time) : now;
 }

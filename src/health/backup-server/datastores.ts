@@ -14,7 +14,7 @@ import { suggestCall } from '../../util/words/phrase.ts';
 import { ageText, type Limits, type ServerCause, type ServerCheck, type ServerFinding } from './check.ts';
 import { jobName, lackedSpace } from './jobs.ts';
 
-/** A garbage collection without a schedule is taken care of if it ran within this time. */
+/** Garbage collection needs no schedule if it last ran within this time. */
 const MANUAL_GC_MAX_AGE_S = 30 * DAY;
 
 export const datastoreChecks: readonly ServerCheck[] = [
@@ -78,7 +78,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
         const job = store.collection?.job;
         if (job === undefined || isScheduled(job) || !isReadable(store)) return [];
         const lastRun = job.figures?.time;
-        // Some start it by hand or by script, for example before switching the server off.
+        // Some administrators start it by hand or by script, for example before switching the server off.
         if (lastRun !== undefined && by.now - lastRun < MANUAL_GC_MAX_AGE_S) return [];
         const evidence = `no schedule; ${lastRun === undefined ? 'it has never been collected' : `last collected ${ageText(lastRun, by)} ago`}`;
         const isInUse = store.state !== 'read-only' && !isEmpty(store, survey);
@@ -119,9 +119,10 @@ function accessFindings(store: DatastoreReport, report: ServerReport): readonly 
   return loss === undefined ? [] : [lossFinding(store, loss)];
 }
 
+/** Reports a datastore that has lost backups since its last garbage collection counted them. */
 function lossFinding({ datastore, space, isS3, collection }: DatastoreReport, loss: Loss): ServerFinding {
   const { onDisk = 0 } = collection?.job.figures ?? {};
-  // Removing backups frees no space until the next garbage collection, so this can't be their file system.
+  // Removing backups frees no space until the next garbage collection, so a file system with far less data can't be theirs.
   const isOtherFileSystem = space !== undefined && !isS3 && space.used < onDisk / 2;
   const remainingText = loss.left === 0 ? '' : `, where about ${loss.left} are left`;
   const clauses = [
@@ -168,6 +169,7 @@ function fillFindings(store: DatastoreReport, { survey, datastores }: ServerRepo
   ];
   const earlierStores = datastores.slice(0, datastores.indexOf(store));
   const onSameFileSystem = earlierStores.filter((other) => other.space !== undefined && isSameFileSystem(other.space, space));
+  // Garbage collection is missing (D04) or fails (S01), or another datastore fills the same file system.
   const causedBy: ServerCause[] = [
     { check: 'PBS-D04', on: datastore },
     ...(collection?.state === 'failed' && !lackedSpace(collection)

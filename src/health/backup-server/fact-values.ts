@@ -1,4 +1,7 @@
-/** The values that the backup server's checks need before they can pass an object. */
+/**
+ * Lists the values that a backup server's checks need before they can pass an object, so that a report doesn't take missing
+ * data for a repair. A value that is undefined, false or `unknown` counts as missing.
+ */
 
 import { shareOf } from '../../answer/units.ts';
 import type { ObjectValues } from '../../findings/fact-values.ts';
@@ -27,7 +30,10 @@ export function datastoreValues({ survey, datastores }: ServerReport): readonly 
   }));
 }
 
-/** The server forgets a job's last result when it starts the next run, and keeps an old one while the job can't start. */
+/**
+ * Lists the jobs. One that is running or can't start counts as having no result. The server forgets a job's last result when
+ * it starts the next run, and keeps an old one while the job can't start.
+ */
 export function jobValues(report: ServerReport): readonly ObjectValues[] {
   const { server } = report.survey;
   const storesWithoutGcStatus = report.datastores.filter(({ collection }) => collection === undefined);

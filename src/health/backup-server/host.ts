@@ -8,6 +8,7 @@ import type { ServerCheck } from './check.ts';
 const DEGRADED_POOL_ADVICE =
   "see in the pool's status on the backup server which disk is affected; reconnect it and bring it online, or replace it if it is dead; remove no disk during the resilver, and then reset the error counts with zpool clear";
 
+/** The checks of the machine that a backup server runs on. A finding with an empty `on` is about that host itself. */
 export const hostChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-H01',

@@ -1,3 +1,5 @@
+/** Checks a backup server's jobs: verify, sync, prune, tape and garbage collection (`gc`). */
+
 import { shortList } from '../../answer/units.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { related } from '../../findings/finding.ts';
@@ -20,13 +22,17 @@ export function jobName({ kind, id }: Pick<Job, 'kind' | 'id'>): string {
   return kind === 'gc' ? `garbage collection of ${id}` : `${kind} job ${id}`;
 }
 
-/** @param otherServer the server that runs the job, if that isn't the one that the finding is on */
+/**
+ * Returns the target of a finding about a job.
+ *
+ * @param otherServer the server that runs the job, if that isn't the one that the finding is on
+ */
 export function onJob(job: Job, otherServer?: string): Pick<ServerFinding, 'on' | 'title'> {
   const serverSuffix = otherServer === undefined ? '' : ` of ${otherServer}`;
   return { on: jobName(job) + serverSuffix, title: jobName({ kind: job.kind, id: serverJobTitle(job) }) + serverSuffix };
 }
 
-/** Whether its last run failed because its datastore was full. */
+/** Whether a job's last run failed because its datastore was full. */
 export function lackedSpace({ job, reasons }: JobVerdict): boolean {
   return causedBySpace(job.datastore, [job.last?.status, ...reasons]).length > 0;
 }
@@ -178,6 +184,7 @@ function cannotStartFindings(job: Job, { datastores }: ServerReport, by: Limits)
   return [{ ...finding, severity, causedBy: [{ check: 'PBS-D02', on: job.datastore }] }];
 }
 
+/** Whether a copy is out of date although its sync job reports no error. */
 function isLeftBehind({ state, isFiltered, isOverdue, obstacle, route: { job } }: SyncedCopy): boolean {
   // A filter is a choice. That a group's backups are no longer encrypted, after the job has copied some, is not.
   if (isFiltered) return obstacle === 'unencrypted' && state === 'behind' && isScheduled(job);
@@ -232,6 +239,7 @@ function behindFindings(report: ServerReport, by: Limits): readonly ServerFindin
       ...(obstacle === undefined ? [] : [OBSTACLES[obstacle]]),
       ...(isScheduled(job) ? [] : ['the job has no schedule']),
     ];
+    // The job hangs, can't start or has failed; or no verify job covers the source (V03).
     const jobCheckIds: readonly CheckId[] = ['PBS-S06', 'PBS-S02', 'PBS-S01'];
     const unverified: readonly ServerCause[] = obstacle === 'unverified' ? [{ check: 'PBS-V03', on: group.datastore }] : [];
     return {

@@ -32,7 +32,10 @@ function stuckJobs(report: ServerReport): readonly ServerFinding[] {
   });
 }
 
-/** The tasks that belong to no job. A backup that hangs is PBS-B01's, which knows its group. */
+/**
+ * Reports the hanging tasks that belong to no job. A restore is a task of type `reader`. Backups are left to PBS-B01, which
+ * knows their group.
+ */
 function stuckTasks(report: ServerReport): readonly ServerFinding[] {
   const { survey, datastores } = report;
   const jobUpids = new Set(allJobs(report).map(({ job }) => job.last?.upid));
@@ -44,7 +47,7 @@ function stuckTasks(report: ServerReport): readonly ServerFinding[] {
     const happened = `${type === 'reader' ? 'Restore' : 'Task'} hangs on the backup server`;
     return [{ ...hangFinding(hang, datastore), on: taskName(task), happened, next: seeTask(upid, report) }];
   });
-  // A guest's restore reads each disk in a task of its own.
+  // Keep one finding per name, because a guest's restore reads each disk in a task of its own.
   return [...groupBy(findings, ({ on }) => on).values()].map(([first]) => first);
 }
 

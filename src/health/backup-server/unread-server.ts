@@ -28,8 +28,9 @@ function findingOn({ server, kind, reason }: UnreadServer, expected: ExpectedBac
   const finding = { on: { name: server, object: '', server }, evidence, figures: kind };
   if (kind === 'unauthenticated') return { ...finding, severity: 'critical' };
   if (kind === 'forbidden') return { ...finding, severity: 'warning' };
+  // PVE-S01 reports the same outage as an unreachable storage.
   const causedBy = sameFault(...expected.storages.map((storage) => ({ check: 'PVE-S01' as const, storage })));
-  // Some servers are switched on only for the night's backups.
+  // This is only a warning until a backup is overdue, because some servers are switched on only for the night's backups.
   if (expected.overdue.length === 0) return { ...finding, severity: 'warning', causedBy };
   const overdue = `backups of ${shortList(expected.overdue)} to it are overdue`;
   return { ...finding, evidence: `${evidence}; ${overdue}`, figures: `${kind}; ${overdue}`, severity: 'critical', causedBy };

@@ -14,8 +14,9 @@ const INTERRUPTION: Readonly<Record<string, string>> = {
 const WITHOUT_SNAPSHOTS = " (if its storage can't take snapshots, it is copied to a temporary directory and paused for longer)";
 
 /**
- * One backup by hand, like the one that the guest's job makes. Left to itself, `vzdump` would prune by the storage's retention
- * rather than the job's, and could delete the last good backups.
+ * Suggests a `vzdump` command for one backup like those of the guest's job, or undefined if none is safe to suggest. It
+ * switches pruning off: `vzdump` would prune by the storage's retention rather than the job's, and could delete the last
+ * good backups.
  *
  * @param storage limits the choice of job to those that write there
  */

@@ -1,4 +1,4 @@
-/** The findings that can explain trouble with a backup job. */
+/** What can explain a problem with a backup job (values for a finding's `causedBy`), and whether a running backup may fix it. */
 
 import type { CheckId } from '../../findings/check-ids.ts';
 import type { Cause, FindingTarget } from '../../findings/finding.ts';
@@ -11,10 +11,15 @@ import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { onJob } from './judged-backups.ts';
 
+/** Points to these checks' findings about the job. */
 export function causedByJob(job: BackupJob, ...checks: readonly CheckId[]): readonly Cause[] {
   return checks.map((check) => ({ check, name: onJob(job).name }));
 }
 
+/**
+ * Points to the findings that the storage is full (S03) or soon will be (S08), or that the root file system under it is
+ * (N02).
+ */
 export function causedByFull(target: Storage, nodes: readonly Node[]): readonly Cause[] {
   const { storage, shared } = target;
   const node = shared ? undefined : target.nodes[0];

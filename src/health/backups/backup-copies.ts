@@ -135,7 +135,10 @@ function hasRecentSecondCopy({ hasSecond, second }: Safety, now: number): boolea
   return hasSecond === 'yes' && now - (second?.time ?? 0) <= UNKNOWN_SCHEDULE;
 }
 
-/** The sync jobs that `pick` finds for each guest in a backup job. A job is the object, and each guest a fault of its own. */
+/**
+ * Returns an entry for each guest in a backup job and each sync job that `pick` selects for it. The sync job is the
+ * finding's object, and the guest its fault. A mirror is the copy of a guest's backups that a sync job should keep.
+ */
 function findSyncFaults(coverage: readonly GuestCoverage[], pick: (safety: Safety) => readonly GuestMirror[]) {
   return coverage.flatMap(({ guest: { vmid }, safety, targets = [] }) => {
     if (safety === undefined || targets.length === 0) return [];

@@ -53,7 +53,7 @@ function exclusionFindings(
   const { guest, config, definitions } = excluding;
   const { volumes, data: dataVolumes } = leftOutOf(guest, config, definitions, fileSystems);
   const pathOn = (disk: GuestDisk): string | undefined => dataPathOn(disk, config, fileSystems);
-  // Tools write `backup=0` by default, so no flag speaks for a volume that holds a database.
+  // A volume that holds a database counts as forgotten whatever its flag says, because tools write `backup=0` by default.
   const isForgotten = (disk: GuestDisk): boolean =>
     pathOn(disk) !== undefined || (dataVolumes.includes(disk) && whyExcluded(disk, excluding) === undefined);
   const forgotten = volumes.filter(isForgotten);
@@ -78,7 +78,10 @@ function exclusionFindings(
   });
 }
 
-/** For a guest whose volumes all seem to be left out on purpose. Scratch space is only named if nothing else is left out. */
+/**
+ * Returns the info findings for a guest whose volumes all seem to be left out on purpose. Scratch space is only named if
+ * nothing else is left out.
+ */
 function deliberateExclusionFindings(
   volumes: readonly GuestDisk[],
   dataVolumes: readonly GuestDisk[],
@@ -108,7 +111,7 @@ function largestStorageSize(
   return sizes.includes(0) ? undefined : Math.max(...sizes);
 }
 
-/** Setting a volume replaces all its options, so each must be repeated exactly. */
+/** Suggests the command that sets `backup=1`. Setting a volume replaces all its options, so each must be repeated exactly. */
 function includeDiskAdvice({ guest: { node, vmid, type }, config }: ExcludingGuest, disk: GuestDisk): Change | undefined {
   const options = (config.values.get(disk.key) ?? '').split(',');
   if (options.some((option) => !PLAIN_OPTION.test(option))) return undefined;
@@ -120,5 +123,5 @@ function includeDiskAdvice({ guest: { node, vmid, type }, config }: ExcludingGue
   };
 }
 
-/** Anything else may have been redacted or cleaned on its way here. */
+/** Matches an option that is safe to repeat, such as `size=32G`. Any other may have been redacted or cleaned on its way here. */
 const PLAIN_OPTION = /^[\w.:/=;%+-]+$/;

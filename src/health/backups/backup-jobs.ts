@@ -30,7 +30,7 @@ export const backupJobChecks: readonly Check[] = [
     needs: ['jobs'],
     uses: TO_JUDGE,
     isFreeOfLogText: true,
-    // The logs of its last runs may be gone.
+    // A disabled job can't be judged if its backups are known only from task logs: those of its last runs may be gone.
     unknown: ({ jobs, backups }) => {
       const unlisted = backups?.places.filter(({ state }) => state === 'logs') ?? [];
       return jobs
@@ -154,13 +154,13 @@ export const backupJobChecks: readonly Check[] = [
   failingJobCheck,
 ];
 
-/** A local storage counts once for each node. */
+/** Returns the fullest instance of a storage. A local storage has one on each node. */
 function fullestOf(instances: readonly Storage[]): Storage | undefined {
   const measured = instances.filter(({ used, total }) => shareOf(used, total) !== undefined);
   return measured.sort((a, b) => (shareOf(b.used, b.total) ?? 0) - (shareOf(a.used, a.total) ?? 0))[0];
 }
 
-/** Says what the backups fill, and shares the row that says so if there is one. */
+/** Adds how full the storage is to the evidence, and relates the finding to any about that storage's space. */
 function withFillLevel({ on, evidence }: Finding, storage: Storage, nodes: readonly Node[]): Finding {
   const place = isOnRoot(storage, nodes) ? `the root file system of ${storage.nodes[0]}` : 'it';
   const share = wholePercent(shareOf(storage.used, storage.total) ?? 0);

@@ -44,11 +44,12 @@ export const withoutJobChecks: readonly Check[] = [
         const { runs = [], dump } = backups ?? {};
         const config = details?.get(guest.vmid)?.config;
         const isOff = usageOf(guest, config) === 'off';
-        // The jobs could only back such a guest up to itself.
+        // The jobs could only back up a guest that serves their storages to itself.
         const servesTargets =
           config !== undefined &&
           targets.length > 0 &&
           targets.every((target) => servesBackups(guest, config, [target], facts.guestAddresses));
+        // A near miss is why a job that almost selects the guest doesn't, such as an exclusion.
         const nearMiss = nearMissOf(jobs, guest, backups?.good[0]);
         // An exclusion that has stopped a guest's backups may have been meant for one night, or for an earlier guest.
         const wasBackedUp = (backups?.copies[0] ?? backups?.others[0] ?? runs.find(({ ok }) => ok)) !== undefined;
@@ -110,9 +111,11 @@ export const withoutJobChecks: readonly Check[] = [
 ];
 
 /**
- * If something else saves some of the guests, each one that it misses is a fault of its own, graded like one that no job selects.
+ * Returns one finding for all guests, unless something else saves some of them. Each guest in use that it misses is then a
+ * fault of its own, graded like one that no job selects.
  *
- * @param inUse those of the guests without a recent backup that run or start at boot
+ * @param unsaved the guests without a recent backup
+ * @param inUse those of them that run or start at boot
  */
 function findingsWithoutAnyJob(
   jobsText: string,

@@ -28,7 +28,6 @@ import { leftJobFindings, stillLeft } from './left-jobs.ts';
 /** A guest that is in use shouldn't wait longer for its first backup, however rarely its job runs. */
 const MAX_WAIT_FOR_FIRST_BACKUP_S = UNKNOWN_SCHEDULE;
 
-/** The health checks that cover backup jobs and the backups themselves. */
 const FLAW_TITLES = {
   verification: 'Backup failed verification',
   manifest: "Backup's manifest is damaged",
@@ -38,6 +37,7 @@ const FLAW_TITLES = {
   shrunk: 'Backup is far smaller than the one before',
 } as const;
 
+/** The health checks that cover backup jobs and the backups themselves. */
 export const backupChecks: readonly Check[] = [
   ...withoutJobChecks,
   ...backupJobChecks,
@@ -219,7 +219,10 @@ function lateJobFinding(missed: readonly [MissedGuest, ...MissedGuest[]], fault:
   };
 }
 
-/** Rewords the finding on a guest that has just joined its jobs, so that it doesn't blame them. A new guest has its own words. */
+/**
+ * Returns the fields that reword a finding on a guest that has just joined its jobs, so that it doesn't blame them. Empty
+ * for any other guest, including a newly created one, which has its own words.
+ */
 function firstRunOverrides(coverage: GuestCoverage): Partial<Finding> {
   const { targets, age, newFor, isNodeOnline, vanished, flaws } = coverage;
   const hasOtherFault = !isNodeOnline || vanished !== undefined || flaws.length > 0;
@@ -268,7 +271,10 @@ function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number
   return { ...finding, evidence, severity: usage !== 'off' && newFor > MAX_WAIT_FOR_FIRST_BACKUP_S ? 'warning' : 'info' };
 }
 
-/** A backup that broke off or came out empty is over once a later one on the same storage is whole. Damage isn't. */
+/**
+ * Whether a flaw still needs action. An interrupted or empty backup doesn't, once a later one on the same storage is sound.
+ * Damage does.
+ */
 function stillMatters({ kind, copy }: Flaw, copies: readonly BackupCopy[], now: number): boolean {
   if (kind === 'verification' || kind === 'shrunk') return true;
   const newestSound = copies.find((other) => other.storage === copy.storage && flawOf(other, now) === undefined);

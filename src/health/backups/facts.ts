@@ -75,9 +75,9 @@ export const backupFacts = {
   jobs,
   /** Backup jobs whose last run failed. */
   failedRuns: { dependsOn: [backupHistory], ...LISTING, read: readFailedRuns },
-  /** The ids of the jobs whose last run worked. It is empty, and costs nothing, while no job's storage is away. */
+  /** The ids of the jobs whose last run worked. It is empty, and costs nothing, while all the jobs' storages are available. */
   workingJobs: sysAuditFact('last runs of backup jobs', 0, readWorkingJobs, { dependsOn: [jobs], ...EXTRA }),
-  /** It costs nothing while no container has a mount point in its backups. */
+  /** The paths that each node's vzdump.conf excludes. It costs nothing while no container has a mount point in its backups. */
   nodePatterns: sysAuditFact('paths that vzdump.conf excludes', 0, readExcludedPaths, {
     dependsOn: [jobs, details],
     cacheSeconds: RECENT_S,
@@ -130,7 +130,10 @@ export const backupFacts = {
   },
 } as const satisfies Facts;
 
-/** It names no privilege, because those that list backups can also delete them. */
+/**
+ * Returns the gap for storages whose backups are known only from task logs. It names no privilege, because those that list
+ * backups can also delete them.
+ */
 function unlistedFactGaps(clusterBackups: ClusterBackups | undefined): readonly FactGap[] {
   const places = clusterBackups?.places.filter(({ state }) => state === 'logs').map(({ storage }) => ({ storage })) ?? [];
   const why = "this token can't list them, and task logs only show that they were made";
@@ -140,6 +143,7 @@ function unlistedFactGaps(clusterBackups: ClusterBackups | undefined): readonly 
 }
 
 interface FoundBackups extends ClusterBackups {
+  /** The backups on backup servers that had to be asked guest by guest. */
   readonly server: ServerBackups;
   readonly creationTimes: CreationTimes;
 }
@@ -215,7 +219,10 @@ function unloggedGaps(
   return unreadGaps(vmids.length > 0, `the task logs don't show whether there is a recent backup of ${shortList(vmids)}`);
 }
 
-/** A log that can't be read is no reason for an alarm, but the checks on such a guest's backups haven't passed either. */
+/**
+ * Names the guests whose last backup may be unfinished. A log that can't be read is no reason for an alarm, but the checks
+ * on such a guest's backups haven't passed either.
+ */
 function unconfirmedGaps(guests: readonly Guest[], copies: readonly BackupCopy[]): Gaps {
   const copiesOf = copiesByGuest(
     copies.filter(({ unfinished }) => !unfinished),

@@ -52,7 +52,8 @@ export const failingJobCheck = defineCheck({
   remark: "read why in the log of the job's last run, remove the cause, and run the job again",
   needs: ['failedRuns'],
   uses: [...TO_JUDGE, 'storages', 'running'],
-  // A job's failed runs also go when the task list is rotated, and when the job is edited or disabled.
+  // A disabled or overdue job doesn't pass merely because it has no failed runs. Those also disappear when the task list is
+  // rotated, and when the job is edited or disabled.
   unknown: (facts, by) => {
     const { jobs = [], failedRuns } = facts;
     const online = [...coverageByVmid(facts, by).values()].filter(({ isNodeOnline }) => isNodeOnline);
@@ -76,7 +77,7 @@ function splitIntoFaults({ last, guests, isOneFault }: FailedRuns): readonly (re
   if (guests.length === 0) return [[last.node, []]];
   if (isOneFault === true && guests.flatMap(guestCauses).length === 0) return [[last.node, guests]];
   const guestFaults = guests.map((guest) => [String(guest.vmid), [guest]] as const);
-  // A run that failed only on some of its guests ends with these words.
+  // A run that failed only on some of its guests ends with `job errors`.
   const wasInterrupted = last.id === undefined && last.state === 'failed' && last.status !== 'job errors';
   return wasInterrupted ? [...guestFaults, [last.node, []]] : guestFaults;
 }
@@ -92,7 +93,7 @@ function failureFinding(runs: FailedRuns, fault: string, jobFacts: JobFacts): Fi
   // A run also fails on a guest that was deleted, and on pruning after the backup is made.
   const isGone = (vmid: number): boolean => clusterGuests.length > 0 && clusterGuests.every((guest) => guest.vmid !== vmid);
   const losesNothing = isWholeLog && guests.length > 0 && guests.every(({ vmid, isSaved }) => isSaved || isGone(vmid));
-  // A run that failed before its first guest, or broke off, puts all of the job's guests at risk.
+  // A run that failed before its first guest, or was interrupted, puts all of the job's guests at risk.
   const vmids = guests.length === 0 ? on.vmids : guests.map(({ vmid }) => vmid);
   const hasOtherBackups = isWholeLog && haveRecentBackups(vmids, coverage);
   const atLeast = runs.mayBeMore ? 'at least ' : '';
@@ -123,7 +124,7 @@ function failureFinding(runs: FailedRuns, fault: string, jobFacts: JobFacts): Fi
   };
 }
 
-/** A full storage explains a fault only if all its failures were for lack of space. */
+/** Points to the findings about the job's full storage, but only if all the fault's failures were for lack of space. */
 function fullStorageCauses({ job, last, guests }: FailedRuns, { storages, nodes }: JobFacts): readonly Cause[] {
   const errors = guests.length === 0 ? [last.status] : guests.map(({ why }) => why);
   const target = storages.find((s) => s.storage === targetOf(job, last.node) && s.nodes.includes(last.node));

@@ -1,4 +1,4 @@
-/** A health check remembers the lists of backups for a while, but someone who has just made or deleted one must see that. */
+/** A health check caches the lists of backups for a while, but someone who has just made or deleted one must see that. */
 
 import { createCallerCache } from '../../api/caller-cache.ts';
 import { attempt } from '../../api/reading.ts';
@@ -12,7 +12,7 @@ export const LISTS_KEPT_S = 2 * MINUTE;
 /** A task's end and the difference between the clocks are both known only to the second. */
 const MARGIN_S = 2;
 
-/** Identifies the session's first call that listed backups. That one has nothing to remember. */
+/** Identifies the session's first call that listed backups, by its `memoised` object. No list was cached before that call. */
 const firstListing = createCallerCache<WeakRef<Call['memoised']>>();
 
 /**

@@ -1,3 +1,5 @@
+/** Gives the checks each guest's coverage: its backup jobs, its backups, and whether those are recent and usable. */
+
 import type { CheckContext } from '../../findings/check.ts';
 import { type FindingTarget, onGuest } from '../../findings/finding.ts';
 import { backupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
@@ -8,7 +10,7 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { FactData } from '../all-facts.ts';
 
-/** The facts that the judge of backups needs. */
+/** The facts that coverage is computed from, as a check declares them. */
 export const FOR_JUDGE = { needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'], uses: ['allStorages'] } as const;
 
 /** The same facts, for a check that can do without them. */
@@ -34,7 +36,7 @@ export function judged(facts: CoverageFacts, by: CheckContext): readonly GuestCo
   return coverage;
 }
 
-/** Like `judged`, but empty if any of the facts is missing. */
+/** Returns each guest's coverage, or an empty map if a required fact is missing. */
 export function coverageByVmid(
   facts: { readonly [K in keyof CoverageFacts]: FactData[K] | undefined },
   by: CheckContext,
@@ -50,7 +52,8 @@ export function coverageByVmid(
 }
 
 /**
- * Whether there are such guests, and each is known to have a recent backup.
+ * Whether each of these guests is known to have a recent backup. Templates are ignored, and the answer for no guests is
+ * false.
  *
  * @param besides a storage whose backups don't count
  */
@@ -67,7 +70,10 @@ export function haveRecentBackups(
   );
 }
 
-/** A job from `vzdump.cron` is called by the digest of that file and its own position in it. */
+/**
+ * Matches the digest in the id of a job from `vzdump.cron`, which is `<the file's digest>:<position>`, and captures its
+ * first half.
+ */
 const CRON_DIGEST = /^([\da-f]{20})[\da-f]{20}(?=:\d+$)/;
 
 /** The target for a finding about a backup job: the job itself and the guests it selects. */

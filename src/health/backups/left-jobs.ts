@@ -1,4 +1,4 @@
-/** Guests that have lost one of their backup jobs, and keep another. */
+/** Helps PVE-B15 and PVE-B03 with guests that have dropped out of one backup job, and are still in another. */
 
 import { formatDuration } from '../../answer/units.ts';
 import { type Finding, type FindingTarget, onObject, onStorage } from '../../findings/finding.ts';
@@ -9,6 +9,7 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { usageOf } from '../guests/guest-intent.ts';
 import { onJob } from './judged-backups.ts';
 
+/** Returns the copies that jobs have stopped making, each with its guest. Guests that are switched off are left out. */
 export function lostCopiesInUse(coverage: Iterable<GuestCoverage>): readonly (LostCopy & { readonly guest: Guest })[] {
   return [...coverage]
     .filter(({ guest }) => usageOf(guest, undefined) !== 'off')
@@ -31,7 +32,10 @@ export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Fin
     });
 }
 
-/** The faults that may only have aged out: the job still neither saves the guest nor excludes it. */
+/**
+ * Names the faults of `leftJobFindings` that mustn't count as fixed, because they may only have grown too old to report. The
+ * job's storage holds a backup of the guest, and the job still neither saves the guest nor excludes it.
+ */
 export function stillLeft({ guest: { vmid }, good, targets = [] }: GuestCoverage, jobs: readonly BackupJob[]): FindingTarget[] {
   return jobs
     .filter(

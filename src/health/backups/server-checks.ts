@@ -34,6 +34,7 @@ const SAME_PROBLEM: Readonly<Record<string, readonly CheckId[]>> = {
 
 const LATE_STATES: ReadonlySet<CoverageState> = new Set(['stale', 'no-usable-backup-found']);
 
+/** The checks of a server's report, adapted to take facts and to use what the cluster knows. */
 const reportChecks: readonly Check[] = serverChecks.map((serverCheck) => {
   const [mainPart, ...otherParts] = serverCheck.parts;
   const check = onEveryServer(serverCheck);
@@ -80,14 +81,18 @@ const unreadCheck = defineCheck({
 
 export const backupServerChecks: readonly Check[] = [...reportChecks, unreadCheck];
 
-/** Whether a check also runs on the pages that go on with the servers' groups. */
+/** Whether a check examines backup groups, and so also runs on the later pages that continue with them. */
 export function isPerGroupCheck({ needs }: Check): boolean {
   return needs.includes('serverSnapshots');
 }
 
 export const MORE_GROUPS = "time ran out while reading the backup server's snapshots";
 
-/** @param guests undefined unless the token sees all of them */
+/**
+ * Returns a function that tells whether a backup group's guest is gone or a template, and so needs no more backups.
+ *
+ * @param guests undefined unless the token sees all of them
+ */
 function retirementLookup(listing: ServerListing | undefined, guests: readonly Guest[] | undefined): ServerFacts['retired'] {
   const byName = guests && new Map(guests.map((guest) => [groupNameFor(guest), guest]));
   return (group) => {
@@ -104,7 +109,7 @@ function matchingClusterFindings(id: string, { on, group }: ServerFinding, listi
   if (group === undefined) return checks.map((check) => ({ check, name: on }));
   const joined = listing?.joined.find(({ listed }) => listed.server === group.server && placeText(listed) === placeText(group));
   if (joined === undefined || group.type === 'host') return [];
-  // PBS-J03 is about one guest in one sync job.
+  // PBS-J03 is about one guest in one sync job, and PVE-B12 about a storage. The others are about a guest.
   const name = id === 'PBS-S04' ? on : undefined;
   return checks.map((check) =>
     check === 'PVE-B12' ? { check, storage: joined.storage } : { check, name, vmid: Number(group.id) },

@@ -1,4 +1,7 @@
-/** What the backup servers know by themselves. One read serves all these facts; each reports only what its own part lacks. */
+/**
+ * Facts from the backup servers themselves. A survey lists their datastores, jobs and backup groups; the snapshots are then
+ * read group by group. One read serves all these facts, and each reports only the gaps of its own part.
+ */
 
 import { addToBacklog, backlogFirst } from '../../api/backlog.ts';
 import { isOutOfTime, withTimeout } from '../../api/call.ts';
@@ -41,7 +44,10 @@ function readWholeSurvey({ call, isOverview }: ReadContext): Promise<Survey> {
   return readSurvey(backupServersOf(call).map((server) => withTimeout(server, ms)));
 }
 
-/** The groups whose snapshots the overview reads. The guests of a cluster that is small enough to be checked in full come on top. */
+/**
+ * Returns the groups whose snapshots the overview reads: a sample, plus all the guests' groups if the cluster is small
+ * enough to check in full.
+ */
 async function readSample(context: ReadContext): Promise<readonly ServerGroup[]> {
   const [survey, { data: listing }] = await Promise.all([context.once(readWholeSurvey), readServerListing(context.call)]);
   const guests = context.budget?.guests ?? [];
@@ -55,7 +61,7 @@ async function readSample(context: ReadContext): Promise<readonly ServerGroup[]>
   return urgentFirst.filter((group) => chosenKeys.has(groupKey(group)));
 }
 
-/** Tells whether this health check reads a group's snapshots. Only the overview leaves any out. */
+/** Returns a function that tells whether this health check reads a group's snapshots. The overview reads only a sample. */
 export async function readOpensGroup(context: ReadContext): Promise<(group: ServerGroup) => boolean> {
   // A later page about the servers' groups judges no guest.
   if ((context.after ?? 0) >= GROUP_PAGES) return () => false;
@@ -64,7 +70,10 @@ export async function readOpensGroup(context: ReadContext): Promise<(group: Serv
   return (group) => chosenKeys.has(groupKey(group));
 }
 
-/** A page that goes on with the servers' groups has their position above this in place of a vmid, which is always lower. */
+/**
+ * A page normally continues after a vmid. To continue with the servers' groups, its position is a group's index plus this
+ * number, which is above every vmid.
+ */
 export const GROUP_PAGES = 1_000_000_000;
 
 interface ServerReading extends Reports {
@@ -104,11 +113,13 @@ async function readPage(wholeSurvey: Survey, position: number): Promise<ServerRe
   return { ...reports, spared: [], stoppedAt: firstLate < 0 ? undefined : GROUP_PAGES + offset + firstLate };
 }
 
+/** Returns the groups whose snapshots weren't read before time ran out. */
 function lateGroupsOf({ survey, groups }: ServerReport): readonly ServerGroup[] {
   if (!isOutOfTime(survey.call)) return [];
   return groups.filter(({ snapshots }) => snapshots === undefined).map(({ group }) => group);
 }
 
+/** Defines a fact that holds the servers' reports, with the gaps of one part of them. */
 function partFact(
   what: string,
   part: ReportPart,
@@ -130,7 +141,10 @@ function partOf({ reports, gaps, spared }: ServerReading, part: ReportPart): Fac
   return unknownIfEmpty({ data: reports, factGaps: [...serverFactGaps(gaps[part]), ...(part === 'backups' ? spared : [])] });
 }
 
-/** A backup server's troubles are never the cluster's, so none counts as an outage or as a privilege of the cluster's token. */
+/**
+ * Converts a backup server's gaps. Its problems are never the cluster's, so none counts as an outage or as a privilege that
+ * the cluster's token lacks.
+ */
 export function serverFactGaps(gaps: Gaps): readonly FactGap[] {
   const { problems, hidden, why = [], whyAt } = gaps;
   return [
@@ -148,7 +162,6 @@ export function serverFactGaps(gaps: Gaps): readonly FactGap[] {
   ];
 }
 
-/** A fact that is never incomplete. */
 function factWithoutGaps<T>(pick: (reading: ServerReading) => T | undefined, use: NoInfer<FactUse<T>>): FactDefinition<T> {
   return {
     ...use,

@@ -39,7 +39,10 @@ export const journalChecks: readonly Check[] = [
   }),
 ];
 
-/** An array or a thin pool has a finding only while it is in its state. */
+/**
+ * Whether a fault is reported by itself. Errors of disks are grouped by device, and a `state` is reported only while it
+ * lasts. Other checks report `background` faults, and the `final` ones before a reset.
+ */
 function hasOwnFinding(fault: Fault): boolean {
   const { course } = FAULTS[fault.kind];
   return !isOfDisk(fault) && course !== 'background' && course !== 'final' && course !== 'state';
@@ -48,6 +51,7 @@ function hasOwnFinding(fault: Fault): boolean {
 function faultFinding(node: string, fault: Fault, storageMap: StorageMap | undefined, now: number): Finding {
   const { kind, device, vmid, last } = fault;
   const { name, grade, part, course } = FAULTS[kind];
+  // Each death of a process is a finding of its own, told apart by its hour, e.g. `2025-01-31T14`.
   const isEvent = course === 'fatal';
   const hour = new Date(last * 1000).toISOString().slice(0, 13);
   const what = device === undefined ? name : `${name} (${device})`;

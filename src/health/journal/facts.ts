@@ -52,7 +52,7 @@ export interface CrashCause {
   readonly wasFenced?: boolean;
 }
 
-/** The journal is read for so many crashes, the newest first. */
+/** The journal is read for at most this many crashes, the newest first. */
 const MAX_CRASHES = 4;
 
 export const journalFacts = {
@@ -65,7 +65,7 @@ export const journalFacts = {
     passEvidence: COMPLETE,
     read: readFaults,
   },
-  /** It only adds to a finding, so what can't be read is not reported as missing. */
+  /** What the nodes logged before they crashed. This only adds detail to a finding, so it reports no gaps. */
   crashCauses: {
     dependsOn: [taskFacts.crashes],
     isReadLast: true,
@@ -76,7 +76,10 @@ export const journalFacts = {
   },
 } as const satisfies Facts;
 
-/** Leaving the journal closed is a choice, and must change no headline, exit code or mail. */
+/**
+ * Says why the settings or the token rule out the journal, if they do. That is a choice, and must change no headline, exit
+ * code or mail.
+ */
 async function whyUnreadable(call: Call): Promise<string | undefined> {
   if (call.journal === 'switched-off') return 'log excerpts are switched off in the settings';
   if (call.journal === 'needs-logs') return 'that needs the logs toolset';
@@ -92,6 +95,7 @@ async function readFaults(context: ReadContext): Promise<Fact<PerNode<LoggedFaul
   return unknownIfEmpty({ data: logged.data, factGaps: [...offlineNodeGaps(context), ...factGaps, ...logged.factGaps] });
 }
 
+/** Reads a digest of each node's journal for the last day. The overview skips this. */
 export async function readLastDay(
   { call, isOverview }: ReadContext,
   wantedNodes: readonly string[],
@@ -173,7 +177,10 @@ export async function withDisks(
   };
 }
 
-/** How much a node logs changes from day to day, so a report mustn't take a shorter reach for lost visibility. */
+/**
+ * Returns a gap if part of the day's journal wasn't read. It is marked `unable`: how much a node logs changes from day to
+ * day, so a report mustn't take a shorter reach for lost visibility.
+ */
 function partialJournalGaps({ node, from, isWhole }: NodeDigest, now: number): readonly FactGap[] {
   // A journal that is kept in memory is whole, but begins at the last boot.
   const isShort = now - from < DAY - HOUR;

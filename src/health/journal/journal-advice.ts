@@ -31,10 +31,13 @@ export const BEING_REBUILT: StateAdvice = {
   remark: 'make sure that your backups are current, and leave all members of the array in place until its rebuild has finished',
 };
 
-/** /proc/mdstat doesn't list LVM's RAID volumes, and no line says which of them it is. */
+/**
+ * Overrides an array's advice for LVM's RAID volumes: /proc/mdstat doesn't list them, and no line says which one is
+ * affected.
+ */
 export const OF_LVM_RAID: StateAdvice = { command: SEE_VOLUMES, stopsWrites: undefined };
 
-/** `is` says in the evidence what the device is. */
+/** The advice for each lasting state of a device. `is` is the state's word in the evidence, as in `degraded for 2h`. */
 export const OF_STATES: Readonly<Record<StateKind, StateAdvice & { readonly is: string }>> = {
   'raid-degraded': {
     is: 'degraded',
@@ -86,7 +89,7 @@ export const OF_STATES: Readonly<Record<StateKind, StateAdvice & { readonly is: 
 const CHECK_DISK =
   "make sure that your backups are current, then check the disk's cable and SMART values; replace it only if it is at fault and its data has another copy";
 
-/** Undefined for a fault that has no finding of its own, or only as a state. */
+/** What to do about each kind of fault. Undefined for a fault that has no finding of its own, or only as a state. */
 const REMARKS: Readonly<Record<FaultKind, string | undefined>> = {
   'host-oom': "give the node's guests less memory or add some, and start what was killed if it is still down",
   'limit-oom': 'raise the memory limit of the container or service, or find what in it uses so much',

@@ -14,14 +14,17 @@ import type { LoggedFaults } from './facts.ts';
 import { adviceOnFault } from './journal-advice.ts';
 import { onFileSystem, REAL_DISK, type StateFinding } from './journal-states.ts';
 
-/** One that is idle or being removed fails to read on a healthy node too. */
+/**
+ * Matches a virtual block device, such as `dm-3` or `zd16`. A volume that is idle or being removed fails to read on a
+ * healthy node too.
+ */
 const VOLUME = /^(?:dm-|zd|loop|rbd|md|drbd)\d/;
-/** What a node itself keeps data on. A stick has FAT, NTFS or an installer. */
+/** Matches the uses of a disk on which a node itself keeps data. A USB stick has FAT, NTFS or an installer. */
 const NODE_USE = /^(?:LVM|ZFS|Ceph|mounted|ext\d|xfs|btrfs)/;
 /** One failure reaches the port, the disk and the volumes on it within this many seconds. */
 const SAME_FAILURE_S = 5 * MINUTE;
 const SATA_PORT = /^ata\d/;
-/** Swapping a disk resets its link on two occasions, and a few times on each. */
+/** Link resets are a fault from these numbers on. Swapping a disk resets its link on two occasions, and a few times on each. */
 const REPEATED_RESETS = { occasions: 3, count: 10 };
 
 const CHECK_CABLE = 'find the disk on that port with ls -l /sys/block, check its SMART values, and reseat or replace its cables';
@@ -156,14 +159,20 @@ function judgeOtherDevice(
   return { errors, finding };
 }
 
-/** A pool can't point to a disk that is no longer listed. What ties them is that the pool, or a volume, failed with the disk. */
+/**
+ * Points to the findings about a volume group (D13) or ZFS pool that had errors together with a disk that has vanished. Only
+ * the timing ties them: a pool can't point to a disk that is no longer listed.
+ */
 function poolCauses(node: string, { device = '' }: DeviceErrors): readonly Cause[] {
   if (device.startsWith('dm-')) return related<Cause>({ check: 'PVE-D13', node });
   const { name } = onPart(node, device);
   return related<Cause>({ check: 'PVE-D03', name }, { check: 'PVE-D10', name }, { check: 'PVE-D09', name });
 }
 
-/** A disk is blamed only if a line names it, and not merely a file system that is called after it. */
+/**
+ * Returns the disk or the file system as a finding's target. A disk is blamed only if a line names it, and not merely a file
+ * system that is called after it.
+ */
 function targetOf(node: string, { device, faults }: DeviceErrors): FindingTarget {
   if (faults.every(isOfFileSystem)) return onFileSystem(node, faults[0]?.volume ?? '');
   const labels = unique(faults.flatMap(({ label }) => label ?? []));
@@ -182,7 +191,10 @@ function findRelatedState({ device, faults }: DeviceErrors, states: readonly Sta
   );
 }
 
-/** The state heads the row, and decides what to do: the disk that a failed array has dropped must not be replaced. */
+/**
+ * Relates a device's finding to that of its array or file system, and gives it that advice. For example, the disk that a
+ * failed array has dropped must not be replaced.
+ */
 function linkToState(finding: Finding, state: StateFinding | undefined): Finding {
   if (state === undefined) return finding;
   const { on, fault, why, remark, command } = state.finding;
@@ -201,7 +213,7 @@ function thinPoolCause(node: string, pool: Fault): Cause {
 }
 
 function groupByDevice(faults: readonly Fault[]): readonly DeviceErrors[] {
-  // An NVMe controller stands for its disk.
+  // An NVMe controller (`nvme0`) stands for its disk (`nvme0n1`).
   const groups = groupBy(faults, ({ device }) => device?.replace(/^nvme\d+$/, '$&n1'));
   return [...groups].map(([device, deviceFaults]) => ({
     device,
@@ -218,7 +230,10 @@ function beganTogether(a: Pick<Fault, 'first'>, b: Pick<Fault, 'first'>): boolea
   return Math.abs(a.first - b.first) <= SAME_FAILURE_S;
 }
 
-/** Errors of a SATA port, a ZFS pool or a mounted volume show that a disk which vanished with them was more than a stick. */
+/**
+ * Whether these errors show that a disk which vanished with them was in use. Those of a SATA port, a ZFS pool or a mounted
+ * volume do.
+ */
 function showsUse(errors: DeviceErrors): boolean {
   return harmsData(errors) || !VOLUME.test(errors.device ?? '');
 }
@@ -236,7 +251,10 @@ function keepsResetting({ device = '', occasions, count }: Fault): boolean {
   return occasions >= REPEATED_RESETS.occasions || (SATA_PORT.test(device) && count >= REPEATED_RESETS.count);
 }
 
-/** A port recovers from a single reset, and the kernel repeats the commands that failed with it. */
+/**
+ * Whether a SATA port's errors deserve an alarm. A port recovers from a single reset, and the kernel repeats the commands
+ * that failed with it.
+ */
 function isFailingPort(errors: DeviceErrors): boolean {
   const resets = errors.faults.find(isReset);
   if (resets !== undefined && keepsResetting(resets)) return true;

@@ -1,4 +1,7 @@
-/** Judges the states that a journal has left arrays, file systems and thin pools in. */
+/**
+ * Reports the faulty states, such as degraded or read-only, that a journal shows for RAID arrays, file systems and thin
+ * pools. A state is logged once, and holds until a later line ends it.
+ */
 
 import { formatDuration, inSentence } from '../../answer/units.ts';
 import { type Cause, type Finding, type FindingTarget, onPart, related } from '../../findings/finding.ts';
@@ -15,8 +18,9 @@ import { withLoad } from '../storage/storage-users.ts';
 import type { LoggedFaults } from './facts.ts';
 import { BEING_REBUILT, DISK_GONE, OF_LVM_RAID, OF_STATES } from './journal-advice.ts';
 
+/** Matches a whole disk, such as `sda` or `nvme0n1`. */
 export const REAL_DISK = /^(?:[shv]d[a-z]+|nvme\d+n\d+|mmcblk\d+)$/;
-/** These hold one guest's own file system, and never a storage. */
+/** Matches the devices that hold one guest's own file system, and never a storage, such as `zd16`. */
 const GUEST_VOLUME = /^(?:zd|rbd|drbd|nbd)\d/;
 /** The kernel's name for each of LVM's RAID volumes. */
 const LVM_RAID = 'mdX';
@@ -32,7 +36,10 @@ export interface StateFinding extends FaultyDevice {
   readonly finding: Finding;
 }
 
-/** A file system isn't called after its disk, which may be sound. */
+/**
+ * Returns a file system as a finding's target, e.g. `pve1 file system sdb1`. It isn't named after its disk, which may be
+ * sound.
+ */
 export function onFileSystem(node: string, volume: string): FindingTarget {
   const disk = withoutPartition(volume);
   const on = onPart(node, REAL_DISK.test(disk) ? `file system ${volume}` : volume);
@@ -45,6 +52,7 @@ function targetOf(node: string, { layer, device, uuid }: DeviceHistory): Finding
   return { ...onFileSystem(node, device), device: uuid && `${node} ${uuid}` };
 }
 
+/** Returns what the journal shows of each device, so that a report can tell whether a state that it found earlier has ended. */
 export function watchOf(node: string, { histories = [], watchedSince }: LoggedFaults): Watch {
   const objects = histories.map((history) => {
     const { name, device }: Partial<FindingTarget> = history.device === ANY_DEVICE ? {} : targetOf(node, history);
@@ -94,6 +102,7 @@ export function stateFindings(node: string, logged: LoggedFaults, map: StorageMa
       (definition) => definition.plugin === 'lvmthin' && isOnNode(definition, node),
     );
     const storages = thinStorages.map(({ storage }) => storage);
+    // The pool's metadata (S05) or its data is full.
     const causedBy = related<Cause>({ check: 'PVE-S05', node }, ...fullThinPools(node, map));
     const finding = { ...baseFinding(node, faulty, now), causedBy };
     if (storages.length !== 1) return withPossibleStorages(finding, storages);
@@ -107,7 +116,7 @@ export function stateFindings(node: string, logged: LoggedFaults, map: StorageMa
   });
 }
 
-/** The kernel names a thin pool only by its number. */
+/** Points to the findings that any of the node's thin storages is full. The kernel names a thin pool only by its number. */
 export function fullThinPools(node: string, map: StorageMap | undefined): readonly Cause[] {
   const thinStorages = (map?.definitions ?? []).filter(({ plugin }) => plugin === 'lvmthin');
   return related(...thinStorages.map(({ storage }): Cause => ({ check: 'PVE-S03', node, storage })));
@@ -128,7 +137,10 @@ function wasUnmountedPromptly({ state, stoppedAt }: FaultyDevice): boolean {
   return stoppedAt !== undefined && stoppedAt - state.first <= PROMPT_UNMOUNT_S;
 }
 
-/** The API doesn't say which device a directory or a thin pool's number stands for. */
+/**
+ * Adds the storages that may be on the device, and weakens `stopsWrites` to `maybe`. The API doesn't say which device a
+ * directory or a thin pool's number stands for.
+ */
 function withPossibleStorages(finding: Finding, storages: readonly string[]): Finding {
   const untraced: Finding = { ...finding, stopsWrites: finding.stopsWrites && 'maybe' };
   if (storages.length === 0) return untraced;

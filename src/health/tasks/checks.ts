@@ -22,7 +22,7 @@ import { outcomeOf } from './task-aftermath.ts';
 const MAX_REASON_CHARS = 120;
 const ENDINGS: Partial<Record<Task['state'], string>> = { unknown: 'was interrupted', warning: 'ended with warnings' };
 
-/** What went wrong in a streak of tasks. */
+/** What went wrong in a streak: the repeated runs of one task that ended badly. */
 interface TaskFault {
   readonly streak: Streak;
   /** The task's type and what it was about, e.g. `qmigrate 100`. */
@@ -122,7 +122,10 @@ export const taskChecks: readonly Check[] = [
   backupErrorsCheck,
 ];
 
-/** A node runs one backup at a time, so one that hangs holds up all others. */
+/**
+ * Points to the finding about a backup that runs unusually long. A node runs one backup at a time, so one that hangs holds
+ * up all others.
+ */
 export function hangingBackup(node: string): Cause {
   return { check: 'PVE-T03', name: 'vzdump', node };
 }
@@ -132,7 +135,10 @@ function toFault(streak: Streak, causes?: FactData['taskCauses']): TaskFault {
   return { streak, fault: taskName(last), reason: causes?.get(last.upid) ?? last.status };
 }
 
-/** A backup task of several guests names none. Its job tells it from the others, and PVE-B14 reports that job's guests. */
+/**
+ * Attributes a failed backup to its job, or else to the guests that it missed, because a task for several guests names none.
+ * PVE-B14 reports a job's guests. Any other failure only gains its causes.
+ */
 function attributeFailure(
   failure: TaskFault,
   failedRuns: FactData['failedRuns'] | undefined,
@@ -163,14 +169,20 @@ function splitByGuest(taskFault: TaskFault, outcomes: FactData['guestOutcomes'] 
   return missed.map(({ vmid, why }) => ({ ...taskFault, fault: `vzdump ${vmid}`, reason: why ?? taskFault.reason }));
 }
 
-/** Tells the scripts on a node apart: by the first of a run's guests, or by the place that it couldn't write to. */
+/**
+ * Names a backup run that belongs to no job, so that a node's scripts can be told apart: by its first guest, or by the place
+ * that it couldn't write to.
+ */
 function nameOfRun(task: Task, [first]: readonly GuestOutcome[]): string {
   if (first !== undefined) return `vzdump from ${first.vmid}`;
   const place = refusedPlace(task);
   return place === undefined ? 'vzdump' : `vzdump to ${place}`;
 }
 
-/** The findings that say more about a failed task. */
+/**
+ * Points to the findings that say more about a failed task: a stale lock (G01), a guest that is still down (G37), an
+ * expiring certificate (C01), or the enterprise repository without a subscription (U07).
+ */
 function causesOf({ streak: { last }, reason = '' }: TaskFault): readonly Cause[] {
   const { type, node, status = '' } = last;
   const vmid = taskVmid(last);
@@ -183,7 +195,10 @@ function causesOf({ streak: { last }, reason = '' }: TaskFault): readonly Cause[
   return locksLeftBy(last);
 }
 
-/** A task and the lock that it left are one problem. The lock leads, because it lasts, and it says what to do. */
+/**
+ * Relates a task to the stale locks (PVE-G01) that it may have left. The lock leads the problem, because it lasts, and says
+ * what to do.
+ */
 function locksLeftBy(task: Task): readonly Cause[] {
   const vmid = taskVmid(task);
   if (vmid !== undefined) return related(...locksOf(task).map((fault): Cause => ({ check: 'PVE-G01', vmid, fault })));

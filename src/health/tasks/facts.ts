@@ -37,8 +37,9 @@ import { reliesOnLocalMail } from '../notifications/failure-recipients.ts';
 /** Maximum number of logs that are read to explain failed tasks. */
 const MAX_LOGS_READ = 6;
 
-/** A lock is dated on this many nodes, by the tasks that died in this period. An older one may have nothing to do with it. */
+/** The task that died and left a stale lock is looked for on at most this many nodes. */
 const MAX_LOCKED_NODES = 3;
+/** A task that died longer ago may have nothing to do with the lock. */
 const DEAD_TASK_MAX_AGE_S = 30 * DAY;
 const MAX_DEAD_TASKS_PER_NODE = 50;
 
@@ -82,7 +83,7 @@ async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: Re
   );
 }
 
-/** A backup of several guests can only have left its lock on the one that it was saving. */
+/** Turns a backup of several guests into a task of the guest that it was saving, the only one that it can have left locked. */
 function attributeToUnfinishedGuest(task: Task, log: BackupLog | undefined): readonly Task[] {
   return log?.guests.filter(({ result }) => result === 'unfinished').map(({ vmid }) => ({ ...task, id: String(vmid) })) ?? [];
 }
@@ -100,7 +101,9 @@ export const taskFacts = {
   latestTasks: derivedFact(tasks, (day) => day.latest, EXTRA),
   /** The tasks that died on the nodes of guests with a stale lock, newest first. It costs nothing until there is one. */
   deadTasks: sysAuditFact('tasks that died', 0, readDeadTasks, { dependsOn: [tasks], ...EXTRA }),
+  /** Why each task failed, by UPID. */
   taskCauses: derivedFact(failureLogs, ({ causes }) => causes, EXTRA),
+  /** How each guest fared in a failed backup task, by UPID. */
   guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes, EXTRA),
   /** The last run of each backup job, with what its log says. */
   lastRuns: derivedFact(backupHistory, (history) => history, {

@@ -27,7 +27,7 @@ export interface Aftermath {
   readonly lastRuns: FactData['lastRuns'] | undefined;
 }
 
-/** Says why a failure needs no action any more; undefined if it may. */
+/** Says why a failure needs no action any more, e.g. `succeeded later`. Undefined if it may still need some. */
 export function outcomeOf(streak: Streak, { guests, allGuests, latestTasks = [], lastRuns }: Aftermath): string | undefined {
   const { last, recovery } = streak;
   if (isTaskType(last, 'backup')) return lastRuns && recoveryOf(lastRuns, streak) ? 'succeeded later' : undefined;
@@ -49,7 +49,7 @@ export function outcomeOf(streak: Streak, { guests, allGuests, latestTasks = [],
   return laterSuccesses.some((next) => isTaskType(next, ...similarActions) && !isHaRequest(next)) ? 'succeeded later' : undefined;
 }
 
-/** A task that its node's shutdown cut off has the same status as one that its user stopped. */
+/** Whether a task ended while its node shut down. Such a task has the same status as one that its user stopped. */
 function endedInShutdown({ upid, node, end = 0 }: Task, latest: readonly Task[]): boolean {
   const shutdowns = latest.filter((task) => isTaskType(task, 'stop-all') && task.node === node && task.upid !== upid);
   return shutdowns.some(
