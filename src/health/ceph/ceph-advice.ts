@@ -46,7 +46,7 @@ export function holdsUpRecovery(flag: string, { groupStates, checks }: CephStatu
 export const UNSET_FLAG = 'unset the flag once the work that it was set for is done';
 
 export function flagAdvice(flag: string, flags: readonly string[], status: CephStatus): CodeAdvice {
-  const advice = { remark: `${UNSET_FLAG}, with ceph osd unset`, ...unsetting(flag, flags, status) };
+  const advice = { remark: `${UNSET_FLAG}, with ceph osd unset`, ...unsetAdvice(flag, flags, status) };
   if (isHalting(flag)) return { ...advice, happened: "A flag stops Ceph's I/O", why: 'guests on Ceph hang', hindersIo: true };
   if (!holdsUpRecovery(flag, status)) return { ...advice, happened: 'Ceph has flags set' };
   return {
@@ -59,7 +59,7 @@ export function flagAdvice(flag: string, flags: readonly string[], status: CephS
 const WORK_DONE = 'First make sure that the work it was set for is done';
 
 /** How to unset one of the flags that are set, or why not yet. */
-function unsetting(flag: string, flags: readonly string[], { osds, osdsUp }: CephStatus): Advice {
+function unsetAdvice(flag: string, flags: readonly string[], { osds, osdsUp }: CephStatus): Advice {
   // Ceph sets and clears this one itself.
   if (flag === 'full') return { remark: 'add OSDs or free space, and Ceph clears the flag itself' };
   if (shellWord(flag) !== flag) return {};

@@ -278,7 +278,7 @@ function damageAdvice({ pools }: CephMap, lines: readonly string[]): CodeAdvice 
   if (group === undefined) return groups.length === 0 ? DAMAGED : undefined;
   const { id, state, pool } = group;
   const command = `rados list-inconsistent-obj ${id}`;
-  const isOnlyCopy = pools?.find((one) => one.id === pool)?.size === 1;
+  const isOnlyCopy = pools?.find((candidate) => candidate.id === pool)?.size === 1;
   if (isOnlyCopy || state.includes('failed_repair')) return { ...UNREPAIRABLE, command };
   if (state.includes('repair'))
     return { ...DAMAGED, command, remark: 'let the repair that is running finish, and check the disk that had the bad copy' };

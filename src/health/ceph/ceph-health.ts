@@ -45,24 +45,24 @@ const EXPLAINED_BY: Readonly<Record<string, CheckId>> = {
   OSDMAP_FLAGS: 'PVE-E03',
 };
 /** Ceph's own checks for OSDs and pools that are full or nearly so. */
-const FULLNESS = /^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)?FULL$/;
+const FULLNESS_CODE = /^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)?FULL$/;
 /** The name that a detail adds to its fault. Saved reports and accepted findings have it. */
-const NAMED = /^(?:osd|mon|mgr|mds|client)\.[\w-]+|\bpool '[^']+'/;
+const PART_NAME = /^(?:osd|mon|mgr|mds|client)\.[\w-]+|\bpool '[^']+'/;
 
-const OF_FILE_SYSTEMS = /^(?:MDS|FS)_/;
+const FILE_SYSTEM_CODE = /^(?:MDS|FS)_/;
 /** If a check names more OSDs than this, their findings share its summary, so that they fold. */
-const MAX_DESCRIBED = 3;
+const MAX_OSDS_DESCRIBED = 3;
 
 export function findingsOf(map: CephInUse, check: CephCheck): readonly Finding[] {
   const heading = check.muted ? check.check : check.severity;
   const { parts, isCut } = partsOf(check, map.pools);
   // Of PGs that are cut off, those that Ceph happens to name say nothing about the other pools.
-  const placed = isCut ? parts.filter(({ lines }) => NAMED.test(lines[0] ?? '')) : parts;
-  const hasManyOsds = placed.filter(({ kind }) => kind === 'osd').length > MAX_DESCRIBED;
+  const placed = isCut ? parts.filter(({ lines }) => PART_NAME.test(lines[0] ?? '')) : parts;
+  const hasManyOsds = placed.filter(({ kind }) => kind === 'osd').length > MAX_OSDS_DESCRIBED;
   const ofParts = placed.map((part) => {
     // The finding that it restates has the details.
     const isRestated = EXPLAINED_BY[check.check] !== undefined && check.check !== 'PG_DEGRADED';
-    const text = isRestated || hasManyOsds ? check.summary : describe(map, check, part);
+    const text = isRestated || hasManyOsds ? check.summary : describePart(map, check, part);
     const advice = adviceOf(map, check, part.lines);
     return (isRestated || advice.sparesGuests ? affecting : naming)(map, isCut ? [] : [part], {
       ...advice,
@@ -73,12 +73,12 @@ export function findingsOf(map: CephInUse, check: CephCheck): readonly Finding[]
       causedBy: causesOf(map, check, part),
     });
   });
-  const others = check.details.filter((line) => NAMED.test(line) && !placed.some(({ lines }) => lines.includes(line)));
+  const others = check.details.filter((line) => PART_NAME.test(line) && !placed.some(({ lines }) => lines.includes(line)));
   const faults = placed.length + others.length === 0 ? [check.check] : unique(others.map((line) => faultOf(check, line)));
-  const named = placed.length === 0 ? [...poolsAmong(map, parts), ...daemonsAmong(check)] : [];
+  const named = placed.length === 0 ? [...truncatedPoolClauses(map, parts), ...daemonClauses(check)] : [];
   const evidence = [`${heading}: ${withCode(check.summary, check)}`, ...named].join('; ');
   // What only mentions daemons moves between them from one minute to the next, so it stays one finding.
-  const isOfFileSystem = OF_FILE_SYSTEMS.test(check.check);
+  const isOfFileSystem = FILE_SYSTEM_CODE.test(check.check);
   const daemons = isCut ? [] : daemonsIn(check);
   const mentioned = isOfFileSystem ? [{ kind: 'mds', name: '' }] : daemons;
   const whole = faults.map((fault) =>
@@ -104,7 +104,7 @@ function adviceOf(map: CephInUse, check: CephCheck, lines?: readonly string[]): 
 
 /** The call that shows what Ceph's own words leave out. */
 export function stepFor(map: CephInUse, check: CephCheck): Words | undefined {
-  if (OF_FILE_SYSTEMS.test(check.check)) return whatWasLogged(map, 'mds');
+  if (FILE_SYSTEM_CODE.test(check.check)) return whatWasLogged(map, 'mds');
   const [skewed] = skewedNodes(map, check);
   if (skewed !== undefined) return suggestCall('get_node_status', `node=${skewed} shows its clock and time service.`);
   const [node] = scrubbingNodes(map, check.check === 'OSD_SCRUB_ERRORS' ? damagedGroups(map) : check.details);
@@ -141,41 +141,41 @@ function withCode(text: string, { check }: CephCheck): string {
 }
 
 /** The daemons that only a check's details mention. */
-function daemonsAmong(check: CephCheck): readonly string[] {
+function daemonClauses(check: CephCheck): readonly string[] {
   if (daemonsIn({ ...check, details: [] }).length > 0) return [];
   const names = daemonsIn(check).map(({ kind, name }) => `${kind}.${name}`);
   return names.length === 0 ? [] : [`Ceph names ${shortList(names)}`];
 }
 
 /** What a list of PGs that is cut off still shows. */
-function poolsAmong(map: CephInUse, parts: readonly CheckedPart[]): readonly string[] {
+function truncatedPoolClauses(map: CephInUse, parts: readonly CheckedPart[]): readonly string[] {
   if (parts.length === 0) return [];
   const rules = unique(parts.flatMap((part) => ruleAtFault(map, part) ?? []));
   return [`Ceph lists only some, in pool ${shortList(parts.map(({ name }) => name))}, so any pool may be affected`, ...rules];
 }
 
 function ruleAtFault(map: CephInUse, { name, lines }: CheckedPart): string | undefined {
-  const pool = map.pools?.find((one) => one.name === name);
+  const pool = map.pools?.find((candidate) => candidate.name === name);
   return lines.some((line) => /undersized|incomplete|unknown|down/.test(line)) ? shortRule(map, pool) : undefined;
 }
 
 function faultOf({ check }: CephCheck, line = ''): string {
-  const name = EXPLAINED_BY[check] === undefined ? NAMED.exec(line)?.[0] : undefined;
+  const name = EXPLAINED_BY[check] === undefined ? PART_NAME.exec(line)?.[0] : undefined;
   return name === undefined ? check : `${check} ${name.replaceAll("'", '')}`;
 }
 
 /** A check's summary counts all parts together. */
-function describe(map: CephInUse, { check, summary, details }: CephCheck, part: CheckedPart): string {
+function describePart(map: CephInUse, { check, summary, details }: CephCheck, part: CheckedPart): string {
   const { kind, name, lines } = part;
-  const [first = summary] = lines;
-  if (kind === 'osd' && FULLNESS.test(check)) return [first, osdUsage(map, name)].filter(Boolean).join(', ');
+  const [firstLine = summary] = lines;
+  if (kind === 'osd' && FULLNESS_CODE.test(check)) return [firstLine, osdUsage(map, name)].filter(Boolean).join(', ');
   const isUp = kind === 'osd' && map.osds?.some(({ id, up }) => up && String(id) === name);
-  if (check === 'RECENT_CRASH' && isUp) return `${first}, and is up again`;
-  if (!first.startsWith('pg ')) return first;
+  if (check === 'RECENT_CRASH' && isUp) return `${firstLine}, and is up again`;
+  if (!firstLine.startsWith('pg ')) return firstLine;
   const states = unique(groupsIn(lines).map(({ state }) => state));
-  const share = lines.length === details.length ? summary : `${summary}, ${lines.length} of them in this pool`;
-  const groups = states.length === 0 ? share : `${share} (${shortList(states, 2)})`;
-  return [groups, ruleAtFault(map, part)].filter(Boolean).join('; ');
+  const poolSummary = lines.length === details.length ? summary : `${summary}, ${lines.length} of them in this pool`;
+  const withStates = states.length === 0 ? poolSummary : `${poolSummary} (${shortList(states, 2)})`;
+  return [withStates, ruleAtFault(map, part)].filter(Boolean).join('; ');
 }
 
 /** Two findings are linked only through a part that they share. */
@@ -187,13 +187,13 @@ function causesOf(map: CephInUse, { check }: CephCheck, part?: CheckedPart): rea
   if (cause === 'PVE-N11') return [{ check: 'PVE-N10', node: part.name }, { check: cause }];
   if (check === 'PG_DEGRADED') {
     const pool = map.pools?.find(({ name }) => name === part.name);
-    const down = pool && osdsUnder(map, pool)?.filter(({ up }) => up === false);
-    const osds = down?.map(({ id }): Cause => ({ check: 'PVE-E02', fault: `osd.${id}` })) ?? [{ check: 'PVE-E02' }];
+    const downOsds = pool && osdsUnder(map, pool)?.filter(({ up }) => up === false);
+    const osds = downOsds?.map(({ id }): Cause => ({ check: 'PVE-E02', fault: `osd.${id}` })) ?? [{ check: 'PVE-E02' }];
     return [...related({ check: 'PVE-E01', name: nameOf(part), fault: 'PG_AVAILABILITY' } as const), ...osds];
   }
   if (part.kind === 'fs') return related({ check: 'PVE-E01', name: nameOf(part), fault: 'MDS_ALL_DOWN' } as const);
   if (cause !== undefined) return [{ check: cause, name: nameOf(part) }];
-  const lacksSpace = part.kind === 'pool' && FULLNESS.test(check) && !isAboutQuota(part);
+  const lacksSpace = part.kind === 'pool' && FULLNESS_CODE.test(check) && !isAboutQuota(part);
   return lacksSpace ? fullnessUnder(map, part.name, 'osd') : undefined;
 }
 
@@ -201,12 +201,12 @@ function causesOf(map: CephInUse, { check }: CephCheck, part?: CheckedPart): rea
 export function fullnessUnder(map: CephInUse, poolName: string | undefined, kind: CephPart['kind']): readonly Cause[] {
   const pool = map.pools?.find(({ name }) => name === poolName);
   const reported = map.status.checks.filter(
-    ({ check, muted }) => !muted && FULLNESS.test(check) && check.startsWith(kind.toUpperCase()),
+    ({ check, muted }) => !muted && FULLNESS_CODE.test(check) && check.startsWith(kind.toUpperCase()),
   );
   return reported.flatMap((check): readonly Cause[] => {
     const { parts } = partsOf(check, map.pools);
     if (parts.length === 0) return [{ check: 'PVE-E01', fault: check.check }];
-    const shared = parts.filter((part) => !isAboutQuota(part) && (pool === undefined || restsOn(map, pool, part)));
-    return shared.map(({ lines }) => ({ check: 'PVE-E01', fault: faultOf(check, lines[0]) }));
+    const relevantParts = parts.filter((part) => !isAboutQuota(part) && (pool === undefined || restsOn(map, pool, part)));
+    return relevantParts.map(({ lines }) => ({ check: 'PVE-E01', fault: faultOf(check, lines[0]) }));
   });
 }

@@ -70,21 +70,21 @@ function loadOn(map: CephInUse, parts: readonly CephPart[]): Load | undefined {
 export function writesStoppedBy(map: CephInUse, check: CephCheck, { storages }: FindingTarget): Finding['stopsWrites'] {
   const affected = onOwnCeph(map.definitions ?? []).filter(({ storage }) => storages?.includes(storage) !== false);
   const stoppages = affected.map(({ ceph }) => stoppagesOf(map, ceph, [check])[0]);
-  if (stoppages.every((one) => one === undefined)) return undefined;
-  return stoppages.every((one) => one?.isCertain === true && one.isPartial !== true) ? 'all' : 'some';
+  if (stoppages.every((stoppage) => stoppage === undefined)) return undefined;
+  return stoppages.every((stoppage) => stoppage?.isCertain === true && stoppage.isPartial !== true) ? 'all' : 'some';
 }
 
 /** What can keep a storage on Ceph from answering. Nothing here explains an external one. */
 export function cephCauses(storage: string, definitions: FactData['definitions'] = []): readonly Cause[] {
-  const definition = definitions.find((one) => one.storage === storage);
+  const definition = definitions.find((candidate) => candidate.storage === storage);
   if (definition?.ceph === undefined) return [];
   const faults =
     definition.ceph.kind === 'cephfs' ? ['PG_AVAILABILITY', 'MDS_ALL_DOWN', 'MDS_LAGGY', 'FS_DEGRADED'] : ['PG_AVAILABILITY'];
-  const stopping = faults.flatMap((fault): readonly Cause[] => [
+  const healthCauses = faults.flatMap((fault): readonly Cause[] => [
     { check: 'PVE-E01', fault, storage },
     { check: 'PVE-E01', fault, name: CEPH.name },
   ]);
-  return [{ check: 'PVE-E12' }, { check: 'PVE-E03', fault: 'pause' }, ...stopping];
+  return [{ check: 'PVE-E12' }, { check: 'PVE-E03', fault: 'pause' }, ...healthCauses];
 }
 
 /** Says so if a pool's rule has too few places for its copies. */
@@ -95,16 +95,18 @@ export function shortRule(map: CephMap, pool: CephPool | undefined): string | un
   const places = byDomain(map, pool, osds).length;
   if (places >= (pool.size ?? 0)) return undefined;
   const names = osds.length === 0 ? '' : ` (${shortList(osds.map(({ id }) => `osd.${id}`))})`;
-  const found = counted(places, `working ${domain === 'osd' ? 'OSD' : domain}`);
-  return `rule ${pool.rule} has ${found}${names} for size ${pool.size}, min_size ${pool.minSize}`;
+  const placesText = counted(places, `working ${domain === 'osd' ? 'OSD' : domain}`);
+  return `rule ${pool.rule} has ${placesText}${names} for size ${pool.size}, min_size ${pool.minSize}`;
 }
 
 /** How full an OSD is, and which of its neighbours are out, whose data it may have taken over. */
 export function osdUsage({ osds = [] }: CephMap, name: string): string | undefined {
   const osd = osds.find(({ id }) => String(id) === name);
   if (osd?.usedShare === undefined) return undefined;
-  const out = osds.filter((other) => other !== osd && other.host === osd.host && other.in === false).map(({ id }) => `osd.${id}`);
-  return `${formatPercent(osd.usedShare)} used${out.length === 0 ? '' : `, with ${shortList(out)} of the same node out`}`;
+  const outOsds = osds
+    .filter((other) => other !== osd && other.host === osd.host && other.in === false)
+    .map(({ id }) => `osd.${id}`);
+  return `${formatPercent(osd.usedShare)} used${outOsds.length === 0 ? '' : `, with ${shortList(outOsds)} of the same node out`}`;
 }
 
 /** Ceph says that a daemon is down, and only the journal of its node says why. Without a name, all of its kind are meant. */

@@ -16,7 +16,10 @@ import { movesBetweenObjects } from './moving-checks.ts';
 
 /** Flags that affect the data or its redundancy; the others only pause background work such as scrubbing. */
 const DATA_FLAGS: ReadonlySet<string> = new Set(['noup', 'nodown', 'noin', 'noout', 'norecover', 'nobackfill', 'norebalance']);
-const USAGE = { command: 'ceph df; ceph osd df', remark: 'free space or add OSDs, and rebalance if one is much fuller' };
+const FULLNESS_ADVICE = {
+  command: 'ceph df; ceph osd df',
+  remark: 'free space or add OSDs, and rebalance if one is much fuller',
+};
 
 export const cephChecks: readonly Check[] = [
   cephCheck({
@@ -35,10 +38,11 @@ export const cephChecks: readonly Check[] = [
     judge: (ceph) => {
       const { status, flags = [] } = ceph;
       const { health, checks } = status;
-      const open = checks.filter(({ muted }) => !muted);
-      if (open.length === 0 && health === 'HEALTH_OK') return [];
-      if (open.length === 0) return [{ on: CEPH, severity: health === 'HEALTH_ERR' ? 'critical' : 'warning', evidence: health }];
-      const others = open
+      const unmuted = checks.filter(({ muted }) => !muted);
+      if (unmuted.length === 0 && health === 'HEALTH_OK') return [];
+      if (unmuted.length === 0)
+        return [{ on: CEPH, severity: health === 'HEALTH_ERR' ? 'critical' : 'warning', evidence: health }];
+      const otherFindings = unmuted
         .filter((check) => !isAboutOldKeys(check))
         .flatMap((check) =>
           findingsOf(ceph, check).map((finding) => ({
@@ -47,11 +51,11 @@ export const cephChecks: readonly Check[] = [
             ...(check.check === 'OSDMAP_FLAGS' && {
               happened: 'Ceph has flags set',
               remark: UNSET_FLAG,
-              causedBy: gravestOf(flags),
+              causedBy: worstFlagCauses(flags),
             }),
           })),
         );
-      return [...oldKeyFindings(ceph, open), ...others];
+      return [...oldKeyFindings(ceph, unmuted), ...otherFindings];
     },
   }),
   cephCheck({
@@ -68,11 +72,11 @@ export const cephChecks: readonly Check[] = [
     judge: (ceph) => {
       const { osds, osdsUp } = ceph.status;
       if (osds === undefined || osdsUp === undefined || osdsUp >= osds) return [];
-      const share = `${osds - osdsUp} of ${osds} down`;
+      const downText = `${osds - osdsUp} of ${osds} down`;
       // Without their names, only their number tells one OSD that is down from two.
-      const number = `${osds - osdsUp} down`;
+      const countFault = `${osds - osdsUp} down`;
       const down = downOsds(ceph);
-      if (down.length === 0) return [{ on: CEPH, fault: number, headline: 'Ceph has OSDs down', evidence: share }];
+      if (down.length === 0) return [{ on: CEPH, fault: countFault, headline: 'Ceph has OSDs down', evidence: downText }];
       // A row shows only some of the OSDs, so no host must be hidden behind the many of another.
       const hosts = unique(down.flatMap(({ host }) => host ?? []));
       return down.map(({ name, host, isOut }) => {
@@ -81,9 +85,9 @@ export const cephChecks: readonly Check[] = [
         return naming(ceph, [part], {
           on: onCephPart(ceph, part, host),
           fault: `osd.${name}`,
-          formerFault: down.every((osd) => osd.isOut) ? number : undefined,
-          evidence: `${share}${where ? `, on ${where}` : ''}${isOut ? ', marked out' : ''}`,
-          causedBy: ifOffline(host),
+          formerFault: down.every((osd) => osd.isOut) ? countFault : undefined,
+          evidence: `${downText}${where ? `, on ${where}` : ''}${isOut ? ', marked out' : ''}`,
+          causedBy: offlineNodeCause(host),
           next: whatWasLogged(ceph, 'osd', name, host),
         });
       });
@@ -143,18 +147,18 @@ export const cephChecks: readonly Check[] = [
     hasParts: true,
     judge: (ceph) => {
       const { status } = ceph;
-      const out = status.monitors.filter((m) => !status.inQuorum.includes(m));
-      if (out.length === 0) return [];
-      const left = status.monitors.length - out.length;
+      const outOfQuorum = status.monitors.filter((monitor) => !status.inQuorum.includes(monitor));
+      if (outOfQuorum.length === 0) return [];
+      const left = status.monitors.length - outOfQuorum.length;
       const severity = (left - 1) * 2 <= status.monitors.length ? 'critical' : 'warning';
-      return out.map((name) => {
+      return outOfQuorum.map((name) => {
         const host = hostOf(ceph, { kind: 'mon', name });
         return {
           on: onCephPart(ceph, { kind: 'mon', name }),
           fault: name,
           severity,
           evidence: `not in quorum: ${name}`,
-          causedBy: ifOffline(name),
+          causedBy: offlineNodeCause(name),
           next: whatWasLogged(ceph, 'mon', name, host),
         };
       });
@@ -189,27 +193,27 @@ export const cephChecks: readonly Check[] = [
     what: 'Ceph filling up',
     headline: '<label> is filling up',
     why: 'all writes stop once one OSD is 95% full, and recovering from a node failure needs free space',
-    ...USAGE,
+    ...FULLNESS_ADVICE,
     needs: ['ceph'],
     uses: ['storageOutlooks', 'cephPools', 'nodes', 'cephParts'],
     limits: ['ceph-warning', 'ceph-critical'],
     measure: ({ ceph, cephPools, cephParts, nodes, storageOutlooks = [] }) => {
       if (ceph === 'absent') return [];
       const map = { ...ceph, ...cephParts, pools: cephPools };
-      const common = { of: 'its space', ...onCephNode(USAGE, cephNodeOf(ceph, nodes)) };
-      const whole = related(...fullnessUnder(map, undefined, 'osd'), ...fullnessUnder(map, undefined, 'pool'));
+      const common = { of: 'its space', ...onCephNode(FULLNESS_ADVICE, cephNodeOf(ceph, nodes)) };
+      const clusterCauses = related(...fullnessUnder(map, undefined, 'osd'), ...fullnessUnder(map, undefined, 'pool'));
       // A pool is full when its fullest OSD is, which can be long before the whole cluster.
       const pools = (cephPools ?? []).map(({ name, usedShare }) => {
-        const alike = related<Cause>(...fullnessUnder(map, name, 'pool'), { check: 'PVE-E07', name: CEPH.name });
+        const relatedCauses = related<Cause>(...fullnessUnder(map, name, 'pool'), { check: 'PVE-E07', name: CEPH.name });
         return affecting(map, [{ kind: 'pool', name }], {
           on: onPool(name),
           share: usedShare,
           outlooks: storageOutlooks.filter(({ storage }) => storage.plugin === 'rbd' && storage.place === name),
-          causedBy: [...fullnessUnder(map, name, 'osd'), ...alike],
+          causedBy: [...fullnessUnder(map, name, 'osd'), ...relatedCauses],
           ...common,
         });
       });
-      return [{ on: CEPH, share: shareOf(ceph.status.used, ceph.status.total), causedBy: whole, ...common }, ...pools];
+      return [{ on: CEPH, share: shareOf(ceph.status.used, ceph.status.total), causedBy: clusterCauses, ...common }, ...pools];
     },
   }),
   cephCheck({
@@ -221,12 +225,12 @@ export const cephChecks: readonly Check[] = [
     judge: (ceph) => {
       const { osds, osdsIn } = ceph.status;
       if (osds === undefined || osdsIn === undefined || osdsIn >= osds) return [];
-      const out = (ceph.osds ?? []).filter((osd) => osd.in === false).map(({ id }) => ({ kind: 'osd', name: String(id) }));
-      const names = out.length === 0 ? '' : `: ${shortList(out.map(({ name }) => `osd.${name}`))}`;
+      const outOsds = (ceph.osds ?? []).filter((osd) => osd.in === false).map(({ id }) => ({ kind: 'osd', name: String(id) }));
+      const names = outOsds.length === 0 ? '' : `: ${shortList(outOsds.map(({ name }) => `osd.${name}`))}`;
       const evidence = `${osds - osdsIn} of ${counted(osds, 'OSD')} out${names}`;
-      const holding = (ceph.flags ?? []).filter((flag) => holdsUpRecovery(flag, ceph.status));
-      const causedBy = related(...holding.map((fault): Cause => ({ check: 'PVE-E03', fault })));
-      return [affecting(ceph, out, { on: CEPH, evidence, causedBy })];
+      const blockingFlags = (ceph.flags ?? []).filter((flag) => holdsUpRecovery(flag, ceph.status));
+      const causedBy = related(...blockingFlags.map((fault): Cause => ({ check: 'PVE-E03', fault })));
+      return [affecting(ceph, outOsds, { on: CEPH, evidence, causedBy })];
     },
   }),
   defineCheck({
@@ -306,7 +310,7 @@ export const cephChecks: readonly Check[] = [
         {
           on: CEPH,
           evidence: `two attempts timed out, so its monitors (${shortList(silentMonitors.map(({ name }) => name))}) have probably lost their quorum`,
-          causedBy: hosts.flatMap((host) => ifOffline(host) ?? []),
+          causedBy: hosts.flatMap((host) => offlineNodeCause(host) ?? []),
           stopsWrites: 'all',
           next: whatWasLogged({}, 'mon'),
         },
@@ -321,7 +325,7 @@ function checkSeverity(check: CephCheck, flags: readonly string[]): Severity {
   return isHarmless ? 'info' : 'warning';
 }
 
-function gravestOf(flags: readonly string[]): readonly Cause[] {
+function worstFlagCauses(flags: readonly string[]): readonly Cause[] {
   return flags.filter((flag) => flagSeverity([flag]) === flagSeverity(flags)).map((fault) => ({ check: 'PVE-E03', fault }));
 }
 
@@ -346,7 +350,7 @@ function downOsds({ status, osds = [] }: CephInUse) {
   return [...reported, ...others.map((osd) => ({ name: String(osd.id), host: osd.host, isOut: osd.in === false }))];
 }
 
-function ifOffline(node: string | undefined): readonly Cause[] | undefined {
+function offlineNodeCause(node: string | undefined): readonly Cause[] | undefined {
   return node === undefined ? undefined : [{ check: 'PVE-Q02', node }];
 }
 

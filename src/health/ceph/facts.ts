@@ -87,14 +87,14 @@ async function readParts(context: ReadContext): Promise<Reading<CephParts>> {
   if (data === undefined || data === 'absent') return complete({});
   const [pools, { data: definitions }] = await Promise.all([once(cephPools.read), once(storageFacts.definitions.read)]);
   if (!isAmiss(data.status) && poolRisks(pools.data ?? []).length === 0) return complete({ definitions });
-  const [map, configs] = await Promise.all([readCephMap(call, base.inventory, data.status, true), readGuests(context)]);
+  const [map, configs] = await Promise.all([readCephMap(call, base.inventory, data.status, true), readGuestConfigs(context)]);
   const { osds, rules } = map.data;
   const unreadGuests = configs === undefined ? 0 : base.inventory.guests.length - configs.length;
   return withGaps({ osds, rules, definitions, configs, unreadGuests }, map);
 }
 
 /** An answer about one thing names no other guests. A finding counts those that couldn't be read. */
-async function readGuests(context: ReadContext): Promise<ConfigScan['configs'] | undefined> {
+async function readGuestConfigs(context: ReadContext): Promise<ConfigScan['configs'] | undefined> {
   const { call, base, subject, wanted } = context;
   if (subject !== undefined) return undefined;
   if (wanted.flatMap(withSources).includes(guestFacts.details)) return configsOf(context);
@@ -105,14 +105,14 @@ async function readGuests(context: ReadContext): Promise<ConfigScan['configs'] |
 async function readSilentMonitors(context: ReadContext): Promise<Reading<readonly CephDaemon[]>> {
   const { call, once } = context;
   if ((await once(ceph.read)).data !== undefined) return complete([]);
-  const status = await readCephStatus(call, cephNodes(context)).catch(keepSilence);
+  const status = await readCephStatus(call, nodesToAsk(context)).catch(keepSilence);
   if (!(status instanceof CephSilent)) return complete([]);
   const { data, ...gaps } = await readStorageDefinitions(call);
   return onOwnCeph(data).length > 0 ? complete(status.monitors) : { data: [], ...gaps };
 }
 
 /** The node that the call is about comes first. */
-function cephNodes(context: ReadContext): readonly string[] {
+function nodesToAsk(context: ReadContext): readonly string[] {
   return unique([...nodesInScope(context), ...onlineNodes(context.base.inventory)]).slice(0, MAX_CEPH_NODES);
 }
 
@@ -132,14 +132,14 @@ async function readCeph(context: ReadContext): Promise<Reading<CephFacts | 'abse
   const nodes = nodesInScope(context);
   // Try other nodes only if Ceph might be in use, that is, if there is a Ceph storage or some storages may be hidden from the
   // token.
-  const hidden = storages.coverage !== 'complete';
-  const used = hidden || inventory.storages.some((s) => s.plugin === 'rbd' || s.plugin === 'cephfs');
-  if (!used && (await isUninstalled(context))) return complete('absent');
-  const status = await attempt({}, () => readCephStatus(call, used ? cephNodes(context) : []));
+  const mayHaveHiddenStorages = storages.coverage !== 'complete';
+  const mayBeInUse = mayHaveHiddenStorages || inventory.storages.some((s) => s.plugin === 'rbd' || s.plugin === 'cephfs');
+  if (!mayBeInUse && (await isUninstalled(context))) return complete('absent');
+  const status = await attempt({}, () => readCephStatus(call, mayBeInUse ? nodesToAsk(context) : []));
   if (status.data === undefined) return { ...status, data: undefined };
   if (status.data.state === 'absent') {
     const why = `only ${MAX_CEPH_NODES} of ${nodes.length} nodes were checked for Ceph, and Ceph storages may be hidden`;
-    return { data: 'absent', ...unreadGaps(hidden && nodes.length > MAX_CEPH_NODES, why) };
+    return { data: 'absent', ...unreadGaps(mayHaveHiddenStorages && nodes.length > MAX_CEPH_NODES, why) };
   }
   const { data, ...gaps } = await gather({
     flags: optional(() => readCephFlags(call)),
@@ -157,7 +157,7 @@ async function isUninstalled({ wanted, once, node }: ReadContext): Promise<boole
   const { data, factGaps } = await once(nodeFacts.versions.read);
   if (data === undefined || factGaps.length > 0) return false;
   return [...data.values()].every(({ packages }) => {
-    const installed = packages.filter((one) => one.installed !== undefined).map(({ name }) => name);
+    const installed = packages.filter((pkg) => pkg.installed !== undefined).map(({ name }) => name);
     return installed.includes('ceph-fuse') && !installed.includes('ceph');
   });
 }

@@ -1,14 +1,14 @@
 import type { CephCheck } from '../../pve/ceph-map/parse-ceph.ts';
 
 /** These name whichever daemons or clients were slow, busy or connected lately. */
-const OF_THE_MOMENT =
+const MOMENTARY_CODE =
   /SLOW|STALLED|SPILLOVER|FRAGMENTATION|CLOCK_SKEW|GLOBAL_ID_RECLAIM|^MDS_(?:(?:HEALTH_)?(?:CLIENT|TRIM)|CACHE)/;
 
 /** Data is damaged or out of reach, so each further pool is news. */
-const OF_LOST_DATA: ReadonlySet<string> = new Set(['PG_AVAILABILITY', 'PG_DAMAGED', 'OBJECT_UNFOUND']);
+const DATA_LOSS_CODES: ReadonlySet<string> = new Set(['PG_AVAILABILITY', 'PG_DAMAGED', 'OBJECT_UNFOUND']);
 
 /** Whether one of Ceph's checks names other parts from day to day, although it stays the same problem. */
 export function movesBetweenObjects({ check, details }: CephCheck): boolean {
-  if (OF_LOST_DATA.has(check)) return false;
-  return OF_THE_MOMENT.test(check) || check.startsWith('PG_') || details.some((line) => line.startsWith('pg '));
+  if (DATA_LOSS_CODES.has(check)) return false;
+  return MOMENTARY_CODE.test(check) || check.startsWith('PG_') || details.some((line) => line.startsWith('pg '));
 }

@@ -39,7 +39,7 @@ export const clusterChecks: readonly Check[] = [
     command: 'pvecm status',
     needs: ['membership'],
     requiredValues: [],
-    judge: ({ membership }) => (membership.quorate === false ? [{ on: CLUSTER, ...lostQuorum(membership) }] : []),
+    judge: ({ membership }) => (membership.quorate === false ? [{ on: CLUSTER, ...describeLostQuorum(membership) }] : []),
   }),
   defineCheck({
     id: 'PVE-Q02',
@@ -59,14 +59,14 @@ export const clusterChecks: readonly Check[] = [
         .filter((n) => n.status === 'offline')
         .map((state): Finding => {
           const { node, responds } = state;
-          const here = (allGuests ?? guests).filter((g) => g.node === node && !g.template).map(labelOf);
-          const isEmpty = allGuests !== undefined && here.length === 0;
+          const guestLabels = (allGuests ?? guests).filter((guest) => guest.node === node && !guest.template).map(labelOf);
+          const isEmpty = allGuests !== undefined && guestLabels.length === 0;
           const isCutOff = membership !== undefined && isolatedNode(membership) !== undefined;
-          const lasted = ha && sinceHeartbeat(node, ha.status, by);
+          const lastedSeconds = ha && secondsSinceHeartbeat(node, ha.status, by);
           const parts = [
             responds === true && stateText(state),
-            lasted !== undefined && `HA last heard from it ${formatDuration(lasted)} ago`,
-            here.length > 0 && `${counted(here.length, 'guest')} on it: ${shortList(here)}`,
+            lastedSeconds !== undefined && `HA last heard from it ${formatDuration(lastedSeconds)} ago`,
+            guestLabels.length > 0 && `${counted(guestLabels.length, 'guest')} on it: ${shortList(guestLabels)}`,
             isEmpty && 'no guests on it',
           ];
           return {
@@ -74,10 +74,10 @@ export const clusterChecks: readonly Check[] = [
             ...(isEmpty && WITHOUT_GUESTS),
             isUnexpectedAbsence: true,
             evidence: parts.filter(Boolean).join(', ') || 'offline',
-            lastedSeconds: lasted,
+            lastedSeconds,
             command: responds === true ? 'ssh <node> systemctl status corosync pve-cluster' : undefined,
             severity: isEmpty ? severityOfVote(node, quorum) : 'critical',
-            causedBy: isCutOff ? related({ check: 'PVE-Q01' }) : stoppedCorosync(node),
+            causedBy: isCutOff ? related({ check: 'PVE-Q01' }) : stoppedCorosyncCauses(node),
           };
         }),
   }),
@@ -97,8 +97,11 @@ export const clusterChecks: readonly Check[] = [
     judge: ({ membership: { quorate, members }, quorum }) => {
       const { votes, nodes } = quorum;
       if (votes === undefined || quorate === false || !isLastVote(votes) || decidingNode(quorum) !== undefined) return [];
-      const absent = nodes.filter(({ node, votes }) => votes > 0 && !members.some((m) => m.node === node && m.online));
-      const causedBy: readonly Cause[] = [...absent.map(({ node }): Cause => ({ check: 'PVE-Q02', node })), { check: 'PVE-Q04' }];
+      const missingVoters = nodes.filter(({ node, votes }) => votes > 0 && !members.some((m) => m.node === node && m.online));
+      const causedBy: readonly Cause[] = [
+        ...missingVoters.map(({ node }): Cause => ({ check: 'PVE-Q02', node })),
+        { check: 'PVE-Q04' },
+      ];
       return [{ on: CLUSTER, evidence: votesText(votes), causedBy }];
     },
   }),
@@ -170,10 +173,14 @@ export const clusterChecks: readonly Check[] = [
     needs: ['quorum'],
     requiredValues: [],
     judge: ({ quorum: { nodes } }) => {
-      const all = [...new Set(nodes.flatMap((n) => [...n.links.keys()]))].sort((a, b) => a - b);
+      const allLinks = [...new Set(nodes.flatMap((n) => [...n.links.keys()]))].sort((a, b) => a - b);
       return nodes.flatMap((n) => {
-        const lacking = all.filter((link) => !n.links.has(link));
-        return lacking.map((link) => ({ on: onNode(n.node), fault: `link${link}`, evidence: `no address for link ${link}` }));
+        const missingLinks = allLinks.filter((link) => !n.links.has(link));
+        return missingLinks.map((link) => ({
+          on: onNode(n.node),
+          fault: `link${link}`,
+          evidence: `no address for link ${link}`,
+        }));
       });
     },
   }),
@@ -208,8 +215,8 @@ export const clusterChecks: readonly Check[] = [
       if (nodes.length === 0 || membership.lacksCorosync) return [];
       const configured = new Set(nodes.map((n) => n.node));
       const members = new Set(membership.members.map((m) => m.node));
-      const odd = [...[...configured].filter((n) => !members.has(n)), ...[...members].filter((n) => !configured.has(n))];
-      return odd.map((node) => ({
+      const mismatched = [...[...configured].filter((n) => !members.has(n)), ...[...members].filter((n) => !configured.has(n))];
+      return mismatched.map((node) => ({
         on: CLUSTER,
         fault: node,
         evidence: configured.has(node) ? `${node} is configured, but not a member` : `${node} is a member, but not configured`,
@@ -254,7 +261,8 @@ export const clusterChecks: readonly Check[] = [
     command: 'ssh <node> corosync-cfgtool -n',
     next: suggestCall('get_incident_timeline', 'node=<node> service=corosync since=7d'),
     needs: ['links'],
-    judge: ({ links }, { now }) => [...groupBy(links, ({ link }) => link).values()].flatMap((same) => downLinks(same, now)),
+    judge: ({ links }, { now }) =>
+      [...groupBy(links, ({ link }) => link).values()].flatMap((connections) => downLinkFindings(connections, now)),
   }),
 ];
 
@@ -263,24 +271,24 @@ export const clusterChecks: readonly Check[] = [
  *
  * @param connections all of one link
  */
-function downLinks(connections: readonly CorosyncLink[], now: number): readonly Finding[] {
+function downLinkFindings(connections: readonly CorosyncLink[], now: number): readonly Finding[] {
   const down = connections.filter(({ state }) => state === 'down');
   const peersLostBy = (node: CorosyncNode): number => down.filter(({ ends }) => ends.includes(node)).length;
-  const blamed = down.flatMap((one) => {
-    const most = Math.max(...one.ends.map(peersLostBy));
-    return one.ends.filter((end) => peersLostBy(end) === most).map((end) => ({ ...one, end }));
+  const blamed = down.flatMap((connection) => {
+    const mostPeersLost = Math.max(...connection.ends.map(peersLostBy));
+    return connection.ends.filter((end) => peersLostBy(end) === mostPeersLost).map((end) => ({ ...connection, end }));
   });
-  return [...groupBy(blamed, ({ end }) => end)].map(([end, own]) => {
-    const [{ link }] = own;
-    const peers = own.flatMap(({ ends }) => ends.filter((other) => other !== end)).map(({ node }) => node);
-    const lasted = Math.max(0, ...own.map(({ since = now }) => now - since));
-    const evidence = `link ${link} (${end.links.get(link)}) to ${shortList(peers)} has been down for at least ${formatDuration(lasted)}`;
+  return [...groupBy(blamed, ({ end }) => end)].map(([end, endConnections]) => {
+    const [{ link }] = endConnections;
+    const peers = endConnections.flatMap(({ ends }) => ends.filter((other) => other !== end)).map(({ node }) => node);
+    const lastedSeconds = Math.max(0, ...endConnections.map(({ since = now }) => now - since));
+    const evidence = `link ${link} (${end.links.get(link)}) to ${shortList(peers)} has been down for at least ${formatDuration(lastedSeconds)}`;
     const causedBy = related({ check: 'PVE-Q11', node: end.node });
-    return { on: onNode(end.node), fault: `link ${link}`, evidence, lastedSeconds: lasted, causedBy };
+    return { on: onNode(end.node), fault: `link ${link}`, evidence, lastedSeconds, causedBy };
   });
 }
 
-function lostQuorum(status: ClusterStatus): Pick<Finding, 'evidence' | 'causedBy'> {
+function describeLostQuorum(status: ClusterStatus): Pick<Finding, 'evidence' | 'causedBy'> {
   const { members, lacksCorosync } = status;
   const online = `${members.filter((m) => m.online).length} of ${members.length} nodes online`;
   const node = isolatedNode(status);
@@ -288,11 +296,11 @@ function lostQuorum(status: ClusterStatus): Pick<Finding, 'evidence' | 'causedBy
   if (!lacksCorosync) return { evidence: `${online}; ${node} sees no other node, so it may be the one that is cut off` };
   return {
     evidence: `corosync isn't running on ${node}; the other nodes may be fine`,
-    causedBy: stoppedCorosync(node),
+    causedBy: stoppedCorosyncCauses(node),
   };
 }
 
-function stoppedCorosync(node: string): readonly Cause[] {
+function stoppedCorosyncCauses(node: string): readonly Cause[] {
   return [
     { check: 'PVE-N08', node, fault: 'corosync' },
     { check: 'PVE-N09', node, fault: 'corosync' },
@@ -322,7 +330,7 @@ function votesText({ present, expected, needed }: Votes): string {
 }
 
 /** Reports when HA last heard from a node. Each node's LRM checks in every few seconds, even if it has no guests to manage. */
-function sinceHeartbeat(node: string, status: HaStatus, by: CheckContext): number | undefined {
+function secondsSinceHeartbeat(node: string, status: HaStatus, by: CheckContext): number | undefined {
   const manager = status.managers.find((m) => m.role === 'lrm' && m.node === node);
   return manager && heartbeatAge(manager, status, by.now * 1000);
 }

@@ -16,7 +16,7 @@ export interface CorosyncLink {
 
 type Journal = Pick<NodeDigest, 'cluster' | 'skippedUntil'>;
 
-interface Sighting {
+interface LoggedState {
   readonly isUp: boolean;
   readonly time: number;
 }
@@ -26,21 +26,26 @@ interface Sighting {
  * @param journals by node
  */
 export function connectionsOf(members: readonly CorosyncNode[], journals: ReadonlyMap<string, Journal>): readonly CorosyncLink[] {
-  return members.flatMap((one, at) => members.slice(at + 1).flatMap((other) => connectionsBetween(one, other, journals)));
+  return members.flatMap((member, index) =>
+    members.slice(index + 1).flatMap((peer) => connectionsBetween(member, peer, journals)),
+  );
 }
 
 function connectionsBetween(
-  one: CorosyncNode,
-  other: CorosyncNode,
+  member: CorosyncNode,
+  peer: CorosyncNode,
   journals: ReadonlyMap<string, Journal>,
 ): readonly CorosyncLink[] {
-  const ends = [one, other] as const;
-  const links = [...one.links.keys()].filter((link) => other.links.has(link));
+  const ends = [member, peer] as const;
+  const links = [...member.links.keys()].filter((link) => peer.links.has(link));
   // Members reach each other, so their only link is up.
   if (links.length === 1) return links.map((link) => ({ link, ends, state: 'up' }));
   const connections = links.map((link): CorosyncLink => {
-    const seen = [...sightingOf(journals.get(one.node), other, link), ...sightingOf(journals.get(other.node), one, link)];
-    const [newest, older] = seen.sort((a, b) => b.time - a.time);
+    const loggedStates = [
+      ...lastLoggedState(journals.get(member.node), peer, link),
+      ...lastLoggedState(journals.get(peer.node), member, link),
+    ];
+    const [newest, older] = loggedStates.sort((a, b) => b.time - a.time);
     if (newest === undefined) return { link, ends, state: 'unknown' };
     if (newest.isUp) return { link, ends, state: 'up' };
     return { link, ends, state: 'down', since: older?.isUp === false ? older.time : newest.time };
@@ -51,7 +56,7 @@ function connectionsBetween(
     : connections;
 }
 
-function sightingOf(journal: Journal | undefined, peer: CorosyncNode, link: number): readonly Sighting[] {
+function lastLoggedState(journal: Journal | undefined, peer: CorosyncNode, link: number): readonly LoggedState[] {
   if (journal === undefined) return [];
   const {
     cluster: { links, startedAt },
@@ -67,9 +72,9 @@ function sightingOf(journal: Journal | undefined, peer: CorosyncNode, link: numb
 
 /** For each node, the links that are known to be up towards every peer. */
 export function linksUp(connections: readonly CorosyncLink[]): readonly (readonly [node: string, links: readonly number[]])[] {
-  const ofEnds = connections.flatMap(({ ends, link, state }) => ends.map(({ node }) => ({ node, link, state })));
-  return [...groupBy(ofEnds, ({ node }) => node)].map(([node, own]) => {
-    const others = own.filter(({ state }) => state !== 'up').map(({ link }) => link);
-    return [node, unique(own.map(({ link }) => link)).filter((link) => !others.includes(link))];
+  const linkEnds = connections.flatMap(({ ends, link, state }) => ends.map(({ node }) => ({ node, link, state })));
+  return [...groupBy(linkEnds, ({ node }) => node)].map(([node, nodeLinks]) => {
+    const notUp = nodeLinks.filter(({ state }) => state !== 'up').map(({ link }) => link);
+    return [node, unique(nodeLinks.map(({ link }) => link)).filter((link) => !notUp.includes(link))];
   });
 }

@@ -10,19 +10,19 @@ import { journalFacts } from '../journal/facts.ts';
 import { clusterFacts } from './facts.ts';
 import { type CorosyncLink, connectionsOf, linksUp } from './link-states.ts';
 
-const WHAT = "corosync's links";
+const DATA_NAME = "corosync's links";
 
 export const linkFacts = {
   links: {
-    what: WHAT,
+    what: DATA_NAME,
     dependsOn: [clusterFacts.quorum],
     isReadLast: true,
     isFreeOfLogText: true,
     when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
     passEvidence: {
       mustList: 'node',
-      objects: (all: readonly CorosyncLink[]) =>
-        linksUp(all).map(([name, links]) => ({ name, faults: links.map((link) => `link ${link}`) })),
+      objects: (connections: readonly CorosyncLink[]) =>
+        linksUp(connections).map(([name, links]) => ({ name, faults: links.map((link) => `link ${link}`) })),
     },
     read: readLinks,
   },
@@ -30,33 +30,33 @@ export const linkFacts = {
 
 /** It shares the journals with the fact `journal`, and needs none if the cluster has only one link. */
 async function readLinks(context: ReadContext): Promise<Fact<readonly CorosyncLink[]>> {
-  const { call, base, isOverview: brief, node, once } = context;
+  const { call, base, isOverview, node, once } = context;
   const { data: quorum, factGaps } = await once(clusterFacts.quorum.read);
   if (quorum === undefined) return { data: undefined, factGaps };
-  const members = quorum.nodes.filter((one) => isOnline(base.inventory.nodes, one.node));
+  const members = quorum.nodes.filter((member) => isOnline(base.inventory.nodes, member.node));
   const isInScope = ({ ends }: CorosyncLink): boolean => node === undefined || ends.some((end) => end.node === node);
-  const unread = connectionsOf(members, new Map()).filter(isInScope);
-  if (!unread.some(isUnknown)) return { data: unread, factGaps: [] };
-  const whyClosed = await journalFacts.journal.whyAbsent(call);
-  if (whyClosed !== undefined)
-    return { data: unread, factGaps: [cannotTell(`only the journal shows their state, and ${whyClosed}`)] };
-  if (brief === true) return { data: undefined, factGaps: [{ why: 'check_health reads them', skipped: 'spared' }] };
+  const withoutJournals = connectionsOf(members, new Map()).filter(isInScope);
+  if (!withoutJournals.some(isUnknown)) return { data: withoutJournals, factGaps: [] };
+  const whyNoJournal = await journalFacts.journal.whyAbsent(call);
+  if (whyNoJournal !== undefined)
+    return { data: withoutJournals, factGaps: [unknownStateGap(`only the journal shows their state, and ${whyNoJournal}`)] };
+  if (isOverview === true) return { data: undefined, factGaps: [{ why: 'check_health reads them', skipped: 'spared' }] };
   const readFrom = async (nodes: readonly string[]): Promise<readonly CorosyncLink[]> => {
     const digests = await readLastDayDigests(call, nodes);
-    return connectionsOf(members, new Map(digests.data.map((one) => [one.node, one])));
+    return connectionsOf(members, new Map(digests.data.map((digest) => [digest.node, digest])));
   };
-  const own = await readFrom(nodesInScope(context));
+  const linksInScope = await readFrom(nodesInScope(context));
   // Only the peer's journal shows at which end a link has failed.
-  const peers = own.flatMap(({ state, ends }) => (state === 'down' ? ends.map((end) => end.node) : []));
+  const peers = linksInScope.flatMap(({ state, ends }) => (state === 'down' ? ends.map((end) => end.node) : []));
   const data = await readFrom(unique([...nodesInScope(context), ...peers]));
   const why = "what was read of the journals doesn't show the state of every link";
-  return { data, factGaps: data.filter(isInScope).some(isUnknown) ? [cannotTell(why)] : [] };
+  return { data, factGaps: data.filter(isInScope).some(isUnknown) ? [unknownStateGap(why)] : [] };
 }
 
 function isUnknown({ state }: CorosyncLink): boolean {
   return state === 'unknown';
 }
 
-function cannotTell(why: string): FactGap {
-  return { what: WHAT, why: `${why}; corosync-cfgtool -n shows it on a node`, skipped: 'unable' };
+function unknownStateGap(why: string): FactGap {
+  return { what: DATA_NAME, why: `${why}; corosync-cfgtool -n shows it on a node`, skipped: 'unable' };
 }

@@ -30,31 +30,34 @@ export const peerFacts = {
 
 async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs']>> {
   const { call, base, node, vmid } = context;
-  const own = base.inventory.guests.find((guest) => guest.vmid === vmid);
-  if (own === undefined) {
+  const subjectGuest = base.inventory.guests.find((guest) => guest.vmid === vmid);
+  if (subjectGuest === undefined) {
     const { data, factGaps } = await readFullScan(context, details);
-    const isOneOfMany = node !== undefined && base.inventory.nodes.length > 1;
-    const elsewhere = { why: 'guests of other nodes were not compared; omit node=', skipped: 'asked' } as const;
-    return { data: data && [], factGaps: isOneOfMany ? [...factGaps, elsewhere] : factGaps };
+    const hasOtherNodes = node !== undefined && base.inventory.nodes.length > 1;
+    const otherNodesGap = { why: 'guests of other nodes were not compared; omit node=', skipped: 'asked' } as const;
+    return { data: data && [], factGaps: hasOtherNodes ? [...factGaps, otherNodesGap] : factGaps };
   }
-  const others = guestsToScan({ base, node: undefined }).filter((guest) => guest !== own);
-  const asked = others
-    .toSorted((a, b) => likeness(b, own) - likeness(a, own))
+  const others = guestsToScan({ base, node: undefined }).filter((guest) => guest !== subjectGuest);
+  const guestsToRead = others
+    .toSorted((a, b) => likeness(b, subjectGuest) - likeness(a, subjectGuest))
     .slice(0, MAX_PEERS)
     .sort((a, b) => a.vmid - b.vmid);
   const { data, ...gaps } = await attemptReading(async () => {
-    const scan = await readCurrentConfigs(call, asked);
-    const why = `compared with the ${asked.length} likeliest of ${others.length} guests; omit vmid= to compare all`;
-    const cut = capGaps(asked.length < others.length, 'the other guests', why);
-    return withGaps(scan.data, scan, cut);
+    const scan = await readCurrentConfigs(call, guestsToRead);
+    const why = `compared with the ${guestsToRead.length} likeliest of ${others.length} guests; omit vmid= to compare all`;
+    const limitGaps = capGaps(guestsToRead.length < others.length, 'the other guests', why);
+    return withGaps(scan.data, scan, limitGaps);
   });
   return { data, factGaps: [...toFactGaps(gaps), ...offlineNodeGaps({ ...context, node: undefined })] };
 }
 
 /** A restored or copied guest keeps its name and size. */
-function likeness(other: Guest, own: Guest): number {
-  const isSameSize = other.maxDisk === own.maxDisk && other.maxMem === own.maxMem;
+function likeness(other: Guest, subjectGuest: Guest): number {
+  const isSameSize = other.maxDisk === subjectGuest.maxDisk && other.maxMem === subjectGuest.maxMem;
   return (
-    8 * Number(other.name === own.name) + 4 * Number(isActive(other)) + 2 * Number(isSameSize) + Number(other.node === own.node)
+    8 * Number(other.name === subjectGuest.name) +
+    4 * Number(isActive(other)) +
+    2 * Number(isSameSize) +
+    Number(other.node === subjectGuest.node)
   );
 }

@@ -38,21 +38,21 @@ export const diskChecks: readonly Check[] = [
     uses: ['smart', 'zfsPools', 'storageMap'],
     requiredValues: ['health'],
     judge: ({ disks, smart, zfsPools, storageMap }) =>
-      judged(disks, smart)
+      judgeDisks(disks, smart)
         .filter(({ failing }) => failing)
-        .map((one) => {
-          const { health, use } = one.disk;
-          const inPools = poolFaults(one, zfsPools);
-          const load = storageMap && loadOnDisk(storageMap, one.node, one.disk);
-          const isPlaced = inPools.length > 0 || (load?.storages.length ?? 0) > 0;
-          const role = isPlaced || use === undefined ? inPools : [`used for ${use}`];
+        .map((judgedDisk) => {
+          const { health, use } = judgedDisk.disk;
+          const zfsFaults = poolFaults(judgedDisk, zfsPools);
+          const load = storageMap && loadOnDisk(storageMap, judgedDisk.node, judgedDisk.disk);
+          const isUseNamed = zfsFaults.length > 0 || (load?.storages.length ?? 0) > 0;
+          const role = isUseNamed || use === undefined ? zfsFaults : [`used for ${use}`];
           const evidence = [
             `SMART says ${health}`,
-            ...one.signs.slice(0, 2).map(({ text }) => text),
-            modelOf(one.disk),
+            ...judgedDisk.signs.slice(0, 2).map(({ text }) => text),
+            modelOf(judgedDisk.disk),
             ...role,
           ].join(', ');
-          return withLoad({ on: one.on, evidence, remark: forDiskWith(load, REPLACE) }, load);
+          return withLoad({ on: judgedDisk.on, evidence, remark: withBootAdvice(load, REPLACE) }, load);
         }),
   }),
   limitCheck({
@@ -68,14 +68,14 @@ export const diskChecks: readonly Check[] = [
     uses: ['smart', 'storageMap'],
     limits: ['wear-warning', 'wear-critical'],
     measure: ({ disks, smart, storageMap }) =>
-      judged(disks, smart).map(({ on, node, disk, lifeLeft }) => {
+      judgeDisks(disks, smart).map(({ on, node, disk, lifeLeft }) => {
         const load = storageMap && loadOnDisk(storageMap, node, disk);
         return {
           on,
           causedBy: related({ check: 'PVE-D01', name: on.name }),
           share: lifeLeft === undefined ? undefined : 1 - lifeLeft,
           of: withLoad({ on, evidence: `its rated life used, ${modelOf(disk)}` }, load).evidence,
-          remark: forDiskWith(load, REPLACE),
+          remark: withBootAdvice(load, REPLACE),
         };
       }),
   }),
@@ -93,22 +93,22 @@ export const diskChecks: readonly Check[] = [
     uses: ['zfsPools', 'storageMap'],
     requiredValues: [],
     judge: ({ smart, zfsPools, storageMap }) =>
-      judged(smart)
+      judgeDisks(smart)
         .filter(({ failing, signs }) => !failing && signs.length > 0)
-        .flatMap((one): readonly Finding[] => {
-          const { on, signs } = one;
-          const inPools = poolFaults(one, zfsPools);
-          const load = storageMap && loadOnDisk(storageMap, one.node, one.disk);
-          const remark = blamesCable(one) ? CHECK_CABLE : forDiskWith(load, WATCH);
+        .flatMap((judgedDisk): readonly Finding[] => {
+          const { on, signs } = judgedDisk;
+          const zfsFaults = poolFaults(judgedDisk, zfsPools);
+          const load = storageMap && loadOnDisk(storageMap, judgedDisk.node, judgedDisk.disk);
+          const remark = blamesCable(judgedDisk) ? CHECK_CABLE : withBootAdvice(load, WATCH);
           // Even a low count matters if ZFS has trouble with the same disk.
           const alarms = signs.filter(({ severity }) => severity !== 'info');
-          const faults = alarms.length === 0 && inPools.length > 0 ? signs : alarms;
-          const mild = signs.filter((sign) => !faults.includes(sign)).map(({ text }) => text);
-          if (faults.length === 0) return [{ on, evidence: mild.join(', '), severity: 'info', remark }];
+          const faults = alarms.length === 0 && zfsFaults.length > 0 ? signs : alarms;
+          const mildSigns = signs.filter((sign) => !faults.includes(sign)).map(({ text }) => text);
+          if (faults.length === 0) return [{ on, evidence: mildSigns.join(', '), severity: 'info', remark }];
           const severity = signs.some((sign) => sign.severity === 'critical') ? 'critical' : 'warning';
-          const advice = { remark: severity === 'critical' ? forDiskWith(load, REPLACE) : remark };
+          const advice = { remark: severity === 'critical' ? withBootAdvice(load, REPLACE) : remark };
           return faults.map(({ what, text }) =>
-            withLoad({ on, fault: what, evidence: [text, ...mild, ...inPools].join('; '), severity, ...advice }, load),
+            withLoad({ on, fault: what, evidence: [text, ...mildSigns, ...zfsFaults].join('; '), severity, ...advice }, load),
           );
         }),
   }),
@@ -124,7 +124,7 @@ export const diskChecks: readonly Check[] = [
     command: 'ssh <node> smartctl -a <name>',
     needs: ['smart'],
     judge: ({ smart }) =>
-      judged(smart).flatMap(({ on, disk, heat }) =>
+      judgeDisks(smart).flatMap(({ on, disk, heat }) =>
         heat === undefined ? [] : [{ on, evidence: `temperature ${heat}, ${modelOf(disk)}` }],
       ),
   }),
@@ -138,14 +138,16 @@ export const diskChecks: readonly Check[] = [
     uses: ['smart'],
     judge: ({ disks, smart }) => [
       ...[...disks].flatMap(([node, list]) => {
-        const mute = list.filter(({ health, use, smartSkipped }) => health === undefined && use !== undefined && !smartSkipped);
-        const [first] = mute;
+        const withoutStatus = list.filter(
+          ({ health, use, smartSkipped }) => health === undefined && use !== undefined && !smartSkipped,
+        );
+        const [first] = withoutStatus;
         if (first === undefined) return [];
-        const names = mute.map((d) => `${d.path} (${modelOf(d)})`);
+        const names = withoutStatus.map((disk) => `${disk.path} (${modelOf(disk)})`);
         const evidence = `no SMART status for ${shortList(names, 3)}`;
         return [{ on: onNode(node), evidence, command: overSsh(node, 'smartctl', '-a', first.path) }];
       }),
-      ...judged(disks, smart).flatMap(({ on, disk }) => {
+      ...judgeDisks(disks, smart).flatMap(({ on, disk }) => {
         const evidence = undecidedWearText(weighWear(disk));
         return evidence === undefined ? [] : [{ on, evidence: `${evidence}, ${modelOf(disk)}`, ...WEAR_UNKNOWN }];
       }),
@@ -182,9 +184,9 @@ export const diskChecks: readonly Check[] = [
 ];
 
 /** Adds what else it takes to replace a disk that holds the node's system. */
-function forDiskWith(load: Load | undefined, remark: string): string {
-  const system = load?.pools.find(isSystemPool);
-  if (system?.kind !== 'volume group') return withBootStep(remark, system?.name);
+function withBootAdvice(load: Load | undefined, remark: string): string {
+  const systemPool = load?.pools.find(isSystemPool);
+  if (systemPool?.kind !== 'volume group') return withBootStep(remark, systemPool?.name);
   return `${remark}; if the node boots from it, a new disk needs its boot partitions and boot loader too`;
 }
 
@@ -195,7 +197,7 @@ interface JudgedDisk extends DiskVerdict {
 }
 
 /** Judges every disk, with its SMART values if they were read. */
-function judged(disks: FactData['disks'], smart?: FactData['smart']): readonly JudgedDisk[] {
+function judgeDisks(disks: FactData['disks'], smart?: FactData['smart']): readonly JudgedDisk[] {
   return [...disks].flatMap(([node, list]) =>
     (smart?.get(node) ?? list).map((disk) => ({ node, on: onDisk(node, disk), disk, ...judgeDisk(disk) })),
   );

@@ -64,20 +64,21 @@ const NVME_WARNINGS: ReadonlyMap<number, string> = new Map([
 
 export function judgeDisk(disk: Disk): DiskVerdict {
   const { health, smart } = disk;
-  const values = valuesOf(smart);
-  const warning = Number(values.get('Critical Warning') ?? 0);
+  const values = rawValuesOf(smart);
+  const nvmeWarningBits = Number(values.get('Critical Warning') ?? 0);
   const failed = failedAttributes(smart?.attributes ?? []);
-  const hot = failed.find(isTemperature);
-  const temperature = hot === undefined ? values.get('Temperature') : `${Number.parseInt(hot.raw ?? '', 10)} Celsius`;
-  const isOnlyHot = warning === NVME_HEAT;
+  const heatAttribute = failed.find(isTemperature);
+  const temperature =
+    heatAttribute === undefined ? values.get('Temperature') : `${Number.parseInt(heatAttribute.raw ?? '', 10)} Celsius`;
+  const isOnlyHot = nvmeWarningBits === NVME_HEAT;
   return {
     failing: health !== undefined && !/^(?:passed|ok)$/i.test(health) && !isOnlyHot,
-    heat: hot !== undefined || (warning & NVME_HEAT) !== 0 ? (temperature ?? 'unknown') : undefined,
+    heat: heatAttribute !== undefined || (nvmeWarningBits & NVME_HEAT) !== 0 ? (temperature ?? 'unknown') : undefined,
     lifeLeft: weighWear(disk).lifeLeft,
     signs: [
       ...counterSigns(disk),
       ...[...NVME_WARNINGS].flatMap(([bit, text]): DiskSign[] =>
-        (warning & bit) === 0 ? [] : [{ what: text, text, severity: 'critical' }],
+        (nvmeWarningBits & bit) === 0 ? [] : [{ what: text, text, severity: 'critical' }],
       ),
       ...spareSigns(values),
       ...failed
@@ -110,24 +111,26 @@ const ODD_COUNTERS: readonly { readonly named: RegExp; readonly from: number }[]
 
 /** For example, `Command_Timeout 14`. The raw values are the disk's own, and their meaning differs between makers. */
 export function oddCounters(disk: Disk): readonly string[] {
-  const high = [...valuesOf(disk.smart)]
-    .filter(([name, raw]) => ODD_COUNTERS.some(({ named, from }) => named.test(name) && countIn(raw) >= from))
+  const highCounters = [...rawValuesOf(disk.smart)]
+    .filter(([name, raw]) => ODD_COUNTERS.some(({ named, from }) => named.test(name) && parseCount(raw) >= from))
     .map(([name, raw]) => `${name.replace(/ +/g, ' ')} ${raw}`);
-  const packed = packedCounters(disk.smart).map(({ name, raw = '' }) => `${name} 0x${countIn(raw).toString(16)} (not a count)`);
+  const packed = packedCounters(disk.smart).map(
+    ({ name, raw = '' }) => `${name} 0x${parseCount(raw).toString(16)} (not a count)`,
+  );
   const wear = undecidedWearText(weighWear(disk));
-  return [...high, ...packed, ...(wear === undefined ? [] : [wear])];
+  return [...highCounters, ...packed, ...(wear === undefined ? [] : [wear])];
 }
 
 /** In degrees Celsius. */
 export function temperatureOf({ smart }: Disk): number | undefined {
-  const values = valuesOf(smart);
+  const values = rawValuesOf(smart);
   const raw = ['Temperature_Celsius', 'Airflow_Temperature_Cel', 'Temperature', 'Current Drive Temperature'].flatMap(
     (name) => values.get(name) ?? [],
   );
-  return raw.map(countIn).find((degrees) => degrees > 0);
+  return raw.map(parseCount).find((degrees) => degrees > 0);
 }
 
-function countIn(raw: string): number {
+function parseCount(raw: string): number {
   return Number.parseInt(raw.replaceAll(',', ''), 10) || 0;
 }
 
@@ -151,7 +154,7 @@ function isTemperature({ name }: SmartAttribute): boolean {
 }
 
 /** Raw values by name. ATA disks report a table; NVMe and SAS disks report lines such as `Temperature: 41 Celsius`. */
-function valuesOf(smart: Smart | undefined): ReadonlyMap<string, string> {
+function rawValuesOf(smart: Smart | undefined): ReadonlyMap<string, string> {
   const lines = [...(smart?.text ?? '').matchAll(/^([^:\n]+):[ \t]+(\S.*)$/gm)];
   return new Map([
     ...(smart?.attributes ?? []).map(({ name, raw }) => [name, raw ?? ''] as const),
@@ -166,21 +169,21 @@ function valuesOf(smart: Smart | undefined): ReadonlyMap<string, string> {
 function packedCounters(smart: Smart | undefined): readonly SmartAttribute[] {
   return (smart?.attributes ?? [])
     .filter(({ name }) => COUNTERS.some(({ named }) => named.test(name)))
-    .filter(({ raw = '', value }) => countIn(raw) >= (Number(value) >= 100 ? 2 ** 16 : 2 ** 32));
+    .filter(({ raw = '', value }) => parseCount(raw) >= (Number(value) >= 100 ? 2 ** 16 : 2 ** 32));
 }
 
 function countedValues(smart: Smart | undefined): ReadonlyMap<string, string> {
   const packed = packedCounters(smart);
-  return new Map([...valuesOf(smart)].filter(([name]) => packed.every((counter) => counter.name !== name)));
+  return new Map([...rawValuesOf(smart)].filter(([name]) => packed.every((counter) => counter.name !== name)));
 }
 
 function counterSigns({ smart, model = '' }: Disk): readonly DiskSign[] {
   const values = countedValues(smart);
-  const harmed = packedCounters(smart).filter(({ value }) => Number(value) < 100);
+  const degradedCounters = packedCounters(smart).filter(({ value }) => Number(value) < 100);
   return COUNTERS.flatMap(({ named, what, warning, critical }): DiskSign[] => {
-    const counts = [...values].flatMap(([name, raw]) => (named.test(name) ? countIn(raw) : []));
+    const counts = [...values].flatMap(([name, raw]) => (named.test(name) ? parseCount(raw) : []));
     const count = Math.max(0, ...counts);
-    const uncounted = count < warning ? harmed.find(({ name }) => named.test(name)) : undefined;
+    const uncounted = count < warning ? degradedCounters.find(({ name }) => named.test(name)) : undefined;
     if (uncounted !== undefined) {
       const text = `${what} (number unknown, value down to ${uncounted.value})`;
       return [{ what, text, severity: what === CABLE_ERRORS ? 'info' : 'warning' }];

@@ -37,21 +37,21 @@ const ERASE_COUNTS = [/^(?:Max)?(?:Avg|Ave|Average)_?(?:Block-|Write\/|Program\/
 const FEWEST_RATED_CYCLES = 500;
 
 /** Attributes that are further apart, in percentage points, contradict each other. */
-const MAX_SPREAD = 25;
+const MAX_SPREAD_POINTS = 25;
 
 export function weighWear({ type, smart, lifeLeft }: Disk): Wear {
   // For a SATA SSD, Proxmox VE's own figure is the value of one attribute, unchecked.
   if (smart === undefined) return { lifeLeft: type === 'ssd' ? undefined : lifeLeft, undecided: [] };
-  const read = smart.attributes.flatMap((attribute) => {
-    const meaningsOf = WEAR_ATTRIBUTES.find(([named]) => named.test(`${attribute.id} ${attribute.name}`))?.[1];
+  const wearAttributes = smart.attributes.flatMap((attribute) => {
+    const meaningsOf = WEAR_ATTRIBUTES.find(([pattern]) => pattern.test(`${attribute.id} ${attribute.name}`))?.[1];
     return meaningsOf === undefined ? [] : [{ attribute, meanings: meaningsOf(figuresOf(attribute)) }];
   });
   // NVMe and SAS disks report one standard figure.
-  if (read.length === 0) return { lifeLeft: lifeLeft ?? smart.lifeLeft, undecided: [] };
+  if (wearAttributes.length === 0) return { lifeLeft: lifeLeft ?? smart.lifeLeft, undecided: [] };
   const cycles = eraseCycles(smart.attributes);
-  const percent = agreedOn(read.map(({ meanings }) => plausible(meanings, cycles)));
+  const percent = agreedLifeLeft(wearAttributes.map(({ meanings }) => plausibleMeanings(meanings, cycles)));
   if (percent !== undefined) return { lifeLeft: percent / 100, undecided: [] };
-  return { lifeLeft: undefined, undecided: read.map(({ attribute }) => attribute) };
+  return { lifeLeft: undefined, undecided: wearAttributes.map(({ attribute }) => attribute) };
 }
 
 /** For example, `wear unknown: SSD_Life_Left 5 (raw 95)`. Undefined if there is no doubt to show. */
@@ -110,19 +110,19 @@ function usedInRaw(figures: Figures): Meanings {
 function usedInRawBytes({ raw, rawText }: Figures): Meanings {
   const hex = /^0x([\da-f]{2})[\da-f]{10}$/i.exec(rawText)?.[1];
   const word = /^\d+ \d+ (\d+)$/.exec(rawText)?.[1];
-  const forms = [Number(`0x${hex}`), Number(word) / 256, raw < 2 ** 16 ? raw / 100 : NaN];
-  return forms.filter(Number.isFinite).map((used) => Math.max(0, 100 - Math.floor(used)));
+  const usedPercentages = [Number(`0x${hex}`), Number(word) / 256, raw < 2 ** 16 ? raw / 100 : NaN];
+  return usedPercentages.filter(Number.isFinite).map((used) => Math.max(0, 100 - Math.floor(used)));
 }
 
 function eraseCycles(attributes: readonly SmartAttribute[]): number | undefined {
-  const [counter] = ERASE_COUNTS.flatMap((named) => attributes.filter(({ name }) => named.test(name)));
+  const [counter] = ERASE_COUNTS.flatMap((pattern) => attributes.filter(({ name }) => pattern.test(name)));
   const cycles = Number.parseInt(counter?.raw ?? '', 10);
   // A larger number is several counts in one.
   return cycles < 2 ** 24 ? cycles : undefined;
 }
 
 /** Drops what the erase count rules out: a much-erased drive isn't new, and a little-erased one isn't mostly worn. */
-function plausible(meanings: Meanings, cycles: number | undefined): Meanings {
+function plausibleMeanings(meanings: Meanings, cycles: number | undefined): Meanings {
   if (cycles === undefined) return meanings;
   if (cycles >= FEWEST_RATED_CYCLES) return meanings.filter((left) => left < 100);
   // Not every such counter counts cycles, so a low one only chooses between two meanings.
@@ -132,12 +132,12 @@ function plausible(meanings: Meanings, cycles: number | undefined): Meanings {
 }
 
 /** Attributes that have moved decide. One that stands at 100 may just not be counting, so it decides only if none casts doubt. */
-function agreedOn(attributes: readonly Meanings[]): number | undefined {
-  const clear = attributes.filter((meanings) => spreadOf(meanings) <= MAX_SPREAD).flat();
-  const moved = clear.filter((left) => left < 100);
-  if (moved.length > 0) return spreadOf(moved) <= MAX_SPREAD ? Math.min(...moved) : undefined;
+function agreedLifeLeft(attributes: readonly Meanings[]): number | undefined {
+  const unambiguous = attributes.filter((meanings) => spreadOf(meanings) <= MAX_SPREAD_POINTS).flat();
+  const worn = unambiguous.filter((left) => left < 100);
+  if (worn.length > 0) return spreadOf(worn) <= MAX_SPREAD_POINTS ? Math.min(...worn) : undefined;
   const isDoubted = attributes.some((meanings) => meanings.length > 0 && !meanings.includes(100));
-  return clear.length > 0 && !isDoubted ? 100 : undefined;
+  return unambiguous.length > 0 && !isDoubted ? 100 : undefined;
 }
 
 function spreadOf(percentages: Meanings): number {

@@ -30,7 +30,7 @@ const disks = {
   requestsPerNode: 1,
   ...SMART_READS,
   isFreeOfLogText: true,
-  when: ofDisks,
+  when: whenToReadDisks,
   passEvidence: perPart<CheckedDisk>((disk, node) => ({
     ...onDisk(node, disk),
     health: disk.health,
@@ -77,7 +77,7 @@ export const diskFacts = {
     dependsOn: [disks],
     ...SMART_READS,
     isFreeOfLogText: true,
-    when: ofDisks,
+    when: whenToReadDisks,
     passEvidence: perPart<CheckedDisk>((disk, node) => ({
       ...onDisk(node, disk),
       state: measuredSigns(disk).length > 0,
@@ -85,15 +85,15 @@ export const diskFacts = {
       faults: measuredSigns(disk),
     })),
     async read(context: ReadContext) {
-      const listed = await context.once(disks.read);
-      const { data: byNode } = listed;
-      if (byNode === undefined || sparesDisks(context)) return listed;
+      const disksFact = await context.once(disks.read);
+      const { data: byNode } = disksFact;
+      if (byNode === undefined || mustNotWakeDisks(context)) return disksFact;
       const { data = [], factGaps } = await readNodes(context, [...byNode.keys()], (call, node) =>
         withSmart(call, node, byNode.get(node) ?? []),
       );
       // If the time has run out, the values that came with the disks' health still count.
-      const known = [...byNode].filter(([, list]) => list.some(({ smart }) => smart !== undefined));
-      return unknownIfEmpty({ data: new Map([...known, ...data]), factGaps: [...listed.factGaps, ...factGaps] });
+      const alreadyRead = [...byNode].filter(([, list]) => list.some(({ smart }) => smart !== undefined));
+      return unknownIfEmpty({ data: new Map([...alreadyRead, ...data]), factGaps: [...disksFact.factGaps, ...factGaps] });
     },
   },
 } as const satisfies Facts;
@@ -103,23 +103,25 @@ export const DISK_PAGES = 2_000_000_000;
 
 /** Where the page after the one at `position` begins, if time ran out. Every page gets further. */
 export function nextDiskPage(byNode: PerNode<readonly CheckedDisk[]> | undefined, position: number): number | undefined {
-  const firstLate = [...(byNode?.values() ?? [])].map((list) => list.findIndex(({ isLate }) => isLate)).filter((at) => at >= 0);
-  return firstLate.length === 0 ? undefined : Math.max(DISK_PAGES + Math.min(...firstLate), position + 1);
+  const firstUnreadIndexes = [...(byNode?.values() ?? [])]
+    .map((list) => list.findIndex(({ isLate }) => isLate))
+    .filter((index) => index >= 0);
+  return firstUnreadIndexes.length === 0 ? undefined : Math.max(DISK_PAGES + Math.min(...firstUnreadIndexes), position + 1);
 }
 
-function sparesDisks({ isOverview: brief = false, subject }: ReadContext): boolean {
-  return brief || subject !== undefined;
+function mustNotWakeDisks({ isOverview = false, subject }: ReadContext): boolean {
+  return isOverview || subject !== undefined;
 }
 
 async function readDiskHealth(context: ReadContext): Promise<Fact<PerNode<readonly CheckedDisk[]>>> {
   const nodes = nodesInScope(context);
-  const from = Math.max(0, (context.after ?? 0) - DISK_PAGES);
-  if (!sparesDisks(context)) return readNodes(context, nodes, (call, node) => readAllDisks(call, node, from));
+  const firstIndex = Math.max(0, (context.after ?? 0) - DISK_PAGES);
+  if (!mustNotWakeDisks(context)) return readNodes(context, nodes, (call, node) => readAllDisks(call, node, firstIndex));
   const { data, factGaps } = await readNodes(context, nodes, readAwakeDisks);
-  const spared = [...(data ?? [])].flatMap(([node, list]) => (list.some(canSleep) ? [node] : []));
-  if (spared.length === 0) return { data, factGaps };
+  const nodesWithHardDisks = [...(data ?? [])].flatMap(([node, list]) => (list.some(canSleep) ? [node] : []));
+  if (nodesWithHardDisks.length === 0) return { data, factGaps };
   const why = 'check_health reads it, which wakes them';
-  return { data, factGaps: [...factGaps, { why, what: 'SMART of hard disks', nodes: spared, skipped: 'spared' }] };
+  return { data, factGaps: [...factGaps, { why, what: 'SMART of hard disks', nodes: nodesWithHardDisks, skipped: 'spared' }] };
 }
 
 type NodeReader<T> = (call: Call, node: string) => Promise<Reading<T>>;
@@ -135,7 +137,7 @@ async function readNodes<T>(context: ReadContext, nodes: readonly string[], read
   return { data, factGaps: [...factGaps, ...toFactGaps(mergeGaps(...gaps))] };
 }
 
-function ofDisks(subject: SubjectOutline): When {
+function whenToReadDisks(subject: SubjectOutline): When {
   const { isNode, guest, list } = subject;
   // A finding about a disk names its node and its guests, but no storage.
   const isOnPool = guest !== undefined && list.some(({ kind }) => kind === 'ZFS pool' || kind === 'volume group');

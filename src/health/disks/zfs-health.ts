@@ -24,8 +24,8 @@ export function judgePool({ health, detail }: ZfsPool): ZfsVerdict {
     badState: health === 'ONLINE' ? undefined : health,
     resilvering: /^resilver (?:\(\S+\) )?in progress/.test(detail?.scan ?? ''),
     dataErrors: hasStopped(health) ? undefined : /^(?:\d+ data errors?|Permanent errors)/.exec(detail?.errors ?? '')?.[0],
-    faults: tree.flatMap((top) => top.children.flatMap(faultsIn)),
-    unprotected: unprotectedIn(tree),
+    faults: tree.flatMap((top) => top.children.flatMap(faultyDevices)),
+    unprotected: unprotectedDevices(tree),
   };
 }
 
@@ -37,29 +37,29 @@ export function scrubFoundDamage({ detail }: ZfsPool): boolean {
   return /scrub repaired .* with [1-9]\d* errors/.test(detail?.scan ?? '');
 }
 
-function faultsIn(device: ZfsDevice): readonly ZfsDevice[] {
+function faultyDevices(device: ZfsDevice): readonly ZfsDevice[] {
   const { state, children } = device;
-  const below = children.flatMap(faultsIn);
-  if (below.length > 0) return below;
+  const faultyChildren = children.flatMap(faultyDevices);
+  if (faultyChildren.length > 0) return faultyChildren;
   // A group counts errors itself if ZFS can't tell which of its disks returned the bad data.
   const isOut = children.length === 0 && state !== undefined && state !== 'ONLINE' && state !== 'AVAIL';
   return isOut || errorCounts(device).length > 0 ? [device] : [];
 }
 
 /** Headings whose devices a pool can live without. */
-const EXPENDABLE: ReadonlySet<string> = new Set(['logs', 'cache', 'spares']);
+const EXPENDABLE_HEADINGS: ReadonlySet<string> = new Set(['logs', 'cache', 'spares']);
 
 export function isExpendable({ detail }: ZfsPool, device: ZfsDevice): boolean {
   const holds = (parent: ZfsDevice): boolean => parent === device || parent.children.some(holds);
-  return detail?.tree.some((top) => top.state === undefined && EXPENDABLE.has(top.name) && holds(top)) === true;
+  return detail?.tree.some((top) => top.state === undefined && EXPENDABLE_HEADINGS.has(top.name) && holds(top)) === true;
 }
 
-function unprotectedIn(tree: readonly ZfsDevice[]): readonly ZfsDevice[] {
+function unprotectedDevices(tree: readonly ZfsDevice[]): readonly ZfsDevice[] {
   const isRedundant = ({ name }: ZfsDevice): boolean => /^(?:mirror|raidz|draid)/.test(name);
   // A pool whose data disks are all single has no redundancy on purpose.
   if (tree[0]?.children.some(isRedundant) !== true) return [];
   return tree
-    .filter(({ name, state }) => state !== undefined || !EXPENDABLE.has(name))
+    .filter(({ name, state }) => state !== undefined || !EXPENDABLE_HEADINGS.has(name))
     .flatMap(({ children }) => children)
     .filter((device) => !isRedundant(device) && !device.name.startsWith('indirect-'));
 }
@@ -103,8 +103,8 @@ export function expansionOf({ detail }: ZfsPool): 'running' | 'paused' | undefin
 export function layoutOf({ detail }: ZfsPool): readonly string[] {
   return (detail?.tree ?? []).flatMap(({ name, state, children }) => {
     const heading = state === undefined ? `${name}: ` : '';
-    const kinds = children.map((one) =>
-      one.children.length === 0 ? 'single disk' : `${one.name.replace(/-\d+$/, '')} of ${one.children.length}`,
+    const kinds = children.map((vdev) =>
+      vdev.children.length === 0 ? 'single disk' : `${vdev.name.replace(/-\d+$/, '')} of ${vdev.children.length}`,
     );
     return [...groupBy(kinds, (kind) => kind)].map(
       ([kind, { length }]) => `${heading}${length > 1 ? `${length} × ` : ''}${kind}`,
@@ -124,11 +124,11 @@ export function faultText(device: ZfsDevice): string {
   const counts = errorCounts(device);
   const total = sum([device.readErrors, device.writeErrors, device.checksumErrors]);
   // A device that is gone is listed by its GUID, which doesn't help to find the disk.
-  const former = /^was (?:\S*\/)?(\S+)$/.exec(message)?.[1];
+  const formerName = /^was (?:\S*\/)?(\S+)$/.exec(message)?.[1];
   return [
     ...(state === undefined || state === 'ONLINE' ? [] : [state === 'INUSE' ? 'is a spare in use' : state]),
     ...(counts.length === 0 ? [] : [`${inSentence(counts)} ${total === 1 ? 'error' : 'errors'}`]),
-    ...(former === undefined ? [] : [`was ${former}`]),
+    ...(formerName === undefined ? [] : [`was ${formerName}`]),
   ].join(', ');
 }
 

@@ -9,17 +9,17 @@ import { deviceName, lastScan } from './zfs-health.ts';
 
 export function counterResetsOf({ zfsPools, nodes, clocks }: HealthFacts, now: number): readonly CounterReset[] {
   return (nodes.data ?? []).flatMap(({ node, uptime = 0 }) => {
-    const boot = now - uptime;
+    const bootTime = now - uptime;
     const zone = zoneNamed(clocks.data?.get(node)?.timezone ?? UTC.name) ?? UTC;
     return (zfsPools.data?.get(node) ?? []).flatMap((pool) => {
       const scan = lastScan(pool);
-      const isScrub = typeof scan === 'object' && scan.kind === 'scrub' && scan.outcome === 'finished';
-      if (isScrub && fromLocal(scan.time, zone) > boot) return [];
-      return { on: onPart(node, pool.name).name, at: boot, faults: pool.detail?.tree.flatMap(namesIn) ?? [] };
+      const isFinishedScrub = typeof scan === 'object' && scan.kind === 'scrub' && scan.outcome === 'finished';
+      if (isFinishedScrub && fromLocal(scan.time, zone) > bootTime) return [];
+      return { on: onPart(node, pool.name).name, at: bootTime, faults: pool.detail?.tree.flatMap(deviceNames) ?? [] };
     });
   });
 }
 
-function namesIn(device: ZfsDevice): readonly string[] {
-  return [deviceName(device, []), ...device.children.flatMap(namesIn)];
+function deviceNames(device: ZfsDevice): readonly string[] {
+  return [deviceName(device, []), ...device.children.flatMap(deviceNames)];
 }

@@ -16,32 +16,32 @@ const SCRUB_AND_CLEAR: Change = {
   risk: "The scrub can slow the guests down for hours. The second command erases the error counts, so run it only if they haven't grown",
 };
 
-const BACKUPS = 'make sure that your backups are current';
-const CLEAR = 'reset the error counts with zpool clear';
-const REDUCED = 'redundancy is reduced or lost: the next disk failure may destroy data';
+const CHECK_BACKUPS = 'make sure that your backups are current';
+const CLEAR_ERRORS = 'reset the error counts with zpool clear';
+const REDUNDANCY_REDUCED = 'redundancy is reduced or lost: the next disk failure may destroy data';
 
-const RESILVERING = `${BACKUPS}, and let the resilver finish before you remove any disk; then ${CLEAR}`;
-const SPARE_IN_USE = `check the disk that the spare stands in for: if it is sound, bring it online and detach the spare after the resilver, and otherwise replace or detach that disk; then ${CLEAR}`;
-const MISSING = `${BACKUPS}, then reconnect the missing disk and bring it back with zpool online; replace it only if it is dead, and leave the others in place; after the resilver, ${CLEAR}`;
+const RESILVERING = `${CHECK_BACKUPS}, and let the resilver finish before you remove any disk; then ${CLEAR_ERRORS}`;
+const SPARE_IN_USE = `check the disk that the spare stands in for: if it is sound, bring it online and detach the spare after the resilver, and otherwise replace or detach that disk; then ${CLEAR_ERRORS}`;
+const DISK_MISSING = `${CHECK_BACKUPS}, then reconnect the missing disk and bring it back with zpool online; replace it only if it is dead, and leave the others in place; after the resilver, ${CLEAR_ERRORS}`;
 
-const EXPENDABLE: StateAdvice = {
+const EXPENDABLE_DEVICE: StateAdvice = {
   why: 'the pool keeps its data without this log, cache or spare device, but may be slower or less protected',
-  remark: `check that device and its cable, bring it online and ${CLEAR}; if it is dead, replace it or remove it from the pool; see to a missing log device before you reboot, or the pool may not be imported`,
+  remark: `check that device and its cable, bring it online and ${CLEAR_ERRORS}; if it is dead, replace it or remove it from the pool; see to a missing log device before you reboot, or the pool may not be imported`,
 };
 
 /** By the state of a disk that holds data. With several, the first row that fits decides. */
 const BY_DISK_STATE: readonly { readonly state: string; readonly why?: string; readonly remark: string }[] = [
-  { state: 'UNAVAIL', remark: MISSING },
-  { state: 'REMOVED', remark: MISSING },
+  { state: 'UNAVAIL', remark: DISK_MISSING },
+  { state: 'REMOVED', remark: DISK_MISSING },
   {
     state: 'FAULTED',
-    remark: `${BACKUPS}, then check the faulted disk's cable and SMART values; if it is sound, bring it back with zpool clear and scrub the pool, and otherwise replace only that disk`,
+    remark: `${CHECK_BACKUPS}, then check the faulted disk's cable and SMART values; if it is sound, bring it back with zpool clear and scrub the pool, and otherwise replace only that disk`,
   },
   { state: 'OFFLINE', remark: 'the disk was taken offline: bring it back with zpool online, or finish replacing it' },
   {
     state: 'DEGRADED',
     why: 'a disk has had too many errors, but is still in use and may hold the only good copy of some data',
-    remark: `${BACKUPS}, check the cables and memory, scrub the pool, and ${CLEAR}; if errors return, replace the disk, but leave it connected until the resilver has finished`,
+    remark: `${CHECK_BACKUPS}, check the cables and memory, scrub the pool, and ${CLEAR_ERRORS}; if errors return, replace the disk, but leave it connected until the resilver has finished`,
   },
 ];
 
@@ -50,21 +50,21 @@ export function unhealthyPoolAdvice(pool: ZfsPool): StateAdvice {
   const stopped = stoppedPoolAdvice(pool.health);
   if (stopped !== undefined) return { ...stopped, change: pool.health === 'FAULTED' ? undefined : RESUME };
   const { resilvering, faults } = judgePool(pool);
-  if (resilvering) return { why: REDUCED, remark: withBootStep(RESILVERING, pool.name) };
-  const disks = faults.filter(({ children }) => children.length === 0);
-  const withData = disks.filter((disk) => !isExpendable(pool, disk));
-  const spares = disks.filter(({ state }) => state === 'INUSE');
-  if (spares.length > 0 && spares.length === withData.length) return spareAdvice(pool);
-  if (disks.length > 0 && disks.length === faults.length && withData.length === 0) return EXPENDABLE;
-  const row = BY_DISK_STATE.find(({ state }) => withData.some((disk) => disk.state === state));
-  return row === undefined ? {} : { why: row.why ?? REDUCED, remark: withBootStep(row.remark, pool.name) };
+  if (resilvering) return { why: REDUNDANCY_REDUCED, remark: withBootStep(RESILVERING, pool.name) };
+  const faultyDisks = faults.filter(({ children }) => children.length === 0);
+  const dataDisks = faultyDisks.filter((disk) => !isExpendable(pool, disk));
+  const spares = faultyDisks.filter(({ state }) => state === 'INUSE');
+  if (spares.length > 0 && spares.length === dataDisks.length) return spareAdvice(pool);
+  if (faultyDisks.length > 0 && faultyDisks.length === faults.length && dataDisks.length === 0) return EXPENDABLE_DEVICE;
+  const row = BY_DISK_STATE.find(({ state }) => dataDisks.some((disk) => disk.state === state));
+  return row === undefined ? {} : { why: row.why ?? REDUNDANCY_REDUCED, remark: withBootStep(row.remark, pool.name) };
 }
 
 function spareAdvice({ name }: ZfsPool): StateAdvice {
   return { why: "a spare stands in for another disk, and can't replace a further one", remark: withBootStep(SPARE_IN_USE, name) };
 }
 
-export const DISK_HAS_ERRORS = `check the disk's SMART values and its cable, and scrub the pool; if the errors stop growing, ${CLEAR}, and otherwise replace the disk, leaving it connected until the resilver has finished`;
+export const DISK_HAS_ERRORS = `check the disk's SMART values and its cable, and scrub the pool; if the errors stop growing, ${CLEAR_ERRORS}, and otherwise replace the disk, leaving it connected until the resilver has finished`;
 
 /** For a device with faults in a pool that is ONLINE. */
 export function deviceAdvice(pool: ZfsPool, device: ZfsDevice): StateAdvice {
@@ -73,23 +73,23 @@ export function deviceAdvice(pool: ZfsPool, device: ZfsDevice): StateAdvice {
   if (device.children.length > 0)
     return {
       why: "ZFS can't tell which disk returned the bad data; the memory or the controller may be at fault",
-      remark: `check the memory, the controller and the cables before you replace any disk, and scrub the pool; if the errors stop growing, ${CLEAR}`,
+      remark: `check the memory, the controller and the cables before you replace any disk, and scrub the pool; if the errors stop growing, ${CLEAR_ERRORS}`,
       change: SCRUB_AND_CLEAR,
     };
-  if (isExpendable(pool, device)) return EXPENDABLE;
+  if (isExpendable(pool, device)) return EXPENDABLE_DEVICE;
   return { remark: withBootStep(DISK_HAS_ERRORS, pool.name), change: SCRUB_AND_CLEAR };
 }
 
 /** ZFS lists every read that has failed since the last scrub but one, even if its disk was only unplugged. */
 export const FAILED_READS = {
   why: 'some data could not be read; it may be damaged, or its disk may only have been away',
-  remark: `make sure that all disks are connected, and scrub the pool, twice if it still lists errors; only what is listed after that needs its backup; then ${CLEAR}`,
+  remark: `make sure that all disks are connected, and scrub the pool, twice if it still lists errors; only what is listed after that needs its backup; then ${CLEAR_ERRORS}`,
 } as const;
 
 const DAMAGED: StateAdvice = {
   happened: "ZFS pool has data that it can't repair",
   why: 'a scrub found no good copy of some data in the listed files or guest disks',
-  remark: `check the disks, cables and memory, and save what is newer than your backup; restore to a new VMID or folder, and take only the listed files or guest disks from there; once that works, delete the damaged ones and their snapshots; scrub twice, and ${CLEAR}`,
+  remark: `check the disks, cables and memory, and save what is newer than your backup; restore to a new VMID or folder, and take only the listed files or guest disks from there; once that works, delete the damaged ones and their snapshots; scrub twice, and ${CLEAR_ERRORS}`,
 };
 
 export function dataErrorAdvice(pool: ZfsPool): StateAdvice {
@@ -98,7 +98,9 @@ export function dataErrorAdvice(pool: ZfsPool): StateAdvice {
 
 /** A disk that is out may hold the good copy of what can't be read. */
 function lacksDisk(pool: ZfsPool): boolean {
-  return judgePool(pool).faults.some((one) => !isExpendable(pool, one) && one.state !== 'ONLINE' && one.state !== 'DEGRADED');
+  return judgePool(pool).faults.some(
+    (device) => !isExpendable(pool, device) && device.state !== 'ONLINE' && device.state !== 'DEGRADED',
+  );
 }
 
 /** What to do first about a pool's faults. Empty if it has none. */

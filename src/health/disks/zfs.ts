@@ -49,7 +49,9 @@ export const zfsChecks: readonly Check[] = [
         const devices = faults.map((device) => ({ ...deviceFault(node, device, disks, `${state}: `), ...advice }));
         if (devices.length === 0) return [{ fault: badState, evidence: state, ...advice }];
         // A pool that has stopped is a new fault, also if the same devices are to blame.
-        return badState === 'DEGRADED' ? devices : devices.map((found) => ({ ...found, fault: `${badState} ${found.fault}` }));
+        return badState === 'DEGRADED'
+          ? devices
+          : devices.map((finding) => ({ ...finding, fault: `${badState} ${finding.fault}` }));
       }),
   }),
   limitCheck({
@@ -84,7 +86,7 @@ export const zfsChecks: readonly Check[] = [
     limits: ['zfs-fragmentation'],
     measure: ({ zfsPools }) =>
       [...zfsPools].flatMap(([node, pools]) =>
-        pools.map((p) => ({ on: onPart(node, p.name), share: p.fragmentation, of: 'its free space' })),
+        pools.map((pool) => ({ on: onPart(node, pool.name), share: pool.fragmentation, of: 'its free space' })),
       ),
   }),
   defineCheck({
@@ -100,13 +102,13 @@ export const zfsChecks: readonly Check[] = [
     uses: ['disks', 'storageMap'],
     resolves: 'with its last fault',
     requiredValues: ['errors'],
-    unknown: (facts) => poolsThat(facts, ({ health }) => hasStopped(health)),
+    unknown: (facts) => poolsWhere(facts, ({ health }) => hasStopped(health)),
     judge: (facts) =>
       eachPool(facts, ({ node, pool, dataErrors, faults, disks }) => {
         if (dataErrors === undefined) return [];
         // A new disk doesn't bring the data back, so no finding about a disk explains these.
         const devices = faults.map((device) => ({ ...deviceFault(node, device, disks), causedBy: undefined }));
-        return [{ fault: 'data', evidence: dataErrors }, ...devices].map((found) => ({ ...found, ...dataErrorAdvice(pool) }));
+        return [{ fault: 'data', evidence: dataErrors }, ...devices].map((finding) => ({ ...finding, ...dataErrorAdvice(pool) }));
       }),
   }),
   defineCheck({
@@ -143,16 +145,16 @@ export const zfsChecks: readonly Check[] = [
     },
     needs: ['zfsPools'],
     thresholds: ['scrub-days'],
-    unknown: (facts) => poolsThat(facts, (pool) => !hasFinishedScrub(pool)),
+    unknown: (facts) => poolsWhere(facts, (pool) => !hasFinishedScrub(pool)),
     judge: (facts, by) =>
       eachPool(facts, ({ pool, badState }) => {
-        const last = lastScan(pool);
-        if (badState !== undefined || last === undefined) return [];
-        if (last === 'never') return [{ evidence: 'no scrub is recorded, which is normal for a new pool' }];
-        const age = by.now - last.time;
+        const scan = lastScan(pool);
+        if (badState !== undefined || scan === undefined) return [];
+        if (scan === 'never') return [{ evidence: 'no scrub is recorded, which is normal for a new pool' }];
+        const age = by.now - scan.time;
         if (age < by.threshold('scrub-days') * DAY) return [];
         const since = `no scrub for ${formatDuration(age)}`;
-        return [{ evidence: hasFinishedScrub(pool) ? since : `${since} or more: a ${last.kind} was ${last.outcome} then` }];
+        return [{ evidence: hasFinishedScrub(pool) ? since : `${since} or more: a ${scan.kind} was ${scan.outcome} then` }];
       }),
   }),
   defineCheck({
@@ -180,13 +182,13 @@ export const zfsChecks: readonly Check[] = [
   }),
 ];
 
-function poolsThat({ zfsPools }: PoolFacts, applies: (pool: ZfsPool) => boolean): readonly FindingTarget[] {
+function poolsWhere({ zfsPools }: PoolFacts, applies: (pool: ZfsPool) => boolean): readonly FindingTarget[] {
   return [...zfsPools].flatMap(([node, pools]) => pools.filter(applies).map(({ name }) => onPart(node, name)));
 }
 
 function hasFinishedScrub(pool: ZfsPool): boolean {
-  const last = lastScan(pool);
-  return typeof last === 'object' && last.kind === 'scrub' && last.outcome === 'finished';
+  const scan = lastScan(pool);
+  return typeof scan === 'object' && scan.kind === 'scrub' && scan.outcome === 'finished';
 }
 
 interface JudgedPool extends ZfsVerdict {
@@ -211,21 +213,21 @@ function eachPool(
 ): readonly Finding[] {
   return [...zfsPools].flatMap(([node, pools]) =>
     pools.flatMap((pool) => {
-      const found = describe({ node, pool, disks: disks?.get(node) ?? [], ...judgePool(pool) });
-      if (found.length === 0) return [];
+      const findings = describe({ node, pool, disks: disks?.get(node) ?? [], ...judgePool(pool) });
+      if (findings.length === 0) return [];
       const load = storageMap && loadOnPool(storageMap, node, { kind: 'ZFS pool', name: pool.name });
-      return found.map((each) => withLoad({ on: onPart(node, pool.name), ...each }, load));
+      return findings.map((finding) => withLoad({ on: onPart(node, pool.name), ...finding }, load));
     }),
   );
 }
 
-function deviceFault(node: string, device: ZfsDevice, disks: readonly Disk[], beginning = ''): PoolFinding {
+function deviceFault(node: string, device: ZfsDevice, disks: readonly Disk[], evidencePrefix = ''): PoolFinding {
   const disk = diskNamed(device.name, disks);
   return {
     fault: nameInPool(device),
     // ZFS calls a working disk DEGRADED for the number of its errors.
     fadesWith: device.state === 'ONLINE' || device.state === 'DEGRADED' ? 'reboot' : undefined,
-    evidence: `${beginning}${deviceName(device, disks)} ${device.state === 'ONLINE' ? 'has ' : ''}${faultText(device)}`,
+    evidence: `${evidencePrefix}${deviceName(device, disks)} ${device.state === 'ONLINE' ? 'has ' : ''}${faultText(device)}`,
     causedBy:
       disk && (['PVE-D01', 'PVE-D06', 'PVE-N18'] as const).map((check) => ({ check, name: onPart(node, disk.path).name })),
   };

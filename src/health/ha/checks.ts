@@ -24,10 +24,10 @@ import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
 const NO_QUORUM: Cause = { check: 'PVE-Q01' };
-const RELAX = 'bring the nodes that it needs back, or relax the rule under Datacenter > HA';
+const RELAX_RULE = 'bring the nodes that it needs back, or relax the rule under Datacenter > HA';
 /** `ha-manager rules config` shows neither the nodes nor the conflicts. */
-const RULES = 'pvesh get /cluster/ha/rules --output-format yaml';
-const FORGET: Change = {
+const SHOW_RULES = 'pvesh get /cluster/ha/rules --output-format yaml';
+const REMOVE_RESOURCE: Change = {
   steps: ['ha-manager remove <name>'],
   risk: "This deletes the resource's HA settings and takes it out of HA's rules; keep it if the guest is about to be restored",
 };
@@ -50,7 +50,8 @@ export const haChecks: readonly Check[] = [
     command: 'ha-manager status',
     next: suggestCall('get_guest', 'vmid=<vmid> shows any failed tasks, and why they failed'),
     needs: ['ha'],
-    judge: ({ ha: { status } }) => inStates(status, ['error']).map((r) => ({ ...stateOf(r), change: clearError(r) })),
+    judge: ({ ha: { status } }) =>
+      resourcesInStates(status, ['error']).map((resource) => ({ ...stateFinding(resource), change: clearError(resource) })),
   }),
   defineCheck({
     id: 'PVE-H02',
@@ -65,13 +66,13 @@ export const haChecks: readonly Check[] = [
     needs: ['ha'],
     uses: ['nodes'],
     judge: ({ ha, nodes }) =>
-      inStates(ha.status, ['fence', 'recovery']).map((r) => {
-        const happened = `HA resource waiting for ${r.state === 'fence' ? 'its node to be fenced' : 'a node to recover on'}`;
-        const finding = { ...stateOf(r), happened, causedBy: ifOffline([r.node]) };
-        const [unmet] = nodes === undefined ? [] : unmetRules(rulesOf(r, ha), nodes);
+      resourcesInStates(ha.status, ['fence', 'recovery']).map((resource) => {
+        const happened = `HA resource waiting for ${resource.state === 'fence' ? 'its node to be fenced' : 'a node to recover on'}`;
+        const finding = { ...stateFinding(resource), happened, causedBy: offlineNodeCauses([resource.node]) };
+        const [unmet] = nodes === undefined ? [] : unmetRules(rulesOf(resource, ha), nodes);
         if (unmet === undefined) return finding;
         const evidence = `${finding.evidence}; HA's ${unmet.on.name} can't be satisfied: ${unmet.evidence}`;
-        return { ...finding, evidence, remark: RELAX };
+        return { ...finding, evidence, remark: RELAX_RULE };
       }),
   }),
   defineCheck({
@@ -83,9 +84,9 @@ export const haChecks: readonly Check[] = [
     command: 'ha-manager status',
     needs: ['ha'],
     judge: ({ ha: { status } }) =>
-      inStates(status, ['not found', 'deleting']).map((r) => ({
-        ...stateOf(r),
-        change: r.state === 'deleting' ? undefined : FORGET,
+      resourcesInStates(status, ['not found', 'deleting']).map((resource) => ({
+        ...stateFinding(resource),
+        change: resource.state === 'deleting' ? undefined : REMOVE_RESOURCE,
       })),
   }),
   defineCheck({
@@ -105,7 +106,9 @@ export const haChecks: readonly Check[] = [
     judge: ({ ha: { status }, nodes, services }, by) => {
       // People without HA disable its services, whose last heartbeats then stay in the status.
       if (managedCount(status) === 0) return [];
-      return managers(status, 'lrm').flatMap((m) => (isOnline(nodes, m.node) ? silent(m, status, services, by) : []));
+      return managersWithRole(status, 'lrm').flatMap((manager) =>
+        isOnline(nodes, manager.node) ? noHeartbeatFindings(manager, status, services, by) : [],
+      );
     },
   }),
   defineCheck({
@@ -123,10 +126,10 @@ export const haChecks: readonly Check[] = [
     needs: ['ha'],
     uses: ['services'],
     judge: ({ ha: { status }, services }, by) => {
-      const masters = managers(status, 'master');
+      const masters = managersWithRole(status, 'master');
       if (managedCount(status) === 0) return [];
       if (masters.length === 0) return [{ on: CLUSTER, evidence: 'no master is elected', causedBy: [NO_QUORUM] }];
-      return masters.flatMap((m) => silent(m, status, services, by));
+      return masters.flatMap((manager) => noHeartbeatFindings(manager, status, services, by));
     },
   }),
   defineCheck({
@@ -142,13 +145,13 @@ export const haChecks: readonly Check[] = [
     needs: ['ha'],
     judge: ({ ha: { status } }) => {
       if (status.armed === undefined || status.armed === 'armed' || managedCount(status) === 0) return [];
-      const found = {
+      const finding = {
         on: CLUSTER,
         fault: status.armed === 'standby' ? 'standby' : 'disarmed',
         evidence: status.armedText ?? status.armed,
       };
       // Fencing is on standby while no master works; only an administrator disarms it.
-      return [status.armed === 'standby' ? { ...found, causedBy: [{ check: 'PVE-H05' }] } : { ...found, change: ARM }];
+      return [status.armed === 'standby' ? { ...finding, causedBy: [{ check: 'PVE-H05' }] } : { ...finding, change: ARM }];
     },
   }),
   defineCheck({
@@ -158,8 +161,8 @@ export const haChecks: readonly Check[] = [
     severity: 'warning',
     what: "HA placement rule can't be satisfied",
     why: 'a guest stays down or violates the rule until the nodes it needs are online',
-    remark: RELAX,
-    command: RULES,
+    remark: RELAX_RULE,
+    command: SHOW_RULES,
     needs: ['ha', 'nodes'],
     undecided: ({ ha: { rules = [] } }) =>
       rules.filter(isUnknownRule).map((rule) => ({ on: onObject(`rule ${rule.rule}`), why: unknownRuleText(rule) })),
@@ -173,7 +176,7 @@ export const haChecks: readonly Check[] = [
     what: 'Conflicting HA rule',
     why: 'HA ignores it',
     remark: 'change or remove one of the conflicting rules under Datacenter > HA',
-    command: RULES,
+    command: SHOW_RULES,
     needs: ['ha'],
     judge: ({ ha: { rules } }) =>
       (rules ?? []).flatMap((rule) =>
@@ -187,15 +190,15 @@ export const haChecks: readonly Check[] = [
     severity: 'info',
     what: "HA rule for a guest that HA doesn't manage",
     why: 'it has no effect on that guest',
-    command: RULES,
+    command: SHOW_RULES,
     needs: ['ha'],
     judge: ({ ha: { rules, status } }) => {
-      const known = new Set(status.resources.map((r) => r.sid));
+      const managedSids = new Set(status.resources.map((resource) => resource.sid));
       return (rules ?? []).flatMap((rule) => {
-        const unknown = rule.enabled ? rule.resources.filter((sid) => !known.has(sid)) : [];
-        return unknown.length === 0
+        const unmanaged = rule.enabled ? rule.resources.filter((sid) => !managedSids.has(sid)) : [];
+        return unmanaged.length === 0
           ? []
-          : [{ on: onObject(`rule ${rule.rule}`), evidence: `HA doesn't manage ${shortList(unknown)}` }];
+          : [{ on: onObject(`rule ${rule.rule}`), evidence: `HA doesn't manage ${shortList(unmanaged)}` }];
       });
     },
   }),
@@ -215,19 +218,21 @@ export const haChecks: readonly Check[] = [
     uses: ['running'],
     unknown: ({ guests }) => guests.filter(({ status }) => status === 'unknown').map(onGuest),
     judge: ({ ha: { status }, guests, running = [] }, by) => {
-      const off = new Set(guests.filter((g) => g.status === 'stopped').map((g) => g.vmid));
-      const busy = new Set(running.map(taskVmid));
-      const deadLrms = managers(status, 'lrm').filter((m) => silent(m, status, undefined, by).length > 0);
-      const frozen = inStates(status, ['freeze']).filter(
-        (r) => r.requested === 'started' && deadLrms.some((m) => m.node === r.node),
+      const stoppedVmids = new Set(guests.filter((guest) => guest.status === 'stopped').map((guest) => guest.vmid));
+      const vmidsWithTask = new Set(running.map(taskVmid));
+      const deadLrms = managersWithRole(status, 'lrm').filter(
+        (manager) => noHeartbeatFindings(manager, status, undefined, by).length > 0,
+      );
+      const frozen = resourcesInStates(status, ['freeze']).filter(
+        (resource) => resource.requested === 'started' && deadLrms.some((manager) => manager.node === resource.node),
       );
       // The API calls a resource `starting` for as long as it should run and doesn't, unless it is frozen.
-      return [...inStates(status, ['starting']), ...frozen]
-        .filter(({ vmid }) => vmid !== undefined && off.has(vmid) && !busy.has(vmid))
-        .map((r) => ({
-          on: onResource(r),
-          evidence: `stopped on ${r.node}, and ${frozen.includes(r) ? "its start waits for that node's LRM" : 'no task is starting it'}`,
-          causedBy: [NO_QUORUM, { check: 'PVE-H04', node: r.node }, { check: 'PVE-H05' }],
+      return [...resourcesInStates(status, ['starting']), ...frozen]
+        .filter(({ vmid }) => vmid !== undefined && stoppedVmids.has(vmid) && !vmidsWithTask.has(vmid))
+        .map((resource) => ({
+          on: onResource(resource),
+          evidence: `stopped on ${resource.node}, and ${frozen.includes(resource) ? "its start waits for that node's LRM" : 'no task is starting it'}`,
+          causedBy: [NO_QUORUM, { check: 'PVE-H04', node: resource.node }, { check: 'PVE-H05' }],
         }));
     },
   }),
@@ -268,16 +273,19 @@ export const haChecks: readonly Check[] = [
   }),
 ];
 
-function onResource(r: HaResource): FindingTarget {
-  return onObject(r.sid, { vmid: r.vmid, node: r.node });
+function onResource(resource: HaResource): FindingTarget {
+  return onObject(resource.sid, { vmid: resource.vmid, node: resource.node });
 }
 
-function inStates(status: HaStatus, states: readonly string[]): readonly HaResource[] {
-  return status.resources.filter((r) => states.includes(r.state.toLowerCase()));
+function resourcesInStates(status: HaStatus, states: readonly string[]): readonly HaResource[] {
+  return status.resources.filter((resource) => states.includes(resource.state.toLowerCase()));
 }
 
-function stateOf(r: HaResource): Finding {
-  return { on: onResource(r), evidence: `in the state "${r.state}"${r.node === undefined ? '' : ` on ${r.node}`}` };
+function stateFinding(resource: HaResource): Finding {
+  return {
+    on: onResource(resource),
+    evidence: `in the state "${resource.state}"${resource.node === undefined ? '' : ` on ${resource.node}`}`,
+  };
 }
 
 /** HA refuses any other state until its next round has cleared the error. */
@@ -291,15 +299,15 @@ function clearError({ requested }: HaResource): Change {
   };
 }
 
-function ifOffline(nodes: readonly (string | undefined)[]): readonly Cause[] {
+function offlineNodeCauses(nodes: readonly (string | undefined)[]): readonly Cause[] {
   return nodes.flatMap((node) => (node === undefined ? [] : [{ check: 'PVE-Q02', node }]));
 }
 
-function managers(status: HaStatus, role: HaManager['role']): readonly HaManager[] {
-  return status.managers.filter((m) => m.role === role);
+function managersWithRole(status: HaStatus, role: HaManager['role']): readonly HaManager[] {
+  return status.managers.filter((manager) => manager.role === role);
 }
 
-function silent(
+function noHeartbeatFindings(
   manager: HaManager,
   status: HaStatus,
   services: FactData['services'] | undefined,
@@ -309,9 +317,9 @@ function silent(
   if (age === undefined) return [];
   const { node, role } = manager;
   const service = role === 'lrm' ? 'pve-ha-lrm' : 'pve-ha-crm';
-  const own = services?.get(node)?.find((each) => each.service === service);
-  const verdict = own && serviceVerdict(own);
-  const causedBy: Cause[] = [NO_QUORUM, ...ifOffline([node])];
+  const nodeService = services?.get(node)?.find((candidate) => candidate.service === service);
+  const verdict = nodeService && serviceVerdict(nodeService);
+  const causedBy: Cause[] = [NO_QUORUM, ...offlineNodeCauses([node])];
   if (verdict === 'failed') causedBy.push({ check: 'PVE-N08', node, fault: service });
   if (verdict === 'stopped') causedBy.push({ check: 'PVE-N09', node, fault: service });
   return [{ on: onNode(node), evidence: `no heartbeat for ${formatDuration(age)}`, causedBy }];
@@ -319,62 +327,62 @@ function silent(
 
 function unmetRules({ rules, groups, status }: FactData['ha'], nodes: FactData['nodes']): readonly Finding[] {
   // A guest that is meant to be off needs no node.
-  const wanted = status.resources.filter(({ requested = 'started' }) => requested === 'started');
-  const known = new Set(wanted.map((r) => r.sid));
-  const online = nodes.filter((n) => n.status === 'online').map((n) => n.node);
+  const startedResources = status.resources.filter(({ requested = 'started' }) => requested === 'started');
+  const startedSids = new Set(startedResources.map((resource) => resource.sid));
+  const online = nodes.filter((node) => node.status === 'online').map((node) => node.node);
   return [
-    ...(rules ?? []).flatMap((rule) => unsatisfiable(rule, known, online, nodes)),
-    ...(groups ?? []).flatMap((group) => strandedGroup(group, wanted, online)),
+    ...(rules ?? []).flatMap((rule) => unmetRuleFindings(rule, startedSids, online, nodes)),
+    ...(groups ?? []).flatMap((group) => unmetGroupFindings(group, startedResources, online)),
   ];
 }
 
 /** Leaves out the rules and groups that don't apply to the resource. */
 function rulesOf({ sid, group }: HaResource, ha: FactData['ha']): FactData['ha'] {
   const rules = ha.rules?.filter(({ resources }) => resources.includes(sid));
-  return { ...ha, rules, groups: ha.groups?.filter((one) => one.group === group) };
+  return { ...ha, rules, groups: ha.groups?.filter((candidate) => candidate.group === group) };
 }
 
 /** Reports a rule that the online nodes can't satisfy. Skips disabled rules and rules that HA ignores because of a conflict. */
-function unsatisfiable(
+function unmetRuleFindings(
   rule: HaRule,
-  known: ReadonlySet<string>,
+  startedSids: ReadonlySet<string>,
   online: readonly string[],
-  all: FactData['nodes'],
+  allNodes: FactData['nodes'],
 ): readonly Finding[] {
   if (ruleStatus(rule) !== 'enabled' || isUnknownRule(rule)) return [];
   const on = onObject(`rule ${rule.rule}`);
-  const managed = rule.resources.filter((sid) => known.has(sid));
+  const managed = rule.resources.filter((sid) => startedSids.has(sid));
   if (rule.type === 'resource-affinity' && rule.affinity === 'apart' && managed.length > online.length)
     return [
       {
         on,
         evidence: `${managed.length} resources need separate nodes, but only ${online.length} ${online.length === 1 ? 'is' : 'are'} online`,
-        causedBy: managed.length <= all.length ? [{ check: 'PVE-Q02' }] : undefined,
+        causedBy: managed.length <= allNodes.length ? [{ check: 'PVE-Q02' }] : undefined,
       },
     ];
   if (rule.type !== 'node-affinity') return [];
-  const nodes = hostsOf(rule, all).map(plainNode);
-  if (rule.strict && managed.length > 0 && nodes.length > 0 && !nodes.some((n) => online.includes(n)))
+  const nodes = hostsOf(rule, allNodes).map(plainNode);
+  if (rule.strict && managed.length > 0 && nodes.length > 0 && !nodes.some((node) => online.includes(node)))
     return [
       {
         on,
         evidence: `${shortList(managed)} restricted to ${shortList(nodes)}, which ${nodes.length === 1 ? 'is' : 'are'} not online`,
-        causedBy: ifOffline(nodes),
+        causedBy: offlineNodeCauses(nodes),
       },
     ];
   return [];
 }
 
-function strandedGroup(group: HaGroup, resources: readonly HaResource[], online: readonly string[]): readonly Finding[] {
-  const members = resources.filter((r) => r.group === group.group).map((r) => r.sid);
+function unmetGroupFindings(group: HaGroup, resources: readonly HaResource[], online: readonly string[]): readonly Finding[] {
+  const members = resources.filter((resource) => resource.group === group.group).map((resource) => resource.sid);
   const nodes = group.nodes.map(plainNode);
-  if (!group.restricted || members.length === 0 || nodes.some((n) => online.includes(n))) return [];
+  if (!group.restricted || members.length === 0 || nodes.some((node) => online.includes(node))) return [];
   return [
     {
       on: onObject(`group ${group.group}`),
       evidence: `${shortList(members)} restricted to ${shortList(nodes)}, not online`,
       command: 'ha-manager groupconfig',
-      causedBy: ifOffline(nodes),
+      causedBy: offlineNodeCauses(nodes),
     },
   ];
 }

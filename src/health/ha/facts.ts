@@ -38,21 +38,21 @@ export const haFacts = {
     4,
     async ({ call, base: { inventory }, node, vmid, judgeReplicas }) => {
       const guests = inventory.guests.filter(
-        (g) => (node === undefined || g.node === node) && (vmid === undefined || g.vmid === vmid),
+        (guest) => (node === undefined || guest.node === node) && (vmid === undefined || guest.vmid === vmid),
       );
-      const most = call.readsAll || node !== undefined ? guests.length : undefined;
-      const review = await readHaReview(call, inventory, guests, judgeReplicas, most);
+      const maxGuests = call.readsAll || node !== undefined ? guests.length : undefined;
+      const review = await readHaReview(call, inventory, guests, judgeReplicas, maxGuests);
       // If everything was read and a verdict is still open, the checks must not pass for complete.
-      const open = review.coverage === 'complete' ? review.data.recoveries.map(ownRecovery).filter(isOpen) : [];
-      const why = `can't tell whether HA could recover ${shortList(open.map(({ guest }) => guest.vmid))}`;
-      return withGaps(review.data, review, capGaps(open.length > 0, 'HA recovery', why));
+      const undecided = review.coverage === 'complete' ? review.data.recoveries.map(ownRecovery).filter(isUndecided) : [];
+      const why = `can't tell whether HA could recover ${shortList(undecided.map(({ guest }) => guest.vmid))}`;
+      return withGaps(review.data, review, capGaps(undecided.length > 0, 'HA recovery', why));
     },
     {
       requestsPerNode: 3,
       dependsOn: [membership],
       cacheSeconds: RECENT_S,
       isFreeOfLogText: true,
-      when: whenToPlace,
+      when: whenToReadPlacement,
       // Nothing is predicted for a guest that HA keeps stopped.
       passEvidence: {
         objects: ({ recoveries }, { guests }) => {
@@ -65,14 +65,14 @@ export const haFacts = {
 } as const satisfies Facts;
 
 /** The checks themselves name an HA rule that can't be evaluated. */
-function isOpen({ verdict, obstacles }: Recovery): boolean {
+function isUndecided({ verdict, obstacles }: Recovery): boolean {
   return verdict === 'unknown' && obstacles.some(({ what, recovery }) => recovery === 'unknown' && what !== 'HA rule');
 }
 
 /** Where HA could recover a guest takes three requests per node. */
 const MAX_NODES_FOR_FAILOVER = 4;
 
-function whenToPlace(subject: SubjectOutline): When {
+function whenToReadPlacement(subject: SubjectOutline): When {
   const { isClustered, isNode, guest, inventory } = subject;
   if (!isClustered || isNode) return 'never';
   if (!isManaged(guest?.haState) && !mayLoseVlan(subject)) return 'never';

@@ -39,9 +39,9 @@ export const failoverChecks: readonly Check[] = [
     needs: ['placement'],
     undecided: underUnknownRules,
     judge: ({ placement }) =>
-      findings(placement, ({ obstacles }) => obstacles.filter(({ recovery }) => recovery === 'no')).map((finding) => ({
+      reportObstacles(placement, ({ obstacles }) => obstacles.filter(({ recovery }) => recovery === 'no')).map((finding) => ({
         ...finding,
-        evidence: [finding.evidence, ...restingClause(placement, finding.on.vmid)].join('; '),
+        evidence: [finding.evidence, ...maintenanceClause(placement, finding.on.vmid)].join('; '),
         causedBy: (['PVE-G18', 'PVE-G16'] as const).map((check) => ({ check, vmid: finding.on.vmid })),
       })),
   }),
@@ -60,7 +60,7 @@ export const failoverChecks: readonly Check[] = [
     needs: ['placement'],
     undecided: underUnknownRules,
     judge: ({ placement }) =>
-      findings(placement, risks('replica')).map((finding) => ({
+      reportObstacles(placement, pickRisks('replica')).map((finding) => ({
         ...finding,
         causedBy: (['PVE-R01', 'PVE-R02'] as const).map((check) => ({ check, vmid: finding.on.vmid })),
       })),
@@ -77,7 +77,7 @@ export const failoverChecks: readonly Check[] = [
     remark: 'restrict the guest to the nodes that can run it, with a strict rule or a restricted group',
     needs: ['placement'],
     undecided: underUnknownRules,
-    judge: ({ placement }) => findings(placement, risks('HA choice', 'bridge')),
+    judge: ({ placement }) => reportObstacles(placement, pickRisks('HA choice', 'bridge')),
   }),
   defineCheck({
     id: 'PVE-H16',
@@ -120,7 +120,7 @@ export const failoverChecks: readonly Check[] = [
     remark: 'use a mapping or a shared storage that other nodes have too, or pin the guest to its node with a strict HA rule',
     needs: ['placement'],
     undecided: underUnknownRules,
-    judge: ({ placement }) => findings(placement, (recovery) => blockers(recovery, HARDWARE, 'lxc')),
+    judge: ({ placement }) => reportObstacles(placement, (recovery) => blockers(recovery, HARDWARE, 'lxc')),
   }),
   defineCheck({
     id: 'PVE-G18',
@@ -134,7 +134,7 @@ export const failoverChecks: readonly Check[] = [
     remark: 'replicate its ZFS disks or move them to shared storage; a container must be stopped for the move',
     needs: ['placement'],
     undecided: underUnknownRules,
-    judge: ({ placement }) => findings(placement, (recovery) => blockers(recovery, LOCAL_DISKS, 'qemu')),
+    judge: ({ placement }) => reportObstacles(placement, (recovery) => blockers(recovery, LOCAL_DISKS, 'qemu')),
   }),
   defineCheck({
     id: 'PVE-W20',
@@ -150,7 +150,7 @@ export const failoverChecks: readonly Check[] = [
     unknown: ({ details }) => [...details.values()].flatMap(({ guest }) => (isActive(guest) ? [] : onGuest(guest))),
     judge: ({ placement, details }) => {
       const running = [...details.values()].filter(({ guest }) => isActive(guest) && !isManaged(guest.haState));
-      return missingVlansOf(placement.model, running).flatMap(({ guest, obstacles }) => eachFault(guest, obstacles));
+      return missingVlansOf(placement.model, running).flatMap(({ guest, obstacles }) => findingPerFault(guest, obstacles));
     },
   }),
 ];
@@ -166,7 +166,7 @@ function underUnknownRules(
 }
 
 /** Names the nodes in maintenance mode that the guest's rule would allow. */
-function restingClause({ model: { ha } }: HaReview, vmid = 0): readonly string[] {
+function maintenanceClause({ model: { ha } }: HaReview, vmid = 0): readonly string[] {
   const resource = ha?.resources.get(vmid);
   const rule = constraintsOf(ha, vmid)?.nodeRule;
   const nodes = [...(ha?.resting ?? [])].filter(
@@ -176,23 +176,25 @@ function restingClause({ model: { ha } }: HaReview, vmid = 0): readonly string[]
 }
 
 /** Reports each guest for which `pick` returns obstacles. */
-function findings({ model, recoveries }: HaReview, pick: (recovery: Recovery) => readonly Obstacle[]): readonly Finding[] {
+function reportObstacles({ model, recoveries }: HaReview, pick: (recovery: Recovery) => readonly Obstacle[]): readonly Finding[] {
   return recoveries.map(ownRecovery).flatMap((recovery): Finding[] => {
-    const found = eachFault(recovery.guest, pick(recovery));
-    if (found.length === 0) return [];
+    const guestFindings = findingPerFault(recovery.guest, pick(recovery));
+    if (guestFindings.length === 0) return [];
     // A guest that is tied to its node, and pinned there too, is under HA only to be restarted in place.
     const isTied = recovery.obstacles.some((obstacle) => obstacle.what !== 'HA rule' && obstacle.recovery === 'no');
-    return isTied && isPinned(model, recovery.guest) ? found.map((finding) => ({ ...finding, severity: 'info' })) : found;
+    return isTied && isPinned(model, recovery.guest)
+      ? guestFindings.map((finding) => ({ ...finding, severity: 'info' }))
+      : guestFindings;
   });
 }
 
 /** Each disk, device and network is a fault of its own, and so is each other kind of obstacle. */
-function eachFault(guest: Guest, obstacles: readonly Obstacle[]): Finding[] {
+function findingPerFault(guest: Guest, obstacles: readonly Obstacle[]): Finding[] {
   const parts = obstacles.flatMap(({ what, detail, parts }) => parts ?? [{ key: what, detail }]);
-  return [...groupBy(parts, ({ key }) => key)].map(([fault, same]) => ({
+  return [...groupBy(parts, ({ key }) => key)].map(([fault, sameFault]) => ({
     on: onGuest(guest),
     fault,
-    evidence: same.map(({ detail }) => detail).join('; '),
+    evidence: sameFault.map(({ detail }) => detail).join('; '),
     ...deadManagerAdvice(obstacles),
   }));
 }
@@ -209,13 +211,13 @@ function deadManagerAdvice(obstacles: readonly Obstacle[]): Pick<Finding, 'why' 
 }
 
 /** A risk matters only if the guest could start at all. */
-function risks(...topics: readonly Topic[]): (recovery: Recovery) => readonly Obstacle[] {
+function pickRisks(...topics: readonly Topic[]): (recovery: Recovery) => readonly Obstacle[] {
   return ({ verdict, obstacles }) =>
     verdict === 'no' ? [] : obstacles.filter(({ what, recovery }) => recovery === 'risky' && topics.includes(what));
 }
 
-/** @param withPaths the type of guest whose host paths count: a VM's are disks, a container's are directories */
-function blockers({ guest, obstacles }: Recovery, topics: readonly Topic[], withPaths: 'qemu' | 'lxc'): readonly Obstacle[] {
-  const all = guest.type === withPaths ? [...topics, 'host paths'] : topics;
-  return obstacles.filter(({ what, recovery }) => recovery === 'no' && all.includes(what));
+/** @param hostPathsOf the type of guest whose host paths count: a VM's are disks, a container's are directories */
+function blockers({ guest, obstacles }: Recovery, topics: readonly Topic[], hostPathsOf: 'qemu' | 'lxc'): readonly Obstacle[] {
+  const allTopics = guest.type === hostPathsOf ? [...topics, 'host paths'] : topics;
+  return obstacles.filter(({ what, recovery }) => recovery === 'no' && allTopics.includes(what));
 }

@@ -12,7 +12,7 @@ import { unique } from '../../util/collections/unique.ts';
 export const RETRIED = 'the job is retried within 30 minutes';
 
 /** The first row that fits decides. */
-const BY_ERROR: readonly (readonly [wording: RegExp, remark: string])[] = [
+const REMARK_BY_ERROR: readonly (readonly [wording: RegExp, remark: string])[] = [
   [/cannot create snapshot/i, "the snapshot failed on the source node, so check its pool and the guest's disks there"],
   [
     /no common base|volume .* already exists/i,
@@ -49,16 +49,16 @@ export function failureAdvice(
   storages: readonly StorageDefinition[] = [],
 ): Pick<Finding, 'remark' | 'command' | 'causedBy'> {
   if (!lacksRoomOnSource(error)) {
-    const remark = BY_ERROR.find(([wording]) => wording.test(error))?.[1];
+    const remark = REMARK_BY_ERROR.find(([wording]) => wording.test(error))?.[1];
     return remark === undefined ? {} : { remark: `${remark}; ${RETRIED}` };
   }
   const [, dataset, kind] = /'([^'@]+)\/(\w+)-[^/'@]+@/.exec(error) ?? [];
-  const full = storages.filter(({ plugin, place }) => plugin === 'zfspool' && place === dataset);
-  const isThin = kind === 'subvol' || full.some(({ sparse }) => sparse === true);
+  const fullStorages = storages.filter(({ plugin, place }) => plugin === 'zfspool' && place === dataset);
+  const isThin = kind === 'subvol' || fullStorages.some(({ sparse }) => sparse === true);
   return {
     remark: `the source node has no room for the snapshot, so ${isThin ? FREE_ZFS_SPACE : RELEASE_RESERVATION}; ${RETRIED}`,
     command: 'ssh <node> zfs list -o space',
-    causedBy: full.map(({ storage }): Cause => ({ check: 'PVE-S03', storage, node: source })),
+    causedBy: fullStorages.map(({ storage }): Cause => ({ check: 'PVE-S03', storage, node: source })),
   };
 }
 
@@ -76,22 +76,24 @@ export function lostSourceAdvice(job: ReplicationJob, nodes: readonly Node[]): S
   if (job.target === undefined || !hasLostSource(job, nodes)) return {};
   return {
     remark: `bring the source node back if you can; to start the replicas instead, read their age with zfs list -t snapshot -o name,creation on the target, and ${START_FROM_REPLICA}`,
-    command: listSnapshots(job.target),
+    command: listSnapshotsCommand(job.target),
   };
 }
 
 /** For an answer about these jobs or their guests. Only the source knows when a job last ran, so the API can't tell. */
 export function lostSourceNotes(jobs: readonly ReplicationJob[], nodes: readonly Node[]): readonly string[] {
-  const lost = jobs.filter((job) => hasLostSource(job, nodes));
-  if (lost.length === 0) return [];
-  const sources = unique(lost.map(({ source }) => source));
-  const commands = unique(lost.flatMap(({ target }) => target ?? [])).map((target) => `\`${listSnapshots(target)}\``);
+  const jobsWithLostSource = jobs.filter((job) => hasLostSource(job, nodes));
+  if (jobsWithLostSource.length === 0) return [];
+  const sources = unique(jobsWithLostSource.map(({ source }) => source));
+  const commands = unique(jobsWithLostSource.flatMap(({ target }) => target ?? [])).map(
+    (target) => `\`${listSnapshotsCommand(target)}\``,
+  );
   return [
     `A replica is as old as its __replicate_ snapshot, and a disk without one wasn't copied: ${commands.join(', ')}.`,
     `To start a replica if ${sources.join(' or ')} can't be brought back, ${START_FROM_REPLICA}.`,
   ];
 }
 
-function listSnapshots(node: string): string {
+function listSnapshotsCommand(node: string): string {
   return overSsh(node, 'zfs', 'list', '-t', 'snapshot', '-o', 'name,creation');
 }

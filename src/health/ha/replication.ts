@@ -15,7 +15,7 @@ import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { failureAdvice, lostSourceAdvice, RETRIED } from './replication-states.ts';
 
-const REASON_CHARS = 120;
+const MAX_REASON_CHARS = 120;
 
 const RUN_NOW: Change = {
   steps: ['ssh <node> pvesr schedule-now <name>'],
@@ -39,24 +39,24 @@ export const replicationChecks: readonly Check[] = [
     uses: ['replicationLogs', 'storageSettings'],
     thresholds: ['replication-intervals'],
     judge: ({ replication, replicationLogs, storageSettings }, by) =>
-      replication.jobs.filter(isFailing).map((r): Finding => {
-        const { failCount = 0, error, lastSync } = r.state ?? {};
-        const good =
+      replication.jobs.filter(isFailing).map((entry): Finding => {
+        const { failCount = 0, error, lastSync } = entry.state ?? {};
+        const lastSuccess =
           lastSync === undefined ? 'never succeeded' : `last success ${formatDuration(ageOf(lastSync, replication, by))} ago`;
-        const reason = replicationLogs?.get(r.job.id)?.reason ?? error;
-        const advice = failureAdvice(r.job, reason, storageSettings);
-        const figures = `${counted(failCount, 'failure')} in a row, ${good}`;
-        const isRecent = hasJustFailed(r, clusterTime(replication, by), by.threshold('replication-intervals'));
+        const reason = replicationLogs?.get(entry.job.id)?.reason ?? error;
+        const advice = failureAdvice(entry.job, reason, storageSettings);
+        const figures = `${counted(failCount, 'failure')} in a row, ${lastSuccess}`;
+        const isRecent = hasJustFailed(entry, clusterTime(replication, by), by.threshold('replication-intervals'));
         return {
-          on: onJob(r),
-          evidence: reason === undefined ? figures : `${figures}: ${shortenError(reason, REASON_CHARS)}`,
+          on: onJob(entry),
+          evidence: reason === undefined ? figures : `${figures}: ${shortenError(reason, MAX_REASON_CHARS)}`,
           figures,
           severity: isRecent ? 'warning' : 'critical',
-          lastedSeconds: overdueFor(r, replication, by),
+          lastedSeconds: secondsOverdue(entry, replication, by),
           // The first retry comes after five minutes, which is just too late for a report that starts with the failed run.
           isBeingFixed: isRecent && failCount === 1,
           ...advice,
-          causedBy: [...offlineEnds(r), ...(advice.causedBy ?? [])],
+          causedBy: [...offlineNodeCauses(entry), ...(advice.causedBy ?? [])],
         };
       }),
   }),
@@ -76,22 +76,23 @@ export const replicationChecks: readonly Check[] = [
     next: suggestCall('list_replication', 'shows whether a run in progress delays job <name>'),
     needs: ['replication'],
     thresholds: ['replication-intervals'],
-    unknown: ({ replication }) => active(replication.jobs).flatMap((r) => (r.interval === undefined ? onJob(r) : [])),
+    unknown: ({ replication }) =>
+      enabledJobs(replication.jobs).flatMap((entry) => (entry.interval === undefined ? onJob(entry) : [])),
     judge: ({ replication }, by) =>
-      active(replication.jobs).flatMap((r) => {
-        const last = r.state?.lastSync;
-        if (last === undefined || r.interval === undefined) return [];
+      enabledJobs(replication.jobs).flatMap((entry) => {
+        const last = entry.state?.lastSync;
+        if (last === undefined || entry.interval === undefined) return [];
         const age = ageOf(last, replication, by);
-        const running = runningFor(r, clusterTime(replication, by));
+        const running = runningFor(entry, clusterTime(replication, by));
         const run = running === undefined ? '' : `, running for ${formatDuration(running)}`;
-        return statusOf(r, replication, by) === 'late'
+        return statusOf(entry, replication, by) === 'late'
           ? [
               {
-                on: onJob(r),
-                evidence: `last sync ${formatDuration(age)} ago, due every ${formatDuration(r.interval)}${run}`,
-                lastedSeconds: overdueFor(r, replication, by),
+                on: onJob(entry),
+                evidence: `last sync ${formatDuration(age)} ago, due every ${formatDuration(entry.interval)}${run}`,
+                lastedSeconds: secondsOverdue(entry, replication, by),
                 isBeingFixed: running !== undefined,
-                causedBy: offlineEnds(r),
+                causedBy: offlineNodeCauses(entry),
               },
             ]
           : [];
@@ -111,9 +112,9 @@ export const replicationChecks: readonly Check[] = [
     change: RUN_NOW,
     needs: ['replication'],
     judge: ({ replication }, by) =>
-      replication.jobs.flatMap((r) =>
-        statusOf(r, replication, by) === 'never ran'
-          ? [{ on: onJob(r), evidence: `target ${r.job.target ?? 'unknown'}, schedule ${r.job.schedule}` }]
+      replication.jobs.flatMap((entry) =>
+        statusOf(entry, replication, by) === 'never ran'
+          ? [{ on: onJob(entry), evidence: `target ${entry.job.target ?? 'unknown'}, schedule ${entry.job.schedule}` }]
           : [],
       ),
   }),
@@ -133,17 +134,17 @@ export const replicationChecks: readonly Check[] = [
     needs: ['replication', 'nodes'],
     requiredValues: [],
     judge: ({ replication, nodes }) =>
-      active(replication.jobs).flatMap((r) => {
-        const { source, target } = r.job;
-        const down = [source, target].flatMap((end) => (end === undefined || isOnline(nodes, end) ? [] : [end]));
-        return down.map(
+      enabledJobs(replication.jobs).flatMap((entry) => {
+        const { source, target } = entry.job;
+        const downNodes = [source, target].flatMap((end) => (end === undefined || isOnline(nodes, end) ? [] : [end]));
+        return downNodes.map(
           (node): Finding => ({
-            on: { ...onJob(r), nodes: [node] },
+            on: { ...onJob(entry), nodes: [node] },
             fault: node,
             happened: `Replication ${node === source ? 'source' : 'target'} node not online`,
             evidence: `from ${source ?? '?'} to ${target ?? '?'}: ${node} is not online`,
             causedBy: [{ check: 'PVE-Q02', node }],
-            ...lostSourceAdvice(r.job, nodes),
+            ...lostSourceAdvice(entry.job, nodes),
           }),
         );
       }),
@@ -160,20 +161,22 @@ export const replicationChecks: readonly Check[] = [
     needs: ['replication'],
     thresholds: ['replication-intervals'],
     unknown: ({ replication }) =>
-      active(replication.jobs).flatMap((r) => (r.state?.duration === undefined || r.interval === undefined ? onJob(r) : [])),
+      enabledJobs(replication.jobs).flatMap((entry) =>
+        entry.state?.duration === undefined || entry.interval === undefined ? onJob(entry) : [],
+      ),
     judge: ({ replication }, by) =>
-      active(replication.jobs).flatMap((r): Finding[] => {
-        const took = r.state?.duration;
-        if (took === undefined || r.interval === undefined || took < r.interval) return [];
-        const evidence = `takes ${formatDuration(took)}, due every ${formatDuration(r.interval)}`;
+      enabledJobs(replication.jobs).flatMap((entry): Finding[] => {
+        const duration = entry.state?.duration;
+        if (duration === undefined || entry.interval === undefined || duration < entry.interval) return [];
+        const evidence = `takes ${formatDuration(duration)}, due every ${formatDuration(entry.interval)}`;
         // Any burst of writes makes one run overrun a short interval.
-        const isLate = took > r.interval * by.threshold('replication-intervals');
-        return [{ on: onJob(r), evidence, severity: isLate ? 'warning' : 'info' }];
+        const isLate = duration > entry.interval * by.threshold('replication-intervals');
+        return [{ on: onJob(entry), evidence, severity: isLate ? 'warning' : 'info' }];
       }),
   }),
 ];
 
-function offlineEnds({ job }: Replication): readonly Cause[] {
+function offlineNodeCauses({ job }: Replication): readonly Cause[] {
   return [job.source, job.target].flatMap((node): Cause[] => (node === undefined ? [] : [{ check: 'PVE-Q02', node }]));
 }
 
@@ -186,18 +189,22 @@ function ageOf(time: number, replication: ReplicationReading, by: CheckContext):
   return clusterTime(replication, by) - time;
 }
 
-function overdueFor({ state, interval = 0 }: Replication, replication: ReplicationReading, by: CheckContext): number | undefined {
+function secondsOverdue(
+  { state, interval = 0 }: Replication,
+  replication: ReplicationReading,
+  by: CheckContext,
+): number | undefined {
   return state?.lastSync && ageOf(state.lastSync, replication, by) - interval;
 }
 
-function active(jobs: readonly Replication[]): readonly Replication[] {
-  return jobs.filter((r) => !r.job.disabled);
+function enabledJobs(jobs: readonly Replication[]): readonly Replication[] {
+  return jobs.filter((entry) => !entry.job.disabled);
 }
 
-function statusOf(r: Replication, replication: ReplicationReading, by: CheckContext): ReplicationStatus {
-  return replicationStatus(r, clusterTime(replication, by), by.threshold('replication-intervals'));
+function statusOf(entry: Replication, replication: ReplicationReading, by: CheckContext): ReplicationStatus {
+  return replicationStatus(entry, clusterTime(replication, by), by.threshold('replication-intervals'));
 }
 
-function onJob(r: Replication): FindingTarget {
-  return onObject(r.job.id, { vmid: r.job.vmid, node: r.job.source });
+function onJob(entry: Replication): FindingTarget {
+  return onObject(entry.job.id, { vmid: entry.job.vmid, node: entry.job.source });
 }

@@ -29,12 +29,12 @@ import { outlookOf } from './storage-space.ts';
 import { type StorageUsers, usersOf } from './storage-users.ts';
 
 /** The checks that say why a guest is down. */
-const GUEST_DOWN: readonly CheckId[] = ['PVE-G37', 'PVE-G02', 'PVE-G30', 'PVE-H01'];
+const GUEST_DOWN_CHECKS: readonly CheckId[] = ['PVE-G37', 'PVE-G02', 'PVE-G30', 'PVE-H01'];
 
-const MAX_USERS = 8;
+const MAX_GUESTS_NAMED = 8;
 
 /** The kinds of content that a guest's configuration can name. */
-const OF_GUESTS: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state', 'iso', 'snippets']);
+const GUEST_CONTENT: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state', 'iso', 'snippets']);
 
 const NOT_ACTIVATED: StateAdvice = {
   headline: "Storage <label> can't be activated",
@@ -78,9 +78,9 @@ export const storageChecks: readonly Check[] = [
           const { storage, plugin, shared, nodes } = inactive;
           const node = shared ? undefined : nodes[0];
           const users = usersOf(storage, nodes, facts);
-          const server = served.find((one) => one.storage === storage);
+          const server = served.find((candidate) => candidate.storage === storage);
           const { severity, because } = gradeOutage(inactive, users, facts);
-          const { lacks, ...advice } = baseOf(inactive, storageMap);
+          const { lacks, ...advice } = diagnoseInactive(inactive, storageMap);
           const evidence = [
             `${plugin}, inactive on ${node ?? 'all nodes'}`,
             server && serverText(server),
@@ -121,17 +121,17 @@ export const storageChecks: readonly Check[] = [
     uses: ['allGuests', 'storageMap', 'jobs'],
     requiredValues: ['health'],
     judge: (facts) =>
-      facts.storages.flatMap((s) =>
-        s.unreachableFrom.map((node): Finding => {
-          const users = usersOf(s.storage, [node], facts);
-          const isIdle = isUnused(s, usersOf(s.storage, s.nodes, facts), facts.jobs);
+      facts.storages.flatMap((storage) =>
+        storage.unreachableFrom.map((node): Finding => {
+          const users = usersOf(storage.storage, [node], facts);
+          const isIdle = isUnused(storage, usersOf(storage.storage, storage.nodes, facts), facts.jobs);
           const ifHarmless = isIdle ? 'info' : 'warning';
           return {
-            on: { ...onStorage(s.storage), node },
+            on: { ...onStorage(storage.storage), node },
             fault: node,
-            severity: stopsGuests(s, users) ? 'critical' : ifHarmless,
-            evidence: [`unreachable from ${node}`, usersText(s, users)].filter(Boolean).join(', '),
-            causedBy: cephCauses(s.storage, facts.storageMap?.definitions),
+            severity: stopsGuests(storage, users) ? 'critical' : ifHarmless,
+            evidence: [`unreachable from ${node}`, usersText(storage, users)].filter(Boolean).join(', '),
+            causedBy: cephCauses(storage.storage, facts.storageMap?.definitions),
           };
         }),
       ),
@@ -147,18 +147,18 @@ export const storageChecks: readonly Check[] = [
     command: 'pvesh get /storage/<storage>',
     needs: ['definitions', 'nodes'],
     judge: ({ definitions, nodes }) => {
-      const known = new Set(nodes.map((n) => n.node));
-      return definitions.flatMap((d): Finding[] => {
-        const gone = d.nodes.filter((n) => !known.has(n));
-        if (gone.length === 0) return [];
-        const found = { on: onStorage(d.storage), evidence: `there is no node ${shortList(gone)}` };
-        const left = d.nodes.filter((n) => known.has(n));
-        if (left.length === 0) return [{ ...found, severity: d.enabled ? 'warning' : 'info' }];
+      const nodeNames = new Set(nodes.map((node) => node.node));
+      return definitions.flatMap((definition): Finding[] => {
+        const missingNodes = definition.nodes.filter((node) => !nodeNames.has(node));
+        if (missingNodes.length === 0) return [];
+        const finding = { on: onStorage(definition.storage), evidence: `there is no node ${shortList(missingNodes)}` };
+        const existingNodes = definition.nodes.filter((node) => nodeNames.has(node));
+        if (existingNodes.length === 0) return [{ ...finding, severity: definition.enabled ? 'warning' : 'info' }];
         const change: Change = {
-          steps: [`pvesm set <storage> --nodes ${shellWord(left.join())}`],
+          steps: [`pvesm set <storage> --nodes ${shellWord(existingNodes.join())}`],
           risk: "A node that joins under the old name won't have the storage. If the name is only misspelt, correct it instead",
         };
-        return [{ ...found, severity: 'info', change }];
+        return [{ ...finding, severity: 'info', change }];
       });
     },
   }),
@@ -175,23 +175,25 @@ export const storageChecks: readonly Check[] = [
     needs: ['storages', 'nodes'],
     uses: ['fillings', 'zfsPools'],
     judge: ({ storages, nodes, fillings, zfsPools }, by) =>
-      storages.flatMap((s) => {
+      storages.flatMap((storage) => {
         // The history of a shared storage comes from only one of its nodes.
-        const outlook = s.shared ? undefined : outlookOf(s, fillings);
+        const outlook = storage.shared ? undefined : outlookOf(storage, fillings);
         const proof = outlook?.resized?.replaced === true ? outlook.resized : undefined;
         const affected =
-          proof === undefined ? nodesWithoutMount(s, poolNames(storages, zfsPools), nodes) : nodesWithItOnRoot(s, nodes);
-        const isMountedElsewhere = s.shared && affected.length < (s.reports?.length ?? 0);
-        const holdsBackups = s.content.includes('backup');
-        const isCritical = (proof !== undefined || isMountedElsewhere) && (holdsBackups || holdsDisks(s));
+          proof === undefined
+            ? nodesWithoutMount(storage, poolNames(storages, zfsPools), nodes)
+            : nodesWithItOnRoot(storage, nodes);
+        const isMountedElsewhere = storage.shared && affected.length < (storage.reports?.length ?? 0);
+        const holdsBackups = storage.content.includes('backup');
+        const isCritical = (proof !== undefined || isMountedElsewhere) && (holdsBackups || holdsDisks(storage));
         // Images and templates can be downloaded again.
-        const isHarmless = proof === undefined && !holdsBackups && !holdsDisks(s);
+        const isHarmless = proof === undefined && !holdsBackups && !holdsDisks(storage);
         const severity = isCritical ? 'critical' : 'warning';
         const verb = proof === undefined ? 'has the size and usage of' : 'is on';
-        const where = [`${s.place ?? 'it'} ${verb} the root file system`, ...whenFull(outlook, by)].join(', ');
+        const where = [`${storage.place ?? 'it'} ${verb} the root file system`, ...whenFull(outlook, by)].join(', ');
         return affected.map(
           (node): Finding => ({
-            on: onStorage(s.storage, node),
+            on: onStorage(storage.storage, node),
             severity: isHarmless ? 'info' : severity,
             stake: holdsBackups ? 'copy' : 'service',
             evidence: proof === undefined ? where : `${where}; ${sizeChangeText(proof)}`,
@@ -214,21 +216,27 @@ export const storageChecks: readonly Check[] = [
     needs: ['storages', 'nodes'],
     uses: ['zfsPools'],
     unknown: ({ storages }) =>
-      storages.flatMap((s) => (s.shared && (s.reports?.length ?? 0) < s.nodes.length ? onStorage(s.storage) : [])),
+      storages.flatMap((storage) =>
+        storage.shared && (storage.reports?.length ?? 0) < storage.nodes.length ? onStorage(storage.storage) : [],
+      ),
     judge: ({ storages, nodes, zfsPools }) =>
-      storages.flatMap((s): Finding[] => {
-        const pair = sharedInNameOnly(s, nodes);
-        if (pair === undefined || nodesWithoutMount(s, poolNames(storages, zfsPools), nodes).length > 0) return [];
-        const on = { ...onStorage(s.storage), nodes: s.nodes };
-        const onRoot = pair.every(({ node }) => nodesWithItOnRoot(s, nodes).includes(node));
-        const evidence = onRoot ? "it is on each node's own root file system" : pair.map(figuresText).join(', but ');
-        return [{ on, severity: holdsDisks(s) ? 'warning' : 'info', evidence }];
+      storages.flatMap((storage): Finding[] => {
+        const differingReports = sharedInNameOnly(storage, nodes);
+        if (differingReports === undefined || nodesWithoutMount(storage, poolNames(storages, zfsPools), nodes).length > 0)
+          return [];
+        const on = { ...onStorage(storage.storage), nodes: storage.nodes };
+        const onRoot = differingReports.every(({ node }) => nodesWithItOnRoot(storage, nodes).includes(node));
+        const evidence = onRoot ? "it is on each node's own root file system" : differingReports.map(figuresText).join(', but ');
+        return [{ on, severity: holdsDisks(storage) ? 'warning' : 'info', evidence }];
       }),
   }),
 ];
 
 function poolNames(storages: readonly Storage[], imported: FactData['zfsPools'] | undefined): readonly string[] {
-  return [...storages.flatMap((s) => zfsPoolOf(s) ?? []), ...[...(imported?.values() ?? [])].flat().map(({ name }) => name)];
+  return [
+    ...storages.flatMap((storage) => zfsPoolOf(storage) ?? []),
+    ...[...(imported?.values() ?? [])].flat().map(({ name }) => name),
+  ];
 }
 
 interface OutageFacts {
@@ -246,16 +254,16 @@ function gradeOutage(
 ): { readonly severity: Severity; readonly because?: string } {
   const { storage, nodes } = inactive;
   if (stopsGuests(inactive, users)) return { severity: 'critical' };
-  if (inUse(users).length > 0 || jobs === undefined) return { severity: 'warning' };
+  if (activeUsers(users).length > 0 || jobs === undefined) return { severity: 'warning' };
   const because = worksOnOtherNodes(inactive, storages) ? 'so restrict it to the nodes that have it' : 'in no backup job';
   if (isUnused(inactive, users, jobs)) return { severity: 'info', because };
-  const sleeps = isOftenAway(absences, storage, nodes);
-  if (sleeps === false) return { severity: 'warning', because: 'not usually away this long' };
+  const isOftenOff = isOftenAway(absences, storage, nodes);
+  if (isOftenOff === false) return { severity: 'warning', because: 'not usually away this long' };
   const writers = jobs.filter((job) => job.enabled && targetsOf(job).includes(storage));
   if (writers.length > 0) {
     // The last backup to a storage that has just died worked too.
-    const isMeant = sleeps === true && writers.every(({ id }) => workingJobs?.has(id));
-    return isMeant
+    const isExpected = isOftenOff === true && writers.every(({ id }) => workingJobs?.has(id));
+    return isExpected
       ? { severity: 'info', because: 'but it is often away, and the last backup to it worked' }
       : { severity: 'warning' };
   }
@@ -272,27 +280,27 @@ function isUsuallyAway(inactive: Storage, { absences, storages }: OutageFacts): 
   return isOftenAway(absences, inactive.storage, inactive.nodes) ?? worksOnOtherNodes(inactive, storages);
 }
 
-function inUse({ known }: StorageUsers): StorageUsers['known'] {
+function activeUsers({ known }: StorageUsers): StorageUsers['known'] {
   return known.filter(({ config, guest }) => usageOf(guest, config) !== 'off');
 }
 
 /** Whether a guest in use can't run without the storage, or one that wasn't read may have a disk on it. */
 function stopsGuests(storage: Storage, users: StorageUsers): boolean {
-  const needsIt = inUse(users).some(({ disks }) => disks.some((disk) => isNeeded(disk) || disk.kind === 'bind'));
+  const needsIt = activeUsers(users).some(({ disks }) => disks.some((disk) => isNeeded(disk) || disk.kind === 'bind'));
   return needsIt || (holdsDisks(storage) && !users.isWhole);
 }
 
 function hasNoGuests({ content }: Storage, { known, isWhole }: StorageUsers): boolean {
   // An iSCSI target without content is there for another storage, such as LVM, to rest on.
   if (content.includes('none')) return false;
-  return known.length === 0 && (isWhole || !content.some((kind) => OF_GUESTS.has(kind)));
+  return known.length === 0 && (isWhole || !content.some((kind) => GUEST_CONTENT.has(kind)));
 }
 
 /** Whether no guest and no job uses a storage. Where there is no job at all, a script may write its backups there. */
 function isUnused(storage: Storage, users: StorageUsers, jobs: OutageFacts['jobs']): boolean {
   if (jobs === undefined || !hasNoGuests(storage, users)) return false;
-  const written = jobs.filter(({ enabled }) => enabled).flatMap(targetsOf);
-  return written.length === 0 ? !storage.content.includes('backup') : !written.includes(storage.storage);
+  const jobTargets = jobs.filter(({ enabled }) => enabled).flatMap(targetsOf);
+  return jobTargets.length === 0 ? !storage.content.includes('backup') : !jobTargets.includes(storage.storage);
 }
 
 function serverText(server: ServedStorage): string {
@@ -301,29 +309,29 @@ function serverText(server: ServedStorage): string {
 }
 
 function serverCauses({ node, guest }: ServedStorage): readonly Cause[] {
-  const ofGuest = guest === undefined ? [] : GUEST_DOWN.map((check) => ({ check, vmid: guest.vmid }));
-  return [{ check: 'PVE-Q02', node }, ...ofGuest];
+  const guestCauses = guest === undefined ? [] : GUEST_DOWN_CHECKS.map((check) => ({ check, vmid: guest.vmid }));
+  return [{ check: 'PVE-Q02', node }, ...guestCauses];
 }
 
 function datastoreCauses(storage: string, map: FactData['storageMap'] | undefined): readonly Cause[] {
-  const datastore = map?.definitions.find((d) => d.storage === storage)?.backupServer?.datastore;
+  const datastore = map?.definitions.find((definition) => definition.storage === storage)?.backupServer?.datastore;
   return datastore === undefined ? [] : [{ check: 'PBS-D01', object: datastore }];
 }
 
 function poolOf(storage: string, map: FactData['storageMap'] | undefined) {
-  const definition = map?.definitions.find((d) => d.storage === storage);
+  const definition = map?.definitions.find((definition) => definition.storage === storage);
   return definition && namedPool(definition);
 }
 
 /** A broken pool on one node doesn't explain an outage on several. */
-function poolCauses({ storage, nodes: [node, another] }: Storage, map: FactData['storageMap'] | undefined): readonly Cause[] {
+function poolCauses({ storage, nodes: [node, secondNode] }: Storage, map: FactData['storageMap'] | undefined): readonly Cause[] {
   const pool = poolOf(storage, map);
-  if (pool === undefined || node === undefined || another !== undefined) return [];
+  if (pool === undefined || node === undefined || secondNode !== undefined) return [];
   return [{ check: pool.kind === 'ZFS pool' ? 'PVE-D03' : 'PVE-D13', name: onPart(node, pool.name).name }];
 }
 
 /** Says what an inactive storage lacks on all its nodes, as far as the cluster shows it. With its pool there, no cable is to blame. */
-function baseOf(
+function diagnoseInactive(
   { storage, plugin, mountPoint, nodes }: Storage,
   map: FactData['storageMap'] | undefined,
 ): StateAdvice & { readonly lacks?: string | undefined } {
@@ -331,13 +339,13 @@ function baseOf(
   if (pool === undefined) return { lacks: mountPoint && `needs a mount at ${mountPoint}` };
   const isZfs = pool.kind === 'ZFS pool';
   const byNode = isZfs ? map?.zfsPools : map?.volumeGroups;
-  const listed = nodes.map((node) => byNode?.get(node)?.some(({ name }) => name === pool.name));
-  const named = `${pool.kind} ${pool.name}`;
-  if (listed.every((isListed) => isListed === false))
-    return isZfs ? { ...NOT_IMPORTED, lacks: `${named} isn't imported` } : { lacks: `${named} isn't there` };
-  if (!listed.every((isListed) => isListed === true)) return {};
-  if (plugin !== 'lvmthin') return { ...NOT_ACTIVATED, lacks: `although ${named} is there` };
-  return { ...THIN_POOL_INACTIVE, lacks: `${named} is there, but its thin pool can't be activated` };
+  const isListedOnNode = nodes.map((node) => byNode?.get(node)?.some(({ name }) => name === pool.name));
+  const poolText = `${pool.kind} ${pool.name}`;
+  if (isListedOnNode.every((isListed) => isListed === false))
+    return isZfs ? { ...NOT_IMPORTED, lacks: `${poolText} isn't imported` } : { lacks: `${poolText} isn't there` };
+  if (!isListedOnNode.every((isListed) => isListed === true)) return {};
+  if (plugin !== 'lvmthin') return { ...NOT_ACTIVATED, lacks: `although ${poolText} is there` };
+  return { ...THIN_POOL_INACTIVE, lacks: `${poolText} is there, but its thin pool can't be activated` };
 }
 
 function holdsDisks({ content }: Storage): boolean {
@@ -346,7 +354,7 @@ function holdsDisks({ content }: Storage): boolean {
 
 function usersText(storage: Storage, { known, isWhole }: StorageUsers): string | undefined {
   const vmids = known.map(({ guest }) => guest.vmid);
-  if (vmids.length > 0) return `used by ${shortList(vmids, MAX_USERS)}${isWhole ? '' : ' and perhaps others'}`;
+  if (vmids.length > 0) return `used by ${shortList(vmids, MAX_GUESTS_NAMED)}${isWhole ? '' : ' and perhaps others'}`;
   if (!holdsDisks(storage)) return undefined;
   return isWhole ? 'no guest there uses it' : 'may hold guest disks';
 }

@@ -31,7 +31,7 @@ import { ofStorage } from '../engine/when.ts';
 const STORAGE_STATE = perStorage((_, { state }) => ({ state, health: state !== 'inactive' }));
 
 /** How long forecasts, and the free space that they rest on, are reused, in seconds. */
-const FORECAST_S = 300;
+const FORECAST_CACHE_S = 300;
 
 const { jobs } = backupFacts;
 const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call), {
@@ -59,11 +59,12 @@ const fillings = clusterFact(
   {
     requestsPerNode: 4,
     dependsOn: [definitions],
-    cacheSeconds: FORECAST_S,
+    cacheSeconds: FORECAST_CACHE_S,
     isFreeOfLogText: true,
     when: ofStorage,
-    passEvidence: perStorage((all: readonly StorageForecast[], { storage, nodes }) => {
-      const trend = all.find((one) => one.storage.storage === storage && one.storage.nodes[0] === nodes[0])?.forecast?.trend;
+    passEvidence: perStorage((outlooks: readonly StorageForecast[], { storage, nodes }) => {
+      const trend = outlooks.find((outlook) => outlook.storage.storage === storage && outlook.storage.nodes[0] === nodes[0])
+        ?.forecast?.trend;
       return { state: trend !== 'short-history' && trend };
     }),
   },
@@ -98,14 +99,14 @@ export const storageFacts = {
   /** Whether the backup storages and removable disks that are away now often are. It costs nothing while none is away. */
   absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
     dependsOn: [definitions, jobs],
-    cacheSeconds: FORECAST_S,
+    cacheSeconds: FORECAST_CACHE_S,
     ...EXTRA,
   }),
   fillings,
   storageOutlooks: detailOnly(fillings),
   containerOutlooks: detailOnly(
     clusterFact('history of full containers', MAX_CONTAINER_HISTORIES, readFullContainers, {
-      cacheSeconds: FORECAST_S,
+      cacheSeconds: FORECAST_CACHE_S,
       isFreeOfLogText: true,
       ...SOURCE_ONLY,
     }),
@@ -134,15 +135,17 @@ export const storageFacts = {
 } as const satisfies Facts;
 
 async function readStorageAbsences({ call, base, once }: ReadContext): Promise<Reading<readonly Absence[]>> {
-  const [defined, planned] = await Promise.all([once(definitions.read), once(jobs.read)]);
-  const written = new Set(planned.data?.filter(({ enabled }) => enabled).flatMap(targetsOf));
-  const all = mergeStorages(base.inventory, defined.data ?? []);
-  const ofJobs = all.filter(({ storage, state }) => written.has(storage) && (state === 'inactive' || state === 'disabled'));
-  const inNoJob = all.filter(({ storage, state }) => !written.has(storage) && state === 'inactive');
+  const [definitionsFact, jobsFact] = await Promise.all([once(definitions.read), once(jobs.read)]);
+  const jobTargets = new Set(jobsFact.data?.filter(({ enabled }) => enabled).flatMap(targetsOf));
+  const storages = mergeStorages(base.inventory, definitionsFact.data ?? []);
+  const absentTargets = storages.filter(
+    ({ storage, state }) => jobTargets.has(storage) && (state === 'inactive' || state === 'disabled'),
+  );
+  const inNoJob = storages.filter(({ storage, state }) => !jobTargets.has(storage) && state === 'inactive');
   // Only these are graded by their history, but a report needs it for any storage, to tell whether its absence is news.
-  const graded = inNoJob.filter((one) => isDetachable(one) || one.content.includes('backup'));
-  const others = call.backlog === undefined ? graded : inNoJob;
-  return readAbsences(call, [...ofJobs, ...others], base.inventory);
+  const gradedByHistory = inNoJob.filter((storage) => isDetachable(storage) || storage.content.includes('backup'));
+  const others = call.backlog === undefined ? gradedByHistory : inNoJob;
+  return readAbsences(call, [...absentTargets, ...others], base.inventory);
 }
 
 async function readSilentStorages({ call, base, node }: ReadContext): Promise<Reading<readonly SilentStorage[]>> {

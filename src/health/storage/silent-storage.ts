@@ -5,7 +5,7 @@ import type { FactData } from '../all-facts.ts';
 import { cephCauses } from '../ceph/ceph-parts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
-const MAX_NAMED = 6;
+const MAX_STORAGES_NAMED = 6;
 
 export const silentStorageChecks: readonly Check[] = [
   defineCheck({
@@ -29,15 +29,15 @@ export const silentStorageChecks: readonly Check[] = [
 
 function findingFor({ node, how, suspects }: SilentStorage, definitions: FactData['definitions'] | undefined): Finding {
   const [only, another] = suspects;
-  const holdDisks = suspects.every(({ content }) => content.includes('images') || content.includes('rootdir'));
+  const allHoldDisks = suspects.every(({ content }) => content.includes('images') || content.includes('rootdir'));
   const isCeph = suspects.every(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
   const names = suspects.map(({ storage, plugin }) => `${storage} (${plugin})`);
-  const hangs = `${node} didn't report the state of its storages in time; the cause can be ${inSentence(names, 'or', MAX_NAMED)}`;
+  const hangText = `${node} didn't report the state of its storages in time; the cause can be ${inSentence(names, 'or', MAX_STORAGES_NAMED)}`;
   return {
     on: only === undefined || another !== undefined ? onNode(node) : { ...onStorage(only.storage), node },
     fault: node,
-    severity: holdDisks ? 'critical' : 'warning',
-    evidence: how === 'hangs' ? hangs : `${node} can't reach ${names.join()} now`,
+    severity: allHoldDisks ? 'critical' : 'warning',
+    evidence: how === 'hangs' ? hangText : `${node} can't reach ${names.join()} now`,
     causedBy: isCeph ? suspects.flatMap(({ storage }) => cephCauses(storage, definitions)) : undefined,
   };
 }

@@ -5,7 +5,7 @@ import { isUsedUp, type ThinPool } from '../../pve/nodes/read-lvm.ts';
 
 const GIB = 2 ** 30;
 /** LVM can't use more metadata than about this. */
-const MAX_METADATA = 15.8 * GIB;
+const MAX_METADATA_BYTES = 15.8 * GIB;
 
 const GROW_METADATA: Change = {
   steps: ['ssh <node> lvextend --poolmetadatasize +1G <name>'],
@@ -31,17 +31,17 @@ export const THIN_POOL_FULL: StateAdvice = {
 
 /** @param groupFree the free bytes of the pool's volume group */
 export function metadataAdvice({ metadataUsed, metadataSize = 0 }: ThinPool, groupFree = 0): StateAdvice {
-  const isLargest = metadataSize >= MAX_METADATA;
+  const isAtMaximum = metadataSize >= MAX_METADATA_BYTES;
   // LVM keeps a spare copy of the same size.
-  const change = groupFree >= 2 * GIB && metadataSize + GIB <= MAX_METADATA ? GROW_METADATA : undefined;
+  const change = groupFree >= 2 * GIB && metadataSize + GIB <= MAX_METADATA_BYTES ? GROW_METADATA : undefined;
   if (!isUsedUp(metadataUsed, metadataSize)) {
     const remark = "the metadata can't grow any further, so trim, delete snapshots, or move disks to another storage";
-    return isLargest ? { remark } : { change };
+    return isAtMaximum ? { remark } : { change };
   }
   return {
     headline: 'Thin pool <name> is read-only, as its metadata is full',
     why: "writes to its volumes fail although there may be room for data, and LVM can't delete any of them",
-    remark: isLargest
+    remark: isAtMaximum
       ? "the metadata can't grow any further, so copy the disks to another storage before you repair or recreate the pool"
       : "extend the metadata, after adding a disk if the volume group has no room, and delete nothing; repair the pool only if it then still needs a check or won't activate",
     change,

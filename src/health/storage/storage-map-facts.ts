@@ -38,7 +38,7 @@ export const storageMapFacts = {
 
 async function readMap(context: ReadContext): Promise<Fact<StorageMap>> {
   const { base, once } = context;
-  const [defined, pools, groups, configs, members, links] = await Promise.all([
+  const [definitionsFact, pools, groups, configs, members, nodeNetworks] = await Promise.all([
     once(definitions.read),
     once(zfsPools.read),
     once(volumeGroups.read),
@@ -46,28 +46,30 @@ async function readMap(context: ReadContext): Promise<Fact<StorageMap>> {
     once(membership.read),
     once(networks.read),
   ]);
-  const interfaces = new Map([...(links.data ?? [])].map(([node, network]) => [node, network.interfaces]));
+  const interfaces = new Map([...(nodeNetworks.data ?? [])].map(([node, network]) => [node, network.interfaces]));
   const data = {
     inventory: base.inventory,
-    definitions: defined.data ?? [],
+    definitions: definitionsFact.data ?? [],
     configs,
     zfsPools: pools.data,
     volumeGroups: groups.data,
     addresses: addressesByNode(members.data?.members, interfaces),
   };
-  return { data, factGaps: defined.factGaps };
+  return { data, factGaps: definitionsFact.factGaps };
 }
 
 async function readAddresses(context: ReadContext): Promise<Reading<GuestAddresses>> {
   const { call, base, once } = context;
-  const [defined, planned, configs] = await Promise.all([once(definitions.read), once(jobs.read), configsOf(context)]);
-  const enabled = planned.data?.filter((job) => job.enabled) ?? [];
+  const [definitionsFact, jobsFact, configs] = await Promise.all([once(definitions.read), once(jobs.read), configsOf(context)]);
+  const enabledJobs = jobsFact.data?.filter((job) => job.enabled) ?? [];
   // Without a job, serving a backup storage excuses nothing.
-  const forBackups = enabled.length === 0 ? [] : (defined.data ?? []).filter(({ content }) => content.includes('backup'));
-  const inNoJob = new Set(jobCoverage(enabled, base.inventory.guests).uncovered.map(({ vmid }) => vmid));
+  const backupStorages =
+    enabledJobs.length === 0 ? [] : (definitionsFact.data ?? []).filter(({ content }) => content.includes('backup'));
+  const vmidsInNoJob = new Set(jobCoverage(enabledJobs, base.inventory.guests).uncovered.map(({ vmid }) => vmid));
   const leftOut = configs.filter(
-    ({ guest, config }) => inNoJob.has(guest.vmid) || config.disks.some(({ backup, storage }) => backup === false && storage),
+    ({ guest, config }) =>
+      vmidsInNoJob.has(guest.vmid) || config.disks.some(({ backup, storage }) => backup === false && storage),
   );
   const askable = leftOut.filter(({ agent }) => agent !== 'silent');
-  return readGuestAddresses(call, { inventory: base.inventory, definitions: forBackups, configs }, askable);
+  return readGuestAddresses(call, { inventory: base.inventory, definitions: backupStorages, configs }, askable);
 }

@@ -34,16 +34,18 @@ export const sameDisksCheck = defineCheck({
       const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetOf(job, node));
       const [target] = targets;
       if (config === undefined || target === undefined) return [];
-      const homes = keptDisks(config).map(({ storage }) => storage);
-      const home = homes.find((storage) => targets.every((each) => sharesDisk(map, node, each, storage)));
-      if (home === undefined) return [];
-      const recent = coverage.get(vmid)?.good.filter((copy) => isRecent(copy, guest, jobs, by.now)) ?? [];
-      const hasOtherCopy = recent.some(({ storage }) => !sharesDisk(map, node, storage, home));
+      const diskStorages = keptDisks(config).map(({ storage }) => storage);
+      const sharedStorage = diskStorages.find((storage) =>
+        targets.every((jobTarget) => sharesDisk(map, node, jobTarget, storage)),
+      );
+      if (sharedStorage === undefined) return [];
+      const recentCopies = coverage.get(vmid)?.good.filter((copy) => isRecent(copy, guest, jobs, by.now)) ?? [];
+      const hasOtherCopy = recentCopies.some(({ storage }) => !sharesDisk(map, node, storage, sharedStorage));
       return [
         {
           on: { ...onStorage(target), vmids: [vmid] },
           fault: String(vmid),
-          evidence: `no job saves these guests away from the disks of ${home}: ${vmid}`,
+          evidence: `no job saves these guests away from the disks of ${sharedStorage}: ${vmid}`,
           severity: hasOtherCopy || usageOf(guest, config) === 'off' ? 'info' : 'warning',
         },
       ];
@@ -53,6 +55,8 @@ export const sameDisksCheck = defineCheck({
 
 /** What a disabled job has left is as recent as its schedule allows. A script's schedule isn't known. */
 function isRecent({ storage, time = 0 }: BackupCopy, guest: Guest, jobs: readonly BackupJob[], now: number): boolean {
-  const makers = jobs.filter((job) => targetOf(job, guest.node) === storage && jobSelects({ ...job, node: undefined }, guest));
-  return now - time <= Math.min(UNKNOWN_SCHEDULE, ...makers.map(allowedAge));
+  const writingJobs = jobs.filter(
+    (job) => targetOf(job, guest.node) === storage && jobSelects({ ...job, node: undefined }, guest),
+  );
+  return now - time <= Math.min(UNKNOWN_SCHEDULE, ...writingJobs.map(allowedAge));
 }

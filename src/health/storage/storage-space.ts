@@ -38,15 +38,15 @@ import { wasteOn } from './storage-waste.ts';
 
 const GIB = 2 ** 30;
 /** Leftover disks are worth the trouble on a tight storage if they take up this share of it. */
-const WORTH_DELETING = 0.05;
+const MIN_ORPHAN_SHARE = 0.05;
 
 /** Guests can fill a thin pool that is far overcommitted at any time, so it warns this many percentage points earlier. */
-const EARLIER_BY = 5;
+const OVERCOMMIT_MARGIN_POINTS = 5;
 
 /** With this much room and no forecast against it, a high percentage is less urgent. */
-const AMPLE = 1024 * GIB;
+const AMPLE_FREE_BYTES = 1024 * GIB;
 /** The kinds of content that guests and jobs write. The others are uploaded by hand. */
-const WRITTEN: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state', 'backup']);
+const GROWING_CONTENT: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state', 'backup']);
 
 export const storageSpaceChecks: readonly Check[] = [
   defineCheck({
@@ -75,7 +75,7 @@ export const storageSpaceChecks: readonly Check[] = [
         const isReserved = poolHasRoom && reservesDisks(s, users);
         const advice = zfsAdvice(s, isReserved, poolHasRoom);
         if (isThick(s) || (isReserved && hasOnlyVmDisks(users))) {
-          const replicated = severity === 'critical' ? replicatedAmong(users, replicationJobs) : [];
+          const replicated = severity === 'critical' ? replicatedVmids(users, replicationJobs) : [];
           const taken = isReserved
             ? `reserved, with ${wholePercent(shareOf(pool?.used, pool?.size))} of the pool written`
             : 'allocated';
@@ -97,7 +97,7 @@ export const storageSpaceChecks: readonly Check[] = [
             remark: waste?.remark ?? advice.remark,
             ...(isUsedUp(s.used, s.total) || outlook?.free === 0 ? FULL : NEARLY_FULL),
             ...fullStorageAdvice(s, outlook?.free, isReserved),
-            causedBy: fullBase(s, facts.storageMap?.definitions, facts.storageMap),
+            causedBy: fullPoolCauses(s, facts.storageMap?.definitions, facts.storageMap),
           },
         ];
       }),
@@ -119,24 +119,26 @@ export const storageSpaceChecks: readonly Check[] = [
     thresholds: ['forecast-warning', 'forecast-critical'],
     judge: ({ fillings, nodes, definitions }, by) => {
       // A storage that is nearly full already has its forecast in that finding.
-      const isReported = ({ storage: s, free }: StorageForecast) =>
-        fullnessOf(s, free, by.threshold) !== undefined && !isOnRoot(s, nodes);
-      const filling = fillings.filter((f) => urgencyOf(f, by) !== undefined && !isReported(f) && !isThick(f.storage));
-      return byFileSystem(filling.map(({ storage }) => storage)).map(([s]): Finding => {
-        const outlook = outlookOf(s, filling);
-        const onRoot = isOnRoot(s, nodes);
+      const isReported = ({ storage, free }: StorageForecast) =>
+        fullnessOf(storage, free, by.threshold) !== undefined && !isOnRoot(storage, nodes);
+      const filling = fillings.filter(
+        (candidate) => severityByForecast(candidate, by) !== undefined && !isReported(candidate) && !isThick(candidate.storage),
+      );
+      return byFileSystem(filling.map(({ storage }) => storage)).map(([storage]): Finding => {
+        const outlook = outlookOf(storage, filling);
+        const onRoot = isOnRoot(storage, nodes);
         const growth = `${formatBytes(outlook?.free ?? 0)} left, ${formatBytes(outlook?.forecast?.perDay ?? 0)} more a day`;
         return {
-          on: targetOf(s, nodes),
-          severity: urgencyOf(outlook, by),
+          on: targetOf(storage, nodes),
+          severity: severityByForecast(outlook, by),
           evidence: [
             ...(onRoot ? ['on the root file system'] : []),
             ...whenFull(outlook, by),
             ...(outlook?.free === 0 ? [] : [growth]),
           ].join(', '),
           causedBy: onRoot
-            ? [{ check: 'PVE-S09', node: s.nodes[0] }, ...sameFault({ check: 'PVE-N02', node: s.nodes[0] })]
-            : fullBase(s, definitions),
+            ? [{ check: 'PVE-S09', node: storage.nodes[0] }, ...sameFault({ check: 'PVE-N02', node: storage.nodes[0] })]
+            : fullPoolCauses(storage, definitions),
         };
       });
     },
@@ -176,10 +178,10 @@ export const storageSpaceChecks: readonly Check[] = [
     limits: ['storage-warning', 'storage-critical'],
     measure: ({ thinPools, allStorages }) => {
       // Skip thin pools that back a storage: their usage is already reported for the storage.
-      const behind = new Set(allStorages.map((d) => `${d.vgname ?? ''}/${d.thinpool ?? ''}`));
+      const storagePools = new Set(allStorages.map((definition) => `${definition.vgname ?? ''}/${definition.thinpool ?? ''}`));
       return [...thinPools].flatMap(([node, pools]) =>
         pools
-          .filter((p) => !behind.has(p.name))
+          .filter((pool) => !storagePools.has(pool.name))
           .map(({ name, used, size }) => ({
             ...bytesUsed(onPart(node, name), used, size),
             ...(isUsedUp(used, size) ? THIN_POOL_FULL : {}),
@@ -214,7 +216,7 @@ export const storageSpaceChecks: readonly Check[] = [
           // Once the pool is nearly full, any overcommitment is a danger.
           const used = shareOf(pool.used, pool.size) ?? 0;
           const isFarOver = share * 100 >= by.threshold('thin-overcommit');
-          const isTight = used * 100 >= by.threshold('storage-warning') - (isFarOver ? EARLIER_BY : 0);
+          const isTight = used * 100 >= by.threshold('storage-warning') - (isFarOver ? OVERCOMMIT_MARGIN_POINTS : 0);
           if (!isFarOver && !(isTight && share > 1)) return [];
           const sizes = `${formatBytes(provisioned)} of disks in a pool of ${formatBytes(pool.size ?? 0)} (${wholePercent(share)})`;
           const evidence = `${wholePercent(used)} full, with ${listed.length > 0 ? sizes : `at least ${sizes}`}`;
@@ -252,15 +254,15 @@ export const storageSpaceChecks: readonly Check[] = [
       const orphans = volumes.all.map((volume) => ({ ...volume, use: useOf(volume) })).filter(({ use }) => isOrphan(use));
       return [...groupBy(orphans, ({ storage, node }) => `${storage} ${node}`).values()].flatMap((group) => {
         const [{ storage, node }] = group;
-        const home = storages.find((s) => s.storage === storage && (node === undefined || s.nodes.includes(node)));
-        const isTight = home !== undefined && fullnessOf(home, undefined, by.threshold) !== undefined;
-        const wasted = group.reduce((sum, { size = 0 }) => sum + size, 0);
-        const severity = isTight && wasted >= (home.total ?? 0) * WORTH_DELETING ? 'warning' : 'info';
+        const holder = storages.find((s) => s.storage === storage && (node === undefined || s.nodes.includes(node)));
+        const isTight = holder !== undefined && fullnessOf(holder, undefined, by.threshold) !== undefined;
+        const wastedBytes = group.reduce((sum, { size = 0 }) => sum + size, 0);
+        const severity = isTight && wastedBytes >= (holder.total ?? 0) * MIN_ORPHAN_SHARE ? 'warning' : 'info';
         return group
           .toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0))
-          .map((one): Finding => {
-            const name = volumeName(one.volid);
-            const evidence = `${name} (${formatBytes(one.size ?? 0)}, ${useText(one.use, one)})`;
+          .map((volume): Finding => {
+            const name = volumeName(volume.volid);
+            const evidence = `${name} (${formatBytes(volume.size ?? 0)}, ${useText(volume.use, volume)})`;
             return { on: onStorage(storage, node), fault: name, severity, evidence };
           });
       });
@@ -270,31 +272,33 @@ export const storageSpaceChecks: readonly Check[] = [
 
 /** Finds a storage's forecast. Facts are read separately, so the same storage is a different object in each. */
 export function outlookOf(storage: Storage, outlooks: readonly StorageForecast[] = []): StorageForecast | undefined {
-  return outlooks.find((f) => f.storage.storage === storage.storage && f.storage.nodes[0] === storage.nodes[0]);
+  return outlooks.find(
+    (candidate) => candidate.storage.storage === storage.storage && candidate.storage.nodes[0] === storage.nodes[0],
+  );
 }
 
 /** @param isReserved whether VM disks have their space set aside, and so can still be written */
 function fullStorageAdvice({ plugin, used, total }: Storage, free: number | undefined, isReserved: boolean): StateAdvice {
-  const byKind = plugin === 'pbs' ? DATASTORE_FILLING : {};
+  const pluginAdvice = plugin === 'pbs' ? DATASTORE_FILLING : {};
   // Root may still be able to write to a file system's reserve.
-  if (!isUsedUp(used, total)) return free === 0 ? { ...byKind, stopsWrites: 'some' } : byKind;
-  return plugin === 'lvmthin' ? THIN_POOL_FULL : { ...byKind, stopsWrites: isReserved ? 'some' : 'all' };
+  if (!isUsedUp(used, total)) return free === 0 ? { ...pluginAdvice, stopsWrites: 'some' } : pluginAdvice;
+  return plugin === 'lvmthin' ? THIN_POOL_FULL : { ...pluginAdvice, stopsWrites: isReserved ? 'some' : 'all' };
 }
 
-/** @param byShare what the percentage alone would make it */
+/** @param severityByShare what the percentage alone would make it */
 function gradeFullness(
   { content, used = 0, total = 0 }: Storage,
-  byShare: 'critical' | 'warning',
+  severityByShare: 'critical' | 'warning',
   outlook: StorageForecast | undefined,
   { known }: StorageUsers,
   by: CheckContext,
 ): Severity {
-  const isBound = known.some(({ disks }) => disks.some(({ kind }) => kind === 'bind'));
-  if (content.length > 0 && !content.some((kind) => WRITTEN.has(kind)) && !isBound) return 'info';
-  const urgency = urgencyOf(outlook, by);
+  const hasBindMount = known.some(({ disks }) => disks.some(({ kind }) => kind === 'bind'));
+  if (content.length > 0 && !content.some((kind) => GROWING_CONTENT.has(kind)) && !hasBindMount) return 'info';
+  const urgency = severityByForecast(outlook, by);
   if (urgency === 'critical') return 'critical';
-  if (urgency !== undefined || (outlook?.free ?? total - used) < AMPLE) return byShare;
-  return withAmpleRoom(byShare, 'storage', by);
+  if (urgency !== undefined || (outlook?.free ?? total - used) < AMPLE_FREE_BYTES) return severityByShare;
+  return withAmpleRoom(severityByShare, 'storage', by);
 }
 
 /** Unless it is sparse, a ZFS storage reserves a VM's disk in full, so it can be full while its pool has room. */
@@ -302,15 +306,15 @@ function reservesDisks({ sparse }: Storage, { known }: StorageUsers): boolean {
   return sparse !== true && known.some(({ guest }) => guest.type === 'qemu');
 }
 
-function zfsAdvice(s: Storage, isReserved: boolean, poolHasRoom: boolean): StateAdvice {
-  const pool = zfsPoolOf(s);
+function zfsAdvice(storage: Storage, isReserved: boolean, poolHasRoom: boolean): StateAdvice {
+  const pool = zfsPoolOf(storage);
   if (pool === undefined) return {};
-  const command = overSsh(s.nodes[0] ?? '', 'zfs', 'list', '-o', 'space', '-r', pool);
+  const command = overSsh(storage.nodes[0] ?? '', 'zfs', 'list', '-o', 'space', '-r', pool);
   if (isReserved) return { command, remark: RELEASE_RESERVATION };
   return { command, remark: poolHasRoom ? POOL_HAS_ROOM : FREE_ZFS_SPACE };
 }
 
-function replicatedAmong({ known }: StorageUsers, jobs: FactData['replicationJobs'] = []): readonly number[] {
+function replicatedVmids({ known }: StorageUsers, jobs: FactData['replicationJobs'] = []): readonly number[] {
   const copied = known.filter(({ disks }) => disks.some(({ options }) => !options.includes('replicate=0')));
   return copied.map(({ guest }) => guest.vmid).filter((vmid) => jobs.some((job) => job.vmid === vmid && !job.disabled));
 }
@@ -321,7 +325,7 @@ function hasOnlyVmDisks({ known, isWhole }: StorageUsers): boolean {
 }
 
 /** The findings about what a storage takes its space from. */
-function fullBase(s: Storage, definitions: FactData['definitions'] = [], map?: FactData['storageMap']): readonly Cause[] {
+function fullPoolCauses(s: Storage, definitions: FactData['definitions'] = [], map?: FactData['storageMap']): readonly Cause[] {
   const definition = definitions.find(({ storage }) => storage === s.storage);
   if (definition?.backupServer !== undefined) return [{ check: 'PBS-D03', object: definition.backupServer.datastore }];
   const isExternal = definition?.externalMonitors !== undefined;
@@ -338,15 +342,15 @@ function fullBase(s: Storage, definitions: FactData['definitions'] = [], map?: F
   return pool === undefined ? [] : [{ check: 'PVE-D04', name: onPart(node, pool).name }];
 }
 
-function urgencyOf(outlook: StorageForecast | undefined, by: CheckContext): 'critical' | 'warning' | undefined {
+function severityByForecast(outlook: StorageForecast | undefined, by: CheckContext): 'critical' | 'warning' | undefined {
   const seconds = outlook === undefined ? undefined : reliablyFullIn(outlook);
   if (seconds === undefined || seconds > by.threshold('forecast-warning') * DAY) return undefined;
   return seconds <= by.threshold('forecast-critical') * DAY ? 'critical' : 'warning';
 }
 
-function targetOf(s: Storage, nodes: readonly Node[]): FindingTarget {
+function targetOf(storage: Storage, nodes: readonly Node[]): FindingTarget {
   return {
-    ...onStorage(s.storage, s.shared ? undefined : s.nodes[0]),
-    nodes: s.nodes.filter((n) => isOnline(nodes, n) && !s.unreachableFrom.includes(n)),
+    ...onStorage(storage.storage, storage.shared ? undefined : storage.nodes[0]),
+    nodes: storage.nodes.filter((node) => isOnline(nodes, node) && !storage.unreachableFrom.includes(node)),
   };
 }

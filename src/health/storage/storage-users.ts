@@ -19,10 +19,10 @@ export interface UserFacts {
 /** The guests on these nodes that use a storage. */
 export function usersOf(storage: string, nodes: readonly string[], { storageMap, allGuests }: UserFacts): StorageUsers {
   if (storageMap === undefined) return { known: [], isWhole: false };
-  const read = new Set(storageMap.configs.map(({ guest }) => guest.vmid));
+  const readVmids = new Set(storageMap.configs.map(({ guest }) => guest.vmid));
   return {
     known: guestsOnStorages(storageMap, [storage]).filter(({ guest }) => nodes.includes(guest.node)),
-    isWhole: allGuests?.every(({ template, node, vmid }) => template || !nodes.includes(node) || read.has(vmid)) === true,
+    isWhole: allGuests?.every(({ template, node, vmid }) => template || !nodes.includes(node) || readVmids.has(vmid)) === true,
   };
 }
 

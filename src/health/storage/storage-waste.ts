@@ -8,22 +8,23 @@ import type { FactData } from '../all-facts.ts';
 import type { StorageUsers } from './storage-users.ts';
 
 /** Swap, metadata and what was deleted since the last weekly trim explain a smaller share. */
-const MIN_WASTE = 0.25;
+const MIN_WASTED_SHARE = 0.25;
 
 /** Undefined unless every user is known, and they can't account for what the storage holds. */
 export function wasteOn(
   { plugin, sparse, used = 0 }: Storage,
   { known, isWhole }: StorageUsers,
-  inside: FactData['fileSystems'] | undefined,
+  fileSystems: FactData['fileSystems'] | undefined,
 ): { readonly evidence: string; readonly remark: string } | undefined {
   // On ZFS, a container has a dataset, which reserves nothing and frees deleted data without a trim.
-  const onVolumes = known.filter(({ guest }) => plugin !== 'zfspool' || guest.type === 'qemu');
-  const isThin = plugin === 'lvmthin' || plugin === 'rbd' || sparse === true || onVolumes.length === 0;
+  const usersOfBlockVolumes = known.filter(({ guest }) => plugin !== 'zfspool' || guest.type === 'qemu');
+  const isThin = plugin === 'lvmthin' || plugin === 'rbd' || sparse === true || usersOfBlockVolumes.length === 0;
   if (!isThin || !isWhole || known.length === 0) return undefined;
-  const needed = sum(known.map((use) => mostUsedBy(use, inside)));
-  if (needed > used * (1 - MIN_WASTE)) return undefined;
-  const inUse = `its guests use at most ${formatBytes(needed)}`;
-  if (onVolumes.length === 0) return { evidence: `${inUse}: the rest is snapshots or other volumes`, remark: FREE_ZFS_SPACE };
+  const neededBytes = sum(known.map((use) => maxBytesUsedBy(use, fileSystems)));
+  if (neededBytes > used * (1 - MIN_WASTED_SHARE)) return undefined;
+  const usageText = `its guests use at most ${formatBytes(neededBytes)}`;
+  if (usersOfBlockVolumes.length === 0)
+    return { evidence: `${usageText}: the rest is snapshots or other volumes`, remark: FREE_ZFS_SPACE };
   const withoutDiscard = known.flatMap(({ guest, disks }) =>
     disks.some(({ kind, options }) => kind === 'disk' && !options.includes('discard=on')) ? [guest.vmid] : [],
   );
@@ -34,18 +35,18 @@ export function wasteOn(
     'if that frees too little, delete snapshots that you no longer need',
   ];
   return {
-    evidence: `${inUse}: the rest is untrimmed free space, snapshots or other volumes`,
+    evidence: `${usageText}: the rest is untrimmed free space, snapshots or other volumes`,
     remark: steps.join('; '),
   };
 }
 
 /** A disk counts in full unless the guest says how much it uses. */
-function mostUsedBy({ guest, config, disks }: GuestUse, inside: FactData['fileSystems'] | undefined): number {
-  const here = sum(disks.map(({ kind, size }) => (kind === 'root' ? (guest.disk ?? size) : size)));
-  const systems = inside?.get(guest.vmid)?.fileSystems ?? [];
-  if (systems.length === 0) return here;
+function maxBytesUsedBy({ guest, config, disks }: GuestUse, fileSystems: FactData['fileSystems'] | undefined): number {
+  const bytesOnStorage = sum(disks.map(({ kind, size }) => (kind === 'root' ? (guest.disk ?? size) : size)));
+  const systems = fileSystems?.get(guest.vmid)?.fileSystems ?? [];
+  if (systems.length === 0) return bytesOnStorage;
   // What the agent doesn't list, such as a raw disk or a ZFS pool, may be full.
-  const all = sum(config.disks.filter(({ kind }) => kind === 'disk').map(({ size }) => size));
-  const unlisted = Math.max(0, all - sum(systems.map(({ total }) => total)));
-  return Math.min(here, sum(systems.map(({ used }) => used)) + unlisted);
+  const allDiskBytes = sum(config.disks.filter(({ kind }) => kind === 'disk').map(({ size }) => size));
+  const unlistedBytes = Math.max(0, allDiskBytes - sum(systems.map(({ total }) => total)));
+  return Math.min(bytesOnStorage, sum(systems.map(({ used }) => used)) + unlistedBytes);
 }
