@@ -53,6 +53,13 @@ const QUOTA: CodeAdvice = {
   remark: "raise the pool's quota if its OSDs have the room, or delete disks and snapshots that you don't need",
 };
 
+const QUOTA_REACHED: CodeAdvice = {
+  ...QUOTA,
+  happened: 'A Ceph pool has reached its quota',
+  ofPart: '<label> has reached its quota',
+  headline: '<label> has reached its quota',
+};
+
 const DAMAGED: CodeAdvice = {
   happened: 'Ceph has found damaged data',
   ofPart: '<label> has damaged data',
@@ -254,14 +261,7 @@ export function adviceOn(map: CephMap, check: CephCheck, lines = check.details):
   if (advice === DAMAGED) return damageAdvice(map, lines.length > 0 ? lines : damagedGroups(map));
   if (!check.check.endsWith('FULL') || !isAboutQuota({ lines })) return advice;
   const isReached = lines.some((line) => line.includes("' is full"));
-  return isReached
-    ? {
-        ...QUOTA,
-        happened: 'A Ceph pool has reached its quota',
-        ofPart: '<label> has reached its quota',
-        headline: '<label> has reached its quota',
-      }
-    : QUOTA;
+  return isReached ? QUOTA_REACHED : QUOTA;
 }
 
 /** The details that name them, which the count of scrub errors lacks. */

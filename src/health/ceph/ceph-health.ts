@@ -53,44 +53,65 @@ const FILE_SYSTEM_CODE = /^(?:MDS|FS)_/;
 /** If a check names more OSDs than this, their findings share its summary, so that they fold. */
 const MAX_OSDS_DESCRIBED = 3;
 
+/** The parts that a check's details name. */
+interface NamedParts {
+  readonly parts: readonly CheckedPart[];
+  /** Those that get a finding of their own. */
+  readonly reportedParts: readonly CheckedPart[];
+  /** True if Ceph has cut its list short. */
+  readonly isCut: boolean;
+}
+
 export function findingsOf(map: CephInUse, check: CephCheck): readonly Finding[] {
-  const heading = check.muted ? check.check : check.severity;
   const { parts, isCut } = partsOf(check, map.pools);
-  // Of PGs that are cut off, those that Ceph happens to name say nothing about the other pools.
-  const placed = isCut ? parts.filter(({ lines }) => PART_NAME.test(lines[0] ?? '')) : parts;
-  const hasManyOsds = placed.filter(({ kind }) => kind === 'osd').length > MAX_OSDS_DESCRIBED;
-  const ofParts = placed.map((part) => {
-    // The finding that it restates has the details.
-    const isRestated = EXPLAINED_BY[check.check] !== undefined && check.check !== 'PG_DEGRADED';
-    const text = isRestated || hasManyOsds ? check.summary : describePart(map, check, part);
-    const advice = adviceOf(map, check, part.lines);
-    return (isRestated || advice.sparesGuests ? affecting : naming)(map, isCut ? [] : [part], {
-      ...advice,
-      headline: advice.ofPart ?? advice.headline,
-      on: onCephPart(map, part),
-      fault: faultOf(check, part.lines[0]),
-      evidence: `${heading}: ${withCode(text, check)}`,
-      causedBy: causesOf(map, check, part),
-    });
-  });
-  const others = check.details.filter((line) => PART_NAME.test(line) && !placed.some(({ lines }) => lines.includes(line)));
-  const faults = placed.length + others.length === 0 ? [check.check] : unique(others.map((line) => faultOf(check, line)));
-  const named = placed.length === 0 ? [...truncatedPoolClauses(map, parts), ...daemonClauses(check)] : [];
-  const evidence = [`${heading}: ${withCode(check.summary, check)}`, ...named].join('; ');
-  // What only mentions daemons moves between them from one minute to the next, so it stays one finding.
-  const isOfFileSystem = FILE_SYSTEM_CODE.test(check.check);
-  const daemons = isCut ? [] : daemonsIn(check);
-  const mentioned = isOfFileSystem ? [{ kind: 'mds', name: '' }] : daemons;
-  const whole = faults.map((fault) =>
-    affecting(map, mentioned, { ...adviceOf(map, check), on: CEPH, fault, evidence, causedBy: causesOf(map, check) }),
-  );
+  // In a list of PGs that is cut short, those that Ceph happens to name say nothing about the other pools.
+  const reportedParts = isCut ? parts.filter(({ lines }) => PART_NAME.test(lines[0] ?? '')) : parts;
+  const namedParts = { parts, reportedParts, isCut };
   const next = stepFor(map, check);
-  return [...ofParts, ...whole].map((finding) => ({
+  return [...partFindings(map, check, namedParts), ...clusterFindings(map, check, namedParts)].map((finding) => ({
     ...finding,
     next,
     movesBetweenObjects: movesBetweenObjects(check),
     stopsWrites: writesStoppedBy(map, check, finding.on),
   }));
+}
+
+function partFindings(map: CephInUse, check: CephCheck, { reportedParts, isCut }: NamedParts): readonly Finding[] {
+  const hasManyOsds = reportedParts.filter(({ kind }) => kind === 'osd').length > MAX_OSDS_DESCRIBED;
+  // If the check restates another finding of ours, that one has the details.
+  const isRestated = EXPLAINED_BY[check.check] !== undefined && check.check !== 'PG_DEGRADED';
+  return reportedParts.map((part) => {
+    const text = isRestated || hasManyOsds ? check.summary : describePart(map, check, part);
+    const advice = adviceOf(map, check, part.lines);
+    const finding: Finding = {
+      ...advice,
+      headline: advice.ofPart ?? advice.headline,
+      on: onCephPart(map, part),
+      fault: faultOf(check, part.lines[0]),
+      evidence: toEvidence(text, check),
+      causedBy: causesOf(map, check, part),
+    };
+    const affectedParts = isCut ? [] : [part];
+    if (isRestated || advice.sparesGuests) return affecting(map, affectedParts, finding);
+    return naming(map, affectedParts, finding);
+  });
+}
+
+/** Returns the findings about Ceph as a whole: one for each name that no part's finding covers, or one if the check names nothing. */
+function clusterFindings(map: CephInUse, check: CephCheck, { parts, reportedParts, isCut }: NamedParts): readonly Finding[] {
+  const otherLines = check.details.filter(
+    (line) => PART_NAME.test(line) && !reportedParts.some(({ lines }) => lines.includes(line)),
+  );
+  const namesNothing = reportedParts.length === 0 && otherLines.length === 0;
+  const faults = namesNothing ? [check.check] : unique(otherLines.map((line) => faultOf(check, line)));
+  const clauses = reportedParts.length === 0 ? [...truncatedPoolClauses(map, parts), ...daemonClauses(check)] : [];
+  const evidence = [toEvidence(check.summary, check), ...clauses].join('; ');
+  // A check that only mentions daemons moves between them from one minute to the next, so it stays one finding.
+  const daemons = isCut ? [] : daemonsIn(check);
+  const affectedParts = FILE_SYSTEM_CODE.test(check.check) ? [{ kind: 'mds', name: '' }] : daemons;
+  return faults.map((fault) =>
+    affecting(map, affectedParts, { ...adviceOf(map, check), on: CEPH, fault, evidence, causedBy: causesOf(map, check) }),
+  );
 }
 
 /** A muted check keeps the title and advice of the check that reports it. */
@@ -135,9 +156,10 @@ export function oldKeyFindings(map: CephInUse, checks: readonly CephCheck[]): re
   }));
 }
 
-/** Some checks say as little as `2 OSD(s)` or `osd.0 0.83`. */
-function withCode(text: string, { check }: CephCheck): string {
-  return text.split(' ').length > 2 ? text : `${text} (${check})`;
+/** Puts Ceph's severity before a text, or the code if it is muted. A text as short as `2 OSD(s)` or `osd.0 0.83` is followed by the code. */
+function toEvidence(text: string, { check, muted, severity }: CephCheck): string {
+  const heading = muted ? check : severity;
+  return text.split(' ').length > 2 ? `${heading}: ${text}` : `${heading}: ${text} (${check})`;
 }
 
 /** The daemons that only a check's details mention. */

@@ -68,7 +68,7 @@ function loadOn(map: CephInUse, parts: readonly CephPart[]): Load | undefined {
 
 /** What one of Ceph's checks does to the writes of the storages that its finding affects. */
 export function writesStoppedBy(map: CephInUse, check: CephCheck, { storages }: FindingTarget): Finding['stopsWrites'] {
-  const affected = onOwnCeph(map.definitions ?? []).filter(({ storage }) => storages?.includes(storage) !== false);
+  const affected = onOwnCeph(map.definitions ?? []).filter(({ storage }) => storages === undefined || storages.includes(storage));
   const stoppages = affected.map(({ ceph }) => stoppagesOf(map, ceph, [check])[0]);
   if (stoppages.every((stoppage) => stoppage === undefined)) return undefined;
   return stoppages.every((stoppage) => stoppage?.isCertain === true && stoppage.isPartial !== true) ? 'all' : 'some';

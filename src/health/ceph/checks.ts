@@ -122,15 +122,15 @@ export const cephChecks: readonly Check[] = [
       'finish the upgrade by restarting the older daemons one at a time, each only while all PGs are clean and all monitors in quorum: monitors, then managers, then OSDs',
     command: 'ceph versions',
     judge: ({ versions }) => {
-      const running = new Map<string, string[]>();
-      for (const v of versions ?? [])
-        if (v.kind !== 'node') running.set(v.version, [...(running.get(v.version) ?? []), ...v.who]);
-      if (running.size < 2) return [];
-      const parts = [...running].map(
-        ([version, who]) => `${version}: ${who.length > 2 ? counted(who.length, 'daemon') : who.join(', ')}`,
+      const daemonsByVersion = new Map<string, string[]>();
+      for (const { kind, version, who } of versions ?? [])
+        if (kind !== 'node') daemonsByVersion.set(version, [...(daemonsByVersion.get(version) ?? []), ...who]);
+      if (daemonsByVersion.size < 2) return [];
+      const parts = [...daemonsByVersion].map(
+        ([version, daemons]) => `${version}: ${daemons.length > 2 ? counted(daemons.length, 'daemon') : daemons.join(', ')}`,
       );
       // An update doesn't restart the daemons, so their point releases often differ.
-      const majors = new Set([...running.keys()].map((version) => version.split('.')[0]));
+      const majors = new Set([...daemonsByVersion.keys()].map((version) => version.split('.')[0]));
       return [{ on: CEPH, severity: majors.size > 1 ? 'warning' : 'info', evidence: parts.join(', ') }];
     },
   }),
@@ -149,8 +149,9 @@ export const cephChecks: readonly Check[] = [
       const { status } = ceph;
       const outOfQuorum = status.monitors.filter((monitor) => !status.inQuorum.includes(monitor));
       if (outOfQuorum.length === 0) return [];
-      const left = status.monitors.length - outOfQuorum.length;
-      const severity = (left - 1) * 2 <= status.monitors.length ? 'critical' : 'warning';
+      const inQuorumCount = status.monitors.length - outOfQuorum.length;
+      const survivesAnotherLoss = (inQuorumCount - 1) * 2 > status.monitors.length;
+      const severity = survivesAnotherLoss ? 'warning' : 'critical';
       return outOfQuorum.map((name) => {
         const host = hostOf(ceph, { kind: 'mon', name });
         return {

@@ -236,15 +236,11 @@ export const clusterChecks: readonly Check[] = [
       'make sure that the missing nodes are really off, then bring them back; remove one from the cluster only if it will never run again as it is',
     command: 'pvecm status',
     needs: ['quorum'],
-    judge: ({ quorum: { tooFewVotes: votes } }) =>
-      votes === undefined
-        ? []
-        : [
-            {
-              on: CLUSTER,
-              evidence: `${votes.present} of ${votes.expected} votes: expected votes were lowered, two_node is set, or an offline node still votes`,
-            },
-          ],
+    judge: ({ quorum: { tooFewVotes: votes } }) => {
+      if (votes === undefined) return [];
+      const evidence = `${votes.present} of ${votes.expected} votes: expected votes were lowered, two_node is set, or an offline node still votes`;
+      return [{ on: CLUSTER, evidence }];
+    },
   }),
   defineCheck({
     id: 'PVE-Q13',
@@ -310,7 +306,8 @@ function stoppedCorosyncCauses(node: string): readonly Cause[] {
 /** All that the cluster loses with a node that has no guests is its vote. If that never counts, the node is meant to be off. */
 function severityOfVote(node: string, quorum: Quorum | undefined): Severity {
   if (quorum === undefined) return 'critical';
-  const isOutvoted = (decidingNode(quorum) ?? node) !== node;
+  const decider = decidingNode(quorum);
+  const isOutvoted = decider !== undefined && decider !== node;
   if (isOutvoted || quorum.nodes.find((n) => n.node === node)?.votes === 0) return 'info';
   return quorum.votes === undefined || isLastVote(quorum.votes) ? 'critical' : 'warning';
 }

@@ -54,10 +54,10 @@ async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs
 /** A restored or copied guest keeps its name and size. */
 function likeness(other: Guest, subjectGuest: Guest): number {
   const isSameSize = other.maxDisk === subjectGuest.maxDisk && other.maxMem === subjectGuest.maxMem;
-  return (
-    8 * Number(other.name === subjectGuest.name) +
-    4 * Number(isActive(other)) +
-    2 * Number(isSameSize) +
-    Number(other.node === subjectGuest.node)
-  );
+  let score = 0;
+  if (other.name === subjectGuest.name) score += 8;
+  if (isActive(other)) score += 4;
+  if (isSameSize) score += 2;
+  if (other.node === subjectGuest.node) score += 1;
+  return score;
 }

@@ -71,9 +71,10 @@ export function judgeDisk(disk: Disk): DiskVerdict {
   const temperature =
     heatAttribute === undefined ? values.get('Temperature') : `${Number.parseInt(heatAttribute.raw ?? '', 10)} Celsius`;
   const isOnlyHot = nvmeWarningBits === NVME_HEAT;
+  const isHot = heatAttribute !== undefined || (nvmeWarningBits & NVME_HEAT) !== 0;
   return {
     failing: health !== undefined && !/^(?:passed|ok)$/i.test(health) && !isOnlyHot,
-    heat: heatAttribute !== undefined || (nvmeWarningBits & NVME_HEAT) !== 0 ? (temperature ?? 'unknown') : undefined,
+    heat: isHot ? (temperature ?? 'unknown') : undefined,
     lifeLeft: weighWear(disk).lifeLeft,
     signs: [
       ...counterSigns(disk),
@@ -190,7 +191,9 @@ function counterSigns({ smart, model = '' }: Disk): readonly DiskSign[] {
     }
     // The firmware of a healthy Crucial MX500 reports one pending sector every now and then.
     if (count === 0 || (count === 1 && what === 'pending sectors' && model.includes('MX500'))) return [];
-    return [{ what, text: `${count} ${what}`, severity: count >= critical ? 'critical' : count >= warning ? 'warning' : 'info' }];
+    const sign = { what, text: `${count} ${what}` };
+    if (count >= critical) return [{ ...sign, severity: 'critical' }];
+    return [{ ...sign, severity: count >= warning ? 'warning' : 'info' }];
   });
 }
 

@@ -126,9 +126,9 @@ function plausibleMeanings(meanings: Meanings, cycles: number | undefined): Mean
   if (cycles === undefined) return meanings;
   if (cycles >= FEWEST_RATED_CYCLES) return meanings.filter((left) => left < 100);
   // Not every such counter counts cycles, so a low one only chooses between two meanings.
-  return meanings.length === 1
-    ? meanings
-    : meanings.filter((left) => left >= Math.min(50, 100 - (100 * cycles) / FEWEST_RATED_CYCLES));
+  if (meanings.length === 1) return meanings;
+  const leastLifeLeft = 100 - (100 * cycles) / FEWEST_RATED_CYCLES;
+  return meanings.filter((left) => left >= Math.min(50, leastLifeLeft));
 }
 
 /** Attributes that have moved decide. One that stands at 100 may just not be counting, so it decides only if none casts doubt. */

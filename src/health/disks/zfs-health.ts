@@ -125,11 +125,12 @@ export function faultText(device: ZfsDevice): string {
   const total = sum([device.readErrors, device.writeErrors, device.checksumErrors]);
   // A device that is gone is listed by its GUID, which doesn't help to find the disk.
   const formerName = /^was (?:\S*\/)?(\S+)$/.exec(message)?.[1];
-  return [
-    ...(state === undefined || state === 'ONLINE' ? [] : [state === 'INUSE' ? 'is a spare in use' : state]),
-    ...(counts.length === 0 ? [] : [`${inSentence(counts)} ${total === 1 ? 'error' : 'errors'}`]),
-    ...(formerName === undefined ? [] : [`was ${formerName}`]),
-  ].join(', ');
+  const parts: string[] = [];
+  if (state === 'INUSE') parts.push('is a spare in use');
+  else if (state !== undefined && state !== 'ONLINE') parts.push(state);
+  if (counts.length > 0) parts.push(`${inSentence(counts)} ${total === 1 ? 'error' : 'errors'}`);
+  if (formerName !== undefined) parts.push(`was ${formerName}`);
+  return parts.join(', ');
 }
 
 /** A device's short name, such as `/dev/sdb`, for the long one that ZFS may use. */

@@ -54,8 +54,10 @@ export function unhealthyPoolAdvice(pool: ZfsPool): StateAdvice {
   const faultyDisks = faults.filter(({ children }) => children.length === 0);
   const dataDisks = faultyDisks.filter((disk) => !isExpendable(pool, disk));
   const spares = faultyDisks.filter(({ state }) => state === 'INUSE');
-  if (spares.length > 0 && spares.length === dataDisks.length) return spareAdvice(pool);
-  if (faultyDisks.length > 0 && faultyDisks.length === faults.length && dataDisks.length === 0) return EXPENDABLE_DEVICE;
+  const sparesCoverAll = spares.length > 0 && spares.length === dataDisks.length;
+  if (sparesCoverAll) return spareAdvice(pool);
+  const areAllExpendable = faultyDisks.length > 0 && faultyDisks.length === faults.length && dataDisks.length === 0;
+  if (areAllExpendable) return EXPENDABLE_DEVICE;
   const row = BY_DISK_STATE.find(({ state }) => dataDisks.some((disk) => disk.state === state));
   return row === undefined ? {} : { why: row.why ?? REDUNDANCY_REDUCED, remark: withBootStep(row.remark, pool.name) };
 }

@@ -228,6 +228,7 @@ function deviceFault(node: string, device: ZfsDevice, disks: readonly Disk[], ev
     // ZFS calls a working disk DEGRADED for the number of its errors.
     fadesWith: device.state === 'ONLINE' || device.state === 'DEGRADED' ? 'reboot' : undefined,
     evidence: `${evidencePrefix}${deviceName(device, disks)} ${device.state === 'ONLINE' ? 'has ' : ''}${faultText(device)}`,
+    // The disk's SMART data (D01, D06), or its errors in the journal (N18).
     causedBy:
       disk && (['PVE-D01', 'PVE-D06', 'PVE-N18'] as const).map((check) => ({ check, name: onPart(node, disk.path).name })),
   };

@@ -62,6 +62,7 @@ export const failoverChecks: readonly Check[] = [
     judge: ({ placement }) =>
       reportObstacles(placement, pickRisks('replica')).map((finding) => ({
         ...finding,
+        // The guest's replication is failing or behind schedule.
         causedBy: (['PVE-R01', 'PVE-R02'] as const).map((check) => ({ check, vmid: finding.on.vmid })),
       })),
   }),

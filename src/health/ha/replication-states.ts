@@ -37,6 +37,9 @@ const REMARK_BY_ERROR: readonly (readonly [wording: RegExp, remark: string])[] =
   ],
 ];
 
+/** Captures the parent dataset and the kind of volume in a snapshot's name: `tank/data` and `vm` in `'tank/data/vm-100-disk-0@`. */
+const SNAPSHOT_NAME = /'([^'@]+)\/(\w+)-[^/'@]+@/;
+
 /** A job takes its snapshot on the source, before it sends anything. */
 export function lacksRoomOnSource(error = ''): boolean {
   return /cannot create snapshot/i.test(error) && NO_SPACE.test(error);
@@ -52,7 +55,7 @@ export function failureAdvice(
     const remark = REMARK_BY_ERROR.find(([wording]) => wording.test(error))?.[1];
     return remark === undefined ? {} : { remark: `${remark}; ${RETRIED}` };
   }
-  const [, dataset, kind] = /'([^'@]+)\/(\w+)-[^/'@]+@/.exec(error) ?? [];
+  const [, dataset, kind] = SNAPSHOT_NAME.exec(error) ?? [];
   const fullStorages = storages.filter(({ plugin, place }) => plugin === 'zfspool' && place === dataset);
   const isThin = kind === 'subvol' || fullStorages.some(({ sparse }) => sparse === true);
   return {

@@ -80,22 +80,19 @@ export const replicationChecks: readonly Check[] = [
       enabledJobs(replication.jobs).flatMap((entry) => (entry.interval === undefined ? onJob(entry) : [])),
     judge: ({ replication }, by) =>
       enabledJobs(replication.jobs).flatMap((entry) => {
-        const last = entry.state?.lastSync;
-        if (last === undefined || entry.interval === undefined) return [];
-        const age = ageOf(last, replication, by);
-        const running = runningFor(entry, clusterTime(replication, by));
-        const run = running === undefined ? '' : `, running for ${formatDuration(running)}`;
-        return statusOf(entry, replication, by) === 'late'
-          ? [
-              {
-                on: onJob(entry),
-                evidence: `last sync ${formatDuration(age)} ago, due every ${formatDuration(entry.interval)}${run}`,
-                lastedSeconds: secondsOverdue(entry, replication, by),
-                isBeingFixed: running !== undefined,
-                causedBy: offlineNodeCauses(entry),
-              },
-            ]
-          : [];
+        const lastSync = entry.state?.lastSync;
+        if (lastSync === undefined || entry.interval === undefined) return [];
+        if (statusOf(entry, replication, by) !== 'late') return [];
+        const age = ageOf(lastSync, replication, by);
+        const runningSeconds = runningFor(entry, clusterTime(replication, by));
+        const runningText = runningSeconds === undefined ? '' : `, running for ${formatDuration(runningSeconds)}`;
+        return {
+          on: onJob(entry),
+          evidence: `last sync ${formatDuration(age)} ago, due every ${formatDuration(entry.interval)}${runningText}`,
+          lastedSeconds: secondsOverdue(entry, replication, by),
+          isBeingFixed: runningSeconds !== undefined,
+          causedBy: offlineNodeCauses(entry),
+        };
       }),
   }),
   defineCheck({

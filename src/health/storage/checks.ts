@@ -1,6 +1,7 @@
 /** Whether storages can be reached, and whether they are what their definitions say. */
 
 import { formatBytes, shortList } from '../../answer/units.ts';
+import type { CheckContext } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { type Cause, type Change, type Finding, onPart, onStorage, type StateAdvice } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
@@ -174,32 +175,7 @@ export const storageChecks: readonly Check[] = [
       'move away what was written there, as mounting hides it, then mount the disk and set is_mountpoint on the storage, so that it goes offline without its disk',
     needs: ['storages', 'nodes'],
     uses: ['fillings', 'zfsPools'],
-    judge: ({ storages, nodes, fillings, zfsPools }, by) =>
-      storages.flatMap((storage) => {
-        // The history of a shared storage comes from only one of its nodes.
-        const outlook = storage.shared ? undefined : outlookOf(storage, fillings);
-        const proof = outlook?.resized?.replaced === true ? outlook.resized : undefined;
-        const affected =
-          proof === undefined
-            ? nodesWithoutMount(storage, poolNames(storages, zfsPools), nodes)
-            : nodesWithItOnRoot(storage, nodes);
-        const isMountedElsewhere = storage.shared && affected.length < (storage.reports?.length ?? 0);
-        const holdsBackups = storage.content.includes('backup');
-        const isCritical = (proof !== undefined || isMountedElsewhere) && (holdsBackups || holdsDisks(storage));
-        // Images and templates can be downloaded again.
-        const isHarmless = proof === undefined && !holdsBackups && !holdsDisks(storage);
-        const severity = isCritical ? 'critical' : 'warning';
-        const verb = proof === undefined ? 'has the size and usage of' : 'is on';
-        const where = [`${storage.place ?? 'it'} ${verb} the root file system`, ...whenFull(outlook, by)].join(', ');
-        return affected.map(
-          (node): Finding => ({
-            on: onStorage(storage.storage, node),
-            severity: isHarmless ? 'info' : severity,
-            stake: holdsBackups ? 'copy' : 'service',
-            evidence: proof === undefined ? where : `${where}; ${sizeChangeText(proof)}`,
-          }),
-        );
-      }),
+    judge: (facts, by) => facts.storages.flatMap((storage) => unmountedFindings(storage, facts, by)),
   }),
   defineCheck({
     id: 'PVE-S10',
@@ -231,6 +207,44 @@ export const storageChecks: readonly Check[] = [
       }),
   }),
 ];
+
+interface MountFacts extends Pick<FactData, 'storages' | 'nodes'> {
+  readonly fillings: FactData['fillings'] | undefined;
+  readonly zfsPools: FactData['zfsPools'] | undefined;
+}
+
+/**
+ * Returns a finding for each node on which a storage has the figures of the root file system instead of its own. That is only a
+ * suspicion, unless the storage's history proves that its file system was replaced.
+ */
+function unmountedFindings(
+  storage: Storage,
+  { storages, nodes, fillings, zfsPools }: MountFacts,
+  by: CheckContext,
+): readonly Finding[] {
+  // The history of a shared storage comes from only one of its nodes.
+  const outlook = storage.shared ? undefined : outlookOf(storage, fillings);
+  const replacement = outlook?.resized?.replaced === true ? outlook.resized : undefined;
+  const isProven = replacement !== undefined;
+  const affectedNodes = isProven
+    ? nodesWithItOnRoot(storage, nodes)
+    : nodesWithoutMount(storage, poolNames(storages, zfsPools), nodes);
+  const isMountedElsewhere = storage.shared && affectedNodes.length < (storage.reports?.length ?? 0);
+  const verb = isProven ? 'is on' : 'has the size and usage of';
+  const location = [`${storage.place ?? 'it'} ${verb} the root file system`, ...whenFull(outlook, by)].join(', ');
+  return affectedNodes.map((node) => ({
+    on: onStorage(storage.storage, node),
+    severity: gradeUnmounted(storage, isProven, isMountedElsewhere),
+    stake: storage.content.includes('backup') ? 'copy' : 'service',
+    evidence: isProven ? `${location}; ${sizeChangeText(replacement)}` : location,
+  }));
+}
+
+function gradeUnmounted(storage: Storage, isProven: boolean, isMountedElsewhere: boolean): Severity {
+  if (storage.content.includes('backup') || holdsDisks(storage)) return isProven || isMountedElsewhere ? 'critical' : 'warning';
+  // Images and templates can be downloaded again.
+  return isProven ? 'warning' : 'info';
+}
 
 function poolNames(storages: readonly Storage[], imported: FactData['zfsPools'] | undefined): readonly string[] {
   return [

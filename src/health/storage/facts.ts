@@ -40,35 +40,18 @@ const definitions = clusterFact('storage configuration', 1, ({ call }) => readSt
 });
 
 /** One history per storage, and the free space from the nodes on which a storage is filling. */
-const fillings = clusterFact(
-  'storage forecasts',
-  4,
-  async ({ call, base, node, subject, once }) => {
-    const { storages = 'all' } = subject ?? {};
-    const merged = mergeStorages(base.inventory, (await once(definitions.read)).data ?? []);
-    const rootLimit = thresholdOf(call.session.health.thresholds, 'root-warning') / 100;
-    // A full root file system concerns all that is on its node, and takes its date from the storages on it.
-    const fullRoots = base.inventory.nodes.filter(({ disk, maxDisk }) => (shareOf(disk, maxDisk) ?? 0) >= rootLimit);
-    const isNeeded = (one: Storage): boolean => storages === 'all' || storages.includes(one.storage) || isOnRoot(one, fullRoots);
-    // Storages on one file system share their forecast.
-    const related = new Set(byFileSystem(merged).flatMap((group) => (group.some(isNeeded) ? group : [])));
-    const all = merged.filter((one) => isNeeded(one) || related.has(one));
-    const { data, ...gaps } = await readSpaceOutlooks(call, node === undefined ? all : storagesOf(node, all), base.inventory);
-    return withGaps(data, gaps, base.storages);
-  },
-  {
-    requestsPerNode: 4,
-    dependsOn: [definitions],
-    cacheSeconds: FORECAST_CACHE_S,
-    isFreeOfLogText: true,
-    when: ofStorage,
-    passEvidence: perStorage((outlooks: readonly StorageForecast[], { storage, nodes }) => {
-      const trend = outlooks.find((outlook) => outlook.storage.storage === storage && outlook.storage.nodes[0] === nodes[0])
-        ?.forecast?.trend;
-      return { state: trend !== 'short-history' && trend };
-    }),
-  },
-);
+const fillings = clusterFact('storage forecasts', 4, readForecasts, {
+  requestsPerNode: 4,
+  dependsOn: [definitions],
+  cacheSeconds: FORECAST_CACHE_S,
+  isFreeOfLogText: true,
+  when: ofStorage,
+  passEvidence: perStorage((outlooks: readonly StorageForecast[], { storage, nodes }) => {
+    const trend = outlooks.find((outlook) => outlook.storage.storage === storage && outlook.storage.nodes[0] === nodes[0])
+      ?.forecast?.trend;
+    return { state: trend !== 'short-history' && trend };
+  }),
+});
 
 export const storageFacts = {
   /** The inventory's storages plus the disabled ones, which appear only in the storage definitions. */
@@ -134,6 +117,25 @@ export const storageFacts = {
   ),
 } as const satisfies Facts;
 
+async function readForecasts({ call, base, node, subject, once }: ReadContext): Promise<Reading<readonly StorageForecast[]>> {
+  const wantedNames = subject?.storages ?? 'all';
+  const storages = mergeStorages(base.inventory, (await once(definitions.read)).data ?? []);
+  const rootLimit = thresholdOf(call.session.health.thresholds, 'root-warning') / 100;
+  // A full root file system concerns all that is on its node, and takes its forecast from the storages on it.
+  const fullRoots = base.inventory.nodes.filter(({ disk, maxDisk }) => (shareOf(disk, maxDisk) ?? 0) >= rootLimit);
+  const isNeeded = (storage: Storage): boolean =>
+    wantedNames === 'all' || wantedNames.includes(storage.storage) || isOnRoot(storage, fullRoots);
+  // Storages on one file system share their forecast.
+  const onSameFileSystem = new Set(byFileSystem(storages).flatMap((group) => (group.some(isNeeded) ? group : [])));
+  const selected = storages.filter((storage) => isNeeded(storage) || onSameFileSystem.has(storage));
+  const { data, ...gaps } = await readSpaceOutlooks(
+    call,
+    node === undefined ? selected : storagesOf(node, selected),
+    base.inventory,
+  );
+  return withGaps(data, gaps, base.storages);
+}
+
 async function readStorageAbsences({ call, base, once }: ReadContext): Promise<Reading<readonly Absence[]>> {
   const [definitionsFact, jobsFact] = await Promise.all([once(definitions.read), once(jobs.read)]);
   const jobTargets = new Set(jobsFact.data?.filter(({ enabled }) => enabled).flatMap(targetsOf));
@@ -144,14 +146,17 @@ async function readStorageAbsences({ call, base, once }: ReadContext): Promise<R
   const inNoJob = storages.filter(({ storage, state }) => !jobTargets.has(storage) && state === 'inactive');
   // Only these are graded by their history, but a report needs it for any storage, to tell whether its absence is news.
   const gradedByHistory = inNoJob.filter((storage) => isDetachable(storage) || storage.content.includes('backup'));
-  const others = call.backlog === undefined ? gradedByHistory : inNoJob;
+  const isForReport = call.backlog !== undefined;
+  const others = isForReport ? inNoJob : gradedByHistory;
   return readAbsences(call, [...absentTargets, ...others], base.inventory);
 }
 
 async function readSilentStorages({ call, base, node }: ReadContext): Promise<Reading<readonly SilentStorage[]>> {
   const { inventory } = base;
   // A node with a storage that is known to be dead would only wait for it again, and another check reports that one.
-  const rows = inventory.storages.filter((row) => (node ?? row.node) === row.node && !hasDeadStorage(row.node, inventory));
+  const rows = inventory.storages.filter(
+    (row) => (node === undefined || row.node === node) && !hasDeadStorage(row.node, inventory),
+  );
   const shared = mergeStorages({ ...inventory, storages: rows }, []).filter((storage) => storage.shared);
   const { data, ...gaps } = await readVerifiedState(call, shared, inventory);
   return withGaps(
@@ -165,7 +170,7 @@ async function readSilentStorages({ call, base, node }: ReadContext): Promise<Re
 function readFullContainers({ call, base, node, vmid }: ReadContext): ReturnType<typeof readContainerOutlooks> {
   const limit = thresholdOf(call.session.health.thresholds, 'guest-disk-warning') / 100;
   const inScope = base.inventory.guests.filter(
-    (guest) => (node ?? guest.node) === guest.node && (vmid ?? guest.vmid) === guest.vmid,
+    (guest) => (node === undefined || guest.node === node) && (vmid === undefined || guest.vmid === vmid),
   );
   return readContainerOutlooks(
     call,

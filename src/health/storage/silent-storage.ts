@@ -28,13 +28,13 @@ export const silentStorageChecks: readonly Check[] = [
 ];
 
 function findingFor({ node, how, suspects }: SilentStorage, definitions: FactData['definitions'] | undefined): Finding {
-  const [only, another] = suspects;
+  const onlySuspect = suspects.length === 1 ? suspects[0] : undefined;
   const allHoldDisks = suspects.every(({ content }) => content.includes('images') || content.includes('rootdir'));
   const isCeph = suspects.every(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
   const names = suspects.map(({ storage, plugin }) => `${storage} (${plugin})`);
   const hangText = `${node} didn't report the state of its storages in time; the cause can be ${inSentence(names, 'or', MAX_STORAGES_NAMED)}`;
   return {
-    on: only === undefined || another !== undefined ? onNode(node) : { ...onStorage(only.storage), node },
+    on: onlySuspect === undefined ? onNode(node) : { ...onStorage(onlySuspect.storage), node },
     fault: node,
     severity: allHoldDisks ? 'critical' : 'warning',
     evidence: how === 'hangs' ? hangText : `${node} can't reach ${names.join()} now`,

@@ -21,6 +21,7 @@ import { isOrphan, useText, volumeJudge } from '../../models/placement/volume-us
 import { fullnessOf, isFullerThanPool, isThick, zfsPoolOf } from '../../models/storage/storage-health.ts';
 import { poolUnder } from '../../models/storage-map/storage-map.ts';
 import { isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
+import type { ThinPool } from '../../pve/nodes/read-lvm.ts';
 import { isUsedUp } from '../../pve/nodes/read-lvm.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
 import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
@@ -61,46 +62,7 @@ export const storageSpaceChecks: readonly Check[] = [
     needs: ['storages', 'nodes'],
     uses: ['fillings', 'storageMap', 'allGuests', 'fileSystems', 'replicationJobs'],
     thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
-    judge: ({ storages, nodes, fillings, fileSystems, replicationJobs, ...facts }, by) =>
-      storages.flatMap((s): Finding[] => {
-        const outlook = outlookOf(s, fillings);
-        const severity = fullnessOf(s, outlook?.free, by.threshold);
-        // The root file system has its own check.
-        if (severity === undefined || isOnRoot(s, nodes)) return [];
-        const on = targetOf(s, nodes);
-        const users = usersOf(s.storage, s.nodes, facts);
-        const usage = `${wholePercent(shareOf(s.used, s.total))} of ${formatBytes(s.total ?? 0)}`;
-        const pool = facts.storageMap?.zfsPools?.get(s.nodes[0] ?? '')?.find(({ name }) => name === zfsPoolOf(s));
-        const poolHasRoom = isFullerThanPool(s, pool);
-        const isReserved = poolHasRoom && reservesDisks(s, users);
-        const advice = zfsAdvice(s, isReserved, poolHasRoom);
-        if (isThick(s) || (isReserved && hasOnlyVmDisks(users))) {
-          const replicated = severity === 'critical' ? replicatedVmids(users, replicationJobs) : [];
-          const taken = isReserved
-            ? `reserved, with ${wholePercent(shareOf(pool?.used, pool?.size))} of the pool written`
-            : 'allocated';
-          const effect =
-            replicated.length > 0
-              ? `replication of ${shortList(replicated)} needs room for snapshots`
-              : 'that stops new disks and snapshots, but no guest';
-          const evidence = `${usage} ${taken}; ${effect}`;
-          return [{ on, severity: replicated.length > 0 ? 'warning' : 'info', evidence, ...ALL_ALLOCATED, ...advice }];
-        }
-        const filling = [isReserved ? `${usage}, much of it reserved for VM disks` : usage, ...whenFull(outlook, by)].join(', ');
-        const waste = wasteOn(s, users, fileSystems);
-        return [
-          {
-            on,
-            severity: gradeFullness(s, severity, outlook, users, by),
-            evidence: waste === undefined ? filling : `${filling}; ${waste.evidence}`,
-            ...advice,
-            remark: waste?.remark ?? advice.remark,
-            ...(isUsedUp(s.used, s.total) || outlook?.free === 0 ? FULL : NEARLY_FULL),
-            ...fullStorageAdvice(s, outlook?.free, isReserved),
-            causedBy: fullPoolCauses(s, facts.storageMap?.definitions, facts.storageMap),
-          },
-        ];
-      }),
+    judge: (facts, by) => facts.storages.flatMap((storage) => fullnessFinding(storage, facts, by) ?? []),
   }),
   defineCheck({
     id: 'PVE-S08',
@@ -136,6 +98,7 @@ export const storageSpaceChecks: readonly Check[] = [
             ...whenFull(outlook, by),
             ...(outlook?.free === 0 ? [] : [growth]),
           ].join(', '),
+          // The storage's disk may not be mounted (S09), and N02 reports the same root file system.
           causedBy: onRoot
             ? [{ check: 'PVE-S09', node: storage.nodes[0] }, ...sameFault({ check: 'PVE-N02', node: storage.nodes[0] })]
             : fullPoolCauses(storage, definitions),
@@ -211,18 +174,12 @@ export const storageSpaceChecks: readonly Check[] = [
           const storages = storagesOn(pool, node, definitions);
           const inPool = ({ storage = '' }: { readonly storage?: string | undefined }): boolean => storages.includes(storage);
           const listed = volumes?.all.filter((volume) => volume.node === node && inPool(volume)) ?? [];
-          const provisioned = provisionedSize(listed.length > 0 ? listed : configured.filter(inPool));
-          const share = shareOf(provisioned, pool.size) ?? 0;
-          // Once the pool is nearly full, any overcommitment is a danger.
-          const used = shareOf(pool.used, pool.size) ?? 0;
-          const isFarOver = share * 100 >= by.threshold('thin-overcommit');
-          const isTight = used * 100 >= by.threshold('storage-warning') - (isFarOver ? OVERCOMMIT_MARGIN_POINTS : 0);
-          if (!isFarOver && !(isTight && share > 1)) return [];
-          const sizes = `${formatBytes(provisioned)} of disks in a pool of ${formatBytes(pool.size ?? 0)} (${wholePercent(share)})`;
-          const evidence = `${wholePercent(used)} full, with ${listed.length > 0 ? sizes : `at least ${sizes}`}`;
+          const isExact = listed.length > 0;
+          const provisioned = provisionedSize(isExact ? listed : configured.filter(inPool));
+          const verdict = judgeOvercommitment(pool, provisioned, isExact, by);
+          if (verdict === undefined) return [];
           const causedBy = related(...storages.map((storage): Cause => ({ check: 'PVE-S03', storage, node })));
-          // Overcommitting is what thin pools are for, so it is no work for this week while the pool has room.
-          return [{ on: onPart(node, pool.name), evidence, severity: isTight ? 'warning' : 'info', causedBy }];
+          return [{ on: onPart(node, pool.name), ...verdict, causedBy }];
         });
       }),
   }),
@@ -270,6 +227,76 @@ export const storageSpaceChecks: readonly Check[] = [
   }),
 ];
 
+type FullnessFacts = Pick<FactData, 'nodes'> & {
+  readonly [K in 'fillings' | 'storageMap' | 'allGuests' | 'fileSystems' | 'replicationJobs']: FactData[K] | undefined;
+};
+
+/** Reports a storage that is full or nearly so. Space that is only set aside for guests' disks is less urgent than written data. */
+function fullnessFinding(storage: Storage, facts: FullnessFacts, by: CheckContext): Finding | undefined {
+  const { nodes, storageMap } = facts;
+  const outlook = outlookOf(storage, facts.fillings);
+  const severityByShare = fullnessOf(storage, outlook?.free, by.threshold);
+  // The root file system has its own check.
+  if (severityByShare === undefined || isOnRoot(storage, nodes)) return undefined;
+
+  const on = targetOf(storage, nodes);
+  const users = usersOf(storage.storage, storage.nodes, facts);
+  const usage = `${wholePercent(shareOf(storage.used, storage.total))} of ${formatBytes(storage.total ?? 0)}`;
+  const pool = storageMap?.zfsPools?.get(storage.nodes[0] ?? '')?.find(({ name }) => name === zfsPoolOf(storage));
+  const poolHasRoom = isFullerThanPool(storage, pool);
+  const isReserved = poolHasRoom && reservesDisks(storage, users);
+  const advice = zfsAdvice(storage, isReserved, poolHasRoom);
+
+  const guestsHaveTheirSpace = isThick(storage) || (isReserved && hasOnlyVmDisks(users));
+  if (guestsHaveTheirSpace) {
+    const replicated = severityByShare === 'critical' ? replicatedVmids(users, facts.replicationJobs) : [];
+    const allocation = isReserved
+      ? `reserved, with ${wholePercent(shareOf(pool?.used, pool?.size))} of the pool written`
+      : 'allocated';
+    return { on, ...gradeAllocation(`${usage} ${allocation}`, replicated), ...ALL_ALLOCATED, ...advice };
+  }
+
+  const fillText = [isReserved ? `${usage}, much of it reserved for VM disks` : usage, ...whenFull(outlook, by)].join(', ');
+  const waste = wasteOn(storage, users, facts.fileSystems);
+  const isFull = isUsedUp(storage.used, storage.total) || outlook?.free === 0;
+  return {
+    on,
+    severity: gradeFullness(storage, severityByShare, outlook, users, by),
+    evidence: waste === undefined ? fillText : `${fillText}; ${waste.evidence}`,
+    ...advice,
+    remark: waste?.remark ?? advice.remark,
+    ...(isFull ? FULL : NEARLY_FULL),
+    ...fullStorageAdvice(storage, outlook?.free, isReserved),
+    causedBy: fullPoolCauses(storage, storageMap?.definitions, storageMap),
+  };
+}
+
+type Grade = Pick<Finding, 'severity' | 'evidence'>;
+
+/** Grades a storage whose space is set aside for its guests. That is a warning only if it endangers their replication. */
+function gradeAllocation(usage: string, replicated: readonly number[]): Grade {
+  if (replicated.length === 0)
+    return { severity: 'info', evidence: `${usage}; that stops new disks and snapshots, but no guest` };
+  return { severity: 'warning', evidence: `${usage}; replication of ${shortList(replicated)} needs room for snapshots` };
+}
+
+/**
+ * Grades a thin pool that is far overcommitted, or overcommitted and nearly full. Undefined for any other.
+ *
+ * @param provisioned the total size of its disks in bytes; only a lower bound unless `isExact`
+ */
+function judgeOvercommitment(pool: ThinPool, provisioned: number, isExact: boolean, by: CheckContext): Grade | undefined {
+  const provisionedShare = shareOf(provisioned, pool.size) ?? 0;
+  const usedShare = shareOf(pool.used, pool.size) ?? 0;
+  const isFarOver = provisionedShare * 100 >= by.threshold('thin-overcommit');
+  const isNearlyFull = usedShare * 100 >= by.threshold('storage-warning') - (isFarOver ? OVERCOMMIT_MARGIN_POINTS : 0);
+  if (!isFarOver && !(isNearlyFull && provisionedShare > 1)) return undefined;
+  const sizes = `${formatBytes(provisioned)} of disks in a pool of ${formatBytes(pool.size ?? 0)} (${wholePercent(provisionedShare)})`;
+  const evidence = `${wholePercent(usedShare)} full, with ${isExact ? sizes : `at least ${sizes}`}`;
+  // Overcommitting is what thin pools are for, so it needs no action while the pool has room.
+  return { evidence, severity: isNearlyFull ? 'warning' : 'info' };
+}
+
 /** Finds a storage's forecast. Facts are read separately, so the same storage is a different object in each. */
 export function outlookOf(storage: Storage, outlooks: readonly StorageForecast[] = []): StorageForecast | undefined {
   return outlooks.find(
@@ -282,7 +309,8 @@ function fullStorageAdvice({ plugin, used, total }: Storage, free: number | unde
   const pluginAdvice = plugin === 'pbs' ? DATASTORE_FILLING : {};
   // Root may still be able to write to a file system's reserve.
   if (!isUsedUp(used, total)) return free === 0 ? { ...pluginAdvice, stopsWrites: 'some' } : pluginAdvice;
-  return plugin === 'lvmthin' ? THIN_POOL_FULL : { ...pluginAdvice, stopsWrites: isReserved ? 'some' : 'all' };
+  if (plugin === 'lvmthin') return THIN_POOL_FULL;
+  return { ...pluginAdvice, stopsWrites: isReserved ? 'some' : 'all' };
 }
 
 /** @param severityByShare what the percentage alone would make it */
@@ -294,7 +322,8 @@ function gradeFullness(
   by: CheckContext,
 ): Severity {
   const hasBindMount = known.some(({ disks }) => disks.some(({ kind }) => kind === 'bind'));
-  if (content.length > 0 && !content.some((kind) => GROWING_CONTENT.has(kind)) && !hasBindMount) return 'info';
+  const hasOnlyUploads = content.length > 0 && !content.some((kind) => GROWING_CONTENT.has(kind)) && !hasBindMount;
+  if (hasOnlyUploads) return 'info';
   const urgency = severityByForecast(outlook, by);
   if (urgency === 'critical') return 'critical';
   if (urgency !== undefined || (outlook?.free ?? total - used) < AMPLE_FREE_BYTES) return severityByShare;
@@ -324,21 +353,25 @@ function hasOnlyVmDisks({ known, isWhole }: StorageUsers): boolean {
   return isWhole && known.every(({ guest }) => guest.type === 'qemu');
 }
 
-/** The findings about what a storage takes its space from. */
-function fullPoolCauses(s: Storage, definitions: FactData['definitions'] = [], map?: FactData['storageMap']): readonly Cause[] {
-  const definition = definitions.find(({ storage }) => storage === s.storage);
+/** Points to the findings that the datastore, Ceph pool or ZFS pool which a storage takes its space from is filling up. */
+function fullPoolCauses(
+  storage: Storage,
+  definitions: FactData['definitions'] = [],
+  map?: FactData['storageMap'],
+): readonly Cause[] {
+  const definition = definitions.find((candidate) => candidate.storage === storage.storage);
   if (definition?.backupServer !== undefined) return [{ check: 'PBS-D03', object: definition.backupServer.datastore }];
-  const isExternal = definition?.externalMonitors !== undefined;
-  if (s.plugin === 'rbd' || s.plugin === 'cephfs')
-    return isExternal
-      ? []
-      : [
-          { check: 'PVE-E07', storage: s.storage },
-          ...[`Ceph pool ${s.place}`, 'Ceph'].map((name): Cause => ({ check: 'PVE-E07', name })),
-        ];
-  const [node = ''] = s.nodes;
-  const under = map && definition && poolUnder(map, node, definition);
-  const pool = under?.kind === 'ZFS pool' ? under.name : zfsPoolOf(s);
+  if (storage.plugin === 'rbd' || storage.plugin === 'cephfs') {
+    if (definition?.externalMonitors !== undefined) return [];
+    return [
+      { check: 'PVE-E07', storage: storage.storage },
+      { check: 'PVE-E07', name: `Ceph pool ${storage.place}` },
+      { check: 'PVE-E07', name: 'Ceph' },
+    ];
+  }
+  const [node = ''] = storage.nodes;
+  const underlying = map && definition && poolUnder(map, node, definition);
+  const pool = underlying?.kind === 'ZFS pool' ? underlying.name : zfsPoolOf(storage);
   return pool === undefined ? [] : [{ check: 'PVE-D04', name: onPart(node, pool).name }];
 }
 
