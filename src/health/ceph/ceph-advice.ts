@@ -8,7 +8,10 @@ import { shellWord } from '../../util/words/shell-word.ts';
 import type { CodeAdvice } from './ceph-codes.ts';
 import type { CephFacts } from './facts.ts';
 
-/** `ceph` finds its configuration only on the nodes where Ceph was set up. Those with a monitor are among them. */
+/**
+ * Returns an online node on which to run `ceph`. `ceph` finds its configuration only on the nodes where Ceph was set up.
+ * Those with a monitor are among them.
+ */
 export function cephNodeOf(
   ceph: Pick<CephFacts, 'status'> | 'absent' | undefined,
   nodes: readonly Node[] = [],
@@ -17,6 +20,7 @@ export function cephNodeOf(
   return ceph.status.inQuorum.find((monitor) => isOnline(nodes, monitor));
 }
 
+/** Makes the advice's commands run on this node or, without one, says where to run them. */
 export function onCephNode(advice: Advice, node: string | undefined): Advice {
   if (node !== undefined) return runOn(node, advice);
   return { remark: `${advice.remark}; run the command on a node that has Ceph` };
@@ -27,7 +31,10 @@ export function isHalting(flag: string): boolean {
   return flag === 'full' || flag.startsWith('pause');
 }
 
-/** The states of the PGs that wait while a flag is set. Degraded PGs are backfilled despite norebalance. */
+/**
+ * For each flag, the states of the placement groups (PGs) that wait while it is set. Degraded PGs are backfilled despite
+ * norebalance.
+ */
 const HELD_STATES: ReadonlyMap<string, RegExp> = new Map([
   ['nobackfill', /backfill/],
   ['norebalance', /^(?!.*degraded).*backfill/],
@@ -62,6 +69,7 @@ const WORK_DONE = 'First make sure that the work it was set for is done';
 function unsetAdvice(flag: string, flags: readonly string[], { osds, osdsUp }: CephStatus): Advice {
   // Ceph sets and clears this one itself.
   if (flag === 'full') return { remark: 'add OSDs or free space, and Ceph clears the flag itself' };
+  // A flag that would need quoting gets no command.
   if (shellWord(flag) !== flag) return {};
   const steps = [`ceph osd unset ${flag}`] as const;
   if (flag === 'nodown')

@@ -1,4 +1,7 @@
-/** Ceph's commonest health codes: what each means for the data, how to look, and what ends it. */
+/**
+ * Ceph's commonest health codes: what each means for the data, how to investigate it, and what ends it. A group here is a
+ * placement group (PG).
+ */
 
 import type { Finding, StateAdvice } from '../../findings/finding.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
@@ -6,11 +9,11 @@ import { groupsIn, isAboutQuota } from '../../pve/ceph-map/check-parts.ts';
 import { type CephCheck, isAboutOldKeys } from '../../pve/ceph-map/parse-ceph.ts';
 
 export interface CodeAdvice extends StateAdvice, Pick<Finding, 'hindersIo'> {
-  /** Reads as a sentence too. */
+  /** The finding's title, which must also work as a sentence. */
   readonly happened: string;
   /** The headline, if Ceph names the pool or daemon. */
   readonly ofPart?: string | undefined;
-  /** Set if it does nothing to the guests on its pool or OSD, so that they aren't named. */
+  /** Set if the problem does nothing to the guests on its pool or OSD, so that they aren't named. */
   readonly sparesGuests?: true;
 }
 
@@ -219,7 +222,7 @@ const OLD_KEYS: CodeAdvice = {
   sparesGuests: true,
 };
 
-/** The most urgent first. */
+/** The advice for each code, the most urgent first. */
 const CODES: readonly (readonly [RegExp, CodeAdvice])[] = [
   [/^PG_AVAILABILITY$/, INACTIVE],
   [/^OBJECT_UNFOUND$/, UNFOUND],
@@ -244,14 +247,14 @@ const CODES: readonly (readonly [RegExp, CodeAdvice])[] = [
   [/^POOL_APP_NOT_ENABLED$/, NO_APPLICATION],
 ];
 
-/** Lower is more urgent. Codes without a row come last. */
+/** Returns the index of a code's row in `CODES`, so lower is more urgent. Codes without a row come last. */
 export function urgencyOf({ check }: CephCheck): number {
   const index = CODES.findIndex(([code]) => code.test(check));
   return index < 0 ? CODES.length : index;
 }
 
 /**
- * Undefined for a code without a row.
+ * Returns the advice for one of Ceph's health checks, or undefined if we have none.
  *
  * @param lines the details that the advice is for
  */
@@ -264,12 +267,15 @@ export function adviceOn(map: CephMap, check: CephCheck, lines = check.details):
   return isReached ? QUOTA_REACHED : QUOTA;
 }
 
-/** The details that name them, which the count of scrub errors lacks. */
+/** Returns the lines in which Ceph names the damaged PGs. Its count of scrub errors (`OSD_SCRUB_ERRORS`) doesn't name them. */
 export function damagedGroups({ status }: CephMap): readonly string[] {
   return status.checks.find(({ check }) => check === 'PG_DAMAGED')?.details ?? [];
 }
 
-/** A repair is offered only for a PG that has all its copies, and hasn't been tried. */
+/**
+ * Returns the advice for damaged PGs, by their states. A repair is offered only for a PG that has all its copies, and hasn't
+ * been tried.
+ */
 function damageAdvice({ pools }: CephMap, lines: readonly string[]): CodeAdvice | undefined {
   const groups = groupsIn(lines);
   if (groups.some(({ state }) => state.includes('unfound'))) return UNFOUND;

@@ -1,4 +1,7 @@
-/** Turns Ceph's own health checks into findings: one for each part that a check's details are about. */
+/**
+ * Turns Ceph's own health checks (`CephCheck`, with a code such as `OSD_DOWN`) into findings of PVE-E01: one for each part
+ * (daemon, pool or file system) that a check's details are about.
+ */
 
 import { shortList } from '../../answer/units.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
@@ -46,11 +49,14 @@ const EXPLAINED_BY: Readonly<Record<string, CheckId>> = {
 };
 /** Ceph's own checks for OSDs and pools that are full or nearly so. */
 const FULLNESS_CODE = /^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)?FULL$/;
-/** The name that a detail adds to its fault. Saved reports and accepted findings have it. */
+/**
+ * Matches the name that a detail adds to its fault, such as `osd.3` or `pool 'rbd'`. Saved reports and accepted findings
+ * have it.
+ */
 const PART_NAME = /^(?:osd|mon|mgr|mds|client)\.[\w-]+|\bpool '[^']+'/;
 
 const FILE_SYSTEM_CODE = /^(?:MDS|FS)_/;
-/** If a check names more OSDs than this, their findings share its summary, so that they fold. */
+/** If a check names more OSDs than this, their findings all have its summary as their evidence, so that they can be merged. */
 const MAX_OSDS_DESCRIBED = 3;
 
 /** The parts that a check's details name. */
@@ -114,7 +120,7 @@ function clusterFindings(map: CephInUse, check: CephCheck, { parts, reportedPart
   );
 }
 
-/** A muted check keeps the title and advice of the check that reports it. */
+/** Returns the title and advice for a code. A muted check gets none, and so keeps those of PVE-E11, which reports it. */
 function adviceOf(map: CephInUse, check: CephCheck, lines?: readonly string[]): Partial<CodeAdvice> {
   const advice = adviceOn(map, check, lines) ?? {
     happened: `Ceph reports ${check.check}`,
@@ -138,13 +144,16 @@ export function skewedNodes(map: CephInUse, check: CephCheck): readonly string[]
   return check.check === 'MON_CLOCK_SKEW' ? daemonsIn(check).flatMap((monitor) => hostOf(map, monitor) ?? []) : [];
 }
 
-/** The primary of an inconsistent PG logs the scrub error, whichever OSD has the bad copy. */
+/**
+ * Returns the nodes whose journals have the scrub errors. The primary of an inconsistent PG logs the scrub error, whichever
+ * OSD has the bad copy.
+ */
 export function scrubbingNodes(map: CephInUse, lines = damagedGroups(map)): readonly string[] {
   const inconsistent = groupsIn(lines).filter(({ state }) => state.includes('inconsistent'));
   return inconsistent.flatMap(({ primary = '' }) => hostOf(map, { kind: 'osd', name: primary }) ?? []);
 }
 
-/** All that Ceph says about its old keys is one problem, with one fix. */
+/** Returns the findings about Ceph's insecure keys, all related to one of them: they are one problem, with one fix. */
 export function oldKeyFindings(map: CephInUse, checks: readonly CephCheck[]): readonly Finding[] {
   const findings = checks.filter(isAboutOldKeys).flatMap((check) => findingsOf(map, check));
   const lead = findings.find(({ on }) => on === CEPH) ?? findings[0];
@@ -162,31 +171,33 @@ function toEvidence(text: string, { check, muted, severity }: CephCheck): string
   return text.split(' ').length > 2 ? `${heading}: ${text}` : `${heading}: ${text} (${check})`;
 }
 
-/** The daemons that only a check's details mention. */
+/** Names the daemons in a check's details, unless its summary names some. */
 function daemonClauses(check: CephCheck): readonly string[] {
   if (daemonsIn({ ...check, details: [] }).length > 0) return [];
   const names = daemonsIn(check).map(({ kind, name }) => `${kind}.${name}`);
   return names.length === 0 ? [] : [`Ceph names ${shortList(names)}`];
 }
 
-/** What a list of PGs that is cut off still shows. */
+/** Says which pools appear in a list of PGs that Ceph has cut short. */
 function truncatedPoolClauses(map: CephInUse, parts: readonly CheckedPart[]): readonly string[] {
   if (parts.length === 0) return [];
   const rules = unique(parts.flatMap((part) => ruleAtFault(map, part) ?? []));
   return [`Ceph lists only some, in pool ${shortList(parts.map(({ name }) => name))}, so any pool may be affected`, ...rules];
 }
 
+/** Describes a pool's CRUSH rule, if its PGs lack copies and the rule has too few places for them. */
 function ruleAtFault(map: CephInUse, { name, lines }: CheckedPart): string | undefined {
   const pool = map.pools?.find((candidate) => candidate.name === name);
   return lines.some((line) => /undersized|incomplete|unknown|down/.test(line)) ? shortRule(map, pool) : undefined;
 }
 
+/** Returns a finding's fault: the code, and the name in the line if that counts, e.g. `OSD_NEARFULL osd.1`. */
 function faultOf({ check }: CephCheck, line = ''): string {
   const name = EXPLAINED_BY[check] === undefined ? PART_NAME.exec(line)?.[0] : undefined;
   return name === undefined ? check : `${check} ${name.replaceAll("'", '')}`;
 }
 
-/** A check's summary counts all parts together. */
+/** Says what a check reports about one part. Its summary counts all parts together. */
 function describePart(map: CephInUse, { check, summary, details }: CephCheck, part: CheckedPart): string {
   const { kind, name, lines } = part;
   const [firstLine = summary] = lines;
@@ -200,12 +211,15 @@ function describePart(map: CephInUse, { check, summary, details }: CephCheck, pa
   return [withStates, ruleAtFault(map, part)].filter(Boolean).join('; ');
 }
 
-/** Two findings are linked only through a part that they share. */
+/**
+ * Points to the findings that explain one of Ceph's checks. With a `part`, two findings are linked only through a part that
+ * they share.
+ */
 function causesOf(map: CephInUse, { check }: CephCheck, part?: CheckedPart): readonly Cause[] | undefined {
   const cause = EXPLAINED_BY[check];
   if (check === 'OSD_SCRUB_ERRORS') return related({ check: 'PVE-E01', fault: 'PG_DAMAGED' } as const);
   if (part === undefined) return cause && [{ check: cause }];
-  // Ceph minds a far smaller difference than the check of the clocks can see.
+  // Ceph minds a far smaller skew than PVE-N11 can see, so a missing time service (N10) counts as a cause too.
   if (cause === 'PVE-N11') return [{ check: 'PVE-N10', node: part.name }, { check: cause }];
   if (check === 'PG_DEGRADED') {
     const pool = map.pools?.find(({ name }) => name === part.name);
@@ -219,7 +233,7 @@ function causesOf(map: CephInUse, { check }: CephCheck, part?: CheckedPart): rea
   return lacksSpace ? fullnessUnder(map, part.name, 'osd') : undefined;
 }
 
-/** What Ceph reports about the space of a pool or of its OSDs. Without a pool, that of all. */
+/** Points to Ceph's own reports that a pool or its OSDs, depending on `kind`, are full. Without a pool, all are meant. */
 export function fullnessUnder(map: CephInUse, poolName: string | undefined, kind: CephPart['kind']): readonly Cause[] {
   const pool = map.pools?.find(({ name }) => name === poolName);
   const reported = map.status.checks.filter(

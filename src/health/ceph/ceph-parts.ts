@@ -1,4 +1,4 @@
-/** Ties Ceph's findings to its parts, and to the storages and guests that rest on those. */
+/** Ties Ceph's findings to its parts (daemons, pools and file systems), and to the storages and guests that depend on those. */
 
 import { counted, formatPercent, shortList } from '../../answer/units.ts';
 import { type Cause, type Finding, type FindingTarget, onObject } from '../../findings/finding.ts';
@@ -17,7 +17,7 @@ import type { CephParts } from './facts.ts';
 
 export const CEPH = onObject('Ceph');
 
-/** Ceph's map, and the cluster on top of it. */
+/** Ceph's map (its status, pools, OSDs and rules), with the nodes, storages and guests that use it. */
 export interface CephInUse extends CephMap, CephParts {
   readonly nodes?: FactData['nodes'] | undefined;
 }
@@ -27,12 +27,12 @@ export function nameOf({ kind, name }: CephPart): string {
   return kind === 'pool' ? `Ceph pool ${name}` : `Ceph ${kind}.${name}`;
 }
 
-/** For a finding that earlier releases made about Ceph as a whole. */
+/** Returns a part as a finding's target. Its former name is `Ceph`, because earlier releases reported Ceph as a whole. */
 export function onCephPart(map: CephInUse, part: CephPart, host = hostOf(map, part)): FindingTarget {
   return { name: nameOf(part), runsOn: host, formerNames: [CEPH.name] };
 }
 
-/** Other daemons than OSDs are usually named after their nodes. */
+/** Returns the node that runs a daemon, if that is known. Other daemons than OSDs are usually named after their nodes. */
 export function hostOf({ osds, nodes }: CephInUse, { kind, name }: CephPart): string | undefined {
   if (kind === 'osd') return osds?.find(({ id }) => String(id) === name)?.host;
   const isNode = nodes?.some(({ node }) => node === name) ?? true;
@@ -46,7 +46,7 @@ export function affecting<F extends Pick<Finding, 'on'>>(map: CephInUse, parts: 
   return { ...finding, on: { ...finding.on, storages: load.storages } };
 }
 
-/** The same, and its evidence names them and their guests. */
+/** Limits a finding to the storages on these parts, and also names them and their guests in its evidence. */
 export function naming(map: CephInUse, parts: readonly CephPart[], finding: Finding): Finding {
   const load = loadOn(map, parts);
   if (load === undefined) return finding;
@@ -57,6 +57,7 @@ export function naming(map: CephInUse, parts: readonly CephPart[], finding: Find
   });
 }
 
+/** Returns the storages and guests on these parts. Undefined if those can't be told, as for monitors and managers. */
 function loadOn(map: CephInUse, parts: readonly CephPart[]): Load | undefined {
   const { definitions = [], configs = [], unreadGuests = 0 } = map;
   if (definitions.length === 0 || parts.length === 0) return undefined;
@@ -74,7 +75,10 @@ export function writesStoppedBy(map: CephInUse, check: CephCheck, { storages }: 
   return stoppages.every((stoppage) => stoppage?.isCertain === true && stoppage.isPartial !== true) ? 'all' : 'some';
 }
 
-/** What can keep a storage on Ceph from answering. Nothing here explains an external one. */
+/**
+ * Points to what can keep a storage on Ceph from answering: silent monitors (E12), the pause flag (E03), or some of Ceph's
+ * own checks (E01). Empty for an external Ceph.
+ */
 export function cephCauses(storage: string, definitions: FactData['definitions'] = []): readonly Cause[] {
   const definition = definitions.find((candidate) => candidate.storage === storage);
   if (definition?.ceph === undefined) return [];
@@ -87,7 +91,7 @@ export function cephCauses(storage: string, definitions: FactData['definitions']
   return [{ check: 'PVE-E12' }, { check: 'PVE-E03', fault: 'pause' }, ...healthCauses];
 }
 
-/** Says so if a pool's rule has too few places for its copies. */
+/** Describes a pool's CRUSH rule if it has fewer working hosts (or other failure domains) than the pool has copies. */
 export function shortRule(map: CephMap, pool: CephPool | undefined): string | undefined {
   const domain = pool && ruleOf(map, pool)?.domain;
   const osds = pool && osdsUnder(map, pool)?.filter((osd) => osd.in !== false && osd.up !== false);
@@ -109,7 +113,10 @@ export function osdUsage({ osds = [] }: CephMap, name: string): string | undefin
   return `${formatPercent(osd.usedShare)} used${outOsds.length === 0 ? '' : `, with ${shortList(outOsds)} of the same node out`}`;
 }
 
-/** Ceph says that a daemon is down, and only the journal of its node says why. Without a name, all of its kind are meant. */
+/**
+ * Suggests the call that shows a daemon's log. Ceph says that a daemon is down, and only the journal of its node says why.
+ * Without a name, all of its kind are meant.
+ */
 export function whatWasLogged({ nodes }: Pick<CephInUse, 'nodes'>, kind: string, name?: string, host?: string): Words {
   if (name === undefined || host === undefined)
     return withJournal(undefined, suggestCall('get_incident_timeline', `service=ceph-${kind} since=24h shows what they logged.`));

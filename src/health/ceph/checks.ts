@@ -77,7 +77,7 @@ export const cephChecks: readonly Check[] = [
       const countFault = `${osds - osdsUp} down`;
       const down = downOsds(ceph);
       if (down.length === 0) return [{ on: CEPH, fault: countFault, headline: 'Ceph has OSDs down', evidence: downText }];
-      // A row shows only some of the OSDs, so no host must be hidden behind the many of another.
+      // If a host has several OSDs down, each finding names all hosts, because a row shows only some of the OSDs.
       const hosts = unique(down.flatMap(({ host }) => host ?? []));
       return down.map(({ name, host, isOut }) => {
         const part = { kind: 'osd', name };
@@ -339,7 +339,10 @@ function onPool(pool: string): FindingTarget {
   return onObject(`Ceph pool ${pool}`);
 }
 
-/** Ceph's health has lines such as `osd.3 (root=default,host=pve2) is down`, but only until the OSD is marked out. */
+/**
+ * Returns the OSDs that are down, from Ceph's health and from its list of OSDs. Ceph's health has lines such as `osd.3
+ * (root=default,host=pve2) is down`, but only until the OSD is marked out.
+ */
 function downOsds({ status, osds = [] }: CephInUse) {
   const check = status.checks.find(({ check }) => check === 'OSD_DOWN');
   const reported = (check === undefined ? [] : partsOf(check).parts).map(({ name, lines }) => ({
@@ -361,11 +364,12 @@ interface CephCheckDefinition
   readonly command: string;
   /** True if its findings are about pools or daemons, which takes Ceph's map. */
   readonly hasParts?: true;
-  /** Whether parts are at fault that it can't name. None of them passes then. */
+  /** Whether some parts are at fault that the check can't name. No part passes then. */
   lacksNames?(ceph: CephInUse): boolean;
   judge(ceph: CephFacts & CephInUse): readonly Finding[];
 }
 
+/** Defines a check that finds nothing without Ceph, and whose commands run on a node that has it. */
 function cephCheck({ command, judge, hasParts, lacksNames, ...info }: CephCheckDefinition): Check {
   return defineCheck({
     ...info,
@@ -382,7 +386,7 @@ function cephCheck({ command, judge, hasParts, lacksNames, ...info }: CephCheckD
     unknown: ({ ceph, cephPools = [], cephParts }) => {
       if (ceph === 'absent') return [];
       if (lacksNames?.({ ...ceph, ...cephParts }) === true) return [CEPH];
-      // A pool's finding may only have gone into the one about all of Ceph.
+      // If Ceph has cut a list short, no pool passes: its finding may only have merged into the one about all of Ceph.
       const isCut = ceph.status.checks.some((check) => !movesBetweenObjects(check) && partsOf(check, cephPools).isCut);
       return isCut ? cephPools.map(({ name }) => onPool(name)) : [];
     },

@@ -65,7 +65,7 @@ export const cephFacts = {
   ceph,
   /** Empty without Ceph. */
   cephPools,
-  /** It has OSDs, rules and guests only while Ceph has a problem that they could place. */
+  /** The OSDs, rules and guests are read only while Ceph has a problem, to tell what that affects. */
   cephParts: sysAuditFact('Ceph OSDs', 2, readParts, {
     dependsOn: [ceph, cephPools, storageFacts.definitions],
     isFreeOfLogText: true,
@@ -93,7 +93,10 @@ async function readParts(context: ReadContext): Promise<Reading<CephParts>> {
   return withGaps({ osds, rules, definitions, configs, unreadGuests }, map);
 }
 
-/** An answer about one thing names no other guests. A finding counts those that couldn't be read. */
+/**
+ * Reads the configurations that show which guests are on Ceph. Undefined for an answer about one subject, which names no
+ * other guests. A finding counts those that couldn't be read.
+ */
 async function readGuestConfigs(context: ReadContext): Promise<ConfigScan['configs'] | undefined> {
   const { call, base, subject, wanted } = context;
   if (subject !== undefined) return undefined;
@@ -101,7 +104,7 @@ async function readGuestConfigs(context: ReadContext): Promise<ConfigScan['confi
   return (await readGuestsForCeph(call, base.inventory)).data;
 }
 
-/** What is left of a Ceph that no storage uses any more raises no alarm. */
+/** Returns the monitors if Ceph doesn't answer and a storage uses it. The remains of an unused Ceph raise no alarm. */
 async function readSilentMonitors(context: ReadContext): Promise<Reading<readonly CephDaemon[]>> {
   const { call, once } = context;
   if ((await once(ceph.read)).data !== undefined) return complete([]);
@@ -111,7 +114,7 @@ async function readSilentMonitors(context: ReadContext): Promise<Reading<readonl
   return onOwnCeph(data).length > 0 ? complete(status.monitors) : { data: [], ...gaps };
 }
 
-/** The node that the call is about comes first. */
+/** Returns the nodes to ask for Ceph's status, beginning with the one that the call is about. */
 function nodesToAsk(context: ReadContext): readonly string[] {
   return unique([...nodesInScope(context), ...onlineNodes(context.base.inventory)]).slice(0, MAX_CEPH_NODES);
 }

@@ -19,8 +19,8 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 import type { CorosyncLink } from './link-states.ts';
 
 /**
- * An offline node without guests is a fault of its own, so that accepting it doesn't cover the node once it has some. An entry or
- * a report without this key covers both, so it is no news when the last guest leaves.
+ * The fault of an offline node without guests, so that accepting it doesn't cover the node once it has some. An accepted or
+ * saved finding without this fault covers both cases, so nothing new is announced when the last guest leaves.
  */
 const WITHOUT_GUESTS = { fault: 'no-guests', faultTitle: 'no guests', formerFault: '' };
 
@@ -263,9 +263,10 @@ export const clusterChecks: readonly Check[] = [
 ];
 
 /**
- * Of a connection's two ends, the one that has lost more peers on that link is reported. If neither has, both are.
+ * Reports the nodes on which one link is down. Of a connection's two ends, the one that has lost more peers on that link is
+ * blamed. If neither has, both are.
  *
- * @param connections all of one link
+ * @param connections that link between each pair of nodes
  */
 function downLinkFindings(connections: readonly CorosyncLink[], now: number): readonly Finding[] {
   const down = connections.filter(({ state }) => state === 'down');
@@ -279,6 +280,7 @@ function downLinkFindings(connections: readonly CorosyncLink[], now: number): re
     const peers = endConnections.flatMap(({ ends }) => ends.filter((other) => other !== end)).map(({ node }) => node);
     const lastedSeconds = Math.max(0, ...endConnections.map(({ since = now }) => now - since));
     const evidence = `link ${link} (${end.links.get(link)}) to ${shortList(peers)} has been down for at least ${formatDuration(lastedSeconds)}`;
+    // PVE-Q11: the node doesn't have the link's address.
     const causedBy = related({ check: 'PVE-Q11', node: end.node });
     return { on: onNode(end.node), fault: `link ${link}`, evidence, lastedSeconds, causedBy };
   });
@@ -303,7 +305,10 @@ function stoppedCorosyncCauses(node: string): readonly Cause[] {
   ];
 }
 
-/** All that the cluster loses with a node that has no guests is its vote. If that never counts, the node is meant to be off. */
+/**
+ * Grades an offline node without guests by its vote, which is all that the cluster loses. If the vote never counts, the node
+ * is meant to be off.
+ */
 function severityOfVote(node: string, quorum: Quorum | undefined): Severity {
   if (quorum === undefined) return 'critical';
   const decider = decidingNode(quorum);
@@ -326,7 +331,10 @@ function votesText({ present, expected, needed }: Votes): string {
   return `${present} of ${expected} votes present, ${needed} needed`;
 }
 
-/** Reports when HA last heard from a node. Each node's LRM checks in every few seconds, even if it has no guests to manage. */
+/**
+ * Returns how long ago HA last heard from a node. Each node's LRM checks in every few seconds, even if it has no guests to
+ * manage.
+ */
 function secondsSinceHeartbeat(node: string, status: HaStatus, by: CheckContext): number | undefined {
   const manager = status.managers.find((m) => m.role === 'lrm' && m.node === node);
   return manager && heartbeatAge(manager, status, by.now * 1000);

@@ -22,7 +22,9 @@ interface LoggedState {
 }
 
 /**
- * @param members those that are in the cluster now
+ * Returns the state of each link between each pair of members.
+ *
+ * @param members the nodes that are in the cluster now
  * @param journals by node
  */
 export function connectionsOf(members: readonly CorosyncNode[], journals: ReadonlyMap<string, Journal>): readonly CorosyncLink[] {
@@ -50,12 +52,13 @@ function connectionsBetween(
     if (newest.isUp) return { link, ends, state: 'up' };
     return { link, ends, state: 'down', since: older?.isUp === false ? older.time : newest.time };
   });
-  // For the same reason they can't all be down: a line is missing.
+  // Members reach each other, so their links can't all be down: a line must be missing.
   return connections.every(({ state }) => state === 'down')
     ? links.map((link) => ({ link, ends, state: 'unknown' }))
     : connections;
 }
 
+/** Returns what a node's journal last says about its link to a peer. Empty if it says nothing reliable. */
 function lastLoggedState(journal: Journal | undefined, peer: CorosyncNode, link: number): readonly LoggedState[] {
   if (journal === undefined) return [];
   const {

@@ -28,7 +28,7 @@ export const linkFacts = {
   },
 } as const satisfies Facts;
 
-/** It shares the journals with the fact `journal`, and needs none if the cluster has only one link. */
+/** Reads the links' states from the same journals as the fact `journal`. A cluster with only one link needs none. */
 async function readLinks(context: ReadContext): Promise<Fact<readonly CorosyncLink[]>> {
   const { call, base, isOverview, node, once } = context;
   const { data: quorum, factGaps } = await once(clusterFacts.quorum.read);

@@ -1,4 +1,4 @@
-/** The guests that the checks for duplicates compare with. */
+/** The fact `peers`: the guests that a guest is compared with, to find duplicate addresses and disks. */
 
 import { attemptReading, capGaps, withGaps } from '../../api/reading.ts';
 import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
@@ -32,6 +32,7 @@ async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs
   const { call, base, node, vmid } = context;
   const subjectGuest = base.inventory.guests.find((guest) => guest.vmid === vmid);
   if (subjectGuest === undefined) {
+    // Without a guest in focus, `details` has all the configurations, so the list is empty.
     const { data, factGaps } = await readFullScan(context, details);
     const hasOtherNodes = node !== undefined && base.inventory.nodes.length > 1;
     const otherNodesGap = { why: 'guests of other nodes were not compared; omit node=', skipped: 'asked' } as const;
@@ -51,7 +52,10 @@ async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs
   return { data, factGaps: [...toFactGaps(gaps), ...offlineNodeGaps({ ...context, node: undefined })] };
 }
 
-/** A restored or copied guest keeps its name and size. */
+/**
+ * Scores how likely another guest is to be a duplicate. A restored or copied guest keeps its name and size. Each criterion
+ * outweighs all later ones.
+ */
 function likeness(other: Guest, subjectGuest: Guest): number {
   const isSameSize = other.maxDisk === subjectGuest.maxDisk && other.maxMem === subjectGuest.maxMem;
   let score = 0;

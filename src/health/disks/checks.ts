@@ -100,7 +100,7 @@ export const diskChecks: readonly Check[] = [
           const zfsFaults = poolFaults(judgedDisk, zfsPools);
           const load = storageMap && loadOnDisk(storageMap, judgedDisk.node, judgedDisk.disk);
           const remark = blamesCable(judgedDisk) ? CHECK_CABLE : withBootAdvice(load, WATCH);
-          // Even a low count matters if ZFS has trouble with the same disk.
+          // Even a low count matters if ZFS has errors on the same disk.
           const alarms = signs.filter(({ severity }) => severity !== 'info');
           const faults = alarms.length === 0 && zfsFaults.length > 0 ? signs : alarms;
           const mildSigns = signs.filter((sign) => !faults.includes(sign)).map(({ text }) => text);

@@ -4,7 +4,7 @@ import type { Disk } from '../../pve/nodes/read-disks.ts';
 import type { Smart, SmartAttribute } from '../../pve/nodes/read-smart.ts';
 import { undecidedWearText, weighWear } from './disk-wear.ts';
 
-/** A sign of trouble in a disk's SMART data. */
+/** A sign of a problem in a disk's SMART data. */
 interface DiskSign {
   /** What is wrong, without figures: `reallocated sectors`. */
   readonly what: string;
@@ -89,7 +89,7 @@ export function judgeDisk(disk: Disk): DiskVerdict {
   };
 }
 
-/** The signs that the disk's SMART data would show, by `what`. Any other sign is unknown. */
+/** Names (by `what`) the signs for which the disk has a SMART value, good or bad. Whether it has any other sign is unknown. */
 export function measuredSigns({ smart }: Disk): readonly string[] {
   const names = [...countedValues(smart)].flatMap(([name, raw]) => (/^\d/.test(raw) ? [name] : []));
   return [
@@ -100,7 +100,7 @@ export function measuredSigns({ smart }: Disk): readonly string[] {
   ];
 }
 
-/** Counters that prove no failure, but can explain a symptom. Each is odd from `from` on. */
+/** Counters that prove no failure, but can explain a symptom. `from` is the lowest count worth showing. */
 const ODD_COUNTERS: readonly { readonly named: RegExp; readonly from: number }[] = [
   { named: /^(?:Command_Timeout|Spin_Retry_Count|Calibration_Retry_Count|End-to-End_Error|Runtime_Bad_Block)$/i, from: 1 },
   { named: /^(?:Program|Erase)_Fail_(?:Cnt|Count)|^Reallocated_Event_Count$|^SATA_(?:Phy_Error|Downshift|Interfac)/i, from: 1 },
@@ -110,7 +110,10 @@ const ODD_COUNTERS: readonly { readonly named: RegExp; readonly from: number }[]
   { named: /^Load_Cycle_Count$/i, from: 300_000 },
 ];
 
-/** For example, `Command_Timeout 14`. The raw values are the disk's own, and their meaning differs between makers. */
+/**
+ * Lists the unusual counters, e.g. `Command_Timeout 14`. The raw values are the disk's own, and their meaning differs
+ * between makers.
+ */
 export function oddCounters(disk: Disk): readonly string[] {
   const highCounters = [...rawValuesOf(disk.smart)]
     .filter(([name, raw]) => ODD_COUNTERS.some(({ named, from }) => named.test(name) && parseCount(raw) >= from))
@@ -164,8 +167,9 @@ function rawValuesOf(smart: Smart | undefined): ReadonlyMap<string, string> {
 }
 
 /**
- * The error counters whose raw value is no count, because the firmware keeps several figures, a rate or a filler in it. So many
- * errors would have lowered the normalised value, and no disk counts billions.
+ * Returns the error counters whose raw value is not a count, because the firmware packs several figures, a rate or a filler
+ * into it. They are told by their size: 2^16 errors would have lowered the normalised value below 100, and no disk counts
+ * billions.
  */
 function packedCounters(smart: Smart | undefined): readonly SmartAttribute[] {
   return (smart?.attributes ?? [])
@@ -173,6 +177,7 @@ function packedCounters(smart: Smart | undefined): readonly SmartAttribute[] {
     .filter(({ raw = '', value }) => parseCount(raw) >= (Number(value) >= 100 ? 2 ** 16 : 2 ** 32));
 }
 
+/** Returns the raw values without the packed counters. */
 function countedValues(smart: Smart | undefined): ReadonlyMap<string, string> {
   const packed = packedCounters(smart);
   return new Map([...rawValuesOf(smart)].filter(([name]) => packed.every((counter) => counter.name !== name)));
@@ -180,6 +185,7 @@ function countedValues(smart: Smart | undefined): ReadonlyMap<string, string> {
 
 function counterSigns({ smart, model = '' }: Disk): readonly DiskSign[] {
   const values = countedValues(smart);
+  // A packed counter gives no number, but its lowered normalised value still shows that there are errors.
   const degradedCounters = packedCounters(smart).filter(({ value }) => Number(value) < 100);
   return COUNTERS.flatMap(({ named, what, warning, critical }): DiskSign[] => {
     const counts = [...values].flatMap(([name, raw]) => (named.test(name) ? parseCount(raw) : []));
@@ -200,6 +206,6 @@ function counterSigns({ smart, model = '' }: Disk): readonly DiskSign[] {
 function spareSigns(values: ReadonlyMap<string, string>): readonly DiskSign[] {
   const spare = Number.parseInt(values.get('Available Spare') ?? '', 10);
   const limit = Number.parseInt(values.get('Available Spare Threshold') ?? '10', 10);
-  // Some disks have a threshold of 100%. Virtual disks and some USB bridges report 0 for both.
+  // Being at the threshold is fine: some disks have one of 100%, and virtual disks and some USB bridges report 0 for both.
   return spare < limit ? [{ what: 'spare', text: `${spare}% spare left`, severity: 'critical' }] : [];
 }

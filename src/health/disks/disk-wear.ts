@@ -18,7 +18,10 @@ type Meanings = readonly number[];
 
 type Figures = Readonly<ReturnType<typeof figuresOf>>;
 
-/** By id and smartctl's name, as in `177 Wear_Leveling_Count`. The first row that matches decides. */
+/**
+ * How to interpret each wear attribute. By id and smartctl's name, as in `177 Wear_Leveling_Count`. The first row that
+ * matches decides.
+ */
 const WEAR_ATTRIBUTES: readonly (readonly [RegExp, (figures: Figures) => Meanings])[] = [
   [/^230 (?:Media_Wearout_Indicator|Perc_Write\/Erase_Count)$/, usedInRawBytes],
   [/^202 Percent_Lifetime_Remain$|(?:Life|Lifetime)_Used%?$/, usedInRaw],
@@ -33,7 +36,7 @@ const WEAR_ATTRIBUTES: readonly (readonly [RegExp, (figures: Figures) => Meaning
 /** The attributes whose raw value says how often the flash has been erased, the more exact first. */
 const ERASE_COUNTS = [/^(?:Max)?(?:Avg|Ave|Average)_?(?:Block-|Write\/|Program\/)?(?:Erase|PE)_C/, /^Wear_Leveling_Count$/];
 
-/** Hardly any flash is rated for fewer erase cycles, and on all but SLC so many use up more than 1% of its life. */
+/** Hardly any flash is rated for fewer erase cycles. On all flash but SLC, this many use up more than 1% of its life. */
 const FEWEST_RATED_CYCLES = 500;
 
 /** Attributes that are further apart, in percentage points, contradict each other. */
@@ -62,6 +65,7 @@ export function undecidedWearText({ undecided }: Wear): string | undefined {
 
 function figuresOf({ value, raw = '', threshold }: SmartAttribute) {
   return {
+    /** The normalised value. */
     value: Number(value),
     /** NaN unless it is one decimal number. */
     raw: /^\d+$/.test(raw) ? Number(raw) : NaN,
@@ -71,20 +75,29 @@ function figuresOf({ value, raw = '', threshold }: SmartAttribute) {
   };
 }
 
-/** An attribute that the firmware doesn't use often stays at 0, so that value can also mean a new drive. */
+/**
+ * Takes the normalised value as the life left. An attribute that the firmware doesn't use often stays at 0, so that value
+ * can also mean a new drive.
+ */
 function leftInValue({ value, hasThreshold }: Figures): Meanings {
   if (value === 0 && !hasThreshold) return [0, 100];
   return value <= 100 ? [value] : [];
 }
 
-/** If the two add up to 100, one is the life used and the other the life left. Which is which depends on the firmware. */
+/**
+ * Like `leftInValue`, unless the normalised and raw values add up to 100. One is then the life used and the other the life
+ * left, and which is which depends on the firmware.
+ */
 function leftInValueOrMirrored(figures: Figures): Meanings {
   const { value, raw, hasThreshold } = figures;
   const isMirrored = !hasThreshold && raw > 0 && value < 100 && Math.abs(value + raw - 100) <= 2;
   return isMirrored ? [value, Math.min(raw, 100)] : leftInValue(figures);
 }
 
-/** Many controllers keep the value at 100 or 0, and count down in the raw value. There, 0 and 1 may be a new drive's life used. */
+/**
+ * Takes the life left from the normalised or the raw value. Many controllers keep the value at 100 or 0, and count down in
+ * the raw value. There, 0 and 1 may be a new drive's life used.
+ */
 function leftInEither(figures: Figures): Meanings {
   const { value, raw } = figures;
   if (value === 100 && raw <= 1) return [raw, 100];
@@ -92,13 +105,19 @@ function leftInEither(figures: Figures): Meanings {
   return value === 0 && raw > 1 && raw <= 100 ? [0, raw] : leftInValueOrMirrored(figures);
 }
 
-/** These ids usually hold the life left. Without a name to confirm that, only a value with a threshold can raise an alarm. */
+/**
+ * Interprets attributes 202 and 231 if smartctl has no name for them. They usually hold the life left, but without a name to
+ * confirm that, only a value with a threshold can raise an alarm.
+ */
 function leftIfUnmistakable(figures: Figures): Meanings {
   if (figures.hasThreshold) return leftInValue(figures);
   return figures.value >= figures.raw && figures.raw > 50 && figures.value <= 100 ? [figures.raw] : [];
 }
 
-/** The raw value goes on past 100, while the normalised one stops or wraps around. */
+/**
+ * Interprets an attribute whose raw value is the life used. The raw value goes on past 100, while the normalised one stops
+ * or wraps around.
+ */
 function usedInRaw(figures: Figures): Meanings {
   const { value, raw } = figures;
   const hasPassedTheEnd = raw >= 100 && (value <= 1 || (value + raw) % 256 === 100);
@@ -106,7 +125,10 @@ function usedInRaw(figures: Figures): Meanings {
   return value === 100 && raw < 100 ? [100 - raw] : leftInValue(figures);
 }
 
-/** The life used is the upper byte of a word, in hexadecimal or as three words; as one number, it is in hundredths of a percent. */
+/**
+ * Interprets a raw value that encodes the life used. That is the upper byte of a word, in hexadecimal (`0x050000000000` is
+ * 5%) or as three words (`0 0 1280`); as one number, it is in hundredths of a percent (`500`).
+ */
 function usedInRawBytes({ raw, rawText }: Figures): Meanings {
   const hex = /^0x([\da-f]{2})[\da-f]{10}$/i.exec(rawText)?.[1];
   const word = /^\d+ \d+ (\d+)$/.exec(rawText)?.[1];
@@ -131,7 +153,10 @@ function plausibleMeanings(meanings: Meanings, cycles: number | undefined): Mean
   return meanings.filter((left) => left >= Math.min(50, leastLifeLeft));
 }
 
-/** Attributes that have moved decide. One that stands at 100 may just not be counting, so it decides only if none casts doubt. */
+/**
+ * Returns the percentage of life left that the attributes agree on, or undefined. Those below 100 decide. An attribute at
+ * 100 may just not be counting, so it decides only if no other casts doubt.
+ */
 function agreedLifeLeft(attributes: readonly Meanings[]): number | undefined {
   const unambiguous = attributes.filter((meanings) => spreadOf(meanings) <= MAX_SPREAD_POINTS).flat();
   const worn = unambiguous.filter((left) => left < 100);

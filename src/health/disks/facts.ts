@@ -98,7 +98,10 @@ export const diskFacts = {
   },
 } as const satisfies Facts;
 
-/** A page that goes on with each node's disks has their position above this, and so above `GROUP_PAGES`, in place of a vmid. */
+/**
+ * A page normally continues after a vmid. To continue with each node's disks, its position is a disk's index plus this
+ * number, which is above `GROUP_PAGES` too.
+ */
 export const DISK_PAGES = 2_000_000_000;
 
 /** Where the page after the one at `position` begins, if time ran out. Every page gets further. */
@@ -144,6 +147,7 @@ function whenToReadDisks(subject: SubjectOutline): When {
   return onlyIf(isNode || isOnPool, ofStorage(subject));
 }
 
+/** Returns the error counts of a device and all below it as nested arrays, so that a missing count is noticed. */
 function errorCounts(device: ZfsDevice | undefined): unknown {
   return device && [device.readErrors, device.writeErrors, device.checksumErrors, device.children.map(errorCounts)];
 }

@@ -37,6 +37,7 @@ export function scrubFoundDamage({ detail }: ZfsPool): boolean {
   return /scrub repaired .* with [1-9]\d* errors/.test(detail?.scan ?? '');
 }
 
+/** Returns the lowest devices that are out or have errors, at or below this one. */
 function faultyDevices(device: ZfsDevice): readonly ZfsDevice[] {
   const { state, children } = device;
   const faultyChildren = children.flatMap(faultyDevices);
@@ -46,7 +47,7 @@ function faultyDevices(device: ZfsDevice): readonly ZfsDevice[] {
   return isOut || errorCounts(device).length > 0 ? [device] : [];
 }
 
-/** Headings whose devices a pool can live without. */
+/** The headings in `zpool status` whose devices a pool can live without. In the tree, a heading has no state. */
 const EXPENDABLE_HEADINGS: ReadonlySet<string> = new Set(['logs', 'cache', 'spares']);
 
 export function isExpendable({ detail }: ZfsPool, device: ZfsDevice): boolean {
@@ -81,14 +82,15 @@ const SCAN_FORMS: readonly (readonly [RegExp, Scan['kind'], Scan['outcome']])[] 
   [/^resilver (?:\(\S+\) )?canceled /, 'resilver', 'cancelled'],
 ];
 
-/** `never` if no scan is recorded. Undefined if one is running, or if it can't be told. */
+/** Returns the last scrub or resilver, or `never` if none is recorded. Undefined if one is running, or if it can't be told. */
 export function lastScan({ detail }: ZfsPool): Scan | 'never' | undefined {
   if (detail === undefined) return undefined;
   const { scan = 'none requested', errorScrub } = detail;
   // After a scrub of only the damaged blocks, ZFS leaves out the scan line.
   if (scan === 'none requested') return errorScrub === undefined ? 'never' : undefined;
   const form = SCAN_FORMS.find(([beginning]) => beginning.test(scan));
-  // The API appends the lines that follow, such as the start of a paused scrub or a warning about a checkpoint.
+  // Take the first time, such as `Jan 12 00:24:01 2025`. The API appends further lines, such as the start of a paused scrub
+  // or a warning about a checkpoint.
   const time = Date.parse(`${/\w{3} +\d+ \d\d:\d\d:\d\d \d{4}/.exec(scan)?.[0]} UTC`) / 1000;
   return form === undefined || Number.isNaN(time) ? undefined : { kind: form[1], outcome: form[2], time };
 }

@@ -7,6 +7,10 @@ import { fromLocal, UTC, zoneNamed } from '../../util/time/zone.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import { deviceName, lastScan } from './zfs-health.ts';
 
+/**
+ * Returns the pools that haven't been scrubbed since their node booted, so that a report doesn't take their zeros for a
+ * repair.
+ */
 export function counterResetsOf({ zfsPools, nodes, clocks }: HealthFacts, now: number): readonly CounterReset[] {
   return (nodes.data ?? []).flatMap(({ node, uptime = 0 }) => {
     const bootTime = now - uptime;

@@ -1,4 +1,7 @@
-/** The states that a ZFS pool's findings can be in. Each advice begins with the harmless step, and ends with the one that clears it. */
+/**
+ * The advice for each state that a ZFS pool can be in. It begins with the harmless step, and ends with the one that clears
+ * the finding.
+ */
 
 import type { Change, StateAdvice } from '../../findings/finding.ts';
 import { FREE_ZFS_SPACE } from '../../findings/space-advice.ts';
@@ -29,7 +32,7 @@ const EXPENDABLE_DEVICE: StateAdvice = {
   remark: `check that device and its cable, bring it online and ${CLEAR_ERRORS}; if it is dead, replace it or remove it from the pool; see to a missing log device before you reboot, or the pool may not be imported`,
 };
 
-/** By the state of a disk that holds data. With several, the first row that fits decides. */
+/** The advice by the state of a disk that holds data. If several disks have faults, the first row that fits decides. */
 const BY_DISK_STATE: readonly { readonly state: string; readonly why?: string; readonly remark: string }[] = [
   { state: 'UNAVAIL', remark: DISK_MISSING },
   { state: 'REMOVED', remark: DISK_MISSING },
@@ -82,7 +85,10 @@ export function deviceAdvice(pool: ZfsPool, device: ZfsDevice): StateAdvice {
   return { remark: withBootStep(DISK_HAS_ERRORS, pool.name), change: SCRUB_AND_CLEAR };
 }
 
-/** ZFS lists every read that has failed since the last scrub but one, even if its disk was only unplugged. */
+/**
+ * The advice for data errors that aren't proven to be damage. ZFS lists every read that has failed since the last scrub but
+ * one, even if its disk was only unplugged.
+ */
 export const FAILED_READS = {
   why: 'some data could not be read; it may be damaged, or its disk may only have been away',
   remark: `make sure that all disks are connected, and scrub the pool, twice if it still lists errors; only what is listed after that needs its backup; then ${CLEAR_ERRORS}`,
@@ -98,7 +104,7 @@ export function dataErrorAdvice(pool: ZfsPool): StateAdvice {
   return scrubFoundDamage(pool) && !lacksDisk(pool) ? DAMAGED : FAILED_READS;
 }
 
-/** A disk that is out may hold the good copy of what can't be read. */
+/** Whether a data disk is out of the pool. It may hold the good copy of what can't be read. */
 function lacksDisk(pool: ZfsPool): boolean {
   return judgePool(pool).faults.some(
     (device) => !isExpendable(pool, device) && device.state !== 'ONLINE' && device.state !== 'DEGRADED',

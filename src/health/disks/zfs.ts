@@ -234,9 +234,9 @@ function deviceFault(node: string, device: ZfsDevice, disks: readonly Disk[], ev
   };
 }
 
-/** Unlike the disk's name, this is the same whether or not the node's disks were read. */
+/** Returns what ZFS calls a device. Unlike the disk's name, that is the same whether or not the node's disks were read. */
 function nameInPool(device: ZfsDevice): string {
-  // After a reboot, a device that is gone is listed by its GUID.
+  // After a reboot, a device that is gone is listed by its GUID, with `was /dev/disk/...` as its message.
   const name = /^was (\/dev\/disk\/\S+)$/.exec(device.message ?? '')?.[1] ?? device.name;
   return deviceName({ ...device, name }, []);
 }

@@ -1,3 +1,8 @@
+/**
+ * Checks the current state of high availability. A resource is a guest that HA manages. One master decides for the cluster,
+ * and each node's local resource manager (LRM) carries that out. failover.ts checks what would happen if a node failed.
+ */
+
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import type { CheckContext } from '../../findings/check.ts';
 import {
@@ -25,7 +30,7 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 
 const NO_QUORUM: Cause = { check: 'PVE-Q01' };
 const RELAX_RULE = 'bring the nodes that it needs back, or relax the rule under Datacenter > HA';
-/** `ha-manager rules config` shows neither the nodes nor the conflicts. */
+/** Uses pvesh, because `ha-manager rules config` shows neither the nodes nor the conflicts. */
 const SHOW_RULES = 'pvesh get /cluster/ha/rules --output-format yaml';
 const REMOVE_RESOURCE: Change = {
   steps: ['ha-manager remove <name>'],
@@ -288,7 +293,10 @@ function stateFinding(resource: HaResource): Finding {
   };
 }
 
-/** HA refuses any other state until its next round has cleared the error. */
+/**
+ * Returns the steps that clear a resource's error state. HA refuses any other state until its next round has cleared the
+ * error.
+ */
 function clearError({ requested }: HaResource): Change {
   const disable = 'ha-manager set <name> --state disabled';
   const risk = 'First repair the cause. Disabling stops the guest if it still runs';
@@ -307,6 +315,7 @@ function managersWithRole(status: HaStatus, role: HaManager['role']): readonly H
   return status.managers.filter((manager) => manager.role === role);
 }
 
+/** Reports a master or LRM whose heartbeat has stopped, with its failed (N08) or stopped (N09) service as a possible cause. */
 function noHeartbeatFindings(
   manager: HaManager,
   status: HaStatus,
@@ -373,6 +382,7 @@ function unmetRuleFindings(
   return [];
 }
 
+/** Reports a restricted HA group that has resources to run, but no node online. */
 function unmetGroupFindings(group: HaGroup, resources: readonly HaResource[], online: readonly string[]): readonly Finding[] {
   const members = resources.filter((resource) => resource.group === group.group).map((resource) => resource.sid);
   const nodes = group.nodes.map(plainNode);

@@ -32,7 +32,10 @@ export const haFacts = {
       },
     },
   ),
-  /** The placement model. Most of its requests are those of other facts; each HA guest's configuration takes one more. */
+  /**
+   * Where HA could recover each guest if its node failed. Most of its requests are those of other facts; each HA guest's
+   * configuration takes one more.
+   */
   placement: sysAuditFact(
     'HA failover paths',
     4,
@@ -42,7 +45,7 @@ export const haFacts = {
       );
       const maxGuests = call.readsAll || node !== undefined ? guests.length : undefined;
       const review = await readHaReview(call, inventory, guests, judgeReplicas, maxGuests);
-      // If everything was read and a verdict is still open, the checks must not pass for complete.
+      // A recovery that is unknown although everything was read becomes a gap, so that the checks don't count as complete.
       const undecided = review.coverage === 'complete' ? review.data.recoveries.map(ownRecovery).filter(isUndecided) : [];
       const why = `can't tell whether HA could recover ${shortList(undecided.map(({ guest }) => guest.vmid))}`;
       return withGaps(review.data, review, capGaps(undecided.length > 0, 'HA recovery', why));
@@ -64,12 +67,18 @@ export const haFacts = {
   ),
 } as const satisfies Facts;
 
-/** The checks themselves name an HA rule that can't be evaluated. */
+/**
+ * Whether a guest's recovery is unknown for a reason other than an HA rule. The checks themselves name a rule that can't be
+ * evaluated.
+ */
 function isUndecided({ verdict, obstacles }: Recovery): boolean {
   return verdict === 'unknown' && obstacles.some(({ what, recovery }) => recovery === 'unknown' && what !== 'HA rule');
 }
 
-/** Where HA could recover a guest takes three requests per node. */
+/**
+ * In a larger cluster, a guest's failover is examined only if a problem is unexplained, because it takes three requests per
+ * node.
+ */
 const MAX_NODES_FOR_FAILOVER = 4;
 
 function whenToReadPlacement(subject: SubjectOutline): When {
@@ -79,7 +88,7 @@ function whenToReadPlacement(subject: SubjectOutline): When {
   return inventory.nodes.length <= MAX_NODES_FOR_FAILOVER ? 'at once' : IF_UNEXPLAINED;
 }
 
-/** Whether PVE-W20 can concern a guest: it runs, uses a VLAN, and is on shared storage. */
+/** Whether PVE-W20 (VLAN missing on another node) can concern a guest: it runs, uses a VLAN, and is on shared storage. */
 function mayLoseVlan({ guest, hasVlan, list, inventory }: SubjectOutline): boolean {
   if (guest === undefined || !hasVlan || !isActive(guest)) return false;
   const storages = list.filter(({ kind }) => kind === 'storage').map(({ name }) => name);

@@ -1,4 +1,7 @@
-/** Checks that ask the placement model what would happen if a node failed. */
+/**
+ * Checks what would happen if a node failed. The placement model gives each HA guest a `Recovery`, with the obstacles to
+ * starting it elsewhere. An obstacle's `recovery` is `no` if it blocks the start, and `risky` if it only endangers it.
+ */
 
 import { type Finding, type FindingTarget, onGuest, onNode } from '../../findings/finding.ts';
 import {
@@ -156,6 +159,7 @@ export const failoverChecks: readonly Check[] = [
   }),
 ];
 
+/** Returns the guests that can't be judged, because one of their HA rules has settings that we don't know. */
 function underUnknownRules(
   { placement }: { readonly placement: HaReview },
   targetOf: (guest: Guest) => FindingTarget = onGuest,
@@ -200,7 +204,10 @@ function findingPerFault(guest: Guest, obstacles: readonly Obstacle[]): Finding[
   }));
 }
 
-/** A rule or another storage would only work around a service that has to run anyway. */
+/**
+ * Returns other advice if all obstacles are due to a dead LRM, HA's service on each node. A rule or another storage would
+ * only work around a service that has to run anyway.
+ */
 function deadManagerAdvice(obstacles: readonly Obstacle[]): Pick<Finding, 'why' | 'remark' | 'causedBy'> {
   const node = obstacles[0]?.deadManager;
   if (obstacles.some(({ deadManager }) => deadManager === undefined)) return {};
@@ -211,13 +218,17 @@ function deadManagerAdvice(obstacles: readonly Obstacle[]): Pick<Finding, 'why' 
   };
 }
 
-/** A risk matters only if the guest could start at all. */
+/** Returns a function that picks a recovery's risks on these topics. A risk matters only if the guest could start at all. */
 function pickRisks(...topics: readonly Topic[]): (recovery: Recovery) => readonly Obstacle[] {
   return ({ verdict, obstacles }) =>
     verdict === 'no' ? [] : obstacles.filter(({ what, recovery }) => recovery === 'risky' && topics.includes(what));
 }
 
-/** @param hostPathsOf the type of guest whose host paths count: a VM's are disks, a container's are directories */
+/**
+ * Returns the obstacles on these topics that block a recovery.
+ *
+ * @param hostPathsOf the type of guest whose host paths count too: a VM's are disks, a container's are directories
+ */
 function blockers({ guest, obstacles }: Recovery, topics: readonly Topic[], hostPathsOf: 'qemu' | 'lxc'): readonly Obstacle[] {
   const allTopics = guest.type === hostPathsOf ? [...topics, 'host paths'] : topics;
   return obstacles.filter(({ what, recovery }) => recovery === 'no' && allTopics.includes(what));

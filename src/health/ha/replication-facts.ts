@@ -25,7 +25,7 @@ const replication = clusterFact(
 
 export const replicationFacts = {
   replication,
-  /** Only their settings, so a node that is down leaves no gap. */
+  /** The jobs' settings without their state, so that a node that is down leaves no gap. */
   replicationJobs: clusterFact(
     'replication jobs',
     1,

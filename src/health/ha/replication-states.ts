@@ -40,12 +40,15 @@ const REMARK_BY_ERROR: readonly (readonly [wording: RegExp, remark: string])[] =
 /** Captures the parent dataset and the kind of volume in a snapshot's name: `tank/data` and `vm` in `'tank/data/vm-100-disk-0@`. */
 const SNAPSHOT_NAME = /'([^'@]+)\/(\w+)-[^/'@]+@/;
 
-/** A job takes its snapshot on the source, before it sends anything. */
+/**
+ * Whether the error is a snapshot that failed for lack of space. A job takes its snapshot on the source, before it sends
+ * anything.
+ */
 export function lacksRoomOnSource(error = ''): boolean {
   return /cannot create snapshot/i.test(error) && NO_SPACE.test(error);
 }
 
-/** Empty if the error doesn't say what is wrong. */
+/** Returns what to do about a job's error. Empty if the error doesn't say what is wrong. */
 export function failureAdvice(
   { source }: ReplicationJob,
   error = '',
@@ -83,7 +86,10 @@ export function lostSourceAdvice(job: ReplicationJob, nodes: readonly Node[]): S
   };
 }
 
-/** For an answer about these jobs or their guests. Only the source knows when a job last ran, so the API can't tell. */
+/**
+ * Returns an answer's notes on how to date and start the replicas of a dead node. Only the source knows when a job last ran,
+ * so the API can't tell.
+ */
 export function lostSourceNotes(jobs: readonly ReplicationJob[], nodes: readonly Node[]): readonly string[] {
   const jobsWithLostSource = jobs.filter((job) => hasLostSource(job, nodes));
   if (jobsWithLostSource.length === 0) return [];

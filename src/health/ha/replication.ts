@@ -22,7 +22,7 @@ const RUN_NOW: Change = {
   risk: 'This starts a copy within a minute, which loads the disks and the network. The target must have room for it',
 };
 
-/** Storage replication. A disabled job is not a problem. */
+/** The checks of storage replication. An entry is a job with its state and interval. A disabled job is not a problem. */
 export const replicationChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-R01',
@@ -177,7 +177,10 @@ function offlineNodeCauses({ job }: Replication): readonly Cause[] {
   return [job.source, job.target].flatMap((node): Cause[] => (node === undefined ? [] : [{ check: 'PVE-Q02', node }]));
 }
 
-/** A node's timestamps are measured against the cluster's clock rather than ours. In seconds. */
+/**
+ * Returns the current time by the cluster's clock, in seconds. A node's timestamps are measured against that rather than
+ * ours.
+ */
 function clusterTime({ clockOffset }: ReplicationReading, { now }: CheckContext): number {
   return now + clockOffset / 1000;
 }

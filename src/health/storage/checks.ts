@@ -72,6 +72,7 @@ export const storageChecks: readonly Check[] = [
     requiredValues: [],
     judge: (facts) => {
       const { storages, storageMap } = facts;
+      // The storages that one of the cluster's own nodes or guests serves.
       const served = storageMap === undefined ? [] : servedStorages(storageMap);
       return storages
         .filter(({ state }) => state === 'inactive')
@@ -260,7 +261,7 @@ interface OutageFacts {
   readonly absences: FactData['absences'] | undefined;
 }
 
-/** How much an inactive storage is missed, and what shows that. The first case that fits decides. */
+/** Grades an inactive storage by what depends on it. `because` is added to the evidence. The first case that fits decides. */
 function gradeOutage(
   inactive: Storage,
   users: StorageUsers,
@@ -275,7 +276,7 @@ function gradeOutage(
   if (isOftenOff === false) return { severity: 'warning', because: 'not usually away this long' };
   const writers = jobs.filter((job) => job.enabled && targetsOf(job).includes(storage));
   if (writers.length > 0) {
-    // The last backup to a storage that has just died worked too.
+    // A working job alone proves nothing: the last backup to a storage that has just died worked too.
     const isExpected = isOftenOff === true && writers.every(({ id }) => workingJobs?.has(id));
     return isExpected
       ? { severity: 'info', because: 'but it is often away, and the last backup to it worked' }
@@ -289,7 +290,10 @@ function worksOnOtherNodes({ storage, shared }: Storage, storages: OutageFacts['
   return !shared && storages.some((other) => other.storage === storage && other.state === 'available');
 }
 
-/** Goes by the storage's history. Without one, a local storage that works on other nodes has probably never been on this one. */
+/**
+ * Whether the storage's history shows it often inactive. Without a history, a local storage that works on other nodes has
+ * probably never been on this one.
+ */
 function isUsuallyAway(inactive: Storage, { absences, storages }: OutageFacts): boolean {
   return isOftenAway(absences, inactive.storage, inactive.nodes) ?? worksOnOtherNodes(inactive, storages);
 }
@@ -322,11 +326,13 @@ function serverText(server: ServedStorage): string {
   return status === 'running' ? describeServer(server) : `${describeServer(server)}, which is ${status}`;
 }
 
+/** Points to the findings that the node or guest which serves a storage is down. */
 function serverCauses({ node, guest }: ServedStorage): readonly Cause[] {
   const guestCauses = guest === undefined ? [] : GUEST_DOWN_CHECKS.map((check) => ({ check, vmid: guest.vmid }));
   return [{ check: 'PVE-Q02', node }, ...guestCauses];
 }
 
+/** Points to the finding that the storage's datastore on a backup server can't be opened. */
 function datastoreCauses(storage: string, map: FactData['storageMap'] | undefined): readonly Cause[] {
   const datastore = map?.definitions.find((definition) => definition.storage === storage)?.backupServer?.datastore;
   return datastore === undefined ? [] : [{ check: 'PBS-D01', object: datastore }];
@@ -337,7 +343,10 @@ function poolOf(storage: string, map: FactData['storageMap'] | undefined) {
   return definition && namedPool(definition);
 }
 
-/** A broken pool on one node doesn't explain an outage on several. */
+/**
+ * Points to the finding about the broken ZFS pool or volume group under a storage. A broken pool on one node doesn't explain
+ * an outage on several.
+ */
 function poolCauses({ storage, nodes: [node, secondNode] }: Storage, map: FactData['storageMap'] | undefined): readonly Cause[] {
   const pool = poolOf(storage, map);
   if (pool === undefined || node === undefined || secondNode !== undefined) return [];

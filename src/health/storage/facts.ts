@@ -39,7 +39,10 @@ const definitions = clusterFact('storage configuration', 1, ({ call }) => readSt
   ...LISTING,
 });
 
-/** One history per storage, and the free space from the nodes on which a storage is filling. */
+/**
+ * A forecast of when each storage will be full. It reads one history per storage, and the free space from the nodes on which
+ * one is filling.
+ */
 const fillings = clusterFact('storage forecasts', 4, readForecasts, {
   requestsPerNode: 4,
   dependsOn: [definitions],
@@ -75,11 +78,11 @@ export const storageFacts = {
   allStorages: completeOnly(definitions),
   /** Shared storages that have stopped answering since the inventory last heard of them. The forecasts reuse the responses. */
   silentStorages: clusterFact('the live state of shared storages', 1, readSilentStorages, {
-    // It hangs on a dead mount.
+    // Never read for one subject, because the read hangs on a dead mount.
     when: 'never',
     passEvidence: STORAGE_STATE,
   }),
-  /** Whether the backup storages and removable disks that are away now often are. It costs nothing while none is away. */
+  /** How often the backup storages and removable disks that are inactive now were so before. It costs nothing while none is. */
   absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
     dependsOn: [definitions, jobs],
     cacheSeconds: FORECAST_CACHE_S,
@@ -95,15 +98,15 @@ export const storageFacts = {
     }),
   ),
   /**
-   * Only set if the token can see the disks of every guest. Kept no longer than the configurations that it is compared with, or a
-   * new disk would look missing.
+   * The guests' disks on the storages. Only set if the token can see those of every guest. Cached no longer than the
+   * configurations that it is compared with, or a new disk would look missing.
    */
   volumes: clusterFact('disks on storages', 4, ({ call, base }) => readGuestVolumes(call, base.inventory), {
     requestsPerNode: 4,
     disturbs: 'storages',
     cacheSeconds: RECENT_S,
     isFreeOfLogText: true,
-    // It hangs on a dead mount.
+    // Never read for one subject, because the read hangs on a dead mount.
     when: 'never',
     passEvidence: STORAGE_STATE,
   }),
@@ -144,7 +147,7 @@ async function readStorageAbsences({ call, base, once }: ReadContext): Promise<R
     ({ storage, state }) => jobTargets.has(storage) && (state === 'inactive' || state === 'disabled'),
   );
   const inNoJob = storages.filter(({ storage, state }) => !jobTargets.has(storage) && state === 'inactive');
-  // Only these are graded by their history, but a report needs it for any storage, to tell whether its absence is news.
+  // The checks need the history of only these. A report needs it for any storage, to tell whether its absence is unexpected.
   const gradedByHistory = inNoJob.filter((storage) => isDetachable(storage) || storage.content.includes('backup'));
   const isForReport = call.backlog !== undefined;
   const others = isForReport ? inNoJob : gradedByHistory;
@@ -166,7 +169,7 @@ async function readSilentStorages({ call, base, node }: ReadContext): Promise<Re
   );
 }
 
-/** It costs nothing while no container is full enough for a finding. */
+/** Reads forecasts for the containers that are full enough for a finding. It costs nothing while there are none. */
 function readFullContainers({ call, base, node, vmid }: ReadContext): ReturnType<typeof readContainerOutlooks> {
   const limit = thresholdOf(call.session.health.thresholds, 'guest-disk-warning') / 100;
   const inScope = base.inventory.guests.filter(

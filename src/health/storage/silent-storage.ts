@@ -27,6 +27,7 @@ export const silentStorageChecks: readonly Check[] = [
   }),
 ];
 
+/** Reports the storage, or its node if any of several storages (`suspects`) may be the one that hangs. */
 function findingFor({ node, how, suspects }: SilentStorage, definitions: FactData['definitions'] | undefined): Finding {
   const onlySuspect = suspects.length === 1 ? suspects[0] : undefined;
   const allHoldDisks = suspects.every(({ content }) => content.includes('images') || content.includes('rootdir'));

@@ -29,10 +29,14 @@ export const THIN_POOL_FULL: StateAdvice = {
   stopsWrites: 'all',
 };
 
-/** @param groupFree the free bytes of the pool's volume group */
+/**
+ * Returns the advice for a thin pool whose metadata is full or nearly so.
+ *
+ * @param groupFree the free bytes of the pool's volume group
+ */
 export function metadataAdvice({ metadataUsed, metadataSize = 0 }: ThinPool, groupFree = 0): StateAdvice {
   const isAtMaximum = metadataSize >= MAX_METADATA_BYTES;
-  // LVM keeps a spare copy of the same size.
+  // Growing by 1 GiB takes 2 GiB, because LVM keeps a spare copy of the same size.
   const change = groupFree >= 2 * GIB && metadataSize + GIB <= MAX_METADATA_BYTES ? GROW_METADATA : undefined;
   if (!isUsedUp(metadataUsed, metadataSize)) {
     const remark = "the metadata can't grow any further, so trim, delete snapshots, or move disks to another storage";

@@ -1,4 +1,4 @@
-/** Facts about what rests on what. */
+/** The storage map says which guests use which storages, and which pools, disks and servers those are on. */
 
 import type { Reading } from '../../api/reading.ts';
 import { MAX_ASKED_GUESTS, readGuestAddresses } from '../../models/storage-map/read-guest-addresses.ts';
@@ -27,7 +27,10 @@ export const storageMapFacts = {
     ...EXTRA,
     read: readMap,
   },
-  /** The live addresses of guests that backups leave out, wholly or in part, as far as it takes to find a backup server among them. */
+  /**
+   * The live addresses of the guests that backups leave out, wholly or in part. They show whether such a guest is itself a
+   * backup server, which excuses leaving it out. Only as many are read as that takes.
+   */
   guestAddresses: clusterFact('addresses of guests', MAX_ASKED_GUESTS, readAddresses, {
     dependsOn: [definitions, jobs, details],
     disturbs: 'guests',

@@ -53,7 +53,10 @@ export const sameDisksCheck = defineCheck({
   },
 });
 
-/** What a disabled job has left is as recent as its schedule allows. A script's schedule isn't known. */
+/**
+ * Whether a backup is recent by the schedules of the jobs that write there, even disabled ones. A script's schedule isn't
+ * known.
+ */
 function isRecent({ storage, time = 0 }: BackupCopy, guest: Guest, jobs: readonly BackupJob[], now: number): boolean {
   const writingJobs = jobs.filter(
     (job) => targetOf(job, guest.node) === storage && jobSelects({ ...job, node: undefined }, guest),

@@ -38,7 +38,7 @@ import { type StorageUsers, usersOf } from './storage-users.ts';
 import { wasteOn } from './storage-waste.ts';
 
 const GIB = 2 ** 30;
-/** Leftover disks are worth the trouble on a tight storage if they take up this share of it. */
+/** Leftover disks on a nearly full storage are worth deleting if they take up this share of it. */
 const MIN_ORPHAN_SHARE = 0.05;
 
 /** Guests can fill a thin pool that is far overcommitted at any time, so it warns this many percentage points earlier. */
@@ -304,7 +304,11 @@ export function outlookOf(storage: Storage, outlooks: readonly StorageForecast[]
   );
 }
 
-/** @param isReserved whether VM disks have their space set aside, and so can still be written */
+/**
+ * Says which writes fail on a storage, with any advice that is particular to its type.
+ *
+ * @param isReserved whether VM disks have their space set aside, and so can still be written
+ */
 function fullStorageAdvice({ plugin, used, total }: Storage, free: number | undefined, isReserved: boolean): StateAdvice {
   const pluginAdvice = plugin === 'pbs' ? DATASTORE_FILLING : {};
   // Root may still be able to write to a file system's reserve.
@@ -313,7 +317,7 @@ function fullStorageAdvice({ plugin, used, total }: Storage, free: number | unde
   return { ...pluginAdvice, stopsWrites: isReserved ? 'some' : 'all' };
 }
 
-/** @param severityByShare what the percentage alone would make it */
+/** Adjusts the severity that the percentage alone gives, by the storage's content, its forecast and its free bytes. */
 function gradeFullness(
   { content, used = 0, total = 0 }: Storage,
   severityByShare: 'critical' | 'warning',
@@ -348,7 +352,7 @@ function replicatedVmids({ known }: StorageUsers, jobs: FactData['replicationJob
   return copied.map(({ guest }) => guest.vmid).filter((vmid) => jobs.some((job) => job.vmid === vmid && !job.disabled));
 }
 
-/** Nothing is reserved for a container, so it gets only what is left. */
+/** Whether only VMs use the storage. Nothing is reserved for a container, so it gets only what is left. */
 function hasOnlyVmDisks({ known, isWhole }: StorageUsers): boolean {
   return isWhole && known.every(({ guest }) => guest.type === 'qemu');
 }

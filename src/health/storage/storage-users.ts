@@ -1,4 +1,4 @@
-/** What the map says about the guests on a storage, a pool or a disk. */
+/** Finds the guests that use a storage, a pool or a disk, in the fact `storageMap`. */
 
 import type { FindingTarget } from '../../findings/finding.ts';
 import { describeLoad } from '../../models/storage-map/map-text.ts';
@@ -26,7 +26,10 @@ export function usersOf(storage: string, nodes: readonly string[], { storageMap,
   };
 }
 
-/** Adds what rests on a disk or pool to a finding about it. The guests in its target let their own findings name it as a cause. */
+/**
+ * Adds a disk's or pool's load (the storages and guests on it) to a finding about it. The guests also go into its target, so
+ * that their own findings can name it as a cause.
+ */
 export function withLoad<F extends { readonly on: FindingTarget; readonly evidence: string }>(
   finding: F,
   load: Load | undefined,

@@ -7,10 +7,16 @@ import type { Storage } from '../../pve/storage/read-storage.ts';
 import type { FactData } from '../all-facts.ts';
 import type { StorageUsers } from './storage-users.ts';
 
-/** Swap, metadata and what was deleted since the last weekly trim explain a smaller share. */
+/**
+ * Waste is reported from this share of the used space on. Swap, metadata and what was deleted since the last weekly trim
+ * explain a smaller share.
+ */
 const MIN_WASTED_SHARE = 0.25;
 
-/** Undefined unless every user is known, and they can't account for what the storage holds. */
+/**
+ * Describes the waste and how to free it. Undefined unless every guest on the storage is known, and they can't account for
+ * what it holds.
+ */
 export function wasteOn(
   { plugin, sparse, used = 0 }: Storage,
   { known, isWhole }: StorageUsers,
@@ -40,7 +46,7 @@ export function wasteOn(
   };
 }
 
-/** A disk counts in full unless the guest says how much it uses. */
+/** Returns the most that a guest can be using on the storage. A disk counts in full unless the guest says how much it uses. */
 function maxBytesUsedBy({ guest, config, disks }: GuestUse, fileSystems: FactData['fileSystems'] | undefined): number {
   const bytesOnStorage = sum(disks.map(({ kind, size }) => (kind === 'root' ? (guest.disk ?? size) : size)));
   const systems = fileSystems?.get(guest.vmid)?.fileSystems ?? [];
