@@ -137,10 +137,10 @@ const WITHOUT_USERS: ReadonlySet<string> = new Set(['unused-role']);
  * The lists of guests, storages and pools. An ACL entry for a deleted object can only be detected if the token can see the whole
  * list.
  */
-const OBJECTS = ['guests', 'definitions', 'pools'] as const;
+const OBJECT_LISTS = ['guests', 'definitions', 'pools'] as const;
 
 /** ACL paths that normally have no children, so propagation makes no difference. */
-const LEAF =
+const LEAF_PATH =
   /^\/(?:vms|storage|nodes|pool|access\/(?:groups|realm)|mapping\/\w+|sdn\/(?:controllers|ipams|dns|fabrics|zones\/[^/]+))\/[^/]+$/;
 
 /** The health checks that cover users, tokens, two-factor authentication and permissions. */
@@ -159,7 +159,7 @@ export const accessChecks: readonly Check[] = [
     judge: ({ access, ...defences }) =>
       withOpenLogins(access.findings, openLogins(defences))
         .filter(({ code }) => code === PASSWORD_ONLY)
-        .map((finding) => found(finding, access.findings)),
+        .map((finding) => toHealthFinding(finding, access.findings)),
   }),
   ...RULES.map(({ code, ...rule }) =>
     defineCheck({
@@ -167,8 +167,9 @@ export const accessChecks: readonly Check[] = [
       area: 'access',
       command: 'pveum acl list',
       needs: WITHOUT_USERS.has(code) ? ['access'] : ['access', 'users'],
-      also: code === 'dangling-path' ? OBJECTS : [],
-      judge: ({ access }) => access.findings.filter((f) => f.code === code).map((f) => found(f, access.findings)),
+      also: code === 'dangling-path' ? OBJECT_LISTS : [],
+      judge: ({ access }) =>
+        access.findings.filter((finding) => finding.code === code).map((finding) => toHealthFinding(finding, access.findings)),
     }),
   ),
   defineCheck({
@@ -180,7 +181,7 @@ export const accessChecks: readonly Check[] = [
     command: 'pveum acl list',
     needs: ['access'],
     judge: ({ access: { facts } }) =>
-      entries(
+      findingPerGrantee(
         facts.acl.filter((row) => row.role === 'NoAccess'),
         (row) => `NoAccess on ${row.path}`,
       ),
@@ -194,8 +195,8 @@ export const accessChecks: readonly Check[] = [
     command: 'pveum acl list',
     needs: ['access'],
     judge: ({ access: { facts } }) =>
-      entries(
-        facts.acl.filter((row) => !row.propagate && !LEAF.test(row.path)),
+      findingPerGrantee(
+        facts.acl.filter((row) => !row.propagate && !LEAF_PATH.test(row.path)),
         (row) => `role ${row.role} on ${row.path}`,
         (row) => ({
           steps: [`pveum acl modify ${aclArguments(row)} --propagate 1`],
@@ -217,13 +218,13 @@ export const accessChecks: readonly Check[] = [
       const roles = new Set(
         facts.roles
           .filter(
-            (r) =>
-              (r.privileges.has('VM.GuestAgent.FileRead') || r.privileges.has('VM.Monitor')) &&
-              !r.privileges.has('VM.Config.Disk'),
+            (role) =>
+              (role.privileges.has('VM.GuestAgent.FileRead') || role.privileges.has('VM.Monitor')) &&
+              !role.privileges.has('VM.Config.Disk'),
           )
-          .map((r) => r.role),
+          .map((role) => role.role),
       );
-      return entries(
+      return findingPerGrantee(
         facts.acl.filter((row) => roles.has(row.role)),
         (row) => `role ${row.role} on ${row.path}`,
       );
@@ -232,15 +233,15 @@ export const accessChecks: readonly Check[] = [
 ].sort((a, b) => byText(a.id, b.id));
 
 /** Builds one finding per user, token or group in `rows`. The suggested change covers only the first ACL entry in each finding. */
-function entries(
+function findingPerGrantee(
   rows: readonly AclRow[],
   describe: (row: AclRow) => string,
   changeOf?: (row: AclRow) => Change,
 ): readonly Finding[] {
-  return [...groupBy(rows, (row) => row.ugid)].map(([who, own]) => ({
-    on: onObject(who),
-    evidence: shortList(own.map(describe), 3),
-    change: changeOf?.(own[0]),
+  return [...groupBy(rows, (row) => row.ugid)].map(([grantee, granteeRows]) => ({
+    on: onObject(grantee),
+    evidence: shortList(granteeRows.map(describe), 3),
+    change: changeOf?.(granteeRows[0]),
   }));
 }
 
@@ -251,11 +252,13 @@ const TOKEN_FAULTS: ReadonlyMap<string, CheckId> = new Map([
   ['token-never-expires', 'PVE-A04'],
 ]);
 
-function found(finding: AccessFinding, all: readonly AccessFinding[]): Finding {
+function toHealthFinding(finding: AccessFinding, allFindings: readonly AccessFinding[]): Finding {
   const { code, subject, fault, severity, evidence, command, change, happened } = finding;
-  const faults = TOKEN_FAULTS.has(code) ? all.filter((f) => f.subject === subject && TOKEN_FAULTS.has(f.code)) : [];
-  const head = faults.find((f) => f.severity === 'warning') ?? faults[0];
-  const check = head === finding ? undefined : TOKEN_FAULTS.get(head?.code ?? '');
+  const tokenFaults = TOKEN_FAULTS.has(code)
+    ? allFindings.filter((other) => other.subject === subject && TOKEN_FAULTS.has(other.code))
+    : [];
+  const leadFault = tokenFaults.find((other) => other.severity === 'warning') ?? tokenFaults[0];
+  const check = leadFault === finding ? undefined : TOKEN_FAULTS.get(leadFault?.code ?? '');
   return {
     on: onObject(subject),
     fault,

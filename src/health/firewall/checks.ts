@@ -32,20 +32,22 @@ export const firewallChecks: readonly Check[] = [
     also: ['nodeFirewalls', 'guestFirewalls', 'everyFirewall'],
     judge: ({ clusterFirewall, nodeFirewalls, guestFirewalls }) => {
       if (levelEnabled('cluster', clusterFirewall.options)) return [];
-      const own = active(clusterFirewall.rules).length;
-      const nodes = [...(nodeFirewalls ?? [])].filter(([, f]) => active(f.rules).length > 0).map(([node]) => node);
+      const datacenterRuleCount = enabledRules(clusterFirewall.rules).length;
+      const nodes = [...(nodeFirewalls ?? [])]
+        .filter(([, firewall]) => enabledRules(firewall.rules).length > 0)
+        .map(([node]) => node);
       const guests = [...(guestFirewalls?.values() ?? [])]
-        .filter((d) => guestOn(d) && active(d.firewall?.rules ?? []).length > 0)
-        .map((d) => d.guest);
+        .filter((detail) => guestOn(detail) && enabledRules(detail.firewall?.rules ?? []).length > 0)
+        .map((detail) => detail.guest);
       const parts = [
-        ...(own === 0 ? [] : [`${counted(own, 'datacenter rule')}`]),
+        ...(datacenterRuleCount === 0 ? [] : [`${counted(datacenterRuleCount, 'datacenter rule')}`]),
         ...(nodes.length === 0 ? [] : [`rules on ${shortList(nodes)}`]),
         ...(guests.length === 0
           ? []
           : [`rules on ${counted(guests.length, 'guest')}: ${shortList(guests.map(({ vmid }) => vmid))}`]),
       ];
-      const isMissed = own > 0 || nodes.length > 0 || !guests.every(isOff);
-      return parts.length === 0 ? [] : [{ on: CLUSTER, evidence: parts.join(', '), severity: isMissed ? 'warning' : 'info' }];
+      const matters = datacenterRuleCount > 0 || nodes.length > 0 || !guests.every(isOff);
+      return parts.length === 0 ? [] : [{ on: CLUSTER, evidence: parts.join(', '), severity: matters ? 'warning' : 'info' }];
     },
   }),
   defineCheck({
@@ -63,22 +65,22 @@ export const firewallChecks: readonly Check[] = [
     also: ['clusterFirewall'],
     uses: ['networks'],
     judge: ({ nodeFirewalls, clusterFirewall, networks }) =>
-      [...nodeFirewalls].flatMap(([node, f]): Finding[] => {
-        if (levelEnabled('node', f.options)) return [];
-        const own = active(f.rules).length;
+      [...nodeFirewalls].flatMap(([node, firewall]): Finding[] => {
+        if (levelEnabled('node', firewall.options)) return [];
+        const nodeRuleCount = enabledRules(firewall.rules).length;
         const datacenterOn = clusterFirewall && levelEnabled('cluster', clusterFirewall.options);
         const rules = [
-          ...(own === 0 ? [] : [counted(own, 'node rule')]),
+          ...(nodeRuleCount === 0 ? [] : [counted(nodeRuleCount, 'node rule')]),
           // Report the node even if it has no rules, because disabling its firewall also bypasses the datacenter's default policy.
           ...(datacenterOn === true ? ["the datacenter's rules and policy"] : []),
         ];
         if (rules.length === 0) return [];
         // Without any rule for nodes, the firewall is there for the guests alone.
-        const hasRules = own + active(clusterFirewall?.rules ?? []).length > 0;
+        const hasRules = nodeRuleCount + enabledRules(clusterFirewall?.rules ?? []).length > 0;
         const [uplink] = publicUplinks(networks?.get(node));
-        const isMissed = datacenterOn !== false && (hasRules || uplink !== undefined);
+        const matters = datacenterOn !== false && (hasRules || uplink !== undefined);
         const evidence = `not applied: ${rules.join(', plus ')}${uplink === undefined ? '' : `; public address ${uplink.address}`}`;
-        return [{ on: onNode(node), evidence, severity: isMissed ? 'warning' : 'info' }];
+        return [{ on: onNode(node), evidence, severity: matters ? 'warning' : 'info' }];
       }),
   }),
   defineCheck({
@@ -94,13 +96,13 @@ export const firewallChecks: readonly Check[] = [
     needs: ['guestFirewalls'],
     uses: ['clusterFirewall', 'networks', 'details'],
     judge: ({ guestFirewalls, ...facts }) =>
-      eachGuest(guestFirewalls, facts, (d, reach) => {
-        const rules = active(d.firewall?.rules ?? []).length;
-        if (guestOn(d) || rules === 0) return [];
+      eachGuest(guestFirewalls, facts, (detail, reach) => {
+        const ruleCount = enabledRules(detail.firewall?.rules ?? []).length;
+        if (guestOn(detail) || ruleCount === 0) return [];
         // Off is the default, so the option shows that somebody switched it off: for good, or for a test.
-        const isSwitchedOff = d.firewall?.options['enable'] !== undefined;
+        const isSwitchedOff = detail.firewall?.options['enable'] !== undefined;
         const state = isSwitchedOff ? 'switched off' : 'never switched on';
-        const evidence = `${counted(rules, 'rule')}, ${state}${reach === 'public' ? ON_PUBLIC_NETWORK : ''}`;
+        const evidence = `${counted(ruleCount, 'rule')}, ${state}${reach === 'public' ? ON_PUBLIC_NETWORK : ''}`;
         return [{ evidence, isChoice: isSwitchedOff && reach !== 'public' }];
       }),
   }),
@@ -117,11 +119,11 @@ export const firewallChecks: readonly Check[] = [
     needs: ['details', 'guestFirewalls'],
     uses: ['clusterFirewall', 'networks'],
     judge: (facts) =>
-      eachGuest(facts.details, facts, (d, reach) => {
-        const nics = d.config?.nics ?? [];
-        if (!guestOn(d) || nics.length === 0 || nics.some((n) => n.firewall)) return [];
+      eachGuest(facts.details, facts, (detail, reach) => {
+        const nics = detail.config?.nics ?? [];
+        if (!guestOn(detail) || nics.length === 0 || nics.some((n) => n.firewall)) return [];
         const evidence = `firewall=0 on ${shortList(nics.map((n) => n.key))}${reach === 'public' ? ON_PUBLIC_NETWORK : ''}`;
-        return [{ evidence, isChoice: active(d.firewall?.rules ?? []).length === 0 && reach !== 'public' }];
+        return [{ evidence, isChoice: enabledRules(detail.firewall?.rules ?? []).length === 0 && reach !== 'public' }];
       }),
   }),
   defineCheck({
@@ -136,22 +138,24 @@ export const firewallChecks: readonly Check[] = [
     needs: ['vnetFirewalls', 'nodeFirewalls', 'everyNode'],
     uses: ['details'],
     judge: ({ vnetFirewalls, nodeFirewalls, details }) => {
-      const without = [...nodeFirewalls].filter(([, f]) => boolOf(f.options['nftables']) !== true).map(([node]) => node);
+      const nodesWithoutNftables = [...nodeFirewalls]
+        .filter(([, firewall]) => boolOf(firewall.options['nftables']) !== true)
+        .map(([node]) => node);
       // Once some nodes have switched, the others matter where they have a guest on the VNet.
       const mayUse = (node: string, vnet: string): boolean =>
         details === undefined ||
         [...details.values()].some(
           ({ guest, config }) => guest.node === node && (config?.nics.some(({ bridge }) => bridge === vnet) ?? true),
         );
-      return [...vnetFirewalls].flatMap(([vnet, f]) => {
-        const rules = active(f.rules).length;
-        if (rules === 0) return [];
-        return without.map(
+      return [...vnetFirewalls].flatMap(([vnet, firewall]) => {
+        const ruleCount = enabledRules(firewall.rules).length;
+        if (ruleCount === 0) return [];
+        return nodesWithoutNftables.map(
           (node): Finding => ({
             on: onObject(`VNet ${vnet}`),
             fault: node,
-            evidence: `nftables is off on: ${node}; the VNet has ${counted(rules, 'rule')}`,
-            severity: without.length === nodeFirewalls.size || mayUse(node, vnet) ? 'warning' : 'info',
+            evidence: `nftables is off on: ${node}; the VNet has ${counted(ruleCount, 'rule')}`,
+            severity: nodesWithoutNftables.length === nodeFirewalls.size || mayUse(node, vnet) ? 'warning' : 'info',
             next: suggestCall('get_firewall_rules', `vnet=${vnet} shows them`),
             change: switchToNftables(node),
           }),
@@ -173,15 +177,15 @@ export const firewallChecks: readonly Check[] = [
     also: ['nodeFirewalls', 'securityGroups'],
     judge: ({ clusterFirewall, nodeFirewalls, securityGroups = [] }) => {
       const severity = levelEnabled('cluster', clusterFirewall.options) ? 'warning' : 'info';
-      const broken = (on: FindingTarget, rules: readonly FirewallRule[] = []): readonly Finding[] => {
+      const findingsOn = (on: FindingTarget, rules: readonly FirewallRule[] = []): readonly Finding[] => {
         // A node compiles only the datacenter's rules, its own and those of its guests.
         const command = on.node === undefined ? undefined : 'ssh <node> pve-firewall compile';
         return brokenRules(rules).map((rule) => ({ on, ...rule, severity, command }));
       };
       return [
-        ...broken(CLUSTER, clusterFirewall.rules),
-        ...[...(nodeFirewalls ?? [])].flatMap(([node, { rules }]) => broken(onNode(node), rules)),
-        ...securityGroups.flatMap(({ name, rules }) => broken(onObject(`group ${name}`), rules)),
+        ...findingsOn(CLUSTER, clusterFirewall.rules),
+        ...[...(nodeFirewalls ?? [])].flatMap(([node, { rules }]) => findingsOn(onNode(node), rules)),
+        ...securityGroups.flatMap(({ name, rules }) => findingsOn(onObject(`group ${name}`), rules)),
       ];
     },
   }),
@@ -196,12 +200,12 @@ export const firewallChecks: readonly Check[] = [
     remark: 'web interface: Datacenter, Firewall, Security Group',
     needs: ['securityGroups', 'clusterFirewall', 'nodes', 'nodeFirewalls', 'vnetFirewalls', 'guestFirewalls', 'everyFirewall'],
     judge: ({ securityGroups, clusterFirewall, nodes, nodeFirewalls, vnetFirewalls, guestFirewalls, everyFirewall }) => {
-      const all = [
+      const allRules = [
         ...clusterFirewall.rules,
-        ...[...nodeFirewalls.values(), ...vnetFirewalls.values()].flatMap((f) => f.rules),
-        ...[...guestFirewalls.values()].flatMap((d) => d.firewall?.rules ?? []),
+        ...[...nodeFirewalls.values(), ...vnetFirewalls.values()].flatMap((firewall) => firewall.rules),
+        ...[...guestFirewalls.values()].flatMap((detail) => detail.firewall?.rules ?? []),
       ];
-      const used = new Set(all.filter((r) => r.type === 'group').map((r) => r.action));
+      const usedGroups = new Set(allRules.filter((rule) => rule.type === 'group').map((rule) => rule.action));
       const unreadNodes = nodes.map((n) => n.node).filter((node) => !nodeFirewalls.has(node));
       const missed = [
         ...(unreadNodes.length === 0 ? [] : [`${unreadNodes.length === 1 ? 'node' : 'nodes'} ${shortList(unreadNodes)}`]),
@@ -211,7 +215,7 @@ export const firewallChecks: readonly Check[] = [
       ];
       const caveat = missed.length === 0 ? '' : ` (${missed.join(' and ')} could not be read)`;
       return securityGroups.flatMap((g) =>
-        used.has(g.name)
+        usedGroups.has(g.name)
           ? []
           : [
               {
@@ -235,16 +239,16 @@ export const firewallChecks: readonly Check[] = [
     needs: ['clusterFirewall'],
     uses: ['networks', 'access'],
     judge: ({ clusterFirewall, networks, access }) => {
-      if (levelEnabled('cluster', clusterFirewall.options) || active(clusterFirewall.rules).length > 0) return [];
+      if (levelEnabled('cluster', clusterFirewall.options) || enabledRules(clusterFirewall.rules).length > 0) return [];
       const addresses = openLogins({ clusterFirewall, networks });
       // Second factors show an owner who has thought about it, and the provider may have a firewall of its own.
-      const weak = addresses.length === 0 ? [] : passwordOnlyAdministrators(access?.findings ?? []);
+      const passwordOnlyAdmins = addresses.length === 0 ? [] : passwordOnlyAdministrators(access?.findings ?? []);
       const evidence = [
         'off, no datacenter rules',
         ...(addresses.length === 0 ? [] : [`public address ${shortList(addresses, 2)}`]),
-        ...(weak.length === 0 ? [] : [`no second factor for ${shortList(weak, 2)}`]),
+        ...(passwordOnlyAdmins.length === 0 ? [] : [`no second factor for ${shortList(passwordOnlyAdmins, 2)}`]),
       ].join('; ');
-      return [{ on: CLUSTER, evidence, severity: weak.length > 0 ? 'warning' : 'info' }];
+      return [{ on: CLUSTER, evidence, severity: passwordOnlyAdmins.length > 0 ? 'warning' : 'info' }];
     },
   }),
   defineCheck({
@@ -259,23 +263,23 @@ export const firewallChecks: readonly Check[] = [
     needs: ['guestFirewalls'],
     uses: ['clusterFirewall'],
     judge: ({ guestFirewalls, ...facts }) =>
-      eachGuest(guestFirewalls, facts, (d) =>
-        brokenRules(d.firewall?.rules ?? []).map((rule) => ({ ...rule, isChoice: !guestOn(d) })),
+      eachGuest(guestFirewalls, facts, (detail) =>
+        brokenRules(detail.firewall?.rules ?? []).map((rule) => ({ ...rule, isChoice: !guestOn(detail) })),
       ),
   }),
   ...policyChecks,
   ...exposureChecks,
 ].sort((a, b) => byText(a.id, b.id));
 
-function active(rules: readonly FirewallRule[]): readonly FirewallRule[] {
-  return rules.filter((r) => r.enabled);
+function enabledRules(rules: readonly FirewallRule[]): readonly FirewallRule[] {
+  return rules.filter((rule) => rule.enabled);
 }
 
 /** A rule is known by what it says, because its position changes with every rule that is added above it. */
 function brokenRules(rules: readonly FirewallRule[]): readonly Pick<Finding, 'fault' | 'evidence'>[] {
-  const broken = active(rules).filter(({ errors }) => errors !== undefined);
-  return [...groupBy(broken, (rule) => `${rule.type} ${ruleText(rule)}`)].map(([fault, same]) => ({
+  const broken = enabledRules(rules).filter(({ errors }) => errors !== undefined);
+  return [...groupBy(broken, (rule) => `${rule.type} ${ruleText(rule)}`)].map(([fault, sameRules]) => ({
     fault,
-    evidence: `rule ${same.map(({ pos }) => pos).join(' and ')}: ${same[0].errors}`,
+    evidence: `rule ${sameRules.map(({ pos }) => pos).join(' and ')}: ${sameRules[0].errors}`,
   }));
 }

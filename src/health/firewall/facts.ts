@@ -94,16 +94,16 @@ async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode
   if (!atLeast(await call.release(), '8.3')) return complete(new Map());
   const { data, ...gaps } = await readSdn(call, new Set(['vnets']));
   if (data.vnets === undefined) return { data: data.installed ? undefined : new Map(), ...gaps };
-  const vnets = data.vnets.filter((v) => v.pending !== 'deleted' && v.pending !== 'new').map((v) => v.id);
-  const out = await fanOut(
+  const vnets = data.vnets.filter((vnet) => vnet.pending !== 'deleted' && vnet.pending !== 'new').map((vnet) => vnet.id);
+  const firewalls = await fanOut(
     call,
     vnets.slice(0, capFor(call, MAX_VNETS)),
     () => ({}),
     async (vnet) => ({ options: {}, rules: await readFirewallRules(call, { scope: 'vnet', vnet }) }),
   );
   const why = `only the first ${MAX_VNETS} of ${vnets.length} VNets were read`;
-  const more = capGaps(vnets.length > capFor(call, MAX_VNETS), 'the other VNets', why);
-  return { data: out.byItem, ...mergeGaps(gaps, out.gaps, more) };
+  const limitGaps = capGaps(vnets.length > capFor(call, MAX_VNETS), 'the other VNets', why);
+  return { data: firewalls.byItem, ...mergeGaps(gaps, firewalls.gaps, limitGaps) };
 }
 
 /** Reads nothing while the firewall is off. */

@@ -34,15 +34,15 @@ export const exposureChecks: readonly Check[] = [
     needs: ['clusterFirewall'],
     also: ['nodeFirewalls', 'securityGroups', 'firewallNames'],
     uses: ['networks', 'access'],
-    undecided: (facts) => listsForNodes(facts).flatMap(({ on, rules }) => undecidedBy(on, inboundRules(rules), coversAdminPort)),
+    undecided: (facts) => nodeRuleLists(facts).flatMap(({ on, rules }) => undecidedBy(on, inboundRules(rules), coversAdminPort)),
     judge: (facts) => {
       const { clusterFirewall, firewallNames = UNREAD_NAMES, networks, access } = facts;
       if (!levelEnabled('cluster', clusterFirewall.options)) return [];
       const names = namesOf(firewallNames, undefined);
-      const guarded = { names, networks, hasSecondFactors: access !== undefined && allHaveSecondFactor(access.facts) };
+      const guards = { names, networks, hasSecondFactors: access !== undefined && allHaveSecondFactor(access.facts) };
       return [
         ...(isManagedByEveryone(names) ? [OPEN_MANAGEMENT] : []),
-        ...listsForNodes(facts).flatMap((list) => onNodes(list, guarded)),
+        ...nodeRuleLists(facts).flatMap((list) => nodeExposureFindings(list, guards)),
       ];
     },
   }),
@@ -66,15 +66,15 @@ export const exposureChecks: readonly Check[] = [
     judge: ({ guestFirewalls, securityGroups = [], firewallNames = UNREAD_NAMES, ...facts }) =>
       eachGuest(guestFirewalls, facts, (detail, reach) => {
         if (!guestOn(detail)) return [];
-        const own = detail.firewall?.rules ?? [];
+        const guestRules = detail.firewall?.rules ?? [];
         const openings = [
-          ...openingsIn(own, namesOf(firewallNames, UNREAD_NAMES)),
-          ...securityGroups.flatMap((group) => openingsIn(rulesOfGroup(group, own), namesOf(firewallNames, undefined))),
+          ...openingsIn(guestRules, namesOf(firewallNames, UNREAD_NAMES)),
+          ...securityGroups.flatMap((group) => openingsIn(rulesOfGroup(group, guestRules), namesOf(firewallNames, undefined))),
         ];
         // SSH is made to face the internet, and on a private network the guest is no more open than without a firewall.
         const isAlarming = ({ ports, undoesLimit }: Opening): boolean =>
           undoesLimit || (mayBePublic(reach) && ports.some((port) => port !== SSH_PORT));
-        return faultsIn(openings).map(({ same, ...fault }) => ({
+        return groupIntoFaults(openings).map(({ same, ...fault }) => ({
           ...fault,
           happened: `Guest exposes ${same[0].what} to any source`,
           isChoice: !same.some(isAlarming),
@@ -106,7 +106,7 @@ interface Guards {
   readonly hasSecondFactors: boolean;
 }
 
-function listsForNodes({ clusterFirewall, nodeFirewalls, securityGroups = [] }: Defences): readonly RuleList[] {
+function nodeRuleLists({ clusterFirewall, nodeFirewalls, securityGroups = [] }: Defences): readonly RuleList[] {
   if (clusterFirewall === undefined || !levelEnabled('cluster', clusterFirewall.options)) return [];
   const lists: readonly RuleList[] = [
     { on: CLUSTER, command: 'pvesh get /cluster/firewall/rules --output-format yaml', rules: clusterFirewall.rules },
@@ -118,12 +118,12 @@ function listsForNodes({ clusterFirewall, nodeFirewalls, securityGroups = [] }: 
         rules,
       })),
   ];
-  const used = lists.flatMap(({ rules }) => rules);
+  const allRules = lists.flatMap(({ rules }) => rules);
   const groups = securityGroups.map(
     (group): RuleList => ({
       on: { name: `group ${group.name}`, object: group.name },
       command: 'pvesh get /cluster/firewall/groups/<name> --output-format yaml',
-      rules: rulesOfGroup(group, used),
+      rules: rulesOfGroup(group, allRules),
     }),
   );
   return [...lists, ...groups];
@@ -132,15 +132,18 @@ function listsForNodes({ clusterFirewall, nodeFirewalls, securityGroups = [] }: 
 /** A group's rules as they apply wherever one of `users` inserts them. */
 function rulesOfGroup(
   { name, rules = [] }: FactData['securityGroups'][number],
-  users: readonly FirewallRule[],
+  referringRules: readonly FirewallRule[],
 ): readonly FirewallRule[] {
-  const places = users.filter(({ enabled, type, action }) => enabled && type === 'group' && action === name);
-  return [...groupBy(places, ({ iface, unknown }) => `${iface} ${unknown}`).values()].flatMap(([place]) =>
-    insertedBy(place, rules),
+  const references = referringRules.filter(({ enabled, type, action }) => enabled && type === 'group' && action === name);
+  return [...groupBy(references, ({ iface, unknown }) => `${iface} ${unknown}`).values()].flatMap(([reference]) =>
+    insertedBy(reference, rules),
   );
 }
 
-function onNodes({ on, command, rules }: RuleList, { names, networks, hasSecondFactors }: Guards): readonly Finding[] {
+function nodeExposureFindings(
+  { on, command, rules }: RuleList,
+  { names, networks, hasSecondFactors }: Guards,
+): readonly Finding[] {
   const nodes = [...(networks ?? [])].filter(([node]) => on.node === undefined || node === on.node);
   const reaches = ({ rule: { iface } }: Opening): readonly Reach[] =>
     nodes.length === 0 ? [reachOf(undefined, iface)] : nodes.map(([, network]) => reachOf(network, iface));
@@ -152,7 +155,7 @@ function onNodes({ on, command, rules }: RuleList, { names, networks, hasSecondF
     return reaches(opening).some(mayBePublic) || opening.undoesLimit || limitsManagement;
   };
   const node = on.node ?? nodes[0]?.[0];
-  return faultsIn(openings).map(({ same, ...fault }): Finding => {
+  return groupIntoFaults(openings).map(({ same, ...fault }): Finding => {
     const next =
       node &&
       suggestCall('explain_firewall_path', `node=${node} source=any port=${same[0].ports[0]} names the rule that decides`);
@@ -163,12 +166,12 @@ function onNodes({ on, command, rules }: RuleList, { names, networks, hasSecondF
 }
 
 /** Several rules can open the same port. */
-function faultsIn(openings: readonly Opening[]) {
-  const where = ({ rule: { iface } }: Opening): string => (iface === undefined ? '' : ` on ${iface}`);
-  return [...groupBy(openings, (opening) => opening.what + where(opening))].map(([fault, same]) => {
+function groupIntoFaults(openings: readonly Opening[]) {
+  const ifaceText = ({ rule: { iface } }: Opening): string => (iface === undefined ? '' : ` on ${iface}`);
+  return [...groupBy(openings, (opening) => opening.what + ifaceText(opening))].map(([fault, same]) => {
     const [first] = same;
     const { macro = first.what, source } = first.rule;
-    const set = source?.startsWith('+') ? ` through ${source}` : '';
-    return { fault, same, evidence: `${macro}${where(first)}${set} from anywhere` };
+    const ipSetText = source?.startsWith('+') ? ` through ${source}` : '';
+    return { fault, same, evidence: `${macro}${ifaceText(first)}${ipSetText} from anywhere` };
   });
 }

@@ -60,8 +60,8 @@ export const policyChecks: readonly Check[] = [
     uses: ['nodeFirewalls', 'securityGroups', 'firewallNames', 'networks'],
     undecided: ({ clusterFirewall, nodeFirewalls, securityGroups }) => {
       if (!acceptsByDefault('cluster', clusterFirewall)) return [];
-      const ofNodes = [...(nodeFirewalls?.values() ?? [])].filter(({ options }) => levelEnabled('node', options));
-      const rules = [...ofNodes, clusterFirewall].flatMap((level) => inboundRules(level.rules, securityGroups));
+      const enabledNodeFirewalls = [...(nodeFirewalls?.values() ?? [])].filter(({ options }) => levelEnabled('node', options));
+      const rules = [...enabledNodeFirewalls, clusterFirewall].flatMap((level) => inboundRules(level.rules, securityGroups));
       return undecidedBy(CLUSTER, rules, dropsAnyPort);
     },
     judge: (facts) => {
@@ -69,19 +69,19 @@ export const policyChecks: readonly Check[] = [
       const { rules } = clusterFirewall;
       if (!acceptsByDefault('cluster', clusterFirewall)) return [];
       const names = namesOf(firewallNames, undefined);
-      const useOn = (own: readonly FirewallRule[], network: NodeNetwork | undefined): PolicyUse =>
-        useOfAcceptPolicy(inboundRules([...own, ...rules], securityGroups), names, entrancesOf(network));
+      const policyUseOn = (nodeRules: readonly FirewallRule[], network: NodeNetwork | undefined): PolicyUse =>
+        useOfAcceptPolicy(inboundRules([...nodeRules, ...rules], securityGroups), names, entrancesOf(network));
       const nodes = new Set([...(nodeFirewalls?.keys() ?? []), ...(networks?.keys() ?? [])]);
-      const onNodes = [...nodes].flatMap((node) => {
-        const own = nodeFirewalls?.get(node) ?? { options: {}, rules: [] };
-        return levelEnabled('node', own.options) ? [useOn(own.rules, networks?.get(node))] : [];
+      const nodeUses = [...nodes].flatMap((node) => {
+        const nodeFirewall = nodeFirewalls?.get(node) ?? { options: {}, rules: [] };
+        return levelEnabled('node', nodeFirewall.options) ? [policyUseOn(nodeFirewall.rules, networks?.get(node))] : [];
       });
-      const uses = onNodes.length > 0 ? onNodes : [useOn([], undefined)];
-      const use = (['mistaken', 'open', 'selective'] as const).find((worst) => uses.includes(worst));
-      if (use === undefined) return [];
+      const uses = nodeUses.length > 0 ? nodeUses : [policyUseOn([], undefined)];
+      const worstUse = (['mistaken', 'open', 'selective'] as const).find((candidate) => uses.includes(candidate));
+      if (worstUse === undefined) return [];
       const [address] = [WEB_PORT, SSH_PORT].flatMap((port) => openLogins(facts, port));
-      const evidence = `${policyText(use, rules, securityGroups)}${address === undefined ? '' : `; public address ${address}`}`;
-      return [{ on: CLUSTER, evidence, severity: use === 'mistaken' || address !== undefined ? 'warning' : 'info' }];
+      const evidence = `${policyText(worstUse, rules, securityGroups)}${address === undefined ? '' : `; public address ${address}`}`;
+      return [{ on: CLUSTER, evidence, severity: worstUse === 'mistaken' || address !== undefined ? 'warning' : 'info' }];
     },
   }),
 ];
@@ -99,8 +99,8 @@ function entrancesOf(network: NodeNetwork | undefined): readonly (readonly strin
 
 function policyText(use: PolicyUse, rules: readonly FirewallRule[], groups: readonly SecurityGroup[] = []): string {
   const isRead = (group: string): boolean => groups.some(({ name, rules }) => name === group && rules !== undefined);
-  const unread = rules.filter(({ enabled, type, action }) => enabled && type === 'group' && !isRead(action));
-  if (unread.length > 0)
-    return `policy_in ACCEPT, except for what group ${unread.map(({ action }) => action).join(' or ')} drops`;
+  const unreadGroupRules = rules.filter(({ enabled, type, action }) => enabled && type === 'group' && !isRead(action));
+  if (unreadGroupRules.length > 0)
+    return `policy_in ACCEPT, except for what group ${unreadGroupRules.map(({ action }) => action).join(' or ')} drops`;
   return use === 'mistaken' ? 'policy_in ACCEPT, so ports that no rule allows are open too' : 'policy_in ACCEPT';
 }

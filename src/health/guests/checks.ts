@@ -17,9 +17,9 @@ import type { GuestDetail } from '../engine/guest-detail.ts';
 import { isInBackupJob, startsByItself } from './guest-intent.ts';
 
 /** States in which a VM waits to be resumed, as opposed to having crashed. */
-const WAITING: ReadonlySet<string> = new Set(['paused', 'prelaunch']);
+const RESUMABLE_STATES: ReadonlySet<string> = new Set(['paused', 'prelaunch']);
 
-const HALTS: Readonly<Record<string, Pick<Finding, 'happened' | 'headline'>>> = {
+const WORDING_BY_STATE: Readonly<Record<string, Pick<Finding, 'happened' | 'headline'>>> = {
   paused: { happened: 'VM paused', headline: 'VM <label> is paused' },
   prelaunch: { happened: 'VM halted before its boot', headline: 'VM <label> was started, but has not begun to boot' },
   'io-error': { happened: 'VM paused by an I/O error', headline: 'VM <label> is paused by an I/O error' },
@@ -28,10 +28,10 @@ const HALTS: Readonly<Record<string, Pick<Finding, 'happened' | 'headline'>>> = 
 };
 
 /** The checks whose findings name the guests on a broken disk or pool. */
-const BROKEN_BELOW: readonly CheckId[] = ['PVE-D09', 'PVE-D13', 'PVE-D01', 'PVE-D03'];
+const BROKEN_DISK_CHECKS: readonly CheckId[] = ['PVE-D09', 'PVE-D13', 'PVE-D01', 'PVE-D03'];
 
 /** Locks of tasks that write the guest's disks. */
-const HALF_WRITTEN: ReadonlySet<string> = new Set(['create', 'clone', 'rollback', 'disk', 'destroyed']);
+const DISK_WRITING_LOCKS: ReadonlySet<string> = new Set(['create', 'clone', 'rollback', 'disk', 'destroyed']);
 
 /** The mail has no room for a change's risk, so the locks that take more than unlocking have their own advice. */
 const LOCK_ADVICE: ReadonlyMap<string, string> = new Map([
@@ -43,7 +43,7 @@ const CHECK_DISKS =
   'make sure that its task has really ended, then unlock the guest; a disk may be half written, so check its disks before you rely on it';
 
 /** The list of guests is older than the list of tasks, so a lock can outlast its task by this long. */
-const LOCK_LINGERS = MINUTE;
+const LOCK_LINGERS_S = MINUTE;
 
 /** Guest checks that don't need the guest's configuration. */
 export const guestChecks: readonly Check[] = [
@@ -68,18 +68,21 @@ export const guestChecks: readonly Check[] = [
     // A backup job that is running seems to hold any backup lock on its node, also an old one.
     unknown: ({ guestStates }) => guestStates.filter(isBackupLock).map(onGuest),
     judge: ({ guestStates, running, jobs, latestTasks = [], deadTasks = [] }, { now }) => {
-      const holders = [...running, ...latestTasks.filter(({ state, end = 0 }) => state === 'ok' && now - end < LOCK_LINGERS)];
+      const possibleHolders = [
+        ...running,
+        ...latestTasks.filter(({ state, end = 0 }) => state === 'ok' && now - end < LOCK_LINGERS_S),
+      ];
       return guestStates
-        .filter((guest) => hasLeftOverLock(guest, holders))
+        .filter((guest) => hasLeftOverLock(guest, possibleHolders))
         .map((guest): Finding => {
-          const blocks = isInBackupJob(guest, jobs) !== false || hasFailedToStart(guest, latestTasks);
+          const blocksWork = isInBackupJob(guest, jobs) !== false || hasFailedToStart(guest, latestTasks);
           return {
             on: onGuest(guest),
             fault: guest.lock,
             evidence: lockText(guest, deadTasks),
-            severity: blocks ? 'critical' : 'warning',
-            change: unlocking(guest),
-            remark: HALF_WRITTEN.has(guest.lock ?? '') ? CHECK_DISKS : LOCK_ADVICE.get(guest.lock ?? ''),
+            severity: blocksWork ? 'critical' : 'warning',
+            change: unlockAdvice(guest),
+            remark: DISK_WRITING_LOCKS.has(guest.lock ?? '') ? CHECK_DISKS : LOCK_ADVICE.get(guest.lock ?? ''),
           };
         });
     },
@@ -106,15 +109,16 @@ export const guestChecks: readonly Check[] = [
       guestStates.flatMap((guest): Finding[] => {
         const { status } = guest;
         if (!HALTED.has(status) || status === 'suspended') return [];
-        const found = { on: onGuest(guest), fault: status, evidence: `its state is ${status}`, ...HALTS[status] };
+        const finding = { on: onGuest(guest), fault: status, evidence: `its state is ${status}`, ...WORDING_BY_STATE[status] };
         const detail = details?.get(guest.vmid);
-        if (status === 'io-error') return [{ ...found, ...ioError(guest, detail, storageMap), change: RESUME_AFTER_ERROR }];
-        if (!WAITING.has(status)) return [{ ...found, ...resetting(guest) }];
+        if (status === 'io-error')
+          return [{ ...finding, ...explainIoError(guest, detail, storageMap), change: RESUME_AFTER_ERROR }];
+        if (!RESUMABLE_STATES.has(status)) return [{ ...finding, ...resetAdvice(guest) }];
         // A backup starts a stopped VM without running it, and migrations and snapshots pause it. PVE-G01 reports a stale lock.
         if (guest.lock !== undefined) return [];
         const severity = isPausedOnPurpose(guest, detail, latestTasks) ? 'info' : 'warning';
-        if (status === 'paused') return [{ ...found, severity, change: RESUME }];
-        return [{ ...found, severity, remark: 'it has not booted yet: resume it if it should run, otherwise stop it' }];
+        if (status === 'paused') return [{ ...finding, severity, change: RESUME }];
+        return [{ ...finding, severity, remark: 'it has not booted yet: resume it if it should run, otherwise stop it' }];
       }),
   }),
   limitCheck({
@@ -132,7 +136,8 @@ export const guestChecks: readonly Check[] = [
     needs: ['guestStates'],
     uses: ['liveStatus'],
     limits: ['guest-memory'],
-    measure: ({ guestStates }) => guestStates.filter((g) => g.status === 'stopped' || !showsHostMemory(g)).map(useOfMemory),
+    measure: ({ guestStates }) =>
+      guestStates.filter((guest) => guest.status === 'stopped' || !showsHostMemory(guest)).map(memoryUsage),
   }),
   limitCheck({
     id: 'PVE-G05',
@@ -145,10 +150,10 @@ export const guestChecks: readonly Check[] = [
     needs: ['guestStates'],
     limits: ['guest-cpu'],
     measure: ({ guestStates }) =>
-      guestStates.map((g) => ({
-        on: onGuest(g),
-        share: g.status === 'stopped' ? undefined : g.cpu,
-        of: counted(g.maxCpu ?? 0, 'CPU'),
+      guestStates.map((guest) => ({
+        on: onGuest(guest),
+        share: guest.status === 'stopped' ? undefined : guest.cpu,
+        of: counted(guest.maxCpu ?? 0, 'CPU'),
       })),
   }),
   defineCheck({
@@ -159,10 +164,10 @@ export const guestChecks: readonly Check[] = [
     why: 'a command or restore meant for one may be run on the other',
     needs: ['guests'],
     judge: ({ guests }) => {
-      return [...groupBy(guests, (g) => g.name)].flatMap(([name, same]): Finding[] => {
-        if (name === undefined || same.length < 2) return [];
-        const vmids = same.map((g) => g.vmid);
-        return [{ on: { name, nodes: same.map((g) => g.node), vmids }, evidence: `guests ${shortList(vmids)}` }];
+      return [...groupBy(guests, (guest) => guest.name)].flatMap(([name, namesakes]): Finding[] => {
+        if (name === undefined || namesakes.length < 2) return [];
+        const vmids = namesakes.map((guest) => guest.vmid);
+        return [{ on: { name, nodes: namesakes.map((guest) => guest.node), vmids }, evidence: `guests ${shortList(vmids)}` }];
       });
     },
   }),
@@ -171,27 +176,31 @@ export const guestChecks: readonly Check[] = [
 /** A task that merely failed may have run into the lock, so only one that died can have left it. */
 function lockText(guest: Guest, deadTasks: readonly Task[]): string {
   const text = `no task holds its ${guest.lock} lock`;
-  const died = deadTasks.find((task) => canHaveLeftLock(task, guest));
-  if (died?.start === undefined) return text;
-  return `${text}; the ${died.type} task of ${isoTime(died.start)?.slice(0, 10)} died`;
+  const deadTask = deadTasks.find((task) => canHaveLeftLock(task, guest));
+  if (deadTask?.start === undefined) return text;
+  return `${text}; the ${deadTask.type} task of ${isoTime(deadTask.start)?.slice(0, 10)} died`;
 }
 
 function hasFailedToStart({ vmid, status }: Guest, tasks: readonly Task[]): boolean {
-  return status === 'stopped' && tasks.some((t) => taskVmid(t) === vmid && t.type.endsWith('start') && t.state === 'failed');
+  return (
+    status === 'stopped' &&
+    tasks.some((task) => taskVmid(task) === vmid && task.type.endsWith('start') && task.state === 'failed')
+  );
 }
 
-function unlocking({ lock = '' }: Guest): Change {
+function unlockAdvice({ lock = '' }: Guest): Change {
   if (lock === 'mounted')
     return {
       steps: ['ssh <node> pct unmount <vmid>'],
       risk: 'Someone mounted its disks on the node with pct mount. First make sure that they have finished',
     };
   const steps = ['ssh <node> <qm> unlock <vmid>'] as const;
-  const first = 'First make sure that the task that set the lock has really ended';
+  const precaution = 'First make sure that the task that set the lock has really ended';
   if (lock === 'migrate')
-    return { steps, risk: `${first}, and that no copy runs on the other node: two copies would corrupt shared disks` };
-  if (HALF_WRITTEN.has(lock)) return { steps, risk: `${first}. It may have left a disk half written, which unlocking won't fix` };
-  return { steps, risk: `${first}: without the lock, other operations can run into it` };
+    return { steps, risk: `${precaution}, and that no copy runs on the other node: two copies would corrupt shared disks` };
+  if (DISK_WRITING_LOCKS.has(lock))
+    return { steps, risk: `${precaution}. It may have left a disk half written, which unlocking won't fix` };
+  return { steps, risk: `${precaution}: without the lock, other operations can run into it` };
 }
 
 const RESUME: Change = {
@@ -205,7 +214,7 @@ const RESUME_AFTER_ERROR: Change = {
 };
 
 /** QEMU refuses to resume a VM that has crashed. */
-function resetting({ haState }: Guest): Pick<Finding, 'change' | 'remark'> {
+function resetAdvice({ haState }: Guest): Pick<Finding, 'change' | 'remark'> {
   const remark = "it can't be resumed and needs a reset; the node's journal may say why it crashed";
   // For an HA guest, both commands only leave a request, and the second would cancel the first.
   if (isManaged(haState)) return { remark: `${remark}; stop it, and start it once HA has stopped it` };
@@ -215,18 +224,18 @@ function resetting({ haState }: Guest): Pick<Finding, 'change' | 'remark'> {
 
 /** @param tasks newest first */
 function isPausedOnPurpose(guest: Guest, detail: GuestDetail | undefined, tasks: readonly Task[]): boolean {
-  const own = tasks.filter((task) => taskVmid(task) === guest.vmid);
+  const guestTasks = tasks.filter((task) => taskVmid(task) === guest.vmid);
   // These pause a VM for a moment, and can leave it so if they fail.
   const leftPaused = (task: Task): boolean => isTaskType(task, 'snapshot', 'migrate', 'backup') && task.state === 'failed';
-  const order = own.find((task) => isTaskType(task, 'pause', 'suspend', 'resume', 'start') || leftPaused(task));
-  if (order?.state === 'failed') return false;
-  if (order?.state === 'ok' && isTaskType(order, 'pause', 'suspend')) return true;
+  const lastStateChange = guestTasks.find((task) => isTaskType(task, 'pause', 'suspend', 'resume', 'start') || leftPaused(task));
+  if (lastStateChange?.state === 'failed') return false;
+  if (lastStateChange?.state === 'ok' && isTaskType(lastStateChange, 'pause', 'suspend')) return true;
   const config = detail?.config;
   return config !== undefined && (config.values.get('freeze') === '1' || !startsByItself(config, guest));
 }
 
 /** QEMU stops a VM when what its disks rest on is unreachable, broken or full. */
-function ioError(
+function explainIoError(
   { vmid, node, status }: Guest,
   detail: GuestDetail | undefined,
   map: FactData['storageMap'] | undefined,
@@ -243,7 +252,7 @@ function ioError(
     causedBy: [
       ...onStorages('PVE-S01'),
       ...onStorages('PVE-S02'),
-      ...BROKEN_BELOW.map((check) => ({ check, vmid })),
+      ...BROKEN_DISK_CHECKS.map((check) => ({ check, vmid })),
       ...onStorages('PVE-S03'),
       ...thinPools,
       { check: 'PVE-D06', vmid },
@@ -258,14 +267,14 @@ function footingText({ storage, pool, devices }: Footing): string {
   return storage === undefined ? base : `${storage} (${base})`;
 }
 
-function useOfMemory(guest: Guest): Usage {
+function memoryUsage(guest: Guest): Usage {
   if (guest.status === 'stopped') return { on: onGuest(guest), share: undefined };
-  const use = bytesUsed(onGuest(guest), memoryUsed(guest), usableMemory(guest));
-  if (guest.type === 'lxc') return use;
+  const usage = bytesUsed(onGuest(guest), memoryUsed(guest), usableMemory(guest));
+  if (guest.type === 'lxc') return usage;
   const balloon = balloonOf(guest);
-  if (balloon === undefined) return { ...use, of: `${use.of}, may include cache`, severity: 'info' };
-  const of = `${use.of} usable (ballooning leaves it ${formatBytes(balloon)} of ${formatBytes(guest.maxMem ?? 0)})`;
-  if (!swapsHeavily(guest)) return { ...use, of: `${of}, may include cache`, severity: 'info' };
+  if (balloon === undefined) return { ...usage, of: `${usage.of}, may include cache`, severity: 'info' };
+  const capacityText = `${usage.of} usable (ballooning leaves it ${formatBytes(balloon)} of ${formatBytes(guest.maxMem ?? 0)})`;
+  if (!swapsHeavily(guest)) return { ...usage, of: `${capacityText}, may include cache`, severity: 'info' };
   const remark = "raise the VM's minimum memory, or free memory on its node";
-  return { ...use, of: `${of}, and has swapped out ${formatBytes(guest.swappedOut ?? 0)}`, remark };
+  return { ...usage, of: `${capacityText}, and has swapped out ${formatBytes(guest.swappedOut ?? 0)}`, remark };
 }

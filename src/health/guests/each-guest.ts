@@ -37,6 +37,11 @@ export function disksOf({ guest, config, changes = [] }: GuestDetail): readonly 
   return [...(config?.disks ?? []), ...parseDisks(pending, guest.type)];
 }
 
-export function guestsWithDisk(details: FactData['details'], fits: (disk: GuestDisk, guest: Guest) => boolean): FindingTarget[] {
-  return [...details.values()].flatMap(({ guest, config }) => (config?.disks.some((d) => fits(d, guest)) ? onGuest(guest) : []));
+export function guestsWithDisk(
+  details: FactData['details'],
+  matches: (disk: GuestDisk, guest: Guest) => boolean,
+): FindingTarget[] {
+  return [...details.values()].flatMap(({ guest, config }) =>
+    config?.disks.some((disk) => matches(disk, guest)) ? onGuest(guest) : [],
+  );
 }

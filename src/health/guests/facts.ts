@@ -25,7 +25,7 @@ import { usageOf } from './guest-intent.ts';
 import { liveStatus } from './live-status-facts.ts';
 import { readLeftOff } from './read-left-off.ts';
 
-const GUEST_STATE = perGuest(({ status, disk, maxDisk }: Guest) => ({
+const GUEST_STATE_EVIDENCE = perGuest(({ status, disk, maxDisk }: Guest) => ({
   state: status,
   space: disk !== 0 && shareOf(disk, maxDisk),
 }));
@@ -67,7 +67,7 @@ export const guestFacts = {
   guestStates: baseFact((_, scope) => guestsWithKnownState(scope), {
     when: 'at once',
     passEvidence: {
-      objects: (listed, around) => GUEST_STATE.objects(new Map(listed.map((guest) => [guest.vmid, guest])), around),
+      objects: (listed, cluster) => GUEST_STATE_EVIDENCE.objects(new Map(listed.map((guest) => [guest.vmid, guest])), cluster),
     },
   }),
   /** Only set if the token is known to see every guest, so that checks can assume an unlisted guest doesn't exist. */
@@ -107,26 +107,26 @@ export const guestFacts = {
 /** The guests whose configuration was read, with whatever else this health check has learnt about them. */
 export async function configsOf({ once }: ReadContext) {
   const { data } = await once(details.read);
-  return [...(data?.values() ?? [])].flatMap(({ config, ...rest }) => (config === undefined ? [] : [{ ...rest, config }]));
+  return [...(data?.values() ?? [])].flatMap(({ config, ...detail }) => (config === undefined ? [] : [{ ...detail, config }]));
 }
 
 /** HA restarts its guests, and has checks of its own for when it can't. */
-function isDownAgainstItsSettings(guest: Guest, config: GuestConfig): boolean {
+function isStoppedDespiteOnBoot(guest: Guest, config: GuestConfig): boolean {
   return guest.status === 'stopped' && !guest.template && !isManaged(guest.haState) && summarizeConfig(config).onBoot;
 }
 
 async function readStartsOfStopped(context: ReadContext) {
   const stopped = (await configsOf(context)).flatMap(({ guest, config }) =>
-    isDownAgainstItsSettings(guest, config) ? [guest] : [],
+    isStoppedDespiteOnBoot(guest, config) ? [guest] : [],
   );
   return readLastStarts(context.call, context.base.inventory, stopped);
 }
 
 async function readLeftOffByBoot(context: ReadContext) {
-  const off = (await configsOf(context))
+  const switchedOff = (await configsOf(context))
     .filter(({ guest, config }) => usageOf(guest, config) === 'off')
     .map(({ guest }) => guest);
-  const unmanaged = off.filter(({ template, haState }) => !template && !isManaged(haState));
+  const unmanaged = switchedOff.filter(({ template, haState }) => !template && !isManaged(haState));
   return readLeftOff(context.call, context.base.inventory, unmanaged);
 }
 
@@ -134,7 +134,10 @@ async function readTakenDevices(context: ReadContext) {
   const configs = await configsOf(context);
   const stopped = configs.filter(({ guest }) => guest.status === 'stopped');
   const readings = await Promise.all(
-    stopped.map(async (own) => ({ vmid: own.guest.vmid, ...(await readDevicesInUse(context.call, own, configs)) })),
+    stopped.map(async (stoppedGuest) => ({
+      vmid: stoppedGuest.guest.vmid,
+      ...(await readDevicesInUse(context.call, stoppedGuest, configs)),
+    })),
   );
   return { data: new Map(readings.map(({ vmid, data }) => [vmid, data])), ...mergeGaps(...readings) };
 }

@@ -51,15 +51,15 @@ async function readVmFileSystems(call: Call, { guest, agent }: GuestDetail): Pro
 
 async function readLeftOutFileSystems(context: ReadContext): Promise<Fact<ReadonlyMap<number, readonly FileSystem[]>>> {
   const guests = await configsOf(context);
-  const known = guests.flatMap(({ guest, fileSystems }) =>
+  const alreadyRead = guests.flatMap(({ guest, fileSystems }) =>
     fileSystems === undefined ? [] : [[guest.vmid, fileSystems] as const],
   );
   const unasked = guests.filter(({ agent, fileSystems }) => agent !== 'silent' && fileSystems === undefined);
-  const { data: read = [], ...gaps } = await attemptReading(() => readExcludedFileSystems(context.call, unasked));
-  const data = new Map([...known, ...read]);
+  const { data: newlyRead = [], ...gaps } = await attemptReading(() => readExcludedFileSystems(context.call, unasked));
+  const data = new Map([...alreadyRead, ...newlyRead]);
   // What is mounted on an excluded disk grades its finding, which is therefore in doubt.
-  const postponed = guests
+  const postponedGaps = guests
     .filter(({ guest, agent }) => agent === 'spared' && gaps.problems.some(({ where }) => where.vmid === guest.vmid))
     .map(({ guest }) => ({ why: AGENT_SPARED, nodes: [guest.node], isLate: true }));
-  return { data, factGaps: [...toFactGaps(gaps), ...postponed] };
+  return { data, factGaps: [...toFactGaps(gaps), ...postponedGaps] };
 }

@@ -13,7 +13,7 @@ import { tenureOf } from './neighbours-facts.ts';
 import type { LeftOff } from './read-left-off.ts';
 
 /** Guests usually start at boot if at least this share of the other running ones do. */
-const USUAL = 2 / 3;
+const USUAL_ON_BOOT_SHARE = 2 / 3;
 
 export const startAtBootCheck = defineCheck({
   id: 'PVE-G23',
@@ -36,8 +36,8 @@ export const startAtBootCheck = defineCheck({
       isActive(guest) || (config && startsByItself(config, guest)) ? [] : onGuest(guest),
     ),
   judge: ({ details, nodes = [], neighbours = [] }) => {
-    const own = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
-    const running = [...own, ...neighbours].filter(({ guest }) => guest.status === 'running');
+    const inScope = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
+    const running = [...inScope, ...neighbours].filter(({ guest }) => guest.status === 'running');
     const byNode = groupBy(running, ({ guest }) => guest.node);
     return eachConfig(details, (config, guest) => {
       if (guest.status !== 'running' || startsByItself(config, guest)) return undefined;
@@ -75,6 +75,6 @@ export function leftOffFinding({ guest, boot }: LeftOff, config: GuestConfig | u
 
 /** @param running they include one guest that doesn't, and that doesn't count */
 function othersStartAtBoot(running: ConfigScan['configs']): boolean {
-  const atBoot = running.filter(({ guest, config }) => startsByItself(config, guest)).length;
-  return atBoot > 0 && atBoot >= (running.length - 1) * USUAL;
+  const onBootCount = running.filter(({ guest, config }) => startsByItself(config, guest)).length;
+  return onBootCount > 0 && onBootCount >= (running.length - 1) * USUAL_ON_BOOT_SHARE;
 }

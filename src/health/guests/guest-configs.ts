@@ -21,7 +21,7 @@ import { disksOf, each, eachConfig, type GuestFault } from './each-guest.ts';
 import { startsByItself, usageOf } from './guest-intent.ts';
 
 /** A guest that started less than this long ago may not have started its agent yet. */
-const BOOTING = 5 * MINUTE;
+const AGENT_STARTUP_S = 5 * MINUTE;
 
 /** Checks that need the configuration, snapshots or agent of each guest. */
 export const guestConfigChecks: readonly Check[] = [
@@ -35,7 +35,7 @@ export const guestConfigChecks: readonly Check[] = [
     needs: ['details'],
     judge: ({ details }) =>
       each(details, ({ changes }) =>
-        changes === undefined || changes.length === 0 ? undefined : `changed: ${shortList(changes.map((c) => c.key))}`,
+        changes === undefined || changes.length === 0 ? undefined : `changed: ${shortList(changes.map((change) => change.key))}`,
       ),
   }),
   defineCheck({
@@ -79,18 +79,18 @@ export const guestConfigChecks: readonly Check[] = [
     judge: ({ snapshots: guests, running }) =>
       each(guests, ({ snapshots }, guest) => {
         const { vmid } = guest;
-        const stuck = (snapshots?.snapshots ?? [])
+        const unfinished = (snapshots?.snapshots ?? [])
           .filter(({ state }) => state !== undefined)
           .map(({ name, state }) => ({ fault: name, evidence: `"${name}" in the ${state} state` }));
         if (running === undefined)
-          return stuck.map((one) => ({ ...one, evidence: `${one.evidence}; its task may still be running` }));
+          return unfinished.map((finding) => ({ ...finding, evidence: `${finding.evidence}; its task may still be running` }));
         if (running.some((task) => taskVmid(task) === vmid && isTaskType(task, 'snapshot', 'delete-snapshot'))) return undefined;
         // The backup of a container takes a snapshot of its own.
         if (isBackupLock(guest) && !hasLeftOverLock(guest, running)) return undefined;
-        return stuck.map((one) => ({
-          ...one,
+        return unfinished.map((finding) => ({
+          ...finding,
           causedBy: related({ check: 'PVE-G01', vmid }),
-          change: discarding(guest, one.fault),
+          change: deleteSnapshotAdvice(guest, finding.fault),
         }));
       }),
   }),
@@ -105,8 +105,8 @@ export const guestConfigChecks: readonly Check[] = [
     remark: 'qemu-guest-agent must run in the guest',
     needs: ['agents'],
     judge: ({ agents }) =>
-      each(agents, ({ agent }, { vmid, uptime = BOOTING }) =>
-        agent === 'silent' && uptime >= BOOTING
+      each(agents, ({ agent }, { vmid, uptime = AGENT_STARTUP_S }) =>
+        agent === 'silent' && uptime >= AGENT_STARTUP_S
           ? {
               evidence: 'no response to a ping',
               causedBy: [
@@ -123,15 +123,17 @@ export const guestConfigChecks: readonly Check[] = [
     severity: 'info',
     what: 'Running VM without the guest agent',
     why: "its file systems aren't frozen for backups, and its IP addresses are unknown",
-    change: enablingAgent('1'),
+    change: enableAgentAdvice('1'),
     needs: ['details'],
     judge: ({ details }) =>
       eachConfig(details, ({ values }, guest) => {
         const agent = values.get('agent');
         if (guest.type !== 'qemu' || guest.status !== 'running' || agentEnabled(agent)) return undefined;
         // Setting the option replaces all its parts, such as a freeze that was switched off.
-        const kept = [...propertiesOf(agent, 'enabled')].flatMap(([key, value]) => (key === 'enabled' ? [] : `${key}=${value}`));
-        return { evidence: 'the agent is not enabled', change: enablingAgent(['1', ...kept].join()) };
+        const otherOptions = [...propertiesOf(agent, 'enabled')].flatMap(([key, value]) =>
+          key === 'enabled' ? [] : `${key}=${value}`,
+        );
+        return { evidence: 'the agent is not enabled', change: enableAgentAdvice(['1', ...otherOptions].join()) };
       }),
   }),
   defineCheck({
@@ -143,7 +145,7 @@ export const guestConfigChecks: readonly Check[] = [
     remark: 'if the nodes differ, choose a CPU type that all of them support and that the programs in the guest can do with',
     needs: ['details', 'ha'],
     judge: ({ details, ha }) =>
-      underHa(details, ha, ({ config }) =>
+      judgeHaGuests(details, ha, ({ config }) =>
         /^(?:cputype=)?host\b/.test(config?.values.get('cpu') ?? '') ? 'cpu=host' : undefined,
       ),
   }),
@@ -159,14 +161,14 @@ export const guestConfigChecks: readonly Check[] = [
       each(details, ({ config }) => {
         if (nodes?.length === 1) return undefined;
         const mounted = (config?.disks ?? []).filter(
-          (d) => d.kind === 'cdrom' && d.storage !== undefined && isLocal(d.storage, storages),
+          (disk) => disk.kind === 'cdrom' && disk.storage !== undefined && isLocal(disk.storage, storages),
         );
         const [first] = mounted;
         if (first === undefined) return undefined;
         const risk = 'This ejects the image at once. First make sure that the VM neither boots nor runs from it';
         return {
           evidence: shortList(
-            mounted.map((d) => `${d.key}: ${d.volume}`),
+            mounted.map((disk) => `${disk.key}: ${disk.volume}`),
             2,
           ),
           change: { steps: [`ssh <node> qm set <vmid> --${first.key} none,media=cdrom`], risk },
@@ -185,7 +187,9 @@ export const guestConfigChecks: readonly Check[] = [
     judge: ({ details, networks }) =>
       eachConfig(details, (config, guest) =>
         config.nics.flatMap(({ key, bridge, vlan, trunks }): GuestFault[] => {
-          const isUnaware = networks.get(guest.node)?.interfaces.some((i) => i.name === bridge && i.vlanAware === false);
+          const isUnaware = networks
+            .get(guest.node)
+            ?.interfaces.some((iface) => iface.name === bridge && iface.vlanAware === false);
           if (isUnaware !== true || (vlan === undefined && trunks === undefined)) return [];
           const evidence = `${key} on ${bridge} ${vlan === undefined ? `trunks ${trunks}` : `tag ${vlan}`}`;
           const fails = trunks !== undefined && usageOf(guest, config) !== 'off';
@@ -206,7 +210,7 @@ export const guestConfigChecks: readonly Check[] = [
     judge: ({ details, networks }) =>
       eachConfig(details, (config, guest) =>
         config.nics.flatMap(({ key, bridge: name, vlan, linkDown }): GuestFault[] => {
-          const bridge = networks.get(guest.node)?.interfaces.find((i) => i.name === name && i.ports.length > 0);
+          const bridge = networks.get(guest.node)?.interfaces.find((iface) => iface.name === name && iface.ports.length > 0);
           if (linkDown || vlan === undefined || carries(bridge, vlan)) return [];
           const evidence = `${key} has tag ${vlan}; ${name} allows ${bridge?.vids}`;
           return [{ fault: key, evidence, severity: usageOf(guest, config) === 'off' ? 'info' : 'warning' }];
@@ -277,7 +281,7 @@ export const guestConfigChecks: readonly Check[] = [
     needs: ['details'],
     judge: ({ details }) =>
       eachConfig(details, (config, guest) => {
-        const unsafe = config.disks.filter((d) => d.options.includes('cache=unsafe') && isWritten(d));
+        const unsafe = config.disks.filter((disk) => disk.options.includes('cache=unsafe') && isWritten(disk));
         // Nobody sets this mode by accident, so it only matters for a service that is always on.
         const severity = guest.status !== 'stopped' && startsByItself(config, guest) ? 'warning' : 'info';
         return unsafe.map(({ key }) => ({ fault: key, evidence: `cache=unsafe on ${key}`, severity }));
@@ -301,7 +305,7 @@ export const guestConfigChecks: readonly Check[] = [
   }),
 ];
 
-function enablingAgent(value: string): Change {
+function enableAgentAdvice(value: string): Change {
   return {
     steps: [`ssh <node> qm set <vmid> --agent ${shellWord(shellWord(value))}`],
     risk: 'First install qemu-guest-agent in the guest. From its next cold start on, backups can freeze its file systems for a moment',
@@ -309,7 +313,7 @@ function enablingAgent(value: string): Change {
 }
 
 /** Only the lock of the snapshot's own task can be removed on the way. Even `--force` doesn't get past a lock. */
-function discarding({ type, node, vmid, lock }: Guest, snapshot: string): Change | undefined {
+function deleteSnapshotAdvice({ type, node, vmid, lock }: Guest, snapshot: string): Change | undefined {
   const remove = overSsh(node, type === 'lxc' ? 'pct' : 'qm', 'delsnapshot', String(vmid), snapshot, '--force', '1');
   const risk =
     'This deletes the snapshot for good, and forgets any part of it that stays on the storage. First make a backup if you can';
@@ -325,11 +329,13 @@ function isWritten(disk: GuestDisk): boolean {
 
 function managedVmids(ha: FactData['ha']): ReadonlySet<number> {
   return new Set(
-    ha.status.resources.flatMap((r) => (r.requested === 'disabled' || r.requested === 'ignored' ? [] : (r.vmid ?? []))),
+    ha.status.resources.flatMap((resource) =>
+      resource.requested === 'disabled' || resource.requested === 'ignored' ? [] : (resource.vmid ?? []),
+    ),
   );
 }
 
-function underHa(
+function judgeHaGuests(
   details: FactData['details'],
   ha: FactData['ha'],
   describe: (detail: GuestDetail, guest: GuestDetail['guest']) => string | undefined,
@@ -340,6 +346,6 @@ function underHa(
 
 /** True only if the storage is known to be local on every node. */
 function isLocal(storage: string, storages: readonly Storage[]): boolean {
-  const parts = storages.filter((s) => s.storage === storage);
-  return parts.length > 0 && parts.every((s) => !s.shared);
+  const instances = storages.filter((s) => s.storage === storage);
+  return instances.length > 0 && instances.every((s) => !s.shared);
 }

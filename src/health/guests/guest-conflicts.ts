@@ -33,7 +33,7 @@ interface Wiring {
   readonly sdn: FactData['sdn'] | undefined;
 }
 
-const MAX_GUESTS = 8;
+const MAX_GUESTS_NAMED = 8;
 
 /** Checks for things that two guests can't both have. They usually come from a restore or a copied configuration. */
 export const guestConflictChecks: readonly Check[] = [
@@ -50,12 +50,12 @@ export const guestConflictChecks: readonly Check[] = [
     needs: ['details', 'peers'],
     uses: ['networks', 'sdn'],
     judge: ({ details, peers, ...wiring }) =>
-      shared(nicUsers(details, peers), ({ nic }) => nic.mac).flatMap(([mac, users]) => {
-        const [ip] = shared(users, (user) => addressOf(user, 'ip'))[0] ?? [];
-        const [name] = shared(users, ({ guest }) => guest.name)[0] ?? [];
-        const besides = [...(ip === undefined ? [] : [`IP ${ip}`]), ...(name === undefined ? [] : [`name ${name}`])];
-        const evidence = `${usersText(users)}${besides.length === 0 ? '' : `; also the same ${besides.join(' and ')}`}`;
-        return clashes(mac, users, { severity: clashOn(users, wiring), evidence });
+      findDuplicates(nicUsers(details, peers), ({ nic }) => nic.mac).flatMap(([mac, users]) => {
+        const [ip] = findDuplicates(users, (user) => addressOf(user, 'ip'))[0] ?? [];
+        const [name] = findDuplicates(users, ({ guest }) => guest.name)[0] ?? [];
+        const otherDuplicates = [...(ip === undefined ? [] : [`IP ${ip}`]), ...(name === undefined ? [] : [`name ${name}`])];
+        const evidence = `${usersText(users)}${otherDuplicates.length === 0 ? '' : `; also the same ${otherDuplicates.join(' and ')}`}`;
+        return conflictFindings(mac, users, { severity: gradeConflict(users, wiring), evidence });
       }),
   }),
   defineCheck({
@@ -72,14 +72,17 @@ export const guestConflictChecks: readonly Check[] = [
     uses: ['networks', 'sdn'],
     judge: ({ details, peers, ...wiring }) =>
       (['ip', 'ip6'] as const)
-        .flatMap((family) => shared(nicUsers(details, peers), (user) => addressOf(user, family)))
-        .flatMap(([address, all]) => {
+        .flatMap((family) => findDuplicates(nicUsers(details, peers), (user) => addressOf(user, family)))
+        .flatMap(([address, allUsers]) => {
           // Separate networks reuse addresses all the time.
-          const users = shared(all, (user) => networkOf(user, wiring)).flatMap(([, same]) => same);
+          const users = findDuplicates(allUsers, (user) => networkOf(user, wiring)).flatMap(([, sharers]) => sharers);
           if (users.length === 0) return [];
-          const sameMac: readonly Cause[] = shared(users, ({ nic }) => nic.mac).map(([name]) => ({ check: 'PVE-G20', name }));
-          return clashes(address, users, {
-            severity: clashOn(users, wiring),
+          const sameMac: readonly Cause[] = findDuplicates(users, ({ nic }) => nic.mac).map(([name]) => ({
+            check: 'PVE-G20',
+            name,
+          }));
+          return conflictFindings(address, users, {
+            severity: gradeConflict(users, wiring),
             evidence: usersText(users),
             causedBy: related(...sameMac),
           });
@@ -112,13 +115,13 @@ export const guestConflictChecks: readonly Check[] = [
             ),
           ) ?? [];
         if (owner === undefined) return [];
-        const found = {
+        const finding = {
           on: onGuest(guest),
           fault: nic.key,
           evidence: `${nic.key} has ${address}, like ${nic.bridge} on ${owner}`,
         };
-        if (isActive(guest)) return [found];
-        return [{ ...found, severity: usageOf(guest, config) === 'off' ? 'info' : 'warning' }];
+        if (isActive(guest)) return [finding];
+        return [{ ...finding, severity: usageOf(guest, config) === 'off' ? 'info' : 'warning' }];
       }),
   }),
   defineCheck({
@@ -134,21 +137,23 @@ export const guestConflictChecks: readonly Check[] = [
       "detach it from the guest that shouldn't have it, but don't remove the unused disk; if it is meant, accept this finding",
     needs: ['details', 'peers', 'storages'],
     judge: ({ details, peers, storages }) => {
-      const everywhere = new Set(storages.flatMap((s) => (s.shared ? [s.storage] : [])));
+      const sharedStorages = new Set(storages.flatMap((s) => (s.shared ? [s.storage] : [])));
       const attached = usersOf(details, peers).flatMap((user) =>
         user.config.disks.filter(isWritable).map((disk) => ({ ...user, disk })),
       );
       // On local storage, the same name means another volume on each node.
-      return shared(attached, ({ disk, guest }) =>
-        everywhere.has(disk.storage ?? '') ? disk.volume : `${guest.node} ${disk.volume}`,
-      ).flatMap(([volume, users]) => clashes(volume, users, { severity: gradeSharing(users), evidence: usersText(users) }));
+      return findDuplicates(attached, ({ disk, guest }) =>
+        sharedStorages.has(disk.storage ?? '') ? disk.volume : `${guest.node} ${disk.volume}`,
+      ).flatMap(([volume, users]) =>
+        conflictFindings(volume, users, { severity: gradeSharing(users), evidence: usersText(users) }),
+      );
     },
   }),
 ];
 
 function usersOf(details: FactData['details'], peers: FactData['peers']): readonly User[] {
-  const own = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
-  return [...own, ...peers].sort((a, b) => a.guest.vmid - b.guest.vmid);
+  const inScope = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
+  return [...inScope, ...peers].sort((a, b) => a.guest.vmid - b.guest.vmid);
 }
 
 function nicUsers(details: FactData['details'], peers: FactData['peers'] = []): readonly NicUser[] {
@@ -162,9 +167,9 @@ function isWritable(disk: GuestDisk): boolean {
 function gradeSharing(users: readonly DiskUser[]): Severity {
   if (users.every(({ disk }) => disk.options.includes('shared=1')) || isOneMount(users)) return 'info';
   if (areTwoActive(users)) return 'critical';
-  const goesWithOwner = users.some(({ guest, disk }) => ownerOf(disk.volume) === guest.vmid);
+  const isDeletedWithOwner = users.some(({ guest, disk }) => ownerOf(disk.volume) === guest.vmid);
   // Otherwise the guests take turns, with a disk of the node or a volume that belongs to neither.
-  return goesWithOwner || areTwoInUse(users) ? 'warning' : 'info';
+  return isDeletedWithOwner || areTwoInUse(users) ? 'warning' : 'info';
 }
 
 /** Containers on one node share its kernel, which mounts a dataset or a block device once. An image file is mounted anew for each. */
@@ -174,9 +179,12 @@ function isOneMount(users: readonly DiskUser[]): boolean {
 }
 
 /** Groups by a value and keeps the values that several guests have. */
-function shared<U extends User>(users: readonly U[], pick: (user: U) => string | undefined): (readonly [string, readonly U[]])[] {
-  return [...groupBy(users, pick)].flatMap(([value, same]) =>
-    value !== undefined && guestsOf(same).length > 1 ? [[value, same] as const] : [],
+function findDuplicates<U extends User>(
+  users: readonly U[],
+  pick: (user: U) => string | undefined,
+): (readonly [string, readonly U[]])[] {
+  return [...groupBy(users, pick)].flatMap(([value, sharers]) =>
+    value !== undefined && guestsOf(sharers).length > 1 ? [[value, sharers] as const] : [],
   );
 }
 
@@ -197,15 +205,15 @@ function networkOf({ guest: { node }, nic }: NicUser, { networks, sdn }: Wiring)
   const interfaces = networks?.get(node)?.interfaces ?? [];
   const zone = sdn?.vnets.find(({ id }) => id === nic.bridge)?.settings.get('zone');
   const isSimple = sdn?.zones.some(({ id, type }) => id === zone && type === 'simple') === true;
-  const isLocal = isSimple || interfaces.some((i) => i.name === nic.bridge && i.ports.length === 0);
+  const isLocal = isSimple || interfaces.some((iface) => iface.name === nic.bridge && iface.ports.length === 0);
   return `${nic.bridge} ${nic.vlan ?? ''} ${isLocal ? node : ''}`;
 }
 
 /** A stopped copy does no harm until something starts it. */
-function clashOn(users: readonly NicUser[], wiring: Wiring): Severity {
-  const meeting = shared(users, (user) => networkOf(user, wiring)).map(([, same]) => same);
-  if (meeting.some(areTwoActive)) return 'critical';
-  return meeting.some(areTwoInUse) ? 'warning' : 'info';
+function gradeConflict(users: readonly NicUser[], wiring: Wiring): Severity {
+  const onSameNetwork = findDuplicates(users, (user) => networkOf(user, wiring)).map(([, sharers]) => sharers);
+  if (onSameNetwork.some(areTwoActive)) return 'critical';
+  return onSameNetwork.some(areTwoInUse) ? 'warning' : 'info';
 }
 
 function areTwoInUse(users: readonly User[]): boolean {
@@ -217,7 +225,7 @@ function areTwoActive(users: readonly User[]): boolean {
 }
 
 /** One guest may have the thing. Each further one is a fault of its own. */
-function clashes(name: string, users: readonly User[], finding: Omit<Finding, 'on'>): readonly Finding[] {
+function conflictFindings(name: string, users: readonly User[], finding: Omit<Finding, 'on'>): readonly Finding[] {
   const guests = guestsOf(users);
   const on = { name, nodes: [...new Set(guests.map(({ node }) => node))], vmids: guests.map(({ vmid }) => vmid) };
   return guests.slice(1).map(({ vmid }) => ({ ...finding, on, fault: String(vmid), faultTitle: `guest ${vmid}` }));
@@ -226,6 +234,6 @@ function clashes(name: string, users: readonly User[], finding: Omit<Finding, 'o
 function usersText(users: readonly User[]): string {
   return `guests ${shortList(
     guestsOf(users).map(({ vmid, status }) => `${vmid} (${status})`),
-    MAX_GUESTS,
+    MAX_GUESTS_NAMED,
   )}`;
 }

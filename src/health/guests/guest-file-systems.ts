@@ -13,9 +13,9 @@ import { type Check, defineCheck, whenFull } from '../engine/define-check.ts';
 import { withAmpleRoom } from '../storage/ample-room.ts';
 
 /** With this much room, a high percentage is less urgent: disks for media and recordings are kept that full. */
-const AMPLE = 100 * 2 ** 30;
+const AMPLE_FREE_BYTES = 100 * 2 ** 30;
 /** A container and its storage are measured at different moments. */
-const SAME_ROOM = 64 * 2 ** 20;
+const FREE_BYTES_TOLERANCE = 64 * 2 ** 20;
 
 const GROW_ROOT: Change = {
   steps: ['ssh <node> pct resize <vmid> rootfs +5G'],
@@ -38,14 +38,21 @@ export const guestFileSystemChecks: readonly Check[] = [
     judge: ({ guestStates, storages = [], containerOutlooks }, by) =>
       guestStates.flatMap((guest): Finding[] => {
         const { type, disk, maxDisk = 0 } = guest;
-        const found = type === 'lxc' ? judgeRoom(shareOf(disk, maxDisk), maxDisk, by) : undefined;
-        if (found === undefined) return [];
+        const verdict = type === 'lxc' ? judgeFullness(shareOf(disk, maxDisk), maxDisk, by) : undefined;
+        if (verdict === undefined) return [];
         const on = onGuest(guest);
-        const limit = storages.find((storage) => isLimitedBy(guest, storage));
-        const evidence = [found.evidence, ...whenFull(containerOutlooks?.get(guest.vmid), by)].join(', ');
-        if (limit === undefined) return [{ on, ...found, evidence, change: GROW_ROOT }];
-        const causedBy = [{ check: 'PVE-S03', storage: limit.storage, node: guest.node }] as const;
-        return [{ on, ...found, causedBy, remark: `it has as much room as the storage ${limit.storage}, so make room there` }];
+        const limitingStorage = storages.find((storage) => isLimitedBy(guest, storage));
+        const evidence = [verdict.evidence, ...whenFull(containerOutlooks?.get(guest.vmid), by)].join(', ');
+        if (limitingStorage === undefined) return [{ on, ...verdict, evidence, change: GROW_ROOT }];
+        const causedBy = [{ check: 'PVE-S03', storage: limitingStorage.storage, node: guest.node }] as const;
+        return [
+          {
+            on,
+            ...verdict,
+            causedBy,
+            remark: `it has as much room as the storage ${limitingStorage.storage}, so make room there`,
+          },
+        ];
       }),
   }),
   defineCheck({
@@ -63,28 +70,28 @@ export const guestFileSystemChecks: readonly Check[] = [
     judge: ({ fileSystems: guests }, by) =>
       [...guests.values()].flatMap(({ guest, fileSystems = [] }) =>
         fileSystems.flatMap((system): Finding[] => {
-          const found = judgeRoom(fullness(system), system.total ?? 0, by);
-          if (found === undefined) return [];
-          return [{ on: onGuest(guest), fault: system.mount, ...found, evidence: `${found.evidence} on ${system.mount}` }];
+          const verdict = judgeFullness(fullness(system), system.total ?? 0, by);
+          if (verdict === undefined) return [];
+          return [{ on: onGuest(guest), fault: system.mount, ...verdict, evidence: `${verdict.evidence} on ${system.mount}` }];
         }),
       ),
   }),
 ];
 
-function judgeRoom(
+function judgeFullness(
   share: number | undefined,
   total: number,
   by: CheckContext,
 ): { severity: Severity; evidence: string } | undefined {
   const reaches = (limit: ThresholdName): boolean => (share ?? 0) * 100 >= by.threshold(limit);
   if (share === undefined || !(reaches('guest-disk-warning') || reaches('guest-disk-critical'))) return undefined;
-  const byShare = reaches('guest-disk-critical') ? 'critical' : 'warning';
-  const severity = (1 - share) * total >= AMPLE ? withAmpleRoom(byShare, 'guest-disk', by) : byShare;
+  const severityByShare = reaches('guest-disk-critical') ? 'critical' : 'warning';
+  const severity = (1 - share) * total >= AMPLE_FREE_BYTES ? withAmpleRoom(severityByShare, 'guest-disk', by) : severityByShare;
   return { severity, evidence: `${wholePercent(share)} of ${formatBytes(total)}` };
 }
 
 /** On ZFS, a container's file system shrinks as the pool fills, until both have the same room. */
 function isLimitedBy({ node, disk = 0, maxDisk = 0 }: Guest, { plugin, nodes, used, total }: Storage): boolean {
   if (plugin !== 'zfspool' || !nodes.includes(node) || used === undefined || total === undefined) return false;
-  return Math.abs(total - used - (maxDisk - disk)) <= SAME_ROOM;
+  return Math.abs(total - used - (maxDisk - disk)) <= FREE_BYTES_TOLERANCE;
 }

@@ -40,17 +40,19 @@ export const guestStartChecks: readonly Check[] = [
     needs: ['details', 'networks', 'sdn'],
     uses: ['jobs'],
     judge: ({ details, networks, sdn, jobs }) => {
-      const vnets = new Set(sdn.vnets.map((v) => v.id));
+      const vnets = new Set(sdn.vnets.map((vnet) => vnet.id));
       return eachConfig(details, (config, guest) => {
         const network = networks.get(guest.node);
         // The API hides bridges from tokens without SDN.Audit.
         if (network === undefined || network.hidesBridges === true || !network.interfaces.some(isBridge)) return undefined;
-        const existing = new Set(network.interfaces.map((i) => i.name));
-        const lost = config.nics.filter((n) => n.bridge !== undefined && !existing.has(n.bridge) && !vnets.has(n.bridge));
-        const ifOff = guest.type === 'qemu' ? whileOff(guest, jobs) : 'info';
-        const severity = usageOf(guest, config) === 'off' ? ifOff : 'warning';
-        const doubt = hasHookScript(config) ? '; fine if its hook script creates the bridge' : '';
-        return lost.map(({ key, bridge }) => ({ fault: key, evidence: `${key} on ${bridge}${doubt}`, severity }));
+        const existing = new Set(network.interfaces.map((iface) => iface.name));
+        const nicsWithoutBridge = config.nics.filter(
+          (nic) => nic.bridge !== undefined && !existing.has(nic.bridge) && !vnets.has(nic.bridge),
+        );
+        const severityIfOff = guest.type === 'qemu' ? gradeWhileOff(guest, jobs) : 'info';
+        const severity = usageOf(guest, config) === 'off' ? severityIfOff : 'warning';
+        const caveat = hasHookScript(config) ? '; fine if its hook script creates the bridge' : '';
+        return nicsWithoutBridge.map(({ key, bridge }) => ({ fault: key, evidence: `${key} on ${bridge}${caveat}`, severity }));
       });
     },
   }),
@@ -78,7 +80,7 @@ export const guestStartChecks: readonly Check[] = [
         ofKind(startObstacles({ guest, config, definitions: allStorages, storages }), 'storage').map(({ key, text, disk }) => ({
           fault: key,
           evidence: text,
-          severity: isActive(guest) && disk && isNeeded(disk) ? 'critical' : gradeStart(config, guest, jobs),
+          severity: isActive(guest) && disk && isNeeded(disk) ? 'critical' : gradeFailingStart(config, guest, jobs),
           causedBy: (['PVE-S01', 'PVE-S02'] as const).map((check) => ({ check, storage: disk?.storage, node: guest.node })),
         })),
       ),
@@ -99,19 +101,26 @@ export const guestStartChecks: readonly Check[] = [
     unknown: ({ details, volumes }) =>
       guestsWithDisk(
         details,
-        (d, guest) => isNeeded(d) && d.storage !== undefined && !isIsoImage(d) && volumes.has(d.volume, guest) === undefined,
+        (disk, guest) =>
+          isNeeded(disk) && disk.storage !== undefined && !isIsoImage(disk) && volumes.has(disk.volume, guest) === undefined,
       ),
     judge: ({ details, volumes }) =>
       eachConfig(details, (config, guest) => {
         // A storage doesn't list an ISO image among its disks, though a VM can attach it as one.
-        const lost = config.disks.filter((d) => isNeeded(d) && !isIsoImage(d) && volumes.has(d.volume, guest) === false);
-        return ofKind(startObstacles({ guest, config, lost }), 'volume').flatMap(({ key, text, disk }): GuestFault[] => {
-          const storage = disk?.storage;
-          if (storage === undefined) return [];
-          const command = `${overSsh(guest.node, 'pvesm', 'list', storage)}; ssh <node> <qm> config <vmid>`;
-          const severity = usageOf(guest, config) === 'off' ? 'warning' : 'critical';
-          return [{ fault: key, evidence: text, severity, command, causedBy: [{ check: 'PVE-S09', storage, node: guest.node }] }];
-        });
+        const missingDisks = config.disks.filter(
+          (disk) => isNeeded(disk) && !isIsoImage(disk) && volumes.has(disk.volume, guest) === false,
+        );
+        return ofKind(startObstacles({ guest, config, lost: missingDisks }), 'volume').flatMap(
+          ({ key, text, disk }): GuestFault[] => {
+            const storage = disk?.storage;
+            if (storage === undefined) return [];
+            const command = `${overSsh(guest.node, 'pvesm', 'list', storage)}; ssh <node> <qm> config <vmid>`;
+            const severity = usageOf(guest, config) === 'off' ? 'warning' : 'critical';
+            return [
+              { fault: key, evidence: text, severity, command, causedBy: [{ check: 'PVE-S09', storage, node: guest.node }] },
+            ];
+          },
+        );
       }),
   }),
   defineCheck({
@@ -132,21 +141,21 @@ export const guestStartChecks: readonly Check[] = [
     judge: ({ details, nodes, missingImages, takenDevices, jobs }) =>
       eachConfig(details, (config, guest) => {
         const node = nodes.find((n) => n.node === guest.node);
-        const all = startObstacles({
+        const obstacles = startObstacles({
           guest,
           config,
           node,
           lost: missingImages?.get(guest.vmid),
           taken: takenDevices?.get(guest.vmid),
         });
-        const found = isActive(guest) ? ofKind(all, 'volume') : ofKind(all, 'volume', 'device', 'memory', 'cpus');
-        return found.map(({ kind, key = kind, text }): GuestFault => {
+        const relevant = isActive(guest) ? ofKind(obstacles, 'volume') : ofKind(obstacles, 'volume', 'device', 'memory', 'cpus');
+        return relevant.map(({ kind, key = kind, text }): GuestFault => {
           const finding = { fault: key, evidence: isActive(guest) ? `once it is stopped: ${text}` : text };
           // VMs that take turns with one graphics card are common.
           if (kind === 'device' && hasHookScript(config))
             return { ...finding, evidence: `${text}; its hook script may free it`, severity: 'info' };
           if (kind === 'device' && !startsByItself(config, guest)) return { ...finding, severity: 'info' };
-          return { ...finding, severity: gradeStart(config, guest, jobs) };
+          return { ...finding, severity: gradeFailingStart(config, guest, jobs) };
         });
       }),
   }),
@@ -163,11 +172,11 @@ export const guestStartChecks: readonly Check[] = [
     judge: ({ details }) =>
       eachConfig(details, ({ values, disks }) => {
         const order = propertiesOf(values.get('boot')).get('order')?.split(';');
-        const own = disks.filter((d) => d.kind === 'disk').map((d) => d.key);
-        const media = disks.filter((d) => d.volume !== 'none' && d.kind !== 'cloud-init').map((d) => d.key);
-        const boots = (key: string) => /^(?:hostpci|usb)/.test(key) || media.includes(key);
-        if (order === undefined || own.length === 0 || order.some(boots)) return undefined;
-        return `the boot order (${order.join(', ')}) lacks ${shortList(own)}`;
+        const diskKeys = disks.filter((disk) => disk.kind === 'disk').map((disk) => disk.key);
+        const media = disks.filter((disk) => disk.volume !== 'none' && disk.kind !== 'cloud-init').map((disk) => disk.key);
+        const canBoot = (key: string) => /^(?:hostpci|usb)/.test(key) || media.includes(key);
+        if (order === undefined || diskKeys.length === 0 || order.some(canBoot)) return undefined;
+        return `the boot order (${order.join(', ')}) lacks ${shortList(diskKeys)}`;
       }),
   }),
   defineCheck({
@@ -201,10 +210,12 @@ export const guestStartChecks: readonly Check[] = [
       eachConfig(details, (config, guest) => {
         if (usageOf(guest, config) === 'off') return undefined;
         // Open vSwitch can start its bridges in a way that the API doesn't show.
-        const manual = (networks.get(guest.node)?.interfaces ?? []).filter((i) => i.type === 'bridge' && !i.autostart);
-        const nics = config.nics.filter((nic) => manual.some(({ name }) => name === nic.bridge));
-        const doubt = hasHookScript(config) ? '; fine if its hook script starts the bridge' : '';
-        return nics.map(({ key, bridge }) => ({ fault: key, evidence: `${key} on ${bridge}${doubt}` }));
+        const manualBridges = (networks.get(guest.node)?.interfaces ?? []).filter(
+          (iface) => iface.type === 'bridge' && !iface.autostart,
+        );
+        const nics = config.nics.filter((nic) => manualBridges.some(({ name }) => name === nic.bridge));
+        const caveat = hasHookScript(config) ? '; fine if its hook script starts the bridge' : '';
+        return nics.map(({ key, bridge }) => ({ fault: key, evidence: `${key} on ${bridge}${caveat}` }));
       }),
   }),
   defineCheck({
@@ -222,7 +233,7 @@ export const guestStartChecks: readonly Check[] = [
     needs: ['lastStarts', 'details'],
     also: ['leftOff'],
     judge: ({ lastStarts, details, leftOff = [] }, { now }) => [
-      ...leftOff.map((left) => leftOffFinding(left, details.get(left.guest.vmid)?.config, now)),
+      ...leftOff.map((entry) => leftOffFinding(entry, details.get(entry.guest.vmid)?.config, now)),
       ...lastStarts.map(({ guest, task: { type, start = now }, why }): Finding => {
         const ago = `${formatDuration(Math.max(0, now - start))} ago`;
         const on = onGuest(guest);
@@ -249,14 +260,14 @@ export const guestStartChecks: readonly Check[] = [
 ];
 
 /** How much it matters that a guest's next start will fail. */
-function gradeStart(config: GuestConfig, guest: Guest, jobs: readonly BackupJob[] | undefined): Severity {
+function gradeFailingStart(config: GuestConfig, guest: Guest, jobs: readonly BackupJob[] | undefined): Severity {
   const usage = usageOf(guest, config);
-  if (usage === 'off') return whileOff(guest, jobs);
+  if (usage === 'off') return gradeWhileOff(guest, jobs);
   return usage === 'unknown' || isActive(guest) ? 'warning' : 'critical';
 }
 
 /** A guest that is off on purpose still has to start, or show its disks, for a backup. */
-function whileOff(guest: Guest, jobs: readonly BackupJob[] | undefined): Severity {
+function gradeWhileOff(guest: Guest, jobs: readonly BackupJob[] | undefined): Severity {
   return isInBackupJob(guest, jobs) === false ? 'info' : 'warning';
 }
 

@@ -46,15 +46,15 @@ async function isWorthAsking(guest: Guest, context: ReadContext): Promise<boolea
   return nodes.some(({ node, reportedAgo }) => node === guest.node && reportedAgo !== undefined);
 }
 
-async function liveGuests({ once }: ReadContext): Promise<readonly Guest[]> {
+async function readRunningGuests({ once }: ReadContext): Promise<readonly Guest[]> {
   const { data } = await once(liveStatus.read);
   return [...(data?.values() ?? [])].map(({ guest }) => guest).filter(({ status }) => status === 'running');
 }
 
 async function readUnconfirmed(context: ReadContext): Promise<Fact<true>> {
-  const late = (await liveGuests(context)).filter((guest) => guest.vitals?.isMonitorSilent && !isFrozen(guest));
-  const why = `QEMU didn't answer in time, so "running" is unconfirmed for ${shortList(late.map(({ vmid }) => vmid))}`;
-  return { data: true, factGaps: late.length === 0 ? [] : [{ why, skipped: 'unable' }] };
+  const unconfirmed = (await readRunningGuests(context)).filter((guest) => guest.vitals?.isMonitorSilent && !isFrozen(guest));
+  const why = `QEMU didn't answer in time, so "running" is unconfirmed for ${shortList(unconfirmed.map(({ vmid }) => vmid))}`;
+  return { data: true, factGaps: unconfirmed.length === 0 ? [] : [{ why, skipped: 'unable' }] };
 }
 
 async function readClocksIfNeeded(context: ReadContext): Promise<Fact<PerNode<number>>> {
@@ -63,7 +63,7 @@ async function readClocksIfNeeded(context: ReadContext): Promise<Fact<PerNode<nu
   if (nodes.length === 1) return { data: new Map(nodes.map(({ node }) => [node, clockAhead])), factGaps: [] };
   const seemsOld = ({ vitals }: Guest): boolean =>
     vitals?.reportedAt !== undefined && Math.abs(vitals.readAt + clockAhead - vitals.reportedAt) >= LONG_SILENCE;
-  if (!(await liveGuests(context)).some(seemsOld)) return { data: new Map(), factGaps: [] };
+  if (!(await readRunningGuests(context)).some(seemsOld)) return { data: new Map(), factGaps: [] };
   // An answer about one guest skips the clocks until it has found a fault, but this fault can't be found without them.
   const clocks = context.subject === undefined ? context.once(nodeFacts.clocks.read) : nodeFacts.clocks.read(context);
   const { data = [], factGaps } = await clocks;

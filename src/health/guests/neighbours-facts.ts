@@ -12,16 +12,18 @@ import { IF_UNEXPLAINED } from '../engine/when.ts';
 const MAX_NEIGHBOURS = 12;
 
 /** A guest that has been running this long is a service, whatever the others do. */
-const PERMANENT = 30 * DAY;
+const PERMANENT_UPTIME_S = 30 * DAY;
 /** One that has run for this long, and for this share of its node's uptime, may be one. */
-const SETTLED = 3 * DAY;
-const OF_NODE_UPTIME = 0.8;
+const MIN_SERVICE_UPTIME_S = 3 * DAY;
+const MIN_SHARE_OF_NODE_UPTIME = 0.8;
 
 /** How long a guest has been running. */
 export function tenureOf({ node, uptime = 0 }: Guest, nodes: readonly Node[]): 'permanent' | 'with its node' | 'brief' {
-  if (uptime >= PERMANENT) return 'permanent';
-  const ofNode = nodes.find((one) => one.node === node)?.uptime;
-  return ofNode !== undefined && uptime >= Math.max(SETTLED, ofNode * OF_NODE_UPTIME) ? 'with its node' : 'brief';
+  if (uptime >= PERMANENT_UPTIME_S) return 'permanent';
+  const nodeUptime = nodes.find((candidate) => candidate.node === node)?.uptime;
+  return nodeUptime !== undefined && uptime >= Math.max(MIN_SERVICE_UPTIME_S, nodeUptime * MIN_SHARE_OF_NODE_UPTIME)
+    ? 'with its node'
+    : 'brief';
 }
 
 /** Running guests that `details` lacks. It costs nothing unless the guest in focus has run nearly as long as its node. */
@@ -32,13 +34,13 @@ export const neighbours = clusterFact('configurations of other running guests', 
 });
 
 async function readNeighbours({ call, base, vmid }: ReadContext): Promise<Reading<ConfigScan['configs']>> {
-  const own = base.inventory.guests.find((guest) => guest.vmid === vmid);
-  if (own === undefined || tenureOf(own, base.inventory.nodes) !== 'with its node') return withGaps([]);
-  const running = guestsToScan({ base, node: undefined }).filter((guest) => guest.status === 'running' && guest !== own);
-  const here = running.filter(({ node }) => node === own.node);
-  const others = here.length > 0 ? here : running;
+  const subjectGuest = base.inventory.guests.find((guest) => guest.vmid === vmid);
+  if (subjectGuest === undefined || tenureOf(subjectGuest, base.inventory.nodes) !== 'with its node') return withGaps([]);
+  const running = guestsToScan({ base, node: undefined }).filter((guest) => guest.status === 'running' && guest !== subjectGuest);
+  const onSameNode = running.filter(({ node }) => node === subjectGuest.node);
+  const others = onSameNode.length > 0 ? onSameNode : running;
   const scan = await readCurrentConfigs(call, others.slice(0, MAX_NEIGHBOURS));
   const why = `compared with ${MAX_NEIGHBOURS} of ${others.length} guests`;
-  const cut = capGaps(others.length > MAX_NEIGHBOURS, 'the other guests', why);
-  return withGaps(scan.data, scan, cut);
+  const limitGaps = capGaps(others.length > MAX_NEIGHBOURS, 'the other guests', why);
+  return withGaps(scan.data, scan, limitGaps);
 }

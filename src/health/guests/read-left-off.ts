@@ -12,7 +12,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { HOUR } from '../../util/time/durations.ts';
 
 /** Long enough for a daily report to see it. A guest that stays off for longer is probably meant to. */
-const RECENT_BOOT = 36 * HOUR;
+const RECENT_BOOT_S = 36 * HOUR;
 const MAX_TASKS = 500;
 
 export interface LeftOff {
@@ -28,9 +28,9 @@ export async function readLeftOff(
   stopped: readonly Guest[],
 ): Promise<Reading<readonly LeftOff[]>> {
   const byNode = groupBy(stopped, ({ node }) => node);
-  const reads = inventory.nodes.flatMap(({ node, uptime = RECENT_BOOT }) => {
+  const reads = inventory.nodes.flatMap(({ node, uptime = RECENT_BOOT_S }) => {
     const guests = byNode.get(node);
-    if (guests === undefined || uptime >= RECENT_BOOT) return [];
+    if (guests === undefined || uptime >= RECENT_BOOT_S) return [];
     return attemptReading(() => readOnNode(call, inventory, guests, inventory.readAt - uptime), { node });
   });
   const readings = await Promise.all(reads);
@@ -47,42 +47,42 @@ async function readOnNode(
   boot: number,
 ): Promise<Reading<readonly LeftOff[]>> {
   const now = inventory.readAt;
-  const listed = await readTasks(call, inventory, { node: guests[0].node, perNode: MAX_TASKS });
-  const around = listed.data.tasks;
-  const byGuest = groupBy(around, taskVmid);
+  const taskList = await readTasks(call, inventory, { node: guests[0].node, perNode: MAX_TASKS });
+  const nodeTasks = taskList.data.tasks;
+  const byGuest = groupBy(nodeTasks, taskVmid);
   const stops = guests.map((guest) => ({
     guest,
-    ...lastChangeOf({ guest, tasks: byGuest.get(guest.vmid) ?? [], nodeTasks: around, now, boot }),
+    ...lastChangeOf({ guest, tasks: byGuest.get(guest.vmid) ?? [], nodeTasks, now, boot }),
   }));
-  const shutDown = stops.filter(
-    ({ by, task }) => by?.kind === 'shutdown' && now - (backAfter(task, around) ?? boot) < RECENT_BOOT,
+  const stoppedByShutdown = stops.filter(
+    ({ by: cause, task }) => cause?.kind === 'shutdown' && now - (nodeReturnTime(task, nodeTasks) ?? boot) < RECENT_BOOT_S,
   );
   const withoutTask = stops.filter(({ beside }) => beside === 'boot').map(({ guest }) => guest);
-  const cutOff = await readRanToTheEnd(call, withoutTask, boot);
-  const found = [...shutDown.map(({ guest }) => guest), ...cutOff.data];
+  const stoppedByCrash = await readRunningAtCrash(call, withoutTask, boot);
+  const leftOff = [...stoppedByShutdown.map(({ guest }) => guest), ...stoppedByCrash.data];
   return withGaps(
-    found.map((guest) => ({ guest, boot })),
-    listed,
-    cutOff,
+    leftOff.map((guest) => ({ guest, boot })),
+    taskList,
+    stoppedByCrash,
   );
 }
 
 /** When the node's first task after that shutdown began. The node may have been off for long, or have rebooted again since. */
-function backAfter(stop: Task | undefined, around: readonly Task[]): number | undefined {
-  const { end = 0 } = around.find((task) => isTaskType(task, 'stop-all') && (task.start ?? 0) <= (stop?.start ?? 0)) ?? {};
-  return around.findLast(({ start = 0 }) => start > end)?.start;
+function nodeReturnTime(stop: Task | undefined, nodeTasks: readonly Task[]): number | undefined {
+  const { end = 0 } = nodeTasks.find((task) => isTaskType(task, 'stop-all') && (task.start ?? 0) <= (stop?.start ?? 0)) ?? {};
+  return nodeTasks.findLast(({ start = 0 }) => start > end)?.start;
 }
 
 /** A crash leaves no task, and nor does a shutdown from inside long before it. Only their histories tell the two apart. */
-async function readRanToTheEnd(call: Call, guests: readonly Guest[], boot: number): Promise<Reading<readonly Guest[]>> {
-  const out = await eachGuest(call, guests, async (_, { node, vmid, type }) => {
-    const ofNode = await readMetrics(call, { kind: 'node', node }, 'week');
-    const ofGuest = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'week');
-    const end = ofNode.findLast(({ time, values }) => time < boot && values.has('cpu'))?.time ?? boot;
-    return ofGuest.some(({ time, values }) => time >= end && values.has('cpu'));
+async function readRunningAtCrash(call: Call, guests: readonly Guest[], boot: number): Promise<Reading<readonly Guest[]>> {
+  const answers = await eachGuest(call, guests, async (_, { node, vmid, type }) => {
+    const nodeMetrics = await readMetrics(call, { kind: 'node', node }, 'week');
+    const guestMetrics = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'week');
+    const lastRecordedAt = nodeMetrics.findLast(({ time, values }) => time < boot && values.has('cpu'))?.time ?? boot;
+    return guestMetrics.some(({ time, values }) => time >= lastRecordedAt && values.has('cpu'));
   });
   return withGaps(
-    out.results.filter(({ data }) => data).map(({ item }) => item),
-    out.gaps,
+    answers.results.filter(({ data }) => data).map(({ item }) => item),
+    answers.gaps,
   );
 }

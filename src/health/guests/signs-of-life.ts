@@ -6,9 +6,9 @@ import { MINUTE } from '../../util/time/durations.ts';
 /** QEMU asks the balloon driver for a report every 2 s. This leaves a guest time to reboot. */
 export const LONG_SILENCE = 3 * MINUTE;
 /** A guest's last disk access can complete, and be measured, this many seconds after its last report. */
-const LAST_ACCESS_LAG = 15;
+const LAST_ACCESS_LAG_S = 15;
 /** A crash dump is written within this time, and a working system rarely leaves its disks alone for as long. */
-const LONG_IDLE = 30 * MINUTE;
+const LONG_IDLE_S = 30 * MINUTE;
 
 interface Silence {
   /** Since the balloon driver's last report. */
@@ -31,7 +31,7 @@ export function balloonSilenceOf({ vitals, uptime = 0 }: Guest, clockAhead: numb
   const seconds = readAt + clockAhead - reportedAt;
   // A report can't be older than the process, unless the clock was set since.
   if (seconds < LONG_SILENCE || seconds > uptime) return undefined;
-  const areDisksLongIdle = disksIdle >= LONG_IDLE;
-  const lag = areDisksLongIdle ? LONG_IDLE : LAST_ACCESS_LAG;
+  const areDisksLongIdle = disksIdle >= LONG_IDLE_S;
+  const lag = areDisksLongIdle ? LONG_IDLE_S : LAST_ACCESS_LAG_S;
   return { seconds, areDisksStill: disksIdle >= seconds - lag, areDisksLongIdle, isFromBoot: uptime - seconds < LONG_SILENCE };
 }

@@ -55,7 +55,7 @@ export const networkChecks: readonly Check[] = [
       risk: "This applies all pending SDN changes and reloads the network on every node, which also applies a node's own pending changes. A mistake cuts off nodes and guests, and with HA resets them; first read both",
     },
     needs: ['sdn'],
-    judge: ({ sdn }) => [...pending(sdn.zones, 'zone'), ...pending(sdn.vnets, 'VNet')],
+    judge: ({ sdn }) => [...pendingSdnFindings(sdn.zones, 'zone'), ...pendingSdnFindings(sdn.vnets, 'VNet')],
   }),
   defineCheck({
     id: 'PVE-W03',
@@ -108,7 +108,7 @@ export const networkChecks: readonly Check[] = [
     command: 'ssh <node> cat /proc/net/bonding/<name>',
     needs: ['networks'],
     uses: ['details', 'allGuests'],
-    judge: (facts) => lostNics(facts, 'members'),
+    judge: (facts) => lostNicFindings(facts, 'members'),
   }),
   defineCheck({
     id: 'PVE-W06',
@@ -122,7 +122,7 @@ export const networkChecks: readonly Check[] = [
     command: 'ssh <node> ip link show',
     needs: ['networks'],
     uses: ['details', 'allGuests'],
-    judge: (facts) => lostNics(facts, 'ports'),
+    judge: (facts) => lostNicFindings(facts, 'ports'),
   }),
   defineCheck({
     id: 'PVE-W07',
@@ -152,7 +152,7 @@ interface NicFacts extends Pick<FactData, 'networks'> {
   readonly allGuests: FactData['allGuests'] | undefined;
 }
 
-function lostNics({ networks, details, allGuests }: NicFacts, kind: NetworkFault['kind']): readonly Finding[] {
+function lostNicFindings({ networks, details, allGuests }: NicFacts, kind: NetworkFault['kind']): readonly Finding[] {
   return [...networks].flatMap(([node, network]) =>
     networkFaults(network)
       .filter((fault) => fault.kind === kind)
@@ -205,7 +205,7 @@ function lossText(fault: NetworkFault, nic: LostNic, network: NodeNetwork, vmids
   ].join('; ');
 }
 
-function pending(objects: readonly SdnObject[], kind: string): readonly Finding[] {
+function pendingSdnFindings(objects: readonly SdnObject[], kind: string): readonly Finding[] {
   return objects.flatMap((o) =>
     o.pending === 'applied'
       ? []

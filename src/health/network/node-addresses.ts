@@ -66,12 +66,12 @@ export const nodeAddressChecks: readonly Check[] = [
         // Any other node has just answered at its address.
         const network = local ? networks.get(node) : undefined;
         if (network === undefined || ip === undefined || hasAddress(network, ip) !== false) return [];
-        const own = network.interfaces.flatMap((i) => i.addresses);
-        const evidence = `it resolves to ${ip}; its interfaces have ${shortList(own, 2)}`;
+        const nodeAddresses = network.interfaces.flatMap((iface) => iface.addresses);
+        const evidence = `it resolves to ${ip}; its interfaces have ${shortList(nodeAddresses, 2)}`;
         // The API doesn't list the interface of a VPN such as Tailscale. Some providers number their own networks from that range.
-        const isShared = (address: string): boolean => isWithin(address, [SHARED_ADDRESSES]);
-        const severity = isShared(ip) && !own.some(isShared) ? 'info' : 'warning';
-        return own.length === 0 ? [] : [{ on: onNode(node), evidence, severity }];
+        const isInCgnatRange = (address: string): boolean => isWithin(address, [SHARED_ADDRESSES]);
+        const severity = isInCgnatRange(ip) && !nodeAddresses.some(isInCgnatRange) ? 'info' : 'warning';
+        return nodeAddresses.length === 0 ? [] : [{ on: onNode(node), evidence, severity }];
       }),
   }),
   defineCheck({
@@ -85,10 +85,10 @@ export const nodeAddressChecks: readonly Check[] = [
     command: 'ssh <node> ip address show',
     needs: ['membership', 'networks', 'everyNode'],
     judge: ({ membership, networks }) =>
-      duplicateAddresses(runningAddresses(networks, membership.members)).map((same) => ({
-        on: { name: same[0].address, nodes: same.map(({ node }) => node) },
-        fault: [...new Set(same.map(({ node }) => node))].sort().join(' '),
-        evidence: shortList(same.map(placeOf)),
+      duplicateAddresses(runningAddresses(networks, membership.members)).map((duplicates) => ({
+        on: { name: duplicates[0].address, nodes: duplicates.map(({ node }) => node) },
+        fault: [...new Set(duplicates.map(({ node }) => node))].sort().join(' '),
+        evidence: shortList(duplicates.map(placeOf)),
       })),
   }),
   defineCheck({
@@ -108,7 +108,10 @@ export const nodeAddressChecks: readonly Check[] = [
         return rarestFirst
           .slice(0, -1)
           .flat()
-          .map((odd) => ({ on: onPart(odd.node, odd.iface), evidence: `MTU ${odd.mtu} on ${placeOf(odd)}; ${others}` }));
+          .map((outlier) => ({
+            on: onPart(outlier.node, outlier.iface),
+            evidence: `MTU ${outlier.mtu} on ${placeOf(outlier)}; ${others}`,
+          }));
       });
       // An interface with addresses of both families is in two subnets.
       return [...groupBy(findings, ({ on }) => on.name).values()].map(([first]) => first);
@@ -145,13 +148,14 @@ export const nodeAddressChecks: readonly Check[] = [
     needs: ['networks'],
     judge: ({ networks }) =>
       [...networks].flatMap(([node, network]) =>
-        sharedSubnets(node, network).flatMap((same): Finding[] => {
-          const own = network.interfaces.filter(({ name }) => same.some(({ iface }) => iface === name));
-          if (own.some(({ options }) => options.some((line) => /\b(?:vrf|ip (?:rule|route))\b/.test(line)))) return [];
+        sharedSubnets(node, network).flatMap((subnet): Finding[] => {
+          const interfaces = network.interfaces.filter(({ name }) => subnet.some(({ iface }) => iface === name));
+          if (interfaces.some(({ options }) => options.some((line) => /\b(?:vrf|ip (?:rule|route))\b/.test(line)))) return [];
           // Multipath iSCSI and meshes put plain NICs in one subnet on purpose, but not in the one that has the gateway.
-          const severity = own.every(isBridge) || own.some(({ gateways }) => gateways.length > 0) ? 'warning' : 'info';
-          const evidence = shortList(same.map(({ iface, address }) => `${address} on ${iface}`));
-          return [{ on: onNode(node), fault: own.map(({ name }) => name).join(' '), evidence, severity }];
+          const severity =
+            interfaces.every(isBridge) || interfaces.some(({ gateways }) => gateways.length > 0) ? 'warning' : 'info';
+          const evidence = shortList(subnet.map(({ iface, address }) => `${address} on ${iface}`));
+          return [{ on: onNode(node), fault: interfaces.map(({ name }) => name).join(' '), evidence, severity }];
         }),
       ),
   }),

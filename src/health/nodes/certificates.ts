@@ -7,12 +7,12 @@ import { DAY } from '../../util/time/durations.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
 /** A node renews its built-in certificate two weeks before it expires, in a job that runs once a day. */
-const RENEWED_BY = 13 * DAY;
+const BUILT_IN_RENEWAL_MARGIN_S = 13 * DAY;
 /** The same job renews a 90-day certificate from ACME 30 days before it expires. From 9.2.25 on, it goes by the lifetime. */
-const ACME_RENEWED_BY = 28 * DAY;
-const ACME_RENEWED_BY_SHARE = 28 / 90;
+const ACME_RENEWAL_MARGIN_S = 28 * DAY;
+const ACME_RENEWAL_MARGIN_SHARE = 28 / 90;
 /** Other programs renew a short-lived certificate with a third of its life left. With this share left, that has failed. */
-const RENEWED_BY_SHARE = 1 / 4;
+const OTHER_RENEWAL_MARGIN_SHARE = 1 / 4;
 /** Minimum number of bits for an RSA key to count as strong. */
 const STRONG_BITS = 2048;
 
@@ -44,8 +44,13 @@ export const certificateChecks: readonly Check[] = [
     judge: ({ certificates, usesAcme }, by) =>
       [...certificates].flatMap(([node, list]) =>
         list
-          .filter((c) => c.use === 'web' && !(usesAcme?.get(node) && awaitsAcme(c, by.now)))
-          .flatMap((c) => expiryFindings(node, c, by).map((finding) => ({ ...finding, ...renewal(c, usesAcme?.get(node)) }))),
+          .filter((certificate) => certificate.use === 'web' && !(usesAcme?.get(node) && awaitsAcme(certificate, by.now)))
+          .flatMap((certificate) =>
+            expiryFindings(node, certificate, by).map((finding) => ({
+              ...finding,
+              ...renewalAdvice(certificate, usesAcme?.get(node)),
+            })),
+          ),
       ),
   }),
   defineCheck({
@@ -65,9 +70,9 @@ export const certificateChecks: readonly Check[] = [
     judge: ({ certificates }, by) =>
       [...certificates].flatMap(([node, list]) =>
         list
-          .flatMap((c) => (c.use === 'node' ? expiryFindings(node, c, by) : []))
-          .filter((f) => f.severity === 'critical')
-          .map((f) => ({ ...f, severity: 'warning' as const })),
+          .flatMap((certificate) => (certificate.use === 'node' ? expiryFindings(node, certificate, by) : []))
+          .filter((finding) => finding.severity === 'critical')
+          .map((finding) => ({ ...finding, severity: 'warning' as const })),
       ),
   }),
   defineCheck({
@@ -82,9 +87,13 @@ export const certificateChecks: readonly Check[] = [
     needs: ['certificates'],
     thresholds: ['authority-warning'],
     judge: ({ certificates }, by) => {
-      const expiries = [...certificates.values()].flat().flatMap((c) => (c.use === 'ca' ? (c.notAfter ?? []) : []));
-      const first = Math.min(...expiries);
-      return first - by.now <= by.threshold('authority-warning') * DAY ? [{ on: CLUSTER, evidence: expiryText(first, by) }] : [];
+      const expiries = [...certificates.values()]
+        .flat()
+        .flatMap((certificate) => (certificate.use === 'ca' ? (certificate.notAfter ?? []) : []));
+      const earliest = Math.min(...expiries);
+      return earliest - by.now <= by.threshold('authority-warning') * DAY
+        ? [{ on: CLUSTER, evidence: expiryText(earliest, by) }]
+        : [];
     },
   }),
   defineCheck({
@@ -106,36 +115,40 @@ export const certificateChecks: readonly Check[] = [
 ];
 
 function awaitsAcme({ notBefore = 0, notAfter = 0 }: Certificate, now: number): boolean {
-  return notAfter - now > Math.min(ACME_RENEWED_BY, (notAfter - notBefore) * ACME_RENEWED_BY_SHARE);
+  return notAfter - now > Math.min(ACME_RENEWAL_MARGIN_S, (notAfter - notBefore) * ACME_RENEWAL_MARGIN_SHARE);
 }
 
 function expiryFindings(node: string, certificate: Certificate, by: CheckContext): readonly Finding[] {
   const { file, notAfter } = certificate;
   if (notAfter === undefined) return [];
-  const left = notAfter - by.now;
-  if (left > by.threshold('certificate-warning') * DAY || (isBuiltIn(certificate) && left > RENEWED_BY)) return [];
+  const secondsLeft = notAfter - by.now;
+  if (
+    secondsLeft > by.threshold('certificate-warning') * DAY ||
+    (isBuiltIn(certificate) && secondsLeft > BUILT_IN_RENEWAL_MARGIN_S)
+  )
+    return [];
   const evidence = `${file} ${expiryText(notAfter, by)}`;
   const expired = `${certificate.use === 'web' ? 'Web interface and API' : 'Built-in node'} certificate has expired`;
   return [
     {
       on: onNode(node),
       fault: file,
-      happened: left < 0 ? expired : undefined,
-      severity: severityOf(certificate, left, by),
+      happened: secondsLeft < 0 ? expired : undefined,
+      severity: severityOf(certificate, secondsLeft, by),
       evidence,
     },
   ];
 }
 
-/** @param left seconds until it expires */
-function severityOf(certificate: Certificate, left: number, by: CheckContext): Severity {
+/** @param secondsLeft seconds until it expires */
+function severityOf(certificate: Certificate, secondsLeft: number, by: CheckContext): Severity {
   const { notBefore = 0, notAfter = 0 } = certificate;
-  if (!isBuiltIn(certificate) && left > (notAfter - notBefore) * RENEWED_BY_SHARE) return 'info';
-  return left <= by.threshold('certificate-critical') * DAY ? 'critical' : 'warning';
+  if (!isBuiltIn(certificate) && secondsLeft > (notAfter - notBefore) * OTHER_RENEWAL_MARGIN_SHARE) return 'info';
+  return secondsLeft <= by.threshold('certificate-critical') * DAY ? 'critical' : 'warning';
 }
 
 /** How to renew a certificate depends on who issued it. */
-function renewal(certificate: Certificate, usesAcme: boolean | undefined): Advice {
+function renewalAdvice(certificate: Certificate, usesAcme: boolean | undefined): Advice {
   if (isBuiltIn(certificate)) return { change: REISSUE };
   if (usesAcme === true) return { change: RENEW_BY_ACME };
   return {
@@ -144,7 +157,7 @@ function renewal(certificate: Certificate, usesAcme: boolean | undefined): Advic
 }
 
 function expiryText(end: number, by: CheckContext): string {
-  const left = end - by.now;
-  const when = left <= 0 ? `expired ${formatDuration(-left)} ago` : `expires in ${formatDuration(left)}`;
+  const secondsLeft = end - by.now;
+  const when = secondsLeft <= 0 ? `expired ${formatDuration(-secondsLeft)} ago` : `expires in ${formatDuration(secondsLeft)}`;
   return `${when} (${isoTime(end)?.slice(0, 10)})`;
 }

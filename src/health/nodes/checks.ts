@@ -15,16 +15,16 @@ import type { CrashCause } from '../journal/facts.ts';
 
 /** Health checks covering node resources, clocks and name servers. */
 /** An hour's history lacks its newest minutes. */
-const WHOLE_HOUR = 55;
+const FULL_HOUR_MINUTES = 55;
 /** Starting its guests keeps a node busy for this many minutes after a boot. */
-const BRIEF = 15;
+const BOOT_LOAD_MINUTES = 15;
 
 function recordedText({ minutes }: { readonly minutes: number }): string {
-  return minutes >= WHOLE_HOUR ? 'the last hour' : `the ${minutes} min recorded in the last hour`;
+  return minutes >= FULL_HOUR_MINUTES ? 'the last hour' : `the ${minutes} min recorded in the last hour`;
 }
 
-function mildIfBrief({ minutes }: { readonly minutes: number }): { readonly severity?: 'info' } {
-  return minutes < BRIEF ? { severity: 'info' } : {};
+function infoIfBrief({ minutes }: { readonly minutes: number }): { readonly severity?: 'info' } {
+  return minutes < BOOT_LOAD_MINUTES ? { severity: 'info' } : {};
 }
 
 export const nodeChecks: readonly Check[] = [
@@ -42,11 +42,17 @@ export const nodeChecks: readonly Check[] = [
     uses: ['storages', 'storageOutlooks'],
     limits: ['root-warning', 'root-critical'],
     measure: ({ figures, storages = [], storageOutlooks }) =>
-      figures.map((n) => {
-        const outlooks = storageOutlooks?.filter(({ storage }) => storage.nodes[0] === n.node && isOnRoot(storage, figures));
-        const use = { ...bytesUsed(onNode(n.node), n.disk, n.maxDisk), outlooks, causedBy: fillersOfRoot(n.node, storages) };
-        const here = storages.filter((s) => s.nodes[0] === n.node && isOnRoot(s, figures)).map((s) => s.storage);
-        return here.length === 0 ? use : { ...use, of: `${use.of}, shared with storage ${here.join(', ')}` };
+      figures.map((node) => {
+        const outlooks = storageOutlooks?.filter(({ storage }) => storage.nodes[0] === node.node && isOnRoot(storage, figures));
+        const usage = {
+          ...bytesUsed(onNode(node.node), node.disk, node.maxDisk),
+          outlooks,
+          causedBy: fullRootCauses(node.node, storages),
+        };
+        const rootStorages = storages.filter((s) => s.nodes[0] === node.node && isOnRoot(s, figures)).map((s) => s.storage);
+        return rootStorages.length === 0
+          ? usage
+          : { ...usage, of: `${usage.of}, shared with storage ${rootStorages.join(', ')}` };
       }),
   }),
   limitCheck({
@@ -71,7 +77,7 @@ export const nodeChecks: readonly Check[] = [
         // A single sample says little: any backup or compilation fills the CPUs for a moment.
         return mean === undefined
           ? { on: onNode(node), share: cpu, of: `${maxCpu} CPUs at the moment`, severity: 'info' }
-          : { on: onNode(node), share: mean.share, of: `${maxCpu} CPUs over ${recordedText(mean)}`, ...mildIfBrief(mean) };
+          : { on: onNode(node), share: mean.share, of: `${maxCpu} CPUs over ${recordedText(mean)}`, ...infoIfBrief(mean) };
       }),
   }),
   defineCheck({
@@ -89,14 +95,14 @@ export const nodeChecks: readonly Check[] = [
     thresholds: ['load-warning'],
     judge: ({ nodeStatus }, by) =>
       [...nodeStatus].flatMap(([node, { load, cpus }]) => {
-        const last = load[2];
-        const share = shareOf(last, cpus);
+        const load15 = load[2];
+        const share = shareOf(load15, cpus);
         if (share === undefined || share * 100 < by.threshold('load-warning')) return [];
         const causedBy: readonly Cause[] = [
           { check: 'PVE-N07', node },
           { check: 'PVE-N03', node },
         ];
-        return [{ on: onNode(node), evidence: `load ${last} over 15 min on ${cpus} CPUs`, causedBy }];
+        return [{ on: onNode(node), evidence: `load ${load15} over 15 min on ${cpus} CPUs`, causedBy }];
       }),
   }),
   limitCheck({
@@ -115,7 +121,7 @@ export const nodeChecks: readonly Check[] = [
     limits: ['io-wait-warning'],
     measure: ({ ioWait }) =>
       [...ioWait].flatMap(([node, mean]) =>
-        mean === undefined ? [] : [{ on: onNode(node), share: mean.share, of: recordedText(mean), ...mildIfBrief(mean) }],
+        mean === undefined ? [] : [{ on: onNode(node), share: mean.share, of: recordedText(mean), ...infoIfBrief(mean) }],
       ),
   }),
   defineCheck({
@@ -133,15 +139,16 @@ export const nodeChecks: readonly Check[] = [
     thresholds: ['clock-warning', 'clock-critical'],
     judge: ({ clocks, membership }, by) =>
       [...clocks].flatMap(([node, clock]): Finding[] => {
-        const off = clock.aheadOfEntry;
-        if (off === undefined || Math.abs(off) < by.threshold('clock-warning')) return [];
-        const severity: Severity = Math.abs(off) >= by.threshold('clock-critical') ? 'critical' : 'warning';
-        const entry = membership?.members.find((m) => m.local && m.node !== node)?.node ?? 'the node this server is connected to';
+        const secondsAhead = clock.aheadOfEntry;
+        if (secondsAhead === undefined || Math.abs(secondsAhead) < by.threshold('clock-warning')) return [];
+        const severity: Severity = Math.abs(secondsAhead) >= by.threshold('clock-critical') ? 'critical' : 'warning';
+        const entryNode =
+          membership?.members.find((m) => m.local && m.node !== node)?.node ?? 'the node this server is connected to';
         return [
           {
             on: onNode(node),
             severity,
-            evidence: `${formatDuration(Math.abs(off))} ${off > 0 ? 'ahead of' : 'behind'} ${entry}`,
+            evidence: `${formatDuration(Math.abs(secondsAhead))} ${secondsAhead > 0 ? 'ahead of' : 'behind'} ${entryNode}`,
             causedBy: [{ check: 'PVE-N10', node }],
           },
         ];
@@ -156,9 +163,9 @@ export const nodeChecks: readonly Check[] = [
     remark: 'web interface: node, System, Time',
     needs: ['clocks', 'everyNode'],
     judge: ({ clocks }) => {
-      const known = [...clocks].filter(([, { timezone }]) => timezone !== undefined);
-      const zones = [...groupBy(known, ([, { timezone }]) => timezone)].map(
-        ([zone, same]) => `${zone} on ${shortList(same.map(([node]) => node))}`,
+      const withZone = [...clocks].filter(([, { timezone }]) => timezone !== undefined);
+      const zones = [...groupBy(withZone, ([, { timezone }]) => timezone)].map(
+        ([zone, zoneClocks]) => `${zone} on ${shortList(zoneClocks.map(([node]) => node))}`,
       );
       return zones.length < 2 ? [] : [{ on: CLUSTER, evidence: zones.join('; ') }];
     },
@@ -173,7 +180,9 @@ export const nodeChecks: readonly Check[] = [
     remark: "enter a name server under the node's System > DNS",
     needs: ['dns'],
     judge: ({ dns }) =>
-      [...dns].flatMap(([node, d]) => (d.servers.length === 0 ? [{ on: onNode(node), evidence: 'none configured' }] : [])),
+      [...dns].flatMap(([node, settings]) =>
+        settings.servers.length === 0 ? [{ on: onNode(node), evidence: 'none configured' }] : [],
+      ),
   }),
   defineCheck({
     id: 'PVE-N14',
@@ -184,8 +193,8 @@ export const nodeChecks: readonly Check[] = [
     needs: ['dns', 'everyNode'],
     judge: ({ dns }) => {
       const groups = new Map<string, string[]>();
-      for (const [node, d] of dns) {
-        const key = `${[...d.servers].sort().join(', ')}${d.search === undefined ? '' : ` (${d.search})`}`;
+      for (const [node, settings] of dns) {
+        const key = `${[...settings.servers].sort().join(', ')}${settings.search === undefined ? '' : ` (${settings.search})`}`;
         groups.set(key, [...(groups.get(key) ?? []), node]);
       }
       return groups.size < 2
@@ -209,7 +218,9 @@ export const nodeChecks: readonly Check[] = [
     why: "if it is down, the node can't resolve names",
     needs: ['dns'],
     judge: ({ dns }) =>
-      [...dns].flatMap(([node, d]) => (d.servers.length === 1 ? [{ on: onNode(node), evidence: `only ${d.servers[0]}` }] : [])),
+      [...dns].flatMap(([node, settings]) =>
+        settings.servers.length === 1 ? [{ on: onNode(node), evidence: `only ${settings.servers[0]}` }] : [],
+      ),
   }),
   defineCheck({
     id: 'PVE-N16',
@@ -225,11 +236,14 @@ export const nodeChecks: readonly Check[] = [
     judge: ({ nodeStatus, guests }) =>
       [...nodeStatus].flatMap(([node, { virtualises }]) => {
         if (virtualises !== false) return [];
-        const vms = guests.filter((g) => g.node === node && g.type === 'qemu' && !g.template);
+        const vms = guests.filter((guest) => guest.node === node && guest.type === 'qemu' && !guest.template);
         // A VM that runs anyway is emulated on purpose.
-        if (vms.length === 0 || vms.some((g) => g.status !== 'stopped')) return [];
+        if (vms.length === 0 || vms.some((guest) => guest.status !== 'stopped')) return [];
         return [
-          { on: onNode(node), evidence: `the CPU offers neither vmx nor svm; stopped VMs: ${shortList(vms.map((g) => g.vmid))}` },
+          {
+            on: onNode(node),
+            evidence: `the CPU offers neither vmx nor svm; stopped VMs: ${shortList(vms.map((guest) => guest.vmid))}`,
+          },
         ];
       }),
   }),
@@ -252,7 +266,7 @@ export const nodeChecks: readonly Check[] = [
     judge: ({ crashes, crashCauses = [] }, { now }) =>
       [...crashes].flatMap(([node, boots]) => {
         const times = boots.length > 1 ? `; ${boots.length} times in ${formatDuration(CRASH_SPAN)}` : '';
-        const causeOf = (boot: number) => crashCauses.find((one) => one.node === node && one.boot === boot);
+        const causeOf = (boot: number) => crashCauses.find((cause) => cause.node === node && cause.boot === boot);
         return boots.map((boot) => ({
           on: onNode(node),
           // The time of a boot is known only to some seconds, so its hour names it.
@@ -279,7 +293,7 @@ function causeText(cause: CrashCause | undefined): string {
 }
 
 /** On ZFS, the root file system has only the room that the guests leave in its pool. */
-function fillersOfRoot(node: string, storages: readonly Storage[]): readonly Cause[] {
+function fullRootCauses(node: string, storages: readonly Storage[]): readonly Cause[] {
   const onSamePool = storages.filter((s) => zfsPoolOf(s) === ROOT_ZFS_POOL);
   return [
     { check: 'PVE-S09', node },

@@ -9,15 +9,15 @@ export interface ClockFault {
   readonly of: 'entry node' | 'this machine';
 }
 
-type Limits = (name: ThresholdName) => number;
+type ThresholdLookup = (name: ThresholdName) => number;
 
 /** The clock of this program's own machine is trusted less than that of another node. */
-export function clockFault({ ahead = 0, aheadOfEntry = 0 }: NodeClock, limit: Limits): ClockFault | undefined {
-  if (Math.abs(aheadOfEntry) >= limit('clock-warning')) return { ahead: aheadOfEntry, of: 'entry node' };
-  return Math.abs(ahead) >= limit('clock-critical') ? { ahead, of: 'this machine' } : undefined;
+export function clockFault({ ahead = 0, aheadOfEntry = 0 }: NodeClock, threshold: ThresholdLookup): ClockFault | undefined {
+  if (Math.abs(aheadOfEntry) >= threshold('clock-warning')) return { ahead: aheadOfEntry, of: 'entry node' };
+  return Math.abs(ahead) >= threshold('clock-critical') ? { ahead, of: 'this machine' } : undefined;
 }
 
 /** False too if the clock wasn't read. */
-export function isOnTime(clock: NodeClock | undefined, limit: Limits): boolean {
-  return clock?.ahead !== undefined && clockFault(clock, limit) === undefined;
+export function isOnTime(clock: NodeClock | undefined, threshold: ThresholdLookup): boolean {
+  return clock?.ahead !== undefined && clockFault(clock, threshold) === undefined;
 }

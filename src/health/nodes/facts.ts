@@ -54,7 +54,11 @@ export const nodeFacts = {
     passEvidence: {
       mustList: 'node',
       objects: (nodes: readonly Node[]) =>
-        nodes.map((n) => ({ name: n.node, memory: shareOf(n.mem, n.maxMem), space: shareOf(n.disk, n.maxDisk) })),
+        nodes.map((node) => ({
+          name: node.node,
+          memory: shareOf(node.mem, node.maxMem),
+          space: shareOf(node.disk, node.maxDisk),
+        })),
     },
     read: readFigures,
   },
@@ -65,7 +69,9 @@ export const nodeFacts = {
     when: (subject) => ofNode(subject, isClockOff(subject.inventory.clockAhead) ? IF_CLOCK : IF_INFRASTRUCTURE),
     passEvidence: perNode((list) => ({
       state: list.length > 0,
-      faults: list.filter((s) => s.state !== 'unknown' || s.unit === 'not-found').map((s) => s.service),
+      faults: list
+        .filter((service) => service.state !== 'unknown' || service.unit === 'not-found')
+        .map((service) => service.service),
     })),
   }),
   certificates,
@@ -109,23 +115,25 @@ export const nodeFacts = {
 
 async function readFigures(context: ReadContext): Promise<Fact<readonly Node[]>> {
   const { inventory } = await context.currentBase();
-  const asked = inventory.nodes.filter((n) => nodesInScope(context).includes(n.node));
-  const withoutMetrics = asked
-    .filter((n) => !n.hasMetrics)
+  const inScope = inventory.nodes.filter((node) => nodesInScope(context).includes(node.node));
+  const withoutMetrics = inScope
+    .filter((node) => !node.hasMetrics)
     .map(({ node, reports }): FactGap => {
       const needs = { privilege: 'Sys.Audit', path: `/nodes/${node}` };
       return reports ? denied(needs, [node]) : { why: `${node} reports no data`, nodes: [node] };
     });
-  const measured = asked.filter((n) => n.hasMetrics);
-  const isStale = measured.some((n) => n.reportedAgo !== undefined);
+  const measured = inScope.filter((node) => node.hasMetrics);
+  const isStale = measured.some((node) => node.reportedAgo !== undefined);
   const statuses = isStale ? (await context.once(nodeStatus.read)).data : undefined;
-  const data = measured.flatMap((n) => (n.reportedAgo === undefined ? n : (withOwnFigures(n, statuses?.get(n.node)) ?? [])));
-  const unread = staleNodeGaps(measured.filter(({ node }) => statuses?.has(node) !== true));
-  return unknownIfEmpty({ data, factGaps: [...offlineNodeGaps(context), ...withoutMetrics, ...unread] });
+  const data = measured.flatMap((node) =>
+    node.reportedAgo === undefined ? node : (withLiveFigures(node, statuses?.get(node.node)) ?? []),
+  );
+  const staleGaps = staleNodeGaps(measured.filter(({ node }) => statuses?.has(node) !== true));
+  return unknownIfEmpty({ data, factGaps: [...offlineNodeGaps(context), ...withoutMetrics, ...staleGaps] });
 }
 
 /** Replaces stale figures with those that the node itself reports. A full root disk is one reason for pvestatd to stall. */
-function withOwnFigures(node: Node, status: NodeStatus | undefined): Node | undefined {
+function withLiveFigures(node: Node, status: NodeStatus | undefined): Node | undefined {
   if (status === undefined) return undefined;
   const { memory, root } = status;
   return { ...node, cpu: undefined, mem: memory.used, maxMem: memory.total, disk: root.used, maxDisk: root.total };
@@ -153,13 +161,16 @@ function hourlyMean(
     values.length === 0 ? undefined : { share: sum(values) / values.length, minutes: values.length };
   return derivedFact(
     history,
-    (nodes) => new Map([...nodes].map(([node, points]) => [node, mean(points.flatMap((p) => p.values.get(series) ?? []))])),
+    (nodes) =>
+      new Map([...nodes].map(([node, points]) => [node, mean(points.flatMap((point) => point.values.get(series) ?? []))])),
     use,
   );
 }
 
 async function readAcme(context: ReadContext) {
   const { data } = await context.once(certificates.read);
-  const nodes = [...(data ?? [])].flatMap(([node, list]) => (list.some((c) => c.use === 'web' && !isBuiltIn(c)) ? [node] : []));
+  const nodes = [...(data ?? [])].flatMap(([node, list]) =>
+    list.some((certificate) => certificate.use === 'web' && !isBuiltIn(certificate)) ? [node] : [],
+  );
   return askNodes(context, context.base.seesCluster ? nodes : [], (node) => readUsesAcme(context.call, node));
 }

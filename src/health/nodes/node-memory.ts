@@ -4,7 +4,7 @@ import { claimedOn, isLikelyCache, nodeMemory, sumOn } from '../../models/nodes/
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
 /** Below this share of memory in use, overcommitting works: by default, the node starts to take memory back from VMs here. */
-const TIGHT = 0.8;
+const BALLOONING_SHARE = 0.8;
 
 /** Checks on the memory of nodes. None of them counts the ZFS cache as used. */
 export const nodeMemoryChecks: readonly Check[] = [
@@ -35,10 +35,10 @@ export const nodeMemoryChecks: readonly Check[] = [
         if (!isCritical && percent < by.threshold('memory-warning')) return [];
         const on = onNode(node.node);
         const usage = shareText(used, total);
-        const hasZfs = storages?.some((s) => s.plugin === 'zfspool' && s.nodes.includes(node.node)) ?? true;
-        if (cache !== undefined || !hasZfs) {
-          const besides = cache === undefined || cache === 0 ? '' : `, besides ${formatBytes(cache)} of ZFS cache`;
-          return [{ on, severity: isCritical ? 'critical' : 'warning', evidence: `${usage}${besides}` }];
+        const mayHaveZfs = storages?.some((storage) => storage.plugin === 'zfspool' && storage.nodes.includes(node.node)) ?? true;
+        if (cache !== undefined || !mayHaveZfs) {
+          const cacheText = cache === undefined || cache === 0 ? '' : `, besides ${formatBytes(cache)} of ZFS cache`;
+          return [{ on, severity: isCritical ? 'critical' : 'warning', evidence: `${usage}${cacheText}` }];
         }
         const severity = isLikelyCache(node.node, memory, guests) ? 'info' : 'warning';
         return [{ on, severity, evidence: `${usage}; part of that may be ZFS cache (ARC), which is given back on demand` }];
@@ -59,14 +59,14 @@ export const nodeMemoryChecks: readonly Check[] = [
       figures.flatMap((figure): Finding[] => {
         const { node, maxMem = 0 } = figure;
         const isOver = (bytes: number): boolean => maxMem > 0 && (bytes / maxMem) * 100 >= by.threshold('memory-assigned');
-        const assigned = sumOn(node, guests, (g) => g.maxMem);
+        const assigned = sumOn(node, guests, (guest) => guest.maxMem);
         if (!isOver(assigned)) return [];
         const on = onNode(node);
         const evidence = `${formatBytes(assigned)} assigned on a node with ${formatBytes(maxMem)}`;
         if (!isOver(claimedOn(node, guests)))
           return [{ on, evidence: `${evidence}, counting limits that containers don't use`, severity: 'info' }];
         const memory = nodeMemory(figure, zfsCaches);
-        if (memory !== undefined && memory.used / memory.total < TIGHT)
+        if (memory !== undefined && memory.used / memory.total < BALLOONING_SHARE)
           return [{ on, evidence: `${evidence}; ${formatBytes(memory.free)} are still free`, severity: 'info' }];
         return [{ on, evidence, causedBy: related({ check: 'PVE-N01', node }) }];
       }),

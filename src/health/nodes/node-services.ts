@@ -30,8 +30,12 @@ export const nodeServiceChecks: readonly Check[] = [
     judge: ({ services, ...cluster }) =>
       [...services].flatMap(([node, list]) =>
         list
-          .filter((s) => serviceVerdict(s) === 'failed')
-          .map((s) => ({ ...about(node, s), severity: failureSeverity(s, list, setUpOf(cluster)), evidence: s.service })),
+          .filter((service) => serviceVerdict(service) === 'failed')
+          .map((service) => ({
+            ...serviceFinding(node, service),
+            severity: failureSeverity(service, list, setUpOf(cluster)),
+            evidence: service.service,
+          })),
       ),
   }),
   defineCheck({
@@ -49,10 +53,10 @@ export const nodeServiceChecks: readonly Check[] = [
     judge: ({ services, ...cluster }) => {
       const setUp = setUpOf(cluster);
       return [...services].flatMap(([node, list]) =>
-        stoppedCoreServices(list, { ...setUp, usesHa: setUp.usesHa === true }).map((s) => ({
-          ...about(node, s),
-          severity: stopSeverity(s, setUp),
-          evidence: `${s.service}: ${s.state}`,
+        stoppedCoreServices(list, { ...setUp, usesHa: setUp.usesHa === true }).map((service) => ({
+          ...serviceFinding(node, service),
+          severity: stopSeverity(service, setUp),
+          evidence: `${service.service}: ${service.state}`,
         })),
       );
     },
@@ -71,9 +75,9 @@ export const nodeServiceChecks: readonly Check[] = [
     thresholds: ['clock-warning', 'clock-critical'],
     judge: ({ services, clocks }, by) =>
       [...services].flatMap(([node, list]): Finding[] => {
-        if (!list.some((s) => TIME_SERVICES.has(s.service)) || syncsTime(list)) return [];
+        if (!list.some((service) => TIME_SERVICES.has(service.service)) || syncsTime(list)) return [];
         const installed = idleTimeService(list);
-        if (installed === undefined) return [withoutKnownService(node, isOnTime(clocks?.get(node), by.threshold))];
+        if (installed === undefined) return [noTimeServiceFinding(node, isOnTime(clocks?.get(node), by.threshold))];
         return [
           {
             on: onNode(node),
@@ -99,7 +103,7 @@ function setUpOf({ nodes, membership, ha }: { readonly [K in 'nodes' | 'membersh
   return { isClustered: membership?.clustered ?? nodes?.length !== 1, usesHa: ha && ha.status.resources.length > 0 };
 }
 
-function about(node: string, { service }: Service): Pick<Finding, 'on' | 'fault' | 'headline' | 'command' | 'next'> {
+function serviceFinding(node: string, { service }: Service): Pick<Finding, 'on' | 'fault' | 'headline' | 'command' | 'next'> {
   return {
     on: onNode(node),
     fault: service,
@@ -109,10 +113,10 @@ function about(node: string, { service }: Service): Pick<Finding, 'on' | 'fault'
   };
 }
 
-function failureSeverity({ service, unit }: Service, all: readonly Service[], { isClustered, usesHa }: SetUp): Severity {
+function failureSeverity({ service, unit }: Service, nodeServices: readonly Service[], { isClustered, usesHa }: SetUp): Severity {
   if (service === 'corosync' && !isClustered) return 'info';
   if (HA_SERVICES.has(service) && usesHa === false) return 'info';
-  if (TIME_SERVICES.has(service) && syncsTime(all)) return 'info';
+  if (TIME_SERVICES.has(service) && syncsTime(nodeServices)) return 'info';
   if (CORE_SERVICES.has(service)) return 'critical';
   // A service that was switched off can keep the state of its last failure.
   return unit === 'masked' || unit === 'disabled' ? 'info' : 'warning';
@@ -124,8 +128,8 @@ function stopSeverity({ service }: Service, { usesHa }: SetUp): Severity {
 }
 
 /** The API lists only chrony and systemd-timesyncd, though ntpsec and openntpd do the same job. */
-function withoutKnownService(node: string, isRight: boolean): Finding {
+function noTimeServiceFinding(node: string, isClockRight: boolean): Finding {
   const evidence = 'neither chrony nor systemd-timesyncd is installed';
-  if (!isRight) return { on: onNode(node), evidence };
+  if (!isClockRight) return { on: onNode(node), evidence };
   return { on: onNode(node), severity: 'info', evidence: `${evidence}; the clock is right, so another service may run` };
 }

@@ -30,16 +30,18 @@ export const notificationChecks: readonly Check[] = [
     remark: 'enable the target, or choose another for the matcher, under Datacenter > Notifications',
     command: 'pvesh get /cluster/notifications/targets --output-format yaml',
     needs: ['notifications'],
-    undecided: ({ notifications }) => notifications.matchers.flatMap((m) => unknownFallbacks(m, notifications)),
+    undecided: ({ notifications }) => notifications.matchers.flatMap((matcher) => unknownFallbacks(matcher, notifications)),
     judge: ({ notifications }) =>
-      notifications.matchers.flatMap((m) => {
-        const off = m.enabled ? notifications.targets.filter((t) => !t.enabled && m.targets.includes(t.name)) : [];
-        return off.flatMap(({ type, name }) => {
+      notifications.matchers.flatMap((matcher) => {
+        const disabledTargets = matcher.enabled
+          ? notifications.targets.filter((target) => !target.enabled && matcher.targets.includes(target.name))
+          : [];
+        return disabledTargets.flatMap(({ type, name }) => {
           const change: Change = {
             steps: [`pvesh set ${shellWord(`/cluster/notifications/endpoints/${type}/${name}`)} --disable 0`],
             risk: 'The target gets notifications again; first make sure that they still reach the right people',
           };
-          return lostTarget(m, name, 'is disabled', notifications).map((finding) => ({ ...finding, change }));
+          return lostTargetFindings(matcher, name, 'is disabled', notifications).map((finding) => ({ ...finding, change }));
         });
       }),
   }),
@@ -53,12 +55,12 @@ export const notificationChecks: readonly Check[] = [
     command: 'pvesh get /cluster/notifications/matchers/<name>',
     remark: 'choose an existing target for the matcher under Datacenter > Notifications',
     needs: ['notifications'],
-    undecided: ({ notifications }) => notifications.matchers.flatMap((m) => unknownFallbacks(m, notifications)),
+    undecided: ({ notifications }) => notifications.matchers.flatMap((matcher) => unknownFallbacks(matcher, notifications)),
     judge: ({ notifications }) => {
-      const known = new Set(notifications.targets.map((t) => t.name));
-      return notifications.matchers.flatMap((m) => {
-        const gone = m.enabled ? m.targets.filter((t) => !known.has(t)) : [];
-        return gone.flatMap((target) => lostTarget(m, target, "doesn't exist", notifications));
+      const targetNames = new Set(notifications.targets.map((target) => target.name));
+      return notifications.matchers.flatMap((matcher) => {
+        const missingTargets = matcher.enabled ? matcher.targets.filter((target) => !targetNames.has(target)) : [];
+        return missingTargets.flatMap((target) => lostTargetFindings(matcher, target, "doesn't exist", notifications));
       });
     },
   }),
@@ -73,7 +75,7 @@ export const notificationChecks: readonly Check[] = [
     judge: ({ notifications }) => {
       if (!reachesNobody(notifications)) return [];
       const evidence = `${counted(notifications.matchers.length, 'matcher')}, none reaches an enabled target`;
-      return [{ on: CLUSTER, evidence, causedBy: strandedMatchers(notifications) }];
+      return [{ on: CLUSTER, evidence, causedBy: strandedMatcherCauses(notifications) }];
     },
   }),
   defineCheck({
@@ -92,7 +94,7 @@ export const notificationChecks: readonly Check[] = [
       matchers
         .filter(({ enabled }) => !enabled)
         .map((matcher) => {
-          const sent = `it would send ${takenBy(matcher)} to ${shortList(matcher.targets, 2) || 'nobody'}`;
+          const sent = `it would send ${describeFilter(matcher)} to ${shortList(matcher.targets, 2) || 'nobody'}`;
           return { on: onMatcher(matcher), evidence: matcher.comment === undefined ? sent : `${sent} ("${matcher.comment}")` };
         }),
   }),
@@ -106,8 +108,10 @@ export const notificationChecks: readonly Check[] = [
     remark: 'web interface: Datacenter, Metric Server',
     needs: ['metricServers'],
     judge: ({ metricServers }) =>
-      metricServers.flatMap((s) =>
-        s.enabled ? [] : [{ on: onObject(s.id), evidence: `${s.type}${s.server === undefined ? '' : ` at ${s.server}`}` }],
+      metricServers.flatMap((server) =>
+        server.enabled
+          ? []
+          : [{ on: onObject(server.id), evidence: `${server.type}${server.server === undefined ? '' : ` at ${server.server}`}` }],
       ),
   }),
   defineCheck({
@@ -123,7 +127,7 @@ export const notificationChecks: readonly Check[] = [
     isFreeOfLogText: true,
     undecided: (facts) => [
       ...withUnknownMode(facts.jobs ?? [], (job) => backupFailure(job).fault),
-      ...failuresIn(facts).flatMap((failure) =>
+      ...possibleFailures(facts).flatMap((failure) =>
         undecidedMatchers(failure, facts.notifications).map(({ name, when }) => ({
           on: onObject(failure.fault),
           why: unknownText(`matcher ${name}`, unknownIn(when)),
@@ -134,16 +138,19 @@ export const notificationChecks: readonly Check[] = [
       const { notifications, jobs = [] } = facts;
       // PVE-M03 reports that nothing at all gets through.
       if (workingMatchers(notifications).length === 0) return [];
-      const unheard = failuresIn(facts).filter((failure) => isUnheard(failure, notifications));
+      const unheard = possibleFailures(facts).filter((failure) => isUnheard(failure, notifications));
       const silenced = jobs.filter((job) => job.enabled && routeOf(job) === 'nowhere').map(backupFailure);
       const matchers = describeMatchers(notifications);
-      const causedBy = strandedMatchers(notifications);
+      const causedBy = strandedMatcherCauses(notifications);
       return [
         ...[...groupBy(unheard, ({ fault }) => fault).values()].map(([failure]) => ({
-          ...unreported(failure, matchers),
+          ...unreportedFinding(failure, matchers),
           causedBy,
         })),
-        ...silenced.map((failure) => ({ ...unreported(failure, 'the job has notification-mode none'), remark: SWITCH_ON })),
+        ...silenced.map((failure) => ({
+          ...unreportedFinding(failure, 'the job has notification-mode none'),
+          remark: SWITCH_ON,
+        })),
       ];
     },
   }),
@@ -172,8 +179,8 @@ export const notificationChecks: readonly Check[] = [
           const on = { name: id, title: backupJobTitle(job) };
           if (mailto === undefined) return [{ on, fault: 'no address', evidence: 'has no address, so it mails nobody' }];
           // Its own mail is the usual way, until someone sets up a target and expects to hear of backups there.
-          const isSetUp = notifications.targets.some(({ name }) => name !== 'mail-to-root');
-          if (!isSetUp) return [];
+          const hasCustomTarget = notifications.targets.some(({ name }) => name !== 'mail-to-root');
+          if (!hasCustomTarget) return [];
           return failedRuns?.some((runs) => runs.job.id === id)
             ? [{ on, fault: 'own mail', evidence: `is failing, and mails only ${mailto}` }]
             : [{ on, fault: 'own mail', evidence: `mails only ${mailto}`, severity: 'info' }];
@@ -229,7 +236,7 @@ interface Failure extends FailingJob {
 type FailureSources = { readonly [K in 'jobs' | 'replication' | 'guests']: FactData[K] | undefined };
 
 /** The failures that this cluster can have, and would hand to the matchers. */
-function failuresIn({ jobs = [], replication, guests = [] }: FailureSources): readonly Failure[] {
+function possibleFailures({ jobs = [], replication, guests = [] }: FailureSources): readonly Failure[] {
   const failures = jobs.filter((job) => job.enabled && routeOf(job) === 'matchers').map(backupFailure);
   for (const { job } of replication?.jobs ?? [])
     if (!job.disabled) failures.push({ type: 'replication', id: job.id, fault: 'replication', what: 'failed replication' });
@@ -242,7 +249,7 @@ function backupFailure(job: BackupJob): Failure {
   return { type: 'vzdump', id: job.id, fault: `backup ${job.id}`, what: `failures of backup job ${backupJobTitle(job)}` };
 }
 
-function unreported({ fault, what }: Failure, why: string): Finding {
+function unreportedFinding({ fault, what }: Failure, why: string): Finding {
   return { on: CLUSTER, fault, faultTitle: what, evidence: `nobody is notified of: ${what}; ${why}` };
 }
 
@@ -256,7 +263,12 @@ function withUnknownMode(jobs: readonly BackupJob[], nameOf: (job: BackupJob) =>
 }
 
 /** Nothing is lost while the matcher has another target, or another matcher passes on everything. */
-function lostTarget(matcher: NotificationMatcher, target: string, how: string, notifications: Notifications): readonly Finding[] {
+function lostTargetFindings(
+  matcher: NotificationMatcher,
+  target: string,
+  how: string,
+  notifications: Notifications,
+): readonly Finding[] {
   const finding = { on: onMatcher(matcher), fault: target, evidence: `target ${target} ${how}` };
   const working = workingMatchers(notifications);
   const isDelivered = working.includes(matcher) || working.some(({ when }) => when.kind === 'constant' && when.matches);
@@ -274,7 +286,7 @@ function unknownFallbacks(matcher: NotificationMatcher, notifications: Notificat
 }
 
 /** The findings about the enabled matchers that have no working target. */
-function strandedMatchers(notifications: Notifications): readonly Cause[] {
+function strandedMatcherCauses(notifications: Notifications): readonly Cause[] {
   const working = workingMatchers(notifications);
   return notifications.matchers
     .filter((matcher) => matcher.enabled && !working.includes(matcher))
@@ -286,12 +298,14 @@ function strandedMatchers(notifications: Notifications): readonly Cause[] {
 
 /** E.g. `matcher backups takes only severity error and type=vzdump; default-matcher is disabled`. */
 function describeMatchers(notifications: Notifications): string {
-  const narrow = workingMatchers(notifications).map((matcher) => `matcher ${matcher.name} takes ${takenBy(matcher)}`);
-  const off = notifications.matchers.filter(({ enabled }) => !enabled).map(({ name }) => `${name} is disabled`);
-  return [...narrow, ...off].join('; ');
+  const workingTexts = workingMatchers(notifications).map(
+    (matcher) => `matcher ${matcher.name} takes ${describeFilter(matcher)}`,
+  );
+  const disabledTexts = notifications.matchers.filter(({ enabled }) => !enabled).map(({ name }) => `${name} is disabled`);
+  return [...workingTexts, ...disabledTexts].join('; ');
 }
 
-function takenBy({ when }: NotificationMatcher): string {
+function describeFilter({ when }: NotificationMatcher): string {
   if (when.kind === 'constant') return expressionText(when);
   const wordsFor = (condition: Condition): string =>
     condition.kind === 'field' ? plainValue(condition) : conditionText(condition);

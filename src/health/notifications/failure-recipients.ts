@@ -36,8 +36,8 @@ export function reachesNobody(notifications: Notifications): boolean {
 
 /** The enabled matchers that have an enabled target. */
 export function workingMatchers({ targets, matchers }: Notifications): readonly NotificationMatcher[] {
-  const live = new Set(targets.filter(({ enabled }) => enabled).map(({ name }) => name));
-  return matchers.filter((matcher) => matcher.enabled && matcher.targets.some((name) => live.has(name)));
+  const enabledTargets = new Set(targets.filter(({ enabled }) => enabled).map(({ name }) => name));
+  return matchers.filter((matcher) => matcher.enabled && matcher.targets.some((name) => enabledTargets.has(name)));
 }
 
 /** Whether it is certain that no matcher passes on a failure of the job. */
@@ -48,26 +48,32 @@ export function isUnheard(job: FailingJob, notifications: Notifications): boolea
 /** The matchers whose unknown settings decide whether anyone hears of the job's failure. */
 export function undecidedMatchers(job: FailingJob, notifications: Notifications): readonly NotificationMatcher[] {
   const possible = workingMatchers(notifications).filter(({ when }) => sendsFor(when, job) !== 'never');
-  return possible.every(({ when }) => unknownIn(openPart(when, job)).length > 0) ? possible : [];
+  return possible.every(({ when }) => unknownIn(undecidedPart(when, job)).length > 0) ? possible : [];
 }
 
 /** Describes who is notified when the job fails, e.g. `mail-relay; chat (only mon..fri 06:00-20:00); pager (disabled)`. */
 export function failureRecipients(job: FailingJob, { targets, matchers }: Notifications): string {
   const isOff = (name: string): boolean => targets.some((target) => target.name === name && !target.enabled);
   const answers = matchers.filter(({ enabled }) => enabled).map((matcher) => ({ matcher, sends: sendsFor(matcher.when, job) }));
-  const always = new Set(
+  const certainTargets = new Set(
     answers.flatMap(({ matcher, sends }) => (sends === 'always' ? matcher.targets.filter((name) => !isOff(name)) : [])),
   );
   const anyHour = { ...job, schedule: undefined };
   const conditional = answers.flatMap(({ matcher, sends }) => {
-    const others = matcher.targets.filter((name) => !always.has(name) && !isOff(name));
+    const others = matcher.targets.filter((name) => !certainTargets.has(name) && !isOff(name));
     // If a matcher's schedule excludes the time when the job runs, still list its targets, because this misconfiguration is easy to
     // overlook.
-    const depends = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher.when, anyHour) !== 'never');
-    return depends && others.length > 0 ? [{ sends, text: `${others.join(', ')} (${openConditions(matcher, anyHour)})` }] : [];
+    const isConditional = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher.when, anyHour) !== 'never');
+    return isConditional && others.length > 0
+      ? [{ sends, text: `${others.join(', ')} (${undecidedConditionsText(matcher, anyHour)})` }]
+      : [];
   });
   const parts = [
-    ...(always.size > 0 ? [[...always].join(', ')] : conditional.some(({ sends }) => sends === 'sometimes') ? [] : ['nobody']),
+    ...(certainTargets.size > 0
+      ? [[...certainTargets].join(', ')]
+      : conditional.some(({ sends }) => sends === 'sometimes')
+        ? []
+        : ['nobody']),
     ...conditional.map(({ text }) => text),
     ...[...new Set(answers.flatMap(({ matcher }) => matcher.targets))].filter(isOff).map((name) => `${name} (disabled)`),
   ];
@@ -78,21 +84,23 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
  * Describes the conditions that can't be evaluated from the job's id and type alone, such as `only mon..fri 08:00-17:00` or `except
  * regex:hostname=^lab`.
  */
-function openConditions({ name, when }: NotificationMatcher, job: FailingJob): string {
-  const open = openPart(when, job);
-  const unknown = unknownIn(open);
+function undecidedConditionsText({ name, when }: NotificationMatcher, job: FailingJob): string {
+  const undecided = undecidedPart(when, job);
+  const unknown = unknownIn(undecided);
   if (unknown.length > 0) return `can't tell: ${unknownText(`matcher ${name}`, unknown)}`;
-  return open.kind === 'not' ? `except ${expressionText(open.part, plainValue)}` : `only ${expressionText(open, plainValue)}`;
+  return undecided.kind === 'not'
+    ? `except ${expressionText(undecided.part, plainValue)}`
+    : `only ${expressionText(undecided, plainValue)}`;
 }
 
 /** Leaves out the parts that the job settles. */
-function openPart(when: Expression, job: FailingJob): Expression {
+function undecidedPart(when: Expression, job: FailingJob): Expression {
   const sends = sendsFor(when, job);
   if (sends !== 'sometimes') return { kind: 'constant', matches: sends === 'always' };
-  if (when.kind === 'not') return { kind: 'not', part: openPart(when.part, job) };
+  if (when.kind === 'not') return { kind: 'not', part: undecidedPart(when.part, job) };
   if (when.kind !== 'all-of' && when.kind !== 'any-of') return when;
-  const open = when.parts.map((part) => openPart(part, job)).filter(({ kind }) => kind !== 'constant');
-  return combined(when.kind, open);
+  const undecided = when.parts.map((part) => undecidedPart(part, job)).filter(({ kind }) => kind !== 'constant');
+  return combined(when.kind, undecided);
 }
 
 const OPPOSITE: Readonly<Record<Coverage, Coverage>> = { never: 'always', sometimes: 'sometimes', always: 'never' };
@@ -102,24 +110,24 @@ function sendsFor(when: Expression, job: FailingJob): Coverage {
   if (when.kind === 'unknown') return 'sometimes';
   if (when.kind === 'constant') return when.matches ? 'always' : 'never';
   if (when.kind === 'not') return OPPOSITE[sendsFor(when.part, job)];
-  if ('value' in when) return holds(when, job);
+  if ('value' in when) return evaluateCondition(when, job);
   const answers = when.parts.map((part) => sendsFor(part, job));
   const certain = answers.filter((answer) => answer === 'always').length;
   const possible = answers.filter((answer) => answer !== 'never').length;
-  const fewest = when.kind === 'all-of' ? answers.length : 1;
-  const most = when.kind === 'one-of' ? 1 : answers.length;
-  if (possible < fewest || certain > most) return 'never';
-  return certain >= fewest && possible <= most ? 'always' : 'sometimes';
+  const minMatches = when.kind === 'all-of' ? answers.length : 1;
+  const maxMatches = when.kind === 'one-of' ? 1 : answers.length;
+  if (possible < minMatches || certain > maxMatches) return 'never';
+  return certain >= minMatches && possible <= maxMatches ? 'always' : 'sometimes';
 }
 
-function holds({ kind, value }: Condition, { id, type, schedule }: FailingJob): Coverage {
+function evaluateCondition({ kind, value }: Condition, { id, type, schedule }: FailingJob): Coverage {
   if (kind === 'severity') return value.split(/\s*,\s*/).includes('error') ? 'always' : 'never';
   if (kind === 'calendar') return (schedule === undefined ? undefined : runsWithin(schedule, value)) ?? 'sometimes';
-  const [, how, name = '', wanted = ''] = /^(exact|regex):([^=]+)=(.*)$/.exec(value) ?? [];
+  const [, mode, name = '', wanted = ''] = /^(exact|regex):([^=]+)=(.*)$/.exec(value) ?? [];
   if (name !== 'type' && name !== 'job-id') return 'sometimes';
-  const own = name === 'type' ? type : id;
-  if (own === undefined) return 'never';
-  const matches = how === 'exact' ? wanted.split(/\s*,\s*/).includes(own) : regexMatches(wanted, [own])?.[0];
+  const actual = name === 'type' ? type : id;
+  if (actual === undefined) return 'never';
+  const matches = mode === 'exact' ? wanted.split(/\s*,\s*/).includes(actual) : regexMatches(wanted, [actual])?.[0];
   if (matches === undefined) return 'sometimes';
   return matches ? 'always' : 'never';
 }

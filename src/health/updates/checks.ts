@@ -7,7 +7,7 @@ import { BACKLOG } from './facts.ts';
 import { isPastFirstMaintenance, overdueUptime, upgradeOf } from './upgrading.ts';
 
 /** This many show that a node goes without updates, however often it is rebooted. */
-const NEGLECTED = 50;
+const MIN_NEGLECTED_UPDATES = 50;
 
 /** Its suite, such as `trixie-security`, or its host. A third party's address can have the word in it too. */
 const DEBIAN_SECURITY = / [a-z]+-security\b|\/\/security\.debian\.org\b/;
@@ -27,10 +27,10 @@ export const updateChecks: readonly Check[] = [
     uses: ['nodes', 'certificates', 'recentUpgrades'],
     judge: ({ updates, nodes, certificates, recentUpgrades }, { now }) =>
       [...updates].flatMap(([node, list]): Finding[] => {
-        const fixes = list.filter(isDebianFix).map((u) => u.name);
+        const fixes = list.filter(isDebianFix).map((update) => update.name);
         if (fixes.length === 0) return [];
         const isBacklog = fixes.length >= BACKLOG && overdueUptime(node, nodes) !== undefined;
-        const isNeglected = fixes.length >= NEGLECTED && isPastFirstMaintenance(certificates?.get(node), now);
+        const isNeglected = fixes.length >= MIN_NEGLECTED_UPDATES && isPastFirstMaintenance(certificates?.get(node), now);
         // A point release of Debian brings dozens at once, also to a node that is updated every week.
         const isKeptUp = (recentUpgrades?.get(node) ?? 0) >= BACKLOG;
         const severity = (isBacklog || isNeglected) && !isKeptUp ? 'warning' : 'info';
@@ -63,9 +63,9 @@ export const updateChecks: readonly Check[] = [
     needs: ['versions'],
     uses: ['updates'],
     judge: ({ versions, updates }) =>
-      [...versions].flatMap(([node, v]) => {
+      [...versions].flatMap(([node, nodeVersions]) => {
         // Skip nodes whose full update list is available, because PVE-U01 and PVE-U02 already cover them.
-        const core = updates?.has(node) === true ? [] : coreUpdates(v).map((u) => u.name);
+        const core = updates?.has(node) === true ? [] : coreUpdates(nodeVersions).map((update) => update.name);
         return core.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(core), change: upgradeOf(node) }];
       }),
   }),
@@ -78,8 +78,8 @@ export const updateChecks: readonly Check[] = [
     command: 'ssh <node> pvesubscription get',
     needs: ['subscriptions'],
     judge: ({ subscriptions }) =>
-      [...subscriptions].flatMap(([node, s]) =>
-        s.status === 'notfound' ? [{ on: onNode(node), evidence: 'no subscription key' }] : [],
+      [...subscriptions].flatMap(([node, subscription]) =>
+        subscription.status === 'notfound' ? [{ on: onNode(node), evidence: 'no subscription key' }] : [],
       ),
   }),
   defineCheck({
@@ -96,9 +96,11 @@ export const updateChecks: readonly Check[] = [
       [...subscriptions].flatMap(([node, { status, message }]): Finding[] => {
         if (!['expired', 'invalid', 'suspended'].includes(status)) return [];
         const sources = repositories?.get(node)?.repositories;
-        const hasMovedOn = sources !== undefined && enterpriseSources(sources).length === 0;
+        const usesOtherRepository = sources !== undefined && enterpriseSources(sources).length === 0;
         const evidence = message === undefined ? status : `${status}: ${message}`;
-        return [{ on: onNode(node), happened: `Subscription ${status}`, evidence, severity: hasMovedOn ? 'info' : 'warning' }];
+        return [
+          { on: onNode(node), happened: `Subscription ${status}`, evidence, severity: usesOtherRepository ? 'info' : 'warning' },
+        ];
       }),
   }),
   defineCheck({
@@ -114,10 +116,10 @@ export const updateChecks: readonly Check[] = [
     judge: ({ repositories }) =>
       [...repositories].flatMap(([node, { remarks }]): Finding[] => {
         const serious = remarks.filter(({ isMinor }) => !isMinor);
-        return [...groupBy(serious.length > 0 ? serious : remarks, ({ about }) => about)].map(([fault, same]) => ({
+        return [...groupBy(serious.length > 0 ? serious : remarks, ({ about }) => about)].map(([fault, sameRemarks]) => ({
           on: onNode(node),
           fault,
-          evidence: [...new Set(same.map(({ remark }) => remark))].join('; '),
+          evidence: [...new Set(sameRemarks.map(({ remark }) => remark))].join('; '),
           happened: serious.length > 0 ? 'Package repositories misconfigured' : 'Package repositories with warnings',
           severity: serious.length > 0 ? 'warning' : 'info',
         }));
@@ -134,9 +136,9 @@ export const updateChecks: readonly Check[] = [
     remark: "add a subscription, or change to the no-subscription repository under the node's Updates > Repositories",
     needs: ['repositories', 'subscriptions'],
     judge: ({ repositories, subscriptions }) =>
-      [...repositories].flatMap(([node, r]) => {
+      [...repositories].flatMap(([node, apt]) => {
         const status = subscriptions.get(node)?.status;
-        const enterprise = enterpriseSources(r.repositories);
+        const enterprise = enterpriseSources(apt.repositories);
         if (status === undefined || status === 'active' || status === 'unknown') return [];
         const subscription = status === 'notfound' ? 'no subscription' : `subscription ${status}`;
         const causedBy: readonly Cause[] = [{ check: 'PVE-U05', node }];
@@ -157,10 +159,12 @@ export const updateChecks: readonly Check[] = [
     remark: "add the enterprise or the no-subscription repository under the node's Updates > Repositories",
     needs: ['repositories'],
     judge: ({ repositories }) =>
-      [...repositories].flatMap(([node, r]) =>
-        r.repositories.length > 0 &&
-        !enabled(r.repositories).some((x) => /\bpve(?:-enterprise|-no-subscription|-test|test)\b/.test(x.source))
-          ? [{ on: onNode(node), evidence: `not among its ${counted(enabled(r.repositories).length, 'enabled source')}` }]
+      [...repositories].flatMap(([node, apt]) =>
+        apt.repositories.length > 0 &&
+        !onlyEnabled(apt.repositories).some((repository) =>
+          /\bpve(?:-enterprise|-no-subscription|-test|test)\b/.test(repository.source),
+        )
+          ? [{ on: onNode(node), evidence: `not among its ${counted(onlyEnabled(apt.repositories).length, 'enabled source')}` }]
           : [],
       ),
   }),
@@ -173,8 +177,8 @@ export const updateChecks: readonly Check[] = [
     remark: 'web interface: node, Updates, Repositories',
     needs: ['repositories'],
     judge: ({ repositories }) =>
-      [...repositories].flatMap(([node, r]) =>
-        enabled(r.repositories).some((x) => /\bpve-?test\b/.test(x.source))
+      [...repositories].flatMap(([node, apt]) =>
+        onlyEnabled(apt.repositories).some((repository) => /\bpve-?test\b/.test(repository.source))
           ? [{ on: onNode(node), evidence: 'test repository enabled' }]
           : [],
       ),
@@ -189,8 +193,8 @@ export const updateChecks: readonly Check[] = [
     remark: "add or enable Debian's security repository in the node's APT sources",
     needs: ['repositories'],
     judge: ({ repositories }) =>
-      [...repositories].flatMap(([node, r]) => {
-        const sources = enabled(r.repositories).map((x) => x.source);
+      [...repositories].flatMap(([node, apt]) => {
+        const sources = onlyEnabled(apt.repositories).map((repository) => repository.source);
         // A private mirror can merge the security updates into any suite.
         return sources.some((source) => /\.debian\.org\//.test(source)) && !sources.some((source) => DEBIAN_SECURITY.test(source))
           ? [{ on: onNode(node), evidence: `not among its ${counted(sources.length, 'enabled source')}` }]
@@ -199,10 +203,10 @@ export const updateChecks: readonly Check[] = [
   }),
 ];
 
-function enabled(repositories: readonly Repository[]): readonly Repository[] {
-  return repositories.filter((r) => r.enabled);
+function onlyEnabled(repositories: readonly Repository[]): readonly Repository[] {
+  return repositories.filter((repository) => repository.enabled);
 }
 
 function enterpriseSources(repositories: readonly Repository[]): readonly string[] {
-  return enabled(repositories).flatMap(({ source }) => /enterprise\.proxmox\.com\S*/.exec(source)?.[0] ?? []);
+  return onlyEnabled(repositories).flatMap(({ source }) => /enterprise\.proxmox\.com\S*/.exec(source)?.[0] ?? []);
 }

@@ -46,10 +46,10 @@ export const updateFacts = {
 
 async function readRecentUpgrades(context: ReadContext): Promise<Fact<PerNode<number>>> {
   const { data = [] } = await context.once(updates.read);
-  const behind = [...data].filter(([, list]) => list.filter(isDebianFix).length >= BACKLOG).map(([node]) => node);
-  if (behind.length === 0) return { data: new Map(), factGaps: [] };
+  const nodesWithBacklog = [...data].filter(([, list]) => list.filter(isDebianFix).length >= BACKLOG).map(([node]) => node);
+  if (nodesWithBacklog.length === 0) return { data: new Map(), factGaps: [] };
   const to = context.base.inventory.readAt;
-  return askNodes(context, behind, async (node) => {
+  return askNodes(context, nodesWithBacklog, async (node) => {
     const runs = await readAptRuns(context.call, node, { from: to - MAINTENANCE_INTERVAL, to });
     const changes = runs.filter(({ state }) => state === 'done').flatMap((run) => run.changes);
     return new Set(changes.filter(({ action }) => action === 'upgrade').map(({ name }) => name)).size;

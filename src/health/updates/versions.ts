@@ -27,8 +27,8 @@ export const versionChecks: readonly Check[] = [
     needs: ['versions', 'everyNode'],
     judge: ({ versions }) =>
       driftOf(versions)
-        .filter((d) => d.name === 'pve-manager')
-        .flatMap(laggingNodes),
+        .filter((drift) => drift.name === 'pve-manager')
+        .flatMap(laggingNodeFindings),
   }),
   defineCheck({
     id: 'PVE-V02',
@@ -39,7 +39,9 @@ export const versionChecks: readonly Check[] = [
     command: 'pveversion -v',
     needs: ['versions', 'everyNode'],
     judge: ({ versions }) =>
-      driftOf(versions).flatMap((d) => (d.name === 'pve-manager' ? [] : [{ on: onObject(d.name), evidence: driftText(d) }])),
+      driftOf(versions).flatMap((drift) =>
+        drift.name === 'pve-manager' ? [] : [{ on: onObject(drift.name), evidence: driftText(drift) }],
+      ),
   }),
   defineCheck({
     id: 'PVE-V03',
@@ -55,13 +57,16 @@ export const versionChecks: readonly Check[] = [
     next: suggestCall('get_node_status', 'node=<node> sections=reboot shows what a reboot would stop, and whether quorum holds'),
     needs: ['versions'],
     uses: ['nodes'],
-    unknown: ({ versions }) => [...versions].flatMap(([node, v]) => (v.runningKernel && v.newestKernel ? [] : onNode(node))),
+    unknown: ({ versions }) =>
+      [...versions].flatMap(([node, nodeVersions]) =>
+        nodeVersions.runningKernel && nodeVersions.newestKernel ? [] : onNode(node),
+      ),
     judge: ({ versions, nodes }) =>
-      [...versions].flatMap(([node, v]): Finding[] => {
-        if (kernelPending(v.runningKernel, v.newestKernel) !== true) return [];
+      [...versions].flatMap(([node, nodeVersions]): Finding[] => {
+        if (kernelPending(nodeVersions.runningKernel, nodeVersions.newestKernel) !== true) return [];
         const uptime = overdueUptime(node, nodes);
         const since = uptime === undefined ? '' : ` for ${formatDuration(uptime)}`;
-        const evidence = `runs kernel ${v.runningKernel}${since}; a reboot starts ${v.newestKernel}, unless the kernel is pinned`;
+        const evidence = `runs kernel ${nodeVersions.runningKernel}${since}; a reboot starts ${nodeVersions.newestKernel}, unless the kernel is pinned`;
         return [{ on: onNode(node), evidence, severity: uptime === undefined ? 'info' : 'warning' }];
       }),
   }),
@@ -97,14 +102,25 @@ export const versionChecks: readonly Check[] = [
     why: 'live migration and drivers may behave differently',
     needs: ['versions', 'everyNode'],
     unknown: ({ versions }) =>
-      [...versions.values()].every((v) => kernelPending(v.runningKernel, v.newestKernel) === false) ? [] : [CLUSTER],
+      [...versions.values()].every(
+        (nodeVersions) => kernelPending(nodeVersions.runningKernel, nodeVersions.newestKernel) === false,
+      )
+        ? []
+        : [CLUSTER],
     judge: ({ versions }) => {
       // Nodes that need a reboot into a newer kernel are reported by a separate check.
-      const settled = [...versions].filter(([, v]) => kernelPending(v.runningKernel, v.newestKernel) === false);
-      const kernels = new Set(settled.map(([, v]) => v.runningKernel));
+      const onNewestKernel = [...versions].filter(
+        ([, nodeVersions]) => kernelPending(nodeVersions.runningKernel, nodeVersions.newestKernel) === false,
+      );
+      const kernels = new Set(onNewestKernel.map(([, nodeVersions]) => nodeVersions.runningKernel));
       return kernels.size < 2
         ? []
-        : [{ on: CLUSTER, evidence: shortList(settled.map(([node, v]) => `${node} ${v.runningKernel}`)) }];
+        : [
+            {
+              on: CLUSTER,
+              evidence: shortList(onNewestKernel.map(([node, nodeVersions]) => `${node} ${nodeVersions.runningKernel}`)),
+            },
+          ];
     },
   }),
   defineCheck({
@@ -125,18 +141,20 @@ export const versionChecks: readonly Check[] = [
     needs: ['versions'],
     judge: ({ versions }) =>
       [...versions].flatMap(([node, { packages }]) => {
-        const left = packages.flatMap(({ name, unfinished }) => (unfinished === undefined ? [] : [`${name} is ${unfinished}`]));
-        return left.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(left) }];
+        const unfinishedTexts = packages.flatMap(({ name, unfinished }) =>
+          unfinished === undefined ? [] : [`${name} is ${unfinished}`],
+        );
+        return unfinishedTexts.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(unfinishedTexts) }];
       }),
   }),
 ];
 
 function driftOf(versions: ReadonlyMap<string, Parameters<typeof findDrift>[0][number]['versions']>): readonly Drift[] {
-  return findDrift([...versions].map(([node, v]) => ({ node, versions: v })));
+  return findDrift([...versions].map(([node, nodeVersions]) => ({ node, versions: nodeVersions })));
 }
 
 /** One finding for each node that is behind the newest. */
-function laggingNodes({ name, versions }: Drift): readonly Finding[] {
+function laggingNodeFindings({ name, versions }: Drift): readonly Finding[] {
   const oldestFirst = [...versions].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
   const [newest = '', leaders = []] = oldestFirst.at(-1) ?? [];
   return oldestFirst.slice(0, -1).flatMap(([version, nodes]) =>
@@ -144,13 +162,13 @@ function laggingNodes({ name, versions }: Drift): readonly Finding[] {
       on: onObject(name),
       fault: node,
       evidence: `${version} on ${node}; ${newest} on ${shortList(leaders, 3)}`,
-      ...catchingUp(node, version, newest),
+      ...catchUpAdvice(node, version, newest),
     })),
   );
 }
 
 /** How far a node is behind, and how it catches up. */
-function catchingUp(node: string, version: string, newest: string): Omit<Finding, 'on' | 'evidence'> {
+function catchUpAdvice(node: string, version: string, newest: string): Omit<Finding, 'on' | 'evidence'> {
   const differsIn = (part: RegExp): boolean => part.exec(version)?.[0] !== part.exec(newest)?.[0];
   const command = overSsh(node, 'pveversion');
   if (differsIn(/^\d+/))
