@@ -207,23 +207,14 @@ export const firewallChecks: readonly Check[] = [
       ];
       const usedGroups = new Set(allRules.filter((rule) => rule.type === 'group').map((rule) => rule.action));
       const unreadNodes = nodes.map((n) => n.node).filter((node) => !nodeFirewalls.has(node));
-      const missed = [
-        ...(unreadNodes.length === 0 ? [] : [`${unreadNodes.length === 1 ? 'node' : 'nodes'} ${shortList(unreadNodes)}`]),
-        ...(everyFirewall.unreachable.length === 0
-          ? []
-          : [`${everyFirewall.unreachable.length === 1 ? 'guest' : 'guests'} ${shortList(everyFirewall.unreachable)}`]),
-      ];
-      const caveat = missed.length === 0 ? '' : ` (${missed.join(' and ')} could not be read)`;
-      return securityGroups.flatMap((g) =>
-        usedGroups.has(g.name)
-          ? []
-          : [
-              {
-                on: onObject(g.name),
-                evidence: `no rule refers to it${caveat}; it holds ${counted(g.rules?.length ?? 0, 'rule')}`,
-              },
-            ],
-      );
+      const unread = [...listWithNoun('node', unreadNodes), ...listWithNoun('guest', everyFirewall.unreachable)];
+      const caveat = unread.length === 0 ? '' : ` (${unread.join(' and ')} could not be read)`;
+      return securityGroups
+        .filter(({ name }) => !usedGroups.has(name))
+        .map(({ name, rules }) => ({
+          on: onObject(name),
+          evidence: `no rule refers to it${caveat}; it holds ${counted(rules?.length ?? 0, 'rule')}`,
+        }));
     },
   }),
   defineCheck({
@@ -270,6 +261,12 @@ export const firewallChecks: readonly Check[] = [
   ...policyChecks,
   ...exposureChecks,
 ].sort((a, b) => byText(a.id, b.id));
+
+/** Returns a phrase such as `node pve1` or `guests 100, 101`, or none if there are no names. */
+function listWithNoun(noun: string, names: readonly (string | number)[]): readonly string[] {
+  if (names.length === 0) return [];
+  return [`${noun}${names.length === 1 ? '' : 's'} ${shortList(names)}`];
+}
 
 function enabledRules(rules: readonly FirewallRule[]): readonly FirewallRule[] {
   return rules.filter((rule) => rule.enabled);

@@ -75,7 +75,8 @@ export const guestChecks: readonly Check[] = [
       return guestStates
         .filter((guest) => hasLeftOverLock(guest, possibleHolders))
         .map((guest): Finding => {
-          const blocksWork = isInBackupJob(guest, jobs) !== false || hasFailedToStart(guest, latestTasks);
+          const mayBeInBackupJob = isInBackupJob(guest, jobs) ?? true;
+          const blocksWork = mayBeInBackupJob || hasFailedToStart(guest, latestTasks);
           return {
             on: onGuest(guest),
             fault: guest.lock,

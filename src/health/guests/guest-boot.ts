@@ -46,8 +46,9 @@ export const startAtBootCheck = defineCheck({
       const tenure = tenureOf(guest, nodes);
       if (tenure === 'permanent') return evidence;
 
-      const here = byNode.get(node) ?? [];
-      if (tenure === 'with its node' && !isDesktop(config) && othersStartAtBoot(here.length > 1 ? here : running))
+      const onSameNode = byNode.get(node) ?? [];
+      const comparable = onSameNode.length > 1 ? onSameNode : running;
+      if (tenure === 'with its node' && !isDesktop(config) && othersStartAtBoot(comparable))
         return `${evidence}, nearly as long as ${node}, and most other guests start at boot`;
       return { evidence: 'onboot is off', severity: 'info' };
     });

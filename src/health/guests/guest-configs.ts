@@ -105,17 +105,18 @@ export const guestConfigChecks: readonly Check[] = [
     remark: 'qemu-guest-agent must run in the guest',
     needs: ['agents'],
     judge: ({ agents }) =>
-      each(agents, ({ agent }, { vmid, uptime = AGENT_STARTUP_S }) =>
-        agent === 'silent' && uptime >= AGENT_STARTUP_S
-          ? {
-              evidence: 'no response to a ping',
-              causedBy: [
-                { check: 'PVE-G40', vmid },
-                { check: 'PVE-G41', vmid },
-              ],
-            }
-          : undefined,
-      ),
+      each(agents, ({ agent }, { vmid, uptime }) => {
+        const isBooting = uptime !== undefined && uptime < AGENT_STARTUP_S;
+        if (agent !== 'silent' || isBooting) return undefined;
+        return {
+          evidence: 'no response to a ping',
+          // QEMU or the operating system has stopped responding.
+          causedBy: [
+            { check: 'PVE-G40', vmid },
+            { check: 'PVE-G41', vmid },
+          ],
+        };
+      }),
   }),
   defineCheck({
     id: 'PVE-G15',
@@ -228,28 +229,23 @@ export const guestConfigChecks: readonly Check[] = [
     uses: ['allGuests', 'definitions'],
     judge: ({ details, allGuests, definitions }) => {
       const keyOf = volumeKeys(definitions ?? []);
-      const attached = [...details.values()].flatMap((detail) =>
-        disksOf(detail).flatMap((disk) => (disk.kind === 'unused' ? [] : [{ by: detail.guest, key: keyOf(disk.volume) }])),
+      const attachments = [...details.values()].flatMap((detail) =>
+        disksOf(detail).flatMap((disk) => (disk.kind === 'unused' ? [] : [{ user: detail.guest, key: keyOf(disk.volume) }])),
       );
-      const users = groupBy(attached, ({ key }) => key);
-      const isAllRead = definitions !== undefined && allGuests?.every((g) => g.template || details.get(g.vmid)?.config);
+      const attachmentsByVolume = groupBy(attachments, ({ key }) => key);
+      const isAllRead =
+        definitions !== undefined && allGuests?.every(({ template, vmid }) => template || details.get(vmid)?.config) === true;
       return eachConfig(details, ({ disks }, guest) => {
         const unused = disks
           .filter(({ kind }) => kind === 'unused')
-          .map(({ key, volume, storage }) => {
-            const isShared = definitions?.find((d) => d.storage === storage)?.shared !== false;
-            return { key, storage, user: users.get(keyOf(volume))?.find(({ by }) => isShared || by.node === guest.node)?.by };
+          .map(({ key, volume, storage }): UnusedDisk => {
+            const mayBeShared = definitions?.find((definition) => definition.storage === storage)?.shared ?? true;
+            const attachment = attachmentsByVolume
+              .get(keyOf(volume))
+              ?.find(({ user }) => mayBeShared || user.node === guest.node);
+            return { key, storage, user: attachment?.user };
           });
-        if (unused.length === 0) return undefined;
-        const taken = unused.flatMap(({ key, user }) => (user === undefined ? [] : [`${key} is attached to ${user.vmid}`]));
-        const free = unused.filter(({ user }) => user === undefined);
-        const placed = free.map(({ key, storage }) => (storage === undefined ? key : `${key} on ${storage}`));
-        const evidence = [...taken, ...(free.length === 0 ? [] : [shortList(placed)])].join(', ');
-        if (taken.length > 0) return { evidence, remark: 'removing that disk here, or this guest, destroys it under its user' };
-        if (!isAllRead) return { evidence, remark: 'not every guest was read, and another one may have the disk attached' };
-        const risk =
-          "This destroys the volume for good. First make sure that you don't need its data, and that no other cluster uses it";
-        return { evidence, change: { steps: [`ssh <node> <qm> set <vmid> --delete ${free[0]?.key}`], risk } };
+        return unused.length === 0 ? undefined : describeUnusedDisks(unused, isAllRead);
       });
     },
   }),
@@ -305,8 +301,27 @@ export const guestConfigChecks: readonly Check[] = [
   }),
 ];
 
+interface UnusedDisk extends Pick<GuestDisk, 'key' | 'storage'> {
+  /** The guest that has the same volume attached, if any. */
+  readonly user: Guest | undefined;
+}
+
+/** Lists a guest's unused disks. Deleting one is suggested only if every guest was read, and none has any of them attached. */
+function describeUnusedDisks(unused: readonly UnusedDisk[], isAllRead: boolean): GuestFault {
+  const attachedTexts = unused.flatMap(({ key, user }) => (user === undefined ? [] : [`${key} is attached to ${user.vmid}`]));
+  const unattached = unused.filter(({ user }) => user === undefined);
+  const unattachedTexts = unattached.map(({ key, storage }) => (storage === undefined ? key : `${key} on ${storage}`));
+  const evidence = [...attachedTexts, ...(unattached.length === 0 ? [] : [shortList(unattachedTexts)])].join(', ');
+  if (attachedTexts.length > 0) return { evidence, remark: 'removing that disk here, or this guest, destroys it under its user' };
+  if (!isAllRead) return { evidence, remark: 'not every guest was read, and another one may have the disk attached' };
+  const risk =
+    "This destroys the volume for good. First make sure that you don't need its data, and that no other cluster uses it";
+  return { evidence, change: { steps: [`ssh <node> <qm> set <vmid> --delete ${unattached[0]?.key}`], risk } };
+}
+
 function enableAgentAdvice(value: string): Change {
   return {
+    // The value is quoted twice, because ssh hands it to a second shell.
     steps: [`ssh <node> qm set <vmid> --agent ${shellWord(shellWord(value))}`],
     risk: 'First install qemu-guest-agent in the guest. From its next cold start on, backups can freeze its file systems for a moment',
   };

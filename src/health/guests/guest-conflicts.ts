@@ -105,15 +105,7 @@ export const guestConflictChecks: readonly Check[] = [
         const { guest, config, nic } = user;
         const address = addressOf(user, 'ip');
         if (address === undefined || nic.vlan !== undefined || nic.linkDown) return [];
-        const [owner] =
-          [...networks].find(([node, { interfaces }]) =>
-            interfaces.some(
-              ({ name, ports, addresses }) =>
-                name === nic.bridge &&
-                (node === guest.node || ports.length > 0) &&
-                addresses.some((own) => own.startsWith(`${address}/`)),
-            ),
-          ) ?? [];
+        const owner = findNodeWithAddress(address, user, networks);
         if (owner === undefined) return [];
         const finding = {
           on: onGuest(guest),
@@ -150,6 +142,15 @@ export const guestConflictChecks: readonly Check[] = [
     },
   }),
 ];
+
+/** Returns the node that has this address on the NIC's bridge. Another node's bridge counts only if it has ports. */
+function findNodeWithAddress(address: string, { guest, nic }: NicUser, networks: FactData['networks']): string | undefined {
+  for (const [node, { interfaces }] of networks) {
+    const bridges = interfaces.filter(({ name, ports }) => name === nic.bridge && (node === guest.node || ports.length > 0));
+    if (bridges.some(({ addresses }) => addresses.some((cidr) => cidr.startsWith(`${address}/`)))) return node;
+  }
+  return undefined;
+}
 
 function usersOf(details: FactData['details'], peers: FactData['peers']): readonly User[] {
   const inScope = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));

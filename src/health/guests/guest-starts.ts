@@ -4,6 +4,7 @@ import { overSsh } from '../../findings/advice.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { type Finding, onGuest } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
+import type { LastStart } from '../../models/guests/read-last-starts.ts';
 import { isBridge } from '../../models/nodes/network-faults.ts';
 import { isNeeded } from '../../models/placement/guest-dependencies.ts';
 import { type StartObstacle, startObstacles } from '../../models/placement/start-obstacles.ts';
@@ -234,30 +235,34 @@ export const guestStartChecks: readonly Check[] = [
     also: ['leftOff'],
     judge: ({ lastStarts, details, leftOff = [] }, { now }) => [
       ...leftOff.map((entry) => leftOffFinding(entry, details.get(entry.guest.vmid)?.config, now)),
-      ...lastStarts.map(({ guest, task: { type, start = now }, why }): Finding => {
-        const ago = `${formatDuration(Math.max(0, now - start))} ago`;
-        const on = onGuest(guest);
-        if (why === undefined) {
-          const evidence = isTaskType({ type }, 'reboot')
-            ? `it went down during or after a reboot ${ago}`
-            : `started ${ago}; since then it was shut down from inside, crashed or was killed`;
-          const severity = gradeOfDeath(guest, details.get(guest.vmid)?.config);
-          return {
-            on,
-            fault: 'stopped',
-            evidence,
-            figures: evidence,
-            severity,
-            causedBy: [{ check: 'PVE-N18', vmid: guest.vmid, since: start }],
-          };
-        }
-        const causedBy = START_OBSTACLES.map((check) => ({ check, vmid: guest.vmid }));
-        const figures = `its start failed ${ago}`;
-        return { on, fault: 'start', evidence: `${figures}: ${why}`, figures, causedBy };
-      }),
+      ...lastStarts.map((lastStart) => unfulfilledStartFinding(lastStart, details.get(lastStart.guest.vmid)?.config, now)),
     ],
   }),
 ];
+
+/** Reports a guest whose last start failed, or that has stopped since without a stop task. */
+function unfulfilledStartFinding({ guest, task, why }: LastStart, config: GuestConfig | undefined, now: number): Finding {
+  const { type, start = now } = task;
+  const ago = `${formatDuration(Math.max(0, now - start))} ago`;
+  const on = onGuest(guest);
+  if (why !== undefined) {
+    const causedBy = START_OBSTACLES.map((check) => ({ check, vmid: guest.vmid }));
+    const figures = `its start failed ${ago}`;
+    return { on, fault: 'start', evidence: `${figures}: ${why}`, figures, causedBy };
+  }
+  const evidence = isTaskType({ type }, 'reboot')
+    ? `it went down during or after a reboot ${ago}`
+    : `started ${ago}; since then it was shut down from inside, crashed or was killed`;
+  return {
+    on,
+    fault: 'stopped',
+    evidence,
+    figures: evidence,
+    severity: gradeOfDeath(guest, config),
+    // The journal may show that it crashed or was killed.
+    causedBy: [{ check: 'PVE-N18', vmid: guest.vmid, since: start }],
+  };
+}
 
 /** How much it matters that a guest's next start will fail. */
 function gradeFailingStart(config: GuestConfig, guest: Guest, jobs: readonly BackupJob[] | undefined): Severity {

@@ -28,9 +28,9 @@ export async function readLeftOff(
   stopped: readonly Guest[],
 ): Promise<Reading<readonly LeftOff[]>> {
   const byNode = groupBy(stopped, ({ node }) => node);
-  const reads = inventory.nodes.flatMap(({ node, uptime = RECENT_BOOT_S }) => {
+  const reads = inventory.nodes.flatMap(({ node, uptime }) => {
     const guests = byNode.get(node);
-    if (guests === undefined || uptime >= RECENT_BOOT_S) return [];
+    if (guests === undefined || uptime === undefined || uptime >= RECENT_BOOT_S) return [];
     return attemptReading(() => readOnNode(call, inventory, guests, inventory.readAt - uptime), { node });
   });
   const readings = await Promise.all(reads);

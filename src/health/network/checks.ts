@@ -67,16 +67,12 @@ export const networkChecks: readonly Check[] = [
     command: 'pvesh get /nodes/<node>/sdn/zones --output-format yaml',
     needs: ['zones', 'nodes'],
     judge: ({ zones, nodes }) =>
-      zones.flatMap((z) =>
-        z.status === 'error' && isOnline(nodes, z.node)
-          ? [
-              {
-                on: onObject(`${z.type} ${z.id.split('/').at(-1) ?? z.id} on ${z.node}`, { node: z.node }),
-                evidence: `its status is ${z.status}`,
-              },
-            ]
-          : [],
-      ),
+      zones
+        .filter(({ status, node }) => status === 'error' && isOnline(nodes, node))
+        .map(({ type, id, node, status }) => ({
+          on: onObject(`${type} ${id.split('/').at(-1) ?? id} on ${node}`, { node }),
+          evidence: `its status is ${status}`,
+        })),
   }),
   defineCheck({
     id: 'PVE-W04',
@@ -152,36 +148,58 @@ interface NicFacts extends Pick<FactData, 'networks'> {
   readonly allGuests: FactData['allGuests'] | undefined;
 }
 
-function lostNicFindings({ networks, details, allGuests }: NicFacts, kind: NetworkFault['kind']): readonly Finding[] {
-  return [...networks].flatMap(([node, network]) =>
+/** What depends on a bond or a bridge. */
+interface InterfaceUse {
+  /** The running guests on it. */
+  readonly vmids: readonly number[];
+  /** Whether a running guest or an address of the node is on it, or may be. */
+  readonly isInUse: boolean;
+  /** Whether it is certain that no guest has a NIC on it, not even one that is off or on another node. */
+  readonly isSpare: boolean;
+}
+
+function findInterfaceUse(
+  { iface }: NetworkFault,
+  node: string,
+  { interfaces }: NodeNetwork,
+  { details, allGuests }: NicFacts,
+): InterfaceUse {
+  const stackBelow = (name: string | undefined) => stackOf(name ?? '', interfaces);
+  const dependsOnIt = (name: string | undefined) => stackBelow(name).includes(iface);
+  const nicsOf = (vmid: number) => details?.get(vmid)?.config?.nics;
+  const hasNicOnIt = (vmid: number) => nicsOf(vmid)?.some(({ bridge }) => dependsOnIt(bridge));
+
+  const running = [...(details?.values() ?? [])].filter(({ guest }) => guest.node === node && guest.status === 'running');
+  const vmids = running.map(({ guest }) => guest.vmid).filter(hasNicOnIt);
+  // If the guests' configurations weren't read, any of them may use it.
+  const isInUse =
+    details === undefined || vmids.length > 0 || interfaces.some((other) => hasAddresses(other) && dependsOnIt(other.name));
+
+  // A bridge that the node doesn't list is a VNet, which may lie on this interface.
+  const isSurelyElsewhere = (bridge: string | undefined) => stackBelow(bridge).length > 0 && !dependsOnIt(bridge);
+  const isSpare = allGuests?.every((guest) => {
+    // Guests on other nodes count too, because a node that was emptied for an upgrade gets its guests back.
+    if (guest.node !== node) return !hasNicOnIt(guest.vmid);
+    return nicsOf(guest.vmid)?.every(({ bridge }) => isSurelyElsewhere(bridge));
+  });
+  return { vmids, isInUse, isSpare: isSpare === true };
+}
+
+/** Reports each NIC that is down or missing among the bonds' `members` or the bridges' `ports`. */
+function lostNicFindings(facts: NicFacts, kind: NetworkFault['kind']): readonly Finding[] {
+  return [...facts.networks].flatMap(([node, network]) =>
     networkFaults(network)
       .filter((fault) => fault.kind === kind)
       .flatMap((fault): Finding[] => {
-        const stackBelow = (name: string | undefined) => stackOf(name ?? '', network.interfaces);
-        const carries = (name: string | undefined) => stackBelow(name).includes(fault.iface);
-        const nicsOf = (vmid: number) => details?.get(vmid)?.config?.nics;
-        const vmids = [...(details?.values() ?? [])]
-          .filter(({ guest }) => guest.node === node && guest.status === 'running')
-          .flatMap(({ guest: { vmid } }) => (nicsOf(vmid)?.some(({ bridge }) => carries(bridge)) ? [vmid] : []));
-        // If the guests' configurations weren't read, any of them may use it.
-        const isInUse =
-          details === undefined || vmids.length > 0 || network.interfaces.some((i) => hasAddresses(i) && carries(i.name));
-        // A bridge that the node doesn't list is a VNet, which may lie on this one.
-        const isElsewhere = (bridge: string | undefined) => stackBelow(bridge).length > 0 && !carries(bridge);
-        // A node that was emptied for an upgrade gets its guests back.
-        const isSpare = allGuests?.every((g) =>
-          g.node === node
-            ? nicsOf(g.vmid)?.every(({ bridge }) => isElsewhere(bridge))
-            : !nicsOf(g.vmid)?.some(({ bridge }) => carries(bridge)),
-        );
+        const use = findInterfaceUse(fault, node, network, facts);
         return fault.lost.map((nic) => ({
           on: onPart(node, fault.iface.name),
           fault: nic.name,
           happened: `${kind === 'members' ? 'Bond with a member' : 'Bridge with a port'} ${nic.problem}`,
           headline: `<name> on <node> has lost ${fault.isCutOff ? 'its connection' : nic.name}`,
-          severity: lossSeverity(fault, isInUse, isSpare === true),
+          severity: lossSeverity(fault, use),
           stake: fault.isCutOff ? 'service' : 'redundancy',
-          evidence: lossText(fault, nic, network, vmids),
+          evidence: lossText(fault, nic, network, use.vmids),
           // The kernel has no file for a bond of Open vSwitch.
           command: fault.iface.type === 'OVSBond' ? 'ssh <node> ip link show' : undefined,
         }));
@@ -189,8 +207,7 @@ function lostNicFindings({ networks, details, allGuests }: NicFacts, kind: Netwo
   );
 }
 
-/** @param isSpare whether it is certain that no guest has an interface on it, not even one that is off or on another node */
-function lossSeverity({ kind, iface, lost, isCutOff }: NetworkFault, isInUse: boolean, isSpare: boolean): Severity {
+function lossSeverity({ kind, iface, lost, isCutOff }: NetworkFault, { isInUse, isSpare }: InterfaceUse): Severity {
   if (!isInUse) return isSpare ? 'info' : 'warning';
   const isLastMember = kind === 'members' && iface.ports.length - lost.length === 1;
   return isCutOff || isLastMember ? 'critical' : 'warning';
@@ -206,14 +223,10 @@ function lossText(fault: NetworkFault, nic: LostNic, network: NodeNetwork, vmids
 }
 
 function pendingSdnFindings(objects: readonly SdnObject[], kind: string): readonly Finding[] {
-  return objects.flatMap((o) =>
-    o.pending === 'applied'
-      ? []
-      : [
-          {
-            on: onObject(`${kind} ${o.id}`),
-            evidence: `${o.pending} since the last apply${o.changes.length === 0 ? '' : `: ${o.changes.join(', ')}`}`,
-          },
-        ],
-  );
+  return objects
+    .filter(({ pending }) => pending !== 'applied')
+    .map(({ id, pending, changes }) => ({
+      on: onObject(`${kind} ${id}`),
+      evidence: `${pending} since the last apply${changes.length === 0 ? '' : `: ${changes.join(', ')}`}`,
+    }));
 }

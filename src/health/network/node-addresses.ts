@@ -15,6 +15,9 @@ import { isWithin, SHARED_ADDRESSES } from '../../pve/inventory/ip-ranges.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
+/** Matches an interface option that sets up routing, such as `vrf mgmt` or `post-up ip rule add ...`. */
+const CUSTOM_ROUTING = /\b(?:vrf|ip (?:rule|route))\b/;
+
 /** Checks that compare a node's addresses with those of the other nodes, and with those that the cluster expects. */
 export const nodeAddressChecks: readonly Check[] = [
   defineCheck({
@@ -37,15 +40,10 @@ export const nodeAddressChecks: readonly Check[] = [
         return [...links].flatMap(([link, address]) => {
           // Without another address in its subnet, the link may run over a VPN or a fabric, which the list doesn't show.
           const actual = neighbourOf(address, node, addresses);
-          return network !== undefined && actual !== undefined && hasAddress(network, address) === false
-            ? [
-                {
-                  on: onNode(node),
-                  fault: `link ${link}`,
-                  evidence: `link ${link} is ${address}, but ${actual.iface} has ${actual.address}`,
-                },
-              ]
-            : [];
+          const surelyLacksAddress = network !== undefined && actual !== undefined && hasAddress(network, address) === false;
+          if (!surelyLacksAddress) return [];
+          const evidence = `link ${link} is ${address}, but ${actual.iface} has ${actual.address}`;
+          return [{ on: onNode(node), fault: `link ${link}`, evidence }];
         });
       });
     },
@@ -150,7 +148,7 @@ export const nodeAddressChecks: readonly Check[] = [
       [...networks].flatMap(([node, network]) =>
         sharedSubnets(node, network).flatMap((subnet): Finding[] => {
           const interfaces = network.interfaces.filter(({ name }) => subnet.some(({ iface }) => iface === name));
-          if (interfaces.some(({ options }) => options.some((line) => /\b(?:vrf|ip (?:rule|route))\b/.test(line)))) return [];
+          if (interfaces.some(({ options }) => options.some((line) => CUSTOM_ROUTING.test(line)))) return [];
           // Multipath iSCSI and meshes put plain NICs in one subnet on purpose, but not in the one that has the gateway.
           const severity =
             interfaces.every(isBridge) || interfaces.some(({ gateways }) => gateways.length > 0) ? 'warning' : 'info';

@@ -13,8 +13,7 @@ import { suggestCall } from '../../util/words/phrase.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
 import type { CrashCause } from '../journal/facts.ts';
 
-/** Health checks covering node resources, clocks and name servers. */
-/** An hour's history lacks its newest minutes. */
+/** This many recorded minutes count as the whole hour, because an hour's history lacks its newest minutes. */
 const FULL_HOUR_MINUTES = 55;
 /** Starting its guests keeps a node busy for this many minutes after a boot. */
 const BOOT_LOAD_MINUTES = 15;
@@ -197,17 +196,9 @@ export const nodeChecks: readonly Check[] = [
         const key = `${[...settings.servers].sort().join(', ')}${settings.search === undefined ? '' : ` (${settings.search})`}`;
         groups.set(key, [...(groups.get(key) ?? []), node]);
       }
-      return groups.size < 2
-        ? []
-        : [
-            {
-              on: onObject('name servers'),
-              evidence: shortList(
-                [...groups].map(([servers, nodes]) => `${shortList(nodes, 3)}: ${servers}`),
-                3,
-              ),
-            },
-          ];
+      if (groups.size < 2) return [];
+      const groupTexts = [...groups].map(([servers, nodes]) => `${shortList(nodes, 3)}: ${servers}`);
+      return [{ on: onObject('name servers'), evidence: shortList(groupTexts, 3) }];
     },
   }),
   defineCheck({

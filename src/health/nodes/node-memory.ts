@@ -36,7 +36,8 @@ export const nodeMemoryChecks: readonly Check[] = [
         const on = onNode(node.node);
         const usage = shareText(used, total);
         const mayHaveZfs = storages?.some((storage) => storage.plugin === 'zfspool' && storage.nodes.includes(node.node)) ?? true;
-        if (cache !== undefined || !mayHaveZfs) {
+        const isUsageExact = cache !== undefined || !mayHaveZfs;
+        if (isUsageExact) {
           const cacheText = cache === undefined || cache === 0 ? '' : `, besides ${formatBytes(cache)} of ZFS cache`;
           return [{ on, severity: isCritical ? 'critical' : 'warning', evidence: `${usage}${cacheText}` }];
         }

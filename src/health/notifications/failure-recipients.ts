@@ -68,12 +68,10 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
       ? [{ sends, text: `${others.join(', ')} (${undecidedConditionsText(matcher, anyHour)})` }]
       : [];
   });
+  const mayReachSomeone = certainTargets.size > 0 || conditional.some(({ sends }) => sends === 'sometimes');
   const parts = [
-    ...(certainTargets.size > 0
-      ? [[...certainTargets].join(', ')]
-      : conditional.some(({ sends }) => sends === 'sometimes')
-        ? []
-        : ['nobody']),
+    ...(mayReachSomeone ? [] : ['nobody']),
+    ...(certainTargets.size > 0 ? [[...certainTargets].join(', ')] : []),
     ...conditional.map(({ text }) => text),
     ...[...new Set(answers.flatMap(({ matcher }) => matcher.targets))].filter(isOff).map((name) => `${name} (disabled)`),
   ];

@@ -82,16 +82,16 @@ export const versionChecks: readonly Check[] = [
     needs: ['release'],
     judge: ({ release }, by) => {
       const end = END_OF_SUPPORT[release.major];
-      return end !== undefined && by.now > end
-        ? [
-            {
-              on: CLUSTER,
-              fault: `release ${release.major}`,
-              evidence: `Proxmox VE ${release.text}, support ended ${new Date(end * 1000).toISOString().slice(0, 7)}`,
-              command: `pve${release.major}to${release.major + 1} --full`,
-            },
-          ]
-        : [];
+      if (end === undefined || by.now <= end) return [];
+      const endMonth = new Date(end * 1000).toISOString().slice(0, 7);
+      return [
+        {
+          on: CLUSTER,
+          fault: `release ${release.major}`,
+          evidence: `Proxmox VE ${release.text}, support ended ${endMonth}`,
+          command: `pve${release.major}to${release.major + 1} --full`,
+        },
+      ];
     },
   }),
   defineCheck({
