@@ -16,7 +16,10 @@ interface AccessCheck extends Omit<CheckInfo, 'area' | 'stake' | 'about' | 'thre
   readonly code: string;
 }
 
-/** With A01, one check per rule of the access review (review_access has the details). */
+/**
+ * One check for each rule of the access review, whose details review_access shows. PVE-A01 needs more facts, and is defined
+ * below.
+ */
 const RULES: readonly AccessCheck[] = [
   {
     id: 'PVE-A02',
@@ -139,7 +142,7 @@ const WITHOUT_USERS: ReadonlySet<string> = new Set(['unused-role']);
  */
 const OBJECT_LISTS = ['guests', 'definitions', 'pools'] as const;
 
-/** ACL paths that normally have no children, so propagation makes no difference. */
+/** Matches the ACL paths that normally have no children, such as `/vms/100`, on which propagation makes no difference. */
 const LEAF_PATH =
   /^\/(?:vms|storage|nodes|pool|access\/(?:groups|realm)|mapping\/\w+|sdn\/(?:controllers|ipams|dns|fabrics|zones\/[^/]+))\/[^/]+$/;
 
@@ -245,13 +248,14 @@ function findingPerGrantee(
   }));
 }
 
-/** The faults that one new token settles together, in the order in which they head their row. */
+/** The faults that replacing a token fixes together, in the order in which they head their row. */
 const TOKEN_FAULTS: ReadonlyMap<string, CheckId> = new Map([
   ['root-token', 'PVE-A02'],
   ['token-not-separated', 'PVE-A03'],
   ['token-never-expires', 'PVE-A04'],
 ]);
 
+/** Converts a finding of the access review. A token's faults are related to the leading one, so that they share a row. */
 function toHealthFinding(finding: AccessFinding, allFindings: readonly AccessFinding[]): Finding {
   const { code, subject, fault, severity, evidence, command, change, happened } = finding;
   const tokenFaults = TOKEN_FAULTS.has(code)

@@ -272,7 +272,10 @@ function enabledRules(rules: readonly FirewallRule[]): readonly FirewallRule[] {
   return rules.filter((rule) => rule.enabled);
 }
 
-/** A rule is known by what it says, because its position changes with every rule that is added above it. */
+/**
+ * Returns a fault for each enabled rule with errors. A rule is known by what it says, because its position changes with
+ * every rule that is added above it.
+ */
 function brokenRules(rules: readonly FirewallRule[]): readonly Pick<Finding, 'fault' | 'evidence'>[] {
   const broken = enabledRules(rules).filter(({ errors }) => errors !== undefined);
   return [...groupBy(broken, (rule) => `${rule.type} ${ruleText(rule)}`)].map(([fault, sameRules]) => ({

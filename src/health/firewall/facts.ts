@@ -30,7 +30,7 @@ const clusterFirewall = sysAuditFact(
   async ({ call }) => complete(await readLevelRules(call, { scope: 'cluster' })),
   {
     isFreeOfLogText: true,
-    // It only grades what the rules of a guest's firewall show.
+    // For a guest, this fact only grades what the guest's own rules show, so it isn't read at first.
     when: ({ isNode }) => onlyIf(isNode, IF_UNEXPLAINED),
     passEvidence: COMPLETE,
   },
@@ -79,7 +79,10 @@ export const firewallFacts = {
   },
 } as const satisfies Facts;
 
-/** While the datacenter's firewall is off, a guest without rules has no firewall to speak of, whatever its options say. */
+/**
+ * Reads a guest's rules and options. While the datacenter's firewall is off, the options are read only if there are rules: a
+ * guest without any has no firewall to speak of.
+ */
 async function readGuestFirewall(call: Call, { guest }: GuestDetail, { once }: ReadContext): Promise<Partial<GuestDetail>> {
   const level = { scope: 'guest', node: guest.node, vmid: guest.vmid, type: guest.type } as const;
   const { data: datacenter } = await once(clusterFirewall.read);
@@ -106,7 +109,7 @@ async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode
   return { data: firewalls.byItem, ...mergeGaps(gaps, firewalls.gaps, limitGaps) };
 }
 
-/** Reads nothing while the firewall is off. */
+/** Reads the datacenter's aliases and IP sets, unless the firewall is off. */
 async function readNames({ call, once }: ReadContext): Promise<Reading<LoadedNames>> {
   const { data: datacenter } = await once(clusterFirewall.read);
   // If it can't be read, the checks that need these names don't run, and say why.

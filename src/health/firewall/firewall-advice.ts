@@ -8,7 +8,7 @@ export const LOCKS_OUT =
   "This can lock you out and stop Ceph: only corosync, and management from the nodes' own subnet, stay allowed. First add rules for your address and for all else that nodes serve";
 export const CUTS_OFF_GUEST =
   'This cuts off every connection that no rule allows, so first add rules for all that the guest serves';
-/** No rule helps with these two. */
+/** The side effects of filtering that no rule can prevent. */
 const FILTER_EFFECTS =
   "Nested guests, macvlan and CARP also need the guest's MAC filter off, and a guest behind the node's NAT can lose its outgoing connections";
 export const STARTS_FILTERING = `${CUTS_OFF_GUEST}. ${FILTER_EFFECTS}`;

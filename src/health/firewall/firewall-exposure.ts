@@ -1,4 +1,7 @@
-/** Checks for ports that the firewall opens to everyone. */
+/**
+ * Checks for ports that the firewall opens to everyone. An `Opening` is a rule that does so, and an interface's `Reach` says
+ * who can get to it: from `public` (the internet) to `inner` (only a VPN or a network without a gateway).
+ */
 
 import { CLUSTER, type Finding, type FindingTarget, onGuest, onNode, onObject, related } from '../../findings/finding.ts';
 import { allHaveSecondFactor } from '../../models/access/access-findings.ts';
@@ -83,7 +86,7 @@ export const exposureChecks: readonly Check[] = [
   }),
 ];
 
-/** SSH, the web interface and its SPICE proxy. An owner's care for logins does nothing for any other port. */
+/** SSH, the web interface and its SPICE proxy. Second factors are no excuse for opening any other port. */
 const LOGIN_PORTS: readonly number[] = [SSH_PORT, WEB_PORT, 3128];
 
 const OPEN_MANAGEMENT: Finding = {
@@ -106,6 +109,7 @@ interface Guards {
   readonly hasSecondFactors: boolean;
 }
 
+/** Returns the lists of rules in force on nodes: the datacenter's, each node's, and the security groups that those insert. */
 function nodeRuleLists({ clusterFirewall, nodeFirewalls, securityGroups = [] }: Defences): readonly RuleList[] {
   if (clusterFirewall === undefined || !levelEnabled('cluster', clusterFirewall.options)) return [];
   const lists: readonly RuleList[] = [
@@ -129,7 +133,7 @@ function nodeRuleLists({ clusterFirewall, nodeFirewalls, securityGroups = [] }: 
   return [...lists, ...groups];
 }
 
-/** A group's rules as they apply wherever one of `users` inserts them. */
+/** Returns a security group's rules as they apply wherever one of `referringRules` inserts them. */
 function rulesOfGroup(
   { name, rules = [] }: FactData['securityGroups'][number],
   referringRules: readonly FirewallRule[],
@@ -160,12 +164,12 @@ function nodeExposureFindings(
       node &&
       suggestCall('explain_firewall_path', `node=${node} source=any port=${same[0].ports[0]} names the rule that decides`);
     if (same.some(isAlarming)) return { on, ...fault, severity: 'warning', command, next };
-    // Under the policy ACCEPT, these ports are the least of what is open.
+    // Under the policy ACCEPT (PVE-F07), these ports are the least of what is open.
     return { on, ...fault, severity: 'info', command, next, causedBy: related({ check: 'PVE-F07' }) };
   });
 }
 
-/** Several rules can open the same port. */
+/** Returns one fault for each service and interface. `same` holds its openings, because several rules can open the same port. */
 function groupIntoFaults(openings: readonly Opening[]) {
   const ifaceText = ({ rule: { iface } }: Opening): string => (iface === undefined ? '' : ` on ${iface}`);
   return [...groupBy(openings, (opening) => opening.what + ifaceText(opening))].map(([fault, same]) => {

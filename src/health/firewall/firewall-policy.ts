@@ -1,4 +1,7 @@
-/** Checks for an inbound policy that lets everything in. */
+/**
+ * Checks for an inbound policy of ACCEPT, which lets in all that no rule drops. The rules show how the policy is used
+ * (`PolicyUse`): it is `mistaken`, for example, if they allow ports as if the rest were closed.
+ */
 
 import { boolOf } from '../../api/lenient.ts';
 import { CLUSTER, onGuest } from '../../findings/finding.ts';
@@ -90,6 +93,7 @@ function acceptsByDefault(scope: 'cluster' | 'guest', { options }: LevelRules): 
   return levelEnabled(scope, options) && policies(scope, options).in === 'ACCEPT';
 }
 
+/** Returns the node's interfaces that strangers can reach, each with all its names. Empty if they aren't known. */
 function entrancesOf(network: NodeNetwork | undefined): readonly (readonly string[])[] {
   if (network === undefined || network.hidesBridges === true) return [];
   return network.interfaces

@@ -1,4 +1,4 @@
-/** Whether a guest's firewall does anything, and what its faults weigh. */
+/** Helpers for the firewall checks: whether a guest's firewall is in effect, and how severe its faults are. */
 
 import { type Finding, type FindingTarget, onGuest } from '../../findings/finding.ts';
 import { ruleText } from '../../models/firewall/chain.ts';
@@ -24,13 +24,16 @@ function isInEffect(guest: Guest, datacenter: LevelRules | undefined): boolean {
 }
 
 interface GuestFault extends Pick<Finding, 'fault' | 'evidence' | 'happened'> {
-  /** True if the evidence shows that it is meant, or that nothing relies on the rules. */
+  /** True if the evidence shows that the fault is deliberate, or that nothing relies on the rules. It is then only info. */
   readonly isChoice: boolean;
 }
 
 type FirewallFacts = { readonly [K in 'clusterFirewall' | 'networks' | 'details']?: FactData[K] | undefined };
 
-/** Grades the faults of each guest's firewall. */
+/**
+ * Turns the faults that the callback finds in each guest's firewall into graded findings. `reach` says who can get to the
+ * guest.
+ */
 export function eachGuest(
   guests: FactData['details'],
   { clusterFirewall, networks, details }: FirewallFacts,
@@ -47,7 +50,11 @@ export function eachGuest(
   });
 }
 
-/** @param matters whether the check's result can depend on a rule */
+/**
+ * Marks an object as undecided for each of its rules that has settings which we don't know.
+ *
+ * @param matters whether the check's result can depend on a rule
+ */
 export function undecidedBy(
   on: FindingTarget,
   rules: readonly FirewallRule[],

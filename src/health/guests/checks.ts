@@ -58,7 +58,7 @@ export const guestChecks: readonly Check[] = [
     headline: 'Guest <label> has a stale lock',
     why: "an interrupted task left the lock behind; until it is removed, the guest can't be backed up, started or changed",
     remark: 'make sure that the task that set the lock has really ended, then unlock the guest',
-    // A backup of several guests is no task of any of them.
+    // The second command is needed because a backup of several guests isn't listed under any of them.
     command:
       'ssh <node> pvenode task list --vmid <vmid> --source all; ssh <node> pvenode task list --typefilter vzdump --source all',
     isFreeOfLogText: true,
@@ -104,7 +104,7 @@ export const guestChecks: readonly Check[] = [
     uses: ['details', 'storageMap', 'latestTasks'],
     isFreeOfLogText: true,
     requiredValues: [],
-    // A VM that was stuck may have died.
+    // Only a running VM passes: one that was stuck may have died since.
     unknown: ({ guestStates }) => guestStates.filter(({ status }) => status !== 'running').map(onGuest),
     judge: ({ guestStates, details, storageMap, latestTasks = [] }) =>
       guestStates.flatMap((guest): Finding[] => {
@@ -174,7 +174,10 @@ export const guestChecks: readonly Check[] = [
   }),
 ];
 
-/** A task that merely failed may have run into the lock, so only one that died can have left it. */
+/**
+ * Describes a stale lock, with the task that left it. A task that merely failed may have run into the lock, so only one that
+ * died can have left it.
+ */
 function lockText(guest: Guest, deadTasks: readonly Task[]): string {
   const text = `no task holds its ${guest.lock} lock`;
   const deadTask = deadTasks.find((task) => canHaveLeftLock(task, guest));
@@ -214,7 +217,7 @@ const RESUME_AFTER_ERROR: Change = {
   risk: 'First make room on its storage, or bring it back. Otherwise the VM stops again, or writes to a failing disk',
 };
 
-/** QEMU refuses to resume a VM that has crashed. */
+/** Says how to restart a crashed VM. QEMU refuses to resume a VM that has crashed. */
 function resetAdvice({ haState }: Guest): Pick<Finding, 'change' | 'remark'> {
   const remark = "it can't be resumed and needs a reset; the node's journal may say why it crashed";
   // For an HA guest, both commands only leave a request, and the second would cancel the first.
@@ -226,7 +229,7 @@ function resetAdvice({ haState }: Guest): Pick<Finding, 'change' | 'remark'> {
 /** @param tasks newest first */
 function isPausedOnPurpose(guest: Guest, detail: GuestDetail | undefined, tasks: readonly Task[]): boolean {
   const guestTasks = tasks.filter((task) => taskVmid(task) === guest.vmid);
-  // These pause a VM for a moment, and can leave it so if they fail.
+  // Snapshots, migrations and backups pause a VM for a moment, and can leave it paused if they fail.
   const leftPaused = (task: Task): boolean => isTaskType(task, 'snapshot', 'migrate', 'backup') && task.state === 'failed';
   const lastStateChange = guestTasks.find((task) => isTaskType(task, 'pause', 'suspend', 'resume', 'start') || leftPaused(task));
   if (lastStateChange?.state === 'failed') return false;
@@ -235,7 +238,10 @@ function isPausedOnPurpose(guest: Guest, detail: GuestDetail | undefined, tasks:
   return config !== undefined && (config.values.get('freeze') === '1' || !startsByItself(config, guest));
 }
 
-/** QEMU stops a VM when what its disks rest on is unreachable, broken or full. */
+/**
+ * Names what a VM's disks are on, and points to the findings about that. QEMU pauses a VM when its storage is unreachable
+ * (S01, S02), broken or full (S03, S05).
+ */
 function explainIoError(
   { vmid, node, status }: Guest,
   detail: GuestDetail | undefined,
@@ -261,7 +267,7 @@ function explainIoError(
   };
 }
 
-/** For example `local-lvm (volume group pve on /dev/sda3)`. */
+/** Describes what a disk is on, e.g. `local-lvm (volume group pve on /dev/sda3)`. */
 function footingText({ storage, pool, devices }: Footing): string {
   if (pool === undefined) return storage ?? devices.join();
   const base = devices.length === 1 ? `${pool.kind} ${pool.name} on ${devices.join()}` : `${pool.kind} ${pool.name}`;

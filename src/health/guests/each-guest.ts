@@ -1,3 +1,5 @@
+/** Helpers for the checks that judge each guest by itself. */
+
 import { type Finding, type FindingTarget, onGuest } from '../../findings/finding.ts';
 import { type GuestDisk, parseDisks } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -8,7 +10,10 @@ import type { GuestDetail } from '../engine/guest-detail.ts';
 /** A finding about a guest, without its target. */
 export type GuestFault = Omit<Finding, 'on'>;
 
-/** The evidence for a finding about a guest, alone or with more, or its several faults; undefined if there is nothing to report. */
+/**
+ * What a check says about one guest: just the evidence, one fault, several faults, or undefined if there is nothing to
+ * report.
+ */
 type GuestEvidence = string | GuestFault | readonly GuestFault[] | undefined;
 
 /** Creates the findings for which the callback returns evidence. */
@@ -23,7 +28,7 @@ export function each(
   });
 }
 
-/** Like `each`, for the guests whose configuration was read. */
+/** Does the same for the guests whose configuration was read. */
 export function eachConfig(
   details: FactData['details'],
   judge: (config: GuestConfig, guest: Guest) => GuestEvidence,

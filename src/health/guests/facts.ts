@@ -32,6 +32,7 @@ const GUEST_STATE_EVIDENCE = perGuest(({ status, disk, maxDisk }: Guest) => ({
 
 const guests = baseFact(({ inventory, guests: gaps }) => ({ data: inventory.guests, factGaps: toFactGaps(gaps) }), LISTING);
 
+/** Each guest's running configuration and pending changes. */
 export const details = guestFact(
   'guest configurations',
   1,
@@ -42,6 +43,7 @@ export const details = guestFact(
   { isFreeOfLogText: true, when: 'at once', passEvidence: perGuest(({ guest, config }) => ({ state: [guest.status, config] })) },
 );
 
+/** Whether each running VM's guest agent answers. */
 export const agents = guestFact(
   'guest agents',
   1,
@@ -85,6 +87,7 @@ export const guestFacts = {
     async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
     { requestsPerNode: 1, dependsOn: [details], disturbs: 'storages', cacheSeconds: RECENT_S, isFreeOfLogText: true, ...EXTRA },
   ),
+  /** For each stopped guest, the devices that it needs and another guest is using. */
   takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, {
     dependsOn: [details],
     isFreeOfLogText: true,
@@ -92,7 +95,7 @@ export const guestFacts = {
   }),
   /** The stopped guests that start at boot and whose last order was to start. */
   lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, { dependsOn: [details], ...LISTING }),
-  /** It costs nothing unless a node has booted lately. */
+  /** The guests that went down with their node and have stayed off. It costs nothing unless a node has booted lately. */
   leftOff: clusterFact('tasks of stopped guests', 0, readLeftOffByBoot, { dependsOn: [details], ...EXTRA }),
   /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
   fullScan: {
@@ -110,7 +113,7 @@ export async function configsOf({ once }: ReadContext) {
   return [...(data?.values() ?? [])].flatMap(({ config, ...detail }) => (config === undefined ? [] : [{ ...detail, config }]));
 }
 
-/** HA restarts its guests, and has checks of its own for when it can't. */
+/** HA guests don't count: HA restarts them, and has checks of its own for when it can't. */
 function isStoppedDespiteOnBoot(guest: Guest, config: GuestConfig): boolean {
   return guest.status === 'stopped' && !guest.template && !isManaged(guest.haState) && summarizeConfig(config).onBoot;
 }

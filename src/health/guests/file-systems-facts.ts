@@ -25,7 +25,10 @@ export const fileSystemFacts = {
       faults: fileSystems?.filter((system) => fullness(system) !== undefined).map(({ mount }) => mount),
     })),
   }),
-  /** The same by vmid. Beyond what is known already, only a few VMs with a disk that backups leave out are asked. */
+  /**
+   * The file systems by vmid, to show what is on the disks that backups leave out. Beyond what was read already, only a few
+   * VMs with such a disk are asked.
+   */
   leftOutFileSystems: {
     what: 'file systems of VMs with excluded disks',
     requestsPerCluster: MAX_EXCLUDING_VMS,
@@ -37,7 +40,10 @@ export const fileSystemFacts = {
   },
 } as const satisfies Facts;
 
-/** Only the guest agent knows how full the file systems inside a running VM are. */
+/**
+ * Asks the guest agent, which alone knows how full a VM's file systems are. An agent that is `spared` is deliberately not
+ * asked: see spare-agent.ts.
+ */
 async function readVmFileSystems(call: Call, { guest, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
   if (!isRunningVm(guest) || agent === 'spared') return {};
   if (agent !== 'answers') throw new ApiError('not-configured', 'Guest agent not enabled or not responding');
@@ -57,7 +63,7 @@ async function readLeftOutFileSystems(context: ReadContext): Promise<Fact<Readon
   const unasked = guests.filter(({ agent, fileSystems }) => agent !== 'silent' && fileSystems === undefined);
   const { data: newlyRead = [], ...gaps } = await attemptReading(() => readExcludedFileSystems(context.call, unasked));
   const data = new Map([...alreadyRead, ...newlyRead]);
-  // What is mounted on an excluded disk grades its finding, which is therefore in doubt.
+  // A spared agent is a gap here, because what is mounted on an excluded disk decides its finding's severity.
   const postponedGaps = guests
     .filter(({ guest, agent }) => agent === 'spared' && gaps.problems.some(({ where }) => where.vmid === guest.vmid))
     .map(({ guest }) => ({ why: AGENT_SPARED, nodes: [guest.node], isLate: true }));

@@ -1,4 +1,7 @@
-/** Tells a service that nobody set to start at boot from an experiment. */
+/**
+ * Finds running guests that aren't set to start at boot. Their uptime and their neighbours' settings tell a forgotten
+ * service (a warning) from an experiment (info).
+ */
 
 import { formatDuration } from '../../answer/units.ts';
 import { type Finding, onGuest } from '../../findings/finding.ts';
@@ -30,7 +33,7 @@ export const startAtBootCheck = defineCheck({
   needs: ['details'],
   uses: ['nodes', 'neighbours'],
   isFreeOfLogText: true,
-  // A guest that is off may be just what the finding warned of.
+  // A guest that is off and still doesn't start at boot doesn't pass: that may be just what the finding warned of.
   unknown: ({ details }) =>
     [...details.values()].flatMap(({ guest, config }) =>
       isActive(guest) || (config && startsByItself(config, guest)) ? [] : onGuest(guest),
@@ -55,7 +58,7 @@ export const startAtBootCheck = defineCheck({
   },
 });
 
-/** What that check warns of has happened. */
+/** Returns PVE-G37's finding for a guest that stayed off after its node's reboot, which is what PVE-G23 warns of. */
 export function leftOffFinding({ guest, boot }: LeftOff, config: GuestConfig | undefined, now: number): Finding {
   const evidence = `it went down with ${guest.node}, which booted ${formatDuration(Math.max(0, now - boot))} ago, and it isn't set to start at boot`;
   return {
@@ -74,7 +77,7 @@ export function leftOffFinding({ guest, boot }: LeftOff, config: GuestConfig | u
   };
 }
 
-/** @param running they include one guest that doesn't, and that doesn't count */
+/** @param running includes the guest being judged, which doesn't start at boot and isn't counted */
 function othersStartAtBoot(running: ConfigScan['configs']): boolean {
   const onBootCount = running.filter(({ guest, config }) => startsByItself(config, guest)).length;
   return onBootCount > 0 && onBootCount >= (running.length - 1) * USUAL_ON_BOOT_SHARE;

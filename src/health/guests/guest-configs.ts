@@ -327,7 +327,10 @@ function enableAgentAdvice(value: string): Change {
   };
 }
 
-/** Only the lock of the snapshot's own task can be removed on the way. Even `--force` doesn't get past a lock. */
+/**
+ * Returns the steps that delete a snapshot. Even `--force` doesn't get past a lock, so they first remove the lock of the
+ * snapshot's own task. Undefined if the guest has any other lock.
+ */
 function deleteSnapshotAdvice({ type, node, vmid, lock }: Guest, snapshot: string): Change | undefined {
   const remove = overSsh(node, type === 'lxc' ? 'pct' : 'qm', 'delsnapshot', String(vmid), snapshot, '--force', '1');
   const risk =
@@ -337,7 +340,7 @@ function deleteSnapshotAdvice({ type, node, vmid, lock }: Guest, snapshot: strin
   return { steps: ['ssh <node> <qm> unlock <vmid>', remove], risk: `${risk}, and make sure that its task has really ended` };
 }
 
-/** `snapshot=1` sends a disk's writes to a file that is thrown away. */
+/** Whether the guest's writes reach the disk. `snapshot=1` sends a disk's writes to a file that is thrown away. */
 function isWritten(disk: GuestDisk): boolean {
   return disk.kind === 'disk' && !isIsoImage(disk) && !disk.options.includes('ro=1') && !disk.options.includes('snapshot=1');
 }

@@ -14,6 +14,7 @@ import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { usageOf } from './guest-intent.ts';
 
+/** A guest, as the user of an address or a disk. */
 interface User {
   readonly guest: Guest;
   readonly config: GuestConfig;
@@ -173,7 +174,10 @@ function gradeSharing(users: readonly DiskUser[]): Severity {
   return isDeletedWithOwner || areTwoInUse(users) ? 'warning' : 'info';
 }
 
-/** Containers on one node share its kernel, which mounts a dataset or a block device once. An image file is mounted anew for each. */
+/**
+ * Whether the guests share one mount of the volume. Containers on one node share its kernel, which mounts a dataset or a
+ * block device once. An image file is mounted anew for each.
+ */
 function isOneMount(users: readonly DiskUser[]): boolean {
   const isOneNode = new Set(users.map(({ guest }) => guest.node)).size === 1;
   return isOneNode && users.every(({ guest, disk }) => guest.type === 'lxc' && !disk.volume.endsWith('.raw'));
@@ -193,7 +197,10 @@ function guestsOf(users: readonly User[]): readonly Guest[] {
   return [...new Set(users.map(({ guest }) => guest))];
 }
 
-/** A static address. In a VM, it only takes effect through cloud-init, and only if no snippet replaces the network settings. */
+/**
+ * Returns a NIC's static address, without its prefix length. In a VM, that only takes effect through cloud-init, and only if
+ * no snippet replaces the network settings.
+ */
 function addressOf({ guest, config, nic }: NicUser, family: 'ip' | 'ip6'): string | undefined {
   const hasSnippet = /(?:^|,)network=/.test(config.values.get('cicustom') ?? '');
   if (guest.type === 'qemu' && (!hasCloudInit(guest, config) || hasSnippet)) return undefined;
@@ -210,7 +217,10 @@ function networkOf({ guest: { node }, nic }: NicUser, { networks, sdn }: Wiring)
   return `${nic.bridge} ${nic.vlan ?? ''} ${isLocal ? node : ''}`;
 }
 
-/** A stopped copy does no harm until something starts it. */
+/**
+ * Grades a duplicate address by whether two guests on one network run, or are meant to. A stopped copy does no harm until
+ * something starts it.
+ */
 function gradeConflict(users: readonly NicUser[], wiring: Wiring): Severity {
   const onSameNetwork = findDuplicates(users, (user) => networkOf(user, wiring)).map(([, sharers]) => sharers);
   if (onSameNetwork.some(areTwoActive)) return 'critical';
@@ -225,7 +235,7 @@ function areTwoActive(users: readonly User[]): boolean {
   return guestsOf(users).filter(isActive).length > 1;
 }
 
-/** One guest may have the thing. Each further one is a fault of its own. */
+/** Returns a finding for each guest but the first, since one guest is entitled to the address or disk. */
 function conflictFindings(name: string, users: readonly User[], finding: Omit<Finding, 'on'>): readonly Finding[] {
   const guests = guestsOf(users);
   const on = { name, nodes: [...new Set(guests.map(({ node }) => node))], vmids: guests.map(({ vmid }) => vmid) };

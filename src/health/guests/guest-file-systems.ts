@@ -14,7 +14,10 @@ import { withAmpleRoom } from '../storage/ample-room.ts';
 
 /** With this much room, a high percentage is less urgent: disks for media and recordings are kept that full. */
 const AMPLE_FREE_BYTES = 100 * 2 ** 30;
-/** A container and its storage are measured at different moments. */
+/**
+ * Free space that differs by this much counts as equal, because a container and its storage are measured at different
+ * moments.
+ */
 const FREE_BYTES_TOLERANCE = 64 * 2 ** 20;
 
 const GROW_ROOT: Change = {
@@ -90,7 +93,10 @@ function judgeFullness(
   return { severity, evidence: `${wholePercent(share)} of ${formatBytes(total)}` };
 }
 
-/** On ZFS, a container's file system shrinks as the pool fills, until both have the same room. */
+/**
+ * Whether a container's room is limited by its storage rather than by its own size. On ZFS, a container's file system
+ * shrinks as the pool fills, until both have the same room.
+ */
 function isLimitedBy({ node, disk = 0, maxDisk = 0 }: Guest, { plugin, nodes, used, total }: Storage): boolean {
   if (plugin !== 'zfspool' || !nodes.includes(node) || used === undefined || total === undefined) return false;
   return Math.abs(total - used - (maxDisk - disk)) <= FREE_BYTES_TOLERANCE;

@@ -1,4 +1,4 @@
-/** What the API shows of an owner's plans for a guest. A fault in a guest that nobody uses is no work for this week. */
+/** Infers whether the owner means a guest to run and to be backed up. A fault in a guest that nobody uses is less severe. */
 
 import { knownSettingsSelect } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
@@ -31,7 +31,10 @@ export function isDesktop(config: GuestConfig | undefined): boolean {
   return [...(config?.values ?? [])].some(([key, value]) => key.startsWith('hostpci') && /\bx-vga=(?:1|on)\b/.test(value));
 }
 
-/** A shutdown from inside looks like a crash, so it is no alarm in a guest that is known not to run all the time. */
+/**
+ * Grades a guest that stopped without a stop task. A shutdown from inside looks like a crash, so it is no alarm in a guest
+ * that is known not to run all the time.
+ */
 export function gradeOfDeath(guest: Guest, config: GuestConfig | undefined): 'warning' | 'info' {
   if (config === undefined) return 'warning';
   return startsByItself(config, guest) && !isDesktop(config) ? 'warning' : 'info';

@@ -21,7 +21,10 @@ import { leftOffFinding, startAtBootCheck } from './guest-boot.ts';
 import { gradeOfDeath, isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
 import { hasExpiredSecureBootKeys } from './secure-boot.ts';
 
-/** The checks that say why a guest can't start. */
+/**
+ * The checks that say why a guest can't start: an unavailable storage, a missing disk, another missing resource, a missing
+ * bridge or a stale lock.
+ */
 export const START_OBSTACLES: readonly CheckId[] = ['PVE-G24', 'PVE-G29', 'PVE-G30', 'PVE-G22', 'PVE-G01'];
 
 /** Checks on whether guests can start, now or after their node reboots. Locks and HA errors have checks of their own. */
@@ -271,7 +274,7 @@ function gradeFailingStart(config: GuestConfig, guest: Guest, jobs: readonly Bac
   return usage === 'unknown' || isActive(guest) ? 'warning' : 'critical';
 }
 
-/** A guest that is off on purpose still has to start, or show its disks, for a backup. */
+/** Grades an obstacle for a guest that is off on purpose. For a backup, it still has to start or show its disks. */
 function gradeWhileOff(guest: Guest, jobs: readonly BackupJob[] | undefined): Severity {
   return isInBackupJob(guest, jobs) === false ? 'info' : 'warning';
 }

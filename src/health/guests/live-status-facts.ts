@@ -1,4 +1,7 @@
-/** What guests' own nodes say about them now. The rest of a health check's data about their state is pvestatd's cache. */
+/**
+ * The guests' live status, asked of their own nodes. The inventory has only what pvestatd, the nodes' status daemon, last
+ * cached.
+ */
 
 import { shortList } from '../../answer/units.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
@@ -28,17 +31,24 @@ export const liveStatus = guestFact(
 
 export const liveStatusFacts = {
   liveStatus,
-  /** Holds nothing. Its omission names the VMs that the API calls "running" without having heard it from QEMU. */
+  /** This fact holds no data, only a gap that names the VMs which the API calls "running" without having heard it from QEMU. */
   confirmedStates: { dependsOn: [liveStatus], ...EXTRA, read: readUnconfirmed },
   /** How far each node's clock is ahead of ours, in seconds. Only read if a balloon driver's last report seems old. */
   reportClocks: { what: 'clocks', dependsOn: [liveStatus], ...EXTRA, read: readClocksIfNeeded },
 } as const satisfies Facts;
 
-/** A current cache is enough for containers and stopped VMs. It can't show that a running VM is alive. */
+/**
+ * Whether even a current cache isn't enough. It is for containers and stopped VMs, but it can't show that a running VM is
+ * alive.
+ */
 function needsLiveStatus(guest: Guest): boolean {
   return guest.status === 'unknown' || (guest.type === 'qemu' && isActive(guest));
 }
 
+/**
+ * Whether to read a guest's live status: it has none yet (`vitals`), and is in focus, needs one, or is on a node with stale
+ * data.
+ */
 async function isWorthAsking(guest: Guest, context: ReadContext): Promise<boolean> {
   if (guest.vitals !== undefined) return false;
   if (guest.vmid === context.vmid || needsLiveStatus(guest)) return true;

@@ -1,4 +1,4 @@
-/** The guests that show whether starting at boot is usual, when a call is about one guest. */
+/** When a call is about one guest, PVE-G23 needs some of its neighbours too, to see whether starting at boot is usual. */
 
 import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
@@ -13,11 +13,11 @@ const MAX_NEIGHBOURS = 12;
 
 /** A guest that has been running this long is a service, whatever the others do. */
 const PERMANENT_UPTIME_S = 30 * DAY;
-/** One that has run for this long, and for this share of its node's uptime, may be one. */
+/** A guest may be a service if it has run for this long, and for this share of its node's uptime. */
 const MIN_SERVICE_UPTIME_S = 3 * DAY;
 const MIN_SHARE_OF_NODE_UPTIME = 0.8;
 
-/** How long a guest has been running. */
+/** Classifies how long a guest has been running. `with its node` means nearly since its node booted. */
 export function tenureOf({ node, uptime = 0 }: Guest, nodes: readonly Node[]): 'permanent' | 'with its node' | 'brief' {
   if (uptime >= PERMANENT_UPTIME_S) return 'permanent';
   const nodeUptime = nodes.find((candidate) => candidate.node === node)?.uptime;

@@ -11,7 +11,10 @@ import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { HOUR } from '../../util/time/durations.ts';
 
-/** Long enough for a daily report to see it. A guest that stays off for longer is probably meant to. */
+/**
+ * How long after a boot such guests are reported. Long enough for a daily report to see it. A guest that stays off for
+ * longer is probably meant to.
+ */
 const RECENT_BOOT_S = 36 * HOUR;
 const MAX_TASKS = 500;
 
@@ -57,6 +60,7 @@ async function readOnNode(
   const stoppedByShutdown = stops.filter(
     ({ by: cause, task }) => cause?.kind === 'shutdown' && now - (nodeReturnTime(task, nodeTasks) ?? boot) < RECENT_BOOT_S,
   );
+  // No task stopped these guests, and their node has booted since they started.
   const withoutTask = stops.filter(({ beside }) => beside === 'boot').map(({ guest }) => guest);
   const stoppedByCrash = await readRunningAtCrash(call, withoutTask, boot);
   const leftOff = [...stoppedByShutdown.map(({ guest }) => guest), ...stoppedByCrash.data];
@@ -67,13 +71,19 @@ async function readOnNode(
   );
 }
 
-/** When the node's first task after that shutdown began. The node may have been off for long, or have rebooted again since. */
+/**
+ * Returns when the node's first task began after the shutdown that stopped a guest. The node may have been off for long, or
+ * have rebooted again since.
+ */
 function nodeReturnTime(stop: Task | undefined, nodeTasks: readonly Task[]): number | undefined {
   const { end = 0 } = nodeTasks.find((task) => isTaskType(task, 'stop-all') && (task.start ?? 0) <= (stop?.start ?? 0)) ?? {};
   return nodeTasks.findLast(({ start = 0 }) => start > end)?.start;
 }
 
-/** A crash leaves no task, and nor does a shutdown from inside long before it. Only their histories tell the two apart. */
+/**
+ * Returns the guests whose metrics go on as long as their node's did before the boot. Only that tells a crash of the node
+ * from an earlier shutdown inside the guest, as neither leaves a task.
+ */
 async function readRunningAtCrash(call: Call, guests: readonly Guest[], boot: number): Promise<Reading<readonly Guest[]>> {
   const answers = await eachGuest(call, guests, async (_, { node, vmid, type }) => {
     const nodeMetrics = await readMetrics(call, { kind: 'node', node }, 'week');

@@ -9,7 +9,10 @@ export function hasExpiredSecureBootKeys(config: GuestConfig): boolean {
   return hasSecureBootKeys(config) && efiDiskOf(config).get('ms-cert') !== '2023k';
 }
 
-/** They turn Secure Boot on. Whether it was turned off again in the firmware's menu can't be read. */
+/**
+ * Whether a VM has pre-enrolled keys, which turn Secure Boot on. Whether it was turned off again in the firmware's menu
+ * can't be read.
+ */
 export function hasSecureBootKeys(config: GuestConfig): boolean {
   return config.values.get('bios') === 'ovmf' && boolOf(efiDiskOf(config).get('pre-enrolled-keys')) === true;
 }

@@ -1,9 +1,9 @@
-/** What a VM's balloon driver and disks show of the system inside. */
+/** Tells from a VM's balloon driver and disk activity whether the operating system inside is still alive. */
 
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 
-/** QEMU asks the balloon driver for a report every 2 s. This leaves a guest time to reboot. */
+/** A driver counts as silent after this long, which leaves a guest time to reboot. QEMU asks it for a report every 2 s. */
 export const LONG_SILENCE = 3 * MINUTE;
 /** A guest's last disk access can complete, and be measured, this many seconds after its last report. */
 const LAST_ACCESS_LAG_S = 15;
@@ -16,7 +16,7 @@ interface Silence {
   /** True if the disks fell silent with the driver, or after a crash dump. */
   readonly areDisksStill: boolean;
   readonly areDisksLongIdle: boolean;
-  /** Some drivers report only once, when they are loaded. */
+  /** True if the last report came just after the VM started. Some drivers report only once, when they are loaded. */
   readonly isFromBoot: boolean;
 }
 

@@ -20,6 +20,7 @@ import { COMPLETE, perNode } from '../engine/pass-evidence.ts';
 import { onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 
 export const networkFacts = {
+  /** The status of each SDN zone on each node, from the inventory. */
   zones: {
     what: 'SDN zones and VNets',
     isFreeOfLogText: true,
@@ -39,6 +40,7 @@ export const networkFacts = {
     passEvidence: perNode<NodeNetwork>(({ interfaces }) => ({ state: interfaces.length > 0 })),
     read: readNetworks,
   },
+  /** The configuration of the SDN zones and VNets. */
   sdn: clusterFact(
     'SDN zones and VNets',
     2,
@@ -63,7 +65,7 @@ async function readNetworks(context: ReadContext): Promise<Fact<PerNode<NodeNetw
   return { data, factGaps: [...factGaps, ...toFactGaps(mergeGaps(...hidden))] };
 }
 
-/** A bridge that its node doesn't list may be a VNet. */
+/** For one subject, SDN is read only if it uses a bridge that its node doesn't list, which may be a VNet. */
 function ifBridgeIsUnlisted({ bridges, parts }: SubjectOutline): When {
   const isListed = (bridge: string): boolean => parts.network?.interfaces.some(({ name }) => name === bridge) ?? true;
   return onlyIf(!bridges.every(isListed));

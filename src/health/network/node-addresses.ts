@@ -61,12 +61,13 @@ export const nodeAddressChecks: readonly Check[] = [
     needs: ['membership', 'networks'],
     judge: ({ membership: { members }, networks }) =>
       members.flatMap(({ node, ip, local }): Finding[] => {
-        // Any other node has just answered at its address.
+        // Only the node that we are connected to is checked. Any other has just answered at its address.
         const network = local ? networks.get(node) : undefined;
         if (network === undefined || ip === undefined || hasAddress(network, ip) !== false) return [];
         const nodeAddresses = network.interfaces.flatMap((iface) => iface.addresses);
         const evidence = `it resolves to ${ip}; its interfaces have ${shortList(nodeAddresses, 2)}`;
-        // The API doesn't list the interface of a VPN such as Tailscale. Some providers number their own networks from that range.
+        // An address in 100.64.0.0/10 may be on a VPN such as Tailscale, whose interface the API doesn't list. But some
+        // providers number their own networks from that range.
         const isInCgnatRange = (address: string): boolean => isWithin(address, [SHARED_ADDRESSES]);
         const severity = isInCgnatRange(ip) && !nodeAddresses.some(isInCgnatRange) ? 'info' : 'warning';
         return nodeAddresses.length === 0 ? [] : [{ on: onNode(node), evidence, severity }];

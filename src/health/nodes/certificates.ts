@@ -6,7 +6,10 @@ import { type Certificate, isBuiltIn } from '../../pve/maintenance/read-certific
 import { DAY } from '../../util/time/durations.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
-/** A node renews its built-in certificate two weeks before it expires, in a job that runs once a day. */
+/**
+ * With less than a margin of its life left, a certificate's renewal has failed. A node renews its built-in certificate two
+ * weeks before it expires, in a job that runs once a day.
+ */
 const BUILT_IN_RENEWAL_MARGIN_S = 13 * DAY;
 /** The same job renews a 90-day certificate from ACME 30 days before it expires. From 9.2.25 on, it goes by the lifetime. */
 const ACME_RENEWAL_MARGIN_S = 28 * DAY;
@@ -114,6 +117,7 @@ export const certificateChecks: readonly Check[] = [
   }),
 ];
 
+/** Whether it is too early to expect ACME to have renewed the certificate. */
 function awaitsAcme({ notBefore = 0, notAfter = 0 }: Certificate, now: number): boolean {
   return notAfter - now > Math.min(ACME_RENEWAL_MARGIN_S, (notAfter - notBefore) * ACME_RENEWAL_MARGIN_SHARE);
 }
@@ -140,7 +144,6 @@ function expiryFindings(node: string, certificate: Certificate, by: CheckContext
   ];
 }
 
-/** @param secondsLeft seconds until it expires */
 function severityOf(certificate: Certificate, secondsLeft: number, by: CheckContext): Severity {
   const { notBefore = 0, notAfter = 0 } = certificate;
   if (!isBuiltIn(certificate) && secondsLeft > (notAfter - notBefore) * OTHER_RENEWAL_MARGIN_SHARE) return 'info';

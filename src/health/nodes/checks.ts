@@ -26,6 +26,7 @@ function infoIfBrief({ minutes }: { readonly minutes: number }): { readonly seve
   return minutes < BOOT_LOAD_MINUTES ? { severity: 'info' } : {};
 }
 
+/** Health checks covering node resources, clocks and name servers. */
 export const nodeChecks: readonly Check[] = [
   limitCheck({
     id: 'PVE-N02',
@@ -265,7 +266,7 @@ export const nodeChecks: readonly Check[] = [
           faultTitle: `boot of ${isoDay(boot * 1000)}`,
           evidence: `booted ${formatDuration(Math.max(0, now - boot))} ago, with no shutdown task before it${causeText(causeOf(boot))}${times}`,
           ...(causeOf(boot)?.wasFenced === true && AFTER_FENCING),
-          // An outage ends with one boot. If the node goes down again, that is another accident.
+          // The first boot ends the outage that PVE-Q02 reports. A further crash within a day is a separate incident.
           causedBy: boots.some((other) => other < boot && boot - other < DAY) ? [] : [{ check: 'PVE-Q02', node }],
         }));
       }),
@@ -283,7 +284,10 @@ function causeText(cause: CrashCause | undefined): string {
   return cause === undefined || cause.problems.length === 0 ? '' : `; its last minutes logged ${inSentence(cause.problems)}`;
 }
 
-/** On ZFS, the root file system has only the room that the guests leave in its pool. */
+/**
+ * Points to what can fill the root file system: a storage whose disk isn't mounted (S09), or a full root pool. On ZFS, the
+ * root file system has only the room that the guests leave in its pool.
+ */
 function fullRootCauses(node: string, storages: readonly Storage[]): readonly Cause[] {
   const onSamePool = storages.filter((s) => zfsPoolOf(s) === ROOT_ZFS_POOL);
   return [

@@ -6,18 +6,22 @@ import type { NodeClock } from '../../pve/nodes/read-node-status.ts';
 export interface ClockFault {
   /** In seconds; negative if the clock is behind. */
   readonly ahead: number;
+  /** The clock that it was compared with. The entry node is the one that this server is connected to. */
   readonly of: 'entry node' | 'this machine';
 }
 
 type ThresholdLookup = (name: ThresholdName) => number;
 
-/** The clock of this program's own machine is trusted less than that of another node. */
+/**
+ * Returns how far a node's clock is off, or undefined if it is within the thresholds. This machine's clock is trusted less
+ * than the entry node's, so it takes the critical threshold.
+ */
 export function clockFault({ ahead = 0, aheadOfEntry = 0 }: NodeClock, threshold: ThresholdLookup): ClockFault | undefined {
   if (Math.abs(aheadOfEntry) >= threshold('clock-warning')) return { ahead: aheadOfEntry, of: 'entry node' };
   return Math.abs(ahead) >= threshold('clock-critical') ? { ahead, of: 'this machine' } : undefined;
 }
 
-/** False too if the clock wasn't read. */
+/** Whether the clock was read and is right. */
 export function isOnTime(clock: NodeClock | undefined, threshold: ThresholdLookup): boolean {
   return clock?.ahead !== undefined && clockFault(clock, threshold) === undefined;
 }

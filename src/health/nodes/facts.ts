@@ -95,11 +95,14 @@ export const nodeFacts = {
     passEvidence: perNode(({ packages }) => ({ state: packages.some(({ installed }) => installed !== undefined) })),
   }),
   nodeStatus,
-  /** Averaged over the last hour, because the value in a node's status depends on which API worker handles the request. */
+  /**
+   * The IO delay. Averaged over the last hour, because the value in a node's status depends on which API worker handles the
+   * request.
+   */
   ioWait: hourlyMean('iowait', { when: ifWithNode, passEvidence: perNode((mean) => ({ state: mean })) }),
   /** Averaged over the last hour. */
   cpuUse: hourlyMean('cpu', { when: ifWithNode, passEvidence: NO_PASS_EVIDENCE }),
-  /** Costs nothing more, because it comes from the same response as `history`. */
+  /** The size of each node's ZFS cache (ARC). It comes from the same response as `history`, so it costs no request. */
   zfsCaches: clusterFact('ZFS caches', 0, (context) => readZfsCaches(context.call, nodesInScope(context)), {
     dependsOn: [history],
     isFreeOfLogText: true,

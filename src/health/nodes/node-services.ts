@@ -127,7 +127,10 @@ function stopSeverity({ service }: Service, { usesHa }: SetUp): Severity {
   return usesHa === undefined ? 'warning' : 'info';
 }
 
-/** The API lists only chrony and systemd-timesyncd, though ntpsec and openntpd do the same job. */
+/**
+ * Reports a node without a known time service, but only as info if its clock is right. The API lists only chrony and
+ * systemd-timesyncd, though ntpsec and openntpd do the same job.
+ */
 function noTimeServiceFinding(node: string, isClockRight: boolean): Finding {
   const evidence = 'neither chrony nor systemd-timesyncd is installed';
   if (!isClockRight) return { on: onNode(node), evidence };

@@ -13,7 +13,7 @@ import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck, type Undecided } from '../engine/define-check.ts';
 import { type FailingJob, isUnheard, reachesNobody, routeOf, undecidedMatchers, workingMatchers } from './failure-recipients.ts';
 
-/** A relay's outage or greylisting is over sooner. */
+/** Mail counts as stuck after this long. A relay's outage or greylisting is over sooner. */
 const STUCK_MAIL_S = 2 * DAY;
 
 const SWITCH_ON = "switch the job's notifications on under Datacenter > Backup, unless something else watches it";
@@ -253,6 +253,7 @@ function unreportedFinding({ fault, what }: Failure, why: string): Finding {
   return { on: CLUSTER, fault, faultTitle: what, evidence: `nobody is notified of: ${what}; ${why}` };
 }
 
+/** Returns the jobs that can't be judged, because we don't know their notification mode. */
 function withUnknownMode(jobs: readonly BackupJob[], nameOf: (job: BackupJob) => string): readonly Undecided[] {
   return jobs
     .filter((job) => job.enabled && routeOf(job) === 'unknown')
@@ -262,7 +263,10 @@ function withUnknownMode(jobs: readonly BackupJob[], nameOf: (job: BackupJob) =>
     }));
 }
 
-/** Nothing is lost while the matcher has another target, or another matcher passes on everything. */
+/**
+ * Reports a matcher's disabled or missing target. That is only info while the matcher has another target, or another matcher
+ * passes on everything.
+ */
 function lostTargetFindings(
   matcher: NotificationMatcher,
   target: string,

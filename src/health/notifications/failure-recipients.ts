@@ -1,3 +1,9 @@
+/**
+ * Works out who is notified when a job fails. In Proxmox VE, a matcher sends the notifications that fit its expression
+ * (`when`) to its targets. For a given job, an expression fits `always`, `never` or `sometimes`, which includes "can't
+ * tell".
+ */
+
 import { unknownText } from '../../pve/inventory/unknown-settings.ts';
 import {
   type Condition,
@@ -18,7 +24,7 @@ export interface FailingJob {
   readonly id: string | undefined;
   /** The type of the notification: `vzdump`, `replication` or `fencing`. */
   readonly type: string;
-  /** Without one, it can fail at any hour. */
+  /** Without a schedule, the job can fail at any hour. */
   readonly schedule?: string | undefined;
 }
 
@@ -91,7 +97,7 @@ function undecidedConditionsText({ name, when }: NotificationMatcher, job: Faili
     : `only ${expressionText(undecided, plainValue)}`;
 }
 
-/** Leaves out the parts that the job settles. */
+/** Simplifies an expression by leaving out the parts whose result is certain for this job. */
 function undecidedPart(when: Expression, job: FailingJob): Expression {
   const sends = sendsFor(when, job);
   if (sends !== 'sometimes') return { kind: 'constant', matches: sends === 'always' };
@@ -121,6 +127,7 @@ function sendsFor(when: Expression, job: FailingJob): Coverage {
 function evaluateCondition({ kind, value }: Condition, { id, type, schedule }: FailingJob): Coverage {
   if (kind === 'severity') return value.split(/\s*,\s*/).includes('error') ? 'always' : 'never';
   if (kind === 'calendar') return (schedule === undefined ? undefined : runsWithin(schedule, value)) ?? 'sometimes';
+  // A condition on a field reads like `exact:type=vzdump` or `regex:job-id=^backup-`.
   const [, mode, name = '', wanted = ''] = /^(exact|regex):([^=]+)=(.*)$/.exec(value) ?? [];
   if (name !== 'type' && name !== 'job-id') return 'sometimes';
   const actual = name === 'type' ? type : id;
@@ -130,7 +137,10 @@ function evaluateCondition({ kind, value }: Condition, { id, type, schedule }: F
   return matches ? 'always' : 'never';
 }
 
-/** An SMTP target talks to its server itself, without the node's Postfix. */
+/**
+ * Whether all targets in use are of the type sendmail. An SMTP target talks to its server itself, without the node's
+ * Postfix.
+ */
 export function reliesOnLocalMail(notifications: Notifications): boolean {
   const names = workingMatchers(notifications).flatMap(({ targets }) => targets);
   const inUse = notifications.targets.filter(({ name, enabled }) => enabled && names.includes(name));

@@ -6,10 +6,13 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 import { BACKLOG } from './facts.ts';
 import { isPastFirstMaintenance, overdueUptime, upgradeOf } from './upgrading.ts';
 
-/** This many show that a node goes without updates, however often it is rebooted. */
+/** This many waiting updates show that a node is neglected, however often it is rebooted. */
 const MIN_NEGLECTED_UPDATES = 50;
 
-/** Its suite, such as `trixie-security`, or its host. A third party's address can have the word in it too. */
+/**
+ * Matches Debian's security repository by its suite, such as `trixie-security`, or its host. The bare word won't do: a third
+ * party's address can have it too.
+ */
 const DEBIAN_SECURITY = / [a-z]+-security\b|\/\/security\.debian\.org\b/;
 
 /** Updates, subscriptions and package sources. */

@@ -8,14 +8,17 @@ import { askNodes, type Fact, type Facts, nodeFact, type PerNode, type ReadConte
 import { NO_PASS_EVIDENCE, NODE_SETTINGS, perNode } from '../engine/pass-evidence.ts';
 import { ofSafeguards } from '../engine/when.ts';
 
-/** Updates and new kernels arrive every week. Within a monthly round of maintenance, waiting for it is routine. */
+/**
+ * How long a node can go without maintenance. Updates and new kernels arrive every week. Within a monthly round of
+ * maintenance, waiting for it is routine.
+ */
 export const MAINTENANCE_INTERVAL = 45 * DAY;
 /** A few of Debian's updates are waiting on most days. From this many, they have piled up. */
 export const BACKLOG = 10;
 
 const updates = nodeFact('available updates', readUpdates, {
   isFreeOfLogText: true,
-  // It needs a privilege that can write.
+  // Never read for one subject, because it needs a privilege that can write.
   when: 'never',
   passEvidence: NODE_SETTINGS,
 });

@@ -13,7 +13,10 @@ export function overdueUptime(node: string, nodes: readonly Node[] | undefined):
   return uptime > MAINTENANCE_INTERVAL ? uptime : undefined;
 }
 
-/** Whether the installation is too old for its updates to be those that follow any fresh one. The cluster's CA is made with it. */
+/**
+ * Whether the installation is older than the maintenance interval; any fresh one has many updates waiting. Its age is that
+ * of the cluster's certificate authority, which is created with it.
+ */
 export function isPastFirstMaintenance(certificates: readonly Certificate[] = [], now: number): boolean {
   return certificates.some(({ use, notBefore = now }) => use === 'ca' && now - notBefore > MAINTENANCE_INTERVAL);
 }
@@ -23,7 +26,7 @@ export const KEEP_CONNECTED =
 
 export function upgradeOf(node: string): Change {
   return {
-    // Packages ask their questions on a terminal.
+    // `ssh -t` provides the terminal on which packages ask their questions.
     steps: [overSsh(node, 'apt', 'update'), `ssh -t ${shellWord(node)} apt dist-upgrade`],
     risk: `This restarts services, so upgrade one node at a time. ${KEEP_CONNECTED}. Answer no if apt wants to remove proxmox-ve, or if the repositories name another Debian release`,
   };

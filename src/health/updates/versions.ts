@@ -149,6 +149,7 @@ export const versionChecks: readonly Check[] = [
   }),
 ];
 
+/** Returns the packages whose versions differ between nodes. */
 function driftOf(versions: ReadonlyMap<string, Parameters<typeof findDrift>[0][number]['versions']>): readonly Drift[] {
   return findDrift([...versions].map(([node, nodeVersions]) => ({ node, versions: nodeVersions })));
 }
