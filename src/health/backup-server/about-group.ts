@@ -18,10 +18,10 @@ export function about({ group, name }: GroupVerdict, evidence: string): ServerFi
 }
 
 /** What is left to restore from. */
-export function fallbackText({ snapshots, damaged, doubtful, copies }: GroupVerdict, by: Limits): string {
+export function fallbackText({ snapshots, damaged, doubtful, copies }: GroupVerdict, context: Limits): string {
   const fallback = snapshots?.find((snapshot) => isUsable(snapshot) && !damaged.includes(snapshot));
   if (fallback === undefined) return `there is no usable backup${copies.synced.length > 0 ? ' on this datastore' : ''}`;
-  const age = ageText(fallback.time, by);
+  const age = ageText(fallback.time, context);
   if (doubtful.has(fallback))
     return `the other backups (the latest is ${age} old) are in doubt, as they may share the damaged data`;
   return `the last usable backup is ${age} old`;

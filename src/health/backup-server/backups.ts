@@ -35,7 +35,7 @@ export const backupChecks: readonly ServerCheck[] = [
     remark: "add a verify job, or widen a job's namespace and depth",
     parts: ['backups', 'jobs'],
     isFreeOfLogText: true,
-    judge: (report, by) => [...unverifiedFindings(report, by), ...report.groups.flatMap(inheritedFindings)],
+    judge: (report, context) => [...unverifiedFindings(report, context), ...report.groups.flatMap(inheritedFindings)],
   },
   {
     id: 'PBS-V04',
@@ -67,7 +67,7 @@ export const backupChecks: readonly ServerCheck[] = [
     next: suggestCall('list_backup_server_tasks', 'type=backup state=failed'),
     parts: ['backups'],
     requiredValues: ['result'],
-    judge: ({ groups }, by) => groups.flatMap((verdict) => unfinishedFindings(verdict, by)),
+    judge: ({ groups }, context) => groups.flatMap((verdict) => unfinishedFindings(verdict, context)),
   },
   {
     id: 'PBS-B02',
@@ -82,12 +82,12 @@ export const backupChecks: readonly ServerCheck[] = [
       "check the client's backup job; if the guest is gone, protect its last backup, or remove the group, which deletes all its backups",
     parts: ['backups'],
     isFreeOfLogText: true,
-    judge: ({ groups, survey }, by) =>
+    judge: ({ groups, survey }, context) =>
       groups.flatMap((verdict) => {
         const { group, state, interval, hasOtherOwner, usable } = verdict;
-        if (state !== 'stale' || isCopy(verdict) || by.retired(group) !== undefined) return [];
+        if (state !== 'stale' || isCopy(verdict) || context.retired(group) !== undefined) return [];
         const clauses = [
-          `the newest backup is ${ageText(usable?.time ?? group.lastFinished ?? by.now, by)} old`,
+          `the newest backup is ${ageText(usable?.time ?? group.lastFinished ?? context.now, context)} old`,
           ...(interval === undefined ? [] : [`though one came at least every ${formatDuration(interval)}`]),
           ...(hasOtherOwner ? [`and it has another owner (${group.owner}), so new backups would be refused`] : []),
         ];
@@ -105,14 +105,17 @@ export const backupChecks: readonly ServerCheck[] = [
     why: 'the guest was removed or its backups stopped over 30 days ago; pruning never removes the last ones',
     remark: 'if the guest is gone, protect its last backup, or remove the group, which deletes all its backups',
     parts: ['backups'],
-    judge: ({ groups }, by) =>
+    judge: ({ groups }, context) =>
       groups.flatMap((verdict) => {
-        const time = verdict.snapshots?.[0]?.time ?? verdict.group.lastFinished ?? by.now;
-        const retired = by.retired(verdict.group);
+        const time = verdict.snapshots?.[0]?.time ?? verdict.group.lastFinished ?? context.now;
+        const retired = context.retired(verdict.group);
         const isUnused = verdict.state === 'dormant' || (verdict.state === 'stale' && retired === 'gone');
         if (!isUnused || isCopy(verdict) || retired === 'template') return [];
         return [
-          about(verdict, `the newest backup is ${ageText(time, by)} old${retired === 'gone' ? ', and its guest is gone' : ''}`),
+          about(
+            verdict,
+            `the newest backup is ${ageText(time, context)} old${retired === 'gone' ? ', and its guest is gone' : ''}`,
+          ),
         ];
       }),
   },
@@ -127,11 +130,11 @@ export const backupChecks: readonly ServerCheck[] = [
       "see which clock is wrong; if it is the client's, set it, save what only that snapshot holds, remove it for good, and back up again at once",
     parts: ['backups'],
     isFreeOfLogText: true,
-    judge: ({ groups }, by) =>
+    judge: ({ groups }, context) =>
       groups.flatMap((verdict) => {
         const { lastFinished = 0 } = verdict.group;
-        return lastFinished > by.now + DAY && !isCopy(verdict)
-          ? [about(verdict, `its newest backup is dated ${formatDuration(lastFinished - by.now)} ahead`)]
+        return lastFinished > context.now + DAY && !isCopy(verdict)
+          ? [about(verdict, `its newest backup is dated ${formatDuration(lastFinished - context.now)} ahead`)]
           : [];
       }),
   },
@@ -150,8 +153,8 @@ export function isCopy({ copies }: GroupVerdict): boolean {
   return copies.origin?.group !== undefined;
 }
 
-function unfinishedFindings(verdict: GroupVerdict, by: Limits): readonly ServerFinding[] {
-  const failure = isCopy(verdict) ? undefined : backupFailureOf(verdict, by);
+function unfinishedFindings(verdict: GroupVerdict, context: Limits): readonly ServerFinding[] {
+  const failure = isCopy(verdict) ? undefined : backupFailureOf(verdict, context);
   if (failure === undefined) return [];
   const { group, longTask, failedTask } = verdict;
   const { what, suffix, severity, remark } = failure;
@@ -161,7 +164,7 @@ function unfinishedFindings(verdict: GroupVerdict, by: Limits): readonly ServerF
       ...about(verdict, what + why + suffix),
       figures: what + suffix,
       fault: longTask === undefined ? 'failed' : 'stuck',
-      severity: by.retired(group) === 'gone' ? 'info' : severity,
+      severity: context.retired(group) === 'gone' ? 'info' : severity,
       remark,
       reason: failedTask?.status,
       causedBy: [
@@ -180,13 +183,13 @@ interface BackupFailure {
   readonly remark?: string;
 }
 
-function backupFailureOf(verdict: GroupVerdict, by: Limits): BackupFailure | undefined {
+function backupFailureOf(verdict: GroupVerdict, context: Limits): BackupFailure | undefined {
   const { state, failedTask, longTask, writing, usable, snapshots } = verdict;
   if (longTask !== undefined) {
     // A first backup sends all data, which can take days.
-    const isFirst = usable === undefined && by.now - longTask.start < LONG_HAUL;
+    const isFirst = usable === undefined && context.now - longTask.start < LONG_HAUL;
     return {
-      what: `its task has been running for ${ageText(longTask.start, by)}`,
+      what: `its task has been running for ${ageText(longTask.start, context)}`,
       suffix: ', and blocks the next backup',
       severity: isFirst ? 'info' : 'warning',
       remark: 'read its log; if it is stuck, stop the task on the backup server',
@@ -195,21 +198,21 @@ function backupFailureOf(verdict: GroupVerdict, by: Limits): BackupFailure | und
   // A group also stays when all of its snapshots are deleted by hand.
   if (state === 'empty')
     return { what: 'the group is empty', suffix: '', severity: failedTask === undefined ? 'info' : 'warning' };
-  const suffix = `; ${fallbackText(verdict, by)}`;
+  const suffix = `; ${fallbackText(verdict, context)}`;
   if (state === 'unfinished' && writing?.maybe === true) {
-    if (by.now - writing.snapshot.time < USUAL_BACKUP_S) return undefined;
+    if (context.now - writing.snapshot.time < USUAL_BACKUP_S) return undefined;
     return { what: 'its newest snapshot is unfinished, or still being written', suffix, severity: 'warning' };
   }
   if (state === 'unfinished')
     return { what: 'its newest snapshot is unfinished', suffix, severity: usable === undefined ? 'critical' : 'warning' };
   if (failedTask === undefined || snapshots === undefined || writing !== undefined) return undefined;
-  return { what: `failed ${ageText(failedTask.start, by)} ago`, suffix, severity: 'warning' };
+  return { what: `failed ${ageText(failedTask.start, context)} ago`, suffix, severity: 'warning' };
 }
 
 /** Returns one finding for a datastore without a verify job, or else one for each namespace that its jobs miss. */
-function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFinding[] {
+function unverifiedFindings(report: ServerReport, context: Limits): readonly ServerFinding[] {
   const { groups, survey, datastores } = report;
-  const unverified = groups.filter((verdict) => hasUnverifiedSnapshot(verdict, by));
+  const unverified = groups.filter((verdict) => hasUnverifiedSnapshot(verdict, context));
   const byNamespace = groupBy(unverified, ({ group }) => placeText(group));
   const uncovered = [...byNamespace.values()].filter(([{ group }]) => lacksVerifyJob(group, survey));
   return datastores.flatMap((store): ServerFinding[] => {
@@ -220,7 +223,9 @@ function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFi
       on: datastore,
       evidence: `never verified here: ${counted(countMarks(members, 'never', 'elsewhere'), 'snapshot')}${where}`,
       severity:
-        members.some((verdict) => isNobodyVerifying(verdict, by)) && !isNewDatastore(store, report, by) ? 'warning' : 'info',
+        members.some((verdict) => isNobodyVerifying(verdict, context)) && !isNewDatastore(store, report, context)
+          ? 'warning'
+          : 'info',
       next: suggestCall('list_backup_snapshots', `datastore=${datastore} state=unverified`),
     });
     const hasJob = survey.verifyJobs?.some((job) => job.datastore === datastore && isScheduled(job));
@@ -277,17 +282,17 @@ function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
  * Whether a group's recent backups go unverified. Without a job, they can still be verified on arrival, by hand, or before
  * they are synced here.
  */
-function isNobodyVerifying({ verified }: GroupVerdict, by: Limits): boolean {
-  const [, mark] = [...verified].find(([{ time }]) => by.now - time > USUAL_BACKUP_S) ?? [];
+function isNobodyVerifying({ verified }: GroupVerdict, context: Limits): boolean {
+  const [, mark] = [...verified].find(([{ time }]) => context.now - time > USUAL_BACKUP_S) ?? [];
   return mark === 'never';
 }
 
 /** Whether a datastore is still in its grace period. Its oldest snapshot tells its age only while nothing is pruned. */
-function isNewDatastore({ datastore, space }: DatastoreReport, { groups, survey }: ServerReport, by: Limits): boolean {
+function isNewDatastore({ datastore, space }: DatastoreReport, { groups, survey }: ServerReport, context: Limits): boolean {
   if ((space?.knownFor ?? 0) >= NEW_DATASTORE_GRACE_S) return false;
   if (survey.pruneJobs?.some((job) => job.datastore === datastore && isScheduled(job)) && !space?.knownFor) return false;
   const storeGroups = groups.filter(({ group }) => group.datastore === datastore);
-  return storeGroups.every(({ snapshots = [] }) => snapshots.every(({ time }) => by.now - time < NEW_DATASTORE_GRACE_S));
+  return storeGroups.every(({ snapshots = [] }) => snapshots.every(({ time }) => context.now - time < NEW_DATASTORE_GRACE_S));
 }
 
 /** Counts the snapshots that are in any of these states of verification. */

@@ -54,7 +54,7 @@ export interface ServerCheck extends Omit<CheckInfo, 'area' | 'about' | 'thresho
   /** The parts of the report that it looks at. */
   readonly parts: readonly [ReportPart, ...ReportPart[]];
   readonly thresholds?: CheckInfo['thresholds'];
-  judge(report: ServerReport, by: Limits): readonly ServerFinding[];
+  judge(report: ServerReport, context: Limits): readonly ServerFinding[];
 }
 
 /** Makes a check of one server's report into a check of all servers. */
@@ -64,9 +64,9 @@ export function onEveryServer({ parts: _, judge, thresholds = [], ...info }: Ser
     area: 'backups',
     about: 'cluster',
     thresholds,
-    judge: ({ reports, retired, sameInCluster }, by) =>
+    judge: ({ reports, retired, sameInCluster }, context) =>
       reports.flatMap((report) =>
-        judge(report, { ...by, retired }).map((finding) =>
+        judge(report, { ...context, retired }).map((finding) =>
           withServerName(report.survey.server, finding, sameInCluster?.(finding)),
         ),
       ),

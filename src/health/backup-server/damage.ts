@@ -31,7 +31,7 @@ export const damageChecks: readonly ServerCheck[] = [
     parts: ['backups'],
     isFreeOfLogText: true,
     requiredValues: [],
-    judge: ({ groups }, by) => groups.flatMap((verdict) => damageFindings(verdict, by)),
+    judge: ({ groups }, context) => groups.flatMap((verdict) => damageFindings(verdict, context)),
   },
   {
     id: 'PBS-V02',
@@ -44,12 +44,12 @@ export const damageChecks: readonly ServerCheck[] = [
     next: suggestCall('list_backup_snapshots', 'state=failed'),
     parts: ['jobs', 'backups'],
     isFreeOfLogText: true,
-    judge: ({ jobs }, by) =>
+    judge: ({ jobs }, context) =>
       jobs.flatMap(({ job, state, damaged }) => {
         if (state !== 'misleading-ok') return [];
-        const worstFirst = [...damaged].sort((a, b) => rankOf(damageSeverity(a, by)) - rankOf(damageSeverity(b, by)));
+        const worstFirst = [...damaged].sort((a, b) => rankOf(damageSeverity(a, context)) - rankOf(damageSeverity(b, context)));
         const names = worstFirst.map(({ group }) => groupText(group));
-        const isPast = damaged.every((verdict) => damageSeverity(verdict, by) === 'info');
+        const isPast = damaged.every((verdict) => damageSeverity(verdict, context) === 'info');
         return [
           {
             ...onJob(job),
@@ -68,12 +68,12 @@ export const damageChecks: readonly ServerCheck[] = [
  * doesn't hide new. All have the severity of their group. Missing chunks are one fault, because each garbage collection
  * names the newest snapshot that needs them.
  */
-function damageFindings(verdict: GroupVerdict, by: Limits): readonly ServerFinding[] {
+function damageFindings(verdict: GroupVerdict, context: Limits): readonly ServerFinding[] {
   const { damaged, usable, doubtful, newestWritten } = verdict;
   if (damaged.length === 0) return [];
   const isNewestSound = usable !== undefined && usable === newestWritten && !doubtful.has(usable);
-  const fallback = isNewestSound ? '' : `; ${fallbackText(verdict, by)}`;
-  const severity = damageSeverity(verdict, by);
+  const fallback = isNewestSound ? '' : `; ${fallbackText(verdict, context)}`;
+  const severity = damageSeverity(verdict, context);
   const firstLackingChunk = damaged.find(lacksChunk);
   const snapshotsToReport = damaged.filter((snapshot) => snapshot === firstLackingChunk || !lacksChunk(snapshot));
   return snapshotsToReport.map((snapshot) => ({
@@ -126,10 +126,10 @@ function isNewestLost({ damaged, doubtful, newestWritten }: GroupVerdict): boole
   return certainlyDamaged.includes(newestWritten) || (doubtful.has(newestWritten) && certainlyDamaged.some(lacksChunk));
 }
 
-function damageSeverity(verdict: GroupVerdict, by: Limits): Severity {
+function damageSeverity(verdict: GroupVerdict, context: Limits): Severity {
   const { group, damaged, usable, verified } = verdict;
-  if (isNewestLost(verdict)) return by.retired(group) === 'gone' ? 'warning' : 'critical';
-  const isRecent = damaged.some((snapshot) => by.now - damageFoundAt(snapshot, by.now) < RECENT_DAMAGE_S);
+  if (isNewestLost(verdict)) return context.retired(group) === 'gone' ? 'warning' : 'critical';
+  const isRecent = damaged.some((snapshot) => context.now - damageFoundAt(snapshot, context.now) < RECENT_DAMAGE_S);
   const hasPassedSince = usable !== undefined && verified.get(usable) === 'ok';
   return hasPassedSince && !isRecent ? 'info' : 'warning';
 }

@@ -61,7 +61,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
     isFreeOfLogText: true,
     requiredValues: ['space'],
-    judge: (report, by) => report.datastores.flatMap((store) => fillFindings(store, report, by)),
+    judge: (report, context) => report.datastores.flatMap((store) => fillFindings(store, report, context)),
   },
   {
     id: 'PBS-D04',
@@ -73,14 +73,14 @@ export const datastoreChecks: readonly ServerCheck[] = [
     remark: "give it a schedule under the datastore's Prune & GC Jobs",
     parts: ['datastores'],
     isFreeOfLogText: true,
-    judge: ({ datastores, survey }, by) =>
+    judge: ({ datastores, survey }, context) =>
       datastores.flatMap((store): ServerFinding[] => {
         const job = store.collection?.job;
         if (job === undefined || isScheduled(job) || !isReadable(store)) return [];
         const lastRun = job.figures?.time;
         // Some administrators start it by hand or by script, for example before switching the server off.
-        if (lastRun !== undefined && by.now - lastRun < MANUAL_GC_MAX_AGE_S) return [];
-        const evidence = `no schedule; ${lastRun === undefined ? 'it has never been collected' : `last collected ${ageText(lastRun, by)} ago`}`;
+        if (lastRun !== undefined && context.now - lastRun < MANUAL_GC_MAX_AGE_S) return [];
+        const evidence = `no schedule; ${lastRun === undefined ? 'it has never been collected' : `last collected ${ageText(lastRun, context)} ago`}`;
         const isInUse = store.state !== 'read-only' && !isEmpty(store, survey);
         return [{ on: store.datastore, evidence, severity: isInUse ? 'warning' : 'info' }];
       }),
@@ -151,18 +151,18 @@ function isEmpty({ datastore, namespaces }: DatastoreReport, { complete, groups 
 const NO_ROOM_TO_COLLECT =
   'garbage collection needs some room too, so first enlarge its file system or quota, or move other files off it, but delete no chunks by hand; then prune and collect';
 
-function fillFindings(store: DatastoreReport, { survey, datastores }: ServerReport, by: Limits): readonly ServerFinding[] {
+function fillFindings(store: DatastoreReport, { survey, datastores }: ServerReport, context: Limits): readonly ServerFinding[] {
   const { datastore, space, isS3, state, collection } = store;
   // The space of an S3 datastore is that of its cache, which is meant to be full.
   if (space === undefined || isS3) return [];
-  const severity = fillSeverity(space, by);
+  const severity = fillSeverity(space, context);
   if (severity === undefined) return [];
   const isUnpruned =
     survey.rights.has('Datastore.Audit', `/datastore/${datastore}`) &&
     survey.pruneJobs?.every((job) => job.datastore !== datastore || !isScheduled(job));
   const clauses = [
     `${Math.round((100 * space.used) / space.total)}% of ${formatBytes(space.total)}`,
-    space.fullAt !== undefined && fullText(space.fullAt - by.now, by.now),
+    space.fullAt !== undefined && fullText(space.fullAt - context.now, context.now),
     isUnpruned && 'no prune job removes anything',
     collection !== undefined && !isScheduled(collection.job) && 'no garbage collection is scheduled',
     collection?.state === 'failed' && 'its garbage collection fails',
@@ -189,9 +189,10 @@ function fillFindings(store: DatastoreReport, { survey, datastores }: ServerRepo
   ];
 }
 
-function fillSeverity({ used, total, fullAt = Number.POSITIVE_INFINITY }: Space, by: Limits): Severity | undefined {
+function fillSeverity({ used, total, fullAt = Number.POSITIVE_INFINITY }: Space, context: Limits): Severity | undefined {
   return (['critical', 'warning'] as const).find(
     (level) =>
-      (100 * used) / total >= by.threshold(`storage-${level}`) || fullAt - by.now <= by.threshold(`forecast-${level}`) * DAY,
+      (100 * used) / total >= context.threshold(`storage-${level}`) ||
+      fullAt - context.now <= context.threshold(`forecast-${level}`) * DAY,
   );
 }

@@ -45,11 +45,11 @@ export const hostChecks: readonly ServerCheck[] = [
     isFreeOfLogText: true,
     thresholds: ['root-warning', 'root-critical'],
     requiredValues: ['space'],
-    judge: ({ host, datastores }, by) => {
+    judge: ({ host, datastores }, context) => {
       const { used, free, total = 0 } = host?.status?.root ?? {};
       const percent = 100 * (shareOf(used, total) ?? 0);
-      const isCritical = percent >= by.threshold('root-critical');
-      if (used === undefined || (!isCritical && percent < by.threshold('root-warning'))) return [];
+      const isCritical = percent >= context.threshold('root-critical');
+      if (used === undefined || (!isCritical && percent < context.threshold('root-warning'))) return [];
       const datastoresOnRoot = datastores.filter(
         ({ space }) => space !== undefined && isSameFileSystem(space, { used, free: free ?? total - used }),
       );
@@ -93,9 +93,9 @@ export const hostChecks: readonly ServerCheck[] = [
     isFreeOfLogText: true,
     thresholds: ['certificate-warning'],
     requiredValues: ['age'],
-    judge: ({ host }, by) => {
-      const secondsLeft = (host?.certificateExpires ?? Number.POSITIVE_INFINITY) - by.now;
-      if (secondsLeft > by.threshold('certificate-warning') * DAY) return [];
+    judge: ({ host }, context) => {
+      const secondsLeft = (host?.certificateExpires ?? Number.POSITIVE_INFINITY) - context.now;
+      if (secondsLeft > context.threshold('certificate-warning') * DAY) return [];
       if (secondsLeft >= 0) return [{ on: '', evidence: `expires in ${formatDuration(secondsLeft)}` }];
       return [
         { on: '', happened: "Backup server's certificate has expired", evidence: `expired ${formatDuration(-secondsLeft)} ago` },

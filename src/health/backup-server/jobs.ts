@@ -59,7 +59,7 @@ export const jobChecks: readonly ServerCheck[] = [
     next: suggestCall('list_backup_server_tasks', 'state=failed'),
     parts: ['jobs', 'datastores'],
     mustList: 'object',
-    judge: (report, by) => allJobs(report).flatMap((verdict) => failureFindings(verdict, report, by)),
+    judge: (report, context) => allJobs(report).flatMap((verdict) => failureFindings(verdict, report, context)),
   },
   {
     id: 'PBS-S02',
@@ -72,9 +72,9 @@ export const jobChecks: readonly ServerCheck[] = [
     isFreeOfLogText: true,
     requiredValues: [],
     mustList: 'object',
-    judge: (report, by) =>
+    judge: (report, context) =>
       allJobs(report).flatMap((verdict) =>
-        verdict.state === 'cannot-start' ? cannotStartFindings(verdict.job, report, by) : [],
+        verdict.state === 'cannot-start' ? cannotStartFindings(verdict.job, report, context) : [],
       ),
   },
   {
@@ -120,14 +120,14 @@ export const jobChecks: readonly ServerCheck[] = [
   },
 ];
 
-function failureFindings(verdict: JobVerdict, report: ServerReport, by: Limits): readonly ServerFinding[] {
+function failureFindings(verdict: JobVerdict, report: ServerReport, context: Limits): readonly ServerFinding[] {
   const { job, state, reasons } = verdict;
   if (job.last === undefined || (state !== 'failed' && state !== 'warning')) return [];
   const { status, end, upid } = job.last;
   const isPush = job.kind === 'sync' && job.target.remote !== undefined;
   const spaceCauses = causedBySpace(job.datastore, isPush ? [] : [status, ...reasons]);
   const outcome = state === 'failed' ? 'failed' : 'warned';
-  const ended = `${outcome}${end === undefined ? '' : ` ${ageText(end, by)} ago`}`;
+  const ended = `${outcome}${end === undefined ? '' : ` ${ageText(end, context)} ago`}`;
   const reason = reasonText(status, reasons);
   const groupCause = groupCauseOf(verdict, report);
   // Each failed group of a sync is a fault: the sync continues after it, and no other check would name the next one.
@@ -144,7 +144,7 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, by: Limits):
     figures: fault === outcome ? ended : `${ended}: ${fault}`,
     reason,
     // The last result of a job that is only started by hand stays for ever.
-    severity: isScheduled(job) || by.now - (end ?? by.now) < UNKNOWN_SCHEDULE ? 'warning' : 'info',
+    severity: isScheduled(job) || context.now - (end ?? context.now) < UNKNOWN_SCHEDULE ? 'warning' : 'info',
     causedBy: [
       ...(groupCause === undefined ? [] : [{ check: groupCause.check, on: groupText(groupCause.group) }]),
       ...spaceCauses,
@@ -165,17 +165,17 @@ function groupCauseOf({ job, reasons }: JobVerdict, { groups }: ServerReport) {
   return damaged && ({ check: 'PBS-V01', group: damaged.group } as const);
 }
 
-function cannotStartFindings(job: Job, { datastores }: ServerReport, by: Limits): readonly ServerFinding[] {
+function cannotStartFindings(job: Job, { datastores }: ServerReport, context: Limits): readonly ServerFinding[] {
   const state = datastores.find(({ datastore }) => datastore === job.datastore)?.state;
   // A removable datastore is meant to be away at times.
   if (state === 'unplugged') return [];
   const blocked = isBlocked(job, state);
   const { status, end } = job.last ?? {};
-  const due = dueTimeOf(job) ?? by.now;
+  const due = dueTimeOf(job) ?? context.now;
   const clauses = [
     ...(blocked ? [`datastore ${job.datastore} ${state === 'error' ? "can't be opened" : `is ${state}`}`] : []),
-    ...(due < by.now ? [`due ${ageText(due, by)} ago`] : []),
-    ...(status === 'OK' && end !== undefined ? [`still shows the OK of ${ageText(end, by)} ago`] : []),
+    ...(due < context.now ? [`due ${ageText(due, context)} ago`] : []),
+    ...(status === 'OK' && end !== undefined ? [`still shows the OK of ${ageText(end, context)} ago`] : []),
   ];
   const finding = { ...onJob(job), evidence: clauses.join(', ') };
   if (!blocked || state === 'error') return [{ ...finding, causedBy: [{ check: 'PBS-D01', on: job.datastore }] }];
@@ -232,10 +232,10 @@ const OBSTACLES = {
   unencrypted: 'it copies only encrypted backups, and the new ones are not',
 };
 
-function behindFindings(report: ServerReport, by: Limits): readonly ServerFinding[] {
+function behindFindings(report: ServerReport, context: Limits): readonly ServerFinding[] {
   return findUncopiedGroups(report, isLeftBehind).map(({ group, copy: { newest, obstacle }, job, on, title, name }) => {
     const clauses = [
-      `no current copy: ${name}${newest === undefined ? '' : ` (${ageText(newest, by)} old)`}`,
+      `no current copy: ${name}${newest === undefined ? '' : ` (${ageText(newest, context)} old)`}`,
       ...(obstacle === undefined ? [] : [OBSTACLES[obstacle]]),
       ...(isScheduled(job) ? [] : ['the job has no schedule']),
     ];

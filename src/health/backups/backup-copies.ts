@@ -35,17 +35,17 @@ export const backupCopyChecks: readonly Check[] = [
     remark:
       'back it up again without pruning, then verify the whole datastore without skipping verified snapshots, and check its disks',
     isFreeOfLogText: true,
-    judge: (facts, by) =>
-      judged(facts, by).flatMap((coverage) => {
+    judge: (facts, context) =>
+      judged(facts, context).flatMap((coverage) => {
         const { guest, copies, best } = coverage;
-        const fallback = best === undefined ? 'no usable one found' : bestCopyText(best, by.now);
+        const fallback = best === undefined ? 'no usable one found' : bestCopyText(best, context.now);
         const failed = [...groupBy(copies, ({ storage }) => storage).values()].flatMap(
           (storageCopies) => failedNewest(storageCopies) ?? [],
         );
         return failed.map((copy) => ({
           on: { ...onGuest(guest), storage: copy.storage, within: placeOfStorage(facts.backups.listing, copy.storage) },
           fault: copy.storage,
-          evidence: `made ${formatDuration(by.now - (copy.time ?? by.now))} ago on ${copy.storage}; ${fallback}`,
+          evidence: `made ${formatDuration(context.now - (copy.time ?? context.now))} ago on ${copy.storage}; ${fallback}`,
           severity: gradeDamage(copy, coverage),
           change: backupNow(coverage, copy.storage),
         }));
@@ -60,10 +60,10 @@ export const backupCopyChecks: readonly Check[] = [
     why: 'it ends without an error, but their backups are not copied',
     remark: "change the job's group filter on the backup server",
     isFreeOfLogText: true,
-    judge: (facts, by) =>
-      findSyncFaults(judged(facts, by), missedBy).map(({ on, fault, mirror, safety }) => {
+    judge: (facts, context) =>
+      findSyncFaults(judged(facts, context), missedBy).map(({ on, fault, mirror, safety }) => {
         const finding = { on, fault, evidence: `not copied to ${mirror.label}: ${fault}` };
-        const excuse = whyLeftOut(mirror, safety, by.now);
+        const excuse = whyLeftOut(mirror, safety, context.now);
         if (excuse !== undefined) return { ...finding, evidence: `${finding.evidence}; ${excuse}`, severity: 'info' };
         return safety.seesCopyJobs
           ? finding
@@ -80,13 +80,13 @@ export const backupCopyChecks: readonly Check[] = [
     why: "if the first datastore is lost, so are the guests' recent backups",
     remark: "read the log of the job's last run on the backup server, remove the cause, and run it again",
     isFreeOfLogText: true,
-    judge: (facts, by) =>
-      findSyncFaults(judged(facts, by), ({ mirrors }) => mirrors.filter(({ state }) => state === 'behind')).map(
+    judge: (facts, context) =>
+      findSyncFaults(judged(facts, context), ({ mirrors }) => mirrors.filter(({ state }) => state === 'behind')).map(
         ({ on, fault, mirror: { label, server, isScheduled }, safety }) => ({
           on,
           fault,
           // A job that is only run by hand promises nothing, so it matters only if no other copy keeps up.
-          severity: isScheduled || !hasRecentSecondCopy(safety, by.now) ? 'warning' : 'info',
+          severity: isScheduled || !hasRecentSecondCopy(safety, context.now) ? 'warning' : 'info',
           remark: isScheduled ? undefined : 'run the job on the backup server, and give it a schedule',
           causedBy: SYNC_JOB_CHECKS.map((check) => ({ check, name: findingName(server, on.name) })),
           evidence: `${label} lacks recent backups: ${fault}${isScheduled ? '' : '; the job has no schedule'}`,
@@ -105,8 +105,8 @@ export const backupCopyChecks: readonly Check[] = [
     remark:
       "give each cluster a namespace of its own or, if the backups are this guest's, change their owner, which lets this cluster prune them",
     isFreeOfLogText: true,
-    judge: (facts, by) =>
-      judged(facts, by).flatMap(({ guest, copies, targets = [] }) => {
+    judge: (facts, context) =>
+      judged(facts, context).flatMap(({ guest, copies, targets = [] }) => {
         const foreign = copies.filter(
           ({ otherOwner, storage }) => otherOwner !== undefined && targets.some((target) => target.storage === storage),
         );

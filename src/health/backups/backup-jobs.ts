@@ -37,8 +37,8 @@ export const backupJobChecks: readonly Check[] = [
         .filter((job) => !job.enabled && unlisted.some(({ storage }) => storage === job.storage))
         .map((job) => onJob(job));
     },
-    judge: (facts, by) => {
-      const lostCopies = lostCopiesInUse(coverageByVmid(facts, by).values());
+    judge: (facts, context) => {
+      const lostCopies = lostCopiesInUse(coverageByVmid(facts, context).values());
       return facts.jobs
         .filter((job) => !job.enabled)
         .map((job) => {

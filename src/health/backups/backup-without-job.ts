@@ -33,10 +33,10 @@ export const withoutJobChecks: readonly Check[] = [
         const job = guest.template ? undefined : undecidedJob(jobs, guest);
         return job === undefined ? [] : { on: onGuest(guest), why: unknownJobText(job) };
       }),
-    judge: (facts, by) => {
+    judge: (facts, context) => {
       const { jobs, guests, details, definitions = [] } = facts;
       if (!jobs.some((job) => job.enabled)) return [];
-      const coverage = coverageByVmid(facts, by);
+      const coverage = coverageByVmid(facts, context);
       const targetNames = new Set(jobs.filter((job) => job.enabled).flatMap(targetsOf));
       const targets = definitions.filter(({ storage }) => targetNames.has(storage));
       return jobCoverage(jobs, guests).uncovered.map((guest) => {
@@ -61,7 +61,7 @@ export const withoutJobChecks: readonly Check[] = [
           nearMiss && nearMissText(nearMiss, guest),
           dump === undefined
             ? backups && lastBackupText(backups)
-            : `saved outside the storages ${formatDuration(by.now - dump.time)} ago`,
+            : `saved outside the storages ${formatDuration(context.now - dump.time)} ago`,
           isExcludedOnPurpose && mayHaveUnreadBackups && 'not every storage was read, so it may have had backups',
         ];
         return {
@@ -91,11 +91,11 @@ export const withoutJobChecks: readonly Check[] = [
     needs: ['jobs', 'guests'],
     uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details'],
     isFreeOfLogText: true,
-    judge: (facts, by) => {
+    judge: (facts, context) => {
       const { jobs, details } = facts;
       const guests = facts.guests.filter(({ template }) => !template);
       if (guests.length === 0 || jobs.some((job) => job.enabled)) return [];
-      const coverage = coverageByVmid(facts, by);
+      const coverage = coverageByVmid(facts, context);
       const unsaved = guests.filter(({ vmid }) => coverage.get(vmid)?.isRecent !== true);
       const inUse = unsaved.filter((guest) => usageOf(guest, details?.get(guest.vmid)?.config) !== 'off');
       const jobsText = jobs.length === 0 ? 'none defined' : `${counted(jobs.length, 'job')}, all disabled`;

@@ -58,8 +58,8 @@ export const backupChecks: readonly Check[] = [
     also: ['backupDetails'],
     isFreeOfLogText: true,
     unknown: unprovenGuests,
-    judge: (facts, by) =>
-      judged(facts, by)
+    judge: (facts, context) =>
+      judged(facts, context)
         .filter(({ state }) => state === 'stale')
         .map((coverage) => ({
           on: onGuest(coverage.guest),
@@ -87,11 +87,11 @@ export const backupChecks: readonly Check[] = [
     also: ['backupDetails'],
     isFreeOfLogText: true,
     unknown: unprovenGuests,
-    judge: (facts, by) =>
-      judged(facts, by)
+    judge: (facts, context) =>
+      judged(facts, context)
         .filter(({ state }) => state === 'no-usable-backup-found')
         .map((coverage) => ({
-          ...noBackupFinding(coverage, usageOf(coverage.guest, facts.details?.get(coverage.guest.vmid)?.config), by.now),
+          ...noBackupFinding(coverage, usageOf(coverage.guest, facts.details?.get(coverage.guest.vmid)?.config), context.now),
           ...firstRunOverrides(coverage),
           isBeingFixed: isBackingUp(facts, coverage.guest, (job) => jobSelects(job, coverage.guest) !== false),
         })),
@@ -110,14 +110,14 @@ export const backupChecks: readonly Check[] = [
     needs: ['guests', 'backups', 'backupDetails'],
     uses: ['jobs', 'nodes', 'definitions', 'allStorages'],
     isFreeOfLogText: true,
-    judge: (facts, by) => {
+    judge: (facts, context) => {
       const { guests, backups } = facts;
       const copiesOf = copiesByGuest([...backups.backups, ...backups.server.backups], backups.creationTimes);
-      const coverage = coverageByVmid(facts, by);
+      const coverage = coverageByVmid(facts, context);
       return guests.flatMap((guest): Finding[] => {
         const { vmid, lock } = guest;
         const { own: guestCopies } = copiesOf(guest);
-        return flawsIn(guestCopies, lock, by.now).map((flaw): Finding => {
+        return flawsIn(guestCopies, lock, context.now).map((flaw): Finding => {
           const { kind, copy, text } = flaw;
           const on = { ...onGuest(guest), within: placeOfStorage(backups.listing, copy.storage) ?? `storage ${copy.storage}` };
           const finding: Finding = {
@@ -127,7 +127,7 @@ export const backupChecks: readonly Check[] = [
             evidence: text,
             causedBy: sameFault({ check: 'PBS-J01', vmid }),
           };
-          if (!stillMatters(flaw, guestCopies, by.now)) return { ...finding, severity: 'info' };
+          if (!stillMatters(flaw, guestCopies, context.now)) return { ...finding, severity: 'info' };
           const guestCoverage = coverage.get(vmid);
           const severity = kind === 'verification' && guestCoverage !== undefined ? gradeDamage(copy, guestCoverage) : 'warning';
           return { ...finding, severity, change: backupNow(guestCoverage, copy.storage) };
@@ -168,15 +168,15 @@ export const backupChecks: readonly Check[] = [
     command: 'pvesh get /cluster/backup --output-format yaml',
     ...FOR_JUDGE,
     isFreeOfLogText: true,
-    unknown: (facts, by) =>
-      judged(facts, by).flatMap((coverage) => {
+    unknown: (facts, context) =>
+      judged(facts, context).flatMap((coverage) => {
         const { targets = [] } = coverage;
         // A guest leaves this check when its other jobs stop too.
         const stopped = lacksBackup(coverage) && targets.length > 1 ? targets : [];
         return [...stopped.map(({ storage }) => onStorage(storage)), ...stillLeft(coverage, facts.jobs)];
       }),
-    judge: (facts, by) => {
-      const coverage = judged(facts, by);
+    judge: (facts, context) => {
+      const coverage = judged(facts, context);
       return [...lateJobFindings(coverage), ...leftJobFindings(coverage)];
     },
   }),

@@ -54,17 +54,17 @@ export const failingJobCheck = defineCheck({
   uses: [...TO_JUDGE, 'storages', 'running'],
   // A disabled or overdue job doesn't pass merely because it has no failed runs. Those also disappear when the task list is
   // rotated, and when the job is edited or disabled.
-  unknown: (facts, by) => {
+  unknown: (facts, context) => {
     const { jobs = [], failedRuns } = facts;
-    const online = [...coverageByVmid(facts, by).values()].filter(({ isNodeOnline }) => isNodeOnline);
+    const online = [...coverageByVmid(facts, context).values()].filter(({ isNodeOnline }) => isNodeOnline);
     const overdue = new Set(online.flatMap(overdueJobs));
     const jobsWithoutFailure = jobs.filter(({ id }) => failedRuns.every(({ job }) => job.id !== id));
     return jobsWithoutFailure.filter((job) => !job.enabled || overdue.has(job)).map((job) => onJob(job));
   },
-  judge: (facts, by) => {
+  judge: (facts, context) => {
     const { failedRuns, guests: clusterGuests = [], storages = [], nodes = [] } = facts;
     const { running, jobs, backups } = facts;
-    const coverage = coverageByVmid(facts, by);
+    const coverage = coverageByVmid(facts, context);
     const jobFacts = { coverage, clusterGuests, storages, nodes, running, jobs, listing: backups?.listing };
     return failedRuns.flatMap((runs) =>
       splitIntoFaults(runs).map(([fault, guests]) => failureFinding({ ...runs, guests }, fault, jobFacts)),

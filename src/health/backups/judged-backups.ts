@@ -23,14 +23,14 @@ type CoverageFacts = Pick<FactData, (typeof FOR_JUDGE.needs)[number]> & {
 /** The last coverage computed from each `backups` fact. Several checks ask for it, and there can be thousands of guests. */
 const cache = new WeakMap<object, { readonly inputs: readonly unknown[]; readonly coverage: readonly GuestCoverage[] }>();
 
-export function judged(facts: CoverageFacts, by: CheckContext): readonly GuestCoverage[] {
+export function judged(facts: CoverageFacts, context: CheckContext): readonly GuestCoverage[] {
   const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
-  const inputs = [by.now, jobs, guests, nodes, definitions, allStorages];
+  const inputs = [context.now, jobs, guests, nodes, definitions, allStorages];
   const cached = cache.get(backups);
   if (cached?.inputs.every((value, index) => value === inputs[index])) return cached.coverage;
   const { server, creationTimes } = backups;
   const coverage = guests.map(
-    backupJudge({ ...facts, everywhere: backups, server, creationTimes, allStorages: allStorages !== undefined }, by),
+    backupJudge({ ...facts, everywhere: backups, server, creationTimes, allStorages: allStorages !== undefined }, context),
   );
   cache.set(backups, { inputs, coverage });
   return coverage;
@@ -39,12 +39,12 @@ export function judged(facts: CoverageFacts, by: CheckContext): readonly GuestCo
 /** Returns each guest's coverage, or an empty map if a required fact is missing. */
 export function coverageByVmid(
   facts: { readonly [K in keyof CoverageFacts]: FactData[K] | undefined },
-  by: CheckContext,
+  context: CheckContext,
 ): ReadonlyMap<number, GuestCoverage> {
   const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
   if (!backups || !jobs || !guests || !nodes || !definitions) return new Map();
   return new Map(
-    judged({ backups, jobs, guests, nodes, definitions, allStorages }, by).map((guestCoverage) => [
+    judged({ backups, jobs, guests, nodes, definitions, allStorages }, context).map((guestCoverage) => [
       guestCoverage.guest.vmid,
       guestCoverage,
     ]),
@@ -90,8 +90,8 @@ export function onJob(job: BackupJob, guests: readonly Guest[] = []): FindingTar
 }
 
 /** The guests that are neither late nor known to have a recent backup, such as one that was only taken out of its job. */
-export function unprovenGuests(facts: CoverageFacts, by: CheckContext): readonly FindingTarget[] {
-  const withoutFinding = judged(facts, by).filter((coverage) => !lacksBackup(coverage) && coverage.state !== 'template');
+export function unprovenGuests(facts: CoverageFacts, context: CheckContext): readonly FindingTarget[] {
+  const withoutFinding = judged(facts, context).filter((coverage) => !lacksBackup(coverage) && coverage.state !== 'template');
   // Without a job, a much older backup counts as recent.
   const isSaved = ({ state, isRecent, age = 0 }: GuestCoverage): boolean => isRecent && (state !== 'no-job' || age < DAY);
   return withoutFinding.filter((coverage) => !isSaved(coverage)).map(({ guest }) => onGuest(guest));

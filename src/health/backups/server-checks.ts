@@ -46,7 +46,7 @@ const reportChecks: readonly Check[] = serverChecks.map((serverCheck) => {
       ...(SAME_PROBLEM[check.id] === undefined ? [] : (['backups', 'allGuests'] as const)),
       ...(mainPart === 'backups' ? (['nextGroupPage'] as const) : []),
     ],
-    judge(facts, by) {
+    judge(facts, context) {
       const listing = facts.backups?.listing;
       const serverFacts: ServerFacts = {
         reports: facts[FACT_BY_PART[mainPart]],
@@ -54,7 +54,7 @@ const reportChecks: readonly Check[] = serverChecks.map((serverCheck) => {
         retired: retirementLookup(listing, facts.allGuests),
         sameInCluster: (finding) => sameFault(...matchingClusterFindings(check.id, finding, listing)),
       };
-      return check.judge(serverFacts, by) ?? [];
+      return check.judge(serverFacts, context) ?? [];
     },
   });
 });
@@ -63,7 +63,7 @@ const unreadCheck = defineCheck({
   ...unreadServerCheck,
   needs: ['unreadServers'],
   uses: [...TO_JUDGE, 'failedRuns'],
-  judge(facts, by) {
+  judge(facts, context) {
     const expectedBackupsOn = (server: Identity): ExpectedBackups => {
       const storages = (facts.definitions ?? [])
         .filter(({ enabled, backupServer }) => enabled && backupServer && serversMatching(backupServer, [server]).length > 0)
@@ -72,10 +72,12 @@ const unreadCheck = defineCheck({
       // While the cluster can't list the storage either, only a failed run shows that a backup is missing.
       const isOverdue = ({ state, targets = [] }: GuestCoverage): boolean =>
         targets.some(({ storage, job }) => storages.includes(storage) && (LATE_STATES.has(state) || failedJobs.includes(job)));
-      const overdue = [...coverageByVmid(facts, by).values()].filter((coverage) => !coverage.isRecent && isOverdue(coverage));
+      const overdue = [...coverageByVmid(facts, context).values()].filter(
+        (coverage) => !coverage.isRecent && isOverdue(coverage),
+      );
       return { storages, overdue: overdue.map(({ guest }) => guest.vmid) };
     };
-    return unreadServerCheck.judge({ unread: facts.unreadServers, awaited: expectedBackupsOn }, by) ?? [];
+    return unreadServerCheck.judge({ unread: facts.unreadServers, awaited: expectedBackupsOn }, context) ?? [];
   },
 });
 

@@ -54,7 +54,7 @@ export const clusterChecks: readonly Check[] = [
     command: 'pvecm status; journalctl -u corosync -n 50 --no-pager',
     needs: ['nodes'],
     uses: ['guests', 'allGuests', 'ha', 'membership', 'quorum'],
-    judge: ({ nodes, guests = [], allGuests, ha, membership, quorum }, by) =>
+    judge: ({ nodes, guests = [], allGuests, ha, membership, quorum }, context) =>
       nodes
         .filter((n) => n.status === 'offline')
         .map((state): Finding => {
@@ -62,7 +62,7 @@ export const clusterChecks: readonly Check[] = [
           const guestLabels = (allGuests ?? guests).filter((guest) => guest.node === node && !guest.template).map(labelOf);
           const isEmpty = allGuests !== undefined && guestLabels.length === 0;
           const isCutOff = membership !== undefined && isolatedNode(membership) !== undefined;
-          const lastedSeconds = ha && secondsSinceHeartbeat(node, ha.status, by);
+          const lastedSeconds = ha && secondsSinceHeartbeat(node, ha.status, context);
           const parts = [
             responds === true && stateText(state),
             lastedSeconds !== undefined && `HA last heard from it ${formatDuration(lastedSeconds)} ago`,
@@ -335,7 +335,7 @@ function votesText({ present, expected, needed }: Votes): string {
  * Returns how long ago HA last heard from a node. Each node's LRM checks in every few seconds, even if it has no guests to
  * manage.
  */
-function secondsSinceHeartbeat(node: string, status: HaStatus, by: CheckContext): number | undefined {
+function secondsSinceHeartbeat(node: string, status: HaStatus, context: CheckContext): number | undefined {
   const manager = status.managers.find((m) => m.role === 'lrm' && m.node === node);
-  return manager && heartbeatAge(manager, status, by.now * 1000);
+  return manager && heartbeatAge(manager, status, context.now * 1000);
 }

@@ -146,13 +146,13 @@ export const zfsChecks: readonly Check[] = [
     needs: ['zfsPools'],
     thresholds: ['scrub-days'],
     unknown: (facts) => poolsWhere(facts, (pool) => !hasFinishedScrub(pool)),
-    judge: (facts, by) =>
+    judge: (facts, context) =>
       eachPool(facts, ({ pool, badState }) => {
         const scan = lastScan(pool);
         if (badState !== undefined || scan === undefined) return [];
         if (scan === 'never') return [{ evidence: 'no scrub is recorded, which is normal for a new pool' }];
-        const age = by.now - scan.time;
-        if (age < by.threshold('scrub-days') * DAY) return [];
+        const age = context.now - scan.time;
+        if (age < context.threshold('scrub-days') * DAY) return [];
         const since = `no scrub for ${formatDuration(age)}`;
         return [{ evidence: hasFinishedScrub(pool) ? since : `${since} or more: a ${scan.kind} was ${scan.outcome} then` }];
       }),

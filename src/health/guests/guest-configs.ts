@@ -48,11 +48,13 @@ export const guestConfigChecks: readonly Check[] = [
     remark: "delete those that you won't return to; that can't be undone",
     needs: ['snapshots'],
     thresholds: ['snapshot-days'],
-    judge: ({ snapshots: guests }, by) =>
+    judge: ({ snapshots: guests }, context) =>
       each(guests, ({ snapshots }) => {
-        const limit = by.threshold('snapshot-days') * DAY;
+        const limit = context.threshold('snapshot-days') * DAY;
         const old = (snapshots?.snapshots ?? [])
-          .flatMap(({ name, time, state }) => (time === undefined || state !== undefined ? [] : [{ name, age: by.now - time }]))
+          .flatMap(({ name, time, state }) =>
+            time === undefined || state !== undefined ? [] : [{ name, age: context.now - time }],
+          )
           .filter(({ age }) => age > limit)
           .sort((a, b) => b.age - a.age);
         return old.length === 0

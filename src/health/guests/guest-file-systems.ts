@@ -38,14 +38,14 @@ export const guestFileSystemChecks: readonly Check[] = [
     needs: ['guestStates'],
     uses: ['storages', 'containerOutlooks'],
     thresholds: ['guest-disk-warning', 'guest-disk-critical'],
-    judge: ({ guestStates, storages = [], containerOutlooks }, by) =>
+    judge: ({ guestStates, storages = [], containerOutlooks }, context) =>
       guestStates.flatMap((guest): Finding[] => {
         const { type, disk, maxDisk = 0 } = guest;
-        const verdict = type === 'lxc' ? judgeFullness(shareOf(disk, maxDisk), maxDisk, by) : undefined;
+        const verdict = type === 'lxc' ? judgeFullness(shareOf(disk, maxDisk), maxDisk, context) : undefined;
         if (verdict === undefined) return [];
         const on = onGuest(guest);
         const limitingStorage = storages.find((storage) => isLimitedBy(guest, storage));
-        const evidence = [verdict.evidence, ...whenFull(containerOutlooks?.get(guest.vmid), by)].join(', ');
+        const evidence = [verdict.evidence, ...whenFull(containerOutlooks?.get(guest.vmid), context)].join(', ');
         if (limitingStorage === undefined) return [{ on, ...verdict, evidence, change: GROW_ROOT }];
         const causedBy = [{ check: 'PVE-S03', storage: limitingStorage.storage, node: guest.node }] as const;
         return [
@@ -70,10 +70,10 @@ export const guestFileSystemChecks: readonly Check[] = [
     next: suggestCall('get_guest', 'vmid=<vmid>'),
     needs: ['fileSystems'],
     thresholds: ['guest-disk-warning', 'guest-disk-critical'],
-    judge: ({ fileSystems: guests }, by) =>
+    judge: ({ fileSystems: guests }, context) =>
       [...guests.values()].flatMap(({ guest, fileSystems = [] }) =>
         fileSystems.flatMap((system): Finding[] => {
-          const verdict = judgeFullness(fullness(system), system.total ?? 0, by);
+          const verdict = judgeFullness(fullness(system), system.total ?? 0, context);
           if (verdict === undefined) return [];
           return [{ on: onGuest(guest), fault: system.mount, ...verdict, evidence: `${verdict.evidence} on ${system.mount}` }];
         }),
@@ -84,12 +84,13 @@ export const guestFileSystemChecks: readonly Check[] = [
 function judgeFullness(
   share: number | undefined,
   total: number,
-  by: CheckContext,
+  context: CheckContext,
 ): { severity: Severity; evidence: string } | undefined {
-  const reaches = (limit: ThresholdName): boolean => (share ?? 0) * 100 >= by.threshold(limit);
+  const reaches = (limit: ThresholdName): boolean => (share ?? 0) * 100 >= context.threshold(limit);
   if (share === undefined || !(reaches('guest-disk-warning') || reaches('guest-disk-critical'))) return undefined;
   const severityByShare = reaches('guest-disk-critical') ? 'critical' : 'warning';
-  const severity = (1 - share) * total >= AMPLE_FREE_BYTES ? withAmpleRoom(severityByShare, 'guest-disk', by) : severityByShare;
+  const severity =
+    (1 - share) * total >= AMPLE_FREE_BYTES ? withAmpleRoom(severityByShare, 'guest-disk', context) : severityByShare;
   return { severity, evidence: `${wholePercent(share)} of ${formatBytes(total)}` };
 }
 

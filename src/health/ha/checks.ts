@@ -108,11 +108,11 @@ export const haChecks: readonly Check[] = [
     remark: 'read the log of pve-ha-lrm before you restart it, because a node whose LRM hangs can reset itself',
     needs: ['ha', 'nodes'],
     uses: ['services'],
-    judge: ({ ha: { status }, nodes, services }, by) => {
+    judge: ({ ha: { status }, nodes, services }, context) => {
       // People without HA disable its services, whose last heartbeats then stay in the status.
       if (managedCount(status) === 0) return [];
       return managersWithRole(status, 'lrm').flatMap((manager) =>
-        isOnline(nodes, manager.node) ? noHeartbeatFindings(manager, status, services, by) : [],
+        isOnline(nodes, manager.node) ? noHeartbeatFindings(manager, status, services, context) : [],
       );
     },
   }),
@@ -130,11 +130,11 @@ export const haChecks: readonly Check[] = [
     remark: 'make sure that the cluster has quorum, and check the service pve-ha-crm on every node',
     needs: ['ha'],
     uses: ['services'],
-    judge: ({ ha: { status }, services }, by) => {
+    judge: ({ ha: { status }, services }, context) => {
       const masters = managersWithRole(status, 'master');
       if (managedCount(status) === 0) return [];
       if (masters.length === 0) return [{ on: CLUSTER, evidence: 'no master is elected', causedBy: [NO_QUORUM] }];
-      return masters.flatMap((manager) => noHeartbeatFindings(manager, status, services, by));
+      return masters.flatMap((manager) => noHeartbeatFindings(manager, status, services, context));
     },
   }),
   defineCheck({
@@ -222,11 +222,11 @@ export const haChecks: readonly Check[] = [
     needs: ['ha', 'guests'],
     uses: ['running'],
     unknown: ({ guests }) => guests.filter(({ status }) => status === 'unknown').map(onGuest),
-    judge: ({ ha: { status }, guests, running = [] }, by) => {
+    judge: ({ ha: { status }, guests, running = [] }, context) => {
       const stoppedVmids = new Set(guests.filter((guest) => guest.status === 'stopped').map((guest) => guest.vmid));
       const vmidsWithTask = new Set(running.map(taskVmid));
       const deadLrms = managersWithRole(status, 'lrm').filter(
-        (manager) => noHeartbeatFindings(manager, status, undefined, by).length > 0,
+        (manager) => noHeartbeatFindings(manager, status, undefined, context).length > 0,
       );
       const frozen = resourcesInStates(status, ['freeze']).filter(
         (resource) => resource.requested === 'started' && deadLrms.some((manager) => manager.node === resource.node),
@@ -320,9 +320,9 @@ function noHeartbeatFindings(
   manager: HaManager,
   status: HaStatus,
   services: FactData['services'] | undefined,
-  by: CheckContext,
+  context: CheckContext,
 ): readonly Finding[] {
-  const age = silentFor(manager, status, by.now * 1000);
+  const age = silentFor(manager, status, context.now * 1000);
   if (age === undefined) return [];
   const { node, role } = manager;
   const service = role === 'lrm' ? 'pve-ha-lrm' : 'pve-ha-crm';

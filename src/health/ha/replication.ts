@@ -38,21 +38,23 @@ export const replicationChecks: readonly Check[] = [
     needs: ['replication'],
     uses: ['replicationLogs', 'storageSettings'],
     thresholds: ['replication-intervals'],
-    judge: ({ replication, replicationLogs, storageSettings }, by) =>
+    judge: ({ replication, replicationLogs, storageSettings }, context) =>
       replication.jobs.filter(isFailing).map((entry): Finding => {
         const { failCount = 0, error, lastSync } = entry.state ?? {};
         const lastSuccess =
-          lastSync === undefined ? 'never succeeded' : `last success ${formatDuration(ageOf(lastSync, replication, by))} ago`;
+          lastSync === undefined
+            ? 'never succeeded'
+            : `last success ${formatDuration(ageOf(lastSync, replication, context))} ago`;
         const reason = replicationLogs?.get(entry.job.id)?.reason ?? error;
         const advice = failureAdvice(entry.job, reason, storageSettings);
         const figures = `${counted(failCount, 'failure')} in a row, ${lastSuccess}`;
-        const isRecent = hasJustFailed(entry, clusterTime(replication, by), by.threshold('replication-intervals'));
+        const isRecent = hasJustFailed(entry, clusterTime(replication, context), context.threshold('replication-intervals'));
         return {
           on: onJob(entry),
           evidence: reason === undefined ? figures : `${figures}: ${shortenError(reason, MAX_REASON_CHARS)}`,
           figures,
           severity: isRecent ? 'warning' : 'critical',
-          lastedSeconds: secondsOverdue(entry, replication, by),
+          lastedSeconds: secondsOverdue(entry, replication, context),
           // The first retry comes after five minutes, which is just too late for a report that starts with the failed run.
           isBeingFixed: isRecent && failCount === 1,
           ...advice,
@@ -78,18 +80,18 @@ export const replicationChecks: readonly Check[] = [
     thresholds: ['replication-intervals'],
     unknown: ({ replication }) =>
       enabledJobs(replication.jobs).flatMap((entry) => (entry.interval === undefined ? onJob(entry) : [])),
-    judge: ({ replication }, by) =>
+    judge: ({ replication }, context) =>
       enabledJobs(replication.jobs).flatMap((entry) => {
         const lastSync = entry.state?.lastSync;
         if (lastSync === undefined || entry.interval === undefined) return [];
-        if (statusOf(entry, replication, by) !== 'late') return [];
-        const age = ageOf(lastSync, replication, by);
-        const runningSeconds = runningFor(entry, clusterTime(replication, by));
+        if (statusOf(entry, replication, context) !== 'late') return [];
+        const age = ageOf(lastSync, replication, context);
+        const runningSeconds = runningFor(entry, clusterTime(replication, context));
         const runningText = runningSeconds === undefined ? '' : `, running for ${formatDuration(runningSeconds)}`;
         return {
           on: onJob(entry),
           evidence: `last sync ${formatDuration(age)} ago, due every ${formatDuration(entry.interval)}${runningText}`,
-          lastedSeconds: secondsOverdue(entry, replication, by),
+          lastedSeconds: secondsOverdue(entry, replication, context),
           isBeingFixed: runningSeconds !== undefined,
           causedBy: offlineNodeCauses(entry),
         };
@@ -108,9 +110,9 @@ export const replicationChecks: readonly Check[] = [
     command: 'ssh <node> pvesr status; ssh <node> systemctl status pvescheduler',
     change: RUN_NOW,
     needs: ['replication'],
-    judge: ({ replication }, by) =>
+    judge: ({ replication }, context) =>
       replication.jobs.flatMap((entry) =>
-        statusOf(entry, replication, by) === 'never ran'
+        statusOf(entry, replication, context) === 'never ran'
           ? [{ on: onJob(entry), evidence: `target ${entry.job.target ?? 'unknown'}, schedule ${entry.job.schedule}` }]
           : [],
       ),
@@ -161,13 +163,13 @@ export const replicationChecks: readonly Check[] = [
       enabledJobs(replication.jobs).flatMap((entry) =>
         entry.state?.duration === undefined || entry.interval === undefined ? onJob(entry) : [],
       ),
-    judge: ({ replication }, by) =>
+    judge: ({ replication }, context) =>
       enabledJobs(replication.jobs).flatMap((entry): Finding[] => {
         const duration = entry.state?.duration;
         if (duration === undefined || entry.interval === undefined || duration < entry.interval) return [];
         const evidence = `takes ${formatDuration(duration)}, due every ${formatDuration(entry.interval)}`;
         // Any burst of writes makes one run overrun a short interval.
-        const isLate = duration > entry.interval * by.threshold('replication-intervals');
+        const isLate = duration > entry.interval * context.threshold('replication-intervals');
         return [{ on: onJob(entry), evidence, severity: isLate ? 'warning' : 'info' }];
       }),
   }),
@@ -185,24 +187,24 @@ function clusterTime({ clockOffset }: ReplicationReading, { now }: CheckContext)
   return now + clockOffset / 1000;
 }
 
-function ageOf(time: number, replication: ReplicationReading, by: CheckContext): number {
-  return clusterTime(replication, by) - time;
+function ageOf(time: number, replication: ReplicationReading, context: CheckContext): number {
+  return clusterTime(replication, context) - time;
 }
 
 function secondsOverdue(
   { state, interval = 0 }: Replication,
   replication: ReplicationReading,
-  by: CheckContext,
+  context: CheckContext,
 ): number | undefined {
-  return state?.lastSync && ageOf(state.lastSync, replication, by) - interval;
+  return state?.lastSync && ageOf(state.lastSync, replication, context) - interval;
 }
 
 function enabledJobs(jobs: readonly Replication[]): readonly Replication[] {
   return jobs.filter((entry) => !entry.job.disabled);
 }
 
-function statusOf(entry: Replication, replication: ReplicationReading, by: CheckContext): ReplicationStatus {
-  return replicationStatus(entry, clusterTime(replication, by), by.threshold('replication-intervals'));
+function statusOf(entry: Replication, replication: ReplicationReading, context: CheckContext): ReplicationStatus {
+  return replicationStatus(entry, clusterTime(replication, context), context.threshold('replication-intervals'));
 }
 
 function onJob(entry: Replication): FindingTarget {

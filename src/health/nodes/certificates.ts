@@ -44,12 +44,12 @@ export const certificateChecks: readonly Check[] = [
     needs: ['certificates'],
     uses: ['usesAcme'],
     thresholds: ['certificate-warning', 'certificate-critical'],
-    judge: ({ certificates, usesAcme }, by) =>
+    judge: ({ certificates, usesAcme }, context) =>
       [...certificates].flatMap(([node, list]) =>
         list
-          .filter((certificate) => certificate.use === 'web' && !(usesAcme?.get(node) && awaitsAcme(certificate, by.now)))
+          .filter((certificate) => certificate.use === 'web' && !(usesAcme?.get(node) && awaitsAcme(certificate, context.now)))
           .flatMap((certificate) =>
-            expiryFindings(node, certificate, by).map((finding) => ({
+            expiryFindings(node, certificate, context).map((finding) => ({
               ...finding,
               ...renewalAdvice(certificate, usesAcme?.get(node)),
             })),
@@ -70,10 +70,10 @@ export const certificateChecks: readonly Check[] = [
     change: REISSUE,
     needs: ['certificates'],
     thresholds: ['certificate-critical'],
-    judge: ({ certificates }, by) =>
+    judge: ({ certificates }, context) =>
       [...certificates].flatMap(([node, list]) =>
         list
-          .flatMap((certificate) => (certificate.use === 'node' ? expiryFindings(node, certificate, by) : []))
+          .flatMap((certificate) => (certificate.use === 'node' ? expiryFindings(node, certificate, context) : []))
           .filter((finding) => finding.severity === 'critical')
           .map((finding) => ({ ...finding, severity: 'warning' as const })),
       ),
@@ -89,13 +89,13 @@ export const certificateChecks: readonly Check[] = [
     command: 'openssl x509 -in /etc/pve/pve-root-ca.pem -noout -enddate',
     needs: ['certificates'],
     thresholds: ['authority-warning'],
-    judge: ({ certificates }, by) => {
+    judge: ({ certificates }, context) => {
       const expiries = [...certificates.values()]
         .flat()
         .flatMap((certificate) => (certificate.use === 'ca' ? (certificate.notAfter ?? []) : []));
       const earliest = Math.min(...expiries);
-      return earliest - by.now <= by.threshold('authority-warning') * DAY
-        ? [{ on: CLUSTER, evidence: expiryText(earliest, by) }]
+      return earliest - context.now <= context.threshold('authority-warning') * DAY
+        ? [{ on: CLUSTER, evidence: expiryText(earliest, context) }]
         : [];
     },
   }),
@@ -122,32 +122,32 @@ function awaitsAcme({ notBefore = 0, notAfter = 0 }: Certificate, now: number): 
   return notAfter - now > Math.min(ACME_RENEWAL_MARGIN_S, (notAfter - notBefore) * ACME_RENEWAL_MARGIN_SHARE);
 }
 
-function expiryFindings(node: string, certificate: Certificate, by: CheckContext): readonly Finding[] {
+function expiryFindings(node: string, certificate: Certificate, context: CheckContext): readonly Finding[] {
   const { file, notAfter } = certificate;
   if (notAfter === undefined) return [];
-  const secondsLeft = notAfter - by.now;
+  const secondsLeft = notAfter - context.now;
   if (
-    secondsLeft > by.threshold('certificate-warning') * DAY ||
+    secondsLeft > context.threshold('certificate-warning') * DAY ||
     (isBuiltIn(certificate) && secondsLeft > BUILT_IN_RENEWAL_MARGIN_S)
   )
     return [];
-  const evidence = `${file} ${expiryText(notAfter, by)}`;
+  const evidence = `${file} ${expiryText(notAfter, context)}`;
   const expired = `${certificate.use === 'web' ? 'Web interface and API' : 'Built-in node'} certificate has expired`;
   return [
     {
       on: onNode(node),
       fault: file,
       happened: secondsLeft < 0 ? expired : undefined,
-      severity: severityOf(certificate, secondsLeft, by),
+      severity: severityOf(certificate, secondsLeft, context),
       evidence,
     },
   ];
 }
 
-function severityOf(certificate: Certificate, secondsLeft: number, by: CheckContext): Severity {
+function severityOf(certificate: Certificate, secondsLeft: number, context: CheckContext): Severity {
   const { notBefore = 0, notAfter = 0 } = certificate;
   if (!isBuiltIn(certificate) && secondsLeft > (notAfter - notBefore) * OTHER_RENEWAL_MARGIN_SHARE) return 'info';
-  return secondsLeft <= by.threshold('certificate-critical') * DAY ? 'critical' : 'warning';
+  return secondsLeft <= context.threshold('certificate-critical') * DAY ? 'critical' : 'warning';
 }
 
 /** How to renew a certificate depends on who issued it. */
@@ -159,8 +159,8 @@ function renewalAdvice(certificate: Certificate, usesAcme: boolean | undefined):
   };
 }
 
-function expiryText(end: number, by: CheckContext): string {
-  const secondsLeft = end - by.now;
+function expiryText(end: number, context: CheckContext): string {
+  const secondsLeft = end - context.now;
   const when = secondsLeft <= 0 ? `expired ${formatDuration(-secondsLeft)} ago` : `expires in ${formatDuration(secondsLeft)}`;
   return `${when} (${isoTime(end)?.slice(0, 10)})`;
 }

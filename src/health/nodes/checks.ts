@@ -93,11 +93,11 @@ export const nodeChecks: readonly Check[] = [
     command: 'ssh <node> vmstat 1 5',
     needs: ['nodeStatus'],
     thresholds: ['load-warning'],
-    judge: ({ nodeStatus }, by) =>
+    judge: ({ nodeStatus }, context) =>
       [...nodeStatus].flatMap(([node, { load, cpus }]) => {
         const load15 = load[2];
         const share = shareOf(load15, cpus);
-        if (share === undefined || share * 100 < by.threshold('load-warning')) return [];
+        if (share === undefined || share * 100 < context.threshold('load-warning')) return [];
         const causedBy: readonly Cause[] = [
           { check: 'PVE-N07', node },
           { check: 'PVE-N03', node },
@@ -137,11 +137,11 @@ export const nodeChecks: readonly Check[] = [
     needs: ['clocks'],
     uses: ['membership'],
     thresholds: ['clock-warning', 'clock-critical'],
-    judge: ({ clocks, membership }, by) =>
+    judge: ({ clocks, membership }, context) =>
       [...clocks].flatMap(([node, clock]): Finding[] => {
         const secondsAhead = clock.aheadOfEntry;
-        if (secondsAhead === undefined || Math.abs(secondsAhead) < by.threshold('clock-warning')) return [];
-        const severity: Severity = Math.abs(secondsAhead) >= by.threshold('clock-critical') ? 'critical' : 'warning';
+        if (secondsAhead === undefined || Math.abs(secondsAhead) < context.threshold('clock-warning')) return [];
+        const severity: Severity = Math.abs(secondsAhead) >= context.threshold('clock-critical') ? 'critical' : 'warning';
         const entryNode =
           membership?.members.find((m) => m.local && m.node !== node)?.node ?? 'the node this server is connected to';
         return [

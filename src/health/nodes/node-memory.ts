@@ -25,14 +25,14 @@ export const nodeMemoryChecks: readonly Check[] = [
     also: ['zfsCaches'],
     uses: ['storages', 'guests'],
     thresholds: ['memory-warning', 'memory-critical'],
-    judge: ({ figures, zfsCaches, storages, guests = [] }, by) =>
+    judge: ({ figures, zfsCaches, storages, guests = [] }, context) =>
       figures.flatMap((node): Finding[] => {
         const memory = nodeMemory(node, zfsCaches);
         if (memory === undefined) return [];
         const { used, total, cache } = memory;
         const percent = (used / total) * 100;
-        const isCritical = percent >= by.threshold('memory-critical');
-        if (!isCritical && percent < by.threshold('memory-warning')) return [];
+        const isCritical = percent >= context.threshold('memory-critical');
+        if (!isCritical && percent < context.threshold('memory-warning')) return [];
         const on = onNode(node.node);
         const usage = shareText(used, total);
         const mayHaveZfs = storages?.some((storage) => storage.plugin === 'zfspool' && storage.nodes.includes(node.node)) ?? true;
@@ -56,10 +56,10 @@ export const nodeMemoryChecks: readonly Check[] = [
     needs: ['figures', 'guests'],
     uses: ['zfsCaches'],
     thresholds: ['memory-assigned'],
-    judge: ({ figures, guests, zfsCaches }, by) =>
+    judge: ({ figures, guests, zfsCaches }, context) =>
       figures.flatMap((figure): Finding[] => {
         const { node, maxMem = 0 } = figure;
-        const isOver = (bytes: number): boolean => maxMem > 0 && (bytes / maxMem) * 100 >= by.threshold('memory-assigned');
+        const isOver = (bytes: number): boolean => maxMem > 0 && (bytes / maxMem) * 100 >= context.threshold('memory-assigned');
         const assigned = sumOn(node, guests, (guest) => guest.maxMem);
         if (!isOver(assigned)) return [];
         const on = onNode(node);
@@ -84,13 +84,14 @@ export const nodeMemoryChecks: readonly Check[] = [
     needs: ['nodeStatus'],
     uses: ['zfsCaches'],
     thresholds: ['swap-warning', 'memory-warning'],
-    judge: ({ nodeStatus, zfsCaches }, by) =>
+    judge: ({ nodeStatus, zfsCaches }, context) =>
       [...nodeStatus].flatMap(([node, status]): Finding[] => {
         const { used = 0, total = 0 } = status.swap;
-        if (total === 0 || (used / total) * 100 < by.threshold('swap-warning')) return [];
+        if (total === 0 || (used / total) * 100 < context.threshold('swap-warning')) return [];
         const memory = nodeMemory({ node, mem: status.memory.used, maxMem: status.memory.total }, zfsCaches);
         // Swap is harmless while all of it would comfortably fit back into memory.
-        const fitsBack = memory !== undefined && ((memory.used + used) / memory.total) * 100 < by.threshold('memory-warning');
+        const fitsBack =
+          memory !== undefined && ((memory.used + used) / memory.total) * 100 < context.threshold('memory-warning');
         const free = memory === undefined ? '' : `; ${formatBytes(memory.free)} of memory free`;
         const finding = { on: onNode(node), evidence: `${shareText(used, total)}${free}` };
         return [fitsBack ? { ...finding, severity: 'info' } : { ...finding, causedBy: [{ check: 'PVE-N01', node }] }];

@@ -73,11 +73,11 @@ export const nodeServiceChecks: readonly Check[] = [
     needs: ['services'],
     uses: ['clocks'],
     thresholds: ['clock-warning', 'clock-critical'],
-    judge: ({ services, clocks }, by) =>
+    judge: ({ services, clocks }, context) =>
       [...services].flatMap(([node, list]): Finding[] => {
         if (!list.some((service) => TIME_SERVICES.has(service.service)) || syncsTime(list)) return [];
         const installed = idleTimeService(list);
-        if (installed === undefined) return [noTimeServiceFinding(node, isOnTime(clocks?.get(node), by.threshold))];
+        if (installed === undefined) return [noTimeServiceFinding(node, isOnTime(clocks?.get(node), context.threshold))];
         return [
           {
             on: onNode(node),

@@ -15,7 +15,7 @@ interface ClusterData {
   readonly guests: readonly Guest[];
 }
 
-export function collectFactValues(checks: readonly Check[], cluster: ClusterData, by: CheckContext): readonly FactValues[] {
+export function collectFactValues(checks: readonly Check[], cluster: ClusterData, context: CheckContext): readonly FactValues[] {
   // Only a check's first fact must list its objects, because its findings are about those.
   const requirements = checks.flatMap(({ id, needs, mustList }) =>
     needs.map((fact, index) => ({
@@ -32,7 +32,7 @@ export function collectFactValues(checks: readonly Check[], cluster: ClusterData
     );
     return { checks: sameFact.map(({ id }) => id), mustList, objects };
   });
-  return [...factValues, ...checks.flatMap((check) => valuesOfUncheckedObjects(check, cluster.facts, by))];
+  return [...factValues, ...checks.flatMap((check) => valuesOfUncheckedObjects(check, cluster.facts, context))];
 }
 
 /** Returns a fact's objects with their values. If the fact wasn't read, every object lacks its state. */
@@ -58,8 +58,8 @@ function isMissing(value: unknown): boolean {
 }
 
 /** Lists the objects that a check can't judge as lacking their state, so that they don't pass. */
-function valuesOfUncheckedObjects(check: Check, facts: HealthFacts, by: CheckContext): readonly FactValues[] {
-  const targets = [...check.unknown(facts, by), ...check.undecided(facts).map(({ on }) => on)];
+function valuesOfUncheckedObjects(check: Check, facts: HealthFacts, context: CheckContext): readonly FactValues[] {
+  const targets = [...check.unknown(facts, context), ...check.undecided(facts).map(({ on }) => on)];
   const objects = targets.map(({ name, device }): ListedObject => ({ name, device, missing: ['state'] }));
   return objects.length === 0 ? [] : [{ checks: [check.id], objects }];
 }

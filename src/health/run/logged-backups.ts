@@ -12,7 +12,7 @@ import type { HealthFacts } from '../all-facts.ts';
 import { coverageByVmid } from '../backups/judged-backups.ts';
 import type { Check } from '../engine/define-check.ts';
 
-export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, by: CheckContext): LoggedBackups | undefined {
+export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, context: CheckContext): LoggedBackups | undefined {
   const { data: backups } = facts.backups;
   if (backups === undefined) return undefined;
   const { data: guests = [] } = facts.guests;
@@ -27,7 +27,7 @@ export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, by
     allStorages: facts.allStorages.data,
   };
   const reliesOnLogs = unlistedPlaces.length > 0 || backups.places.some(({ standIn }) => standIn);
-  const coverage = reliesOnLogs ? [...coverageByVmid({ ...otherFacts, backups, guests }, by).values()] : [];
+  const coverage = reliesOnLogs ? [...coverageByVmid({ ...otherFacts, backups, guests }, context).values()] : [];
   const targets = coverage.flatMap(({ targets = [] }) => targets);
   const storagesInUse = new Set([...targets, ...backups.backups].map(({ storage }) => storage));
   const fullyListed = [...groupBy(backups.places, ({ storage }) => storage)].filter(([, parts]) =>

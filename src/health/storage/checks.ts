@@ -176,7 +176,7 @@ export const storageChecks: readonly Check[] = [
       'move away what was written there, as mounting hides it, then mount the disk and set is_mountpoint on the storage, so that it goes offline without its disk',
     needs: ['storages', 'nodes'],
     uses: ['fillings', 'zfsPools'],
-    judge: (facts, by) => facts.storages.flatMap((storage) => unmountedFindings(storage, facts, by)),
+    judge: (facts, context) => facts.storages.flatMap((storage) => unmountedFindings(storage, facts, context)),
   }),
   defineCheck({
     id: 'PVE-S10',
@@ -221,7 +221,7 @@ interface MountFacts extends Pick<FactData, 'storages' | 'nodes'> {
 function unmountedFindings(
   storage: Storage,
   { storages, nodes, fillings, zfsPools }: MountFacts,
-  by: CheckContext,
+  context: CheckContext,
 ): readonly Finding[] {
   // The history of a shared storage comes from only one of its nodes.
   const outlook = storage.shared ? undefined : outlookOf(storage, fillings);
@@ -232,7 +232,7 @@ function unmountedFindings(
     : nodesWithoutMount(storage, poolNames(storages, zfsPools), nodes);
   const isMountedElsewhere = storage.shared && affectedNodes.length < (storage.reports?.length ?? 0);
   const verb = isProven ? 'is on' : 'has the size and usage of';
-  const location = [`${storage.place ?? 'it'} ${verb} the root file system`, ...whenFull(outlook, by)].join(', ');
+  const location = [`${storage.place ?? 'it'} ${verb} the root file system`, ...whenFull(outlook, context)].join(', ');
   return affectedNodes.map((node) => ({
     on: onStorage(storage.storage, node),
     severity: gradeUnmounted(storage, isProven, isMountedElsewhere),

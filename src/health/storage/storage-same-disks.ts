@@ -25,10 +25,10 @@ export const sameDisksCheck = defineCheck({
   needs: ['jobs', 'details', 'definitions'],
   uses: ['guests', 'nodes', 'backups', 'allStorages', 'storageMap'],
   isFreeOfLogText: true,
-  judge: (facts, by) => {
+  judge: (facts, context) => {
     const { jobs, details, definitions } = facts;
     const map = facts.storageMap ?? { inventory: { nodes: [], guests: [], storages: [] }, definitions, configs: [] };
-    const coverage = coverageByVmid(facts, by);
+    const coverage = coverageByVmid(facts, context);
     return [...details.values()].flatMap(({ guest, config }): Finding[] => {
       const { vmid, node } = guest;
       const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetOf(job, node));
@@ -39,7 +39,7 @@ export const sameDisksCheck = defineCheck({
         targets.every((jobTarget) => sharesDisk(map, node, jobTarget, storage)),
       );
       if (sharedStorage === undefined) return [];
-      const recentCopies = coverage.get(vmid)?.good.filter((copy) => isRecent(copy, guest, jobs, by.now)) ?? [];
+      const recentCopies = coverage.get(vmid)?.good.filter((copy) => isRecent(copy, guest, jobs, context.now)) ?? [];
       const hasOtherCopy = recentCopies.some(({ storage }) => !sharesDisk(map, node, storage, sharedStorage));
       return [
         {

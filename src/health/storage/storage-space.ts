@@ -62,7 +62,7 @@ export const storageSpaceChecks: readonly Check[] = [
     needs: ['storages', 'nodes'],
     uses: ['fillings', 'storageMap', 'allGuests', 'fileSystems', 'replicationJobs'],
     thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
-    judge: (facts, by) => facts.storages.flatMap((storage) => fullnessFinding(storage, facts, by) ?? []),
+    judge: (facts, context) => facts.storages.flatMap((storage) => fullnessFinding(storage, facts, context) ?? []),
   }),
   defineCheck({
     id: 'PVE-S08',
@@ -79,12 +79,13 @@ export const storageSpaceChecks: readonly Check[] = [
     needs: ['fillings', 'nodes'],
     uses: ['definitions'],
     thresholds: ['forecast-warning', 'forecast-critical'],
-    judge: ({ fillings, nodes, definitions }, by) => {
+    judge: ({ fillings, nodes, definitions }, context) => {
       // A storage that is nearly full already has its forecast in that finding.
       const isReported = ({ storage, free }: StorageForecast) =>
-        fullnessOf(storage, free, by.threshold) !== undefined && !isOnRoot(storage, nodes);
+        fullnessOf(storage, free, context.threshold) !== undefined && !isOnRoot(storage, nodes);
       const filling = fillings.filter(
-        (candidate) => severityByForecast(candidate, by) !== undefined && !isReported(candidate) && !isThick(candidate.storage),
+        (candidate) =>
+          severityByForecast(candidate, context) !== undefined && !isReported(candidate) && !isThick(candidate.storage),
       );
       return byFileSystem(filling.map(({ storage }) => storage)).map(([storage]): Finding => {
         const outlook = outlookOf(storage, filling);
@@ -92,10 +93,10 @@ export const storageSpaceChecks: readonly Check[] = [
         const growth = `${formatBytes(outlook?.free ?? 0)} left, ${formatBytes(outlook?.forecast?.perDay ?? 0)} more a day`;
         return {
           on: targetOf(storage, nodes),
-          severity: severityByForecast(outlook, by),
+          severity: severityByForecast(outlook, context),
           evidence: [
             ...(onRoot ? ['on the root file system'] : []),
-            ...whenFull(outlook, by),
+            ...whenFull(outlook, context),
             ...(outlook?.free === 0 ? [] : [growth]),
           ].join(', '),
           // The storage's disk may not be mounted (S09), and N02 reports the same root file system.
@@ -164,7 +165,7 @@ export const storageSpaceChecks: readonly Check[] = [
     needs: ['thinPools', 'details', 'fullScan', 'definitions'],
     also: ['volumes'],
     thresholds: ['thin-overcommit', 'storage-warning'],
-    judge: ({ details, thinPools, definitions, volumes }, by) =>
+    judge: ({ details, thinPools, definitions, volumes }, context) =>
       [...thinPools].flatMap(([node, pools]) => {
         // Without the storages' content, only the disks that have a size in a configuration can be counted.
         const configured = [...details.values()]
@@ -176,7 +177,7 @@ export const storageSpaceChecks: readonly Check[] = [
           const listed = volumes?.all.filter((volume) => volume.node === node && inPool(volume)) ?? [];
           const isExact = listed.length > 0;
           const provisioned = provisionedSize(isExact ? listed : configured.filter(inPool));
-          const verdict = judgeOvercommitment(pool, provisioned, isExact, by);
+          const verdict = judgeOvercommitment(pool, provisioned, isExact, context);
           if (verdict === undefined) return [];
           const causedBy = related(...storages.map((storage): Cause => ({ check: 'PVE-S03', storage, node })));
           return [{ on: onPart(node, pool.name), ...verdict, causedBy }];
@@ -198,7 +199,7 @@ export const storageSpaceChecks: readonly Check[] = [
     needs: ['volumes', 'details', 'fullScan', 'allGuests', 'definitions', 'storages'],
     also: ['replicas'],
     thresholds: ['storage-warning'],
-    judge: ({ volumes, details, allGuests, definitions, storages, replicas }, by) => {
+    judge: ({ volumes, details, allGuests, definitions, storages, replicas }, context) => {
       const useOf = volumeJudge({
         guests: allGuests,
         seesAll: true,
@@ -212,7 +213,7 @@ export const storageSpaceChecks: readonly Check[] = [
       return [...groupBy(orphans, ({ storage, node }) => `${storage} ${node}`).values()].flatMap((group) => {
         const [{ storage, node }] = group;
         const holder = storages.find((s) => s.storage === storage && (node === undefined || s.nodes.includes(node)));
-        const isTight = holder !== undefined && fullnessOf(holder, undefined, by.threshold) !== undefined;
+        const isTight = holder !== undefined && fullnessOf(holder, undefined, context.threshold) !== undefined;
         const wastedBytes = group.reduce((sum, { size = 0 }) => sum + size, 0);
         const severity = isTight && wastedBytes >= (holder.total ?? 0) * MIN_ORPHAN_SHARE ? 'warning' : 'info';
         return group
@@ -232,10 +233,10 @@ type FullnessFacts = Pick<FactData, 'nodes'> & {
 };
 
 /** Reports a storage that is full or nearly so. Space that is only set aside for guests' disks is less urgent than written data. */
-function fullnessFinding(storage: Storage, facts: FullnessFacts, by: CheckContext): Finding | undefined {
+function fullnessFinding(storage: Storage, facts: FullnessFacts, context: CheckContext): Finding | undefined {
   const { nodes, storageMap } = facts;
   const outlook = outlookOf(storage, facts.fillings);
-  const severityByShare = fullnessOf(storage, outlook?.free, by.threshold);
+  const severityByShare = fullnessOf(storage, outlook?.free, context.threshold);
   // The root file system has its own check.
   if (severityByShare === undefined || isOnRoot(storage, nodes)) return undefined;
 
@@ -256,12 +257,12 @@ function fullnessFinding(storage: Storage, facts: FullnessFacts, by: CheckContex
     return { on, ...gradeAllocation(`${usage} ${allocation}`, replicated), ...ALL_ALLOCATED, ...advice };
   }
 
-  const fillText = [isReserved ? `${usage}, much of it reserved for VM disks` : usage, ...whenFull(outlook, by)].join(', ');
+  const fillText = [isReserved ? `${usage}, much of it reserved for VM disks` : usage, ...whenFull(outlook, context)].join(', ');
   const waste = wasteOn(storage, users, facts.fileSystems);
   const isFull = isUsedUp(storage.used, storage.total) || outlook?.free === 0;
   return {
     on,
-    severity: gradeFullness(storage, severityByShare, outlook, users, by),
+    severity: gradeFullness(storage, severityByShare, outlook, users, context),
     evidence: waste === undefined ? fillText : `${fillText}; ${waste.evidence}`,
     ...advice,
     remark: waste?.remark ?? advice.remark,
@@ -285,11 +286,11 @@ function gradeAllocation(usage: string, replicated: readonly number[]): Grade {
  *
  * @param provisioned the total size of its disks in bytes; only a lower bound unless `isExact`
  */
-function judgeOvercommitment(pool: ThinPool, provisioned: number, isExact: boolean, by: CheckContext): Grade | undefined {
+function judgeOvercommitment(pool: ThinPool, provisioned: number, isExact: boolean, context: CheckContext): Grade | undefined {
   const provisionedShare = shareOf(provisioned, pool.size) ?? 0;
   const usedShare = shareOf(pool.used, pool.size) ?? 0;
-  const isFarOver = provisionedShare * 100 >= by.threshold('thin-overcommit');
-  const isNearlyFull = usedShare * 100 >= by.threshold('storage-warning') - (isFarOver ? OVERCOMMIT_MARGIN_POINTS : 0);
+  const isFarOver = provisionedShare * 100 >= context.threshold('thin-overcommit');
+  const isNearlyFull = usedShare * 100 >= context.threshold('storage-warning') - (isFarOver ? OVERCOMMIT_MARGIN_POINTS : 0);
   if (!isFarOver && !(isNearlyFull && provisionedShare > 1)) return undefined;
   const sizes = `${formatBytes(provisioned)} of disks in a pool of ${formatBytes(pool.size ?? 0)} (${wholePercent(provisionedShare)})`;
   const evidence = `${wholePercent(usedShare)} full, with ${isExact ? sizes : `at least ${sizes}`}`;
@@ -323,15 +324,15 @@ function gradeFullness(
   severityByShare: 'critical' | 'warning',
   outlook: StorageForecast | undefined,
   { known }: StorageUsers,
-  by: CheckContext,
+  context: CheckContext,
 ): Severity {
   const hasBindMount = known.some(({ disks }) => disks.some(({ kind }) => kind === 'bind'));
   const hasOnlyUploads = content.length > 0 && !content.some((kind) => GROWING_CONTENT.has(kind)) && !hasBindMount;
   if (hasOnlyUploads) return 'info';
-  const urgency = severityByForecast(outlook, by);
+  const urgency = severityByForecast(outlook, context);
   if (urgency === 'critical') return 'critical';
   if (urgency !== undefined || (outlook?.free ?? total - used) < AMPLE_FREE_BYTES) return severityByShare;
-  return withAmpleRoom(severityByShare, 'storage', by);
+  return withAmpleRoom(severityByShare, 'storage', context);
 }
 
 /** Unless it is sparse, a ZFS storage reserves a VM's disk in full, so it can be full while its pool has room. */
@@ -379,10 +380,10 @@ function fullPoolCauses(
   return pool === undefined ? [] : [{ check: 'PVE-D04', name: onPart(node, pool).name }];
 }
 
-function severityByForecast(outlook: StorageForecast | undefined, by: CheckContext): 'critical' | 'warning' | undefined {
+function severityByForecast(outlook: StorageForecast | undefined, context: CheckContext): 'critical' | 'warning' | undefined {
   const seconds = outlook === undefined ? undefined : reliablyFullIn(outlook);
-  if (seconds === undefined || seconds > by.threshold('forecast-warning') * DAY) return undefined;
-  return seconds <= by.threshold('forecast-critical') * DAY ? 'critical' : 'warning';
+  if (seconds === undefined || seconds > context.threshold('forecast-warning') * DAY) return undefined;
+  return seconds <= context.threshold('forecast-critical') * DAY ? 'critical' : 'warning';
 }
 
 function targetOf(storage: Storage, nodes: readonly Node[]): FindingTarget {

@@ -199,6 +199,6 @@ async function screen(
     readHealthFacts(call, needed, scope, { ...poolFacts(pools), ...liveFacts }),
     readAcceptedEntries(call, inventory),
   ]);
-  const by = checkContext(call.now(), call.session.health.thresholds);
-  return judgeHealth(SCREENING_CHECKS, facts, { by, focus, guests: inventory.guests, acceptances });
+  const context = checkContext(call.now(), call.session.health.thresholds);
+  return judgeHealth(SCREENING_CHECKS, facts, { by: context, focus, guests: inventory.guests, acceptances });
 }

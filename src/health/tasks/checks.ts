@@ -82,9 +82,9 @@ export const taskChecks: readonly Check[] = [
     needs: ['running'],
     thresholds: ['task-hours'],
     isFreeOfLogText: true,
-    judge: ({ running }, by) => {
-      const ageOf = ({ start = by.now }: Task): number => by.now - start;
-      const longTasks = running.filter((task) => hadStartedBy(task, by.now - by.threshold('task-hours') * HOUR));
+    judge: ({ running }, context) => {
+      const ageOf = ({ start = context.now }: Task): number => context.now - start;
+      const longTasks = running.filter((task) => hadStartedBy(task, context.now - context.threshold('task-hours') * HOUR));
       const byNameAndNode = groupBy(longTasks.sort(newestTaskFirst).reverse(), (task) => `${taskName(task)} ${task.node}`);
       return [...byNameAndNode.values()].flatMap((tasks) =>
         tasks.map((task, index) => ({

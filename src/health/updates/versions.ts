@@ -80,9 +80,9 @@ export const versionChecks: readonly Check[] = [
     why: 'it gets no more security fixes',
     remark: "install the release's last updates, run its upgrade checker on every node, and follow Proxmox's upgrade guide",
     needs: ['release'],
-    judge: ({ release }, by) => {
+    judge: ({ release }, context) => {
       const end = END_OF_SUPPORT[release.major];
-      if (end === undefined || by.now <= end) return [];
+      if (end === undefined || context.now <= end) return [];
       const endMonth = new Date(end * 1000).toISOString().slice(0, 7);
       return [
         {
