@@ -42,11 +42,12 @@ export const datastoreChecks: readonly ServerCheck[] = [
     parts: ['datastores'],
     requiredValues: [],
     judge: ({ datastores }) =>
-      datastores.flatMap(({ datastore, state, reason }) =>
-        state === 'offline' || state === 'read-only'
-          ? [{ on: datastore, evidence: reason === undefined ? state : `${state}: ${reason}` }]
-          : [],
-      ),
+      datastores
+        .filter(({ state }) => state === 'offline' || state === 'read-only')
+        .map(({ datastore, state, reason }) => ({
+          on: datastore,
+          evidence: reason === undefined ? state : `${state}: ${reason}`,
+        })),
   },
   {
     id: 'PBS-D03',

@@ -178,6 +178,7 @@ function cannotStartFindings(job: Job, { datastores }: ServerReport, context: Li
     ...(status === 'OK' && end !== undefined ? [`still shows the OK of ${ageText(end, context)} ago`] : []),
   ];
   const finding = { ...onJob(job), evidence: clauses.join(', ') };
+  // The datastore can't be opened (D01) or, below, is in maintenance (D02).
   if (!blocked || state === 'error') return [{ ...finding, causedBy: [{ check: 'PBS-D01', on: job.datastore }] }];
   // Maintenance is the owner's act. It costs something only if a copy isn't made.
   const severity = job.kind === 'sync' || job.kind === 'tape' ? 'warning' : 'info';

@@ -125,6 +125,7 @@ export const backupChecks: readonly Check[] = [
             fault: `${copy.storage} ${kind}`,
             happened: FLAW_TITLES[kind],
             evidence: text,
+            // PBS-J01 also reports a newest backup that failed verification.
             causedBy: sameFault({ check: 'PBS-J01', vmid }),
           };
           if (!stillMatters(flaw, guestCopies, context.now)) return { ...finding, severity: 'info' };

@@ -47,7 +47,8 @@ export const firewallChecks: readonly Check[] = [
           : [`rules on ${counted(guests.length, 'guest')}: ${shortList(guests.map(({ vmid }) => vmid))}`]),
       ];
       const matters = datacenterRuleCount > 0 || nodes.length > 0 || !guests.every(isOff);
-      return parts.length === 0 ? [] : [{ on: CLUSTER, evidence: parts.join(', '), severity: matters ? 'warning' : 'info' }];
+      if (parts.length === 0) return [];
+      return [{ on: CLUSTER, evidence: parts.join(', '), severity: matters ? 'warning' : 'info' }];
     },
   }),
   defineCheck({

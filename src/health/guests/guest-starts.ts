@@ -85,6 +85,7 @@ export const guestStartChecks: readonly Check[] = [
           fault: key,
           evidence: text,
           severity: isActive(guest) && disk && isNeeded(disk) ? 'critical' : gradeFailingStart(config, guest, jobs),
+          // The storage is unreachable, from all nodes or from this one.
           causedBy: (['PVE-S01', 'PVE-S02'] as const).map((check) => ({ check, storage: disk?.storage, node: guest.node })),
         })),
       ),
@@ -121,6 +122,7 @@ export const guestStartChecks: readonly Check[] = [
             const command = `${overSsh(guest.node, 'pvesm', 'list', storage)}; ssh <node> <qm> config <vmid>`;
             const severity = usageOf(guest, config) === 'off' ? 'warning' : 'critical';
             return [
+              // PVE-S09: the storage's own disk seems not to be mounted.
               { fault: key, evidence: text, severity, command, causedBy: [{ check: 'PVE-S09', storage, node: guest.node }] },
             ];
           },

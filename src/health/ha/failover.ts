@@ -45,6 +45,7 @@ export const failoverChecks: readonly Check[] = [
       reportObstacles(placement, ({ obstacles }) => obstacles.filter(({ recovery }) => recovery === 'no')).map((finding) => ({
         ...finding,
         evidence: [finding.evidence, ...maintenanceClause(placement, finding.on.vmid)].join('; '),
+        // The guest has local disks, or is tied to local hardware.
         causedBy: (['PVE-G18', 'PVE-G16'] as const).map((check) => ({ check, vmid: finding.on.vmid })),
       })),
   }),

@@ -98,6 +98,7 @@ export const nodeChecks: readonly Check[] = [
         const load15 = load[2];
         const share = shareOf(load15, cpus);
         if (share === undefined || share * 100 < context.threshold('load-warning')) return [];
+        // A high IO delay, or high CPU usage.
         const causedBy: readonly Cause[] = [
           { check: 'PVE-N07', node },
           { check: 'PVE-N03', node },
@@ -149,6 +150,7 @@ export const nodeChecks: readonly Check[] = [
             on: onNode(node),
             severity,
             evidence: `${formatDuration(Math.abs(secondsAhead))} ${secondsAhead > 0 ? 'ahead of' : 'behind'} ${entryNode}`,
+            // No time service is running.
             causedBy: [{ check: 'PVE-N10', node }],
           },
         ];

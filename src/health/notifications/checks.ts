@@ -108,11 +108,9 @@ export const notificationChecks: readonly Check[] = [
     remark: 'web interface: Datacenter, Metric Server',
     needs: ['metricServers'],
     judge: ({ metricServers }) =>
-      metricServers.flatMap((server) =>
-        server.enabled
-          ? []
-          : [{ on: onObject(server.id), evidence: `${server.type}${server.server === undefined ? '' : ` at ${server.server}`}` }],
-      ),
+      metricServers
+        .filter(({ enabled }) => !enabled)
+        .map(({ id, type, server }) => ({ on: onObject(id), evidence: `${type}${server === undefined ? '' : ` at ${server}`}` })),
   }),
   defineCheck({
     id: 'PVE-M06',

@@ -179,6 +179,7 @@ export const storageSpaceChecks: readonly Check[] = [
           const provisioned = provisionedSize(isExact ? listed : configured.filter(inPool));
           const verdict = judgeOvercommitment(pool, provisioned, isExact, context);
           if (verdict === undefined) return [];
+          // The pool's storages are full or nearly so.
           const causedBy = related(...storages.map((storage): Cause => ({ check: 'PVE-S03', storage, node })));
           return [{ on: onPart(node, pool.name), ...verdict, causedBy }];
         });
