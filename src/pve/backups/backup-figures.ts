@@ -20,25 +20,26 @@ const TRANSFERRED = /^INFO: (?:transferred |Total bytes written: |\S+: had to ba
 const ARCHIVE_SIZE = /^INFO: archive file size: (\S+)/;
 /** Not that of `tpmstate0-backup`, which is new in every run. */
 const UNUSED_BITMAP = /^INFO: (\w+): dirty-bitmap status: (?!OK)(.+)/;
-const CLOCK = /^INFO: (Backup started|Failed) at (\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d)$/;
+const START_OR_FAILURE_TIME = /^INFO: (Backup started|Failed) at (\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d)$/;
 
 export function backupFigures(lines: readonly LogLine[]): ReadonlyMap<number, Readonly<BackupFigures>> {
   const byGuest = new Map<number, BackupFigures>();
   let figures: BackupFigures = { bitmaps: [] };
-  let started: number | undefined;
+  let startedAtMs: number | undefined;
   for (const { text } of lines) {
-    const mark = backupStepOf(text);
+    const boundary = backupStepOf(text);
     // A guest that can't be found fails without having started.
-    if (mark !== undefined && !byGuest.has(mark.vmid)) {
+    if (boundary !== undefined && !byGuest.has(boundary.vmid)) {
       figures = { bitmaps: [] };
-      started = undefined;
-      byGuest.set(mark.vmid, figures);
+      startedAtMs = undefined;
+      byGuest.set(boundary.vmid, figures);
     }
-    if (mark?.step === 'finished') figures.took = durationIn(text);
+    if (boundary?.step === 'finished') figures.took = durationIn(text);
     // Only the node's clock tells how long a failed backup took.
-    const [, event, day, time] = CLOCK.exec(text) ?? [];
-    if (event === 'Backup started') started = Date.parse(`${day}T${time}Z`);
-    if (event === 'Failed' && started !== undefined) figures.took = Math.max(0, Date.parse(`${day}T${time}Z`) - started) / 1000;
+    const [, event, day, time] = START_OR_FAILURE_TIME.exec(text) ?? [];
+    if (event === 'Backup started') startedAtMs = Date.parse(`${day}T${time}Z`);
+    if (event === 'Failed' && startedAtMs !== undefined)
+      figures.took = Math.max(0, Date.parse(`${day}T${time}Z`) - startedAtMs) / 1000;
     const amount = sizeOf(TRANSFERRED.exec(text)?.[1]?.replace(' ', ''));
     // A container has a line for each of its archives.
     if (amount !== undefined) figures.transferred = (figures.transferred ?? 0) + amount;

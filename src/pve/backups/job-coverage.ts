@@ -13,7 +13,7 @@ type Candidate = Pick<Guest, 'vmid' | 'node' | 'pool'>;
  */
 export function jobSelects(job: BackupJob, guest: Candidate): boolean | undefined {
   const selects = knownSettingsSelect(job, guest);
-  return selects === false && isSelectionOpen(job, guest) ? undefined : selects;
+  return selects === false && isSelectionUncertain(job, guest) ? undefined : selects;
 }
 
 export function knownSettingsSelect(job: BackupJob, guest: Candidate): boolean | undefined {
@@ -25,7 +25,7 @@ export function knownSettingsSelect(job: BackupJob, guest: Candidate): boolean |
 }
 
 /** An unknown setting is not taken to overrule the job's node, or a VMID that it lists or excludes. */
-function isSelectionOpen({ unknown, node, selection }: BackupJob, guest: Candidate): boolean {
+function isSelectionUncertain({ unknown, node, selection }: BackupJob, guest: Candidate): boolean {
   if (unknown === undefined) return false;
   if (node !== undefined && node !== guest.node) return false;
   if (selection.kind === 'pool') return true;
@@ -35,9 +35,9 @@ function isSelectionOpen({ unknown, node, selection }: BackupJob, guest: Candida
 
 /** A job whose unknown settings decide whether the guest is in any enabled job. */
 export function undecidedJob(jobs: readonly BackupJob[], guest: Candidate): BackupJob | undefined {
-  const possible = jobs.filter((job) => job.enabled && jobSelects(job, guest) !== false);
-  const isSettled = possible.some((job) => jobSelects(job, guest) === true && !isSelectionOpen(job, guest));
-  return isSettled ? undefined : possible.find((job) => isSelectionOpen(job, guest));
+  const possibleJobs = jobs.filter((job) => job.enabled && jobSelects(job, guest) !== false);
+  const isCertainlySelected = possibleJobs.some((job) => jobSelects(job, guest) === true && !isSelectionUncertain(job, guest));
+  return isCertainlySelected ? undefined : possibleJobs.find((job) => isSelectionUncertain(job, guest));
 }
 
 export function unknownJobText({ id, unknown = [] }: BackupJob): string {
@@ -62,17 +62,17 @@ export interface JobCoverage {
 /** Matches guests to enabled jobs. The API's "not backed up" list can't be used, because it counts disabled jobs. */
 export function jobCoverage(jobs: readonly BackupJob[], guests: readonly Guest[]): JobCoverage {
   const enabled = jobs.filter((job) => job.enabled);
-  const known = new Set(guests.map((g) => g.vmid));
+  const visibleVmids = new Set(guests.map((guest) => guest.vmid));
   const missing = new Map(
     jobs.flatMap((job) => {
-      const named = job.selection.kind === 'guests' ? job.selection.vmids.filter((v) => !known.has(v)) : [];
-      return named.length === 0 ? [] : [[job, named] as const];
+      const missingVmids = job.selection.kind === 'guests' ? job.selection.vmids.filter((vmid) => !visibleVmids.has(vmid)) : [];
+      return missingVmids.length === 0 ? [] : [[job, missingVmids] as const];
     }),
   );
-  const unselected = guests.filter((g) => enabled.every((job) => jobSelects(job, g) === false));
+  const unselected = guests.filter((guest) => enabled.every((job) => jobSelects(job, guest) === false));
   return {
-    uncovered: unselected.filter((g) => !g.template),
-    templates: unselected.filter((g) => g.template),
+    uncovered: unselected.filter((guest) => !guest.template),
+    templates: unselected.filter((guest) => guest.template),
     missing,
   };
 }

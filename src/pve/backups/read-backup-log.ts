@@ -17,57 +17,57 @@ import { type BackupLog, parseBackupLog } from './backup-log.ts';
 /** Enough for a run of a thousand VMs. */
 export const MAX_BACKUP_LINES = 150_000;
 /** The records that a session keeps stand for at most this many lines. */
-const MAX_KEPT_LINES = 1_000_000;
+const MAX_CACHED_LINES = 1_000_000;
 /** What any record counts as besides its lines. */
-const RECORD_LINES = 50;
+const RECORD_OVERHEAD_LINES = 50;
 
 export interface TaskRecord extends BackupLog {
   /** The volume id that a deletion removed, or the name of the archive that a restore read. */
   readonly volume: string | undefined;
 }
 
-const REMOVED = /(?<=^Removed volume ')[^']+/;
-const RESTORED = /\bvzdump-(?:qemu|lxc)-\d+-[\d_-]{19}|\b(?:vm|ct)\/\d+\/[\dT:-]{19}Z/;
+const REMOVED_VOLUME = /(?<=^Removed volume ')[^']+/;
+const RESTORED_ARCHIVE = /\bvzdump-(?:qemu|lxc)-\d+-[\d_-]{19}|\b(?:vm|ct)\/\d+\/[\dT:-]{19}Z/;
 
-const records = createCallerCache<LRUCache<string, Promise<TaskRecord | undefined>>>();
+const recordCaches = createCallerCache<LRUCache<string, Promise<TaskRecord | undefined>>>();
 
 /**
  * Source: GET /nodes/{node}/tasks/{upid}/log; one request for every 5,000 lines, which is about 70 VMs.
  *
  * @param task one that the node has just shown to this token
  */
-export const readBackupLog = oncePerCall(readUnlessKept, ({ upid }) => upid);
+export const readBackupLog = oncePerCall(readThroughCache, ({ upid }) => upid);
 
-async function readUnlessKept(call: Call, task: Task): Promise<TaskRecord> {
+async function readThroughCache(call: Call, task: Task): Promise<TaskRecord> {
   if (task.end === undefined) return readRecord(call, task);
-  const kept = records.get(call) ?? new LRUCache({ maxSize: MAX_KEPT_LINES });
-  records.set(call, kept);
-  const earlier = kept.get(task.upid);
-  const known = earlier && (await earlier);
-  if (known !== undefined) return known;
+  const cache = recordCaches.get(call) ?? new LRUCache({ maxSize: MAX_CACHED_LINES });
+  recordCaches.set(call, cache);
+  const earlierRead = cache.get(task.upid);
+  const cachedRecord = earlierRead && (await earlierRead);
+  if (cachedRecord !== undefined) return cachedRecord;
   const read = readRecord(call, task);
   // Only this call hears of its failure. Another that waits for it then reads for itself.
-  kept.set(
+  cache.set(
     task.upid,
-    read.then(ifFinal, () => undefined),
-    { size: RECORD_LINES },
+    read.then(ifCacheable, () => undefined),
+    { size: RECORD_OVERHEAD_LINES },
   );
   const record = await read;
-  kept.set(task.upid, Promise.resolve(ifFinal(record)), { size: RECORD_LINES + record.length });
+  cache.set(task.upid, Promise.resolve(ifCacheable(record)), { size: RECORD_OVERHEAD_LINES + record.length });
   return record;
 }
 
-function ifFinal(record: TaskRecord): TaskRecord | undefined {
+function ifCacheable(record: TaskRecord): TaskRecord | undefined {
   return record.isWhole || record.length >= MAX_BACKUP_LINES ? record : undefined;
 }
 
 async function readRecord(call: Call, task: Task): Promise<TaskRecord> {
   const log = await readTaskLogUpTo(sharingLogOf(call, task), task.node, task.upid, MAX_BACKUP_LINES);
-  return { ...parseBackupLog(log, task), volume: isTaskType(task, 'backup') ? undefined : volumeIn(log, task) };
+  return { ...parseBackupLog(log, task), volume: isTaskType(task, 'backup') ? undefined : findVolume(log, task) };
 }
 
-function volumeIn({ lines }: TaskLog, task: Task): string | undefined {
-  const pattern = isTaskType(task, 'restore') ? RESTORED : REMOVED;
+function findVolume({ lines }: TaskLog, task: Task): string | undefined {
+  const pattern = isTaskType(task, 'restore') ? RESTORED_ARCHIVE : REMOVED_VOLUME;
   return lines.flatMap(({ text }) => pattern.exec(text)?.[0] ?? [])[0];
 }
 

@@ -12,7 +12,7 @@ import { unknownSettings } from '../inventory/unknown-settings.ts';
 const HEARTBEAT_LIMIT_S = 120;
 
 /** A guest under HA management, as the manager sees it. */
-export type HaResource = Readonly<ReturnType<typeof resourceOf>[number]>;
+export type HaResource = Readonly<ReturnType<typeof parseResource>[number]>;
 
 /** The cluster resource manager (`master`) or a node's local resource manager (`lrm`). */
 export interface HaManager {
@@ -43,9 +43,9 @@ export function isArmed(status: HaStatus | undefined): boolean {
 }
 
 /** A placement rule (9.0 and later). */
-export type HaRule = NodeAffinityRule | ResourceAffinityRule | (AnyRule & { readonly type: 'unknown' });
+export type HaRule = NodeAffinityRule | ResourceAffinityRule | (RuleBase & { readonly type: 'unknown' });
 
-export interface NodeAffinityRule extends AnyRule {
+export interface NodeAffinityRule extends RuleBase {
   readonly type: 'node-affinity';
   /** With priority where given: `pve1:2`. */
   readonly nodes: readonly string[];
@@ -55,13 +55,13 @@ export interface NodeAffinityRule extends AnyRule {
   readonly strict: boolean;
 }
 
-interface ResourceAffinityRule extends AnyRule {
+interface ResourceAffinityRule extends RuleBase {
   readonly type: 'resource-affinity';
   /** Undefined for a value that we don't know. */
   readonly affinity: 'together' | 'apart' | undefined;
 }
 
-interface AnyRule {
+interface RuleBase {
   readonly rule: string;
   readonly resources: readonly string[];
   /** The settings that keep us from evaluating it. */
@@ -92,13 +92,13 @@ export interface HaOverview {
  *
  * Source: GET /cluster/ha/status/current, /cluster/ha/rules (9.0+), /cluster/ha/groups (Sys.Audit on /).
  *
- * @param which `used`: from 9.0 on, where the request nearly always fails, groups are read only if a resource is in one
+ * @param groupScope `used`: from 9.0 on, where the request nearly always fails, groups are read only if a resource is in one
  */
-export async function readHa(call: Call, which: 'all' | 'used' = 'used'): Promise<Reading<HaOverview>> {
+export async function readHa(call: Call, groupScope: 'all' | 'used' = 'used'): Promise<Reading<HaOverview>> {
   const isPve9 = atLeast(await call.release(), '9.0');
   const pendingStatus = attempt({}, () => readHaStatus(call));
   const readGroups = async (): Promise<readonly HaGroup[]> => {
-    const resources = isPve9 && which === 'used' ? (await pendingStatus).data?.resources : undefined;
+    const resources = isPve9 && groupScope === 'used' ? (await pendingStatus).data?.resources : undefined;
     if (resources?.every(({ group }) => group === undefined) === true) return [];
     return parseHaGroups((await call.get('/cluster/ha/groups', {})).data);
   };
@@ -110,9 +110,9 @@ export async function readHa(call: Call, which: 'all' | 'used' = 'used'): Promis
     groups: readOrAbsent(readGroups),
   });
   const { status, rules, groups } = data;
-  const [first] = gaps.problems;
-  if (status === undefined && rules.data === undefined && groups.data === undefined && first !== undefined) {
-    throw errorOf(first, 'HA status');
+  const [firstProblem] = gaps.problems;
+  if (status === undefined && rules.data === undefined && groups.data === undefined && firstProblem !== undefined) {
+    throw errorOf(firstProblem, 'HA status');
   }
   return withGaps({ status, rules: rules.data, groups: groups.data, placement: placementOf(isPve9, rules.data, groups) }, gaps);
 }
@@ -123,25 +123,29 @@ export async function readHaStatus(call: Call): Promise<HaStatus> {
   return parseHaStatus(response.data, response.clockOffset);
 }
 
-interface Part<T> {
+interface OptionalRead<T> {
   readonly data: T | undefined;
   readonly gaps: Gaps;
   /** True if the endpoint is unavailable: HA rules on older releases, or HA groups after their migration to rules. */
   readonly absent: boolean;
 }
 
-async function absent<T>(): Promise<Part<T>> {
+async function absent<T>(): Promise<OptionalRead<T>> {
   return { data: undefined, gaps: NO_GAPS, absent: true };
 }
 
 /** Returns `absent` instead of a failure if the groups were migrated to rules, or if the release has no rules. */
-async function readOrAbsent<T>(read: () => Promise<T>): Promise<Part<T>> {
+async function readOrAbsent<T>(read: () => Promise<T>): Promise<OptionalRead<T>> {
   const { data, ...gaps } = await attempt({}, read);
   if (gaps.problems.some(isNotApplicable)) return absent();
   return { data, gaps, absent: false };
 }
 
-function placementOf(isPve9: boolean, rules: readonly HaRule[] | undefined, groups: Part<readonly HaGroup[]>): HaPlacement {
+function placementOf(
+  isPve9: boolean,
+  rules: readonly HaRule[] | undefined,
+  groups: OptionalRead<readonly HaGroup[]>,
+): HaPlacement {
   if (!isPve9) return groups.data === undefined ? 'unknown' : 'groups';
   if (groups.absent) return 'migrated';
   if (groups.data === undefined) return rules === undefined ? 'unknown' : 'rules';
@@ -159,14 +163,14 @@ export function parseHaStatus(data: unknown, clockOffset = 0): HaStatus {
   for (const row of listOf(data, 'the HA status')) {
     const id = textOf(row['id']) ?? '';
     const type = textOf(row['type']) ?? id.split(':')[0];
-    if (type === 'service') resources.push(...resourceOf(row, id));
-    else if (type === 'master' || type === 'lrm') managers.push(...managerOf(row, id, type));
+    if (type === 'service') resources.push(...parseResource(row, id));
+    else if (type === 'master' || type === 'lrm') managers.push(...parseManager(row, id, type));
     else if (type === 'quorum') {
       quorate = boolOf(row['quorate']);
-      quorumText = cleaned(row['status']);
+      quorumText = cleanLine(row['status']);
     } else if (type === 'fencing') {
-      armed = cleaned(row['armed-state']);
-      armedText = cleaned(row['status']);
+      armed = cleanLine(row['armed-state']);
+      armedText = cleanLine(row['status']);
     }
   }
   resources.sort((a, b) => byText(a.sid, b.sid));
@@ -174,7 +178,7 @@ export function parseHaStatus(data: unknown, clockOffset = 0): HaStatus {
   return { resources, managers, quorate, quorumText, armed, armedText, clockOffset };
 }
 
-function resourceOf(row: Raw, id: string) {
+function parseResource(row: Raw, id: string) {
   const sid = textOf(row['sid']) ?? id.replace(/^service:/, '');
   if (sid === '') return [];
   return [
@@ -183,41 +187,41 @@ function resourceOf(row: Raw, id: string) {
       sid,
       vmid: vmidOf(sid.split(':')[1]),
       /** State reported by the manager: `started`, `error`, `fence`, `recovery`, `not found`, ... */
-      state: cleaned(row['state']) ?? cleaned(row['crm_state']) ?? 'unknown',
+      state: cleanLine(row['state']) ?? cleanLine(row['crm_state']) ?? 'unknown',
       /** The manager's own state, of which `state` is a friendlier form: `request_stop`, `stopped`, ... */
-      managerState: cleaned(row['crm_state']),
+      managerState: cleanLine(row['crm_state']),
       /** State requested in the configuration. */
-      requested: cleaned(row['request_state']),
+      requested: cleanLine(row['request_state']),
       /** Undefined if the manager can't find the resource's guest. */
       node: textOf(row['node']),
       /** The resource's HA group (replaced by rules in 9.0). */
-      group: cleaned(row['group']),
+      group: cleanLine(row['group']),
       maxRestart: intOf(row['max_restart']),
       maxRelocate: intOf(row['max_relocate']),
       failback: boolOf(row['failback']),
-      comment: cleaned(row['comment']),
+      comment: cleanLine(row['comment']),
     },
   ];
 }
 
-function managerOf(row: Raw, id: string, role: 'master' | 'lrm'): HaManager[] {
+function parseManager(row: Raw, id: string, role: 'master' | 'lrm'): HaManager[] {
   const node = textOf(row['node']) ?? (role === 'lrm' ? id.replace(/^lrm:/, '') : undefined);
   if (node === undefined || node === '') return [];
-  return [{ role, node, status: managerStatusText(cleaned(row['status']) ?? '', node), heartbeat: timeOf(row['timestamp']) }];
+  return [{ role, node, status: managerStatusText(cleanLine(row['status']) ?? '', node), heartbeat: timeOf(row['timestamp']) }];
 }
 
 /** `pve1 (active, Mon Nov 30 07:49:22 2026) - static load CRS` becomes `active - static load CRS`; the time has its own field. */
 function managerStatusText(status: string, node: string): string {
-  const inner = status.startsWith(node) ? status.slice(node.length).trim() : status;
-  const match = /^\((.*?)(?:,\s*\w{3} \w{3}\s+\d+ \d\d:\d\d:\d\d \d{4})?\)(.*)$/.exec(inner);
-  return match === null ? inner : `${match[1] ?? ''}${match[2] ?? ''}`.trim();
+  const withoutNode = status.startsWith(node) ? status.slice(node.length).trim() : status;
+  const match = /^\((.*?)(?:,\s*\w{3} \w{3}\s+\d+ \d\d:\d\d:\d\d \d{4})?\)(.*)$/.exec(withoutNode);
+  return match === null ? withoutNode : `${match[1] ?? ''}${match[2] ?? ''}`.trim();
 }
 
 /** Parses the response from `/cluster/ha/rules`. */
 export function parseHaRules(data: unknown): readonly HaRule[] {
   const rules = listOf(data, 'HA rules').flatMap((row): HaRule[] => {
     const rule = textOf(row['rule']);
-    return rule === undefined ? [] : [ruleOf(rule, row)];
+    return rule === undefined ? [] : [parseRule(rule, row)];
   });
   return rules.sort((a, b) => byText(a.rule, b.rule));
 }
@@ -229,15 +233,15 @@ const RESOURCE_AFFINITIES: ReadonlyMap<unknown, 'together' | 'apart'> = new Map(
   ['negative', 'apart'],
 ]);
 
-function ruleOf(rule: string, row: Raw): HaRule {
+function parseRule(rule: string, row: Raw): HaRule {
   const { type, affinity } = row;
   const keys = type === 'resource-affinity' ? RULE_KEYS : [...RULE_KEYS, 'nodes', 'strict'];
-  const common: AnyRule = {
+  const common: RuleBase = {
     rule,
     resources: commaList(row['resources']).toSorted(byText),
     unknown: unknownSettings(row, { keys, choices: RULE_CHOICES }),
     enabled: boolOf(row['disable']) !== true,
-    comment: cleaned(row['comment']),
+    comment: cleanLine(row['comment']),
     errors: errorTexts(row['errors']),
   };
   if (type === 'resource-affinity') return { ...common, type, affinity: RESOURCE_AFFINITIES.get(affinity) };
@@ -248,10 +252,10 @@ function ruleOf(rule: string, row: Raw): HaRule {
 
 /** Extracts the error messages from `{resources: ["message", ...]}`. A value may also be a single string. */
 function errorTexts(errors: unknown): readonly string[] {
-  const found = Object.values(rawOf(errors)).flatMap((texts) =>
-    Array.isArray(texts) ? texts.flatMap((text) => cleaned(text) ?? []) : (cleaned(texts) ?? []),
+  const messages = Object.values(rawOf(errors)).flatMap((texts) =>
+    Array.isArray(texts) ? texts.flatMap((text) => cleanLine(text) ?? []) : (cleanLine(texts) ?? []),
   );
-  return [...new Set(found)].sort(byText);
+  return [...new Set(messages)].sort(byText);
 }
 
 /** Parses the response from `/cluster/ha/groups`. */
@@ -266,7 +270,7 @@ export function parseHaGroups(data: unknown) {
         /** True if the group's resources are restricted to its nodes. */
         restricted: boolOf(row['restricted']) ?? false,
         noFailback: boolOf(row['nofailback']) ?? false,
-        comment: cleaned(row['comment']),
+        comment: cleanLine(row['comment']),
       },
     ];
   });
@@ -274,7 +278,7 @@ export function parseHaGroups(data: unknown) {
 }
 
 /** HA comments arrive as double-encoded UTF-8, which `lineOf` repairs. */
-function cleaned(value: unknown): string | undefined {
+function cleanLine(value: unknown): string | undefined {
   const text = textOf(value);
   return text === undefined ? undefined : lineOf(text);
 }

@@ -34,20 +34,22 @@ export async function readReplicationLogs(
   call: Call,
   jobs: readonly JobAndState[],
 ): Promise<Reading<ReadonlyMap<string, ReplicationLog>>> {
-  const readable = jobs.flatMap((r) =>
-    r.job.source === undefined || r.state === undefined ? [] : [{ ...r, node: r.job.source }],
+  const readableJobs = jobs.flatMap((replication) =>
+    replication.job.source === undefined || replication.state === undefined
+      ? []
+      : [{ ...replication, node: replication.job.source }],
   );
-  const out = await eachOnItsNode(call, readable.slice(0, capFor(call, MAX_REPLICATION_LOGS)), (_, { node, job: { id } }) =>
+  const tails = await eachOnItsNode(call, readableJobs.slice(0, capFor(call, MAX_REPLICATION_LOGS)), (_, { node, job: { id } }) =>
     readTail((start, limit) => call.get('/nodes/{node}/replication/{id}/log', { node, id }, { start, limit }), LOG_LINES),
   );
-  const logs = out.results.map(({ item, data }) => {
+  const logs = tails.results.map(({ item, data }) => {
     const lines = data.lines.toReversed();
-    return [item.job.id, { lines, reason: failsVaguely(item) ? reasonIn(lines) : undefined }] as const;
+    return [item.job.id, { lines, reason: failsVaguely(item) ? findReason(lines) : undefined }] as const;
   });
-  return withGaps(new Map(logs), out.gaps);
+  return withGaps(new Map(logs), tails.gaps);
 }
 
-function reasonIn(lines: readonly string[]): string | undefined {
+function findReason(lines: readonly string[]): string | undefined {
   // The last line repeats the job's error.
   const messages = lines.map((line) => line.replace(/^[\d-]+ [\d:]+ \d+-\d+: /, ''));
   const reason = failureReason(

@@ -14,7 +14,7 @@ import { MAX_STATUS_CHARS } from '../tasks/read-tasks.ts';
 const DEFAULT_SCHEDULE = '*/15';
 
 /** A replication job's configuration. */
-export type ReplicationJob = Readonly<NonNullable<ReturnType<typeof jobOf>>>;
+export type ReplicationJob = Readonly<NonNullable<ReturnType<typeof parseJob>>>;
 
 /** The state of a job, as reported by its source node. */
 export interface ReplicationState {
@@ -62,23 +62,27 @@ export async function readReplication(
   const configured = await attempt({}, () => readReplicationJobs(call, inventory));
   const jobs = configured.data;
   const sources = sourceNodes(jobs, inventory).filter((node) => onlyNode === undefined || node === onlyNode);
-  const asked = await readStates(call, sources, jobs ?? []);
+  const nodeStates = await readStates(call, sources, jobs ?? []);
   // The nodes' responses take precedence, because the configuration still lists the old source for a while after a guest has moved.
-  const states = asked.data.flatMap(({ node, rows }) =>
-    rows.flatMap((row) => parseReplicationRow(row).map((r) => ({ ...r, job: { ...r.job, source: node } }))),
+  const states = nodeStates.data.flatMap(({ node, rows }) =>
+    rows.flatMap((row) =>
+      parseReplicationRow(row).map((replication) => ({ ...replication, job: { ...replication.job, source: node } })),
+    ),
   );
-  const found = new Map<string, JobAndState>(states.map((r) => [r.job.id, r]));
+  const byJobId = new Map<string, JobAndState>(states.map((replication) => [replication.job.id, replication]));
   for (const job of jobs ?? []) {
-    if (!found.has(job.id)) found.set(job.id, { job, state: undefined });
+    if (!byJobId.has(job.id)) byJobId.set(job.id, { job, state: undefined });
   }
-  const wanted = [...found.values()].filter(({ job }) => onlyNode === undefined || job.source === onlyNode);
+  const wanted = [...byJobId.values()].filter(({ job }) => onlyNode === undefined || job.source === onlyNode);
   return withGaps(
     {
-      jobs: wanted.map((r) => ({ ...r, interval: longestPause(r.job.schedule) })).sort((a, b) => byText(a.job.id, b.job.id)),
-      clockOffset: asked.data[0]?.clockOffset ?? 0,
+      jobs: wanted
+        .map((replication) => ({ ...replication, interval: longestPause(replication.job.schedule) }))
+        .sort((a, b) => byText(a.job.id, b.job.id)),
+      clockOffset: nodeStates.data[0]?.clockOffset ?? 0,
     },
     configured,
-    asked,
+    nodeStates,
     offlineGaps(inventory, new Set(wanted.flatMap(({ job }) => job.source ?? []))),
   );
 }
@@ -86,7 +90,7 @@ export async function readReplication(
 /** The jobs without their state, for which no node is asked. */
 export async function readReplicationJobs(call: Call, inventory: Inventory): Promise<readonly ReplicationJob[]> {
   const { data } = await call.get('/cluster/replication', {});
-  return parseReplicationJobs(data).map((job) => withSource(job, inventory));
+  return parseReplicationJobs(data).map((job) => withGuestNodeAsSource(job, inventory));
 }
 
 interface NodeStates {
@@ -102,29 +106,29 @@ async function readStates(call: Call, nodes: readonly string[], jobs: readonly R
     return { node, rows: listOf(data, 'replication jobs'), clockOffset };
   };
   const guestsOn = (node: string) => [...new Set(jobs.flatMap(({ source, vmid }) => (source === node ? (vmid ?? []) : [])))];
-  const lists = await eachNode(call, nodes, (_, node) =>
+  const perNode = await eachNode(call, nodes, (_, node) =>
     read(node).catch((thrown: unknown) => {
       if (toApiError(thrown).kind !== 'forbidden' || guestsOn(node).length === 0) throw thrown;
       return undefined;
     }),
   );
-  const singles = await eachOnItsNode(
+  const perGuest = await eachOnItsNode(
     call,
-    lists.results.flatMap(({ item: node, data }) => (data === undefined ? guestsOn(node).map((vmid) => ({ node, vmid })) : [])),
+    perNode.results.flatMap(({ item: node, data }) => (data === undefined ? guestsOn(node).map((vmid) => ({ node, vmid })) : [])),
     (_, { node, vmid }) => read(node, vmid),
   );
   return withGaps(
-    [...lists.results, ...singles.results].flatMap(({ data }) => data ?? []),
-    lists.gaps,
-    singles.gaps,
+    [...perNode.results, ...perGuest.results].flatMap(({ data }) => data ?? []),
+    perNode.gaps,
+    perGuest.gaps,
   );
 }
 
 export type JobAndState = Omit<Replication, 'interval'>;
 
-function withSource(job: ReplicationJob, inventory: Inventory): ReplicationJob {
-  const home = inventory.guests.find((g) => g.vmid === job.vmid)?.node;
-  return { ...job, source: home ?? job.source };
+function withGuestNodeAsSource(job: ReplicationJob, inventory: Inventory): ReplicationJob {
+  const guestNode = inventory.guests.find((guest) => guest.vmid === job.vmid)?.node;
+  return { ...job, source: guestNode ?? job.source };
 }
 
 /** Returns the online source nodes, or all online nodes if the configuration could not be read. */
@@ -135,12 +139,12 @@ function sourceNodes(jobs: readonly ReplicationJob[] | undefined, inventory: Inv
 
 /** Parses the response from `/cluster/replication`. */
 export function parseReplicationJobs(data: unknown): readonly ReplicationJob[] {
-  return listOf(data, 'replication jobs').flatMap((row) => jobOf(row) ?? []);
+  return listOf(data, 'replication jobs').flatMap((row) => parseJob(row) ?? []);
 }
 
 /** Parses a row from `/nodes/{node}/replication`, which holds both configuration and state. */
 export function parseReplicationRow(row: Raw): readonly { readonly job: ReplicationJob; readonly state: ReplicationState }[] {
-  const job = jobOf(row);
+  const job = parseJob(row);
   if (job === undefined) return [];
   // Proxmox VE appends the advice to delete the replica, without asking which copy is the good one.
   const [error] = textOf(row['error'])?.split(/\n(?=Please )/) ?? [];
@@ -160,7 +164,7 @@ export function parseReplicationRow(row: Raw): readonly { readonly job: Replicat
   ];
 }
 
-function jobOf(row: Raw) {
+function parseJob(row: Raw) {
   const id = textOf(row['id']);
   if (id === undefined) return undefined;
   const comment = textOf(row['comment']);
@@ -175,12 +179,12 @@ function jobOf(row: Raw) {
     disabled: boolOf(row['disable']) ?? false,
     /** MB per second, if limited. */
     rate: numberOf(row['rate']),
-    comment: comment === undefined ? undefined : lineOf(decoded(comment)),
+    comment: comment === undefined ? undefined : lineOf(decodeComment(comment)),
   };
 }
 
 /** Nodes return the comment as stored in the file, where non-ASCII characters are percent-encoded. */
-function decoded(comment: string): string {
+function decodeComment(comment: string): string {
   if (!/%[0-9A-F]{2}/.test(comment)) return comment;
   try {
     return decodeURIComponent(comment);

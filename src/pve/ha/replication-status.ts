@@ -18,19 +18,23 @@ export function runningFor({ state }: Pick<Replication, 'state'>, now: number): 
 
 /**
  * @param now seconds since the epoch, by the cluster's clock
- * @param intervals the `replication-intervals` threshold
+ * @param allowedIntervals the `replication-intervals` threshold
  */
-export function replicationStatus({ job, state, interval }: Replication, now: number, intervals: number): ReplicationStatus {
+export function replicationStatus(
+  { job, state, interval }: Replication,
+  now: number,
+  allowedIntervals: number,
+): ReplicationStatus {
   if (job.disabled) return 'disabled';
   if (state === undefined) return 'unknown';
   if (isFailing({ job, state })) return 'failing';
   if (state.lastSync === undefined) return state.running ? 'running' : 'never ran';
-  if (interval !== undefined && now - state.lastSync > intervals * interval + (state.duration ?? 0)) return 'late';
+  if (interval !== undefined && now - state.lastSync > allowedIntervals * interval + (state.duration ?? 0)) return 'late';
   return state.running ? 'running' : 'ok';
 }
 
 /** Whether a job has only just begun to fail, and its replica is still current. The parameters are those of `replicationStatus`. */
-export function hasJustFailed({ job, state, interval = 0 }: Replication, now: number, intervals: number): boolean {
+export function hasJustFailed({ job, state, interval = 0 }: Replication, now: number, allowedIntervals: number): boolean {
   if (!isFailing({ job, state }) || state?.lastSync === undefined) return false;
-  return state.failCount < LASTING_FAILURES && now - state.lastSync <= intervals * interval;
+  return state.failCount < LASTING_FAILURES && now - state.lastSync <= allowedIntervals * interval;
 }

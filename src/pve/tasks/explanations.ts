@@ -4,11 +4,11 @@ import { onlyWith, phrase, type Words } from '../../util/words/phrase.ts';
 /** A wording of an error, and what it meant at the time. The health checks say how things are now. */
 type Explanation = readonly [wording: RegExp, meaning: Words];
 
-function shownBy(tool: string, meaning: string, advice = tool): Words {
+function withToolHint(tool: string, meaning: string, advice = tool): Words {
   return phrase`${meaning}${onlyWith(tool, ` (${advice})`)}`;
 }
 
-const NOT_HERE =
+const VOLUME_NOT_ON_NODE =
   "The volume wasn't on this node. If HA or somebody moved the guest without a migration, it may still be on the former node";
 const NO_AGENT = 'The guest agent did not respond';
 
@@ -24,7 +24,7 @@ const BY_NAME: readonly Explanation[] = [
   [/\bq(?:mp|ga) command 'guest-[\w-]+' failed - got timeout|\bunable to connect to .* qga socket/, NO_AGENT],
   [/enterprise\.proxmox\.com\S*\s+401\b/, 'The enterprise repository needs a valid subscription key'],
   [LOCAL_IMAGE, "An ISO image from a local storage is in a CD drive: eject it, because with-local-disks doesn't move it"],
-  [MISSING_DISK, NOT_HERE],
+  [MISSING_DISK, VOLUME_NOT_ON_NODE],
 ];
 
 /** Wordings of an error, and what they mean. The first match counts, so narrow rows come before broad ones. */
@@ -32,18 +32,18 @@ const BY_WORDS: readonly Explanation[] = [
   [/quota exceeded/i, "A quota, or the size of the container's disk, was reached"],
   [
     /cannot create snapshots?\b.*out of space/i,
-    shownBy(
+    withToolHint(
       'list_storage',
       "The pool on the guest's own node had too little room. A thick VM disk needs room for its data again: free some space, or release what it reserves with zfs set refreservation=none, at the risk of overfilling the pool",
     ),
   ],
-  [NO_SPACE, shownBy('list_storage', 'It needed more space than was free at the time')],
+  [NO_SPACE, withToolHint('list_storage', 'It needed more space than was free at the time')],
   [/cannot mknod: operation not permitted/i, "The archive holds device files, which an unprivileged container can't have"],
   [/failed to run (?:lxc\.hook|\w+ hooks)/i, 'A step that prepares the container failed; only a start in debug mode logs which'],
   [/no physical interface on bridge/i, 'A VLAN tag needs a bridge that has a port or is VLAN aware'],
   [
     /is locked \(/i,
-    shownBy('get_guest_status', 'The guest was locked by another task, or by a stale lock', 'see lock in get_guest_status'),
+    withToolHint('get_guest_status', 'The guest was locked by another task, or by a stale lock', 'see lock in get_guest_status'),
   ],
   [/(?:can't|cannot|unable to) (?:lock|acquire)|got lock request timeout/i, 'Another operation held a lock for too long'],
   [/guest agent is not running/i, NO_AGENT],
@@ -58,14 +58,14 @@ const BY_WORDS: readonly Explanation[] = [
   [/connection reset/i, 'The connection broke'],
   [
     /storage … is not (?:online|available)|stale file handle|is not mounted|unable to open backup directory/i,
-    shownBy('list_storage', 'The storage was not reachable from the node', 'list_storage shows which storages are inactive'),
+    withToolHint('list_storage', 'The storage was not reachable from the node', 'list_storage shows which storages are inactive'),
   ],
   [/cannot (?:open|create|mkdir|write).*permission denied/i, 'File permissions kept the task out of that path'],
   [/(?:volume|dataset) … already exists/i, 'A volume of that name already exists on the target'],
   [/no common base snapshot/i, "The replica shares no snapshot with its source, so it can't be updated"],
   [
     /cannot allocate memory|out of memory|not enough memory/i,
-    shownBy('get_node_status', 'Memory, huge pages or a memory limit ran out at the time'),
+    withToolHint('get_node_status', 'Memory, huge pages or a memory limit ran out at the time'),
   ],
   [
     /can't migrate local|local (?:cdrom|devices?|resources?)\b|non-migratable/i,
@@ -73,11 +73,11 @@ const BY_WORDS: readonly Explanation[] = [
   ],
   [
     /input\/output error|medium error/i,
-    shownBy('list_node_disks', 'A disk or storage failed to read or write', 'list_node_disks shows disk health'),
+    withToolHint('list_node_disks', 'A disk or storage failed to read or write', 'list_node_disks shows disk health'),
   ],
   [/data corruption|checksum (?:error|mismatch)|wrong \w+ (?:\w+ )*che?c?ksum/i, 'The data is damaged'],
   [/received interrupt|interrupted by signal/i, 'The task was stopped from outside, for example by a user or a shutdown'],
-  [/no quorum/i, shownBy('get_cluster_overview', 'The cluster had no quorum, so nothing could be written')],
+  [/no quorum/i, withToolHint('get_cluster_overview', 'The cluster had no quorum, so nothing could be written')],
 ];
 
 /** Explains the quoted reason of a failure, if its own words say enough. No other line of the log is considered. */

@@ -14,7 +14,7 @@ export interface Takeover extends Recovery {
 }
 
 /** HA needs longer than this to recover a guest from a node that has died. */
-const FENCING_TAKES = 2 * MINUTE;
+const MIN_RECOVERY_S = 2 * MINUTE;
 
 /** The migration that started the guest on its target, if one did. A VM that comes so goes on running, and doesn't boot. */
 export function migrationBehind(task: Task, tasks: readonly Task[]): Task | undefined {
@@ -23,30 +23,33 @@ export function migrationBehind(task: Task, tasks: readonly Task[]): Task | unde
   return tasks.find((move) => {
     const { start: from = 0, end = Number.POSITIVE_INFINITY } = move;
     // A task that died with its node gets the time of the next boot as its end.
-    const to = move.state === 'unknown' ? from + FENCING_TAKES : end;
+    const to = move.state === 'unknown' ? from + MIN_RECOVERY_S : end;
     return isTaskType(move, 'migrate') && move.id === id && move.node !== node && from <= start && start <= to;
   });
 }
 
 /** Oldest first for each guest. */
 export function takeoversIn(tasks: readonly Task[]): readonly Takeover[] {
-  return [...groupBy(tasks, taskVmid)].flatMap(([vmid, own]) => (vmid === undefined ? [] : takeoversOf(vmid, own)));
+  return [...groupBy(tasks, taskVmid)].flatMap(([vmid, guestTasks]) =>
+    vmid === undefined ? [] : findTakeoversOfGuest(vmid, guestTasks),
+  );
 }
 
-function takeoversOf(vmid: number, tasks: readonly Task[]): readonly Takeover[] {
+function findTakeoversOfGuest(vmid: number, tasks: readonly Task[]): readonly Takeover[] {
   const takeovers: Takeover[] = [];
-  let ranOn: string | undefined;
-  let triedOn: string | undefined;
+  let lastRunNode: string | undefined;
+  let lastAttemptNode: string | undefined;
   for (const task of tasks.toSorted(newestTaskFirst).reverse()) {
     const { node, start: time = 0 } = task;
     // Where a migration took it shows only at its next start.
-    if (isTaskType(task, 'migrate', 'restore', 'destroy') && (hasSucceeded(task) || task.state === 'running')) ranOn = undefined;
+    if (isTaskType(task, 'migrate', 'restore', 'destroy') && (hasSucceeded(task) || task.state === 'running'))
+      lastRunNode = undefined;
     const migration = migrationBehind(task, tasks);
     if (!isTaskType(task, 'start') || (migration !== undefined && !hasSucceeded(migration))) continue;
-    if (ranOn !== undefined && node !== ranOn && node !== triedOn)
-      takeovers.push({ vmid, from: ranOn, to: node, time, start: task });
-    triedOn = node;
-    if (hasSucceeded(task)) ranOn = node;
+    if (lastRunNode !== undefined && node !== lastRunNode && node !== lastAttemptNode)
+      takeovers.push({ vmid, from: lastRunNode, to: node, time, start: task });
+    lastAttemptNode = node;
+    if (hasSucceeded(task)) lastRunNode = node;
   }
   return takeovers;
 }
@@ -65,6 +68,6 @@ export function nodeAt(
   const migrations = tasks
     .filter((task) => isTaskType(task, 'migrate') && hasSucceeded(task))
     .map((task) => ({ vmid: taskVmid(task), from: task.node, time: task.end ?? 0 }));
-  const later = [...migrations, ...recoveries].filter((move) => move.vmid === guest.vmid && move.time > time);
-  return later.sort((a, b) => a.time - b.time)[0]?.from ?? guest.node;
+  const laterMoves = [...migrations, ...recoveries].filter((move) => move.vmid === guest.vmid && move.time > time);
+  return laterMoves.sort((a, b) => a.time - b.time)[0]?.from ?? guest.node;
 }

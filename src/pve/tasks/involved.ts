@@ -22,12 +22,12 @@ export function vmidsOfTask(
 
 export function involvedIn(node: string, vmids: readonly number[], log: string, inventory: Inventory) {
   const candidates = inventory.storages.filter((storage) => storage.node === node);
-  const relevant = withoutSavedGuests(log);
+  const relevantLog = withoutDisksOfSavedGuests(log);
   return {
     node: inventory.nodes.find((each) => each.node === node),
     guests: inventory.guests.filter(({ vmid }) => vmids.includes(vmid)),
     /** The node's storages that the log names. */
-    storages: candidates.filter(({ storage }) => mentionsStorage(relevant, storage)),
+    storages: candidates.filter(({ storage }) => mentionsStorage(relevantLog, storage)),
     /** All of the node's storages. */
     candidates,
     /** The node that a migration went to. */
@@ -36,7 +36,7 @@ export function involvedIn(node: string, vmids: readonly number[], log: string, 
 }
 
 /** If a backup failed for some guests, the disks of those that it saved don't explain why. */
-function withoutSavedGuests(log: string): string {
+function withoutDisksOfSavedGuests(log: string): string {
   if (!/^ERROR: Backup of VM \d+ failed/m.test(log)) return log;
   const parts = log.split(/^(?=INFO: Starting Backup of VM )/m);
   return parts.map((part) => (part.includes('INFO: Finished Backup of VM ') ? part.replace(DISK_LINE, '') : part)).join('');

@@ -3,12 +3,12 @@ import { type Task, taskVmid } from './read-tasks.ts';
 import { isMultiGuestBackup, isTaskType, locksOf } from './task-types.ts';
 
 /** Locks that mark a state rather than a running task: a hibernated guest stays locked until it is started. */
-const STATES: ReadonlySet<string> = new Set(['suspended']);
+const STATE_LOCKS: ReadonlySet<string> = new Set(['suspended']);
 
 /** Whether the guest's lock was left behind by a task that is no longer running. */
 export function hasLeftOverLock(guest: Guest, running: readonly Task[]): boolean {
   const { lock } = guest;
-  return lock !== undefined && !STATES.has(lock) && !running.some((task) => explainsLock(task, guest));
+  return lock !== undefined && !STATE_LOCKS.has(lock) && !running.some((task) => explainsLock(task, guest));
 }
 
 /** While a backup makes or removes its snapshot of a container, the snapshot's lock replaces its own. */
@@ -29,6 +29,6 @@ export function explainsLock(task: Task, guest: Guest): boolean {
 
 /** Whether a task is of a kind that sets the guest's lock, and was at work on that guest. */
 export function canHaveLeftLock(task: Task, guest: Guest): boolean {
-  const setsIt = isTaskType(task, 'backup') ? isBackupLock(guest) : locksOf(task).includes(guest.lock ?? '');
-  return setsIt && explainsLock(task, guest);
+  const setsThisLock = isTaskType(task, 'backup') ? isBackupLock(guest) : locksOf(task).includes(guest.lock ?? '');
+  return setsThisLock && explainsLock(task, guest);
 }

@@ -23,13 +23,16 @@ export type Expression =
   | { readonly kind: 'constant'; readonly matches: boolean }
   | { readonly kind: 'unknown'; readonly settings: readonly string[] };
 
-const KINDS = ['severity', 'field', 'calendar'] as const;
-const OF_MATCHER: KnownSettings = {
+const CONDITION_KINDS = ['severity', 'field', 'calendar'] as const;
+const MATCHER_SETTINGS: KnownSettings = {
   keys: ['name', 'origin', 'disable', 'target', 'expression', 'invert-match', 'match-severity', 'match-field', 'match-calendar'],
   choices: { mode: ['all', 'any'] },
 };
-const OF_OPERATOR: KnownSettings = { keys: ['all-of', 'any-of', 'one-of', 'not', 'constant', 'match'] };
-const OF_CONDITION: KnownSettings = { keys: ['severities', 'field', 'values', 'regex', 'schedule'], choices: { type: KINDS } };
+const OPERATOR_SETTINGS: KnownSettings = { keys: ['all-of', 'any-of', 'one-of', 'not', 'constant', 'match'] };
+const CONDITION_SETTINGS: KnownSettings = {
+  keys: ['severities', 'field', 'values', 'regex', 'schedule'],
+  choices: { type: CONDITION_KINDS },
+};
 const KNOWN_VALUES: Readonly<Record<Condition['kind'], RegExp>> = {
   // A list that has `error` takes a failure, whatever else it has.
   severity: /\berror\b|^(?:info|notice|warning|unknown|[, ])*$/,
@@ -42,10 +45,10 @@ const TOO_DEEP: Expression = { kind: 'unknown', settings: [`expression nested ov
 const UNREADABLE: Expression = { kind: 'unknown', settings: ['expression'] };
 
 export function expressionOf(matcher: Raw): Expression {
-  const settings = unknownSettings(matcher, OF_MATCHER);
+  const settings = unknownSettings(matcher, MATCHER_SETTINGS);
   if (settings.length > 0) return { kind: 'unknown', settings };
   if (matcher['expression']) return parseExpression(matcher['expression']);
-  const parts = KINDS.flatMap((kind) => cleanedList(matcher[`match-${kind}`]).map((value) => conditionOf(kind, value)));
+  const parts = CONDITION_KINDS.flatMap((kind) => cleanedList(matcher[`match-${kind}`]).map((value) => conditionOf(kind, value)));
   // Without conditions, a matcher matches everything, even if it is inverted.
   if (parts.length === 0) return { kind: 'constant', matches: true };
   const part = combined(matcher['mode'] === 'any' ? 'any-of' : 'all-of', parts);
@@ -64,27 +67,27 @@ function parseExpression(json: unknown): Expression {
 function parseOperator(data: unknown, depth: number): Expression {
   if (depth > MAX_DEPTH) return TOO_DEEP;
   const parsePart = (part: unknown): Expression => parseOperator(part, depth + 1);
-  const settings = unknownSettings(rawOf(data), OF_OPERATOR);
+  const settings = unknownSettings(rawOf(data), OPERATOR_SETTINGS);
   if (settings.length > 0) return { kind: 'unknown', settings };
-  const [entry, another] = Object.entries(rawOf(data));
-  if (entry === undefined || another !== undefined) return UNREADABLE;
+  const [entry, secondEntry] = Object.entries(rawOf(data));
+  if (entry === undefined || secondEntry !== undefined) return UNREADABLE;
   const [kind, operand] = entry;
   if (kind === 'not') return { kind, part: parsePart(operand) };
   if (kind === 'match') return parseCondition(rawOf(operand));
   if (kind === 'constant' && typeof operand === 'boolean') return { kind, matches: operand };
-  const combines = kind === 'all-of' || kind === 'any-of' || kind === 'one-of';
-  return combines && Array.isArray(operand) ? combined(kind, operand.map(parsePart)) : UNREADABLE;
+  const isCombination = kind === 'all-of' || kind === 'any-of' || kind === 'one-of';
+  return isCombination && Array.isArray(operand) ? combined(kind, operand.map(parsePart)) : UNREADABLE;
 }
 
 function parseCondition(row: Raw): Expression {
-  const settings = unknownSettings(row, OF_CONDITION);
+  const settings = unknownSettings(row, CONDITION_SETTINGS);
   if (settings.length > 0) return { kind: 'unknown', settings };
   const { type: kind, severities, schedule, field, values, regex } = row;
   if (kind === 'severity') return conditionOf(kind, cleanedList(severities).join());
   if (kind === 'calendar') return conditionOf(kind, cleanedList(schedule).join());
   if (kind !== 'field') return UNREADABLE;
-  const how = regex === undefined ? 'exact' : 'regex';
-  return conditionOf(kind, `${how}:${cleaned(field) ?? ''}=${cleanedList(regex ?? values).join()}`);
+  const comparison = regex === undefined ? 'exact' : 'regex';
+  return conditionOf(kind, `${comparison}:${cleaned(field) ?? ''}=${cleanedList(regex ?? values).join()}`);
 }
 
 function conditionOf(kind: Condition['kind'], value: string): Expression {

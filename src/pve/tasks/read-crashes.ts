@@ -42,13 +42,13 @@ export function crashesIn(tasks: readonly Task[], lastBoot: number): readonly nu
 export async function readCrashes(
   call: Call,
   inventory: Inventory,
-  names: readonly string[],
+  nodeNames: readonly string[],
 ): Promise<Reading<ReadonlyMap<string, readonly number[]>>> {
   const now = call.now() / 1000;
-  const booted = inventory.nodes.flatMap(({ node, uptime = CRASH_SPAN }) =>
-    names.includes(node) && uptime < CRASH_SPAN ? [{ node, boot: now - uptime }] : [],
+  const recentlyBooted = inventory.nodes.flatMap(({ node, uptime = CRASH_SPAN }) =>
+    nodeNames.includes(node) && uptime < CRASH_SPAN ? [{ node, boot: now - uptime }] : [],
   );
-  const out = await eachOnItsNode(call, booted, async (_, { node, boot }) => {
+  const perNode = await eachOnItsNode(call, recentlyBooted, async (_, { node, boot }) => {
     const reading = await readTasks(call, inventory, {
       node,
       since: now - 2 * CRASH_SPAN,
@@ -56,14 +56,14 @@ export async function readCrashes(
       perNode: MAX_TASKS,
     });
     const { tasks, more } = reading.data;
-    const isCut = more && tasks.every(({ start = 0 }) => start >= boot);
+    const lacksTasksBeforeBoot = more && tasks.every(({ start = 0 }) => start >= boot);
     const crashes = crashesIn(tasks, boot).filter((time) => now - time < CRASH_SPAN);
     return withGaps(
       crashes,
       reading,
-      capGaps(isCut, 'earlier crashes', `the tasks of ${node} before its last boot were not read`),
+      capGaps(lacksTasksBeforeBoot, 'earlier crashes', `the tasks of ${node} before its last boot were not read`),
     );
   });
-  const readings = out.results.map(({ data }) => data);
-  return withGaps(new Map(out.results.map(({ item, data }) => [item.node, data.data])), out.gaps, ...readings);
+  const readings = perNode.results.map(({ data }) => data);
+  return withGaps(new Map(perNode.results.map(({ item, data }) => [item.node, data.data])), perNode.gaps, ...readings);
 }

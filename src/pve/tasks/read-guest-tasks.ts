@@ -24,17 +24,18 @@ export async function readGuestTasks(
 ): Promise<Reading<readonly Task[] | undefined>> {
   const { node, vmid } = guest;
   const read = await attempt({ node, vmid }, async () => {
-    const own = await withLiveStates(call, await readTasksOn(call, node, vmid));
-    if (!hasLeftOverLock(guest, own.filter(isRunning))) return own;
+    const guestTasks = await withLiveStates(call, await readTasksOn(call, node, vmid));
+    if (!hasLeftOverLock(guest, guestTasks.filter(isRunning))) return guestTasks;
     // A backup job is not listed under the guests that it locks.
     const active = parseTasks((await call.get('/nodes/{node}/tasks', { node }, { source: 'active' })).data);
-    const holders = active.filter((task) => isRunning(task) && explainsLock(task, guest) && taskVmid(task) !== vmid);
-    return [...own, ...(await withLiveStates(call, holders))].sort(newestTaskFirst);
+    const lockHolders = active.filter((task) => isRunning(task) && explainsLock(task, guest) && taskVmid(task) !== vmid);
+    return [...guestTasks, ...(await withLiveStates(call, lockHolders))].sort(newestTaskFirst);
   });
   // If the inventory has this node's metrics, the token must have Sys.Audit on it. An explicit check is only needed if the node has
   // stopped reporting.
-  const home = inventory.nodes.find((n) => n.node === node);
-  const seesAll = home?.reports === false ? await call.rights.has('Sys.Audit', `/nodes/${node}`) : home?.hasMetrics === true;
+  const guestNode = inventory.nodes.find((n) => n.node === node);
+  const seesAll =
+    guestNode?.reports === false ? await call.rights.has('Sys.Audit', `/nodes/${node}`) : guestNode?.hasMetrics === true;
   const hidden: Hidden[] = seesAll ? [] : [{ what: "other users' tasks", privilege: 'Sys.Audit', path: `/nodes/${node}` }];
   const dropped = read.data === undefined ? NO_GAPS : await readDroppedGaps(call, guest, read.data);
   return { ...read, ...mergeGaps(read, dropped, { problems: [], coverage: seesAll ? 'complete' : 'partial', hidden }) };
@@ -42,11 +43,11 @@ export async function readGuestTasks(
 
 /** Says so if the node has dropped the tasks that would show who started or stopped the guest lately. */
 async function readDroppedGaps(call: Call, { node, uptime = 0, template }: Guest, tasks: readonly Task[]): Promise<Gaps> {
-  const isShown = tasks.some((task) => isTaskType(task, 'start') || stopsGuest(task));
-  if (template || isShown || uptime >= RECENT || tasks.length >= MAX_GUEST_TASKS) return NO_GAPS;
+  const hasStartOrStop = tasks.some((task) => isTaskType(task, 'start') || stopsGuest(task));
+  if (template || hasStartOrStop || uptime >= RECENT || tasks.length >= MAX_GUEST_TASKS) return NO_GAPS;
   const since = call.now() / 1000 - (uptime || RECENT);
-  const kept = await readKeptSince(call, node, since);
-  return mergeGaps(kept, droppedTaskGaps(new Map([[node, kept.data]]), since, call.now()));
+  const keptSince = await readKeptSince(call, node, since);
+  return mergeGaps(keptSince, droppedTaskGaps(new Map([[node, keptSince.data]]), since, call.now()));
 }
 
 /** Source: GET /nodes/{node}/tasks?vmid=. */
@@ -56,7 +57,7 @@ export async function readTasksOn(call: Call, node: string, vmid: number): Promi
 
 /** @param tasks newest first */
 export function recentTasks(tasks: readonly Task[], now: number): readonly Task[] {
-  return tasks.filter((task, at) => at < LATEST_TASKS || wasActiveAfter(task, now - RECENT));
+  return tasks.filter((task, index) => index < LATEST_TASKS || wasActiveAfter(task, now - RECENT));
 }
 
 function isRunning({ state }: Task): boolean {
@@ -85,9 +86,11 @@ export function isOpen({ state }: Task): boolean {
 
 /** Returns running tasks, plus tasks that ended with a problem and haven't been followed by a successful task of the same type. */
 export function openTasks(tasks: readonly Task[]): readonly Task[] {
-  const worked = ({ type, start = 0 }: Task): boolean =>
-    tasks.some((t) => t.type === type && (t.state === 'ok' || t.state === 'warning') && (t.start ?? 0) > start);
-  return tasks.filter((task) => isOpen(task) && (task.state === 'running' || !worked(task)));
+  const hasLaterSuccess = ({ type, start = 0 }: Task): boolean =>
+    tasks.some(
+      (other) => other.type === type && (other.state === 'ok' || other.state === 'warning') && (other.start ?? 0) > start,
+    );
+  return tasks.filter((task) => isOpen(task) && (task.state === 'running' || !hasLaterSuccess(task)));
 }
 
 /** Quotes the log of the guest's newest task that failed or warned, unless a later run succeeded. */

@@ -13,7 +13,7 @@ import { hasSucceeded, newestTaskFirst, readTasks, type Task, taskVmid } from '.
 import { type Action, isTaskType } from './task-types.ts';
 
 /** HA takes up a request within seconds, unless its workers are busy. */
-const REQUEST_WAITS = 10 * MINUTE;
+const MAX_REQUEST_WAIT_S = 10 * MINUTE;
 
 const CARRIED_OUT_BY: readonly (readonly [request: Action, ...work: Action[]])[] = [
   ['ha-start', 'start'],
@@ -27,21 +27,23 @@ export function canBeOfHa(task: Task): boolean {
 
 /** The request that HA carried out with this task. Each is carried out once: a failback or a restart after that is HA's own doing. */
 export function requestBehind(task: Task, tasks: readonly Task[]): Task | undefined {
-  const [asks, ...work] = CARRIED_OUT_BY.find(([, ...actions]) => isTaskType(task, ...actions)) ?? [];
-  if (asks === undefined || !canBeOfHa(task)) return undefined;
-  const since = (task.start ?? 0) - REQUEST_WAITS;
-  const earlier = tasks
-    .filter((one) => one !== task)
+  const [requestType, ...workTypes] = CARRIED_OUT_BY.find(([, ...actions]) => isTaskType(task, ...actions)) ?? [];
+  if (requestType === undefined || !canBeOfHa(task)) return undefined;
+  const since = (task.start ?? 0) - MAX_REQUEST_WAIT_S;
+  const earlierTasks = tasks
+    .filter((other) => other !== task)
     .filter(({ id, start = 0 }) => id === task.id && since <= start && start <= (task.start ?? 0))
     .sort(newestTaskFirst);
   // HA tries a failed start or stop again, but not a migration.
-  const done = earlier.find((one) => isTaskType(one, ...work) && (hasSucceeded(one) || isTaskType(one, 'migrate')));
-  const open = earlier.filter(({ start = 0, state }) => start > (done?.start ?? 0) && state !== 'failed');
-  const request = open.find((one) => isTaskType(one, asks));
+  const lastCompleted = earlierTasks.find(
+    (other) => isTaskType(other, ...workTypes) && (hasSucceeded(other) || isTaskType(other, 'migrate')),
+  );
+  const tasksSince = earlierTasks.filter(({ start = 0, state }) => start > (lastCompleted?.start ?? 0) && state !== 'failed');
+  const request = tasksSince.find((other) => isTaskType(other, requestType));
   if (request !== undefined || !isTaskType(task, 'start')) return request;
   // A guest that can't move live is started after its move.
-  const move = open.find((one) => isTaskType(one, 'migrate'));
-  return move && requestBehind(move, tasks);
+  const migration = tasksSince.find((other) => isTaskType(other, 'migrate'));
+  return migration && requestBehind(migration, tasks);
 }
 
 export function isLogOfHa([first]: readonly LogLine[]): boolean {
@@ -73,11 +75,16 @@ export async function readRequestOutcome(
   inventory: Inventory,
   request: Task & { readonly start: number },
 ): Promise<Reading<RequestOutcome>> {
-  const { start: asked } = request;
-  const query = { vmid: taskVmid(request), since: asked, until: asked + REQUEST_WAITS, perNode: MAX_GUEST_TASKS };
-  const listed = await attemptReading(() => readTasks(call, inventory, query));
-  const tasks = listed.data?.tasks ?? [];
-  const task = tasks.findLast((one) => requestBehind(one, [request, ...tasks])?.upid === request.upid);
+  const { start: requestedAt } = request;
+  const query = {
+    vmid: taskVmid(request),
+    since: requestedAt,
+    until: requestedAt + MAX_REQUEST_WAIT_S,
+    perNode: MAX_GUEST_TASKS,
+  };
+  const taskList = await attemptReading(() => readTasks(call, inventory, query));
+  const tasks = taskList.data?.tasks ?? [];
+  const task = tasks.findLast((other) => requestBehind(other, [request, ...tasks])?.upid === request.upid);
   const causes = await readCauses(call, task === undefined ? [] : [task], inventory.guests);
-  return withGaps({ task, cause: task && causes.data.get(task.upid) }, listed, causes);
+  return withGaps({ task, cause: task && causes.data.get(task.upid) }, taskList, causes);
 }

@@ -8,7 +8,7 @@ import type { Call } from '../api/call.ts';
 /** A node keeps two files of tasks, and drops the older one when the newer has grown to this size. */
 const ROTATES_AT_BYTES = 50_000;
 /** Beside its UPID and its status, a task's line has its end, two spaces and a line break. */
-const OTHER_BYTES = 11;
+const LINE_OVERHEAD_BYTES = 11;
 /** The cluster's list has only this many of each node's newest tasks. */
 export const IN_CLUSTER_LIST = 25;
 /** More than the two files can hold. */
@@ -17,21 +17,21 @@ export const ALL_TASKS = 5_000;
 /** The time of the oldest task in a node's whole list. Undefined if the list is too short for anything to have been dropped. */
 export function keptSinceOf(wholeList: unknown): number | undefined {
   const ended = listOf(wholeList, 'tasks').filter((row) => timeOf(row['endtime']) !== undefined);
-  const bytes = sum(ended.map((row) => `${textOf(row['upid'])}${textOf(row['status'])}`.length + OTHER_BYTES));
-  return bytes < ROTATES_AT_BYTES ? undefined : Math.min(...endsIn(ended));
+  const bytes = sum(ended.map((row) => `${textOf(row['upid'])}${textOf(row['status'])}`.length + LINE_OVERHEAD_BYTES));
+  return bytes < ROTATES_AT_BYTES ? undefined : Math.min(...endTimes(ended));
 }
 
 /** Tasks are dropped in the order in which they ended, so one that had ended by a time shows that all later ones are kept. */
 export function reachesBack(list: unknown, time: number): boolean {
-  return endsIn(list).some((end) => end <= time);
+  return endTimes(list).some((end) => end <= time);
 }
 
-function endsIn(list: unknown): readonly number[] {
+function endTimes(list: unknown): readonly number[] {
   return listOf(list, 'tasks').flatMap((row) => timeOf(row['endtime']) ?? []);
 }
 
 /** Whether a node still lists a task that had ended by a time. Source: GET /nodes/{node}/tasks?until=. */
-async function keepsTasksOf(call: Call, node: string, time: number): Promise<boolean> {
+async function listsTaskEndedBy(call: Call, node: string, time: number): Promise<boolean> {
   const { data } = await call.get('/nodes/{node}/tasks', { node }, { until: Math.floor(time), limit: 10 });
   return reachesBack(data, time);
 }
@@ -39,8 +39,8 @@ async function keepsTasksOf(call: Call, node: string, time: number): Promise<boo
 /** Whether the node's few newest tasks are all that it has, or all since a time. */
 async function isQuietSince(call: Call, node: string, time: number): Promise<boolean> {
   if (!(await call.rights.has('Sys.Audit', '/'))) return false;
-  const own = listOf((await call.get('/cluster/tasks', {})).data, 'tasks').filter((row) => row['node'] === node);
-  return own.length > 0 && (own.length < IN_CLUSTER_LIST || reachesBack(own, time));
+  const nodeTasks = listOf((await call.get('/cluster/tasks', {})).data, 'tasks').filter((row) => row['node'] === node);
+  return nodeTasks.length > 0 && (nodeTasks.length < IN_CLUSTER_LIST || reachesBack(nodeTasks, time));
 }
 
 /**
@@ -53,7 +53,7 @@ export async function readKeptSince(call: Call, node: string, time: number): Pro
   const { data, ...gaps } = await attempt({ node }, async () => {
     // Without this privilege, the token sees only its own tasks, which the answer says already.
     if (!(await call.rights.has('Sys.Audit', `/nodes/${node}`))) return undefined;
-    if ((await isQuietSince(call, node, time)) || (await keepsTasksOf(call, node, time))) return undefined;
+    if ((await isQuietSince(call, node, time)) || (await listsTaskEndedBy(call, node, time))) return undefined;
     return keptSinceOf((await call.get('/nodes/{node}/tasks', { node }, { source: 'all', limit: ALL_TASKS })).data);
   });
   return withGaps(data, gaps);

@@ -15,7 +15,7 @@ import {
 } from './read-tasks.ts';
 
 /** Maximum number of tasks to read from each busy node. */
-const PER_NODE = 500;
+const MAX_TASKS_PER_NODE = 500;
 /** Task states that count as a problem. */
 const PROBLEM_STATES: readonly TaskState[] = ['failed', 'warning', 'unknown'];
 
@@ -43,37 +43,39 @@ export async function readLastDayTasks(
   inventory: Inventory,
   node?: string,
 ): Promise<Reading<LastDayTasks | undefined>> {
-  const [all, audited] = await Promise.all([
+  const [clusterTasks, hasSysAudit] = await Promise.all([
     attempt({}, () => readClusterTasks(call)),
     attempt({}, () => call.rights.has('Sys.Audit', '/')),
   ]);
-  if (audited.data === false) {
+  if (hasSysAudit.data === false) {
     const hidden = [{ what: 'tasks', privilege: 'Sys.Audit', path: '/' }];
-    return withGaps(undefined, all, hiddenGaps(hidden));
+    return withGaps(undefined, clusterTasks, hiddenGaps(hidden));
   }
-  if (all.data === undefined) return withGaps(undefined, all, audited);
+  if (clusterTasks.data === undefined) return withGaps(undefined, clusterTasks, hasSysAudit);
   const since = call.now() / 1000 - DAY;
   // Skip offline nodes, whose entries in the task list may be out of date.
-  const listed = all.data.filter((task) => isOnline(inventory.nodes, task.node));
+  const onlineTasks = clusterTasks.data.filter((task) => isOnline(inventory.nodes, task.node));
   const isInScope = (task: Task): boolean => node === undefined || task.node === node;
-  const recent = await withLiveStates(call, listed.filter(isInScope));
-  const running = [...recent, ...listed.filter((task) => !isInScope(task))].filter((task) => task.state === 'running');
-  const busy = busyNodes(recent, since);
-  const archives = await Promise.all(
+  const tasksInScope = await withLiveStates(call, onlineTasks.filter(isInScope));
+  const running = [...tasksInScope, ...onlineTasks.filter((task) => !isInScope(task))].filter((task) => task.state === 'running');
+  const busy = findBusyNodes(tasksInScope, since);
+  const nodeLists = await Promise.all(
     busy.map(async (name) => ({
       name,
-      ...(await readTasks(call, inventory, { node: name, since, states: PROBLEM_STATES, perNode: PER_NODE })),
+      ...(await readTasks(call, inventory, { node: name, since, states: PROBLEM_STATES, perNode: MAX_TASKS_PER_NODE })),
     })),
   );
-  const whole = archives.filter(({ data }) => data.answered > 0);
-  const archived = whole.flatMap(({ data }) => data.tasks);
-  const known = new Set(archived.map(({ upid }) => upid));
+  const answeredLists = nodeLists.filter(({ data }) => data.answered > 0);
+  const busyNodeProblems = answeredLists.flatMap(({ data }) => data.tasks);
+  const knownUpids = new Set(busyNodeProblems.map(({ upid }) => upid));
   const problemTasks = [
-    ...recent.filter((task) => PROBLEM_STATES.includes(task.state) && wasActiveAfter(task, since) && !known.has(task.upid)),
-    ...archived,
+    ...tasksInScope.filter(
+      (task) => PROBLEM_STATES.includes(task.state) && wasActiveAfter(task, since) && !knownUpids.has(task.upid),
+    ),
+    ...busyNodeProblems,
   ];
-  const latest = recent.filter((task) => task.state !== 'running');
-  const cut = busy.filter((name) => !whole.some((archive) => archive.name === name && !archive.data.more));
+  const latest = tasksInScope.filter((task) => task.state !== 'running');
+  const cut = busy.filter((name) => !answeredLists.some((list) => list.name === name && !list.data.more));
   return withGaps(
     {
       running: running.sort(newestTaskFirst),
@@ -81,18 +83,19 @@ export async function readLastDayTasks(
       latest: latest.sort(newestTaskFirst),
       cut,
     },
-    audited,
-    ...archives,
+    hasSysAudit,
+    ...nodeLists,
     capGaps(cut.length > 0, 'older tasks', `only the newest tasks of ${cut.join(', ')} were read`),
   );
 }
 
 /** Returns the nodes whose entries in the cluster task list don't go back far enough. */
-function busyNodes(recent: readonly Task[], since: number): readonly string[] {
-  return [...new Set(recent.map((task) => task.node))].sort().filter((node) => {
-    const own = recent.filter((task) => task.node === node);
+function findBusyNodes(tasks: readonly Task[], since: number): readonly string[] {
+  return [...new Set(tasks.map((task) => task.node))].sort().filter((node) => {
+    const nodeTasks = tasks.filter((task) => task.node === node);
     return (
-      own.length >= IN_CLUSTER_LIST && own.every(({ state, start = 0 }) => state === 'running' || start > since - LONG_TASK_S)
+      nodeTasks.length >= IN_CLUSTER_LIST &&
+      nodeTasks.every(({ state, start = 0 }) => state === 'running' || start > since - LONG_TASK_S)
     );
   });
 }

@@ -15,7 +15,7 @@ export interface Notifications {
   readonly matchers: readonly NotificationMatcher[];
 }
 
-const KINDS = ['sendmail', 'smtp', 'gotify', 'webhook'] as const;
+const TARGET_TYPES = ['sendmail', 'smtp', 'gotify', 'webhook'] as const;
 
 /**
  * Reads notification targets and matchers. With `places`, also reads each target's destination, which costs one more request per
@@ -23,20 +23,20 @@ const KINDS = ['sendmail', 'smtp', 'gotify', 'webhook'] as const;
  *
  * Source: GET /cluster/notifications/targets, /matchers, /endpoints/{kind} (Mapping.Audit on /mapping/notifications).
  */
-export async function readNotifications(call: Call, places: boolean): Promise<Reading<Notifications | undefined>> {
+export async function readNotifications(call: Call, withDestinations: boolean): Promise<Reading<Notifications | undefined>> {
   const { data, ...gaps } = await gather({
     targets: attempt({}, async () => listOf((await call.get('/cluster/notifications/targets', {})).data, 'notification targets')),
     matchers: attempt({}, async () => parseMatchers((await call.get('/cluster/notifications/matchers', {})).data)),
   });
   const { targets, matchers } = data;
   if (targets === undefined || matchers === undefined) return { data: undefined, ...gaps };
-  const found = places ? await readPlaces(call) : complete(new Map<string, string>());
-  return { data: { targets: parseTargets(targets, found.data), matchers }, ...mergeGaps(gaps, found) };
+  const destinations = withDestinations ? await readDestinations(call) : complete(new Map<string, string>());
+  return { data: { targets: parseTargets(targets, destinations.data), matchers }, ...mergeGaps(gaps, destinations) };
 }
 
-async function readPlaces(call: Call): Promise<Reading<ReadonlyMap<string, string>>> {
+async function readDestinations(call: Call): Promise<Reading<ReadonlyMap<string, string>>> {
   const readings = await Promise.all(
-    KINDS.map((kind) =>
+    TARGET_TYPES.map((kind) =>
       attempt({}, async () => {
         try {
           return parsePlaces((await call.get(`/cluster/notifications/endpoints/${kind}`, {})).data);
@@ -48,9 +48,9 @@ async function readPlaces(call: Call): Promise<Reading<ReadonlyMap<string, strin
       }),
     ),
   );
-  const places = new Map<string, string>();
-  for (const { data } of readings) for (const [name, place] of data ?? []) places.set(name, place);
-  return { data: places, ...mergeGaps(...readings) };
+  const destinations = new Map<string, string>();
+  for (const { data } of readings) for (const [name, destination] of data ?? []) destinations.set(name, destination);
+  return { data: destinations, ...mergeGaps(...readings) };
 }
 
 /** Maps a target's name to its destination. */
@@ -64,13 +64,13 @@ export function parsePlaces(data: unknown): ReadonlyMap<string, string> {
         cleaned(row['url']),
         receivers.length === 0 ? undefined : `to ${receivers.join(', ')}`,
       ];
-      const place = parts.filter((part) => part !== undefined).join(' ');
-      return name === undefined || place === '' ? [] : [[name, place] as const];
+      const destination = parts.filter((part) => part !== undefined).join(' ');
+      return name === undefined || destination === '' ? [] : [[name, destination] as const];
     }),
   );
 }
 
-export function parseTargets(data: unknown, places: ReadonlyMap<string, string>) {
+export function parseTargets(data: unknown, destinations: ReadonlyMap<string, string>) {
   return namedRows(listOf(data, 'notification targets'), 'name', (name, row) => ({
     name,
     /** The target type: `sendmail`, `smtp`, `gotify` or `webhook`. */
@@ -78,7 +78,7 @@ export function parseTargets(data: unknown, places: ReadonlyMap<string, string>)
     enabled: boolOf(row['disable']) !== true,
     comment: commentOf(row['comment']),
     /** The server, recipients or URL host; undefined if not read. Never contains secrets. */
-    destination: places.get(name),
+    destination: destinations.get(name),
   }));
 }
 

@@ -6,9 +6,9 @@ import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import type { Call } from '../api/call.ts';
 
 /** Maximum number of lines per request. */
-const PAGE = 5_000;
+const PAGE_LINES = 5_000;
 /** Maximum number of lines to search, counting back from the end of the log. */
-const MAX_SEARCHED = 20_000;
+const MAX_SEARCHED_LINES = 20_000;
 
 export type { LogLine };
 
@@ -27,9 +27,9 @@ export interface TaskLog {
  * Source: GET /nodes/{node}/tasks/{upid}/log (one request, two for a long log).
  */
 export async function readTaskLogTail(call: Call, node: string, upid: string, count: number): Promise<TaskLog> {
-  const first = await readPage(call, node, upid, 0, count);
-  if (first.total <= first.lines.length) return first;
-  return readPage(call, node, upid, Math.max(0, first.total - count), count);
+  const firstPage = await readPage(call, node, upid, 0, count);
+  if (firstPage.total <= firstPage.lines.length) return firstPage;
+  return readPage(call, node, upid, Math.max(0, firstPage.total - count), count);
 }
 
 export function readTaskLogHead(call: Call, node: string, upid: string, count: number): Promise<TaskLog> {
@@ -37,28 +37,33 @@ export function readTaskLogHead(call: Call, node: string, upid: string, count: n
 }
 
 /** Reads about `most` lines from the start. If time runs out on a later page, the log is long, and its node isn't silent. */
-export async function readTaskLogUpTo(call: Call, node: string, upid: string, most: number): Promise<TaskLog> {
-  const first = await readPage(call, node, upid, 0, PAGE);
-  const lines = [...first.lines];
+export async function readTaskLogUpTo(call: Call, node: string, upid: string, maxLines: number): Promise<TaskLog> {
+  const firstPage = await readPage(call, node, upid, 0, PAGE_LINES);
+  const lines = [...firstPage.lines];
   try {
-    for (let start = lines.length; start < Math.min(first.total, most); start += PAGE)
-      lines.push(...(await readPage(call, node, upid, start, PAGE)).lines);
+    for (let start = lines.length; start < Math.min(firstPage.total, maxLines); start += PAGE_LINES)
+      lines.push(...(await readPage(call, node, upid, start, PAGE_LINES)).lines);
   } catch (thrown) {
     if (!isOutOfTime(call)) throw thrown;
   }
-  return { ...first, lines };
+  return { ...firstPage, lines };
 }
 
 /** The lines to search: the whole log, or its last `most` lines if it is more than a page longer. */
-export async function readTaskLogForSearch(call: Call, node: string, upid: string, most = MAX_SEARCHED): Promise<TaskLog> {
-  const first = await readPage(call, node, upid, 0, PAGE);
-  if (first.total <= first.lines.length) return first;
-  const from = Math.max(first.lines.length, first.total - most);
-  const lines = first.total - most > first.lines.length ? [] : [...first.lines];
-  for (let start = from; start < first.total && call.remaining() > 0; start += PAGE) {
-    lines.push(...(await readPage(call, node, upid, start, PAGE)).lines);
+export async function readTaskLogForSearch(
+  call: Call,
+  node: string,
+  upid: string,
+  maxLines = MAX_SEARCHED_LINES,
+): Promise<TaskLog> {
+  const firstPage = await readPage(call, node, upid, 0, PAGE_LINES);
+  if (firstPage.total <= firstPage.lines.length) return firstPage;
+  const from = Math.max(firstPage.lines.length, firstPage.total - maxLines);
+  const lines = firstPage.total - maxLines > firstPage.lines.length ? [] : [...firstPage.lines];
+  for (let start = from; start < firstPage.total && call.remaining() > 0; start += PAGE_LINES) {
+    lines.push(...(await readPage(call, node, upid, start, PAGE_LINES)).lines);
   }
-  return { lines, total: first.total, gone: false };
+  return { lines, total: firstPage.total, gone: false };
 }
 
 async function readPage(call: Call, node: string, upid: string, start: number, limit: number): Promise<TaskLog> {
@@ -70,17 +75,17 @@ async function readPage(call: Call, node: string, upid: string, start: number, l
 function parseTaskLog(data: unknown, total: number | undefined, start: number): TaskLog {
   const lines = listOf(data, 'the task log').map((row, index) => ({
     n: intOf(row['n']) ?? start + index + 1,
-    text: shownLine(textOf(row['t']) ?? ''),
+    text: cleanLine(textOf(row['t']) ?? ''),
   }));
-  const [only] = lines;
-  if (lines.length === 1 && only !== undefined && /^unable to open file - /.test(only.text))
+  const [firstLine] = lines;
+  if (lines.length === 1 && firstLine !== undefined && /^unable to open file - /.test(firstLine.text))
     return { lines: [], total: 0, gone: true };
-  if (lines.length === 1 && only?.text === 'no content') return { lines: [], total: 0, gone: false };
+  if (lines.length === 1 && firstLine?.text === 'no content') return { lines: [], total: 0, gone: false };
   return { lines, total: total ?? start + lines.length, gone: false };
 }
 
 /** Lines arrive redacted. Cleaning turns tabs and line breaks into spaces, which can bring a label and its secret together. */
-function shownLine(line: string): string {
+function cleanLine(line: string): string {
   const cleaned = cleanText(repairMojibake(line));
   return cleaned === line ? line : scrubFreeText(cleaned).text;
 }

@@ -156,29 +156,35 @@ const STATUS_FILTER: Readonly<Record<string, string>> = { ok: 'ok', warning: 'wa
  */
 export async function readTasks(call: Call, inventory: Inventory, query: TaskQuery): Promise<Reading<TaskList>> {
   const nodes = onlineNodes(inventory).filter((node) => query.node === undefined || node === query.node);
-  const asked = new Set(query.node === undefined ? inventory.nodes.map((n) => n.node) : [query.node]);
-  const [out, coverage] = await Promise.all([
+  const nodesInScope = new Set(query.node === undefined ? inventory.nodes.map((n) => n.node) : [query.node]);
+  const [perNode, coverage] = await Promise.all([
     eachNode(call, nodes, (_, node) => readNodeTasks(call, node, query)),
     call.rights.canSeeAll({ privilege: 'Sys.Audit', under: '/nodes', what: "other users' tasks" }),
   ]);
-  const lists = out.results.map(({ data }) => data.data.tasks);
-  const all = await withLiveStates(call, lists.flat());
-  const keptSince = new Map(out.results.map(({ item, data }) => [item, data.data.keptSince]));
-  const dropped = droppedTaskGaps(keptSince, query.completeSince ?? query.since ?? Number.POSITIVE_INFINITY, call.now());
+  const lists = perNode.results.map(({ data }) => data.data.tasks);
+  const allTasks = await withLiveStates(call, lists.flat());
+  const keptSince = new Map(perNode.results.map(({ item, data }) => [item, data.data.keptSince]));
+  const droppedGaps = droppedTaskGaps(keptSince, query.completeSince ?? query.since ?? Number.POSITIVE_INFINITY, call.now());
   // A node that hit the row limit may have older tasks, so truncate the merged list where that node's results end.
-  const horizons = lists.filter((list) => list.length >= query.perNode).map(reachesBackTo);
-  const horizon = Math.max(0, ...horizons);
+  const cutoffs = lists.filter((list) => list.length >= query.perNode).map(reachesBackTo);
+  const cutoff = Math.max(0, ...cutoffs);
   const { since = 0 } = query;
-  const tasks = [...new Map(all.map((t) => [t.upid, t])).values()]
+  const tasks = [...new Map(allTasks.map((task) => [task.upid, task])).values()]
     .filter(
-      (t) =>
-        (query.states === undefined || query.states.includes(t.state)) &&
-        (horizon <= since ? wasActiveAfter(t, since) : (t.end ?? t.start ?? 0) >= horizon),
+      (task) =>
+        (query.states === undefined || query.states.includes(task.state)) &&
+        (cutoff <= since ? wasActiveAfter(task, since) : (task.end ?? task.start ?? 0) >= cutoff),
     )
     .sort(newestTaskFirst);
   return {
-    data: { tasks, answered: out.results.length, more: horizon > since, keptSince },
-    ...mergeGaps(out.gaps, offlineGaps(inventory, asked), coverage, dropped, ...out.results.map(({ data }) => data)),
+    data: { tasks, answered: perNode.results.length, more: cutoff > since, keptSince },
+    ...mergeGaps(
+      perNode.gaps,
+      offlineGaps(inventory, nodesInScope),
+      coverage,
+      droppedGaps,
+      ...perNode.results.map(({ data }) => data),
+    ),
   };
 }
 
@@ -208,12 +214,12 @@ async function readNodeTasks(
     },
   );
   const tasks = parseTasks(data);
-  const isCut = tasks.length >= query.perNode;
-  if (onlyRunning || isCut || reachesBack(data, completeSince ?? 0)) return complete({ tasks, keptSince: undefined });
+  const hitsRowLimit = tasks.length >= query.perNode;
+  if (onlyRunning || hitsRowLimit || reachesBack(data, completeSince ?? 0)) return complete({ tasks, keptSince: undefined });
   const isFiltered = Object.values(filters).some((filter) => filter !== undefined);
   if (!isFiltered) return complete({ tasks, keptSince: keptSinceOf(data) });
-  const matters = completeSince !== undefined && completeSince < call.now() / 1000;
-  const kept = matters ? await readKeptSince(call, node, completeSince) : NOT_ASKED;
+  const needsPastTasks = completeSince !== undefined && completeSince < call.now() / 1000;
+  const kept = needsPastTasks ? await readKeptSince(call, node, completeSince) : NOT_ASKED;
   return withGaps({ tasks, keptSince: kept.data }, kept);
 }
 
@@ -236,16 +242,18 @@ export async function readTaskStatus(call: Call, node: string, upid: string) {
 }
 
 /** Maximum number of running tasks that one read confirms. */
-const MAX_CONFIRMED = 5;
+const MAX_CONFIRMED_TASKS = 5;
 
 /**
  * Corrects the tasks that are listed as running but have ended. The lists learn of an end from pvestatd, so they are stale while
  * that hangs; a task's own status looks at its process. Pass only the tasks of nodes that are online.
  */
 export async function withLiveStates(call: Call, tasks: readonly Task[]): Promise<readonly Task[]> {
-  const listed = tasks.filter((task) => task.state === 'running' && !isTaskType(task, 'console')).slice(0, MAX_CONFIRMED);
+  const tasksToConfirm = tasks
+    .filter((task) => task.state === 'running' && !isTaskType(task, 'console'))
+    .slice(0, MAX_CONFIRMED_TASKS);
   const confirm = async (task: Task): Promise<Task> => {
-    if (!listed.includes(task)) return task;
+    if (!tasksToConfirm.includes(task)) return task;
     const read = attempt({}, () => readTaskStatus(call, task.node, task.upid));
     // Without an answer, the list is still the best source.
     const live = (await withTimeout(call, LIMIT_MS.taskStatus).wait(read))?.data;
@@ -253,7 +261,7 @@ export async function withLiveStates(call: Call, tasks: readonly Task[]): Promis
     // Proxmox VE, too, takes the time at which it notices for the end.
     return { ...task, state: live.state, status: live.exitStatus, end: Math.floor(call.now() / 1000) };
   };
-  return listed.length === 0 ? tasks : Promise.all(tasks.map(confirm));
+  return tasksToConfirm.length === 0 ? tasks : Promise.all(tasks.map(confirm));
 }
 
 /** The newest 25 tasks of each node. Source: GET /cluster/tasks (empty without Sys.Audit on /). */
@@ -283,8 +291,8 @@ export function wasActiveAfter(task: Task, since: number): boolean {
  * if possible, because the API includes them however old they are.
  */
 export function reachesBackTo(tasks: readonly Task[]): number {
-  const ended = tasks.filter((t) => t.state !== 'running');
-  return Math.min(...(ended.length > 0 ? ended : tasks).map((t) => t.end ?? t.start ?? 0));
+  const ended = tasks.filter((task) => task.state !== 'running');
+  return Math.min(...(ended.length > 0 ? ended : tasks).map((task) => task.end ?? task.start ?? 0));
 }
 
 /** `qmstart 102 on pve1` */

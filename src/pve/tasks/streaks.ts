@@ -30,18 +30,18 @@ export interface Streak {
  * @param tasks newest first, including successful ones
  */
 export function taskStreaks(tasks: readonly Task[], states: readonly TaskState[]): readonly Streak[] {
-  return [...groupBy(tasks, subjectOf).values()]
+  return [...groupBy(tasks, subjectKey).values()]
     .flatMap((runs) => streaksOfSubject(runs, states))
     .sort((a, b) => newestTaskFirst(a.last, b.last));
 }
 
 /** The streaks among tasks that ended badly, which the successes among the `latest` tasks can end. */
-export function streaksOf(ended: readonly Task[], latest: readonly Task[], state: TaskState): readonly Streak[] {
-  return taskStreaks([...ended, ...latest.filter((task) => task.state === 'ok')].sort(newestTaskFirst), [state]);
+export function streaksOf(problemTasks: readonly Task[], latest: readonly Task[], state: TaskState): readonly Streak[] {
+  return taskStreaks([...problemTasks, ...latest.filter((task) => task.state === 'ok')].sort(newestTaskFirst), [state]);
 }
 
 /** A guest is the same on whichever node it runs. */
-function subjectOf(task: Task): string {
+function subjectKey(task: Task): string {
   return [task.type, task.id, taskVmid(task) === undefined ? task.node : ''].join(' ');
 }
 
@@ -68,8 +68,8 @@ function streaksOfSubject(runs: readonly Task[], states: readonly TaskState[]): 
 
 /** The streaks that only their logs can join: a node's backup jobs, if several failed. */
 export function joinable(streaks: readonly Streak[]): readonly Streak[] {
-  const ofJobs = streaks.filter(({ last }) => isMultiGuestBackup(last));
-  return [...groupBy(ofJobs, ({ last }) => last.node).values()].filter((alike) => alike.length > 1).flat();
+  const jobStreaks = streaks.filter(({ last }) => isMultiGuestBackup(last));
+  return [...groupBy(jobStreaks, ({ last }) => last.node).values()].filter((sameNode) => sameNode.length > 1).flat();
 }
 
 /**
@@ -83,19 +83,19 @@ export function joinByCause(
   causes: ReadonlyMap<string, string>,
   tasks: readonly Task[],
 ): readonly Streak[] {
-  const faultOf = ({ last }: Streak): string => {
+  const causeKey = ({ last }: Streak): string => {
     const cause = causes.get(last.upid);
     if (cause === undefined) return last.upid;
-    const success = tasks.findLast(
-      (task) => task.state === 'ok' && subjectOf(task) === subjectOf(last) && newestTaskFirst(task, last) < 0,
+    const nextSuccess = tasks.findLast(
+      (task) => task.state === 'ok' && subjectKey(task) === subjectKey(last) && newestTaskFirst(task, last) < 0,
     );
-    return [subjectOf(last), success?.upid, cause].join(' ');
+    return [subjectKey(last), nextSuccess?.upid, cause].join(' ');
   };
-  return [...groupBy(streaks, faultOf).values()].map((alike) => ({
-    ...alike[0],
-    count: alike.reduce((sum, { count }) => sum + count, 0),
-    users: unique(alike.flatMap(({ users }) => users)),
-    since: alike.map(({ since }) => since).sort((a = 0, b = 0) => a - b)[0],
+  return [...groupBy(streaks, causeKey).values()].map((sameCause) => ({
+    ...sameCause[0],
+    count: sameCause.reduce((sum, { count }) => sum + count, 0),
+    users: unique(sameCause.flatMap(({ users }) => users)),
+    since: sameCause.map(({ since }) => since).sort((a = 0, b = 0) => a - b)[0],
   }));
 }
 
@@ -121,10 +121,10 @@ export function startedTogether({ start: a = 0 }: Task, { start: b = 0 }: Task):
 
 /** Groups tasks by the time of day at which they ran, and returns the newest of each group with those that started with it. */
 export function latestPerTimeOfDay(tasks: readonly Task[]): readonly Task[] {
-  const last: Task[] = [];
+  const latest: Task[] = [];
   for (const task of tasks)
-    if (!last.some((later) => isSameTimeOfDay(task, later) && !startedTogether(task, later))) last.push(task);
-  return last;
+    if (!latest.some((later) => isSameTimeOfDay(task, later) && !startedTogether(task, later))) latest.push(task);
+  return latest;
 }
 
 function failedAlike(a: Task, b: Task): boolean {

@@ -31,7 +31,7 @@ export interface SurvivedError {
 }
 
 /** The mark of Proxmox VE's own errors. Migrations put the time before it. */
-const OWN_ERROR = /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?ERROR: /;
+const PVE_ERROR = /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?ERROR: /;
 
 /** A guest that an earlier run failed to thaw gives the next one no error, only this. */
 const STILL_FROZEN = /\bskipping guest \w+ freeze - already frozen/;
@@ -76,43 +76,46 @@ const BY_STEP: readonly (readonly [RegExp, Kind])[] = [
  * some guests; of their errors it returns only those that outlast the failure.
  */
 export function survivedErrors(lines: readonly LogLine[]): readonly SurvivedError[] {
-  const found: SurvivedError[] = [];
-  let pending: SurvivedError[] = [];
-  let step = '';
+  const errors: SurvivedError[] = [];
+  let errorsInSection: SurvivedError[] = [];
+  let lastStep = '';
   for (const { n, text } of lines) {
-    const mark = backupStepOf(text);
-    if (mark !== undefined) {
-      const kept = mark.step === 'failed' ? pending.filter((error) => outlasts(error, mark.failure)) : pending;
-      for (const error of kept) found.push(mark.step === 'started' ? error : { ...error, vmid: mark.vmid });
-      pending = [];
-      step = text;
+    const boundary = backupStepOf(text);
+    if (boundary !== undefined) {
+      const kept =
+        boundary.step === 'failed'
+          ? errorsInSection.filter((error) => outlastsFailure(error, boundary.failure))
+          : errorsInSection;
+      for (const error of kept) errors.push(boundary.step === 'started' ? error : { ...error, vmid: boundary.vmid });
+      errorsInSection = [];
+      lastStep = text;
       continue;
     }
-    const kind = kindOf(text, step);
-    if (kind === undefined) step = text;
-    else pending.push({ kind, ...KINDS[kind], line: { n, text: shortenError(text, MAX_STATUS_CHARS) }, vmid: undefined });
+    const kind = classifyLine(text, lastStep);
+    if (kind === undefined) lastStep = text;
+    else errorsInSection.push({ kind, ...KINDS[kind], line: { n, text: shortenError(text, MAX_STATUS_CHARS) }, vmid: undefined });
   }
   const order = Object.keys(KINDS);
-  return [...found, ...pending].sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
+  return [...errors, ...errorsInSection].sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
 }
 
 /** If QEMU can't start a backup, vzdump thaws the guest first, and only then logs the error that fails the backup. */
-function outlasts({ bearsOn, line }: SurvivedError, failure: string): boolean {
+function outlastsFailure({ bearsOn, line }: SurvivedError, failure: string): boolean {
   const message = messageOf(line.text);
-  const isNamed = BY_WORDS.some(([words]) => words.test(message));
-  return bearsOn === 'guest' && (isNamed || !failure.includes(message.slice(0, COMPARED_CHARS)));
+  const isRecognised = BY_WORDS.some(([words]) => words.test(message));
+  return bearsOn === 'guest' && (isRecognised || !failure.includes(message.slice(0, COMPARED_CHARS)));
 }
 
-function kindOf(line: string, step: string): Kind | undefined {
-  const isOwn = OWN_ERROR.test(line) || UNMARKED_ERRORS.some((words) => words.test(line));
-  if (!isOwn) return isProgramsError(line) ? 'program' : undefined;
+function classifyLine(line: string, step: string): Kind | undefined {
+  const isFromPve = PVE_ERROR.test(line) || UNMARKED_ERRORS.some((words) => words.test(line));
+  if (!isFromPve) return isErrorOfOtherProgram(line) ? 'program' : undefined;
   const message = messageOf(line);
   const match = BY_WORDS.find(([words]) => words.test(message)) ?? BY_STEP.find(([words]) => words.test(step));
   return match?.[1] ?? 'error';
 }
 
 /** What a hook script or another program prints is logged as information, whatever it says. */
-function isProgramsError(line: string): boolean {
+function isErrorOfOtherProgram(line: string): boolean {
   // These are apt's marks. It ends well even if it could fetch nothing.
   if (/^(?:E:|W: Failed) /.test(line)) return true;
   if (!line.includes('ERROR') || /^TASK |\b(?:VM|CT) Name: /.test(line)) return false;

@@ -44,25 +44,25 @@ const MAX_REASON_CHARS = 400;
 /** Searches the whole log for the reason of a failure, because the last line is often just a generic error. */
 export function explainFailure(lines: readonly LogLine[], { state, status }: Ending): FailureReading {
   const texts = lines.map(({ text }) => text);
-  const ofGuests = backupOutcomes(lines).flatMap(({ why }) => why ?? []);
+  const guestReasons = backupOutcomes(lines).flatMap(({ why }) => why ?? []);
   const hasDied = state === 'unknown';
-  const reason = hasDied || ofGuests.length > 0 ? undefined : failureReason(texts, status);
-  const quoted = reason === undefined ? ofGuests : [reason];
+  const reason = hasDied || guestReasons.length > 0 ? undefined : failureReason(texts, status);
+  const reasons = reason === undefined ? guestReasons : [reason];
   return {
     reason: reason && shortenError(reason, MAX_REASON_CHARS),
     stopsAt: hasDied ? lastMessage(texts) : undefined,
-    explanations: [...new Set(quoted.flatMap((text) => explanationOf(text) ?? []))],
+    explanations: [...new Set(reasons.flatMap((text) => explanationOf(text) ?? []))],
   };
 }
 
 /** Errors that a task only suffers: what caused them happened outside it. */
-const FROM_OUTSIDE =
+const EXTERNAL_CAUSE =
   /time[d ]*out|signal|killed|interrupt|input\/output|i\/o error|broken pipe|connect|not (?:running|online)|memory|read-only|quorum|\block\b/i;
 
 /** Whether the log shows only the effect of something else, or no reason at all. */
 export function leavesCauseOpen({ reason }: Pick<FailureReading, 'reason'>, outcomes: readonly GuestOutcome[]): boolean {
   const reasons = reason === undefined ? outcomes.flatMap(({ why }) => why ?? []) : [reason];
-  return reasons.length === 0 || reasons.some((text) => needsLog(text) || FROM_OUTSIDE.test(wordsOf(text)));
+  return reasons.length === 0 || reasons.some((text) => needsLog(text) || EXTERNAL_CAUSE.test(wordsOf(text)));
 }
 
 function lastMessage(lines: readonly string[]): string | undefined {
@@ -79,10 +79,10 @@ interface BackupStep {
 }
 
 /** Only vzdump's own wording counts, because hook scripts write to the same log. */
-const STEP = /(?:^|INFO: |ERROR: )(?:(Starting|Finished) )?Backup of (?:VM|CT) (\d+)( failed.*)?/;
+const BACKUP_STEP = /(?:^|INFO: |ERROR: )(?:(Starting|Finished) )?Backup of (?:VM|CT) (\d+)( failed.*)?/;
 
 export function backupStepOf(line: string): BackupStep | undefined {
-  const [, word, id, failure] = STEP.exec(line) ?? [];
+  const [, word, id, failure] = BACKUP_STEP.exec(line) ?? [];
   if (failure !== undefined) return { vmid: Number(id), step: 'failed', failure };
   return word === undefined ? undefined : { vmid: Number(id), step: word === 'Starting' ? 'started' : 'finished', failure: '' };
 }
@@ -91,50 +91,61 @@ export function backupStepOf(line: string): BackupStep | undefined {
 export function backupOutcomes(lines: readonly LogLine[]): readonly GuestOutcome[] {
   const outcomes = new Map<number, GuestOutcome>();
   /** Where the lines about the current guest begin. */
-  let first = 0;
-  let last: BackupStep | undefined;
-  for (const [at, { text }] of lines.entries()) {
-    const mark = backupStepOf(text);
-    if (mark === undefined) continue;
-    const own = lines.slice(first, at);
-    const { vmid, step, failure } = mark;
+  let sectionStart = 0;
+  let lastBoundary: BackupStep | undefined;
+  for (const [index, { text }] of lines.entries()) {
+    const boundary = backupStepOf(text);
+    if (boundary === undefined) continue;
+    const guestLines = lines.slice(sectionStart, index);
+    const { vmid, step, failure } = boundary;
     if (step === 'started') outcomes.set(vmid, { vmid, result: 'unfinished', why: undefined });
     else if (step === 'finished')
-      outcomes.set(vmid, { vmid, result: 'ok', why: undefined, ...snapshotIn(own), ...interruptionIn(own) });
+      outcomes.set(vmid, {
+        vmid,
+        result: 'ok',
+        why: undefined,
+        ...findSnapshotTime(guestLines),
+        ...findInterruption(guestLines),
+      });
     else {
-      const ending = failure.endsWith(':') ? `${failure} ${messageOf(lines[at + 1]?.text ?? '')}` : failure;
-      const why = guestReason(own, ending);
-      outcomes.set(vmid, { vmid, result: 'failed', why, ...progressIn(own, failure) });
+      const ending = failure.endsWith(':') ? `${failure} ${messageOf(lines[index + 1]?.text ?? '')}` : failure;
+      const why = guestReason(guestLines, ending);
+      outcomes.set(vmid, { vmid, result: 'failed', why, ...findProgress(guestLines, failure) });
     }
-    first = at + 1;
-    last = mark;
+    sectionStart = index + 1;
+    lastBoundary = boundary;
   }
-  if (last?.step === 'started')
-    outcomes.set(last.vmid, { vmid: last.vmid, result: 'unfinished', why: undefined, ...progressIn(lines.slice(first), '') });
+  if (lastBoundary?.step === 'started')
+    outcomes.set(lastBoundary.vmid, {
+      vmid: lastBoundary.vmid,
+      result: 'unfinished',
+      why: undefined,
+      ...findProgress(lines.slice(sectionStart), ''),
+    });
   return [...outcomes.values()].sort((a, b) => a.vmid - b.vmid);
 }
 
 const SNAPSHOT_BEGUN = /^INFO: creating Proxmox Backup Server archive '\w+\/\d+\/([^']+)'/;
 /** QEMU and the backup client sum up only once the server has accepted the snapshot. A progress of 100% comes before that. */
 const SNAPSHOT_ACCEPTED = /^INFO: (?:transferred .* seconds|backup was done incrementally|Duration: |End Time: )/;
-const LATER_STEP = /^INFO: (?:archive file size|adding notes to backup|marking backup as protected|prune older backups)/;
-const LATER_FAILURE = / - (?:error pruning backups|unable to set protected flag|command '.* backup-end)\b/;
+const STEP_AFTER_SAVING = /^INFO: (?:archive file size|adding notes to backup|marking backup as protected|prune older backups)/;
+const FAILURE_AFTER_SAVING = / - (?:error pruning backups|unable to set protected flag|command '.* backup-end)\b/;
 /** An external provider is told that such a backup has failed, and may discard it. */
-const BY_PROVIDER = /^INFO: (?:starting external backup via |creating (?!vzdump |Proxmox Backup Server ).+ archive ')/;
+const EXTERNAL_PROVIDER = /^INFO: (?:starting external backup via |creating (?!vzdump |Proxmox Backup Server ).+ archive ')/;
 
-function snapshotIn(ofGuest: readonly LogLine[]): Pick<GuestOutcome, 'snapshotTime'> {
-  const texts = ofGuest.map(({ text }) => text);
+function findSnapshotTime(guestLines: readonly LogLine[]): Pick<GuestOutcome, 'snapshotTime'> {
+  const texts = guestLines.map(({ text }) => text);
   const time = firstCaptured(texts, SNAPSHOT_BEGUN);
   return time === undefined ? {} : { snapshotTime: Date.parse(time) / 1000 };
 }
 
 /** How far a backup came that has failed or hasn't ended. */
-function progressIn(ofGuest: readonly LogLine[], failure: string): Pick<GuestOutcome, 'snapshotTime' | 'isSaved'> {
-  if (ofGuest.some(({ text }) => BY_PROVIDER.test(text))) return {};
-  const begun = ofGuest.findIndex(({ text }) => SNAPSHOT_BEGUN.test(text));
-  const isAccepted = begun >= 0 && ofGuest.slice(begun).some(({ text }) => SNAPSHOT_ACCEPTED.test(text));
-  const isSaved = isAccepted || LATER_FAILURE.test(failure) || ofGuest.some(({ text }) => LATER_STEP.test(text));
-  return { ...snapshotIn(ofGuest), ...(isSaved && { isSaved }) };
+function findProgress(guestLines: readonly LogLine[], failure: string): Pick<GuestOutcome, 'snapshotTime' | 'isSaved'> {
+  if (guestLines.some(({ text }) => EXTERNAL_PROVIDER.test(text))) return {};
+  const snapshotIndex = guestLines.findIndex(({ text }) => SNAPSHOT_BEGUN.test(text));
+  const isAccepted = snapshotIndex >= 0 && guestLines.slice(snapshotIndex).some(({ text }) => SNAPSHOT_ACCEPTED.test(text));
+  const isSaved = isAccepted || FAILURE_AFTER_SAVING.test(failure) || guestLines.some(({ text }) => STEP_AFTER_SAVING.test(text));
+  return { ...findSnapshotTime(guestLines), ...(isSaved && { isSaved }) };
 }
 
 /** Whether a run failed on each of several guests in the same way. That is one fault, such as a full storage, and not one each. */
@@ -145,17 +156,17 @@ export function failedAsOne(outcomes: readonly GuestOutcome[]): boolean {
 
 /** The lines of a backup log that are about one guest. All of them, if the run ended before it came to that guest. */
 export function linesOfBackup(lines: readonly LogLine[], vmid: number): readonly LogLine[] {
-  const guests = lines.map(({ text }) => /\bBackup of (?:VM|CT) (\d+)/i.exec(text)?.[1]);
-  const from = guests.indexOf(String(vmid));
+  const vmidPerLine = lines.map(({ text }) => /\bBackup of (?:VM|CT) (\d+)/i.exec(text)?.[1]);
+  const from = vmidPerLine.indexOf(String(vmid));
   if (from < 0) return lines;
-  const to = guests.findIndex((id, at) => at > from && id !== undefined && id !== String(vmid));
+  const to = vmidPerLine.findIndex((id, at) => at > from && id !== undefined && id !== String(vmid));
   return lines.slice(from, to < 0 ? undefined : to);
 }
 
-function interruptionIn(ofGuest: readonly LogLine[]): Pick<GuestOutcome, 'downtime' | 'mode'> {
-  const texts = ofGuest.map(({ text }) => text);
+function findInterruption(guestLines: readonly LogLine[]): Pick<GuestOutcome, 'downtime' | 'mode'> {
+  const texts = guestLines.map(({ text }) => text);
   const seconds = firstCaptured(texts, /(?:guest is online|resuming VM) again after (\d+) seconds/);
-  const wasRunning = !ofGuest.some(({ text }) => text.endsWith('status = stopped'));
+  const wasRunning = !guestLines.some(({ text }) => text.endsWith('status = stopped'));
   const mode = firstCaptured(texts.toReversed(), /\bbackup mode: (suspend|stop)$/);
   return { ...(Number(seconds) >= MINUTE && { downtime: Number(seconds) }), ...(wasRunning && mode !== undefined && { mode }) };
 }
@@ -185,23 +196,23 @@ export function describeFailedGuests(
   isWhole: boolean,
   guests: readonly Guest[],
 ): string | undefined {
-  const lost = outcomes.filter(({ result }) => result !== 'ok');
-  const reasons = [...groupBy(lost, reasonForAnyGuest)];
-  const groups = reasons.slice(0, MAX_REASONS).map(([why, alike]) => ({
+  const missedGuests = outcomes.filter(({ result }) => result !== 'ok');
+  const reasons = [...groupBy(missedGuests, reasonForAnyGuest)];
+  const groups = reasons.slice(0, MAX_REASONS).map(([why, sameReason]) => ({
     who: shortList(
-      alike.map(({ vmid }) => labelled(vmid, guests)),
+      sameReason.map(({ vmid }) => labelled(vmid, guests)),
       MAX_GUESTS,
     ),
-    why: alike.length === 1 ? (alike[0].why ?? why) : why,
+    why: sameReason.length === 1 ? (sameReason[0].why ?? why) : why,
   }));
-  const others = reasons.slice(MAX_REASONS).flatMap(([, alike]) => alike);
-  const rest = [
+  const others = reasons.slice(MAX_REASONS).flatMap(([, sameReason]) => sameReason);
+  const remarks = [
     ...(others.length > 0 ? [`${others.length} more for other reasons`] : []),
     ...(isWhole ? [] : ['its log is long, and only part of it was read']),
   ];
-  const taken = [...groups.map(({ who }) => `${who}: `), ...rest].join('; ').length;
-  const each = Math.max(MIN_REASON_CHARS, Math.floor((MAX_STATUS_CHARS - taken) / groups.length));
-  return [...groups.map(({ who, why }) => `${who}: ${shortenError(why, each)}`), ...rest].join('; ') || undefined;
+  const usedChars = [...groups.map(({ who }) => `${who}: `), ...remarks].join('; ').length;
+  const charsPerReason = Math.max(MIN_REASON_CHARS, Math.floor((MAX_STATUS_CHARS - usedChars) / groups.length));
+  return [...groups.map(({ who, why }) => `${who}: ${shortenError(why, charsPerReason)}`), ...remarks].join('; ') || undefined;
 }
 
 /** One reason reads differently for each guest if it names the guest's disk or file. */

@@ -71,8 +71,8 @@ const BY_TYPE: ReadonlyMap<string, Meaning & { readonly action: string }> = new 
 
 /** Whether a task does one of these things. */
 export function isTaskType(task: Typed | undefined, ...actions: readonly Action[]): boolean {
-  const own = task && BY_TYPE.get(task.type)?.action;
-  return actions.some((action) => action === own);
+  const taskAction = task && BY_TYPE.get(task.type)?.action;
+  return actions.some((action) => action === taskAction);
 }
 
 /** For the API's filter, which takes one type at a time. */
