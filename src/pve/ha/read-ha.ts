@@ -174,8 +174,13 @@ export function parseHaStatus(data: unknown, clockOffset = 0): HaStatus {
     }
   }
   resources.sort((a, b) => byText(a.sid, b.sid));
-  managers.sort((a, b) => (a.role === b.role ? byText(a.node, b.node) : a.role === 'master' ? -1 : 1));
+  managers.sort(masterFirstThenByNode);
   return { resources, managers, quorate, quorumText, armed, armedText, clockOffset };
+}
+
+function masterFirstThenByNode(a: HaManager, b: HaManager): number {
+  if (a.role === b.role) return byText(a.node, b.node);
+  return a.role === 'master' ? -1 : 1;
 }
 
 function parseResource(row: Raw, id: string) {

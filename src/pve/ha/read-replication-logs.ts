@@ -12,6 +12,8 @@ import { isFailing } from './replication-status.ts';
 const LOG_LINES = 50;
 /** Maximum number of logs that are read for one answer. */
 export const MAX_REPLICATION_LOGS = 5;
+/** Matches the time and the job id that begin a line: `2026-01-31 02:00:01 100-0: `. */
+const LINE_PREFIX = /^[\d-]+ [\d:]+ \d+-\d+: /;
 
 export interface ReplicationLog {
   /** The end of the last run's log, oldest line first. Empty if the job has never run. */
@@ -50,8 +52,8 @@ export async function readReplicationLogs(
 }
 
 function findReason(lines: readonly string[]): string | undefined {
-  // The last line repeats the job's error.
-  const messages = lines.map((line) => line.replace(/^[\d-]+ [\d:]+ \d+-\d+: /, ''));
+  const messages = lines.map((line) => line.replace(LINE_PREFIX, ''));
+  // Skip the closing line, which only repeats the job's error.
   const reason = failureReason(
     messages.filter((message) => !message.startsWith('end replication job')),
     undefined,

@@ -12,6 +12,7 @@ import { MAX_STATUS_CHARS } from '../tasks/read-tasks.ts';
 
 /** Applies to jobs that don't set a schedule. */
 const DEFAULT_SCHEDULE = '*/15';
+const MAX_SCHEDULE_CHARS = 60;
 
 /** A replication job's configuration. */
 export type ReplicationJob = Readonly<NonNullable<ReturnType<typeof parseJob>>>;
@@ -175,7 +176,7 @@ function parseJob(row: Raw) {
     /** Node from which the guest's disks are copied; missing in some configurations. */
     source: textOf(row['source']),
     target: textOf(row['target']),
-    schedule: oneLine(textOf(row['schedule']) ?? DEFAULT_SCHEDULE, 60),
+    schedule: oneLine(textOf(row['schedule']) ?? DEFAULT_SCHEDULE, MAX_SCHEDULE_CHARS),
     disabled: boolOf(row['disable']) ?? false,
     /** MB per second, if limited. */
     rate: numberOf(row['rate']),

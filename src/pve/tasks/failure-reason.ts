@@ -35,6 +35,11 @@ const WORDING: LogWording = {
   ],
 };
 
+/** QEMU repeats all options of a device before its message: ` -device vfio-pci,host=01:00.0,id=hostpci0: `. */
+const QEMU_DEVICE_OPTIONS = /( -[a-z]+)(?: \{\S*\}|( [^\s,]+),\S*): /;
+/** Ceph starts a line with a time, a thread and a level. This matches the last two: `7f3a5c1e2700 -1 `. */
+const CEPH_PREFIX = /^[\da-f]{12} -1 /;
+
 /**
  * Quotes the reason for a failure.
  *
@@ -42,10 +47,7 @@ const WORDING: LogWording = {
  * @param ending the final message, such as a task's status
  */
 export function failureReason(lines: readonly string[], ending: string | undefined): string | undefined {
-  const reason = firstError(lines, ending, WORDING)
-    // QEMU repeats all options of the device before its message, and Ceph starts with a time, a thread and a level.
-    ?.replace(/( -[a-z]+)(?: \{\S*\}|( [^\s,]+),\S*): /, '$1$2: ')
-    .replace(/^[\da-f]{12} -1 /, '');
+  const reason = firstError(lines, ending, WORDING)?.replace(QEMU_DEVICE_OPTIONS, '$1$2: ').replace(CEPH_PREFIX, '');
   if (reason?.includes('Failed to run lxc.hook.')) return hookError(lines) ?? reason;
   return reason?.endsWith("doesn't support requested features") ? [reason, ...missingFeatures(lines)].join(': ') : reason;
 }

@@ -41,11 +41,12 @@ function findTakeoversOfGuest(vmid: number, tasks: readonly Task[]): readonly Ta
   let lastAttemptNode: string | undefined;
   for (const task of tasks.toSorted(newestTaskFirst).reverse()) {
     const { node, start: time = 0 } = task;
-    // Where a migration took it shows only at its next start.
-    if (isTaskType(task, 'migrate', 'restore', 'destroy') && (hasSucceeded(task) || task.state === 'running'))
-      lastRunNode = undefined;
+    const mayRelocate = isTaskType(task, 'migrate', 'restore', 'destroy') && (hasSucceeded(task) || task.state === 'running');
+    // The guest's node is then unknown until its next start.
+    if (mayRelocate) lastRunNode = undefined;
+    if (!isTaskType(task, 'start')) continue;
     const migration = migrationBehind(task, tasks);
-    if (!isTaskType(task, 'start') || (migration !== undefined && !hasSucceeded(migration))) continue;
+    if (migration !== undefined && !hasSucceeded(migration)) continue;
     if (lastRunNode !== undefined && node !== lastRunNode && node !== lastAttemptNode)
       takeovers.push({ vmid, from: lastRunNode, to: node, time, start: task });
     lastAttemptNode = node;

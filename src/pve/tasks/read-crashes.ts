@@ -22,16 +22,23 @@ const TICKS_PER_SECOND = 100;
  * @param lastBoot when the node last booted, in seconds since the epoch
  */
 export function crashesIn(tasks: readonly Task[], lastBoot: number): readonly number[] {
-  // An administrator's bulk start is a `startall` too, but doesn't come within an hour of the boot.
+  const boots = findBoots(tasks, lastBoot);
+  return boots.filter((boot, index) => {
+    const previousBoot = boots[index + 1] ?? 0;
+    const tasksBefore = tasks.filter(({ start = 0 }) => start < boot && start >= previousBoot);
+    return tasksBefore.length > 0 && !tasksBefore.some((task) => isTaskType(task, 'stop-all'));
+  });
+}
+
+/** Returns the times of the boots, newest first. A task's UPID holds the node's uptime, which dates the boot before it. */
+function findBoots(tasks: readonly Task[], lastBoot: number): readonly number[] {
   const boots = tasks.flatMap(({ type, upid, start = 0 }) => {
     const boot = start >= lastBoot ? lastBoot : start - startTicks(upid) / TICKS_PER_SECOND;
+    // An administrator's bulk start is a `startall` too, so only one within an hour of the boot counts.
     return isTaskType({ type }, 'start-all') && start - boot < HOUR ? [Math.round(boot)] : [];
   });
-  const distinct = boots.filter((boot, at) => at === 0 || (boots[at - 1] ?? 0) - boot > 1);
-  return distinct.filter((boot, at) => {
-    const before = tasks.filter(({ start = 0 }) => start < boot && start >= (distinct[at + 1] ?? 0));
-    return before.length > 0 && !before.some((task) => isTaskType(task, 'stop-all'));
-  });
+  // Times within a second of each other are the same boot.
+  return boots.filter((boot, index) => index === 0 || (boots[index - 1] ?? 0) - boot > 1);
 }
 
 /**
@@ -45,8 +52,8 @@ export async function readCrashes(
   nodeNames: readonly string[],
 ): Promise<Reading<ReadonlyMap<string, readonly number[]>>> {
   const now = call.now() / 1000;
-  const recentlyBooted = inventory.nodes.flatMap(({ node, uptime = CRASH_SPAN }) =>
-    nodeNames.includes(node) && uptime < CRASH_SPAN ? [{ node, boot: now - uptime }] : [],
+  const recentlyBooted = inventory.nodes.flatMap(({ node, uptime }) =>
+    nodeNames.includes(node) && uptime !== undefined && uptime < CRASH_SPAN ? [{ node, boot: now - uptime }] : [],
   );
   const perNode = await eachOnItsNode(call, recentlyBooted, async (_, { node, boot }) => {
     const reading = await readTasks(call, inventory, {

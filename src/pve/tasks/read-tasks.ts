@@ -117,7 +117,8 @@ function userOf(user: unknown, token: unknown, fromUpid: string | undefined): st
   const name = textOf(user);
   const tokenName = textOf(token);
   if (fromUpid?.includes('!') === true) return fromUpid;
-  return name === undefined ? fromUpid : tokenName === undefined || name.includes('!') ? name : `${name}!${tokenName}`;
+  if (name === undefined) return fromUpid;
+  return tokenName === undefined || name.includes('!') ? name : `${name}!${tokenName}`;
 }
 
 export interface TaskQuery {
@@ -169,12 +170,11 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
   const cutoffs = lists.filter((list) => list.length >= query.perNode).map(reachesBackTo);
   const cutoff = Math.max(0, ...cutoffs);
   const { since = 0 } = query;
+  const hasWantedState = (task: Task): boolean => query.states === undefined || query.states.includes(task.state);
+  const isInPeriod = (task: Task): boolean =>
+    cutoff <= since ? wasActiveAfter(task, since) : (task.end ?? task.start ?? 0) >= cutoff;
   const tasks = [...new Map(allTasks.map((task) => [task.upid, task])).values()]
-    .filter(
-      (task) =>
-        (query.states === undefined || query.states.includes(task.state)) &&
-        (cutoff <= since ? wasActiveAfter(task, since) : (task.end ?? task.start ?? 0) >= cutoff),
-    )
+    .filter((task) => hasWantedState(task) && isInPeriod(task))
     .sort(newestTaskFirst);
   return {
     data: { tasks, answered: perNode.results.length, more: cutoff > since, keptSince },

@@ -45,22 +45,28 @@ function subjectKey(task: Task): string {
   return [task.type, task.id, taskVmid(task) === undefined ? task.node : ''].join(' ');
 }
 
+/** A streak that is still being collected. Its failures are newest first. */
+interface DraftStreak {
+  readonly failures: [Task, ...Task[]];
+  recovery?: Task;
+}
+
 function streaksOfSubject(runs: readonly Task[], states: readonly TaskState[]): readonly Streak[] {
-  const streaks: { readonly failures: [Task, ...Task[]]; recovery?: Task }[] = [];
-  let open: typeof streaks = [];
+  const streaks: DraftStreak[] = [];
+  let openStreaks: DraftStreak[] = [];
   for (const task of runs.toReversed()) {
-    const ofSameJob = open.filter(({ failures }) => isNextRun(task, failures));
+    const sameJob = openStreaks.filter(({ failures }) => isNextRun(task, failures));
     if (states.includes(task.state)) {
-      const candidates = [...ofSameJob, ...open.filter(({ failures: [last] }) => failedAlike(task, last))];
-      const streak = candidates.find(({ failures: [last] }) => last.node === task.node);
+      const sameError = openStreaks.filter(({ failures: [last] }) => failedAlike(task, last));
+      const streak = [...sameJob, ...sameError].find(({ failures: [last] }) => last.node === task.node);
       if (streak === undefined) {
-        const begun: (typeof streaks)[number] = { failures: [task] };
-        streaks.push(begun);
-        open.push(begun);
+        const newStreak: DraftStreak = { failures: [task] };
+        streaks.push(newStreak);
+        openStreaks.push(newStreak);
       } else streak.failures.unshift(task);
     } else if (hasSucceeded(task)) {
-      for (const streak of ofSameJob) streak.recovery = task;
-      open = open.filter((streak) => streak.recovery === undefined);
+      for (const streak of sameJob) streak.recovery = task;
+      openStreaks = openStreaks.filter((streak) => streak.recovery === undefined);
     }
   }
   return streaks.map(({ failures, recovery }) => ({ ...streakOf(failures), recovery }));

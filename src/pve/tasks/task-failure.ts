@@ -84,7 +84,8 @@ const BACKUP_STEP = /(?:^|INFO: |ERROR: )(?:(Starting|Finished) )?Backup of (?:V
 export function backupStepOf(line: string): BackupStep | undefined {
   const [, word, id, failure] = BACKUP_STEP.exec(line) ?? [];
   if (failure !== undefined) return { vmid: Number(id), step: 'failed', failure };
-  return word === undefined ? undefined : { vmid: Number(id), step: word === 'Starting' ? 'started' : 'finished', failure: '' };
+  if (word === undefined) return undefined;
+  return { vmid: Number(id), step: word === 'Starting' ? 'started' : 'finished', failure: '' };
 }
 
 /** Extracts the per-guest results from a backup log. The task status only says that there was an error. */
@@ -237,18 +238,21 @@ export function causeIn({ lines, total }: TaskLog, task: Ending, guests: readonl
   const { reason, stopsAt } = explainFailure(lines, task);
   const missed = describeFailedGuests(backupOutcomes(lines), lines.length >= total, guests);
   const target = lines.flatMap(({ text }) => migrationTarget(text) ?? [])[0];
-  const isNews = reason !== undefined && shortenError(reason, MAX_STATUS_CHARS) !== task.status;
-  const isUnclear = stopsAt === undefined && missed === undefined && !isNews && isVague(task);
-  // A hook script, for one, can give its reason in any words. Its last line may also be idle talk, so the status stays with it.
-  const output = isUnclear
-    ? lastMessage(lines.map(({ text }) => text).filter((text) => !text.startsWith('TASK ERROR') && !isHarmless(text)))
-    : undefined;
-  const last = stopsAt ?? output;
-  const quoted = isNews ? reason : output && shortenError(task.status ?? '', MAX_STATUS_CHARS / 2);
+  const reasonAddsToStatus = reason !== undefined && shortenError(reason, MAX_STATUS_CHARS) !== task.status;
+  const isUnclear = stopsAt === undefined && missed === undefined && !reasonAddsToStatus && isVague(task);
+  // Fall back to the last output, as a hook script can give its reason in any words. It may be irrelevant, so keep the status too.
+  const output = isUnclear ? lastOutput(lines) : undefined;
+  const lastLine = stopsAt ?? output;
+  const error = reasonAddsToStatus ? reason : output && shortenError(task.status ?? '', MAX_STATUS_CHARS / 2);
   const remedy = LOCAL_IMAGE.test(reason ?? '') ? 'it is an ISO image, so eject it' : undefined;
-  const details = [missed, quoted, remedy, last && `the log stops at: ${last}`].filter(Boolean).join('; ');
+  const details = [missed, error, remedy, lastLine && `the log stops at: ${lastLine}`].filter(Boolean).join('; ');
   if (details === '') return target && `target ${target}`;
   return shortenError(target === undefined ? details : `${details} (target ${target})`, MAX_STATUS_CHARS);
+}
+
+/** Returns the last message that is neither the task's status nor known to be harmless. */
+function lastOutput(lines: readonly LogLine[]): string | undefined {
+  return lastMessage(lines.map(({ text }) => text).filter((text) => !text.startsWith('TASK ERROR') && !isHarmless(text)));
 }
 
 /** The pattern's first group, in the first line that matches. */
