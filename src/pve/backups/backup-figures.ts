@@ -1,4 +1,4 @@
-/** How long each guest of a backup task took, and how much data that was, going by the task's log. */
+/** Extracts from a backup task's log how long each guest's backup took, and how much data it moved. */
 
 import { sizeOf } from '../../api/lenient.ts';
 import { HOUR, MINUTE } from '../../util/time/durations.ts';
@@ -9,33 +9,41 @@ import { backupStepOf } from '../tasks/task-failure.ts';
 export interface BackupFigures {
   /** In seconds. */
   took?: number | undefined;
-  /** In bytes: what was read of a VM's disks, packed of a container, or found changed in one for a backup server. */
+  /**
+   * In bytes: the data read from a VM's disks, or packed into a container's archive. For a container that goes to a backup
+   * server, only the changed data.
+   */
   transferred?: number | undefined;
   archiveSize?: number | undefined;
   /** The disks that had to be read whole although they go to a backup server, each with the state of its dirty bitmap. */
   bitmaps: string[];
 }
 
+/** Captures the size in `INFO: transferred 32.00 GiB in 95 seconds`, and in the two equivalents for containers. */
 const TRANSFERRED = /^INFO: (?:transferred |Total bytes written: |\S+: had to backup )(\d[\d.]*(?: [KMGTP]?i?B)?)/;
 const ARCHIVE_SIZE = /^INFO: archive file size: (\S+)/;
-/** Not that of `tpmstate0-backup`, which is new in every run. */
+/**
+ * Captures a disk and the state of its bitmap, unless that is OK. Skips `tpmstate0-backup`, whose bitmap is new in every
+ * run.
+ */
 const UNUSED_BITMAP = /^INFO: (\w+): dirty-bitmap status: (?!OK)(.+)/;
 const START_OR_FAILURE_TIME = /^INFO: (Backup started|Failed) at (\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d)$/;
 
+/** Returns each guest's figures, by vmid. */
 export function backupFigures(lines: readonly LogLine[]): ReadonlyMap<number, Readonly<BackupFigures>> {
   const byGuest = new Map<number, BackupFigures>();
   let figures: BackupFigures = { bitmaps: [] };
   let startedAtMs: number | undefined;
   for (const { text } of lines) {
     const boundary = backupStepOf(text);
-    // A guest that can't be found fails without having started.
+    // A guest's first line needn't be a start: a guest that can't be found fails without having started.
     if (boundary !== undefined && !byGuest.has(boundary.vmid)) {
       figures = { bitmaps: [] };
       startedAtMs = undefined;
       byGuest.set(boundary.vmid, figures);
     }
     if (boundary?.step === 'finished') figures.took = durationIn(text);
-    // Only the node's clock tells how long a failed backup took.
+    // A failed backup logs no duration, so calculate it from the times of its start and its failure.
     const [, event, day, time] = START_OR_FAILURE_TIME.exec(text) ?? [];
     if (event === 'Backup started') startedAtMs = Date.parse(`${day}T${time}Z`);
     if (event === 'Failed' && startedAtMs !== undefined)
@@ -50,6 +58,7 @@ export function backupFigures(lines: readonly LogLine[]): ReadonlyMap<number, Re
   return byGuest;
 }
 
+/** Returns the seconds in a line such as `Finished Backup of VM 100 (00:01:35)`. */
 export function durationIn(line: string): number | undefined {
   const [, hours, minutes, seconds] = /\((\d+):(\d\d):(\d\d)\)/.exec(line) ?? [];
   return hours === undefined ? undefined : Number(hours) * HOUR + Number(minutes) * MINUTE + Number(seconds);

@@ -1,3 +1,8 @@
+/**
+ * Works out which guests the backup jobs select. An "unknown setting" is a setting of a job that this program doesn't
+ * recognise, and that could therefore change the selection.
+ */
+
 import { type Gaps, unreadGaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
@@ -16,6 +21,7 @@ export function jobSelects(job: BackupJob, guest: Candidate): boolean | undefine
   return selects === false && isSelectionUncertain(job, guest) ? undefined : selects;
 }
 
+/** Like `jobSelects`, but ignores unknown settings. */
 export function knownSettingsSelect(job: BackupJob, guest: Candidate): boolean | undefined {
   const { selection } = job;
   if (job.node !== undefined && job.node !== guest.node) return false;
@@ -24,7 +30,10 @@ export function knownSettingsSelect(job: BackupJob, guest: Candidate): boolean |
   return guest.pool === undefined && selection.hidden ? undefined : guest.pool === selection.pool;
 }
 
-/** An unknown setting is not taken to overrule the job's node, or a VMID that it lists or excludes. */
+/**
+ * Whether an unknown setting of the job could add or remove the guest. An unknown setting is not taken to overrule the job's
+ * node, or a VMID that it lists or excludes.
+ */
 function isSelectionUncertain({ unknown, node, selection }: BackupJob, guest: Candidate): boolean {
   if (unknown === undefined) return false;
   if (node !== undefined && node !== guest.node) return false;
@@ -33,7 +42,7 @@ function isSelectionUncertain({ unknown, node, selection }: BackupJob, guest: Ca
   return !named.includes(guest.vmid);
 }
 
-/** A job whose unknown settings decide whether the guest is in any enabled job. */
+/** Returns a job whose unknown settings leave it uncertain whether any enabled job selects the guest. */
 export function undecidedJob(jobs: readonly BackupJob[], guest: Candidate): BackupJob | undefined {
   const possibleJobs = jobs.filter((job) => job.enabled && jobSelects(job, guest) !== false);
   const isCertainlySelected = possibleJobs.some((job) => jobSelects(job, guest) === true && !isSelectionUncertain(job, guest));
@@ -44,7 +53,7 @@ export function unknownJobText({ id, unknown = [] }: BackupJob): string {
   return unknownText(`backup job ${id}`, unknown);
 }
 
-/** Qualifies a count of the guests without a job. */
+/** Returns a gap if unknown settings mean that more guests may lack a job than were counted. */
 export function selectionGaps(jobs: readonly BackupJob[], guests: readonly Guest[]): Gaps {
   const undecided = unique(guests.flatMap((guest) => undecidedJob(jobs, guest) ?? []));
   return unreadGaps(undecided.length > 0, `more guests may be without a job: ${undecided.map(unknownJobText).join('; ')}`);

@@ -1,4 +1,7 @@
-/** Reads the logs of backups, deletions and restores. A finished task never changes, so a session keeps its record. */
+/**
+ * Reads the logs of backups, deletions and restores. A finished task never changes, so its parsed log (its record) is
+ * cached.
+ */
 
 import { LRUCache } from 'lru-cache';
 import { oncePerCall } from '../../api/call-cache.ts';
@@ -16,9 +19,9 @@ import { type BackupLog, parseBackupLog } from './backup-log.ts';
 
 /** Enough for a run of a thousand VMs. */
 export const MAX_BACKUP_LINES = 150_000;
-/** The records that a session keeps stand for at most this many lines. */
+/** The cache's capacity. A record's size is the number of log lines that it was parsed from. */
 const MAX_CACHED_LINES = 1_000_000;
-/** What any record counts as besides its lines. */
+/** Added to the size of every record, so that short logs take up room too. */
 const RECORD_OVERHEAD_LINES = 50;
 
 export interface TaskRecord extends BackupLog {
@@ -27,14 +30,17 @@ export interface TaskRecord extends BackupLog {
 }
 
 const REMOVED_VOLUME = /(?<=^Removed volume ')[^']+/;
+/** Matches `vzdump-qemu-100-2026_01_31-02_00_00` or `vm/100/2026-01-31T02:00:00Z`. */
 const RESTORED_ARCHIVE = /\bvzdump-(?:qemu|lxc)-\d+-[\d_-]{19}|\b(?:vm|ct)\/\d+\/[\dT:-]{19}Z/;
 
 const recordCaches = createCallerCache<LRUCache<string, Promise<TaskRecord | undefined>>>();
 
 /**
+ * Reads and parses a task's log.
+ *
  * Source: GET /nodes/{node}/tasks/{upid}/log; one request for every 5,000 lines, which is about 70 VMs.
  *
- * @param task one that the node has just shown to this token
+ * @param task a task that the node has just listed for this token
  */
 export const readBackupLog = oncePerCall(readThroughCache, ({ upid }) => upid);
 
@@ -46,7 +52,7 @@ async function readThroughCache(call: Call, task: Task): Promise<TaskRecord> {
   const cachedRecord = earlierRead && (await earlierRead);
   if (cachedRecord !== undefined) return cachedRecord;
   const read = readRecord(call, task);
-  // Only this call hears of its failure. Another that waits for it then reads for itself.
+  // Share the pending read. If it fails, only this call gets the error; a waiting call gets undefined, and reads for itself.
   cache.set(
     task.upid,
     read.then(ifCacheable, () => undefined),
@@ -57,6 +63,7 @@ async function readThroughCache(call: Call, task: Task): Promise<TaskRecord> {
   return record;
 }
 
+/** Returns the record, unless the read stopped early and another attempt could get more lines. */
 function ifCacheable(record: TaskRecord): TaskRecord | undefined {
   return record.isWhole || record.length >= MAX_BACKUP_LINES ? record : undefined;
 }

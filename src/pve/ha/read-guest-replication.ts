@@ -11,8 +11,8 @@ export interface GuestReplication {
 }
 
 /**
- * Reads a guest's replication jobs and their state from its node. A vague error gives way to the reason in the job's log, if that
- * can be read.
+ * Reads a guest's replication jobs and their state from its node. A vague error is replaced with the reason in the job's
+ * log, if that can be read.
  *
  * Source: GET /nodes/{node}/replication?guest=N (VM.Audit on the guest).
  */

@@ -64,7 +64,7 @@ interface ResourceAffinityRule extends RuleBase {
 interface RuleBase {
   readonly rule: string;
   readonly resources: readonly string[];
-  /** The settings that keep us from evaluating it. */
+  /** The unrecognised settings that prevent us from evaluating the rule. */
   readonly unknown: readonly string[];
   readonly enabled: boolean;
   readonly comment: string | undefined;
@@ -87,12 +87,13 @@ export interface HaOverview {
 }
 
 /**
- * Reads the HA status, rules and groups. Errors that only mean "migrated to rules" or "this release has no rules" are expected and
- * not reported as problems. Throws if nothing at all could be read.
+ * Reads the HA status, rules and groups. Errors that only mean "migrated to rules" or "this release has no rules" are
+ * expected and not reported as problems. Throws if nothing at all could be read.
  *
  * Source: GET /cluster/ha/status/current, /cluster/ha/rules (9.0+), /cluster/ha/groups (Sys.Audit on /).
  *
- * @param groupScope `used`: from 9.0 on, where the request nearly always fails, groups are read only if a resource is in one
+ * @param groupScope with `used`, the groups of 9.0 and later are read only if a resource is in one, because the request
+ * nearly always fails there
  */
 export async function readHa(call: Call, groupScope: 'all' | 'used' = 'used'): Promise<Reading<HaOverview>> {
   const isPve9 = atLeast(await call.release(), '9.0');
@@ -282,7 +283,7 @@ export function parseHaGroups(data: unknown) {
   return groups.sort((a, b) => byText(a.group, b.group));
 }
 
-/** HA comments arrive as double-encoded UTF-8, which `lineOf` repairs. */
+/** Returns a field as one line of text. HA comments arrive as double-encoded UTF-8, which `lineOf` repairs. */
 function cleanLine(value: unknown): string | undefined {
   const text = textOf(value);
   return text === undefined ? undefined : lineOf(text);

@@ -88,7 +88,7 @@ export async function readReplication(
   );
 }
 
-/** The jobs without their state, for which no node is asked. */
+/** Reads the jobs' configuration without their state, so no source node is queried. */
 export async function readReplicationJobs(call: Call, inventory: Inventory): Promise<readonly ReplicationJob[]> {
   const { data } = await call.get('/cluster/replication', {});
   return parseReplicationJobs(data).map((job) => withGuestNodeAsSource(job, inventory));
@@ -100,7 +100,10 @@ interface NodeStates {
   readonly clockOffset: number | undefined;
 }
 
-/** Up to 8.4, a node refuses its whole list if the token can't see the guest of one job. It is then asked guest by guest. */
+/**
+ * Reads the jobs' state from each source node. Up to 8.4, a node refuses its whole list if the token can't see the guest of
+ * one job. It is then asked guest by guest.
+ */
 async function readStates(call: Call, nodes: readonly string[], jobs: readonly ReplicationJob[]): Promise<Reading<NodeStates[]>> {
   const read = async (node: string, guest?: number): Promise<NodeStates> => {
     const { data, clockOffset } = await call.get('/nodes/{node}/replication', { node }, { guest });
@@ -147,7 +150,7 @@ export function parseReplicationJobs(data: unknown): readonly ReplicationJob[] {
 export function parseReplicationRow(row: Raw): readonly { readonly job: ReplicationJob; readonly state: ReplicationState }[] {
   const job = parseJob(row);
   if (job === undefined) return [];
-  // Proxmox VE appends the advice to delete the replica, without asking which copy is the good one.
+  // Drop the advice that Proxmox VE appends: it says to delete the replica, without checking which copy is the good one.
   const [error] = textOf(row['error'])?.split(/\n(?=Please )/) ?? [];
   return [
     {

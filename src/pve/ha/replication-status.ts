@@ -4,7 +4,10 @@ import type { Replication } from './read-replication.ts';
 export const REPLICATION_STATUSES = ['failing', 'unknown', 'late', 'never ran', 'running', 'ok', 'disabled'] as const;
 export type ReplicationStatus = (typeof REPLICATION_STATUSES)[number];
 
-/** Proxmox VE retries within minutes, so fewer failures in a row may only mean that the target was restarting. */
+/**
+ * From this many failures in a row, a failure counts as lasting. Proxmox VE retries within minutes, so fewer failures in a
+ * row may only mean that the target was restarting.
+ */
 export const LASTING_FAILURES = 3;
 
 export function isFailing({ job, state }: Omit<Replication, 'interval'>): boolean {
@@ -17,6 +20,8 @@ export function runningFor({ state }: Pick<Replication, 'state'>, now: number): 
 }
 
 /**
+ * Classifies a job. It is `late` if its last sync is older than the allowed intervals plus the duration of its last run.
+ *
  * @param now seconds since the epoch, by the cluster's clock
  * @param allowedIntervals the `replication-intervals` threshold
  */

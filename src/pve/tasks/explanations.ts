@@ -1,9 +1,12 @@
+/** Explains the common errors of tasks in plain words. */
+
 import { NO_SPACE, wordsOf } from '../../logs/error-line.ts';
 import { onlyWith, phrase, type Words } from '../../util/words/phrase.ts';
 
-/** A wording of an error, and what it meant at the time. The health checks say how things are now. */
+/** A pattern for an error, and what the error meant when it occurred. The health checks report the current state. */
 type Explanation = readonly [wording: RegExp, meaning: Words];
 
+/** Appends the advice in brackets, if the caller has that tool. */
 function withToolHint(tool: string, meaning: string, advice = tool): Words {
   return phrase`${meaning}${onlyWith(tool, ` (${advice})`)}`;
 }
@@ -12,10 +15,13 @@ const VOLUME_NOT_ON_NODE =
   "The volume wasn't on this node. If HA or somebody moved the guest without a migration, it may still be on the former node";
 const NO_AGENT = 'The guest agent did not respond';
 
-/** The log calls such an image a disk, and suggests an option that doesn't move it. */
+/**
+ * Matches a migration that a local ISO image prevented. The log calls the image a disk, and suggests an option that doesn't
+ * move it.
+ */
 export const LOCAL_IMAGE = /can't migrate local disk '[\w.-]+:iso\/|local cdrom image/;
 
-/** How the storages say that a guest's disk isn't there. A missing bridge, image or thin pool is another matter. */
+/** Matches the storages' errors for a missing guest disk, but not those for a missing bridge, image or thin pool. */
 export const MISSING_DISK =
   /-disk-\d[^']*'.*(?:does not exist|Failed to find logical volume)|(?:no such logical volume |no zvol device link for ')\S*-disk-\d/;
 
@@ -27,7 +33,10 @@ const BY_NAME: readonly Explanation[] = [
   [MISSING_DISK, VOLUME_NOT_ON_NODE],
 ];
 
-/** Wordings of an error, and what they mean. The first match counts, so narrow rows come before broad ones. */
+/**
+ * Errors that are matched after `wordsOf` has replaced their names with `…`. The first match counts, so narrow rows come
+ * before broad ones.
+ */
 const BY_WORDS: readonly Explanation[] = [
   [/quota exceeded/i, "A quota, or the size of the container's disk, was reached"],
   [
@@ -80,7 +89,7 @@ const BY_WORDS: readonly Explanation[] = [
   [/no quorum/i, withToolHint('get_cluster_overview', 'The cluster had no quorum, so nothing could be written')],
 ];
 
-/** Explains the quoted reason of a failure, if its own words say enough. No other line of the log is considered. */
+/** Explains a failure's reason, or returns undefined if no pattern matches. No other line of the log is considered. */
 export function explanationOf(reason: string): Words | undefined {
   const words = wordsOf(reason);
   const row = BY_NAME.find(([pattern]) => pattern.test(reason)) ?? BY_WORDS.find(([pattern]) => pattern.test(words));

@@ -1,9 +1,10 @@
-/** The one judge of why a task, a guest's backup or a replication run failed. */
+/** Picks the log line that says why a task, a guest's backup or a replication run failed. No other module decides this. */
 
 import { firstError, isHarmlessLine, isVagueError, kindOf, type LogWording, messageOf } from '../../logs/error-line.ts';
 import { excerptOf, type LogLine, MAX_EXCERPT_LINES } from '../../logs/log-excerpt.ts';
 
 const WORDING: LogWording = {
+  /** Lines that can sound like errors, but never explain a failure. */
   harmless: [
     // Names and settings
     /^(?:(?:VM|CT) Name|starting new backup job|run|Running command):/,
@@ -23,12 +24,14 @@ const WORDING: LogWording = {
     // Clean-up after a failure
     /^(?:aborting |Failed at |no lock found |stopping swtpm |error before or during data restore)|\b(?:cleaning up|starting cleanup)\b/,
   ],
+  /** Errors that report a failure without its cause. */
   vague: [
     /^(?:migration (?:aborted|finished with problems)|VM quit\/powerdown failed|unexpected status)\b/,
     /\bFailed to (?:initialize|setup|spawn) container\b|\bAn error occurred in another process\b/,
     /\bFailed to receive the container state\b|\bReceived container state "ABORTING"/,
     /\b(?:VM \d+ not running|client closed connection|channel closed|mirroring has been cancelled|'mirror' has been cancelled)$/,
   ],
+  /** Lines that count as errors because of the program or hook that printed them. */
   errors: [
     /^(?:\[\S+\] )?(?:kvm|QEMU|qemu-img|qemu-system-\w+|vma): (?!warning|info|terminating)/,
     /\bScript exec .* produced output: \S/,
@@ -52,13 +55,16 @@ export function failureReason(lines: readonly string[], ending: string | undefin
   return reason?.endsWith("doesn't support requested features") ? [reason, ...missingFeatures(lines)].join(': ') : reason;
 }
 
-/** A container that is started for debugging logs what its hooks printed, after the errors that follow from it. */
+/**
+ * Returns the first error that a container's hooks printed. A start in debug mode logs their output after the errors that it
+ * caused.
+ */
 function hookError(lines: readonly string[]): string | undefined {
   const output = lines.flatMap((line) => /\bScript exec .* produced output: (.*)/.exec(line)?.[1] ?? []);
   return firstError(output, undefined, WORDING);
 }
 
-/** QEMU names the CPU features that the host lacks only in the warnings before its error. */
+/** Lists the CPU features that the host lacks. QEMU names them only in the warnings before its error. */
 function missingFeatures(lines: readonly string[]): readonly string[] {
   const names = lines.flatMap((line) => /doesn't support requested feature: \S*\.([\w-]+) \[/.exec(line)?.[1] ?? []);
   return names.length === 0 ? [] : [[...new Set(names)].join(', ')];
@@ -74,13 +80,20 @@ export function isHarmless(line: string): boolean {
   return isHarmlessLine(line, WORDING);
 }
 
-/** Quotes a task's first warning. Proxmox VE counts only those marked `WARN:`; the programs that it runs have their own. */
+/**
+ * Quotes a task's first warning. Those marked `WARN:` are preferred, because Proxmox VE counts only them, and not those of
+ * the programs that it runs.
+ */
 export function firstWarning(lines: readonly string[]): string | undefined {
   const warnings = lines.filter((line) => kindOf(line, WORDING) === 'warning').map(messageOf);
   return (warnings.find((message) => message.startsWith('WARN: ')) ?? warnings[0])?.replace(/^WARN: /, '');
 }
 
-/** @param survived the errors of a task that succeeded. They explain no failure, but here they are what matters */
+/**
+ * Picks the lines of a task's log that are worth quoting, in their original order.
+ *
+ * @param survived the errors of a task that succeeded all the same; they get up to half of the excerpt
+ */
 export function taskExcerpt(lines: readonly LogLine[], survived: readonly LogLine[] = []): readonly LogLine[] {
   const errors = survived.slice(0, MAX_EXCERPT_LINES / 2);
   const others = excerptOf(lines, WORDING).filter(({ n }) => !errors.some((error) => error.n === n));

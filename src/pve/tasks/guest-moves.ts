@@ -1,4 +1,4 @@
-/** Where a guest was, going by its tasks. They stay on the node where they ran. */
+/** Works out from a guest's tasks which node it was on. A task stays listed on the node where it ran. */
 
 import type { Recovery } from '../../logs/cluster-log.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -9,26 +9,29 @@ import { isTaskType } from './task-types.ts';
 
 /** A guest turned up on another node without a migration: HA recovered it, or somebody moved its configuration. */
 export interface Takeover extends Recovery {
-  /** Its first start there. */
+  /** The guest's first start on the new node. */
   readonly start: Task;
 }
 
 /** HA needs longer than this to recover a guest from a node that has died. */
 const MIN_RECOVERY_S = 2 * MINUTE;
 
-/** The migration that started the guest on its target, if one did. A VM that comes so goes on running, and doesn't boot. */
+/**
+ * Returns the migration that caused this start task on its target node, if one did. A VM that arrives this way keeps
+ * running, and doesn't boot.
+ */
 export function migrationBehind(task: Task, tasks: readonly Task[]): Task | undefined {
   if (!isTaskType(task, 'start')) return undefined;
   const { id, node, start = 0 } = task;
   return tasks.find((move) => {
     const { start: from = 0, end = Number.POSITIVE_INFINITY } = move;
-    // A task that died with its node gets the time of the next boot as its end.
+    // Ignore the end of a task that died with its node, because it is the time of the next boot.
     const to = move.state === 'unknown' ? from + MIN_RECOVERY_S : end;
     return isTaskType(move, 'migrate') && move.id === id && move.node !== node && from <= start && start <= to;
   });
 }
 
-/** Oldest first for each guest. */
+/** Finds the takeovers that the tasks show, oldest first for each guest. */
 export function takeoversIn(tasks: readonly Task[]): readonly Takeover[] {
   return [...groupBy(tasks, taskVmid)].flatMap(([vmid, guestTasks]) =>
     vmid === undefined ? [] : findTakeoversOfGuest(vmid, guestTasks),

@@ -1,4 +1,4 @@
-/** What a task used: its guest or the guests that a backup missed, its storages and its node. */
+/** Finds the objects that a task involved: its guest or the guests that a backup missed, its storages and its node. */
 
 import { labelOf } from '../inventory/guest-names.ts';
 import { statusOf } from '../inventory/guest-state.ts';
@@ -20,6 +20,7 @@ export function vmidsOfTask(
   return [taskVmid(task), ...missed].filter((vmid) => vmid !== undefined);
 }
 
+/** Looks up the task's node, guests and storages in the inventory. */
 export function involvedIn(node: string, vmids: readonly number[], log: string, inventory: Inventory) {
   const candidates = inventory.storages.filter((storage) => storage.node === node);
   const relevantLog = withoutDisksOfSavedGuests(log);
@@ -35,7 +36,10 @@ export function involvedIn(node: string, vmids: readonly number[], log: string, 
   };
 }
 
-/** If a backup failed for some guests, the disks of those that it saved don't explain why. */
+/**
+ * If a backup failed for some guests, removes the lines about the disks of those that succeeded, which don't explain the
+ * failure.
+ */
 function withoutDisksOfSavedGuests(log: string): string {
   if (!/^ERROR: Backup of VM \d+ failed/m.test(log)) return log;
   const parts = log.split(/^(?=INFO: Starting Backup of VM )/m);

@@ -11,7 +11,10 @@ export function hasLeftOverLock(guest: Guest, running: readonly Task[]): boolean
   return lock !== undefined && !STATE_LOCKS.has(lock) && !running.some((task) => explainsLock(task, guest));
 }
 
-/** While a backup makes or removes its snapshot of a container, the snapshot's lock replaces its own. */
+/**
+ * Whether a backup could hold the guest's lock. While a backup makes or removes its snapshot of a container, the snapshot's
+ * lock replaces the `backup` lock.
+ */
 export function isBackupLock({ type, lock }: Guest): boolean {
   return lock === 'backup' || (type === 'lxc' && (lock === 'snapshot' || lock === 'snapshot-delete'));
 }

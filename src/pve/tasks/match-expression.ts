@@ -1,4 +1,7 @@
-/** A matcher's conditions as one tree, whether they were saved as an `expression` or as separate settings. */
+/**
+ * A notification matcher decides which notifications go to which targets. This file parses its conditions into one tree,
+ * whether they were saved as a JSON `expression` or as separate `match-*` settings, and puts the tree into words.
+ */
 
 import { cleaned, cleanedList } from '../../answer/shown-text.ts';
 import { boolOf, type Raw, rawOf, textOf } from '../../api/lenient.ts';
@@ -33,8 +36,9 @@ const CONDITION_SETTINGS: KnownSettings = {
   keys: ['severities', 'field', 'values', 'regex', 'schedule'],
   choices: { type: CONDITION_KINDS },
 };
+/** The values that we can evaluate. Any other makes the condition `unknown`. */
 const KNOWN_VALUES: Readonly<Record<Condition['kind'], RegExp>> = {
-  // A list that has `error` takes a failure, whatever else it has.
+  // A list with `error` matches a failure, so an unknown severity beside it doesn't matter.
   severity: /\berror\b|^(?:info|notice|warning|unknown|[, ])*$/,
   field: /^(?:exact|regex):[^=]+=./,
   calendar: /./,
@@ -64,6 +68,7 @@ function parseExpression(json: unknown): Expression {
   }
 }
 
+/** Parses an object whose only key is the operator, such as `{"any-of": [...]}`. */
 function parseOperator(data: unknown, depth: number): Expression {
   if (depth > MAX_DEPTH) return TOO_DEEP;
   const parsePart = (part: unknown): Expression => parseOperator(part, depth + 1);
@@ -94,6 +99,7 @@ function conditionOf(kind: Condition['kind'], value: string): Expression {
   return KNOWN_VALUES[kind].test(value) ? { kind, value } : { kind: 'unknown', settings: [`${kind}=${value}`] };
 }
 
+/** Joins the parts. A single part is returned as it is, and no parts give a constant. */
 export function combined(kind: Combination['kind'], parts: readonly Expression[]): Expression {
   const [first, second] = parts;
   if (first === undefined) return { kind: 'constant', matches: kind === 'all-of' };
@@ -123,7 +129,7 @@ export function conditionText({ kind, value }: Condition): string {
   return `${kind} ${value}`;
 }
 
-/** The value without `exact:`, which goes without saying. */
+/** Returns the value without its `exact:` prefix. */
 export function plainValue({ value }: Condition): string {
   return value.replace(/^exact:/, '');
 }

@@ -42,7 +42,7 @@ function findBoots(tasks: readonly Task[], lastBoot: number): readonly number[] 
 }
 
 /**
- * Reads the recent crashes of the given nodes. One that has been up for all of `CRASH_SPAN` isn't asked.
+ * Reads the times of the recent crashes, by node. A node that has been up for all of `CRASH_SPAN` isn't queried.
  *
  * Source: GET /nodes/{node}/tasks.
  */

@@ -1,4 +1,4 @@
-/** One guest's latest tasks, and those of them that still matter. */
+/** Reads a guest's latest tasks, and picks those that are running or whose problem is unresolved. */
 
 import { attempt, type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -12,8 +12,9 @@ import { isHaRequest, isTaskType, stopsGuest } from './task-types.ts';
 
 /** Enough to get past the consoles and backups of a few weeks. */
 export const MAX_GUEST_TASKS = 50;
-/** The latest tasks are shown however old they are, and older ones if they are recent. */
+/** This many of the latest tasks are shown, however old they are. */
 export const LATEST_TASKS = 8;
+/** Further tasks are shown if they were active within this many seconds. */
 export const RECENT = 7 * DAY;
 
 /** Reads the guest's latest tasks on its current node, and the one that holds its lock. Seeing other users' tasks needs Sys.Audit. */
@@ -41,7 +42,7 @@ export async function readGuestTasks(
   return { ...read, ...mergeGaps(read, dropped, { problems: [], coverage: seesAll ? 'complete' : 'partial', hidden }) };
 }
 
-/** Says so if the node has dropped the tasks that would show who started or stopped the guest lately. */
+/** Returns a gap if the node has dropped the tasks that would show who recently started or stopped the guest. */
 async function readDroppedGaps(call: Call, { node, uptime = 0, template }: Guest, tasks: readonly Task[]): Promise<Gaps> {
   const hasStartOrStop = tasks.some((task) => isTaskType(task, 'start') || stopsGuest(task));
   if (template || hasStartOrStop || uptime >= RECENT || tasks.length >= MAX_GUEST_TASKS) return NO_GAPS;
@@ -74,7 +75,10 @@ export function taskToQuote(tasks: readonly Task[]): Task | undefined {
   return openTasks(tasks).find((task) => isAtWork(task) || hasProblem(task));
 }
 
-/** HA refuses requests for a guest in its error state, so they say nothing about how the guest got there. */
+/**
+ * Drops the failed HA requests of a guest that is in HA's error state. HA refuses requests for a guest in its error state,
+ * so they say nothing about how the guest got there.
+ */
 export function withoutRefusedRequests({ haState }: Pick<Guest, 'haState'>, tasks: readonly Task[]): readonly Task[] {
   if (haState !== 'error') return tasks;
   return tasks.filter((task) => !(isHaRequest(task) && task.state === 'failed'));

@@ -1,4 +1,7 @@
-/** HA runs its tasks as root, and a request to HA is a task of its own. This tells which are HA's, and what came of a request. */
+/**
+ * Starting, stopping or migrating an HA guest makes two tasks: the user's request, and the work, which HA runs as root. This
+ * file finds the tasks that HA ran, and pairs them with their requests.
+ */
 
 import { eachOnItsNode } from '../../api/fan-out.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
@@ -25,7 +28,10 @@ export function canBeOfHa(task: Task): boolean {
   return task.user === 'root@pam' && CARRIED_OUT_BY.some(([, ...work]) => isTaskType(task, ...work));
 }
 
-/** The request that HA carried out with this task. Each is carried out once: a failback or a restart after that is HA's own doing. */
+/**
+ * Returns the request that HA carried out with this task. A request is carried out only once, so a later failback or restart
+ * has none.
+ */
 export function requestBehind(task: Task, tasks: readonly Task[]): Task | undefined {
   const [requestType, ...workTypes] = CARRIED_OUT_BY.find(([, ...actions]) => isTaskType(task, ...actions)) ?? [];
   if (requestType === undefined || !canBeOfHa(task)) return undefined;
@@ -34,14 +40,14 @@ export function requestBehind(task: Task, tasks: readonly Task[]): Task | undefi
     .filter((other) => other !== task)
     .filter(({ id, start = 0 }) => id === task.id && since <= start && start <= (task.start ?? 0))
     .sort(newestTaskFirst);
-  // HA tries a failed start or stop again, but not a migration.
+  // Earlier work has used up the requests before it. A failed migration counts too: HA retries only a failed start or stop.
   const lastCompleted = earlierTasks.find(
     (other) => isTaskType(other, ...workTypes) && (hasSucceeded(other) || isTaskType(other, 'migrate')),
   );
   const tasksSince = earlierTasks.filter(({ start = 0, state }) => start > (lastCompleted?.start ?? 0) && state !== 'failed');
   const request = tasksSince.find((other) => isTaskType(other, requestType));
   if (request !== undefined || !isTaskType(task, 'start')) return request;
-  // A guest that can't move live is started after its move.
+  // A guest that can't migrate live is started afterwards, so that start belongs to the migration's request.
   const migration = tasksSince.find((other) => isTaskType(other, 'migrate'));
   return migration && requestBehind(migration, tasks);
 }
@@ -63,9 +69,9 @@ export async function readRunByHa(call: Call, tasks: readonly Task[]): Promise<R
 }
 
 export interface RequestOutcome {
-  /** Undefined if no task was seen to follow. */
+  /** The task that carried out the request, or undefined if none was found. */
   readonly task: Task | undefined;
-  /** What its log adds to its status. */
+  /** What that task's log adds to its status. */
   readonly cause: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** How far back a node's list of tasks reaches. Proxmox VE drops the older part without a sign in the response. */
+/** Works out how far back a node's task list reaches. Proxmox VE drops old tasks, and its response doesn't say so. */
 
 import { formatTime, sum } from '../../answer/units.ts';
 import { listOf, textOf, timeOf } from '../../api/lenient.ts';
@@ -7,21 +7,27 @@ import type { Call } from '../api/call.ts';
 
 /** A node keeps two files of tasks, and drops the older one when the newer has grown to this size. */
 const ROTATES_AT_BYTES = 50_000;
-/** Beside its UPID and its status, a task's line has its end, two spaces and a line break. */
+/** Besides the UPID and the status, a task's line in those files has the end time, two spaces and a line break. */
 const LINE_OVERHEAD_BYTES = 11;
 /** The cluster's list has only this many of each node's newest tasks. */
 export const IN_CLUSTER_LIST = 25;
-/** More than the two files can hold. */
+/** A row limit that returns every task, because it is more than the two files can hold. */
 export const ALL_TASKS = 5_000;
 
-/** The time of the oldest task in a node's whole list. Undefined if the list is too short for anything to have been dropped. */
+/**
+ * Returns the earliest end time in a node's whole list, or undefined if the list is too short for anything to have been
+ * dropped.
+ */
 export function keptSinceOf(wholeList: unknown): number | undefined {
   const ended = listOf(wholeList, 'tasks').filter((row) => timeOf(row['endtime']) !== undefined);
   const bytes = sum(ended.map((row) => `${textOf(row['upid'])}${textOf(row['status'])}`.length + LINE_OVERHEAD_BYTES));
   return bytes < ROTATES_AT_BYTES ? undefined : Math.min(...endTimes(ended));
 }
 
-/** Tasks are dropped in the order in which they ended, so one that had ended by a time shows that all later ones are kept. */
+/**
+ * Whether the list has a task that had ended by `time`. Tasks are dropped in the order in which they ended, so all later
+ * ones are then kept.
+ */
 export function reachesBack(list: unknown, time: number): boolean {
   return endTimes(list).some((end) => end <= time);
 }
@@ -36,7 +42,7 @@ async function listsTaskEndedBy(call: Call, node: string, time: number): Promise
   return reachesBack(data, time);
 }
 
-/** Whether the node's few newest tasks are all that it has, or all since a time. */
+/** Whether the cluster's short list holds all of the node's tasks, or all since `time`. */
 async function isQuietSince(call: Call, node: string, time: number): Promise<boolean> {
   if (!(await call.rights.has('Sys.Audit', '/'))) return false;
   const nodeTasks = listOf((await call.get('/cluster/tasks', {})).data, 'tasks').filter((row) => row['node'] === node);
@@ -44,10 +50,11 @@ async function isQuietSince(call: Call, node: string, time: number): Promise<boo
 }
 
 /**
- * For a filtered list, which can be short although the node's is full. Undefined if nothing since that time was dropped.
+ * Reads how far back a node's task list reaches. Returns undefined if nothing since `time` was dropped. A filtered list
+ * can't show this, because it can be short although the node's is full.
  *
- * Source: GET /cluster/tasks, once for all nodes. For a busy node, GET /nodes/{node}/tasks: one small request, and the whole list
- * if that finds nothing.
+ * Source: GET /cluster/tasks, once for all nodes. For a busy node, GET /nodes/{node}/tasks: one small request, and the whole
+ * list if that finds nothing.
  */
 export async function readKeptSince(call: Call, node: string, time: number): Promise<Reading<number | undefined>> {
   const { data, ...gaps } = await attempt({ node }, async () => {
@@ -59,7 +66,7 @@ export async function readKeptSince(call: Call, node: string, time: number): Pro
   return withGaps(data, gaps);
 }
 
-/** Says which nodes may have dropped tasks since a time. */
+/** Returns a gap for each node whose task list doesn't reach back to `time`. */
 export function droppedTaskGaps(keptSince: ReadonlyMap<string, number | undefined>, time: number, nowMs: number): Gaps {
   const gaps = [...keptSince].map(([node, oldest = 0]) =>
     truncationGaps(

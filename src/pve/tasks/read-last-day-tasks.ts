@@ -26,7 +26,7 @@ export interface LastDayTasks {
   readonly problemTasks: readonly Task[];
   /** The newest tasks of each node that have ended, in any state. */
   readonly latest: readonly Task[];
-  /** Nodes whose list of problem tasks (`trouble`) may be incomplete. */
+  /** The nodes for which `problemTasks` may be incomplete. */
   readonly cut: readonly string[];
 }
 

@@ -18,8 +18,8 @@ export interface Notifications {
 const TARGET_TYPES = ['sendmail', 'smtp', 'gotify', 'webhook'] as const;
 
 /**
- * Reads notification targets and matchers. With `places`, also reads each target's destination, which costs one more request per
- * target type. Returns undefined before 8.1 (no notification system) or if the read fails.
+ * Reads notification targets and matchers. Reading the targets' destinations costs one more request per target type. Returns
+ * undefined before 8.1 (no notification system) or if the read fails.
  *
  * Source: GET /cluster/notifications/targets, /matchers, /endpoints/{kind} (Mapping.Audit on /mapping/notifications).
  */

@@ -36,7 +36,10 @@ export function readTaskLogHead(call: Call, node: string, upid: string, count: n
   return readPage(call, node, upid, 0, count);
 }
 
-/** Reads about `most` lines from the start. If time runs out on a later page, the log is long, and its node isn't silent. */
+/**
+ * Reads whole pages from the start until `maxLines` is reached. If time runs out after the first page, returns the lines so
+ * far without an error, because the node did respond.
+ */
 export async function readTaskLogUpTo(call: Call, node: string, upid: string, maxLines: number): Promise<TaskLog> {
   const firstPage = await readPage(call, node, upid, 0, PAGE_LINES);
   const lines = [...firstPage.lines];
@@ -49,7 +52,7 @@ export async function readTaskLogUpTo(call: Call, node: string, upid: string, ma
   return { ...firstPage, lines };
 }
 
-/** The lines to search: the whole log, or its last `most` lines if it is more than a page longer. */
+/** Reads the whole log, or only its last `maxLines` lines if it exceeds that by more than a page. */
 export async function readTaskLogForSearch(
   call: Call,
   node: string,
@@ -84,7 +87,10 @@ function parseTaskLog(data: unknown, total: number | undefined, start: number): 
   return { lines, total: total ?? start + lines.length, gone: false };
 }
 
-/** Lines arrive redacted. Cleaning turns tabs and line breaks into spaces, which can bring a label and its secret together. */
+/**
+ * Cleans a line, and redacts it again if that changed it: turning tabs and line breaks into spaces can bring a label and its
+ * secret together.
+ */
 function cleanLine(line: string): string {
   const cleaned = cleanText(repairMojibake(line));
   return cleaned === line ? line : scrubFreeText(cleaned).text;

@@ -24,6 +24,7 @@ export type TaskState = 'running' | 'ok' | 'warning' | 'failed' | 'unknown' | 'c
 export const FAILURES: readonly TaskState[] = ['failed', 'unknown'];
 
 export interface Task {
+  /** The task's unique id, which also encodes its node, start, type, subject and user. */
   readonly upid: string;
   readonly node: string;
   readonly type: string;
@@ -72,7 +73,10 @@ export function newestTaskFirst(a: Task, b: Task): number {
   return (b.start ?? 0) - (a.start ?? 0) || startTicks(b.upid) - startTicks(a.upid) || byText(a.upid, b.upid);
 }
 
-/** Parses a UPID. Returns undefined if it is malformed. */
+/**
+ * Parses `UPID:node:pid:ticks:start:type:id:user:`, whose pid, ticks and start are hexadecimal. Returns undefined if it is
+ * malformed.
+ */
 export function parseUpid(upid: string): { node: string; start: number; type: string; id: string; user: string } | undefined {
   const match = /^UPID:([^:]+):[0-9A-Fa-f]{8}:[0-9A-Fa-f]{8,9}:([0-9A-Fa-f]{8}):([^:]+):([^:]*):([^:]+):$/.exec(upid);
   if (match === null) return undefined;
@@ -112,7 +116,10 @@ function statusText(raw: string): string {
   return raw === 'OK' ? raw : shortenError(scrubFreeText(cleanText(repairMojibake(raw))).text, MAX_STATUS_CHARS);
 }
 
-/** The API lists a token's tasks under the token's owner; the UPID has the full token ID. */
+/**
+ * Returns the user or token that ran a task. The API lists a token's tasks under the token's owner; the UPID has the full
+ * token ID.
+ */
 function userOf(user: unknown, token: unknown, fromUpid: string | undefined): string | undefined {
   const name = textOf(user);
   const tokenName = textOf(token);
@@ -131,7 +138,7 @@ export interface TaskQuery {
   /** Time range, in seconds since the epoch. Includes tasks that started before the range and ended within it. */
   readonly since?: number | undefined;
   readonly until?: number | undefined;
-  /** From when it matters that no task is missing, if that is later than `since`. */
+  /** Tasks that a node has dropped count as a gap only from this time on. Defaults to `since`. */
   readonly completeSince?: number | undefined;
   /** Maximum number of rows per node, newest first. */
   readonly perNode: number;
@@ -144,7 +151,7 @@ export interface TaskList {
   readonly answered: number;
   /** True if the nodes may have older matching tasks. The list is complete as far back as it goes. */
   readonly more: boolean;
-  /** For the nodes that were seen to drop their older tasks: when the oldest that is left ended. */
+  /** By node, when its oldest remaining task ended. Undefined unless the node was found to drop older tasks. */
   readonly keptSince: ReadonlyMap<string, number | undefined>;
 }
 
@@ -188,6 +195,7 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
   };
 }
 
+/** Reads one node's tasks. If the node may have dropped some that are wanted, also finds out how far back its list reaches. */
 async function readNodeTasks(
   call: Call,
   node: string,
@@ -258,7 +266,7 @@ export async function withLiveStates(call: Call, tasks: readonly Task[]): Promis
     // Without an answer, the list is still the best source.
     const live = (await withTimeout(call, LIMIT_MS.taskStatus).wait(read))?.data;
     if (live?.exitStatus === undefined) return task;
-    // Proxmox VE, too, takes the time at which it notices for the end.
+    // Use the current time as the end, as Proxmox VE does when it notices that a task has ended.
     return { ...task, state: live.state, status: live.exitStatus, end: Math.floor(call.now() / 1000) };
   };
   return tasksToConfirm.length === 0 ? tasks : Promise.all(tasks.map(confirm));
@@ -272,11 +280,12 @@ export async function readClusterTasks(call: Call): Promise<readonly Task[]> {
 /** A task's times and the journal's can differ a little. */
 const SLACK_SECONDS = 5;
 
+/** Returns the period in which to search the journal for a task. */
 export function timeOfTask({ start = 0, end = start }: Pick<Task, 'start' | 'end'>): Period {
   return widened({ from: start, to: end }, SLACK_SECONDS);
 }
 
-/** Whether a running task has been at work since a given time. A console runs for as long as it is open, so it doesn't count. */
+/** Whether a task had started by a given time. A console doesn't count, because it runs for as long as it is open. */
 export function hadStartedBy(task: Task, time: number): boolean {
   return !isTaskType(task, 'console') && task.start !== undefined && task.start <= time;
 }

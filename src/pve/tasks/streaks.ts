@@ -1,3 +1,5 @@
+/** Groups repeated failures of the same task into streaks, so that a backup that fails every night is reported once. */
+
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -11,7 +13,7 @@ import { isMultiGuestBackup } from './task-types.ts';
  */
 export const MAX_START_DELAY_S = 120;
 
-/** Runs of the same task that ended alike. */
+/** Repeated runs of the same task that all had a problem. */
 export interface Streak {
   /** The newest run. */
   readonly last: Task;
@@ -35,12 +37,12 @@ export function taskStreaks(tasks: readonly Task[], states: readonly TaskState[]
     .sort((a, b) => newestTaskFirst(a.last, b.last));
 }
 
-/** The streaks among tasks that ended badly, which the successes among the `latest` tasks can end. */
+/** Like `taskStreaks`, for separate lists of problem tasks and of the latest tasks, whose successes can end a streak. */
 export function streaksOf(problemTasks: readonly Task[], latest: readonly Task[], state: TaskState): readonly Streak[] {
   return taskStreaks([...problemTasks, ...latest.filter((task) => task.state === 'ok')].sort(newestTaskFirst), [state]);
 }
 
-/** A guest is the same on whichever node it runs. */
+/** Returns the key that the runs of one task share. A guest's key omits the node, because guests move. */
 function subjectKey(task: Task): string {
   return [task.type, task.id, taskVmid(task) === undefined ? task.node : ''].join(' ');
 }
@@ -72,7 +74,7 @@ function streaksOfSubject(runs: readonly Task[], states: readonly TaskState[]): 
   return streaks.map(({ failures, recovery }) => ({ ...streakOf(failures), recovery }));
 }
 
-/** The streaks that only their logs can join: a node's backup jobs, if several failed. */
+/** Returns the streaks whose logs `joinByCause` needs: those of backup jobs, where a node has more than one. */
 export function joinable(streaks: readonly Streak[]): readonly Streak[] {
   const jobStreaks = streaks.filter(({ last }) => isMultiGuestBackup(last));
   return [...groupBy(jobStreaks, ({ last }) => last.node).values()].filter((sameNode) => sameNode.length > 1).flat();
@@ -111,7 +113,8 @@ export function streakOf(runs: readonly [Task, ...Task[]]): Streak {
 }
 
 /**
- * A node can have several backup jobs, and their tasks don't name the job. Only the time of day tells them apart.
+ * Whether a task is a later run of the same job as `runs`. A node can have several backup jobs, and their tasks don't name
+ * the job. Only the time of day tells them apart.
  *
  * @param runs newest first
  */
@@ -120,7 +123,7 @@ function isNextRun(task: Task, runs: readonly [Task, ...Task[]]): boolean {
   return !startedTogether(task, runs[0]) && runs.some((run) => isSameTimeOfDay(task, run));
 }
 
-/** Two backup jobs with the same schedule start together. */
+/** Whether two tasks started at about the same moment, as two backup jobs with the same schedule do. */
 export function startedTogether({ start: a = 0 }: Task, { start: b = 0 }: Task): boolean {
   return Math.abs(a - b) <= MAX_START_DELAY_S;
 }
@@ -133,6 +136,7 @@ export function latestPerTimeOfDay(tasks: readonly Task[]): readonly Task[] {
   return latest;
 }
 
+/** Whether two tasks have the same status, and that status is a specific error. */
 function failedAlike(a: Task, b: Task): boolean {
   return a.status === b.status && !needsLog(a.status);
 }

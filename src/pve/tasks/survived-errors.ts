@@ -1,11 +1,17 @@
-/** The one judge of the errors that a task logged and survived. Its status doesn't show them: it ends with OK all the same. */
+/**
+ * Finds and classifies the errors that a task logged without failing, such as a failed freeze of a guest's file systems. The
+ * task's status doesn't show them, because it is OK all the same. No other module decides this.
+ */
 
 import { messageOf, shortenError, wordsOf } from '../../logs/error-line.ts';
 import type { LogLine } from './read-task-log.ts';
 import { MAX_STATUS_CHARS } from './read-tasks.ts';
 import { backupStepOf } from './task-failure.ts';
 
-/** What an error can harm: the running `guest`, the task's `result`, such as a backup, or `neither`. Most severe first. */
+/**
+ * The kinds of error, most severe first. `bearsOn` says what an error can harm: the running `guest`, the task's `result`,
+ * such as a backup, or `neither`.
+ */
 const KINDS = {
   thaw: { bearsOn: 'guest', means: 'file systems may still be frozen' },
   freeze: { bearsOn: 'result', means: "file systems weren't frozen, so the copy is like a disk after a power cut" },
@@ -22,23 +28,23 @@ type Kind = keyof typeof KINDS;
 export interface SurvivedError {
   readonly kind: Kind;
   readonly bearsOn: (typeof KINDS)[Kind]['bearsOn'];
-  /** In our own words. */
+  /** The error's meaning, in our own words. */
   readonly means: string;
   /** Shortened to fit a table cell. */
   readonly line: LogLine;
-  /** In a backup's log, the guest in whose part it stands. */
+  /** In a backup's log, the guest that was being backed up. */
   readonly vmid: number | undefined;
 }
 
-/** The mark of Proxmox VE's own errors. Migrations put the time before it. */
+/** The prefix of Proxmox VE's own errors. Migrations put the time before it. */
 const PVE_ERROR = /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?ERROR: /;
 
-/** A guest that an earlier run failed to thaw gives the next one no error, only this. */
+/** If an earlier run failed to thaw a guest, the next run logs this line instead of an error. */
 const STILL_FROZEN = /\bskipping guest \w+ freeze - already frozen/;
 
 const HOOK_ERROR = /^hookscript error for \d+ on /;
 
-/** Snapshots, clones, starts, removals and bulk actions log their errors without that mark. */
+/** Snapshots, clones, starts, removals and bulk actions log their errors without the `ERROR:` prefix. */
 const UNMARKED_ERRORS: readonly RegExp[] = [
   /fsfreeze-\w+'? (?:failed|problems)|\bunable to (?:freeze|thaw) guest|\bfreezing guest fs failed/,
   /^Starting (?:VM|CT) \d+ failed/,
@@ -50,7 +56,7 @@ const UNMARKED_ERRORS: readonly RegExp[] = [
 /** A long line is shortened in its middle, so only its start can be compared. */
 const COMPARED_CHARS = 40;
 
-/** The first match counts. */
+/** Classifies an error by its own text. The first match counts. */
 const BY_WORDS: readonly (readonly [RegExp, Kind])[] = [
   [/^could not notify\b/, 'notification'],
   [HOOK_ERROR, 'program'],
@@ -64,7 +70,7 @@ const BY_WORDS: readonly (readonly [RegExp, Kind])[] = [
   [/^prune |\b(?:umount|nbd-server-stop|backup-access-teardown|fstrim)\b|\badd notes\b|\bbackup task log\b/, 'clean-up'],
 ];
 
-/** An error whose words don't say what failed belongs to the step that was announced last. */
+/** Classifies any other error by the step that the log announced last. */
 const BY_STEP: readonly (readonly [RegExp, Kind])[] = [
   [/'fs-thaw' command/, 'thaw'],
   [/'fs-freeze' command/, 'freeze'],
@@ -72,11 +78,12 @@ const BY_STEP: readonly (readonly [RegExp, Kind])[] = [
 ];
 
 /**
- * Returns the errors in the log of a task that did its work, most severe first. It also takes the log of a backup that failed on
- * some guests; of their errors it returns only those that outlast the failure.
+ * Returns the errors in the log of a task that succeeded, most severe first. Also accepts the log of a backup that failed
+ * for some guests; of their errors, it returns only those that can still harm the guest.
  */
 export function survivedErrors(lines: readonly LogLine[]): readonly SurvivedError[] {
   const errors: SurvivedError[] = [];
+  // A backup's log has a section for each guest, whose last line names the guest and its result.
   let errorsInSection: SurvivedError[] = [];
   let lastStep = '';
   for (const { n, text } of lines) {
@@ -99,13 +106,17 @@ export function survivedErrors(lines: readonly LogLine[]): readonly SurvivedErro
   return [...errors, ...errorsInSection].sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
 }
 
-/** If QEMU can't start a backup, vzdump thaws the guest first, and only then logs the error that fails the backup. */
+/**
+ * Whether an error can harm the guest, and isn't merely the backup's failure itself. That can look like a failed thaw: if
+ * QEMU can't start a backup, vzdump thaws the guest first, and only then logs the error.
+ */
 function outlastsFailure({ bearsOn, line }: SurvivedError, failure: string): boolean {
   const message = messageOf(line.text);
   const isRecognised = BY_WORDS.some(([words]) => words.test(message));
   return bearsOn === 'guest' && (isRecognised || !failure.includes(message.slice(0, COMPARED_CHARS)));
 }
 
+/** Returns the kind of error that a line reports, or undefined if it reports none. */
 function classifyLine(line: string, step: string): Kind | undefined {
   const isFromPve = PVE_ERROR.test(line) || UNMARKED_ERRORS.some((words) => words.test(line));
   if (!isFromPve) return isErrorOfOtherProgram(line) ? 'program' : undefined;
@@ -114,9 +125,9 @@ function classifyLine(line: string, step: string): Kind | undefined {
   return match?.[1] ?? 'error';
 }
 
-/** What a hook script or another program prints is logged as information, whatever it says. */
+/** Whether a hook script or another program printed an error. Their output is logged as information, whatever it says. */
 function isErrorOfOtherProgram(line: string): boolean {
-  // These are apt's marks. It ends well even if it could fetch nothing.
+  // apt uses these prefixes, and succeeds even if it could fetch nothing.
   if (/^(?:E:|W: Failed) /.test(line)) return true;
   if (!line.includes('ERROR') || /^TASK |\b(?:VM|CT) Name: /.test(line)) return false;
   return /\bERROR\b/.test(wordsOf(line));
@@ -126,7 +137,7 @@ export function isHarmful({ bearsOn }: SurvivedError): boolean {
   return bearsOn !== 'neither';
 }
 
-/** What an error means, and its words. */
+/** Returns the error's meaning, followed by its text in brackets. */
 export function describeError({ means, line }: SurvivedError, maxChars = MAX_STATUS_CHARS): string {
   return `${means} (${shortenError(messageOf(line.text), maxChars)})`;
 }

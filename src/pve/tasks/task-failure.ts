@@ -1,3 +1,5 @@
+/** Works out from a task's log why it failed and, for a backup, how each guest fared. */
+
 import { shortList } from '../../answer/units.ts';
 import { messageOf, shortenError, wordsOf } from '../../logs/error-line.ts';
 import { shapeOf } from '../../logs/log-excerpt.ts';
@@ -16,12 +18,13 @@ import { MAX_STATUS_CHARS, type Task } from './read-tasks.ts';
 export interface GuestOutcome {
   readonly vmid: number;
   readonly result: 'ok' | 'failed' | 'unfinished';
+  /** The reason, if the guest's backup failed. */
   readonly why: string | undefined;
   /** Set if the backup was written whole, although its run didn't get through the later steps, such as pruning or a hook. */
   readonly isSaved?: true;
-  /** The time of the snapshot that it began on a backup server, in seconds since the epoch. */
+  /** The time of the snapshot that the run began on a backup server, in seconds since the epoch. */
   readonly snapshotTime?: number;
-  /** For how many seconds a backup that was made suspended or stopped the guest, if that was a minute or more. */
+  /** For how many seconds a successful backup suspended or stopped the guest, if that was a minute or more. */
   readonly downtime?: number;
   /** The mode in which a backup was made, if it interrupts a running guest. It can differ from the job's. */
   readonly mode?: string;
@@ -31,11 +34,11 @@ type Ending = Pick<Task, 'state' | 'status'>;
 
 /** The analysis of a failed task's log. */
 export interface FailureReading {
-  /** The line that says why the task failed. Undefined if it died, or if `guests` has the reasons. */
+  /** The line that says why the task failed. Undefined if it died, or if a backup's guests have reasons of their own. */
   readonly reason: string | undefined;
   /** The last line of a task that died. */
   readonly stopsAt: string | undefined;
-  /** What the quoted reasons mean, where they say enough. */
+  /** What the reasons mean, for those that are recognised. */
   readonly explanations: readonly Words[];
 }
 
@@ -55,7 +58,7 @@ export function explainFailure(lines: readonly LogLine[], { state, status }: End
   };
 }
 
-/** Errors that a task only suffers: what caused them happened outside it. */
+/** Matches errors whose cause lies outside the task, such as a timeout or a signal. */
 const EXTERNAL_CAUSE =
   /time[d ]*out|signal|killed|interrupt|input\/output|i\/o error|broken pipe|connect|not (?:running|online)|memory|read-only|quorum|\block\b/i;
 
@@ -78,7 +81,10 @@ interface BackupStep {
   readonly failure: string;
 }
 
-/** Only vzdump's own wording counts, because hook scripts write to the same log. */
+/**
+ * Matches `INFO: Starting Backup of VM 100`, and its `Finished` and `failed` counterparts. Only vzdump's own wording counts,
+ * because hook scripts write to the same log.
+ */
 const BACKUP_STEP = /(?:^|INFO: |ERROR: )(?:(Starting|Finished) )?Backup of (?:VM|CT) (\d+)( failed.*)?/;
 
 export function backupStepOf(line: string): BackupStep | undefined {
@@ -127,11 +133,14 @@ export function backupOutcomes(lines: readonly LogLine[]): readonly GuestOutcome
 }
 
 const SNAPSHOT_BEGUN = /^INFO: creating Proxmox Backup Server archive '\w+\/\d+\/([^']+)'/;
-/** QEMU and the backup client sum up only once the server has accepted the snapshot. A progress of 100% comes before that. */
+/**
+ * Matches the summary that QEMU or the backup client prints once the server has accepted the snapshot. A progress of 100%
+ * comes before that.
+ */
 const SNAPSHOT_ACCEPTED = /^INFO: (?:transferred .* seconds|backup was done incrementally|Duration: |End Time: )/;
 const STEP_AFTER_SAVING = /^INFO: (?:archive file size|adding notes to backup|marking backup as protected|prune older backups)/;
 const FAILURE_AFTER_SAVING = / - (?:error pruning backups|unable to set protected flag|command '.* backup-end)\b/;
-/** An external provider is told that such a backup has failed, and may discard it. */
+/** Matches a backup through an external provider, which is informed of any failure and may then discard the backup. */
 const EXTERNAL_PROVIDER = /^INFO: (?:starting external backup via |creating (?!vzdump |Proxmox Backup Server ).+ archive ')/;
 
 function findSnapshotTime(guestLines: readonly LogLine[]): Pick<GuestOutcome, 'snapshotTime'> {
@@ -140,7 +149,7 @@ function findSnapshotTime(guestLines: readonly LogLine[]): Pick<GuestOutcome, 's
   return time === undefined ? {} : { snapshotTime: Date.parse(time) / 1000 };
 }
 
-/** How far a backup came that has failed or hasn't ended. */
+/** Works out how far a failed or unfinished backup got. */
 function findProgress(guestLines: readonly LogLine[], failure: string): Pick<GuestOutcome, 'snapshotTime' | 'isSaved'> {
   if (guestLines.some(({ text }) => EXTERNAL_PROVIDER.test(text))) return {};
   const snapshotIndex = guestLines.findIndex(({ text }) => SNAPSHOT_BEGUN.test(text));
@@ -216,7 +225,10 @@ export function describeFailedGuests(
   return [...groups.map(({ who, why }) => `${who}: ${shortenError(why, charsPerReason)}`), ...remarks].join('; ') || undefined;
 }
 
-/** One reason reads differently for each guest if it names the guest's disk or file. */
+/**
+ * Returns the reason with a placeholder for the vmid in disk and file names, so that guests with the same reason can be
+ * grouped.
+ */
 function reasonForAnyGuest({ vmid, why = 'not finished' }: GuestOutcome): string {
   return why.replace(new RegExp(`(?<=[-/])${vmid}\\b`, 'g'), '<vmid>');
 }

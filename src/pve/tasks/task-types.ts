@@ -6,9 +6,9 @@ interface Meaning {
   readonly name: string;
   /** The guest stops running on this node, for a moment or for good. */
   readonly stopsGuest?: true;
-  /** It copies or changes disks, and leaves a lock or half a disk behind if it dies. */
+  /** The task copies or changes disks, and leaves a lock or half a disk behind if it dies. */
   readonly movesData?: true;
-  /** The locks that it sets on a guest. */
+  /** The locks that the task sets on a guest. */
   readonly locks?: readonly string[];
 }
 
@@ -42,16 +42,16 @@ const ACTIONS = {
   // A volume is a backup, a disk or an image.
   'delete-volume': { types: ['imgdel'], name: 'volume deletion' },
   prune: { types: ['prunebackups'], name: 'backup pruning' },
-  // These only hand a request to HA. The work is a task of its own.
+  // The `ha-` tasks only hand a request to HA. The work is a task of its own.
   'ha-start': { types: ['hastart'], name: 'HA start request' },
   'ha-stop': { types: ['hastop'], name: 'HA stop request', stopsGuest: true },
   'ha-migrate': { types: ['hamigrate'], name: 'HA migration request', stopsGuest: true },
-  // A node also runs the first when it boots, and the second when it shuts down.
+  // A node also runs `startall` when it boots, and `stopall` when it shuts down.
   'start-all': { types: ['startall'], name: 'start of all guests' },
   'stop-all': { types: ['stopall'], name: 'shutdown of all guests', stopsGuest: true },
   'suspend-all': { types: ['suspendall'], name: 'hibernation of all guests', stopsGuest: true },
   'migrate-all': { types: ['migrateall'], name: 'migration of all guests' },
-  // It runs for as long as the user keeps it open.
+  // A console's task runs for as long as the user keeps it open.
   console: { types: ['vncproxy', 'vncshell', 'spiceproxy', 'spiceshell', 'termproxy', 'vztermproxy'], name: 'console' },
   transfer: { types: ['download', 'imgcopy', 'ociregistrypull', 'push_file', 'pull_file'], name: 'file transfer' },
   'update-packages': { types: ['aptupdate'], name: 'package list update' },
@@ -69,13 +69,13 @@ const BY_TYPE: ReadonlyMap<string, Meaning & { readonly action: string }> = new 
   Object.entries(ACTIONS).flatMap(([action, meaning]) => meaning.types.map((type) => [type, { ...meaning, action }])),
 );
 
-/** Whether a task does one of these things. */
+/** Whether a task performs one of the actions. */
 export function isTaskType(task: Typed | undefined, ...actions: readonly Action[]): boolean {
   const taskAction = task && BY_TYPE.get(task.type)?.action;
   return actions.some((action) => action === taskAction);
 }
 
-/** For the API's filter, which takes one type at a time. */
+/** Returns an action's task types, for the API's filter, which takes one type at a time. */
 export function typesOf(action: Action): readonly string[] {
   return ACTIONS[action].types;
 }
@@ -87,7 +87,7 @@ export function typesCalled(word: string): readonly string[] {
     .map(([type]) => type);
 }
 
-/** Such as `migration`. A type that isn't in the table stands for itself. */
+/** Returns a name such as `migration`, or the type itself if it isn't in the table. */
 export function actionName({ type }: Typed): string {
   return BY_TYPE.get(type)?.name ?? type;
 }
@@ -108,7 +108,7 @@ export function isHaRequest(task: Typed): boolean {
   return isTaskType(task, 'ha-start', 'ha-stop', 'ha-migrate');
 }
 
-/** A backup of several guests names none of them. */
+/** Whether a task backs up several guests. Such a task has no vmid as its id. */
 export function isMultiGuestBackup(task: Typed & { readonly id: string | undefined }): boolean {
   return isTaskType(task, 'backup') && task.id === undefined;
 }
