@@ -31,10 +31,10 @@ export function remainingGuests<G extends Guest>(
   after: SortKey | undefined,
   stage: number | string,
 ): readonly G[] | undefined {
-  const [at = stage, vmid = 0] = after ?? [];
-  const order = compareSortKeys([at], [stage]);
+  const [cursorStage = stage, lastReadVmid = 0] = after ?? [];
+  const order = compareSortKeys([cursorStage], [stage]);
   if (order > 0) return undefined;
-  return order < 0 ? guests : guests.filter((g) => g.vmid > Number(vmid));
+  return order < 0 ? guests : guests.filter((guest) => guest.vmid > Number(lastReadVmid));
 }
 
 /** Returns the position at which the next page resumes, or undefined if this stage of the scan has read all guests. */
@@ -45,9 +45,9 @@ export function resumePoint(stage: number | string, stoppedAfter: number | undef
 /** For tools without paging: reports which guests were not read and how to query them. */
 export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readonly Guest[]): Gaps {
   if (stoppedAfter === undefined) return NO_GAPS;
-  const rest = guests.filter((g) => g.vmid > stoppedAfter).length;
-  const why = `${rest} of ${guests.length} guests were not read (vmids above ${stoppedAfter}): use node= to read one node at a time`;
-  return unreadGaps(rest > 0, why);
+  const unreadCount = guests.filter((guest) => guest.vmid > stoppedAfter).length;
+  const why = `${unreadCount} of ${guests.length} guests were not read (vmids above ${stoppedAfter}): use node= to read one node at a time`;
+  return unreadGaps(unreadCount > 0, why);
 }
 
 interface ScanOptions {
@@ -67,39 +67,42 @@ export async function readByGuest<G extends Guest, T>(
   call: Call,
   guests: readonly G[],
   read: (guest: G) => Promise<T>,
-  { most = guests.length, chunk = 64, keepsOrder = false }: ScanOptions = {},
+  { most: maxGuests = guests.length, chunk: batchSize = 64, keepsOrder = false }: ScanOptions = {},
 ): Promise<GuestScan<G, T>> {
-  const wanted = (keepsOrder ? guests : guests.toSorted((a, b) => a.vmid - b.vmid)).slice(0, most);
+  const wanted = (keepsOrder ? guests : guests.toSorted((a, b) => a.vmid - b.vmid)).slice(0, maxGuests);
   const results: { guest: G; data: T }[] = [];
   const gaps: Gaps[] = [];
   let stoppedAfter = wanted.length < guests.length ? wanted.at(-1)?.vmid : undefined;
-  for (let from = 0; from < wanted.length; from += chunk) {
-    const before = wanted[from - 1];
-    if (before !== undefined && call.remaining() < LIMIT_MS.batch) {
-      stoppedAfter = before.vmid;
+  for (let from = 0; from < wanted.length; from += batchSize) {
+    const previousGuest = wanted[from - 1];
+    if (previousGuest !== undefined && call.remaining() < LIMIT_MS.batch) {
+      stoppedAfter = previousGuest.vmid;
       break;
     }
-    const part = wanted.slice(from, from + chunk);
-    const counting: Call = { ...call, progress: (done) => call.progress(from + done, wanted.length) };
-    const out = await fanOut(counting, part, ({ node, vmid }) => ({ node, vmid }), read);
-    const [late] = out.left;
-    const last = late === undefined ? part.at(-1) : (part[part.indexOf(late) - 1] ?? before ?? late);
-    const reached = new Set(part.slice(0, last === undefined ? 0 : part.indexOf(last) + 1).map(({ vmid }) => vmid));
-    const known = (vmid: number | undefined): boolean => vmid === undefined || reached.has(vmid);
-    results.push(...out.results.filter(({ item }) => known(item.vmid)).map(({ item, data }) => ({ guest: item, data })));
-    const problems = out.gaps.problems.filter((p) => known(p.where.vmid));
+    const batch = wanted.slice(from, from + batchSize);
+    const batchCall: Call = { ...call, progress: (done) => call.progress(from + done, wanted.length) };
+    const outcome = await fanOut(batchCall, batch, ({ node, vmid }) => ({ node, vmid }), read);
+    const [firstUnread] = outcome.left;
+    const lastCovered =
+      firstUnread === undefined ? batch.at(-1) : (batch[batch.indexOf(firstUnread) - 1] ?? previousGuest ?? firstUnread);
+    const coveredVmids = new Set(
+      batch.slice(0, lastCovered === undefined ? 0 : batch.indexOf(lastCovered) + 1).map(({ vmid }) => vmid),
+    );
+    const isCovered = (vmid: number | undefined): boolean => vmid === undefined || coveredVmids.has(vmid);
+    results.push(...outcome.results.filter(({ item }) => isCovered(item.vmid)).map(({ item, data }) => ({ guest: item, data })));
+    const problems = outcome.gaps.problems.filter((problem) => isCovered(problem.where.vmid));
     // If time ran out, don't report the remaining guests as missing: they will be read on the next page.
     gaps.push({ ...NO_GAPS, problems, coverage: problems.length === 0 ? 'complete' : 'partial' });
-    if (late === undefined) continue;
-    if (late === last) gaps.push(lost(late));
-    stoppedAfter = last?.vmid;
+    if (firstUnread === undefined) continue;
+    if (firstUnread === lastCovered) gaps.push(skippedGuestGaps(firstUnread));
+    stoppedAfter = lastCovered?.vmid;
     break;
   }
   return { results, gaps: mergeGaps(NO_GAPS, ...gaps), stoppedAfter };
 }
 
 /** If even the first guest of a page takes too long, it is reported and skipped; otherwise the cursor would never advance. */
-function lost({ node, vmid }: Guest): Gaps {
+function skippedGuestGaps({ node, vmid }: Guest): Gaps {
   const message = phrase`Guest ${variable('vmid', vmid)} was not read in time.`;
   return { ...NO_GAPS, problems: [{ where: { node, vmid }, kind: 'timeout', message, about: ['details'] }], coverage: 'partial' };
 }

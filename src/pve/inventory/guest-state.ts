@@ -42,8 +42,8 @@ export function isFencedWithoutQuorum(node: string, guests: readonly Guest[]): b
 
 /** Formats a count such as `17 running`. If no guest's state is known, returns `state unknown` instead of `0 running`. */
 export function runningText(guests: readonly { readonly status?: string | undefined }[]): string {
-  const unknown = guests.length > 0 && guests.every(({ status }) => status === 'unknown');
-  return unknown ? 'state unknown' : `${guests.filter(({ status }) => status === 'running').length} running`;
+  const areAllUnknown = guests.length > 0 && guests.every(({ status }) => status === 'unknown');
+  return areAllUnknown ? 'state unknown' : `${guests.filter(({ status }) => status === 'running').length} running`;
 }
 
 export interface GuestCount {
@@ -59,9 +59,9 @@ export interface GuestCount {
  * Counts the guests on each node (including templates) and how many of them are running. If the token can't see all guests, a count
  * of 0 becomes undefined.
  *
- * @param seen whether the guest list is complete
+ * @param guestGaps whether the guest list is complete
  */
-export function guestCounts({ guests, nodes }: Inventory, seen: Gaps): ReadonlyMap<string, GuestCount> {
+export function guestCounts({ guests, nodes }: Inventory, guestGaps: Gaps): ReadonlyMap<string, GuestCount> {
   const counts = new Map(nodes.map(({ node }) => [node, { guests: 0, running: 0 }]));
   for (const { node, status } of guests) {
     const count = counts.get(node);
@@ -69,13 +69,13 @@ export function guestCounts({ guests, nodes }: Inventory, seen: Gaps): ReadonlyM
     count.guests += 1;
     if (status === 'running') count.running += 1;
   }
-  const shown = (count: number) => (count === 0 && seen.coverage !== 'complete' ? undefined : count);
+  const unlessHidden = (count: number) => (count === 0 && guestGaps.coverage !== 'complete' ? undefined : count);
   // Last known guest states are unreliable if the node is offline or has stopped reporting.
-  const current = new Set(nodes.flatMap(({ node, status, reports }) => (status === 'online' && reports ? [node] : [])));
+  const reportingNodes = new Set(nodes.flatMap(({ node, status, reports }) => (status === 'online' && reports ? [node] : [])));
   return new Map(
     [...counts].map(([node, count]) => [
       node,
-      { guests: shown(count.guests), running: current.has(node) ? shown(count.running) : undefined },
+      { guests: unlessHidden(count.guests), running: reportingNodes.has(node) ? unlessHidden(count.running) : undefined },
     ]),
   );
 }

@@ -13,30 +13,30 @@ export interface IpRange {
 const BITS: Readonly<Record<Family, number>> = { 4: 32, 6: 128 };
 
 /** The same few addresses are compared for guest after guest. */
-const parsed = new LRUCache<string, { readonly range: IpRange | undefined }>({ max: 1_000 });
+const parseCache = new LRUCache<string, { readonly range: IpRange | undefined }>({ max: 1_000 });
 
 /** Accepts `192.0.2.1`, `192.0.2.0/24`, `192.0.2.1-192.0.2.9` and the same for IPv6; undefined for anything else. */
 export function parseIpRange(text: string): IpRange | undefined {
-  if (!parsed.has(text)) parsed.set(text, { range: rangeIn(text.trim()) });
-  return parsed.get(text)?.range;
+  if (!parseCache.has(text)) parseCache.set(text, { range: parseUncached(text.trim()) });
+  return parseCache.get(text)?.range;
 }
 
-function rangeIn(given: string): IpRange | undefined {
-  const dash = given.indexOf('-');
+function parseUncached(text: string): IpRange | undefined {
+  const dash = text.indexOf('-');
   if (dash > 0) {
-    const low = parseAddress(given.slice(0, dash));
-    const high = parseAddress(given.slice(dash + 1));
+    const low = parseAddress(text.slice(0, dash));
+    const high = parseAddress(text.slice(dash + 1));
     if (low === undefined || high === undefined || low.family !== high.family || low.value > high.value) return undefined;
     return { family: low.family, low: low.value, high: high.value };
   }
-  const [ip = '', prefix, ...more] = given.split('/');
+  const [ip = '', prefix, ...extraParts] = text.split('/');
   const address = parseAddress(ip);
-  if (address === undefined || more.length > 0) return undefined;
+  if (address === undefined || extraParts.length > 0) return undefined;
   const bits = BITS[address.family];
   if (prefix !== undefined && !/^\d{1,3}$/.test(prefix)) return undefined;
-  const length = prefix === undefined ? bits : Number(prefix);
-  if (length > bits) return undefined;
-  const size = 1n << BigInt(bits - length);
+  const prefixLength = prefix === undefined ? bits : Number(prefix);
+  if (prefixLength > bits) return undefined;
+  const size = 1n << BigInt(bits - prefixLength);
   const low = (address.value / size) * size;
   return { family: address.family, low, high: low + size - 1n };
 }
@@ -119,9 +119,9 @@ export function isPrivateRange(range: IpRange): boolean {
 
 /** Whether an address, with or without its prefix length, lies in one of the networks. */
 export function isWithin(address: string, networks: readonly string[]): boolean {
-  const own = parseIpRange(address.replace(/\/.*/, ''));
+  const range = parseIpRange(address.replace(/\/.*/, ''));
   const ranges = networks.flatMap((network) => parseIpRange(network) ?? []);
-  return own !== undefined && relationToAny(own, ranges) === 'inside';
+  return range !== undefined && relationToAny(range, ranges) === 'inside';
 }
 
 /** Whether the internet can reach an address without a router that forwards to it. False for `dhcp` and the like. */

@@ -12,26 +12,30 @@ import { correctionsOf, type Inventory, readInventory } from './read-inventory.t
 
 /** Reads the inventory for an answer about one node, and asks that node if it isn't online. */
 export async function readInventoryAbout(call: Call, node: string): Promise<Inventory> {
-  await Promise.all([askIfOut(call, node), discountStaleMembers(call)]);
+  await Promise.all([probeUnlessOnline(call, node), discountStaleMembers(call)]);
   // The entry node may have listed it as online, or not at all.
-  await askIfOut(call, node);
+  await probeUnlessOnline(call, node);
   return readInventory(call);
 }
 
 /** Source: GET /nodes/{node}/status (Sys.Audit on /nodes/{node}), or else /nodes/{node}/subscription (any user). */
-async function askIfOut(call: Call, node: string): Promise<void> {
-  const listed = (await readInventory(call)).nodes.find((n) => n.node === node);
-  if (listed === undefined || listed.status === 'online' || listed.responds !== undefined) return;
+async function probeUnlessOnline(call: Call, node: string): Promise<void> {
+  const listedNode = (await readInventory(call)).nodes.find((n) => n.node === node);
+  if (listedNode === undefined || listedNode.status === 'online' || listedNode.responds !== undefined) return;
   // The entry node checks privileges before it relays, so a refusal would say nothing about the other node.
   const seesStatus = await attempt({}, () => call.rights.has('Sys.Audit', `/nodes/${node}`));
   const path = seesStatus.data === true ? '/nodes/{node}/status' : '/nodes/{node}/subscription';
   const { problems } = await attempt({ node }, () => withTimeout(call, LIMIT_MS.nodeOutOfCluster).get(path, { node }));
   const [failure] = problems;
   const corrections = correctionsOf(call);
-  corrections.set(node, { ...corrections.get(node), responds: failure === undefined, silence: failure && silenceOf(failure) });
+  corrections.set(node, {
+    ...corrections.get(node),
+    responds: failure === undefined,
+    silence: failure && describeFailedProbe(failure),
+  });
 }
 
-function silenceOf({ kind, reason = '', message }: ReadProblem): Words {
+function describeFailedProbe({ kind, reason = '', message }: ReadProblem): Words {
   if (kind === 'timeout') return `It didn't respond within ${LIMIT_MS.nodeOutOfCluster / 1000} s.`;
   // A node learns the addresses of the others only once they have joined it.
   if (!reason.startsWith('hostname lookup')) return message;
@@ -41,8 +45,10 @@ function silenceOf({ kind, reason = '', message }: ReadProblem): Words {
 /** For plain lists, which ask only if a node that isn't offline has no data. Without corosync, that takes up to five minutes. */
 export async function discountSilentMembers(call: Call): Promise<Gaps> {
   const { nodes, guests } = await readInventory(call);
-  const accounted = new Set(nodes.filter(({ status, reports }) => reports || status === 'offline').map(({ node }) => node));
-  return derive(guests, hostNodesOf).every((node) => accounted.has(node)) ? NO_GAPS : discountStaleMembers(call);
+  const reportingOrOffline = new Set(
+    nodes.filter(({ status, reports }) => reports || status === 'offline').map(({ node }) => node),
+  );
+  return derive(guests, hostNodesOf).every((node) => reportingOrOffline.has(node)) ? NO_GAPS : discountStaleMembers(call);
 }
 
 function hostNodesOf(guests: Inventory['guests']): readonly string[] {
@@ -55,14 +61,14 @@ function hostNodesOf(guests: Inventory['guests']): readonly string[] {
  */
 export async function discountStaleMembers(call: Call): Promise<Gaps> {
   // Asking for the token's privileges first would cost every call a round trip.
-  const { data: status, ...unread } = await attempt({}, () => readClusterStatus(call));
-  if (unread.problems.some(({ kind }) => kind === 'forbidden')) return NO_GAPS;
-  if (status?.lacksCorosync !== true) return unread;
-  const { data: configured = [], ...gaps } = await attempt({}, () => readCorosyncNodes(call));
-  const own = status.members.find(({ local }) => local)?.node;
+  const { data: status, ...statusGaps } = await attempt({}, () => readClusterStatus(call));
+  if (statusGaps.problems.some(({ kind }) => kind === 'forbidden')) return NO_GAPS;
+  if (status?.lacksCorosync !== true) return statusGaps;
+  const { data: configuredNodes = [], ...gaps } = await attempt({}, () => readCorosyncNodes(call));
+  const entryNode = status.members.find(({ local }) => local)?.node;
   const corrections = correctionsOf(call);
-  for (const { node } of [...status.members, ...configured]) {
-    const correction = node === own ? { lacksCorosync: true } : { status: 'unknown' as const, reports: false };
+  for (const { node } of [...status.members, ...configuredNodes]) {
+    const correction = node === entryNode ? { lacksCorosync: true } : { status: 'unknown' as const, reports: false };
     corrections.set(node, { ...corrections.get(node), ...correction });
   }
   return gaps;

@@ -23,18 +23,18 @@ export function outageOf(
   const alone = quorate === false && another === undefined ? own : undefined;
   return [
     ...membershipOutages(inventory),
-    ...(quorate === false ? [noQuorum(inventory)] : []),
+    ...(quorate === false ? [noQuorumOutage(inventory)] : []),
     ...observedOutages
       .filter((broken) => broken !== NO_QUORUM || quorate !== false)
       .map((broken) => {
-        const hidden = broken.node === undefined ? 0 : guestsOn(inventory, [broken.node]);
+        const hidden = broken.node === undefined ? 0 : countGuestsOn(inventory, [broken.node]);
         return hidden === 0 ? broken : { ...broken, what: `${broken.what}, so its ${counted(hidden, 'guest')} can't be checked` };
       }),
-    ...(offline.length === 0 ? [] : [gone(offline, guestsOn(inventory, offline), alone)]),
+    ...(offline.length === 0 ? [] : [offlineOutage(offline, countGuestsOn(inventory, offline), alone)]),
   ];
 }
 
-function noQuorum({ nodes, guests }: Inventory): Outage {
+function noQuorumOutage({ nodes, guests }: Inventory): Outage {
   const fenced = nodes.flatMap(({ node, status }) => (status === 'online' && isFencedWithoutQuorum(node, guests) ? [node] : []));
   if (fenced.length === 0) return NO_QUORUM;
   return {
@@ -45,12 +45,12 @@ function noQuorum({ nodes, guests }: Inventory): Outage {
 
 /** An entry node without corosync, and nodes that respond although they are listed as offline. */
 export function membershipOutages({ nodes }: Pick<Inventory, 'nodes'>): readonly Outage[] {
-  const outside = nodes.filter(({ status, responds }) => status === 'offline' && responds === true);
+  const respondingNodes = nodes.filter(({ status, responds }) => status === 'offline' && responds === true);
   return [
     ...nodes.filter(({ lacksCorosync }) => lacksCorosync).map(({ node }) => withoutCorosync(node)),
-    ...outside.map((one) => ({
-      what: `${one.node} is ${stateText(one)}`,
-      next: suggestCall('get_node_status', `node=${one.node} shows its failed services and corosync's addresses.`),
+    ...respondingNodes.map((member) => ({
+      what: `${member.node} is ${stateText(member)}`,
+      next: suggestCall('get_node_status', `node=${member.node} shows its failed services and corosync's addresses.`),
     })),
   ];
 }
@@ -66,24 +66,27 @@ function withoutCorosync(node: string): Outage {
  * Describes the outage caused by offline nodes. "Offline" only means that the cluster has lost contact with a node; the node and
  * its guests may still be running.
  *
- * @param alone the only node that is online, if it lacks quorum
+ * @param isolatedNode the only node that is online, if it lacks quorum
  */
-function gone(nodes: readonly string[], guests: number, alone: string | undefined): Outage {
+function offlineOutage(nodes: readonly string[], guestCount: number, isolatedNode: string | undefined): Outage {
   const names = nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(' and ');
   const [are, their] = nodes.length === 1 ? ['is', 'its'] : ['are', 'their'];
-  const state = guests === 0 ? '' : `, so the state of ${their} ${guests === 1 ? 'guest' : counted(guests, 'guest')} is unknown`;
-  const doubt =
-    alone !== undefined && nodes.length > 1 ? `${alone} sees no other node, so it may be the one that is cut off. ` : '';
+  const state =
+    guestCount === 0 ? '' : `, so the state of ${their} ${guestCount === 1 ? 'guest' : counted(guestCount, 'guest')} is unknown`;
+  const isolationHint =
+    isolatedNode !== undefined && nodes.length > 1
+      ? `${isolatedNode} sees no other node, so it may be the one that is cut off. `
+      : '';
   // Otherwise, the finding about the offline node leads there.
-  const asks = alone === undefined ? '' : suggestCall('get_node_status', `node=${nodes[0]} asks that node itself. `);
+  const probeHint = isolatedNode === undefined ? '' : suggestCall('get_node_status', `node=${nodes[0]} asks that node itself. `);
   return {
     offline: nodes,
     what: `${names} ${are} offline${state}`,
-    next: phrase`${doubt}${asks}Check whether ${names} still ${nodes.length === 1 ? 'responds' : 'respond'} over SSH. If so, run systemctl status corosync pve-cluster there; if not, check power and network.`,
+    next: phrase`${isolationHint}${probeHint}Check whether ${names} still ${nodes.length === 1 ? 'responds' : 'respond'} over SSH. If so, run systemctl status corosync pve-cluster there; if not, check power and network.`,
   };
 }
 
-function guestsOn({ guests }: Pick<Inventory, 'guests'>, nodes: readonly string[]): number {
+function countGuestsOn({ guests }: Pick<Inventory, 'guests'>, nodes: readonly string[]): number {
   return guests.filter(({ node, template }) => !template && nodes.includes(node)).length;
 }
 

@@ -10,16 +10,16 @@ import type { GuestQuery } from './resolve.ts';
  * @param read must depend on nothing but the guest's vmid, type and node
  */
 export function readAhead<T>(call: Call, query: GuestQuery, read: (guest: Guest) => Promise<T>): (guest: Guest) => Promise<T> {
-  const expected = lastSeen(call, query);
+  const expected = findInLastInventory(call, query);
   if (expected === undefined) return read;
-  const early = read(expected);
+  const earlyRead = read(expected);
   // Nobody awaits the early read if the guest has moved or is gone.
-  early.catch(() => undefined);
+  earlyRead.catch(() => undefined);
   return (guest) =>
-    guest.vmid === expected.vmid && guest.type === expected.type && guest.node === expected.node ? early : read(guest);
+    guest.vmid === expected.vmid && guest.type === expected.type && guest.node === expected.node ? earlyRead : read(guest);
 }
 
-function lastSeen(call: Call, { vmid, name }: GuestQuery): Guest | undefined {
+function findInLastInventory(call: Call, { vmid, name }: GuestQuery): Guest | undefined {
   const inventory = lastInventory(call.session);
   if (inventory === undefined || (vmid ?? name) === undefined) return undefined;
   const guest = inventory.guests.find((g) => (vmid === undefined ? g.name === name : g.vmid === vmid));

@@ -44,15 +44,15 @@ export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
     call.get('/cluster/status', {}),
     attempt({}, async () => listOf((await call.get('/cluster/ha/status/current', {})).data, 'the HA status')),
   ]);
-  const known = parseClusterStatus(status.data);
-  if (ha.data === undefined && known.quorate === true) return { ...known, unconfirmed: mergeGaps(ha) };
-  if (quorateIn(ha.data) !== false && known.quorate !== false) return known;
-  const inquorate = { ...known, clustered: true, quorate: false };
-  if (!known.clustered) return { ...inquorate, lacksCorosync: true };
-  const own = known.members.find(({ local }) => local);
-  const isStopped = own && (await isCorosyncStopped(call, own.node));
+  const claimed = parseClusterStatus(status.data);
+  if (ha.data === undefined && claimed.quorate === true) return { ...claimed, unconfirmed: mergeGaps(ha) };
+  if (quorateIn(ha.data) !== false && claimed.quorate !== false) return claimed;
+  const inquorate = { ...claimed, clustered: true, quorate: false };
+  if (!claimed.clustered) return { ...inquorate, lacksCorosync: true };
+  const entryNode = claimed.members.find(({ local }) => local);
+  const isStopped = entryNode && (await isCorosyncStopped(call, entryNode.node));
   // Without corosync, the status stays as it last was, so it contradicts the loss of quorum.
-  const isStale = known.quorate === true || known.members.every(({ online }) => online);
+  const isStale = claimed.quorate === true || claimed.members.every(({ online }) => online);
   return (isStopped ?? isStale) ? { ...inquorate, lacksCorosync: true } : inquorate;
 }
 
@@ -201,21 +201,26 @@ export function quorumOf(
   qdevice: QDevice | undefined,
 ): Quorum {
   const uncounted = { nodes, qdevice, votes: undefined };
-  const arbiter = qdevice === undefined ? 0 : qdeviceVotes(qdevice, nodes.length);
-  if (arbiter === undefined || lacksCorosync) return uncounted;
+  const deviceVotes = qdevice === undefined ? 0 : qdeviceVotes(qdevice, nodes.length);
+  if (deviceVotes === undefined || lacksCorosync) return uncounted;
   const online = new Set(members.filter((m) => m.online).map((m) => m.node));
-  const sum = (list: readonly CorosyncNode[]): number => list.reduce((total, n) => total + n.votes, 0);
-  const expected = sum(nodes) + arbiter;
-  const present = sum(nodes.filter((n) => online.has(n.node))) + (isConnected(qdevice) ? arbiter : 0);
-  const votes = { expected, present, needed: Math.floor(expected / 2) + 1, qdevice: qdevice === undefined ? undefined : arbiter };
+  const sumVotes = (list: readonly CorosyncNode[]): number => list.reduce((total, n) => total + n.votes, 0);
+  const expected = sumVotes(nodes) + deviceVotes;
+  const present = sumVotes(nodes.filter((n) => online.has(n.node))) + (isConnected(qdevice) ? deviceVotes : 0);
+  const votes = {
+    expected,
+    present,
+    needed: Math.floor(expected / 2) + 1,
+    qdevice: qdevice === undefined ? undefined : deviceVotes,
+  };
   return quorate === true && present < votes.needed ? { ...uncounted, tooFewVotes: votes } : { ...uncounted, votes };
 }
 
 /** With the algorithm `ffsplit`, the QDevice has one vote; with `lms`, one fewer than the number of nodes. */
-function qdeviceVotes(qdevice: QDevice, nodes: number): number | undefined {
+function qdeviceVotes(qdevice: QDevice, nodeCount: number): number | undefined {
   const algorithm = qdevice.algorithm?.toLowerCase() ?? '';
   if (algorithm.includes('fifty') || algorithm.includes('split')) return 1;
-  if (algorithm.includes('last man') || algorithm === 'lms') return Math.max(1, nodes - 1);
+  if (algorithm.includes('last man') || algorithm === 'lms') return Math.max(1, nodeCount - 1);
   return undefined;
 }
 
@@ -242,6 +247,6 @@ export function votesWithout({ nodes, votes }: Quorum, node: string): number | u
 
 /** Whether the cluster keeps quorum if this online node goes down; undefined if unknown. */
 export function keepsQuorum(quorum: Quorum, node: string): boolean | undefined {
-  const left = votesWithout(quorum, node);
-  return left === undefined || quorum.votes === undefined ? undefined : left >= quorum.votes.needed;
+  const votesLeft = votesWithout(quorum, node);
+  return votesLeft === undefined || quorum.votes === undefined ? undefined : votesLeft >= quorum.votes.needed;
 }

@@ -115,7 +115,7 @@ export async function readInventory(call: Call): Promise<Inventory> {
   // Parsing is the slowest step when there are thousands of guests, so parse each response once and share the result between calls.
   const response = await call.get('/cluster/resources', {});
   const corrections = correctionsOf(call);
-  const parsed = corrections.size === 0 ? derive(response, inventoryIn) : inventoryIn(response, corrections);
+  const parsed = corrections.size === 0 ? derive(response, parseResponse) : parseResponse(response, corrections);
   const inventory = markStaleNodes(call.session, parsed);
   // Every token can see the nodes, so a list with no nodes must be incomplete.
   if (inventory.nodes.length === 0) {
@@ -134,7 +134,7 @@ export const correctionsOf = oncePerCall((_: Call) => new Map<string, Partial<No
 /** The inventory as it was last read, if that was recent. It may be out of date. */
 export function lastInventory(session: Session): Inventory | undefined {
   const response = session.last('/cluster/resources');
-  return response !== undefined && Array.isArray(response.data) ? derive(response, inventoryIn) : undefined;
+  return response !== undefined && Array.isArray(response.data) ? derive(response, parseResponse) : undefined;
 }
 
 /** The last uptime seen for each node, by session. */
@@ -143,29 +143,37 @@ const uptimeSamples = new WeakMap<Session, Map<string, UptimeSample>>();
 /**
  * Returns the inventory with `reportedAgo` set on nodes whose data is stale.
  *
- * @param live uptimes read directly from the nodes; without them, stale data is detected by comparing with an earlier read
+ * @param liveUptimes uptimes read directly from the nodes; without them, stale data is detected by comparing with an earlier read
  */
-export function markStaleNodes(session: Session, inventory: Inventory, live: ReadonlyMap<string, number> = new Map()): Inventory {
+export function markStaleNodes(
+  session: Session,
+  inventory: Inventory,
+  liveUptimes: ReadonlyMap<string, number> = new Map(),
+): Inventory {
   const at = inventory.readAt - inventory.clockAhead;
-  const seen = uptimeSamples.get(session) ?? new Map<string, UptimeSample>();
-  uptimeSamples.set(session, seen);
-  const old = new Map<string, number>();
+  const samples = uptimeSamples.get(session) ?? new Map<string, UptimeSample>();
+  uptimeSamples.set(session, samples);
+  const staleAges = new Map<string, number>();
   for (const { node, uptime, reports } of inventory.nodes) {
     if (uptime === undefined || !reports) continue;
-    const now = live.get(node);
-    const staleness = metricsAge(now === undefined ? seen.get(node) : { started: at - now, uptime, at }, uptime, at);
-    seen.set(node, staleness.seen);
-    if (staleness.age !== undefined) old.set(node, staleness.age);
+    const liveUptime = liveUptimes.get(node);
+    const staleness = metricsAge(
+      liveUptime === undefined ? samples.get(node) : { started: at - liveUptime, uptime, at },
+      uptime,
+      at,
+    );
+    samples.set(node, staleness.seen);
+    if (staleness.age !== undefined) staleAges.set(node, staleness.age);
   }
-  if (old.size === 0) return inventory;
+  if (staleAges.size === 0) return inventory;
   const nodes = inventory.nodes.map((n) => {
-    const reportedAgo = old.get(n.node);
+    const reportedAgo = staleAges.get(n.node);
     return reportedAgo === undefined ? n : { ...n, reportedAgo };
   });
   return { ...inventory, nodes };
 }
 
-function inventoryIn({ data, at, clockOffset = 0 }: ApiResponse, corrections?: Corrections): Inventory {
+function parseResponse({ data, at, clockOffset = 0 }: ApiResponse, corrections?: Corrections): Inventory {
   return parseInventory(data, { at: at / 1000, ahead: clockOffset / 1000 }, corrections);
 }
 
@@ -275,13 +283,13 @@ function lacksQemuFigures(row: Raw): boolean {
  *
  * Source: GET /nodes/{node}/{qemu|lxc}/{vmid}/status/current (VM.Audit).
  */
-export async function readGuestFromNode(call: Call, known: Guest): Promise<Guest> {
-  const { vmid, node, type } = known;
+export async function readGuestFromNode(call: Call, listedGuest: Guest): Promise<Guest> {
+  const { vmid, node, type } = listedGuest;
   const row = rawOf((await call.get(`/nodes/{node}/${type}/{vmid}/status/current`, { node, vmid })).data);
   // Drop `cpu`, which is unreliable here: each API worker process reports 0 the first time it is asked.
-  const same = { vmid, cpu: undefined, maxcpu: row['cpus'], status: row['qmpstatus'] ?? row['status'] };
-  const guest = parseGuest({ ...row, ...same }, type, node);
-  return guest === undefined ? known : { ...guest, pool: known.pool, haState: known.haState };
+  const asInResourceList = { vmid, cpu: undefined, maxcpu: row['cpus'], status: row['qmpstatus'] ?? row['status'] };
+  const guest = parseGuest({ ...row, ...asInResourceList }, type, node);
+  return guest === undefined ? listedGuest : { ...guest, pool: listedGuest.pool, haState: listedGuest.haState };
 }
 
 /** Clears a guest's state and metrics, because the cluster keeps serving an offline node's last report for several minutes. */
@@ -327,8 +335,8 @@ function parseStorage(row: Raw, node: string, state: NodeState) {
 }
 
 function pushText(list: string[], value: unknown): void {
-  const found = cleaned(value);
-  if (found !== undefined) list.push(found);
+  const text = cleaned(value);
+  if (text !== undefined) list.push(text);
 }
 
 /** Checks whether the inventory includes every guest, or some are hidden from the token. */
@@ -343,9 +351,9 @@ export function storageCoverage(call: Call): Promise<Gaps> {
 
 /** Whether the inventory has metrics for all nodes. The nodes themselves are always listed. */
 export async function nodeCoverage(call: Call, inventory: Inventory): Promise<Gaps> {
-  const unreported = staleInventoryGaps(inventory);
-  if (inventory.nodes.every((n) => n.hasMetrics || !n.reports)) return unreported;
-  return mergeGaps(unreported, await call.rights.canSeeAll({ privilege: 'Sys.Audit', under: '/nodes', what: 'node metrics' }));
+  const staleGaps = staleInventoryGaps(inventory);
+  if (inventory.nodes.every((n) => n.hasMetrics || !n.reports)) return staleGaps;
+  return mergeGaps(staleGaps, await call.rights.canSeeAll({ privilege: 'Sys.Audit', under: '/nodes', what: 'node metrics' }));
 }
 
 /** Whether the node exists and is online. One that has responded to this call counts as online. */
@@ -362,23 +370,24 @@ export function onlineNodes(inventory: Inventory): readonly string[] {
 export function queryableStorages(inventory: Inventory): readonly StorageRow[] {
   const online = new Set(onlineNodes(inventory));
   // If any node has reported the status of a shared storage, ignore the nodes that list it as unknown.
-  const known = new Set(inventory.storages.flatMap((s) => (s.shared && s.status !== 'unknown' ? [s.storage] : [])));
+  const reportedShared = new Set(inventory.storages.flatMap((s) => (s.shared && s.status !== 'unknown' ? [s.storage] : [])));
   return inventory.storages.filter(
-    (s) => s.status === 'available' || (s.status === 'unknown' && online.has(s.node) && !(s.shared && known.has(s.storage))),
+    (s) =>
+      s.status === 'available' || (s.status === 'unknown' && online.has(s.node) && !(s.shared && reportedShared.has(s.storage))),
   );
 }
 
 /** Reports a problem for each node that isn't online, because its guests' names and metrics are missing or stale. */
-export function offlineGaps(inventory: Inventory, only?: ReadonlySet<string>): Gaps {
-  const down = inventory.nodes.filter((n) => !isReachable(n) && (only === undefined || only.has(n.node)));
+export function offlineGaps(inventory: Inventory, onlyNodes?: ReadonlySet<string>): Gaps {
+  const unreachableNodes = inventory.nodes.filter((n) => !isReachable(n) && (onlyNodes === undefined || onlyNodes.has(n.node)));
   return {
-    problems: down.map((n) => ({
+    problems: unreachableNodes.map((n) => ({
       where: { node: n.node },
       kind: 'node-unreachable' as const,
       message: phrase`The node is ${unreachedText(n)}`,
       isOffline: n.status === 'offline',
     })),
-    coverage: down.length === 0 ? 'complete' : 'partial',
+    coverage: unreachableNodes.length === 0 ? 'complete' : 'partial',
     hidden: [],
   };
 }
@@ -390,18 +399,18 @@ export function unreachedText(node: Node): Words {
 }
 
 /** Describes a node that is up but not reporting. `since` is the age of its last report. */
-function notReporting(node: string, since?: string): Outage {
+function notReporting(node: string, age?: string): Outage {
   return {
-    what: since === undefined ? `${node} reports no status or usage data` : `status and usage data from ${node} are ${since} old`,
-    isLag: since !== undefined,
+    what: age === undefined ? `${node} reports no status or usage data` : `status and usage data from ${node} are ${age} old`,
+    isLag: age !== undefined,
     next: phrase`${onlyWith(['get_node_status', 'get_guest_status'], 'get_node_status and get_guest_status query the node directly.')} If this persists, run on ${node}: systemctl status pvestatd. A storage that hangs can block it.`,
   };
 }
 
 /** Reports missing or stale inventory data, and the nodes responsible. */
-export function staleInventoryGaps(inventory: Inventory, only?: ReadonlySet<string>): Gaps {
+export function staleInventoryGaps(inventory: Inventory, onlyNodes?: ReadonlySet<string>): Gaps {
   const problems = inventory.nodes.flatMap(({ node, status, reports, reportedAgo }): ReadProblem[] => {
-    if (status !== 'online' || (reports && reportedAgo === undefined) || only?.has(node) === false) return [];
+    if (status !== 'online' || (reports && reportedAgo === undefined) || onlyNodes?.has(node) === false) return [];
     const [message, broken] =
       reportedAgo === undefined
         ? ["Online, but not reporting: its guests' names, status and usage are missing.", notReporting(node)]
@@ -411,7 +420,7 @@ export function staleInventoryGaps(inventory: Inventory, only?: ReadonlySet<stri
           ];
     return [{ where: { node }, kind: 'timeout', message, broken }];
   });
-  return mergeGaps(offlineGaps(inventory, only), {
+  return mergeGaps(offlineGaps(inventory, onlyNodes), {
     problems,
     coverage: problems.length === 0 ? 'complete' : 'partial',
     hidden: [],

@@ -22,9 +22,9 @@ export const readTimeZone = oncePerCall(
 /** The zone of the given node if that is online, or else of the first that is. A check reports nodes whose zones differ. */
 export async function readNodesZone(call: Call, preferred?: string): Promise<TimeZone | undefined> {
   const online = (await readInventory(call)).nodes.filter(({ status }) => status === 'online');
-  const asked = online.find(({ node }) => node === preferred) ?? online.find(({ reports }) => reports) ?? online[0];
-  if (asked === undefined) return undefined;
-  return withTimeout(call, LIMIT_MS.timeZone).wait(readTimeZone(call, asked.node));
+  const chosenNode = online.find(({ node }) => node === preferred) ?? online.find(({ reports }) => reports) ?? online[0];
+  if (chosenNode === undefined) return undefined;
+  return withTimeout(call, LIMIT_MS.timeZone).wait(readTimeZone(call, chosenNode.node));
 }
 
 /** @param now when the first page was requested, in seconds since the epoch */

@@ -47,18 +47,18 @@ export async function resolveGuest(call: Call, query: GuestQuery): Promise<Resol
     });
   }
   const inventory = await readInventory(call);
-  const found = guestsMeant(inventory, query);
-  const [guest] = found;
-  if (guest === undefined) throw await notFound(call, inventory, query);
-  if (found.length > 1) {
-    const named = found.map((g) => `${g.vmid} (${g.type} on ${g.node})`).join(', ');
-    throw new ApiError('bad-argument', `${found.length} guests are named ${JSON.stringify(query.name)}: ${named}.`, {
+  const matches = guestsMeant(inventory, query);
+  const [guest] = matches;
+  if (guest === undefined) throw await notFoundError(call, inventory, query);
+  if (matches.length > 1) {
+    const descriptions = matches.map((g) => `${g.vmid} (${g.type} on ${g.node})`).join(', ');
+    throw new ApiError('bad-argument', `${matches.length} guests are named ${JSON.stringify(query.name)}: ${descriptions}.`, {
       hint: 'Give the vmid.',
     });
   }
   const isUnreported = guest.status === 'unknown' && isOnline(inventory.nodes, guest.node);
-  const asked = isUnreported ? await attempt({}, () => readGuestFromNode(call, guest)) : undefined;
-  return { guest: asked?.data ?? guest, inventory, notes: differences(guest, inventory, query) };
+  const liveGuest = isUnreported ? await attempt({}, () => readGuestFromNode(call, guest)) : undefined;
+  return { guest: liveGuest?.data ?? guest, inventory, notes: mismatchNotes(guest, inventory, query) };
 }
 
 /** A name in another case, or a label such as `VM 502`, counts only if no guest has that name as typed. */
@@ -67,24 +67,24 @@ export function guestsMeant(inventory: Inventory, { vmid, name }: GuestQuery): r
   if (name === undefined) return guests;
   const exact = guests.filter((g) => g.name === name || (vmid !== undefined && isNameless(inventory, g)));
   if (exact.length > 0) return exact;
-  const alike = guests.filter((g) => g.name?.toLowerCase() === name.trim().toLowerCase());
+  const caseInsensitive = guests.filter((g) => g.name?.toLowerCase() === name.trim().toLowerCase());
   const label = guestInLabel(name);
-  if (alike.length > 0 || label === undefined) return alike;
+  if (caseInsensitive.length > 0 || label === undefined) return caseInsensitive;
   return guestsMeant({ ...inventory, guests }, label);
 }
 
-function differences(guest: Guest, inventory: Inventory, query: GuestQuery): string[] {
+function mismatchNotes(guest: Guest, inventory: Inventory, query: GuestQuery): string[] {
   const notes: string[] = [];
   if (query.node !== undefined && query.node !== guest.node) {
-    const known = inventory.nodes.some((n) => n.node === query.node);
-    notes.push(`Guest ${guest.vmid} is on node ${guest.node}, not on ${query.node}${known ? '' : ' (no such node)'}.`);
+    const nodeExists = inventory.nodes.some((n) => n.node === query.node);
+    notes.push(`Guest ${guest.vmid} is on node ${guest.node}, not on ${query.node}${nodeExists ? '' : ' (no such node)'}.`);
   }
   if (query.guest_type !== undefined && query.guest_type !== guest.type)
     notes.push(`Guest ${guest.vmid} is of type ${guest.type}, not ${query.guest_type}.`);
   return notes;
 }
 
-async function notFound(call: Call, inventory: Inventory, query: GuestQuery): Promise<ApiError> {
+async function notFoundError(call: Call, inventory: Inventory, query: GuestQuery): Promise<ApiError> {
   if (query.vmid !== undefined) {
     const named = inventory.guests.find((g) => g.vmid === query.vmid);
     if (named !== undefined) {
@@ -132,8 +132,8 @@ export function namelessNote(inventory: Inventory): string | undefined {
   const nameless = inventory.guests.filter((g) => isNameless(inventory, g));
   if (nameless.length === 0) return undefined;
   const vmids = nameless.slice(0, 10).map((g) => g.vmid);
-  const down = [...new Set(nameless.map((g) => g.node))].join(', ');
-  return `Guests on ${down} can't be looked up by name right now: ${vmids.join(', ')}${nameless.length > 10 ? ', ...' : ''}.`;
+  const nodeNames = [...new Set(nameless.map((g) => g.node))].join(', ');
+  return `Guests on ${nodeNames} can't be looked up by name right now: ${vmids.join(', ')}${nameless.length > 10 ? ', ...' : ''}.`;
 }
 
 /**
@@ -154,7 +154,7 @@ async function existsButHidden(call: Call, vmid: number): Promise<boolean | unde
 }
 
 /** Maximum number of vmids to look up. Each takes one request. */
-const MAX_LOOKED_UP = 10;
+const MAX_VMID_LOOKUPS = 10;
 
 /** Why a referenced guest is missing from the inventory. */
 export type Absence = 'gone' | 'hidden' | 'unknown';
@@ -167,14 +167,14 @@ export const ABSENCE_LABELS: Readonly<Record<Absence, string>> = {
 };
 
 /** Distinguishes hidden guests from deleted ones by checking whether their vmids are in use. Checks at most MAX_LOOKED_UP vmids. */
-export async function absenceOf(call: Call, vmids: readonly number[], seen: Gaps): Promise<(vmid?: number) => Absence> {
-  if (seen.coverage === 'complete') return () => 'gone';
-  const looked = [...new Set(vmids)].slice(0, MAX_LOOKED_UP);
-  const taken = new Map(await Promise.all(looked.map(async (vmid) => [vmid, await existsButHidden(call, vmid)] as const)));
+export async function absenceOf(call: Call, vmids: readonly number[], guestGaps: Gaps): Promise<(vmid?: number) => Absence> {
+  if (guestGaps.coverage === 'complete') return () => 'gone';
+  const vmidsToCheck = [...new Set(vmids)].slice(0, MAX_VMID_LOOKUPS);
+  const inUse = new Map(await Promise.all(vmidsToCheck.map(async (vmid) => [vmid, await existsButHidden(call, vmid)] as const)));
   return (vmid) => {
-    const found = vmid === undefined ? undefined : taken.get(vmid);
-    if (found === undefined) return 'unknown';
-    return found ? 'hidden' : 'gone';
+    const isInUse = vmid === undefined ? undefined : inUse.get(vmid);
+    if (isInUse === undefined) return 'unknown';
+    return isInUse ? 'hidden' : 'gone';
   };
 }
 
@@ -192,9 +192,9 @@ export function requireNode(inventory: Inventory, node: string): string {
 /** Like `requireNode`, but also requires the node to be online, to avoid querying a node that is known to be down. */
 export function requireOnlineNode(inventory: Inventory, node: string): string {
   requireNode(inventory, node);
-  const down = inventory.nodes.find((n) => n.node === node && !isReachable(n));
-  if (down === undefined) return node;
-  throw new ApiError('node-unreachable', phrase`Node ${variable('node', node)} is ${unreachedText(down)}`, {
+  const unreachableNode = inventory.nodes.find((n) => n.node === node && !isReachable(n));
+  if (unreachableNode === undefined) return node;
+  throw new ApiError('node-unreachable', phrase`Node ${variable('node', node)} is ${unreachedText(unreachableNode)}`, {
     hint: suggestCall('get_node_status', `node=${node} shows its guests, and which of them have a backup or replica elsewhere.`),
   });
 }

@@ -25,11 +25,11 @@ export const TO_SDN = suggestCall('get_sdn', 'shows the SDN zones, VNets and sub
 /** @param nics those of a guest; without them, the subject is the node's whole network */
 export function sdnSteps(
   { networks }: Inventory,
-  name: string,
+  nodeName: string,
   nics?: readonly { readonly bridge?: string | undefined }[],
 ): readonly Words[] {
   // Every node has the zone `localnetwork`, which stands for its own bridges.
-  const hasZones = networks.some(({ node, id }) => node === name && id !== 'localnetwork');
+  const hasZones = networks.some(({ node, id }) => node === nodeName && id !== 'localnetwork');
   const mayUseVnet = nics?.some(({ bridge }) => bridge?.startsWith('vmbr') === false) ?? true;
   return hasZones && mayUseVnet ? [TO_SDN] : [];
 }
@@ -42,6 +42,10 @@ export async function withGrantedSteps(call: Call, answer: Answer): Promise<Answ
     if (privilege === 'Sys.Syslog' && call.journal !== 'allowed') return false;
     return (await call.rights.atVisible(path))?.has(privilege) === true;
   };
-  const { data: granted, ...unread } = await attempt({}, () => awaitAll(next.map((step) => keepGranted(step, isHeld))));
-  return granted === undefined ? { ...answer, gaps: mergeGaps(answer.gaps, unread) } : { ...answer, next: granted };
+  const { data: grantedSteps, ...privilegeGaps } = await attempt({}, () =>
+    awaitAll(next.map((step) => keepGranted(step, isHeld))),
+  );
+  return grantedSteps === undefined
+    ? { ...answer, gaps: mergeGaps(answer.gaps, privilegeGaps) }
+    : { ...answer, next: grantedSteps };
 }

@@ -10,19 +10,19 @@ export interface KnownSettings {
   readonly choices?: Readonly<Record<string, readonly string[]>>;
 }
 
-const IN_ANY_RULE: readonly string[] = ['comment', 'digest', 'errors'];
-const MAX_LENGTH = 60;
+const COMMON_KEYS: readonly string[] = ['comment', 'digest', 'errors'];
+const MAX_SETTING_CHARS = 60;
 
 /** Returns `key` or `key=value` for each. The value of an unknown key is left out, because it could be a secret. */
 export function unknownSettings(row: Raw, { keys, choices = {} }: KnownSettings): readonly string[] {
   const unknown = Object.entries(row).flatMap(([key, value]) => {
     const isSet = (value ?? '') !== '';
-    if (!isSet || keys.includes(key) || IN_ANY_RULE.includes(key)) return [];
+    if (!isSet || keys.includes(key) || COMMON_KEYS.includes(key)) return [];
     const text = textOf(value);
     if (text === undefined || !Object.hasOwn(choices, key)) return [key];
     return choices[key]?.includes(text) ? [] : [`${key}=${text}`];
   });
-  return unknown.map((setting) => lineOf(setting, MAX_LENGTH)).sort(byText);
+  return unknown.map((setting) => lineOf(setting, MAX_SETTING_CHARS)).sort(byText);
 }
 
 /** @param rule such as `HA rule web` */

@@ -18,9 +18,9 @@ import { type Extent, extentOf } from './read-digest.ts';
 import { readJournal } from './read-journal.ts';
 import { ofService } from './service-filter.ts';
 
-const MAX_LINES = 300_000;
+const MAX_LINES_READ = 300_000;
 /** Each is kept until the node's lines are folded. */
-const MAX_FOUND = 100_000;
+const MAX_MATCHES = 100_000;
 /** Far more rows than anyone pages through. */
 const MAX_KINDS = 5_000;
 const MAX_LINE_CHARS = 1_000;
@@ -55,10 +55,10 @@ export interface FoundLines extends Extent {
 }
 
 /** What {@link wordsOf} understands. As words, `10.*` wouldn't find 101, nor `timed*out` a timeout. */
-const SYNTAX_OF_WORDS = /(?<!\d)\.\*|(?<!\S)\*|\*$|^\.$|"|\\[^\w<>|]/g;
+const WORD_SEARCH_SYNTAX = /(?<!\d)\.\*|(?<!\S)\*|\*$|^\.$|"|\\[^\w<>|]/g;
 
 export function parseWords(grep: string): Promise<Grep> {
-  return parseGrep(grep, SYNTAX_OF_WORDS);
+  return parseGrep(grep, WORD_SEARCH_SYNTAX);
 }
 
 /** Takes `link down` and `"link down"`. `*`, `.*` and the mark of a cut stand for anything. */
@@ -74,9 +74,9 @@ export function wordsOf(text: string): readonly string[] {
 
 /** Source: GET /nodes/{node}/journal (Sys.Syslog on the node). */
 export async function findLines(call: Call, node: string, search: LineSearch, maxMs: number): Promise<Reading<FoundLines>> {
-  const isOfService = search.service === undefined ? () => true : await ofService(search.service, textOf);
-  const match = matcherFor(search);
-  const found: Hit<FoundLine>[] = [];
+  const isOfService = search.service === undefined ? () => true : await ofService(search.service, shownText);
+  const match = createMatcher(search);
+  const hits: Hit<FoundLine>[] = [];
   const programs = new Set<string>();
   let hasService = search.service === undefined;
   const kinds = new Set<string | undefined>();
@@ -85,44 +85,44 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
   // The period includes its last second.
   const until = search.to < call.now() / 1000 - 1 ? Math.floor(search.to) + 1 : undefined;
   // The reader skips a flood only if it knows that the lines are running out.
-  const maxLines = hasWords(search) || search.service !== undefined ? MAX_LINES : MAX_FOUND;
+  const maxLines = hasWords(search) || search.service !== undefined ? MAX_LINES_READ : MAX_MATCHES;
   const reach = await readJournal(call, { node, since: search.from, until, maxLines, maxMs, skipsFloods: true }, (entries) => {
-    for (const line of entries.map(searchable)) {
+    for (const line of entries.map(toSearchable)) {
       if (!hasService) programs.add(line.program);
       if (!isOfService(line)) continue;
       hasService = true;
       if (line.family === undefined) unquoted.add(line.program);
       const hit = match(line);
       if (hit === undefined || !search.keeps(line.shown())) continue;
-      found.push({ ...hit, line: line.shown() });
+      hits.push({ ...hit, line: line.shown() });
       kinds.add(line.shown().kind);
     }
     // The reader would finish its page, and quoting a page of long lines can take the other nodes' time.
-    return found.length >= MAX_FOUND || kinds.size >= MAX_KINDS || call.now() >= deadline ? 'enough' : undefined;
+    return hits.length >= MAX_MATCHES || kinds.size >= MAX_KINDS || call.now() >= deadline ? 'enough' : undefined;
   });
   const { data: extent, ...gaps } = extentOf(node, reach, search);
   const otherPrograms = hasService ? undefined : programs;
-  return withGaps({ ...extent, ...chooseReadings(found), linesRead: reach.lines, unquoted, otherPrograms }, gaps);
+  return withGaps({ ...extent, ...chooseReadings(hits), linesRead: reach.lines, unquoted, otherPrograms }, gaps);
 }
 
 export function hasWords({ grep, vmid }: LineSearch): boolean {
   return vmid !== undefined || grep.every(({ text }) => wordsOf(text).length > 0);
 }
 
-function matcherFor({ grep, service, vmid, keeps }: LineSearch): (line: Searchable) => Hit<Searchable> | undefined {
+function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searchable) => Hit<Searchable> | undefined {
   // Text that is found only in lines that the search leaves out mustn't win against the regular expression.
-  function keptWith(text: string): LineFilter<Searchable> {
+  function literalFilter(text: string): LineFilter<Searchable> {
     const hasAll = havingWords(text);
     return (line) => hasAll(line) && keeps(line.shown());
   }
-  const match = matcherOf(grep, keptWith, matchesPattern);
+  const match = matcherOf(grep, literalFilter, matchesPattern);
   const hasVmid = havingWords(String(vmid ?? ''));
   const words = grep.flatMap(({ text }) => wordsOf(text));
-  const isNamed = ({ program }: Searchable): boolean =>
+  const isProgramRequested = ({ program }: Searchable): boolean =>
     service !== undefined || words.some((word) => program.toLowerCase().startsWith(word));
   return (line) => {
     // A line that isn't quoted could have the words, so it is counted if its program was asked for.
-    if (isNamed(line) && line.shown().text === undefined) return { line, asText: [], asPattern: [] };
+    if (isProgramRequested(line) && line.shown().text === undefined) return { line, asText: [], asPattern: [] };
     return hasVmid(line) ? match(line) : undefined;
   };
 }
@@ -130,7 +130,7 @@ function matcherFor({ grep, service, vmid, keeps }: LineSearch): (line: Searchab
 /** The answer shows no PID, so a PID counts only for a search that has its bracket. */
 function matchesPattern(line: Searchable, pattern: Pattern): boolean {
   const withPid = /\w\\\[/.test(pattern.source) ? [headOf(line)] : [];
-  return hasPattern(line, pattern, [`${line.program}: `, ...withPid], textOf);
+  return hasPattern(line, pattern, [`${line.program}: `, ...withPid], shownText);
 }
 
 function havingWords(text: string): LineFilter<Searchable> {
@@ -140,13 +140,13 @@ function havingWords(text: string): LineFilter<Searchable> {
 
 /** A number matches only as a whole, so that a guest's id isn't found in every larger figure. */
 function havingWord(word: string): LineFilter<Searchable> {
-  const contains = containing(word, textOf, /\w\[|\[\d/.test(word) ? headOf : ({ program }) => `${program}: `);
+  const contains = containing(word, shownText, /\w\[|\[\d/.test(word) ? headOf : ({ program }) => `${program}: `);
   if (!/^\d+$/.test(word)) return contains;
-  const whole = new RegExp(`(?<!\\d)${word}(?!\\d)`);
-  return (line) => contains(line) && whole.test(textOf(line));
+  const wholeNumber = new RegExp(`(?<!\\d)${word}(?!\\d)`);
+  return (line) => contains(line) && wholeNumber.test(shownText(line));
 }
 
-function textOf(line: Searchable): string {
+function shownText(line: Searchable): string {
   return line.shown().text ?? '';
 }
 
@@ -156,19 +156,19 @@ interface Searchable extends JournalEntry {
   shown(): FoundLine;
 }
 
-function searchable(entry: JournalEntry): Searchable {
+function toSearchable(entry: JournalEntry): Searchable {
   const { time, pid, priority, boot, message } = entry;
   const family = isChildOfSystemd(entry.program) && isSpawnFailure(message.abridged) ? 'systemd' : familyOf(entry);
   const program = programNameOf(entry);
-  let found: FoundLine | undefined;
+  let cached: FoundLine | undefined;
   function shown(): FoundLine {
-    found ??= { time, program, priority, boot, family, ...shortened(quoteOf({ program, family }, message)) };
-    return found;
+    cached ??= { time, program, priority, boot, family, ...shortenQuote(quoteOf({ program, family }, message)) };
+    return cached;
   }
   return { time, program, pid, priority, boot, family, message, shown };
 }
 
-function shortened(quote: Quote | undefined): Pick<FoundLine, 'text' | 'isCut' | 'kind'> {
+function shortenQuote(quote: Quote | undefined): Pick<FoundLine, 'text' | 'isCut' | 'kind'> {
   if (quote === undefined) return { text: undefined, isCut: true, kind: undefined };
   const line = lineOf(quote.text, Number.POSITIVE_INFINITY);
   const text = shortenError(line, MAX_LINE_CHARS);

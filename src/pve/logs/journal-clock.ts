@@ -3,7 +3,7 @@
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { TimeZone } from '../../util/time/zone.ts';
 
-const QUARTER_S = 15 * MINUTE;
+const ZONE_STEP_S = 15 * MINUTE;
 
 /** The times of a page's cursors, in seconds since the epoch. The first is that of its first line. */
 export interface PageSpan {
@@ -12,7 +12,7 @@ export interface PageSpan {
 }
 
 /** Lines can be a little out of order without a step of the clock. */
-const DISORDER_S = MINUTE;
+const MAX_DISORDER_S = MINUTE;
 
 /**
  * Returns a function that takes the times of a page's lines (`Nov 30 07:00:01`), oldest first, and gives seconds since the epoch.
@@ -25,11 +25,11 @@ export function pageClock(span: PageSpan, zone: TimeZone | undefined): (clock: s
   let nextHourly = 0;
   let day = { name: '', midnight: 0, offsets: [0] };
   return (clock, isHourly = false) => {
-    const seconds = secondsOf(clock);
+    const seconds = secondsSinceMidnight(clock);
     if (day.name === '' || !clock.startsWith(day.name)) {
       const name = clock.slice(0, 6);
       const midnight = midnightOf(name, previous ?? span.first, span);
-      const shift = Math.round((midnight + seconds - span.first) / QUARTER_S) * QUARTER_S;
+      const shift = Math.round((midnight + seconds - span.first) / ZONE_STEP_S) * ZONE_STEP_S;
       const withoutZone = previous === undefined ? [shift] : day.offsets;
       day = { name, midnight, offsets: zone === undefined ? withoutZone : offsetsAround(midnight, zone) };
     }
@@ -37,14 +37,14 @@ export function pageClock(span: PageSpan, zone: TimeZone | undefined): (clock: s
     const [offset = 0, other] = day.offsets;
     const notBefore = Math.max(previous ?? span.first, isHourly ? nextHourly : 0);
     previous =
-      other === undefined || zone === undefined ? local - offset : onDayOfChange(local, [offset, other], zone, notBefore);
+      other === undefined || zone === undefined ? local - offset : toUtcNearZoneChange(local, [offset, other], zone, notBefore);
     if (isHourly) nextHourly = previous + HOUR;
     return previous;
   };
 }
 
-function secondsOf(clock: string): number {
-  return Number(clock.slice(7, 9)) * 3600 + Number(clock.slice(10, 12)) * 60 + Number(clock.slice(13, 15));
+function secondsSinceMidnight(stamp: string): number {
+  return Number(stamp.slice(7, 9)) * 3600 + Number(stamp.slice(10, 12)) * 60 + Number(stamp.slice(13, 15));
 }
 
 /**
@@ -61,7 +61,9 @@ function midnightOf(date: string, previous: number, span: PageSpan): number {
 /** A date in the year of this time, the year before and the year after. */
 function midnightsAround(date: string, time: number): number[] {
   const year = new Date(time * 1000).getUTCFullYear();
-  return [year - 1, year, year + 1].map((each) => Date.parse(`${date} ${each} UTC`) / 1000).filter(Number.isFinite);
+  return [year - 1, year, year + 1]
+    .map((candidateYear) => Date.parse(`${date} ${candidateYear} UTC`) / 1000)
+    .filter(Number.isFinite);
 }
 
 /** One offset, or two if summer time begins or ends about then. */
@@ -70,10 +72,15 @@ function offsetsAround(midnight: number, zone: TimeZone): number[] {
 }
 
 /** When summer time ends, an hour comes twice. A line belongs to the first, unless that would put it before `notBefore`. */
-function onDayOfChange(local: number, [before, after]: readonly [number, number], zone: TimeZone, notBefore: number): number {
-  const early = local - before;
-  const late = local - after;
-  if (zone.offsetAt(early) !== before) return late;
-  const comesTwice = zone.offsetAt(late) === after;
-  return comesTwice && early < notBefore - DISORDER_S ? late : early;
+function toUtcNearZoneChange(
+  local: number,
+  [oldOffset, newOffset]: readonly [number, number],
+  zone: TimeZone,
+  notBefore: number,
+): number {
+  const byOldOffset = local - oldOffset;
+  const byNewOffset = local - newOffset;
+  if (zone.offsetAt(byOldOffset) !== oldOffset) return byNewOffset;
+  const comesTwice = zone.offsetAt(byNewOffset) === newOffset;
+  return comesTwice && byOldOffset < notBefore - MAX_DISORDER_S ? byNewOffset : byOldOffset;
 }

@@ -7,7 +7,7 @@ const PROBE_LINES = 100;
 /** Enough to find the second in a day. */
 const MAX_PROBES = 17;
 /** A stretch belongs to the flood if its lines come at least this share as fast. */
-const FLOOD_SHARE = 0.2;
+const MIN_RATE_SHARE = 0.2;
 /** From `warning` to `emerg`. */
 const PROBLEM_PRIORITIES = [4, 3, 2, 1, 0];
 
@@ -18,7 +18,7 @@ export function rateOf({ entries }: Page): number {
 }
 
 /** The share of a read's time that is kept for the probes and for a page or two from before a flood. */
-const RESERVED_TIME = 0.2;
+const RESERVED_TIME_SHARE = 0.2;
 
 export interface Progress {
   readonly lines: number;
@@ -27,9 +27,9 @@ export interface Progress {
 }
 
 /** Whether it is time to skip: only the reserve is left, and at the pace so far it won't do for the lines that are needed. */
-export function runsOutOfTime(needed: number, { lines, msUsed, msLeft }: Progress): boolean {
-  if (msLeft >= (msUsed + msLeft) * RESERVED_TIME) return false;
-  return needed > (lines / msUsed) * msLeft;
+export function runsOutOfTime(linesNeeded: number, { lines, msUsed, msLeft }: Progress): boolean {
+  if (msLeft >= (msUsed + msLeft) * RESERVED_TIME_SHARE) return false;
+  return linesNeeded > (lines / msUsed) * msLeft;
 }
 
 export interface Flood {
@@ -50,26 +50,26 @@ export async function findFloodStart(
   since: number,
   linesLeft: number,
 ): Promise<Cursor | undefined> {
-  async function floodBefore(time: number): Promise<Cursor | undefined> {
+  async function probe(time: number): Promise<Cursor | undefined> {
     const page = await source.page({ lines: PROBE_LINES, before: time, boot: 0 });
     const { oldest } = page;
     if (oldest === undefined || oldest.bootId !== end.bootId) return undefined;
-    return PROBE_LINES / Math.max(time - oldest.time, 1) >= Math.min(rate, PROBE_LINES) * FLOOD_SHARE ? oldest : undefined;
+    return PROBE_LINES / Math.max(time - oldest.time, 1) >= Math.min(rate, PROBE_LINES) * MIN_RATE_SHARE ? oldest : undefined;
   }
 
   const maxProbes = Math.min(MAX_PROBES, Math.floor(linesLeft / 2 / PROBE_LINES));
   if (maxProbes < 1) return undefined;
-  let found = await floodBefore(since);
-  let quiet = since;
+  let earliestInFlood = await probe(since);
+  let lastQuietTime = since;
   for (let probes = 1; probes < maxProbes; probes += 1) {
-    const unknown = (found ?? end).time - quiet;
-    if (unknown < 2 || unknown * rate <= linesLeft / 10) break;
-    const middle = Math.round(quiet + unknown / 2);
-    const entry = await floodBefore(middle);
-    if (entry === undefined) quiet = middle;
-    else found = entry;
+    const unsearchedSeconds = (earliestInFlood ?? end).time - lastQuietTime;
+    if (unsearchedSeconds < 2 || unsearchedSeconds * rate <= linesLeft / 10) break;
+    const middle = Math.round(lastQuietTime + unsearchedSeconds / 2);
+    const entry = await probe(middle);
+    if (entry === undefined) lastQuietTime = middle;
+    else earliestInFlood = entry;
   }
-  return found;
+  return earliestInFlood;
 }
 
 /** The lines from one entry up to another, if the journal has numbered them in one series. */

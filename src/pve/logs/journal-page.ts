@@ -12,7 +12,7 @@ import { readTimeZone } from '../inventory/read-zone.ts';
 import { pageClock } from './journal-clock.ts';
 
 /** The place of an entry in a journal. */
-export type Cursor = Readonly<ReturnType<typeof cursorOf>>;
+export type Cursor = Readonly<ReturnType<typeof parseCursor>>;
 
 interface PageRequest {
   readonly lines: number;
@@ -47,14 +47,14 @@ export async function openJournal(call: Call, node: string): Promise<JournalSour
     async page({ lines, before, boot, filter }) {
       const end = typeof before === 'number' ? { until: Math.ceil(before) } : { endcursor: before?.text };
       // The API takes a priority as text, because it can be a range.
-      const narrowed = filter !== undefined && 'priority' in filter ? { priority: String(filter.priority) } : filter;
-      const query = { lastentries: lines, ...end, structured: hasFilters || undefined, ...narrowed };
+      const filterQuery = filter !== undefined && 'priority' in filter ? { priority: String(filter.priority) } : filter;
+      const query = { lastentries: lines, ...end, structured: hasFilters || undefined, ...filterQuery };
       const { data } = await call.get('/nodes/{node}/journal', { node }, query);
       if (!Array.isArray(data)) throw new ApiError('malformed-answer', 'The API response for the journal is not a list.');
       // The node has just named this entry, so its reader has failed.
       if (data.length === 0 && typeof before === 'object')
         throw new ApiError('upstream', 'The journal changed while it was read.');
-      return pageOf(data, zone, boot, typeof before === 'object');
+      return parsePage(data, zone, boot, typeof before === 'object');
     },
   };
 }
@@ -63,12 +63,12 @@ export async function openJournal(call: Call, node: string): Promise<JournalSour
 async function readHasFilters(call: Call, node: string): Promise<boolean> {
   const { data: release, problems } = await attempt({ node }, () => readNodeRelease(call, node));
   // A silent node would make the caller wait as long again for each further request.
-  const silence = problems.find(({ kind }) => kind === 'timeout' || kind === 'node-unreachable');
-  if (silence !== undefined) throw new ApiError(silence.kind, silence.message, { broken: silence.broken });
+  const noResponse = problems.find(({ kind }) => kind === 'timeout' || kind === 'node-unreachable');
+  if (noResponse !== undefined) throw new ApiError(noResponse.kind, noResponse.message, { broken: noResponse.broken });
   return release !== undefined && atLeast(release, '9.2.4');
 }
 
-function cursorOf(text: string) {
+function parseCursor(text: string) {
   const field = (name: string): string | undefined => new RegExp(`\\b${name}=(\\w+)`).exec(text)?.[1];
   const time = Number.parseInt(field('t') ?? '', 16) / 1e6;
   if (Number.isNaN(time)) throw new ApiError('malformed-answer', "The journal's cursor has no time.");
@@ -87,7 +87,7 @@ function cursorOf(text: string) {
  * @param rows oldest first, between two cursors
  * @param isContinued a reboot after the last line counts only if the entry that follows it has been read
  */
-function pageOf(
+function parsePage(
   rows: readonly (JournalLine | JournalMark)[],
   zone: TimeZone | undefined,
   newestBoot: number,
@@ -96,15 +96,15 @@ function pageOf(
   const lastLine = rows.findLastIndex((row) => row instanceof JournalLine);
   if (lastLine < 0) return { entries: [], oldest: undefined };
   const marks = rows.filter((row): row is JournalMark => !(row instanceof JournalLine));
-  const [oldest, newest = oldest] = marks.flatMap((row) => (row.mark === 'cursor' ? cursorOf(row.cursor) : []));
+  const [oldest, newest = oldest] = marks.flatMap((row) => (row.mark === 'cursor' ? parseCursor(row.cursor) : []));
   if (oldest === undefined || newest === undefined) throw new ApiError('malformed-answer', 'The journal came without a cursor.');
 
-  const counted = isContinued ? rows : rows.slice(0, lastLine + 1);
+  const relevantRows = isContinued ? rows : rows.slice(0, lastLine + 1);
   const timeOfText = pageClock({ first: oldest.time, last: newest.time }, zone);
   const entries: JournalEntry[] = [];
-  let boot = newestBoot + counted.filter(isReboot).length;
+  let boot = newestBoot + relevantRows.filter(isReboot).length;
   let time = oldest.time;
-  for (const row of counted) {
+  for (const row of relevantRows) {
     if (isReboot(row)) boot -= 1;
     if (!(row instanceof JournalLine)) continue;
     if (row.time !== undefined) time = typeof row.time === 'number' ? row.time / 1e6 : timeOfText(row.time, isHourly(row));

@@ -32,10 +32,10 @@ export class PeriodStart {
 
   /** When the clock may have been stepped into the period. Until more is read, the older entries don't show that it has ended. */
   get suspectedStep(): number | undefined {
-    const after = this.#oldest;
-    const [before] = this.#held;
-    if (after === undefined || before === undefined || this.#held.length >= MAX_MISDATED_LINES) return undefined;
-    const isStep = before.boot === after.boot && after.time - before.time > LONGEST_PAUSE_S;
-    return isStep ? after.time : undefined;
+    const afterPause = this.#oldest;
+    const [beforePause] = this.#held;
+    if (afterPause === undefined || beforePause === undefined || this.#held.length >= MAX_MISDATED_LINES) return undefined;
+    const isStep = beforePause.boot === afterPause.boot && afterPause.time - beforePause.time > LONGEST_PAUSE_S;
+    return isStep ? afterPause.time : undefined;
   }
 }

@@ -12,7 +12,7 @@ import { noServiceNotes, ofService } from './service-filter.ts';
 /** What one call reads of a period. Without `since`, nobody has asked to go far back. */
 const MAX_LINES = { period: 300_000, open: 20_000 };
 /** Each match is redacted before it counts, which is costly. */
-const MAX_COUNTED = 2_000;
+const MAX_MATCHES = 2_000;
 const MAX_PROGRAMS = 30;
 
 export interface JournalSearch extends LogQuery {
@@ -34,12 +34,12 @@ export interface JournalMatches {
 
 export async function searchJournal(call: Call, search: JournalSearch): Promise<JournalMatches> {
   const { node, since, until, lines, grep, service } = search;
-  const isOfService = service === undefined ? () => true : await ofService(service, messageOf);
+  const isOfService = service === undefined ? () => true : await ofService(service, shownMessage);
   const alternatives = grep === undefined ? [] : await parseGrep(grep);
   const match = matcherOf<JournalEntry>(
     alternatives,
-    (text) => containing(text, messageOf),
-    (entry, pattern) => hasPattern(entry, pattern, headsFor(entry, pattern.source), messageOf),
+    (text) => containing(text, shownMessage),
+    (entry, pattern) => hasPattern(entry, pattern, searchablePrefixes(entry, pattern.source), shownMessage),
   );
   const isTail = [grep, service, since].every((given) => given === undefined);
   const maxLines = since === undefined ? MAX_LINES.open : MAX_LINES.period;
@@ -56,32 +56,32 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
       hasService = true;
       const hit = grep === undefined ? { line: entry, asText: [], asPattern: [] } : match(entry);
       if (hit !== undefined) hits.push(hit);
-      if (hits.length === MAX_COUNTED) return 'enough';
+      if (hits.length === MAX_MATCHES) return 'enough';
     }
     return undefined;
   });
-  const { lines: found, matched } = chooseReadings(hits);
+  const { lines: matches, matched } = chooseReadings(hits);
   const notes = hasService ? readingNotes(alternatives, [matched]) : noServiceNotes(programs);
-  return { shown: found.slice(0, lines), following: found[lines], found: found.length, searched, notes, reach };
+  return { shown: matches.slice(0, lines), following: matches[lines], found: matches.length, searched, notes, reach };
 }
 
 /** The time counts only for a pattern that looks for one, or `\d{4}` would match every line. */
-function headsFor(entry: JournalEntry, source: string): readonly string[] {
+function searchablePrefixes(entry: JournalEntry, source: string): readonly string[] {
   const head = /[\d\]][-:T][\d[(]{2}/.test(source) ? timeOf(entry) + headOf(entry) : headOf(entry);
   return [head, `${entry.program}: `];
 }
 
 /** Lines such as `2026-11-30T06:00:01Z pvestatd[912]: text`. */
 export function shownLines(entries: readonly JournalEntry[], { grep }: JournalSearch): string[] {
-  return entries.flatMap((entry, at) => {
-    const line = timeOf(entry) + cleanLine(headOf(entry) + messageOf(entry));
-    const newer = entries[at - 1] ?? entry;
+  return entries.flatMap((entry, index) => {
+    const line = timeOf(entry) + cleanLine(headOf(entry) + shownMessage(entry));
+    const newer = entries[index - 1] ?? entry;
     return grep === undefined && newer.boot !== entry.boot ? ['-- Reboot --', line] : line;
   });
 }
 
 /** No redaction finds the relay password in all the lines in which Postfix repeats it. Its start script passes some of them on. */
-function messageOf({ program, message: { text } }: JournalEntry): string {
+function shownMessage({ program, message: { text } }: JournalEntry): string {
   if (!isPostfix(program) && !/\bpostconf: /.test(text)) return text;
   return quotablePartOfPostfix(text) ?? '[not shown, as it can hold the relay password; journalctl on the node has it]';
 }

@@ -21,16 +21,16 @@ function queueOf({ address }: Session, node: string): LimitFunction {
 /** Undefined, without a request, if the turn doesn't come within `maxWaitMs`. */
 export function readInTurn<T>(session: Session, node: string, maxWaitMs: number, read: () => Promise<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
-    let hasLeft = false;
+    let hasTimedOut = false;
     const cancelTimer = session.clock.after(maxWaitMs, () => {
-      hasLeft = true;
+      hasTimedOut = true;
       resolve(undefined);
     });
-    const takeTurn = async (): Promise<T | undefined> => {
+    const useSlot = async (): Promise<T | undefined> => {
       cancelTimer();
-      return hasLeft ? undefined : read();
+      return hasTimedOut ? undefined : read();
     };
-    queueOf(session, node)(takeTurn).then(resolve, reject);
+    queueOf(session, node)(useSlot).then(resolve, reject);
   });
 }
 

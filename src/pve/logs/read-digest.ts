@@ -33,7 +33,7 @@ interface Depth {
 
 const DEEP: Depth = { maxLines: 300_000, baseline: { seconds: 7 * DAY, lines: 20_000 } };
 const SHORT: Depth = { maxLines: 10_000, baseline: { seconds: 3 * DAY, lines: 10_000 } };
-const OF_BOOT: Depth = { maxLines: 10_000, baseline: { seconds: 7 * DAY, lines: 500 } };
+const AROUND_BOOT: Depth = { maxLines: 10_000, baseline: { seconds: 7 * DAY, lines: 500 } };
 const NODES_AT_A_TIME = 2;
 
 type Digests = Reading<readonly NodeDigest[]>;
@@ -53,41 +53,41 @@ export function readSharingTime<T>(
   nodes: readonly string[],
   read: (node: string, maxMs: number) => Promise<Reading<T>>,
 ): Promise<Reading<readonly T[]>> {
-  const inTurn = takingTurns();
-  return readEach(call, nodes, (node, nodesLeft) =>
-    inTurn(() => read(node, call.remaining() / Math.ceil(nodesLeft / NODES_AT_A_TIME))),
+  const enqueue = createReadQueue();
+  return readPermittedJournals(call, nodes, (node, nodesLeft) =>
+    enqueue(() => read(node, call.remaining() / Math.ceil(nodesLeft / NODES_AT_A_TIME))),
   );
 }
 
-const turnsOf = oncePerCall(takingTurns);
+const queueOfCall = oncePerCall(createReadQueue);
 
 const readLastDay = oncePerCall(
   (call: Call, node: string) => {
     const now = call.now() / 1000;
-    return turnsOf(call)(() => readDigest(call, node, { from: now - DAY, to: now }, SHORT));
+    return queueOfCall(call)(() => readDigest(call, node, { from: now - DAY, to: now }, SHORT));
   },
   (node) => node,
 );
 
 /** Like {@link readDigests}, for the last day and at most 10,000 lines of each node. A call reads each node once. */
 export function readLastDayDigests(call: Call, nodes: readonly string[]): Promise<Digests> {
-  return readEach(call, nodes, (node) => readLastDay(call, node));
+  return readPermittedJournals(call, nodes, (node) => readLastDay(call, node));
 }
 
 /** Like {@link readLastDayDigests}, for one node and another period. */
 export function readShortDigest(call: Call, node: string, period: Period): Promise<Digests> {
-  return readEach(call, [node], () => readDigest(call, node, period, SHORT));
+  return readPermittedJournals(call, [node], () => readDigest(call, node, period, SHORT));
 }
 
 /** Like {@link readShortDigest}, for the minutes around a boot, with just enough from before to see how the node went down. */
-export function readBootDigest(call: Call, node: string, around: Period): Promise<Digests> {
-  return readEach(call, [node], () => turnsOf(call)(() => readDigest(call, node, around, OF_BOOT)));
+export function readBootDigest(call: Call, node: string, period: Period): Promise<Digests> {
+  return readPermittedJournals(call, [node], () => queueOfCall(call)(() => readDigest(call, node, period, AROUND_BOOT)));
 }
 
-type InTurn = <T>(read: () => Promise<T>) => Promise<T>;
+type ReadQueue = <T>(read: () => Promise<T>) => Promise<T>;
 
 /** Each read waits for the one that was asked for two places before it. */
-function takingTurns(): InTurn {
+function createReadQueue(): ReadQueue {
   const lanes: Promise<unknown>[] = Array.from({ length: NODES_AT_A_TIME }, () => Promise.resolve());
   return (read) => {
     const result = Promise.allSettled([lanes.shift()]).then(read);
@@ -97,37 +97,38 @@ function takingTurns(): InTurn {
 }
 
 /** @param read is told how many nodes are left to share the time, its own included */
-async function readEach<T>(
+async function readPermittedJournals<T>(
   call: Call,
   nodes: readonly string[],
   read: (node: string, nodesLeft: number) => Promise<Reading<T>>,
 ): Promise<Reading<readonly T[]>> {
   if (nodes.length === 0) return withGaps([]);
-  if (call.journal !== 'allowed') return withGaps([], truncationGaps(true, WHY_NOT[call.journal], CLOSED[call.journal]));
+  if (call.journal !== 'allowed')
+    return withGaps([], truncationGaps(true, DISABLED_REASON[call.journal], DISABLED_LABEL[call.journal]));
   // If the privileges can't be read, the requests themselves will show whether access is denied.
   const rights = await Promise.all(nodes.map((node) => attempt({}, () => call.rights.atVisible(`/nodes/${node}`))));
   const allowed = nodes.filter((_, at) => rights[at]?.data?.has('Sys.Syslog') !== false);
-  const out = await eachNode(call, allowed, (_, node) => read(node, allowed.length - allowed.indexOf(node)));
-  const readings = out.results.map(({ data }) => data);
+  const perNode = await eachNode(call, allowed, (_, node) => read(node, allowed.length - allowed.indexOf(node)));
+  const readings = perNode.results.map(({ data }) => data);
   return withGaps(
     readings.map(({ data }) => data),
-    hiddenOn(nodes.filter((node) => !allowed.includes(node))),
-    { ...out.gaps, why: out.left.map((node) => `the journal of ${node} was not read in time`) },
+    hiddenJournalGaps(nodes.filter((node) => !allowed.includes(node))),
+    { ...perNode.gaps, why: perNode.left.map((node) => `the journal of ${node} was not read in time`) },
     ...readings,
   );
 }
 
-const WHY_NOT = {
+const DISABLED_REASON = {
   'switched-off': 'the journal was not read, because PROXMOX_LOG_EXCERPTS is false',
   'needs-logs': 'the journal was not read, because that needs the toolset logs',
 };
 
-const CLOSED = {
+const DISABLED_LABEL = {
   'switched-off': 'the journal (PROXMOX_LOG_EXCERPTS is false)',
   'needs-logs': 'the journal (it needs the toolset logs)',
 };
 
-function hiddenOn([node, ...others]: readonly string[]): Gaps {
+function hiddenJournalGaps([node, ...others]: readonly string[]): Gaps {
   if (node === undefined) return NO_GAPS;
   const path = others.length === 0 ? `/nodes/${node}` : '/nodes';
   return hiddenGaps([{ what: 'the journal', privilege: 'Sys.Syslog', path }]);
@@ -135,16 +136,16 @@ function hiddenOn([node, ...others]: readonly string[]): Gaps {
 
 async function readDigest(call: Call, node: string, period: Period, depth: Depth, maxMs?: number): Promise<Reading<NodeDigest>> {
   const tally = createTally(period);
-  let linesBefore = 0;
+  let baselineLines = 0;
   const since = period.from - depth.baseline.seconds;
   const until = period.to < call.now() / 1000 - 1 ? Math.ceil(period.to) : undefined;
   const query = { node, since, neededSince: period.from, until, maxLines: depth.maxLines, maxMs, skipsFloods: true };
   const reach = await readJournal(call, query, (entries) => {
     for (const entry of entries) {
       tally.add(entry);
-      if (entry.time < period.from) linesBefore += 1;
+      if (entry.time < period.from) baselineLines += 1;
     }
-    return linesBefore >= depth.baseline.lines ? 'enough' : undefined;
+    return baselineLines >= depth.baseline.lines ? 'enough' : undefined;
   });
   const { data: extent, ...gaps } = extentOf(node, reach, period);
   return withGaps({ ...digestOf(tally.buckets(), period), ...extent, skippedUntil: reach.skipped[0]?.to }, gaps);
@@ -182,7 +183,7 @@ export function lateStartText(node: string, start: number): string {
 
 function skippedText(node: string, { from, to, lines, priority, hasKernel }: Skipped, period: Period): string {
   const amount = lines === undefined || from < period.from ? 'a flood of lines' : `a flood of ${counted(lines, 'line')}`;
-  const read = [...(priority === undefined ? [] : ['its more severe lines']), ...(hasKernel ? ["the kernel's lines"] : [])];
-  const except = read.length === 0 ? '' : `, except for ${read.join(' and ')}`;
+  const partsRead = [...(priority === undefined ? [] : ['its more severe lines']), ...(hasKernel ? ["the kernel's lines"] : [])];
+  const except = partsRead.length === 0 ? '' : `, except for ${partsRead.join(' and ')}`;
   return `in the journal of ${node}, ${amount} from ${isoTime(Math.max(from, period.from))} to ${isoTime(to)} was skipped${except}`;
 }

@@ -25,7 +25,7 @@ const FLOOD_SHARE = 0.7;
 /** The share of the call's remaining time that one read can take. */
 const TIME_SHARE = 0.8;
 /** After this share, a read ends even within a page. If it outlasted its call, the answer would lose all that it has read. */
-const LAST_SHARE = 0.9;
+const HARD_TIME_SHARE = 0.9;
 
 /** Times are in seconds since the epoch. */
 export interface JournalQuery {
@@ -70,9 +70,9 @@ export interface JournalReach {
 export type PageTaker = (entries: readonly JournalEntry[]) => unknown;
 
 /** Hands over the entries of a period, newest page first. Throws only if nothing could be read. Needs Sys.Syslog on the node. */
-export async function readJournal(call: Call, query: JournalQuery, take: PageTaker): Promise<JournalReach> {
+export async function readJournal(call: Call, query: JournalQuery, consume: PageTaker): Promise<JournalReach> {
   const deadline = call.now() + Math.min(query.maxMs ?? Number.POSITIVE_INFINITY, call.remaining() * TIME_SHARE);
-  const read = new BackwardRead(call, await openJournal(call, query.node), query, take, () => deadline - call.now());
+  const read = new BackwardRead(call, await openJournal(call, query.node), query, consume, () => deadline - call.now());
   return read.run();
 }
 
@@ -102,13 +102,13 @@ class BackwardRead {
   /** What was left when the reserve was set. */
   #budget = { lines: 0, ms: 0 };
 
-  constructor(call: Call, source: JournalSource, query: JournalQuery, take: PageTaker, msLeft: () => number) {
+  constructor(call: Call, source: JournalSource, query: JournalQuery, consume: PageTaker, msLeft: () => number) {
     this.#call = call;
     this.#source = source;
     this.#query = query;
     this.#neededSince = query.neededSince ?? query.since;
     this.#start = new PeriodStart(query.since);
-    this.#take = take;
+    this.#take = consume;
     this.#msLeft = msLeft;
     this.#linesLeft = query.maxLines;
   }
@@ -116,7 +116,7 @@ class BackwardRead {
   async run(): Promise<JournalReach> {
     try {
       const read = this.#readPeriod();
-      const stop = await withTimeout(this.#call, this.#call.remaining() * LAST_SHARE).wait(read);
+      const stop = await withTimeout(this.#call, this.#call.remaining() * HARD_TIME_SHARE).wait(read);
       if (stop !== undefined) return this.#reach(stop, NO_GAPS);
       // With nothing to lose, wait for the first page or for the reason why it doesn't come.
       if (this.#lastTime === undefined) return this.#reach(await read, NO_GAPS);
@@ -141,9 +141,9 @@ class BackwardRead {
 
   async #readPeriod(): Promise<Stop> {
     this.#setReserve();
-    let next: Promise<Page | undefined> = this.#request(Math.min(FIRST_PAGE_LINES, this.#linesLeft));
+    let nextPage: Promise<Page | undefined> = this.#request(Math.min(FIRST_PAGE_LINES, this.#linesLeft));
     for (;;) {
-      const page = await next;
+      const page = await nextPage;
       if (page === undefined) return 'time';
       // A short page doesn't show where the journal begins: a step of the clock can end one early.
       if (page.oldest === undefined || page.oldest.text === this.#oldest?.text)
@@ -157,12 +157,12 @@ class BackwardRead {
       const isNextNeeded = page.oldest.time >= (this.#query.neededSince ?? Number.POSITIVE_INFINITY);
       const readsAhead = isNextNeeded && !isFlooded && this.#reasonToStop() === undefined;
 
-      const ahead = readsAhead ? this.#requestOlder(page) : undefined;
+      const prefetchedPage = readsAhead ? this.#requestOlder(page) : undefined;
       await this.#handOver(inPeriod);
       if (isFlooded && !this.#hasEnough && !this.#isCutShort) await this.#skipFlood(page, page.oldest);
       const stop = this.#reasonToStop();
       if (stop !== undefined) return stop;
-      next = ahead ?? this.#requestOlder(page);
+      nextPage = prefetchedPage ?? this.#requestOlder(page);
     }
   }
 
@@ -173,9 +173,9 @@ class BackwardRead {
   #keepToShare(page: Page): void {
     const { node, maxLines } = this.#query;
     const share = Math.floor(maxLines * fairShare(this.#call.session, node));
-    const left = share - this.#handedOver - page.entries.length;
-    if (!this.#isDeep() || left >= this.#linesLeft) return;
-    this.#linesLeft = left;
+    const leftOfShare = share - this.#handedOver - page.entries.length;
+    if (!this.#isDeep() || leftOfShare >= this.#linesLeft) return;
+    this.#linesLeft = leftOfShare;
     this.#setReserve();
   }
 
@@ -215,10 +215,10 @@ class BackwardRead {
   /** In portions, because a page of long lines takes seconds, during which other requests and calls must proceed. */
   async #handOver(entries: readonly JournalEntry[]): Promise<void> {
     const wanted = this.#query.onlyKernel ? entries.filter(isFromKernel) : entries;
-    for (let at = 0; at < wanted.length && !this.#hasEnough; at += PORTION_LINES) {
+    for (let offset = 0; offset < wanted.length && !this.#hasEnough; offset += PORTION_LINES) {
       await setImmediate();
       if (this.#isCutShort) return;
-      const portion = wanted.slice(at, at + PORTION_LINES);
+      const portion = wanted.slice(offset, offset + PORTION_LINES);
       this.#handedOver += portion.length;
       this.#lastTime = portion.at(-1)?.time;
       this.#hasEnough = this.#take(portion) === 'enough';
@@ -264,14 +264,20 @@ class BackwardRead {
       return;
     }
     const from = Math.max(start.time, since);
-    const severe = priority === undefined ? undefined : await this.#readFiltered({ priority }, from, end);
-    const ofKernel = hasKernel ? await this.#readFiltered({ kernel: true }, from, end) : undefined;
-    const sifted = merged(severe ?? [], ofKernel);
-    const all = linesBetween(start, end);
-    const lines = all === undefined ? undefined : all - sifted.length;
-    this.#skipped.push({ from, to: end.time, lines, priority: severe && priority, hasKernel: ofKernel !== undefined });
+    const severeEntries = priority === undefined ? undefined : await this.#readFiltered({ priority }, from, end);
+    const kernelEntries = hasKernel ? await this.#readFiltered({ kernel: true }, from, end) : undefined;
+    const filteredEntries = mergeFiltered(severeEntries ?? [], kernelEntries);
+    const floodLines = linesBetween(start, end);
+    const lines = floodLines === undefined ? undefined : floodLines - filteredEntries.length;
+    this.#skipped.push({
+      from,
+      to: end.time,
+      lines,
+      priority: severeEntries && priority,
+      hasKernel: kernelEntries !== undefined,
+    });
     this.#oldest = start;
-    await this.#handOver(sifted);
+    await this.#handOver(filteredEntries);
     this.#setReserve();
   }
 
@@ -291,15 +297,18 @@ class BackwardRead {
     const lines = Math.min(Math.ceil(this.#linesLeft / 2), MAX_PAGE_LINES);
     if (lines <= 0) return undefined;
     const { entries } = await this.#source.page({ lines, before: end.time, boot: this.#boot, filter });
-    const inside = entries.filter(({ time }) => time >= from && time < end.time);
-    const isAll = entries.length < lines || (entries.at(-1)?.time ?? 0) < from;
+    const inFlood = entries.filter(({ time }) => time >= from && time < end.time);
+    const isComplete = entries.length < lines || (entries.at(-1)?.time ?? 0) < from;
     this.#linesLeft -= entries.length;
-    return isAll ? inside.map((entry) => ({ ...entry, boot: this.#boot })) : undefined;
+    return isComplete ? inFlood.map((entry) => ({ ...entry, boot: this.#boot })) : undefined;
   }
 }
 
 /** Newest first. The kernel's severe lines are in both lists. */
-function merged(severe: readonly JournalEntry[], ofKernel: readonly JournalEntry[] | undefined): readonly JournalEntry[] {
-  if (ofKernel === undefined) return severe;
-  return [...ofKernel, ...severe.filter((entry) => !isFromKernel(entry))].sort((a, b) => b.time - a.time);
+function mergeFiltered(
+  severeEntries: readonly JournalEntry[],
+  kernelEntries: readonly JournalEntry[] | undefined,
+): readonly JournalEntry[] {
+  if (kernelEntries === undefined) return severeEntries;
+  return [...kernelEntries, ...severeEntries.filter((entry) => !isFromKernel(entry))].sort((a, b) => b.time - a.time);
 }

@@ -11,7 +11,7 @@ import type { Guest } from '../inventory/read-inventory.ts';
 export const MAX_SEARCHED = 5_000;
 const MAX_LINE_CHARS = 500;
 /** The cluster log is a ring of 128 KiB. With so many entries, it may have dropped older ones. */
-const FULL_CLUSTER_LOG = 500;
+const FULL_CLUSTER_LOG_ENTRIES = 500;
 
 /** What to read from a log. Times are seconds since the epoch. */
 export interface LogQuery {
@@ -89,8 +89,8 @@ export function parseLogPage(data: unknown): readonly string[] {
   const lines = [...listOf(data, 'log lines')]
     .sort((a, b) => (intOf(a['n']) ?? 0) - (intOf(b['n']) ?? 0))
     .flatMap((row) => textOf(row['t']) ?? []);
-  const [only] = lines;
-  return lines.length === 1 && only !== undefined && /^(?:no content$|unable to open file - )/.test(only) ? [] : lines;
+  const [firstLine] = lines;
+  return lines.length === 1 && firstLine !== undefined && /^(?:no content$|unable to open file - )/.test(firstLine) ? [] : lines;
 }
 
 export interface ClusterLogQuery extends Omit<LogQuery, 'node'> {
@@ -107,12 +107,12 @@ export async function readClusterLog(
   call: Call,
   query: ClusterLogQuery,
 ): Promise<{ readonly part: LogPart; readonly gaps: Gaps }> {
-  const filtered = query.node !== undefined || query.since !== undefined || query.until !== undefined;
-  const max = filtered ? MAX_SEARCHED : query.lines;
-  const [got, gaps] = await Promise.all([call.get('/cluster/log', {}, { max }), clusterLogCoverage(call)]);
-  const entries = parseClusterLog(got.data);
+  const isFiltered = query.node !== undefined || query.since !== undefined || query.until !== undefined;
+  const max = isFiltered ? MAX_SEARCHED : query.lines;
+  const [response, gaps] = await Promise.all([call.get('/cluster/log', {}, { max }), clusterLogCoverage(call)]);
+  const entries = parseClusterLog(response.data);
   const oldest = entries.at(-1)?.time ?? 0;
-  const hasDropped = entries.length >= FULL_CLUSTER_LOG && oldest > (query.since ?? query.until ?? oldest);
+  const hasDropped = entries.length >= FULL_CLUSTER_LOG_ENTRIES && oldest > (query.since ?? query.until ?? oldest);
   const lines = entries
     .filter(
       (entry) =>
@@ -124,7 +124,7 @@ export async function readClusterLog(
   return {
     part: {
       lines: lines.slice(0, query.lines),
-      total: filtered || lines.length < max ? lines.length : undefined,
+      total: isFiltered || lines.length < max ? lines.length : undefined,
       since: query.since,
     },
     gaps: mergeGaps(gaps, capGaps(hasDropped, 'older log entries', `the cluster log only goes back to ${isoTime(oldest)}`)),
@@ -133,8 +133,8 @@ export async function readClusterLog(
 
 /** Without Sys.Syslog on /, the API silently returns only the token's own entries. */
 export async function clusterLogCoverage(call: Call): Promise<Gaps> {
-  const all = await attempt({}, () => call.rights.has('Sys.Syslog', '/'));
-  if (all.data !== false) return mergeGaps(all);
+  const hasSyslog = await attempt({}, () => call.rights.has('Sys.Syslog', '/'));
+  if (hasSyslog.data !== false) return mergeGaps(hasSyslog);
   const hidden = [{ what: "other users' cluster log entries", privilege: 'Sys.Syslog', path: '/' }];
   return hiddenGaps(hidden);
 }

@@ -6,7 +6,7 @@ import { compilePattern } from '../../logs/pattern.ts';
 import { servicesOf } from '../../logs/service-programs.ts';
 import type { LineFilter, ShownOf } from './line-filters.ts';
 
-const UNIT_TYPE = /\.(?:service|scope|(?:auto)?mount|timer|socket|target|slice|swap|path|device)$/;
+const UNIT_SUFFIX = /\.(?:service|scope|(?:auto)?mount|timer|socket|target|slice|swap|path|device)$/;
 const MAX_PROGRAMS = 30;
 
 /** The lines of a service's program and its helpers (`postfix/smtp`, `sshd-session`), and what systemd says about the service. */
@@ -14,34 +14,34 @@ export async function ofService<E extends JournalEntry>(services: string, shownO
   const names = services.toLowerCase().split(/[,|]/);
   // Half of `pve{daemon,proxy}` is no name.
   const wanted = /[{(].*[,|]/.test(services) ? [] : names.map((name) => name.trim()).filter((name) => name !== '');
-  const filters = await Promise.all(wanted.map((name) => ofOneService(name, shownOf)));
+  const filters = await Promise.all(wanted.map((name) => filterForService(name, shownOf)));
   return (entry) => filters.some((matches) => matches(entry));
 }
 
-async function ofOneService<E extends JournalEntry>(service: string, shownOf: ShownOf<E>): Promise<LineFilter<E>> {
+async function filterForService<E extends JournalEntry>(service: string, shownOf: ShownOf<E>): Promise<LineFilter<E>> {
   const unit = service.replace(/@?\.service$|[@:]$/, '');
-  const isUnit = await globOf(unit);
-  const isTemplate = await globOf(unit.startsWith('*@') ? unit : withoutInstance(unit));
-  const lead = unit.replace(/\.?[*?[].*/, '');
-  const known = new Map<string, boolean>();
+  const isUnit = await compileGlob(unit);
+  const isTemplate = await compileGlob(unit.startsWith('*@') ? unit : withoutInstance(unit));
+  const literalPrefix = unit.replace(/\.?[*?[].*/, '');
+  const matchByProgram = new Map<string, boolean>();
 
-  function isProgram(program: string): boolean {
-    const parents = [...program.matchAll(/[/@-]|$/g)].map(({ index }) => program.slice(0, index));
-    const names = [...parents, ...parents.flatMap(servicesOf), program.replace(/^\/.*\//, '')];
+  function isProgramOfService(program: string): boolean {
+    const prefixes = [...program.matchAll(/[/@-]|$/g)].map(({ index }) => program.slice(0, index));
+    const names = [...prefixes, ...prefixes.flatMap(servicesOf), program.replace(/^\/.*\//, '')];
     // Most programs don't log their instance.
     return names.some(program.includes('@') ? isUnit : isTemplate);
   }
 
   function namesUnit(word: string): boolean {
     const name = word.replace(/\.service$/, '');
-    return UNIT_TYPE.test(word) && (isUnit(name) || isUnit(withoutInstance(name)));
+    return UNIT_SUFFIX.test(word) && (isUnit(name) || isUnit(withoutInstance(name)));
   }
 
   return (entry) => {
     const program = entry.program.toLowerCase();
-    if (!known.has(program)) known.set(program, isProgram(program));
-    if (known.get(program) === true || `${program}[${entry.pid}]` === unit) return true;
-    if (program !== 'systemd' || !entry.message.includes(lead)) return false;
+    if (!matchByProgram.has(program)) matchByProgram.set(program, isProgramOfService(program));
+    if (matchByProgram.get(program) === true || `${program}[${entry.pid}]` === unit) return true;
+    if (program !== 'systemd' || !entry.message.includes(literalPrefix)) return false;
     return shownOf(entry)
       .toLowerCase()
       .split(/[\s:]+|\.{1,3}$/)
@@ -53,7 +53,7 @@ function withoutInstance(unit: string): string {
   return unit.replace(/@.*/, '');
 }
 
-async function globOf(glob: string): Promise<(name: string) => boolean> {
+async function compileGlob(glob: string): Promise<(name: string) => boolean> {
   if (!/[*?[]/.test(glob)) return (name) => name === glob;
   const source = glob
     .replaceAll('.*', '*')

@@ -10,7 +10,7 @@ import { WouldHang } from '../api/hang-gate.ts';
 import { type HeldRequest, overdueOn } from '../api/lost-requests.ts';
 import { isOnline, readInventory } from '../inventory/read-inventory.ts';
 
-const CONTENT = '/nodes/{node}/storage/{storage}/content';
+const CONTENT_PATH = '/nodes/{node}/storage/{storage}/content';
 /** A node counts as busy once a request has taken this many milliseconds. */
 const BUSY_MS = 2_500;
 
@@ -31,45 +31,47 @@ export async function askStorage<T>(
   const { session } = call;
   const { node, storage } = where;
   const { nodes, storages } = await readInventory(call);
-  const rows = storages.filter((row) => row.storage === storage && row.shared && isOnline(nodes, row.node));
-  const others = rows.filter((row) => row.node !== node && row.status !== 'inactive').map((row) => row.node);
+  const sharedRows = storages.filter((row) => row.storage === storage && row.shared && isOnline(nodes, row.node));
+  const otherNodes = sharedRows.filter((row) => row.node !== node && row.status !== 'inactive').map((row) => row.node);
 
-  const waitingNode = (): string | undefined =>
-    nodesWaitingFor(call, storage).find((one) => rows.some((row) => row.node === one));
+  const findWaitingNode = (): string | undefined =>
+    nodesWaitingFor(call, storage).find((name) => sharedRows.some((row) => row.node === name));
   // Only that node's gate can tell whether the earlier request has ended.
-  const waiting = waitingNode();
-  if (waiting !== undefined || others.length === 0) return ask({ storage, node: waiting ?? node });
+  const nodeAlreadyWaiting = findWaitingNode();
+  if (nodeAlreadyWaiting !== undefined || otherNodes.length === 0) return ask({ storage, node: nodeAlreadyWaiting ?? node });
 
-  function mayWaitForIt(held: HeldRequest): boolean {
+  function mayHangOnStorage(held: HeldRequest): boolean {
     if (held.resources.includes('storages') || held.resources.includes('container')) return true;
     // A storage of the same type may be on the same server.
-    return storages.some((row) => row.storage === storageOf(held) && row.plugin === rows[0]?.plugin);
+    return storages.some((row) => row.storage === storageOf(held) && row.plugin === sharedRows[0]?.plugin);
   }
-  const isBusy = (one: string): boolean => overdueOn(session, one, BUSY_MS).some(({ status }) => status === 'pending');
-  const isSuspect = (): boolean => overdueOn(session, node, BUSY_MS).some(mayWaitForIt);
-  const isOverdue = (): boolean => waitingNode() !== undefined;
-  const freeNode = (): string | undefined => others.find((one) => overdueOn(session, one, BUSY_MS).length === 0);
+  const isBusy = (name: string): boolean => overdueOn(session, name, BUSY_MS).some(({ status }) => status === 'pending');
+  const isStorageSuspect = (): boolean => overdueOn(session, node, BUSY_MS).some(mayHangOnStorage);
+  const isStorageOverdue = (): boolean => findWaitingNode() !== undefined;
+  const findFreeNode = (): string | undefined => otherNodes.find((name) => overdueOn(session, name, BUSY_MS).length === 0);
 
   function isFaultOfNode(thrown: unknown): boolean {
     const { broken, isUnsent } = toApiError(thrown);
     if (broken !== undefined) return true;
     if (thrown instanceof WouldHang && thrown.sign !== 'lost request') return thrown.sign !== 'storage';
-    return isUnsent && !isSuspect();
+    return isUnsent && !isStorageSuspect();
   }
 
   try {
-    return await ask(where, { leavesQueue: () => isBusy(node) && !isSuspect() && !isOverdue() && freeNode() !== undefined });
+    return await ask(where, {
+      leavesQueue: () => isBusy(node) && !isStorageSuspect() && !isStorageOverdue() && findFreeNode() !== undefined,
+    });
   } catch (thrown) {
-    const next = isFaultOfNode(thrown) && !isOverdue() ? (freeNode() ?? others[0]) : undefined;
-    if (next === undefined) throw thrown;
-    return ask({ storage, node: next });
+    const fallbackNode = isFaultOfNode(thrown) && !isStorageOverdue() ? (findFreeNode() ?? otherNodes[0]) : undefined;
+    if (fallbackNode === undefined) throw thrown;
+    return ask({ storage, node: fallbackNode });
   }
 }
 
 /** The nodes on which a request for the storage is lost or overdue. */
 export function nodesWaitingFor({ session }: Call, storage: string): readonly string[] {
-  const isForIt = (request: RecordedRequest): boolean => storageOf(request) === storage;
-  return session.ledger.nodesWith(isForIt).filter((node) => overdueOn(session, node).some(isForIt));
+  const isForStorage = (request: RecordedRequest): boolean => storageOf(request) === storage;
+  return session.ledger.nodesWith(isForStorage).filter((node) => overdueOn(session, node).some(isForStorage));
 }
 
 function storageOf({ detail }: RecordedRequest): unknown {
@@ -77,6 +79,6 @@ function storageOf({ detail }: RecordedRequest): unknown {
 }
 
 /** Source: GET /nodes/{node}/storage/{storage}/content. */
-export function readContent(call: Call, where: Where, query: QueryOf<typeof CONTENT>): Promise<ApiResponse> {
-  return askStorage(call, where, (at, options) => call.get(CONTENT, at, query, options));
+export function readContent(call: Call, where: Where, query: QueryOf<typeof CONTENT_PATH>): Promise<ApiResponse> {
+  return askStorage(call, where, (target, options) => call.get(CONTENT_PATH, target, query, options));
 }

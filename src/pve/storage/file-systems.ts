@@ -11,9 +11,9 @@ interface SpaceUsage {
  * How much the reported usage of two storages on the same file system may differ, as a fraction of the total size. They are
  * measured at different times, so data may be written in between.
  */
-const DRIFT = 0.01;
+const USAGE_TOLERANCE = 0.01;
 /** Relative tolerance when comparing the free space of two storages on one ZFS pool. */
-const POOL_DRIFT = 0.001;
+const POOL_TOLERANCE = 0.001;
 
 /**
  * Whether two measurements from one node describe the same file system (same size, almost the same usage). Nearly empty file
@@ -21,8 +21,8 @@ const POOL_DRIFT = 0.001;
  */
 export function isSameFileSystem(a: SpaceUsage, b: SpaceUsage): boolean {
   if (a.total === undefined || a.total !== b.total || a.used === undefined || b.used === undefined) return false;
-  const drift = a.total * DRIFT;
-  return Math.abs(a.used - b.used) <= drift && Math.min(a.used, b.used) > drift;
+  const toleranceBytes = a.total * USAGE_TOLERANCE;
+  return Math.abs(a.used - b.used) <= toleranceBytes && Math.min(a.used, b.used) > toleranceBytes;
 }
 
 /** Whether a directory's figures are those of a node's root file system. */
@@ -30,7 +30,7 @@ export function isRootOf({ disk, maxDisk }: Node, directory: SpaceUsage): boolea
   if (isSameFileSystem({ used: disk, total: maxDisk }, directory)) return true;
   // On ZFS the size changes with every write to the pool, and a root file system is often nearly empty.
   const isNear = (a = 0, b = 0, tolerance = 0): boolean => a > 0 && Math.abs(a - b) <= a * tolerance;
-  return isNear(maxDisk, directory.total, POOL_DRIFT) && isNear(disk, directory.used, DRIFT);
+  return isNear(maxDisk, directory.total, POOL_TOLERANCE) && isNear(disk, directory.used, USAGE_TOLERANCE);
 }
 
 /** Whether a storage lies on a node's root file system, going by the figures that this node reports for it. */
@@ -54,19 +54,19 @@ function isSamePool(a: Storage, b: Storage): boolean {
   const kinds = [a.plugin, b.plugin];
   if (!kinds.includes('zfspool') || !kinds.every((kind) => kind === 'zfspool' || kind === 'dir')) return false;
   const [left, right] = [a, b].map(({ used, total }) => (used === undefined || total === undefined ? 0 : total - used));
-  return left !== undefined && right !== undefined && left > 0 && Math.abs(left - right) <= left * POOL_DRIFT;
+  return left !== undefined && right !== undefined && left > 0 && Math.abs(left - right) <= left * POOL_TOLERANCE;
 }
 
 /** Groups storages that share a file system or ZFS pool, so that its space is counted only once. */
 export function byFileSystem(storages: readonly Storage[]): readonly (readonly [Storage, ...Storage[]])[] {
   const groups: [Storage, ...Storage[]][] = [];
   for (const storage of storages) {
-    const same = groups.find(
+    const group = groups.find(
       ([first]) =>
         first.nodes.some((n) => storage.nodes.includes(n)) && (isSameFileSystem(first, storage) || isSamePool(first, storage)),
     );
-    if (same === undefined) groups.push([storage]);
-    else same.push(storage);
+    if (group === undefined) groups.push([storage]);
+    else group.push(storage);
   }
   return groups;
 }

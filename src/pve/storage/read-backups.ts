@@ -65,25 +65,25 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
   const { node, storage, vmid } = query;
   const where = { node, storage };
   const rights = await backupRights(call, query);
-  const listed = rights.some
+  const contentList = rights.some
     ? await attempt(where, async () =>
         parseContentBackups((await readContent(call, where, { content: 'backup', vmid })).data, storage),
       )
     : undefined;
-  const fromContent = listed?.data ?? [];
-  if (listed?.problems.some(({ kind }) => kind === 'forbidden')) return { ...listed, data: [], isRefused: true };
-  if (rights.listedAll) return { ...(listed ?? NO_GAPS), data: newestFirst(fromContent) };
+  const fromContent = contentList?.data ?? [];
+  if (contentList?.problems.some(({ kind }) => kind === 'forbidden')) return { ...contentList, data: [], isRefused: true };
+  if (rights.listedAll) return { ...(contentList ?? NO_GAPS), data: newestFirst(fromContent) };
   // If the storage didn't respond, don't fall back to listing backups with a prune dry run, which would fail too.
-  if (listed !== undefined && listed.data === undefined) return { ...listed, data: [] };
+  if (contentList !== undefined && contentList.data === undefined) return { ...contentList, data: [] };
 
   // With the backup privileges for all guests, the list lacks only renamed files, which are no guest's.
-  const isEnough = rights.missing.length === 0;
-  const coverage = isEnough ? 'complete' : 'partial';
+  const hasAllPrivileges = rights.missing.length === 0;
+  const coverage = hasAllPrivileges ? 'complete' : 'partial';
   const withoutDryRun: BackupList = { data: newestFirst(fromContent), problems: [], coverage, hidden: rights.missing };
   // Without a vmid, the dry run would run the PBS client on the node once per backup group.
   if (query.plugin === 'pbs' && vmid === undefined) return withoutDryRun;
   const dryRun = await attempt(where, () => readDryRun(call, { ...where, vmid }));
-  if (dryRun.problems.some(({ kind }) => kind === 'forbidden')) return { ...withoutDryRun, isRefused: !isEnough };
+  if (dryRun.problems.some(({ kind }) => kind === 'forbidden')) return { ...withoutDryRun, isRefused: !hasAllPrivileges };
   if (dryRun.data === undefined) return { ...dryRun, data: newestFirst(fromContent) };
   return { data: newestFirst(mergeByVolid(fromContent, dryRun.data)), ...NO_GAPS };
 }
@@ -98,8 +98,8 @@ export async function readDryRun(
 ): Promise<readonly Backup[]> {
   const query = { 'prune-backups': 'keep-all=1', vmid };
   try {
-    const { data } = await askStorage(call, where, (at, options) =>
-      call.get('/nodes/{node}/storage/{storage}/prunebackups', at, query, options),
+    const { data } = await askStorage(call, where, (target, options) =>
+      call.get('/nodes/{node}/storage/{storage}/prunebackups', target, query, options),
     );
     // Filter again, in case some Proxmox VE release ignores the filter in the request.
     return parseDryRun(data, where.storage).filter((backup) => vmid === undefined || (backup.vmid ?? vmid) === vmid);
@@ -165,30 +165,30 @@ export async function listedGuests(
   const { some, missing } = await backupRights(call, { storage });
   if (!some || missing.length === 0) return new Set();
   const rights = await Promise.all(guests.map(({ vmid, type }) => backupRights(call, { storage, vmid, type })));
-  return new Set(guests.filter((_, at) => rights[at]?.listedAll).map(({ vmid }) => vmid));
+  return new Set(guests.filter((_, index) => rights[index]?.listedAll).map(({ vmid }) => vmid));
 }
 
 async function backupRights(call: Call, { storage, vmid, type }: Omit<BackupQuery, 'node' | 'plugin'>): Promise<BackupRights> {
   const path = `/storage/${storage}`;
-  const [held, guests] = await Promise.all([call.rights.atVisible(path), backupOfGuests(call, vmid, type)]);
-  if (held.has('Datastore.Allocate')) return { listedAll: true, some: true, missing: [] };
-  const space = held.has('Datastore.AllocateSpace');
+  const [privileges, guestGaps] = await Promise.all([call.rights.atVisible(path), vmBackupCoverage(call, vmid, type)]);
+  if (privileges.has('Datastore.Allocate')) return { listedAll: true, some: true, missing: [] };
+  const canAllocateSpace = privileges.has('Datastore.AllocateSpace');
   const missing: Hidden[] = [];
   const what = vmid === undefined ? `backups on ${storage}` : `backups of guest ${vmid} on ${storage}`;
-  if (!space) missing.push({ what, privilege: 'Datastore.AllocateSpace', path });
-  if (guests.coverage !== 'complete')
+  if (!canAllocateSpace) missing.push({ what, privilege: 'Datastore.AllocateSpace', path });
+  if (guestGaps.coverage !== 'complete')
     missing.push({ what, privilege: 'VM.Backup', path: vmid === undefined ? '/vms' : `/vms/${vmid}` });
   // A renamed backup file has no vmid in its name, so it stays hidden even from a token with VM.Backup on every guest.
-  if (vmid === undefined) return { listedAll: false, some: space, missing };
+  if (vmid === undefined) return { listedAll: false, some: canAllocateSpace, missing };
   return { listedAll: missing.length === 0, some: missing.length === 0, missing };
 }
 
-async function backupOfGuests(call: Call, vmid: number | undefined, type: GuestType | undefined): Promise<Gaps> {
+async function vmBackupCoverage(call: Call, vmid: number | undefined, type: GuestType | undefined): Promise<Gaps> {
   if (vmid === undefined) return call.rights.canSeeAll({ privilege: 'VM.Backup', under: '/vms', what: 'backups' });
   const path = `/vms/${vmid}`;
   // The guest's type is only known if the token can see the guest, so `atVisible` is safe to use in that case.
-  const held = await (type === undefined ? call.rights.at(path) : call.rights.atVisible(path));
-  return held.has('VM.Backup') ? NO_GAPS : { ...NO_GAPS, coverage: 'partial' };
+  const privileges = await (type === undefined ? call.rights.at(path) : call.rights.atVisible(path));
+  return privileges.has('VM.Backup') ? NO_GAPS : { ...NO_GAPS, coverage: 'partial' };
 }
 
 /** Parses the backup rows of a content list. */
@@ -205,7 +205,7 @@ function parseContentBackups(data: unknown, storage: string): readonly Backup[] 
         volid: cleanText(volid),
         storage,
         vmid: vmidOf(row['vmid']) ?? fromVolid(volid).vmid,
-        type: typeOf(row['subtype']) ?? fromVolid(volid).type,
+        type: parseGuestType(row['subtype']) ?? fromVolid(volid).type,
         time: timeOf(row['ctime']),
         size: numberOf(row['size']) ?? numberOf(row['approximate-size']),
         // A snapshot without a manifest has no size, and Proxmox VE puts 1 in its place.
@@ -232,7 +232,7 @@ function parseDryRun(data: unknown, storage: string): readonly Backup[] {
         volid: cleanText(volid),
         storage,
         vmid: vmidOf(row['vmid']) ?? fromVolid(volid).vmid,
-        type: typeOf(row['type']) ?? fromVolid(volid).type,
+        type: parseGuestType(row['type']) ?? fromVolid(volid).type,
         time: timeOf(row['ctime']),
         size: undefined,
         format: undefined,
@@ -246,7 +246,7 @@ function parseDryRun(data: unknown, storage: string): readonly Backup[] {
   });
 }
 
-function typeOf(value: unknown): GuestType | undefined {
+function parseGuestType(value: unknown): GuestType | undefined {
   const text = textOf(value);
   if (text === 'qemu' || text === 'vm') return 'qemu';
   return text === 'lxc' || text === 'ct' ? 'lxc' : undefined;
@@ -254,12 +254,12 @@ function typeOf(value: unknown): GuestType | undefined {
 
 function fromVolid(volid: string): { vmid: number | undefined; type: GuestType | undefined } {
   const match = /vzdump-(qemu|lxc)-(\d+)-/.exec(volid) ?? /backup\/(vm|ct)\/(\d+)\//.exec(volid);
-  return { vmid: vmidOf(match?.[2]), type: typeOf(match?.[1]) };
+  return { vmid: vmidOf(match?.[2]), type: parseGuestType(match?.[1]) };
 }
 
-function mergeByVolid(full: readonly Backup[], bare: readonly Backup[]): readonly Backup[] {
-  const byVolid = new Map(bare.map((b) => [b.volid, b]));
-  for (const b of full) byVolid.set(b.volid, b);
+function mergeByVolid(detailed: readonly Backup[], fromDryRun: readonly Backup[]): readonly Backup[] {
+  const byVolid = new Map(fromDryRun.map((b) => [b.volid, b]));
+  for (const b of detailed) byVolid.set(b.volid, b);
   return [...byVolid.values()];
 }
 

@@ -53,7 +53,7 @@ export async function readVerifiedState(
   });
   const stuck = new Set<string>();
   const out = await eachNode(call, [...new Set(places.map(({ node }) => node))], (_, node) =>
-    readRows(call, node).catch((thrown: unknown) => {
+    readStorageStates(call, node).catch((thrown: unknown) => {
       if (thrown instanceof WouldHang && thrown.sign === 'pvestatd') stuck.add(node);
       throw thrown;
     }),
@@ -81,13 +81,13 @@ export async function readVerifiedState(
     else if (stuck.has(node)) silent.push({ node, how: 'unasked', suspects: here });
   }
   // No storage is blamed on a node that is slow as a whole.
-  const excused = await Promise.all(silent.map(({ node, how }) => how === 'hangs' && isSlow(call, node)));
+  const excused = await Promise.all(silent.map(({ node, how }) => how === 'hangs' && isNodeSlow(call, node)));
   const isConfirmed = out.gaps.problems.length === 0 && out.gaps.why === undefined;
   return withGaps({ free, silent: silent.filter((_, index) => !excused[index]), isConfirmed }, out.gaps);
 }
 
 /** It asks the session, because a health check that has waited for a storage sends nothing more. */
-async function isSlow({ session, signal }: Call, node: string): Promise<boolean> {
+async function isNodeSlow({ session, signal }: Call, node: string): Promise<boolean> {
   const call = createCall(session, { signal, budgetMs: LIMIT_MS.slowNode });
   const { problems } = await attempt({ node }, () => call.get('/nodes/{node}/time', { node }));
   return problems.some(({ kind }) => kind === 'timeout');
@@ -100,12 +100,12 @@ export function hasDeadStorage(node: string, { storages }: Inventory): boolean {
 
 /** Corrects the inventory's state of a storage by what its nodes have just said. */
 export function withLiveState(storage: Storage, silent: readonly SilentStorage[]): Storage {
-  const found = silent.find(
-    ({ node, suspects }) => storage.nodes.includes(node) && suspects.some((one) => one.storage === storage.storage),
+  const report = silent.find(
+    ({ node, suspects }) => storage.nodes.includes(node) && suspects.some((suspect) => suspect.storage === storage.storage),
   );
-  if (found === undefined) return storage;
-  if (found.how !== 'inactive') return { ...storage, state: 'unknown' };
-  const unreachableFrom = [...storage.unreachableFrom, found.node];
+  if (report === undefined) return storage;
+  if (report.how !== 'inactive') return { ...storage, state: 'unknown' };
+  const unreachableFrom = [...storage.unreachableFrom, report.node];
   if (unreachableFrom.length < storage.nodes.length) return { ...storage, unreachableFrom };
   return { ...storage, state: 'inactive', unreachableFrom: [], used: undefined, total: undefined };
 }
@@ -118,11 +118,11 @@ export function noRoomText(storage: Storage | undefined): string {
 
 /** Free bytes by storage, as reported by one node. Source: GET /nodes/{node}/storage. */
 export async function readFreeOn(call: Call, node: string): Promise<ReadonlyMap<string, number>> {
-  const rows = await readRows(call, node);
+  const rows = await readStorageStates(call, node);
   return new Map([...rows].flatMap(([storage, { free }]) => (free === undefined ? [] : [[storage, free] as const])));
 }
 
-async function readRows(call: Call, node: string) {
+async function readStorageStates(call: Call, node: string) {
   const { data } = await call.get('/nodes/{node}/storage', { node });
   return new Map(
     listOf(data, 'storages of the node').flatMap((row) => {

@@ -49,19 +49,19 @@ export async function readStorageContent(
   // Request only the configured content types. The API returns an error when listing backups on a storage that doesn't support
   // them.
   const wanted = content === undefined ? kinds : kinds.length > 0 && !kinds.includes(content) ? [] : [content];
-  const others = wanted.filter((kind) => kind !== 'backup');
-  const seen = await Promise.all(others.map((kind) => canSeeAny(call, query, kind)));
+  const nonBackupKinds = wanted.filter((kind) => kind !== 'backup');
+  const isKindVisible = await Promise.all(nonBackupKinds.map((kind) => canSeeAny(call, query, kind)));
   const { data, ...gaps } = await gather({
-    plain: seen.includes(true) ? readPlain(call, { node, storage }, content, vmid) : NOT_ASKED,
+    plain: isKindVisible.includes(true) ? readVolumeList(call, { node, storage }, content, vmid) : NOT_ASKED,
     backups: wanted.includes('backup') ? readStorageBackups(call, query) : NOT_ASKED,
   });
   // The API returns ISO images and the like regardless of the vmid filter, although they don't belong to any guest.
-  const mine = (data.plain ?? []).filter((v) => v.content !== 'backup' && (vmid === undefined || v.vmid === vmid));
-  const volumes = [...mine, ...(data.backups ?? []).map(backupVolume)];
-  return withGaps(volumes.sort(byKind), gaps, await hiddenKinds(call, query, others));
+  const nonBackups = (data.plain ?? []).filter((v) => v.content !== 'backup' && (vmid === undefined || v.vmid === vmid));
+  const volumes = [...nonBackups, ...(data.backups ?? []).map(backupVolume)];
+  return withGaps(volumes.sort(byKind), gaps, await hiddenContentGaps(call, query, nonBackupKinds));
 }
 
-async function readPlain(
+async function readVolumeList(
   call: Call,
   where: { node: string; storage: string },
   content: string | undefined,
@@ -91,17 +91,17 @@ export function parseVolumes(data: unknown): readonly Volume[] {
   });
 }
 
-function backupVolume(b: Backup): Volume {
+function backupVolume(backup: Backup): Volume {
   return {
-    volid: b.volid,
+    volid: backup.volid,
     content: 'backup',
-    vmid: b.vmid,
-    size: b.size,
+    vmid: backup.vmid,
+    size: backup.size,
     used: undefined,
-    format: b.format,
-    time: b.time,
+    format: backup.format,
+    time: backup.time,
     parent: undefined,
-    backup: b,
+    backup,
   };
 }
 
@@ -110,17 +110,17 @@ function byKind(a: Volume, b: Volume): number {
   return byText(a.content, b.content) || (b.time ?? 0) - (a.time ?? 0) || byText(a.volid, b.volid);
 }
 
-const OF_GUESTS: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state']);
+const GUEST_DISK_KINDS: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state']);
 
 /** The node lists the whole storage before it leaves out what the token can't see, so even an empty answer can hang. */
 async function canSeeAny({ rights }: Call, { storage, plugin, vmid }: BackupQuery, kind: string): Promise<boolean> {
   if (await rights.has('Datastore.Allocate', `/storage/${storage}`)) return true;
   if (kind === 'snippets' || LUN_PLUGINS.has(plugin)) return false;
-  if (!OF_GUESTS.has(kind)) return true;
+  if (!GUEST_DISK_KINDS.has(kind)) return true;
   return vmid === undefined ? rights.hasWithin('VM.Config.Disk', '/vms') : rights.has('VM.Config.Disk', `/vms/${vmid}`);
 }
 
-async function hiddenKinds(call: Call, { storage, plugin, vmid }: BackupQuery, kinds: readonly string[]): Promise<Gaps> {
+async function hiddenContentGaps(call: Call, { storage, plugin, vmid }: BackupQuery, kinds: readonly string[]): Promise<Gaps> {
   const path = `/storage/${storage}`;
   const gaps: Gaps[] = [];
   const hidden = (what: string, privilege: string, at: string): Gaps => {
@@ -132,7 +132,7 @@ async function hiddenKinds(call: Call, { storage, plugin, vmid }: BackupQuery, k
   if (held.has('Datastore.Allocate')) return NO_GAPS;
   if (LUN_PLUGINS.has(plugin)) {
     if (kinds.includes('images')) gaps.push(hidden(`LUNs on ${storage}`, 'Datastore.Allocate', path));
-  } else if (kinds.some((kind) => OF_GUESTS.has(kind))) {
+  } else if (kinds.some((kind) => GUEST_DISK_KINDS.has(kind))) {
     if (!held.has('Datastore.Audit')) gaps.push(hidden(`guest disks on ${storage}`, 'Datastore.Audit', path));
     if (vmid !== undefined) {
       if (!(await call.rights.has('VM.Config.Disk', `/vms/${vmid}`)))
