@@ -5,5 +5,6 @@
  * @param tookMs duration of the request
  */
 export function clockDifference(seconds: number, tookMs: number): number {
-  return Math.abs(seconds) <= 1 + tookMs / 2000 ? 0 : Math.round(seconds);
+  const errorSeconds = 1 + tookMs / 2 / 1000;
+  return Math.abs(seconds) <= errorSeconds ? 0 : Math.round(seconds);
 }

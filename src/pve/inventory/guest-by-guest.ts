@@ -83,11 +83,11 @@ export async function readByGuest<G extends Guest, T>(
     const batchCall: Call = { ...call, progress: (done) => call.progress(from + done, wanted.length) };
     const outcome = await fanOut(batchCall, batch, ({ node, vmid }) => ({ node, vmid }), read);
     const [firstUnread] = outcome.left;
+    // If time ran out, the page ends before the first unread guest. If no guest precedes that one, it is skipped.
     const lastCovered =
       firstUnread === undefined ? batch.at(-1) : (batch[batch.indexOf(firstUnread) - 1] ?? previousGuest ?? firstUnread);
-    const coveredVmids = new Set(
-      batch.slice(0, lastCovered === undefined ? 0 : batch.indexOf(lastCovered) + 1).map(({ vmid }) => vmid),
-    );
+    const coveredCount = lastCovered === undefined ? 0 : batch.indexOf(lastCovered) + 1;
+    const coveredVmids = new Set(batch.slice(0, coveredCount).map(({ vmid }) => vmid));
     const isCovered = (vmid: number | undefined): boolean => vmid === undefined || coveredVmids.has(vmid);
     results.push(...outcome.results.filter(({ item }) => isCovered(item.vmid)).map(({ item, data }) => ({ guest: item, data })));
     const problems = outcome.gaps.problems.filter((problem) => isCovered(problem.where.vmid));

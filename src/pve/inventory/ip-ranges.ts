@@ -47,17 +47,27 @@ function parseAddress(text: string): { readonly family: Family; readonly value: 
   const family = isIP(ip);
   if (family === 4) return { family, value: ip.split('.').reduce((sum, part) => sum * 256n + BigInt(part), 0n) };
   if (family !== 6) return undefined;
-  const mapped = /^(.*:)(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(ip);
-  const [, head = '', a = '0', b = '0', c = '0', d = '0'] = mapped ?? [];
+  const groups = expandGroups(withoutDottedSuffix(ip));
+  return { family, value: groups.reduce((sum, group) => sum * 65_536n + BigInt(`0x${group}`), 0n) };
+}
+
+/** Turns `::ffff:192.0.2.1` into `::ffff:c000:201`. */
+function withoutDottedSuffix(ipv6: string): string {
+  const match = /^(.*:)(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(ipv6);
+  if (match === null) return ipv6;
+  const [, head = '', a = '0', b = '0', c = '0', d = '0'] = match;
   const hex = (high: string, low: string): string => (Number(high) * 256 + Number(low)).toString(16);
-  const plain = mapped === null ? ip : `${head}${hex(a, b)}:${hex(c, d)}`;
-  const [left = '', right] = plain.split('::');
-  const groups = (part: string): string[] => (part === '' ? [] : part.split(':'));
-  const before = groups(left);
-  const after = groups(right ?? '');
-  const filled =
-    right === undefined ? before : [...before, ...Array<string>(8 - before.length - after.length).fill('0'), ...after];
-  return { family, value: filled.reduce((sum, group) => sum * 65_536n + BigInt(`0x${group}`), 0n) };
+  return `${head}${hex(a, b)}:${hex(c, d)}`;
+}
+
+/** Returns all eight groups of an IPv6 address, with zeros in place of `::`. */
+function expandGroups(ipv6: string): readonly string[] {
+  const splitGroups = (part: string): string[] => (part === '' ? [] : part.split(':'));
+  const [left = '', right] = ipv6.split('::');
+  const leading = splitGroups(left);
+  if (right === undefined) return leading;
+  const trailing = splitGroups(right);
+  return [...leading, ...Array<string>(8 - leading.length - trailing.length).fill('0'), ...trailing];
 }
 
 /** Whether a range lies inside another one, outside it, or only partly inside. */
@@ -84,17 +94,24 @@ export interface SetEntry {
 
 /** Compares a range with an IP set. For each address, the most specific matching entry wins. */
 export function relationToSet(addresses: IpRange, entries: readonly SetEntry[]): Relation {
-  const size = ({ range }: SetEntry): bigint => range.high - range.low;
-  const smallestFirst = entries
-    .filter(({ range }) => relationOf(addresses, range) !== 'outside')
-    .sort((a, b) => Number(size(a) - size(b)) || Number(b.nomatch) - Number(a.nomatch));
-  const isListed = (address: bigint): boolean =>
-    smallestFirst.find(({ range }) => range.low <= address && address <= range.high)?.nomatch === false;
+  const overlapping = entries.filter(({ range }) => relationOf(addresses, range) !== 'outside').sort(mostSpecificFirst);
+  const isListed = (address: bigint): boolean => {
+    const entry = overlapping.find(({ range }) => range.low <= address && address <= range.high);
+    return entry !== undefined && !entry.nomatch;
+  };
   const startsInside = isListed(addresses.low);
   // The answer can change only where an entry begins or ends.
-  const edges = smallestFirst.flatMap(({ range }) => [range.low, range.high + 1n]);
+  const edges = overlapping.flatMap(({ range }) => [range.low, range.high + 1n]);
   if (edges.some((edge) => edge > addresses.low && edge <= addresses.high && isListed(edge) !== startsInside)) return 'partly';
   return startsInside ? 'inside' : 'outside';
+}
+
+/** Sorts the smallest range first. Among ranges of the same size, `nomatch` entries come first. */
+function mostSpecificFirst(a: SetEntry, b: SetEntry): number {
+  const size = ({ range }: SetEntry): bigint => range.high - range.low;
+  const bySize = Number(size(a) - size(b));
+  if (bySize !== 0 || a.nomatch === b.nomatch) return bySize;
+  return a.nomatch ? -1 : 1;
 }
 
 /** The range that providers and VPNs such as Tailscale use behind NAT. */

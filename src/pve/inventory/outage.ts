@@ -6,6 +6,8 @@ import { isFencedWithoutQuorum } from './guest-state.ts';
 import { stateText } from './node-state.ts';
 import type { Inventory } from './read-inventory.ts';
 
+const MAX_NAMED_NODES = 3;
+
 /**
  * Lists the cluster's outages and their impact. The entry node's corosync and the loss of quorum come first, then the causes of failed reads. Offline nodes come
  * last, because they may have been offline for days.
@@ -19,19 +21,22 @@ export function outageOf(
   observedOutages: readonly Outage[],
 ): readonly Outage[] {
   const offline = inventory.nodes.flatMap(({ node, status, responds }) => (status === 'offline' && !responds ? [node] : []));
-  const [own, another] = inventory.nodes.flatMap(({ node, status }) => (status === 'online' ? [node] : []));
-  const alone = quorate === false && another === undefined ? own : undefined;
+  const online = inventory.nodes.flatMap(({ node, status }) => (status === 'online' ? [node] : []));
+  const lacksQuorum = quorate === false;
+  const isolatedNode = lacksQuorum && online.length === 1 ? online[0] : undefined;
+  const otherOutages = lacksQuorum ? observedOutages.filter((outage) => outage !== NO_QUORUM) : observedOutages;
   return [
     ...membershipOutages(inventory),
-    ...(quorate === false ? [noQuorumOutage(inventory)] : []),
-    ...observedOutages
-      .filter((broken) => broken !== NO_QUORUM || quorate !== false)
-      .map((broken) => {
-        const hidden = broken.node === undefined ? 0 : countGuestsOn(inventory, [broken.node]);
-        return hidden === 0 ? broken : { ...broken, what: `${broken.what}, so its ${counted(hidden, 'guest')} can't be checked` };
-      }),
-    ...(offline.length === 0 ? [] : [offlineOutage(offline, countGuestsOn(inventory, offline), alone)]),
+    ...(lacksQuorum ? [noQuorumOutage(inventory)] : []),
+    ...otherOutages.map((outage) => withAffectedGuests(outage, inventory)),
+    ...(offline.length === 0 ? [] : [offlineOutage(offline, countGuestsOn(inventory, offline), isolatedNode)]),
   ];
+}
+
+function withAffectedGuests(outage: Outage, inventory: Inventory): Outage {
+  const guestCount = outage.node === undefined ? 0 : countGuestsOn(inventory, [outage.node]);
+  if (guestCount === 0) return outage;
+  return { ...outage, what: `${outage.what}, so its ${counted(guestCount, 'guest')} can't be checked` };
 }
 
 function noQuorumOutage({ nodes, guests }: Inventory): Outage {
@@ -69,10 +74,10 @@ function withoutCorosync(node: string): Outage {
  * @param isolatedNode the only node that is online, if it lacks quorum
  */
 function offlineOutage(nodes: readonly string[], guestCount: number, isolatedNode: string | undefined): Outage {
-  const names = nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(' and ');
+  const names = nodes.length > MAX_NAMED_NODES ? `${nodes.length} nodes` : nodes.join(' and ');
   const [are, their] = nodes.length === 1 ? ['is', 'its'] : ['are', 'their'];
-  const state =
-    guestCount === 0 ? '' : `, so the state of ${their} ${guestCount === 1 ? 'guest' : counted(guestCount, 'guest')} is unknown`;
+  const guests = guestCount === 1 ? 'guest' : counted(guestCount, 'guest');
+  const state = guestCount === 0 ? '' : `, so the state of ${their} ${guests} is unknown`;
   const isolationHint =
     isolatedNode !== undefined && nodes.length > 1
       ? `${isolatedNode} sees no other node, so it may be the one that is cut off. `
@@ -92,6 +97,6 @@ function countGuestsOn({ guests }: Pick<Inventory, 'guests'>, nodes: readonly st
 
 /** A list doesn't wait for a node that is out of the cluster, so it leads to the tool that does. */
 export function stepToAbsentNode({ nodes }: Inventory, among?: ReadonlySet<string>): readonly Words[] {
-  const absent = nodes.find(({ node, status }) => status !== 'online' && among?.has(node) !== false);
+  const absent = nodes.find(({ node, status }) => status !== 'online' && (among === undefined || among.has(node)));
   return absent === undefined ? [] : [suggestCall('get_node_status', `node=${absent.node} asks that node itself.`)];
 }

@@ -21,7 +21,7 @@ export function readAhead<T>(call: Call, query: GuestQuery, read: (guest: Guest)
 
 function findInLastInventory(call: Call, { vmid, name }: GuestQuery): Guest | undefined {
   const inventory = lastInventory(call.session);
-  if (inventory === undefined || (vmid ?? name) === undefined) return undefined;
+  if (inventory === undefined || (vmid === undefined && name === undefined)) return undefined;
   const guest = inventory.guests.find((g) => (vmid === undefined ? g.name === name : g.vmid === vmid));
   return guest !== undefined && isOnline(inventory.nodes, guest.node) ? guest : undefined;
 }

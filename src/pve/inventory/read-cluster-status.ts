@@ -46,7 +46,8 @@ export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
   ]);
   const claimed = parseClusterStatus(status.data);
   if (ha.data === undefined && claimed.quorate === true) return { ...claimed, unconfirmed: mergeGaps(ha) };
-  if (quorateIn(ha.data) !== false && claimed.quorate !== false) return claimed;
+  const lacksQuorum = quorateIn(ha.data) === false || claimed.quorate === false;
+  if (!lacksQuorum) return claimed;
   const inquorate = { ...claimed, clustered: true, quorate: false };
   if (!claimed.clustered) return { ...inquorate, lacksCorosync: true };
   const entryNode = claimed.members.find(({ local }) => local);

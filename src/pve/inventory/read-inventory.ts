@@ -157,11 +157,8 @@ export function markStaleNodes(
   for (const { node, uptime, reports } of inventory.nodes) {
     if (uptime === undefined || !reports) continue;
     const liveUptime = liveUptimes.get(node);
-    const staleness = metricsAge(
-      liveUptime === undefined ? samples.get(node) : { started: at - liveUptime, uptime, at },
-      uptime,
-      at,
-    );
+    const reference = liveUptime === undefined ? samples.get(node) : { started: at - liveUptime, uptime, at };
+    const staleness = metricsAge(reference, uptime, at);
     samples.set(node, staleness.seen);
     if (staleness.age !== undefined) staleAges.set(node, staleness.age);
   }
@@ -179,42 +176,12 @@ function parseResponse({ data, at, clockOffset = 0 }: ApiResponse, corrections?:
 
 /** @param clock the local time of the read and the entry node's clock offset, in seconds */
 export function parseInventory(data: unknown, clock = { at: 0, ahead: 0 }, corrections: Corrections = new Map()): Inventory {
-  const guests: Guest[] = [];
-  const known = new Map<string, Node>();
-  const storageRows: { readonly row: Raw; readonly node: string }[] = [];
-  const pools: string[] = [];
-  const networks: { id: string; node: string; type: string; status: string }[] = [];
-  const listed = new Set<string>();
-  for (const row of listOf(data, 'the inventory')) {
-    // A guest that is migrating can be listed twice.
-    const id = textOf(row['id']) ?? '';
-    if (id !== '' && listed.has(id)) continue;
-    listed.add(id);
-    const type = textOf(row['type']);
-    const node = textOf(row['node']);
-    if (type === 'qemu' || type === 'lxc' || type === 'openvz') {
-      const guest = parseGuest(row, type === 'qemu' ? 'qemu' : 'lxc', node);
-      if (guest !== undefined) guests.push(guest);
-    } else if (type === 'node' && node !== undefined) known.set(node, parseNode(row, node));
-    else if (type === 'storage' && node !== undefined) storageRows.push({ row, node });
-    else if (type === 'pool') pushText(pools, row['pool'] ?? textOf(row['id'])?.replace(/^\/?pool\//, ''));
-    else if ((type === 'sdn' || type === 'network') && node !== undefined) {
-      networks.push({
-        id: textOf(row['sdn']) ?? textOf(row['network']) ?? textOf(row['id']) ?? '',
-        node,
-        type: textOf(row['network-type']) ?? 'zone',
-        status: textOf(row['status']) ?? 'unknown',
-      });
-    }
-  }
-  for (const [node, correction] of corrections) {
-    const listed = correction.status === 'unknown' ? undefined : known.get(node);
-    known.set(node, { ...(listed ?? parseNode({}, node)), ...correction });
-  }
-  const nodes = [...known.values()];
-  const absent = new Set(nodes.filter(({ status }) => status !== 'online').map(({ node }) => node));
-  for (const [i, guest] of guests.entries()) if (absent.has(guest.node)) guests[i] = withoutState(guest);
-  const storages = storageRows.flatMap(({ row, node }) => parseStorage(row, node, known.get(node) ?? nodeState(undefined)));
+  const { guests, nodesByName, storageRows, pools, networks } = splitByType(listOf(data, 'the inventory'));
+  applyCorrections(nodesByName, corrections);
+  const nodes = [...nodesByName.values()];
+  const absentNodes = new Set(nodes.filter(({ status }) => status !== 'online').map(({ node }) => node));
+  for (const [i, guest] of guests.entries()) if (absentNodes.has(guest.node)) guests[i] = withoutState(guest);
+  const storages = storageRows.flatMap(({ row, node }) => parseStorage(row, node, nodesByName.get(node) ?? nodeState(undefined)));
   guests.sort((a, b) => a.vmid - b.vmid || byText(a.type, b.type));
   nodes.sort((a, b) => byText(a.node, b.node));
   storages.sort((a, b) => byText(a.storage, b.storage) || byText(a.node, b.node));
@@ -227,6 +194,61 @@ export function parseInventory(data: unknown, clock = { at: 0, ahead: 0 }, corre
     networks,
     readAt: clock.at + clock.ahead,
     clockAhead: clock.ahead,
+  };
+}
+
+type Network = Inventory['networks'][number];
+
+interface Resources {
+  readonly guests: Guest[];
+  readonly nodesByName: Map<string, Node>;
+  /** Not parsed yet, because a storage's status depends on the state of its node. */
+  readonly storageRows: { readonly row: Raw; readonly node: string }[];
+  readonly pools: string[];
+  readonly networks: Network[];
+}
+
+function splitByType(rows: readonly Raw[]): Resources {
+  const resources: Resources = { guests: [], nodesByName: new Map(), storageRows: [], pools: [], networks: [] };
+  const seenIds = new Set<string>();
+  for (const row of rows) {
+    // A guest that is migrating can be listed twice.
+    const id = textOf(row['id']) ?? '';
+    if (id !== '' && seenIds.has(id)) continue;
+    seenIds.add(id);
+    addResource(resources, row);
+  }
+  return resources;
+}
+
+function addResource({ guests, nodesByName, storageRows, pools, networks }: Resources, row: Raw): void {
+  const type = textOf(row['type']);
+  const node = textOf(row['node']);
+  if (type === 'pool') pushText(pools, row['pool'] ?? textOf(row['id'])?.replace(/^\/?pool\//, ''));
+  // Every other type of resource belongs to a node.
+  if (node === undefined) return;
+  if (type === 'qemu' || type === 'lxc' || type === 'openvz') {
+    const guest = parseGuest(row, type === 'qemu' ? 'qemu' : 'lxc', node);
+    if (guest !== undefined) guests.push(guest);
+  } else if (type === 'node') nodesByName.set(node, parseNode(row, node));
+  else if (type === 'storage') storageRows.push({ row, node });
+  else if (type === 'sdn' || type === 'network') networks.push(parseNetwork(row, node));
+}
+
+/** A node that is corrected to `unknown` loses its listed metrics, and an unlisted node is added. */
+function applyCorrections(nodesByName: Map<string, Node>, corrections: Corrections): void {
+  for (const [node, correction] of corrections) {
+    const listedNode = correction.status === 'unknown' ? undefined : nodesByName.get(node);
+    nodesByName.set(node, { ...(listedNode ?? parseNode({}, node)), ...correction });
+  }
+}
+
+function parseNetwork(row: Raw, node: string): Network {
+  return {
+    id: textOf(row['sdn']) ?? textOf(row['network']) ?? textOf(row['id']) ?? '',
+    node,
+    type: textOf(row['network-type']) ?? 'zone',
+    status: textOf(row['status']) ?? 'unknown',
   };
 }
 
@@ -274,8 +296,10 @@ function parseCounters(row: Raw, isGuessed: boolean): Guest['counters'] {
 
 /** The disk counters come from QEMU, and any VM that has booted from a disk has read something. */
 function lacksQemuFigures(row: Raw): boolean {
-  const mem = numberOf(row['mem']);
-  return numberOf(row['diskread']) === 0 && numberOf(row['diskwrite']) === 0 && (numberOf(row['memhost']) ?? mem) === mem;
+  const hasNoDiskIo = numberOf(row['diskread']) === 0 && numberOf(row['diskwrite']) === 0;
+  if (!hasNoDiskIo) return false;
+  const hostMemory = numberOf(row['memhost']);
+  return hostMemory === undefined || hostMemory === numberOf(row['mem']);
 }
 
 /**
@@ -371,10 +395,11 @@ export function queryableStorages(inventory: Inventory): readonly StorageRow[] {
   const online = new Set(onlineNodes(inventory));
   // If any node has reported the status of a shared storage, ignore the nodes that list it as unknown.
   const reportedShared = new Set(inventory.storages.flatMap((s) => (s.shared && s.status !== 'unknown' ? [s.storage] : [])));
-  return inventory.storages.filter(
-    (s) =>
-      s.status === 'available' || (s.status === 'unknown' && online.has(s.node) && !(s.shared && reportedShared.has(s.storage))),
-  );
+  return inventory.storages.filter(({ storage, node, status, shared }) => {
+    if (status !== 'unknown') return status === 'available';
+    const isReportedElsewhere = shared && reportedShared.has(storage);
+    return online.has(node) && !isReportedElsewhere;
+  });
 }
 
 /** Reports a problem for each node that isn't online, because its guests' names and metrics are missing or stale. */
@@ -410,7 +435,9 @@ function notReporting(node: string, age?: string): Outage {
 /** Reports missing or stale inventory data, and the nodes responsible. */
 export function staleInventoryGaps(inventory: Inventory, onlyNodes?: ReadonlySet<string>): Gaps {
   const problems = inventory.nodes.flatMap(({ node, status, reports, reportedAgo }): ReadProblem[] => {
-    if (status !== 'online' || (reports && reportedAgo === undefined) || onlyNodes?.has(node) === false) return [];
+    const isInScope = onlyNodes === undefined || onlyNodes.has(node);
+    const isCurrent = reports && reportedAgo === undefined;
+    if (status !== 'online' || isCurrent || !isInScope) return [];
     const [message, broken] =
       reportedAgo === undefined
         ? ["Online, but not reporting: its guests' names, status and usage are missing.", notReporting(node)]

@@ -18,6 +18,11 @@ import {
   unreachedText,
 } from './read-inventory.ts';
 
+/** Limits on what an error or a note lists or repeats. */
+const MAX_LISTED_VMIDS = 10;
+const MAX_LISTED_NODES = 16;
+const MAX_QUOTED_NAME_CHARS = 60;
+
 /** The arguments that identify a guest. */
 export interface GuestQuery {
   readonly vmid?: number | undefined;
@@ -85,41 +90,45 @@ function mismatchNotes(guest: Guest, inventory: Inventory, query: GuestQuery): s
 }
 
 async function notFoundError(call: Call, inventory: Inventory, query: GuestQuery): Promise<ApiError> {
-  if (query.vmid !== undefined) {
-    const named = inventory.guests.find((g) => g.vmid === query.vmid);
-    if (named !== undefined) {
-      return new ApiError(
-        'bad-argument',
-        `Guest ${query.vmid} is named ${JSON.stringify(named.name ?? '')}, not ${JSON.stringify(query.name)}.`,
-        { hint: 'Give either vmid or name, not both.' },
-      );
-    }
-    const exists = await existsButHidden(call, query.vmid);
-    const vmid = variable('vmid', query.vmid);
-    if (exists === undefined) {
-      return new ApiError('upstream', phrase`No guest ${vmid} is visible. It may exist, but that can't be checked right now.`, {
-        hint: suggestCall('list_guests', 'shows every guest this token can see.'),
-      });
-    }
-    if (exists) {
-      return new ApiError('forbidden', phrase`Guest ${vmid} exists, but this token can't see it.`, {
-        needs: { privilege: 'VM.Audit', path: `/vms/${query.vmid}` },
-      });
-    }
-    const toBackups = onlyWith(
-      'check_backup_coverage',
-      ` If it was removed, check_backup_coverage vmid=${query.vmid} finds its last backup.`,
-    );
-    return new ApiError('not-found', phrase`There is no guest ${vmid} in this cluster.`, {
-      hint: phrase`${suggestCall('list_guests', 'shows every guest this token can see.')}${toBackups}`,
-    });
-  }
+  if (query.vmid !== undefined) return vmidNotFoundError(call, inventory, query.vmid, query.name);
   const names = inventory.guests.flatMap((g) => g.name ?? []);
   const nameless = namelessNote(inventory);
   const error = noSuch('guest named', query.name ?? '', names, await guestCoverage(call));
   if (nameless === undefined) return error;
-  const message = `No guest named ${JSON.stringify(query.name?.slice(0, 60))} was found. ${nameless}`;
+  const message = `No guest named ${JSON.stringify(query.name?.slice(0, MAX_QUOTED_NAME_CHARS))} was found. ${nameless}`;
   return new ApiError('not-found', message, { hint: error.hint });
+}
+
+async function vmidNotFoundError(call: Call, inventory: Inventory, vmid: number, name: string | undefined): Promise<ApiError> {
+  const guest = inventory.guests.find((g) => g.vmid === vmid);
+  if (guest !== undefined) {
+    return new ApiError(
+      'bad-argument',
+      `Guest ${vmid} is named ${JSON.stringify(guest.name ?? '')}, not ${JSON.stringify(name)}.`,
+      {
+        hint: 'Give either vmid or name, not both.',
+      },
+    );
+  }
+  const exists = await existsButHidden(call, vmid);
+  const vmidText = variable('vmid', vmid);
+  if (exists === undefined) {
+    return new ApiError('upstream', phrase`No guest ${vmidText} is visible. It may exist, but that can't be checked right now.`, {
+      hint: suggestCall('list_guests', 'shows every guest this token can see.'),
+    });
+  }
+  if (exists) {
+    return new ApiError('forbidden', phrase`Guest ${vmidText} exists, but this token can't see it.`, {
+      needs: { privilege: 'VM.Audit', path: `/vms/${vmid}` },
+    });
+  }
+  const backupHint = onlyWith(
+    'check_backup_coverage',
+    ` If it was removed, check_backup_coverage vmid=${vmid} finds its last backup.`,
+  );
+  return new ApiError('not-found', phrase`There is no guest ${vmidText} in this cluster.`, {
+    hint: phrase`${suggestCall('list_guests', 'shows every guest this token can see.')}${backupHint}`,
+  });
 }
 
 /** While a node isn't reporting to the cluster, the API lists its guests without names. */
@@ -131,9 +140,9 @@ function isNameless({ nodes }: Inventory, { name, node }: Guest): boolean {
 export function namelessNote(inventory: Inventory): string | undefined {
   const nameless = inventory.guests.filter((g) => isNameless(inventory, g));
   if (nameless.length === 0) return undefined;
-  const vmids = nameless.slice(0, 10).map((g) => g.vmid);
+  const vmids = nameless.slice(0, MAX_LISTED_VMIDS).map((g) => g.vmid);
   const nodeNames = [...new Set(nameless.map((g) => g.node))].join(', ');
-  return `Guests on ${nodeNames} can't be looked up by name right now: ${vmids.join(', ')}${nameless.length > 10 ? ', ...' : ''}.`;
+  return `Guests on ${nodeNames} can't be looked up by name right now: ${vmids.join(', ')}${nameless.length > MAX_LISTED_VMIDS ? ', ...' : ''}.`;
 }
 
 /**
@@ -205,5 +214,7 @@ export async function resolveNodeName(call: Call, given: string | undefined): Pr
   const names = (await readInventory(call)).nodes.map(({ node }) => node).sort();
   const [first] = names;
   if (first !== undefined && names.length === 1) return first;
-  throw new ApiError('bad-argument', 'Which node? Give node=.', { hint: `The nodes are ${inSentence(names, 'and', 16)}.` });
+  throw new ApiError('bad-argument', 'Which node? Give node=.', {
+    hint: `The nodes are ${inSentence(names, 'and', MAX_LISTED_NODES)}.`,
+  });
 }

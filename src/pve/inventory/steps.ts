@@ -30,7 +30,7 @@ export function sdnSteps(
 ): readonly Words[] {
   // Every node has the zone `localnetwork`, which stands for its own bridges.
   const hasZones = networks.some(({ node, id }) => node === nodeName && id !== 'localnetwork');
-  const mayUseVnet = nics?.some(({ bridge }) => bridge?.startsWith('vmbr') === false) ?? true;
+  const mayUseVnet = nics === undefined || nics.some(({ bridge }) => bridge !== undefined && !bridge.startsWith('vmbr'));
   return hasZones && mayUseVnet ? [TO_SDN] : [];
 }
 

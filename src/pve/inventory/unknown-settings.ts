@@ -12,6 +12,7 @@ export interface KnownSettings {
 
 const COMMON_KEYS: readonly string[] = ['comment', 'digest', 'errors'];
 const MAX_SETTING_CHARS = 60;
+const MAX_LISTED_SETTINGS = 3;
 
 /** Returns `key` or `key=value` for each. The value of an unknown key is left out, because it could be a secret. */
 export function unknownSettings(row: Raw, { keys, choices = {} }: KnownSettings): readonly string[] {
@@ -27,5 +28,5 @@ export function unknownSettings(row: Raw, { keys, choices = {} }: KnownSettings)
 
 /** @param rule such as `HA rule web` */
 export function unknownText(rule: string, unknown: readonly string[]): string {
-  return `${rule} has ${unknown.length === 1 ? 'a setting' : 'settings'} unknown to this server (${shortList(unknown, 3)})`;
+  return `${rule} has ${unknown.length === 1 ? 'a setting' : 'settings'} unknown to this server (${shortList(unknown, MAX_LISTED_SETTINGS)})`;
 }

@@ -140,7 +140,8 @@ function havingWords(text: string): LineFilter<Searchable> {
 
 /** A number matches only as a whole, so that a guest's id isn't found in every larger figure. */
 function havingWord(word: string): LineFilter<Searchable> {
-  const contains = containing(word, shownText, /\w\[|\[\d/.test(word) ? headOf : ({ program }) => `${program}: `);
+  const mentionsPid = /\w\[|\[\d/.test(word);
+  const contains = containing(word, shownText, mentionsPid ? headOf : ({ program }) => `${program}: `);
   if (!/^\d+$/.test(word)) return contains;
   const wholeNumber = new RegExp(`(?<!\\d)${word}(?!\\d)`);
   return (line) => contains(line) && wholeNumber.test(shownText(line));

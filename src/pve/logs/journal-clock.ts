@@ -14,32 +14,46 @@ export interface PageSpan {
 /** Lines can be a little out of order without a step of the clock. */
 const MAX_DISORDER_S = MINUTE;
 
+interface LocalDay {
+  /** For example, `Nov 30`. */
+  readonly date: string;
+  /** The day's start in seconds since the epoch, as if the node's zone were UTC. */
+  readonly midnight: number;
+  /** The zone's offset in seconds. Near a change of summer time, the old and the new one. */
+  readonly offsets: readonly number[];
+}
+
 /**
  * Returns a function that takes the times of a page's lines (`Nov 30 07:00:01`), oldest first, and gives seconds since the epoch.
  * On a quiet node, only a line that comes once an hour shows that an hour has come twice.
  *
  * @param zone if it is unknown, the first line and its cursor tell the offset
  */
-export function pageClock(span: PageSpan, zone: TimeZone | undefined): (clock: string, isHourly?: boolean) => number {
-  let previous: number | undefined;
-  let nextHourly = 0;
-  let day = { name: '', midnight: 0, offsets: [0] };
-  return (clock, isHourly = false) => {
-    const seconds = secondsSinceMidnight(clock);
-    if (day.name === '' || !clock.startsWith(day.name)) {
-      const name = clock.slice(0, 6);
-      const midnight = midnightOf(name, previous ?? span.first, span);
-      const shift = Math.round((midnight + seconds - span.first) / ZONE_STEP_S) * ZONE_STEP_S;
-      const withoutZone = previous === undefined ? [shift] : day.offsets;
-      day = { name, midnight, offsets: zone === undefined ? withoutZone : offsetsAround(midnight, zone) };
-    }
-    const local = day.midnight + seconds;
-    const [offset = 0, other] = day.offsets;
-    const notBefore = Math.max(previous ?? span.first, isHourly ? nextHourly : 0);
-    previous =
-      other === undefined || zone === undefined ? local - offset : toUtcNearZoneChange(local, [offset, other], zone, notBefore);
-    if (isHourly) nextHourly = previous + HOUR;
-    return previous;
+export function pageClock(span: PageSpan, zone: TimeZone | undefined): (stamp: string, isHourly?: boolean) => number {
+  let previousTime: number | undefined;
+  let nextHourlyTime = 0;
+  let day: LocalDay = { date: '', midnight: 0, offsets: [0] };
+
+  function startDay(stamp: string): LocalDay {
+    const date = stamp.slice(0, 'Nov 30'.length);
+    const midnight = midnightOf(date, previousTime ?? span.first, span);
+    if (zone !== undefined) return { date, midnight, offsets: offsetsAround(midnight, zone) };
+    // Without a zone, the offset of the first line applies to the whole page.
+    if (previousTime !== undefined) return { date, midnight, offsets: day.offsets };
+    const difference = midnight + secondsSinceMidnight(stamp) - span.first;
+    return { date, midnight, offsets: [Math.round(difference / ZONE_STEP_S) * ZONE_STEP_S] };
+  }
+
+  return (stamp, isHourly = false) => {
+    if (day.date === '' || !stamp.startsWith(day.date)) day = startDay(stamp);
+    const local = day.midnight + secondsSinceMidnight(stamp);
+    const [offset = 0, newOffset] = day.offsets;
+    const notBefore = Math.max(previousTime ?? span.first, isHourly ? nextHourlyTime : 0);
+    const isNearChange = newOffset !== undefined && zone !== undefined;
+    const time = isNearChange ? toUtcNearZoneChange(local, [offset, newOffset], zone, notBefore) : local - offset;
+    previousTime = time;
+    if (isHourly) nextHourlyTime = time + HOUR;
+    return time;
   };
 }
 

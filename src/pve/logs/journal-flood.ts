@@ -50,11 +50,15 @@ export async function findFloodStart(
   since: number,
   linesLeft: number,
 ): Promise<Cursor | undefined> {
+  /** Reads a few lines before `time`, and returns the oldest if they belong to the flood. */
   async function probe(time: number): Promise<Cursor | undefined> {
     const page = await source.page({ lines: PROBE_LINES, before: time, boot: 0 });
     const { oldest } = page;
     if (oldest === undefined || oldest.bootId !== end.bootId) return undefined;
-    return PROBE_LINES / Math.max(time - oldest.time, 1) >= Math.min(rate, PROBE_LINES) * MIN_RATE_SHARE ? oldest : undefined;
+    const probedRate = PROBE_LINES / Math.max(time - oldest.time, 1);
+    // A probe can't measure more than `PROBE_LINES` per second.
+    const floodRate = Math.min(rate, PROBE_LINES);
+    return probedRate >= floodRate * MIN_RATE_SHARE ? oldest : undefined;
   }
 
   const maxProbes = Math.min(MAX_PROBES, Math.floor(linesLeft / 2 / PROBE_LINES));

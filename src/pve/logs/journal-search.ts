@@ -14,6 +14,8 @@ const MAX_LINES = { period: 300_000, open: 20_000 };
 /** Each match is redacted before it counts, which is costly. */
 const MAX_MATCHES = 2_000;
 const MAX_PROGRAMS = 30;
+/** Matches a search pattern that looks for a date or a time, such as `06:00` or `2026-11`. */
+const LOOKS_FOR_TIME = /[\d\]][-:T][\d[(]{2}/;
 
 export interface JournalSearch extends LogQuery {
   readonly grep: string | undefined;
@@ -67,7 +69,7 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
 
 /** The time counts only for a pattern that looks for one, or `\d{4}` would match every line. */
 function searchablePrefixes(entry: JournalEntry, source: string): readonly string[] {
-  const head = /[\d\]][-:T][\d[(]{2}/.test(source) ? timeOf(entry) + headOf(entry) : headOf(entry);
+  const head = LOOKS_FOR_TIME.test(source) ? timeOf(entry) + headOf(entry) : headOf(entry);
   return [head, `${entry.program}: `];
 }
 

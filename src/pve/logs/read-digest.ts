@@ -107,7 +107,10 @@ async function readPermittedJournals<T>(
     return withGaps([], truncationGaps(true, DISABLED_REASON[call.journal], DISABLED_LABEL[call.journal]));
   // If the privileges can't be read, the requests themselves will show whether access is denied.
   const rights = await Promise.all(nodes.map((node) => attempt({}, () => call.rights.atVisible(`/nodes/${node}`))));
-  const allowed = nodes.filter((_, at) => rights[at]?.data?.has('Sys.Syslog') !== false);
+  const allowed = nodes.filter((_, index) => {
+    const privileges = rights[index]?.data;
+    return privileges === undefined || privileges.has('Sys.Syslog');
+  });
   const perNode = await eachNode(call, allowed, (_, node) => read(node, allowed.length - allowed.indexOf(node)));
   const readings = perNode.results.map(({ data }) => data);
   return withGaps(
@@ -138,7 +141,8 @@ async function readDigest(call: Call, node: string, period: Period, depth: Depth
   const tally = createTally(period);
   let baselineLines = 0;
   const since = period.from - depth.baseline.seconds;
-  const until = period.to < call.now() / 1000 - 1 ? Math.ceil(period.to) : undefined;
+  const endsInPast = period.to < call.now() / 1000 - 1;
+  const until = endsInPast ? Math.ceil(period.to) : undefined;
   const query = { node, since, neededSince: period.from, until, maxLines: depth.maxLines, maxMs, skipsFloods: true };
   const reach = await readJournal(call, query, (entries) => {
     for (const entry of entries) {
@@ -156,7 +160,8 @@ export function extentOf(node: string, reach: JournalReach, period: Period): Rea
   const from = Math.max(reach.reached, period.from);
   const skipped = reach.skipped.filter(({ to }) => to > period.from);
   const isCut = from > period.from || isBlank(reach);
-  const isWhole = skipped.length === 0 && !isBlank(reach) && (!isCut || reach.stop === 'journal-start');
+  const hasReachedStart = !isCut || reach.stop === 'journal-start';
+  const isWhole = skipped.length === 0 && !isBlank(reach) && hasReachedStart;
   return withGaps(
     { node, from, isWhole },
     isCut ? reach.gaps : NO_GAPS,

@@ -19,6 +19,11 @@ const FIRST_PAGE_LINES = 2_000;
 const MIN_PAGE_LINES = 500;
 /** About 1.5 MB, a tenth of what a response can hold. */
 const MAX_PAGE_LINES = 10_000;
+/** A page asks for this many times the estimated number of lines. */
+const PAGE_MARGIN = 1.1;
+/** If a response is too large, the request is repeated for a page that is smaller by this factor. */
+const PAGE_SHRINK_FACTOR = 10;
+/** The consumer gets this many entries at a time. */
 const PORTION_LINES = 200;
 /** The share of the lines that a flood can use up. The rest is for what came before it. */
 const FLOOD_SHARE = 0.7;
@@ -154,16 +159,19 @@ class BackwardRead {
       this.#keepToShare(page);
       const inPeriod = this.#start.admit(page.entries);
       const isFlooded = this.#isFlooded(page);
-      const isNextNeeded = page.oldest.time >= (this.#query.neededSince ?? Number.POSITIVE_INFINITY);
-      const readsAhead = isNextNeeded && !isFlooded && this.#reasonToStop() === undefined;
-
-      const prefetchedPage = readsAhead ? this.#requestOlder(page) : undefined;
+      const prefetchedPage = !isFlooded && this.#shouldPrefetch(page.oldest) ? this.#requestOlder(page) : undefined;
       await this.#handOver(inPeriod);
       if (isFlooded && !this.#hasEnough && !this.#isCutShort) await this.#skipFlood(page, page.oldest);
       const stop = this.#reasonToStop();
       if (stop !== undefined) return stop;
       nextPage = prefetchedPage ?? this.#requestOlder(page);
     }
+  }
+
+  /** Whether to request the next page while the consumer is still busy with this one. */
+  #shouldPrefetch(oldest: Cursor): boolean {
+    const { neededSince } = this.#query;
+    return neededSince !== undefined && oldest.time >= neededSince && this.#reasonToStop() === undefined;
   }
 
   #isDeep(): boolean {
@@ -195,9 +203,9 @@ class BackwardRead {
     const { until, onlyKernel } = this.#query;
     const filter: Filter | undefined = onlyKernel && this.#source.hasFilters ? { kernel: true } : undefined;
     return this.#source.page({ lines, before: this.#oldest ?? until, boot: this.#boot, filter }).catch((thrown: unknown) => {
-      const hasLongLines = thrown instanceof ApiError && thrown.kind === 'too-large' && lines > 10;
-      if (!hasLongLines) throw thrown;
-      this.#maxPageLines = Math.ceil(lines / 10);
+      const canShrink = thrown instanceof ApiError && thrown.kind === 'too-large' && lines > PAGE_SHRINK_FACTOR;
+      if (!canShrink) throw thrown;
+      this.#maxPageLines = Math.ceil(lines / PAGE_SHRINK_FACTOR);
       return this.#request(this.#maxPageLines);
     });
   }
@@ -232,7 +240,7 @@ class BackwardRead {
 
   #nextPageLines(page: Page): number {
     if (this.#start.suspectedStep !== undefined) return Math.min(this.#maxPageLines, this.#linesLeft);
-    const expected = Math.ceil(this.#linesBackTo(this.#query.since, page) * 1.1);
+    const expected = Math.ceil(this.#linesBackTo(this.#query.since, page) * PAGE_MARGIN);
     const beforeReserve = this.#linesLeft - this.#reserve;
     const fits = this.#linesBackTo(this.#neededSince, page) <= this.#linesLeft;
     const allowed = fits || beforeReserve <= 0 ? this.#linesLeft : beforeReserve;
@@ -258,8 +266,9 @@ class BackwardRead {
     const since = this.#neededSince;
     const start = await findFloodStart(this.#probing(), { end, rate: rateOf(page) }, since, this.#linesLeft);
     const { priority, hasKernel } = this.#source.hasFilters ? siftingsOf(page.entries) : NO_SIFTINGS;
-    // With nothing before the flood and no filter, the rest of the budget is best spent where the read is.
-    if (start === undefined || (start.time < since && priority === undefined && !hasKernel)) {
+    const canFilter = priority !== undefined || hasKernel;
+    // If the flood fills the rest of the period and can't be filtered, skipping gains nothing, so go on reading it.
+    if (start === undefined || (start.time < since && !canFilter)) {
       this.#reserve = 0;
       return;
     }

@@ -112,7 +112,8 @@ export async function readClusterLog(
   const [response, gaps] = await Promise.all([call.get('/cluster/log', {}, { max }), clusterLogCoverage(call)]);
   const entries = parseClusterLog(response.data);
   const oldest = entries.at(-1)?.time ?? 0;
-  const hasDropped = entries.length >= FULL_CLUSTER_LOG_ENTRIES && oldest > (query.since ?? query.until ?? oldest);
+  const earliestWanted = query.since ?? query.until;
+  const hasDropped = entries.length >= FULL_CLUSTER_LOG_ENTRIES && earliestWanted !== undefined && oldest > earliestWanted;
   const lines = entries
     .filter(
       (entry) =>
@@ -164,13 +165,15 @@ export function parseClusterLog(data: unknown): readonly ClusterLogEntry[] {
       const node = textOf(row['node']);
       const user = textOf(row['user']);
       const tag = textOf(row['tag']);
-      const pri = intOf(row['pri']);
-      const priority = PRIORITIES[pri ?? -1];
-      const head = [time === undefined ? undefined : isoTime(time), node, user, tag];
-      const line = `${head.filter((part) => part !== undefined).join(' ')}${priority === undefined ? '' : ` [${priority}]`}: ${message}`;
+      const priority = intOf(row['pri']);
+      const priorityName = priority === undefined ? undefined : PRIORITIES[priority];
+      const head = [time === undefined ? undefined : isoTime(time), node, user, tag]
+        .filter((part) => part !== undefined)
+        .join(' ');
+      const line = priorityName === undefined ? `${head}: ${message}` : `${head} [${priorityName}]: ${message}`;
       const uid = numberOf(row['uid']) ?? 0;
       return [
-        { time, node, user, tag, priority: pri, message: lineOf(message, Number.POSITIVE_INFINITY), uid, line: cleanLine(line) },
+        { time, node, user, tag, priority, message: lineOf(message, Number.POSITIVE_INFINITY), uid, line: cleanLine(line) },
       ];
     })
     .sort((a, b) => (b.time ?? 0) - (a.time ?? 0) || b.uid - a.uid || byText(a.line, b.line));

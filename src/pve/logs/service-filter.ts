@@ -12,8 +12,9 @@ const MAX_PROGRAMS = 30;
 /** The lines of a service's program and its helpers (`postfix/smtp`, `sshd-session`), and what systemd says about the service. */
 export async function ofService<E extends JournalEntry>(services: string, shownOf: ShownOf<E>): Promise<LineFilter<E>> {
   const names = services.toLowerCase().split(/[,|]/);
-  // Half of `pve{daemon,proxy}` is no name.
-  const wanted = /[{(].*[,|]/.test(services) ? [] : names.map((name) => name.trim()).filter((name) => name !== '');
+  // A group such as `pve{daemon,proxy}` matches nothing, because splitting it gives no valid names.
+  const hasGroup = /[{(].*[,|]/.test(services);
+  const wanted = hasGroup ? [] : names.map((name) => name.trim()).filter((name) => name !== '');
   const filters = await Promise.all(wanted.map((name) => filterForService(name, shownOf)));
   return (entry) => filters.some((matches) => matches(entry));
 }

@@ -50,17 +50,22 @@ export async function askStorage<T>(
   const isStorageOverdue = (): boolean => findWaitingNode() !== undefined;
   const findFreeNode = (): string | undefined => otherNodes.find((name) => overdueOn(session, name, BUSY_MS).length === 0);
 
+  /** Whether to stop queuing for the first node, and use another. */
+  function shouldSwitchNode(): boolean {
+    return isBusy(node) && !isStorageSuspect() && !isStorageOverdue() && findFreeNode() !== undefined;
+  }
+
+  /** Whether the request failed because of the node rather than the storage. */
   function isFaultOfNode(thrown: unknown): boolean {
-    const { broken, isUnsent } = toApiError(thrown);
-    if (broken !== undefined) return true;
+    const { broken: outage, isUnsent } = toApiError(thrown);
+    if (outage !== undefined) return true;
+    // `sign` says why the request was held back. An earlier lost request can be either's fault.
     if (thrown instanceof WouldHang && thrown.sign !== 'lost request') return thrown.sign !== 'storage';
     return isUnsent && !isStorageSuspect();
   }
 
   try {
-    return await ask(where, {
-      leavesQueue: () => isBusy(node) && !isStorageSuspect() && !isStorageOverdue() && findFreeNode() !== undefined,
-    });
+    return await ask(where, { leavesQueue: shouldSwitchNode });
   } catch (thrown) {
     const fallbackNode = isFaultOfNode(thrown) && !isStorageOverdue() ? (findFreeNode() ?? otherNodes[0]) : undefined;
     if (fallbackNode === undefined) throw thrown;

@@ -53,8 +53,12 @@ export function isOnRoot(storage: Storage, nodes: readonly Node[]): boolean {
 function isSamePool(a: Storage, b: Storage): boolean {
   const kinds = [a.plugin, b.plugin];
   if (!kinds.includes('zfspool') || !kinds.every((kind) => kind === 'zfspool' || kind === 'dir')) return false;
-  const [left, right] = [a, b].map(({ used, total }) => (used === undefined || total === undefined ? 0 : total - used));
-  return left !== undefined && right !== undefined && left > 0 && Math.abs(left - right) <= left * POOL_TOLERANCE;
+  const free = freeBytes(a);
+  return free > 0 && Math.abs(free - freeBytes(b)) <= free * POOL_TOLERANCE;
+}
+
+function freeBytes({ used, total }: SpaceUsage): number {
+  return used === undefined || total === undefined ? 0 : total - used;
 }
 
 /** Groups storages that share a file system or ZFS pool, so that its space is counted only once. */

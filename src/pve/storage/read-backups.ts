@@ -1,4 +1,5 @@
 import { ApiError } from '../../api/errors.ts';
+import type { Raw } from '../../api/lenient.ts';
 import { boolOf, byText, isRaw, listOf, numberOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import { attempt, type Gaps, type Hidden, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { atLeast, type Release } from '../../api/release.ts';
@@ -102,7 +103,9 @@ export async function readDryRun(
       call.get('/nodes/{node}/storage/{storage}/prunebackups', target, query, options),
     );
     // Filter again, in case some Proxmox VE release ignores the filter in the request.
-    return parseDryRun(data, where.storage).filter((backup) => vmid === undefined || (backup.vmid ?? vmid) === vmid);
+    return parseDryRun(data, where.storage).filter(
+      (backup) => vmid === undefined || backup.vmid === undefined || backup.vmid === vmid,
+    );
   } catch (thrown) {
     if (!(thrown instanceof ApiError && /^error pruning backups/i.test(thrown.reason ?? ''))) throw thrown;
     // Replace the API's message that pruning failed, which would alarm an administrator when this was only a dry run.
@@ -197,29 +200,32 @@ function parseContentBackups(data: unknown, storage: string): readonly Backup[] 
     const volid = textOf(row['volid']);
     const content = textOf(row['content']);
     if (volid === undefined || (content !== undefined && content !== 'backup')) return [];
-    const verification = isRaw(row['verification']) ? textOf(row['verification']['state']) : undefined;
-    const notes = textOf(row['notes'])?.split('\n')[0];
-    const pbs = textOf(row['format'])?.startsWith('pbs-') ?? false;
-    return [
-      {
-        volid: cleanText(volid),
-        storage,
-        vmid: vmidOf(row['vmid']) ?? fromVolid(volid).vmid,
-        type: parseGuestType(row['subtype']) ?? fromVolid(volid).type,
-        time: timeOf(row['ctime']),
-        size: numberOf(row['size']) ?? numberOf(row['approximate-size']),
-        // A snapshot without a manifest has no size, and Proxmox VE puts 1 in its place.
-        unfinished: pbs ? numberOf(row['size']) === 1 : undefined,
-        format: textOf(row['format']),
-        protected: boolOf(row['protected']) ?? false,
-        encrypted: row['encrypted'] === undefined ? (pbs ? false : undefined) : boolOf(row['encrypted']) !== false,
-        verification: verification ?? (pbs ? 'none' : undefined),
-        verifyTask: isRaw(row['verification']) ? textOf(row['verification']['upid']) : undefined,
-        notes: notes === undefined ? undefined : scrubFreeText(cleanText(notes)).text,
-        source: 'content' as const,
-      },
-    ];
+    return [parseContentBackup(row, volid, storage)];
   });
+}
+
+function parseContentBackup(row: Raw, volid: string, storage: string): Backup {
+  const verification = isRaw(row['verification']) ? row['verification'] : undefined;
+  const notes = textOf(row['notes'])?.split('\n')[0];
+  const isOnPbs = textOf(row['format'])?.startsWith('pbs-') ?? false;
+  const encryptedIfUnset = isOnPbs ? false : undefined;
+  return {
+    volid: cleanText(volid),
+    storage,
+    vmid: vmidOf(row['vmid']) ?? fromVolid(volid).vmid,
+    type: parseGuestType(row['subtype']) ?? fromVolid(volid).type,
+    time: timeOf(row['ctime']),
+    size: numberOf(row['size']) ?? numberOf(row['approximate-size']),
+    // A snapshot without a manifest has no size, and Proxmox VE puts 1 in its place.
+    unfinished: isOnPbs ? numberOf(row['size']) === 1 : undefined,
+    format: textOf(row['format']),
+    protected: boolOf(row['protected']) ?? false,
+    encrypted: row['encrypted'] === undefined ? encryptedIfUnset : boolOf(row['encrypted']) !== false,
+    verification: textOf(verification?.['state']) ?? (isOnPbs ? 'none' : undefined),
+    verifyTask: textOf(verification?.['upid']),
+    notes: notes === undefined ? undefined : scrubFreeText(cleanText(notes)).text,
+    source: 'content',
+  };
 }
 
 /** Parses a prune dry run, which lists every backup on the storage without details. */

@@ -26,45 +26,62 @@ export interface GuestVolumes {
  * Source: GET /nodes/{node}/storage/{storage}/content (silently omits guests on which the token lacks VM.Config.Disk).
  */
 export async function readGuestVolumes(call: Call, inventory: Inventory): Promise<Reading<GuestVolumes | undefined>> {
-  const visible = await call.rights.canSeeAll({ privilege: 'VM.Config.Disk', under: '/vms', what: 'guest disks' });
-  if (visible.coverage !== 'complete') return { data: undefined, ...visible };
-  const rows = queryableStorages(inventory);
-  const places = new Map<string, { readonly row: StorageRow; readonly type: GuestType }>();
-  for (const row of rows)
-    for (const type of ['qemu', 'lxc'] as const)
-      if (row.content.includes(CONTENT[type])) places.set(placeOf(row.storage, row.shared ? '' : row.node, type), { row, type });
-  const out = await fanOut(
+  const privilegeGaps = await call.rights.canSeeAll({ privilege: 'VM.Config.Disk', under: '/vms', what: 'guest disks' });
+  if (privilegeGaps.coverage !== 'complete') return { data: undefined, ...privilegeGaps };
+  const { results, gaps } = await fanOut(
     call,
-    [...places],
-    ([, { row }]) => ({ node: row.node, storage: row.storage }),
-    async ([, { row, type }]) => {
-      const { node, storage } = row;
-      const { data } = await call.get('/nodes/{node}/storage/{storage}/content', { node, storage }, { content: CONTENT[type] });
-      const place = { storage, node: row.shared ? undefined : node };
-      return parseVolumes(data).map(
-        ({ volid, vmid, size }): StoredVolume => ({ volid, vmid: vmid ?? ownerOf(volid), size, ...place }),
-      );
-    },
+    planListings(inventory),
+    ({ row }) => ({ node: row.node, storage: row.storage }),
+    (listing) => readListing(call, listing),
   );
-  const read = new Map(out.results.map(({ item, data }) => [item[0], new Set(data.map(({ volid }) => volumeName(volid)))]));
-  const has: GuestVolumes['has'] = (volid, { vmid, node, type }) => {
+  const namesByKey = new Map(results.map(({ item, data }) => [item.key, new Set(data.map(({ volid }) => volumeName(volid)))]));
+  const has: GuestVolumes['has'] = (volid, guest) => {
     const [storage = ''] = volid.split(':');
-    const listed = (as: GuestType) =>
-      (read.get(placeOf(storage, '', as)) ?? read.get(placeOf(storage, node, as)))?.has(volumeName(volid));
-    if (ownerOf(volid) === vmid) return listed(type);
+    const ownerVmid = ownerOf(volid);
+    const owner = ownerVmid === guest.vmid ? guest : inventory.guests.find(({ vmid }) => vmid === ownerVmid);
     // A storage lists a volume by the type of the guest that it is named after, and as a VM's if there is no such guest.
-    return listed(inventory.guests.find((guest) => guest.vmid === ownerOf(volid))?.type ?? 'qemu');
+    const type = owner?.type ?? 'qemu';
+    const names = namesByKey.get(listingKey(storage, ANY_NODE, type)) ?? namesByKey.get(listingKey(storage, guest.node, type));
+    return names?.has(volumeName(volid));
   };
   const of: GuestVolumes['of'] = (vmid) =>
-    out.results
+    results
       .flatMap(({ data }) => data.find((volume) => volume.vmid === vmid) ?? [])
       .map(({ storage, node }) => ({ storage, node }));
-  return withGaps({ all: out.results.flatMap(({ data }) => data), has, of }, out.gaps);
+  return withGaps({ all: results.flatMap(({ data }) => data), has, of }, gaps);
 }
 
-const CONTENT = { qemu: 'images', lxc: 'rootdir' } as const;
+const CONTENT_TYPES = { qemu: 'images', lxc: 'rootdir' } as const;
+/** Replaces the node in the key of a shared storage, so that it is listed only once. */
+const ANY_NODE = '';
 
-function placeOf(storage: string, node: string, type: GuestType): string {
+/** One request: the volumes of one type of guest on one storage. */
+interface Listing {
+  readonly key: string;
+  readonly row: StorageRow;
+  readonly type: GuestType;
+}
+
+function planListings(inventory: Inventory): readonly Listing[] {
+  const listings = new Map<string, Listing>();
+  for (const row of queryableStorages(inventory)) {
+    for (const type of ['qemu', 'lxc'] as const) {
+      if (!row.content.includes(CONTENT_TYPES[type])) continue;
+      const key = listingKey(row.storage, row.shared ? ANY_NODE : row.node, type);
+      listings.set(key, { key, row, type });
+    }
+  }
+  return [...listings.values()];
+}
+
+async function readListing(call: Call, { row, type }: Listing): Promise<readonly StoredVolume[]> {
+  const { node, storage } = row;
+  const { data } = await call.get('/nodes/{node}/storage/{storage}/content', { node, storage }, { content: CONTENT_TYPES[type] });
+  const place = { storage, node: row.shared ? undefined : node };
+  return parseVolumes(data).map(({ volid, vmid, size }) => ({ volid, vmid: vmid ?? ownerOf(volid), size, ...place }));
+}
+
+function listingKey(storage: string, node: string, type: GuestType): string {
   return `${type} ${storage} ${node}`;
 }
 

@@ -40,50 +40,58 @@ export async function readVerifiedState(
   storages: readonly Storage[],
   inventory: Inventory,
 ): Promise<Reading<LiveState>> {
-  const online = new Set(onlineNodes(inventory));
-  const available = storages.filter((s) => s.state === 'available');
-  const nodes = new Set(available.flatMap((s) => (s.shared ? [] : s.nodes)));
-  const places = available.flatMap((storage) => {
-    const reached = storage.nodes.filter((n) => online.has(n) && !storage.unreachableFrom.includes(n));
-    // For a shared storage, prefer a node that is being queried anyway.
-    const node = [...nodes].find((n) => reached.includes(n)) ?? reached[0];
-    if (node === undefined) return [];
-    nodes.add(node);
-    return [{ storage, node }];
-  });
-  const stuck = new Set<string>();
-  const out = await eachNode(call, [...new Set(places.map(({ node }) => node))], (_, node) =>
+  const assignments = assignNodes(storages, inventory);
+  const nodesWithStuckStatd = new Set<string>();
+  const perNode = await eachNode(call, [...new Set(assignments.map(({ node }) => node))], (_, node) =>
     readStorageStates(call, node).catch((thrown: unknown) => {
-      if (thrown instanceof WouldHang && thrown.sign === 'pvestatd') stuck.add(node);
+      if (thrown instanceof WouldHang && thrown.sign === 'pvestatd') nodesWithStuckStatd.add(node);
       throw thrown;
     }),
   );
   const free = new Map<Storage, number>();
   const silent: SilentStorage[] = [];
-  for (const { storage, node } of places) {
-    const row = out.byItem.get(node)?.get(storage.storage);
+  for (const { storage, node } of assignments) {
+    const row = perNode.byItem.get(node)?.get(storage.storage);
     if (row?.free !== undefined) free.set(storage, row.free);
     if (row?.isInactive === true) silent.push({ node, how: 'inactive', suspects: [storage] });
   }
-  const timedOut = out.gaps.problems.filter(({ kind, broken }) => kind === 'timeout' && broken === undefined);
-  for (const node of [...timedOut.map(({ where }) => where.node), ...out.left]) {
-    // A node that is silent as a whole, or that has a storage known to be dead, explains the wait.
+  // A known outage (`broken`) explains a timeout, and so does a storage that is known to be dead.
+  const timeouts = perNode.gaps.problems.filter(({ kind, broken }) => kind === 'timeout' && broken === undefined);
+  for (const node of [...timeouts.map(({ where }) => where.node), ...perNode.left]) {
     if (node === undefined || hasDeadStorage(node, inventory)) continue;
-    // The node touches all its storages, not only those in question.
-    const here = storagesOf(node, mergeStorages(inventory, [])).filter((s) => s.state === 'available');
-    // A node whose root file system hangs doesn't answer at all.
-    const offRoot = here.filter((s) => !isOnRoot(s, inventory.nodes));
-    // The request may only have waited for its slot.
-    const hangs = overdueOn(call.session, node).some(
-      ({ resources, state }) => resources.includes('storages') && state !== 'left',
-    );
-    if (hangs) silent.push({ node, how: 'hangs', suspects: offRoot.length > 0 ? offRoot : here });
-    else if (stuck.has(node)) silent.push({ node, how: 'unasked', suspects: here });
+    const suspicion = findSuspects(call, node, inventory, nodesWithStuckStatd.has(node));
+    if (suspicion !== undefined) silent.push(suspicion);
   }
   // No storage is blamed on a node that is slow as a whole.
-  const excused = await Promise.all(silent.map(({ node, how }) => how === 'hangs' && isNodeSlow(call, node)));
-  const isConfirmed = out.gaps.problems.length === 0 && out.gaps.why === undefined;
-  return withGaps({ free, silent: silent.filter((_, index) => !excused[index]), isConfirmed }, out.gaps);
+  const isOnSlowNode = await Promise.all(silent.map(({ node, how }) => how === 'hangs' && isNodeSlow(call, node)));
+  const isConfirmed = perNode.gaps.problems.length === 0 && perNode.gaps.why === undefined;
+  return withGaps({ free, silent: silent.filter((_, index) => !isOnSlowNode[index]), isConfirmed }, perNode.gaps);
+}
+
+/** Chooses the node to query for each available storage. A shared storage prefers a node that is being queried anyway. */
+function assignNodes(storages: readonly Storage[], inventory: Inventory): readonly { storage: Storage; node: string }[] {
+  const online = new Set(onlineNodes(inventory));
+  const available = storages.filter(({ state }) => state === 'available');
+  const queriedNodes = new Set(available.flatMap(({ shared, nodes }) => (shared ? [] : nodes)));
+  return available.flatMap((storage) => {
+    const candidates = storage.nodes.filter((name) => online.has(name) && !storage.unreachableFrom.includes(name));
+    const node = [...queriedNodes].find((name) => candidates.includes(name)) ?? candidates[0];
+    if (node === undefined) return [];
+    queriedNodes.add(node);
+    return [{ storage, node }];
+  });
+}
+
+/** Returns the storages that may have kept a node from answering, or undefined if the request may only have waited for a slot. */
+function findSuspects(call: Call, node: string, inventory: Inventory, isStatdStuck: boolean): SilentStorage | undefined {
+  // The node touches all its storages, not only those in question.
+  const nodeStorages = storagesOf(node, mergeStorages(inventory, [])).filter(({ state }) => state === 'available');
+  // A request in the state `left` shows nothing, because nobody is listening for its answer.
+  const hangs = overdueOn(call.session, node).some(({ resources, state }) => resources.includes('storages') && state !== 'left');
+  if (!hangs) return isStatdStuck ? { node, how: 'unasked', suspects: nodeStorages } : undefined;
+  // The root file system is an unlikely cause: if that hangs, a node doesn't answer at all.
+  const outsideRoot = nodeStorages.filter((storage) => !isOnRoot(storage, inventory.nodes));
+  return { node, how: 'hangs', suspects: outsideRoot.length > 0 ? outsideRoot : nodeStorages };
 }
 
 /** It asks the session, because a health check that has waited for a storage sends nothing more. */

@@ -1,15 +1,5 @@
 import { byText, listOf, numberOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
-import {
-  type Gaps,
-  gather,
-  type Hidden,
-  hiddenGaps,
-  mergeGaps,
-  NO_GAPS,
-  NOT_ASKED,
-  type Reading,
-  withGaps,
-} from '../../api/reading.ts';
+import { type Gaps, gather, hiddenGaps, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { LUN_PLUGINS } from '../inventory/storage-kinds.ts';
@@ -48,7 +38,8 @@ export async function readStorageContent(
   const { node, storage, vmid, content, kinds } = query;
   // Request only the configured content types. The API returns an error when listing backups on a storage that doesn't support
   // them.
-  const wanted = content === undefined ? kinds : kinds.length > 0 && !kinds.includes(content) ? [] : [content];
+  const isConfigured = (kind: string): boolean => kinds.length === 0 || kinds.includes(kind);
+  const wanted = content === undefined ? kinds : [content].filter(isConfigured);
   const nonBackupKinds = wanted.filter((kind) => kind !== 'backup');
   const isKindVisible = await Promise.all(nonBackupKinds.map((kind) => canSeeAny(call, query, kind)));
   const { data, ...gaps } = await gather({
@@ -123,29 +114,26 @@ async function canSeeAny({ rights }: Call, { storage, plugin, vmid }: BackupQuer
 async function hiddenContentGaps(call: Call, { storage, plugin, vmid }: BackupQuery, kinds: readonly string[]): Promise<Gaps> {
   const path = `/storage/${storage}`;
   const gaps: Gaps[] = [];
-  const hidden = (what: string, privilege: string, at: string): Gaps => {
-    const entry: Hidden = { what, privilege, path: at };
-    return hiddenGaps([entry]);
-  };
-  const held = await call.rights.at(path);
+  const privileges = await call.rights.at(path);
   // With this privilege, the API lists every volume, whoever owns it.
-  if (held.has('Datastore.Allocate')) return NO_GAPS;
+  if (privileges.has('Datastore.Allocate')) return NO_GAPS;
   if (LUN_PLUGINS.has(plugin)) {
-    if (kinds.includes('images')) gaps.push(hidden(`LUNs on ${storage}`, 'Datastore.Allocate', path));
+    if (kinds.includes('images')) gaps.push(missingPrivilege(`LUNs on ${storage}`, 'Datastore.Allocate', path));
   } else if (kinds.some((kind) => GUEST_DISK_KINDS.has(kind))) {
-    if (!held.has('Datastore.Audit')) gaps.push(hidden(`guest disks on ${storage}`, 'Datastore.Audit', path));
-    if (vmid !== undefined) {
-      if (!(await call.rights.has('VM.Config.Disk', `/vms/${vmid}`)))
-        gaps.push(hidden(`disks of guest ${vmid}`, 'VM.Config.Disk', `/vms/${vmid}`));
-    } else {
-      const disks = await call.rights.canSeeAll({
-        privilege: 'VM.Config.Disk',
-        under: '/vms',
-        what: `guest disks on ${storage}`,
-      });
-      gaps.push(disks);
-    }
+    if (!privileges.has('Datastore.Audit')) gaps.push(missingPrivilege(`guest disks on ${storage}`, 'Datastore.Audit', path));
+    gaps.push(await hiddenDiskGaps(call, storage, vmid));
   }
-  if (kinds.includes('snippets')) gaps.push(hidden(`snippets on ${storage}`, 'Datastore.Allocate', path));
+  if (kinds.includes('snippets')) gaps.push(missingPrivilege(`snippets on ${storage}`, 'Datastore.Allocate', path));
   return mergeGaps(NO_GAPS, ...gaps);
+}
+
+async function hiddenDiskGaps({ rights }: Call, storage: string, vmid: number | undefined): Promise<Gaps> {
+  if (vmid === undefined)
+    return rights.canSeeAll({ privilege: 'VM.Config.Disk', under: '/vms', what: `guest disks on ${storage}` });
+  if (await rights.has('VM.Config.Disk', `/vms/${vmid}`)) return NO_GAPS;
+  return missingPrivilege(`disks of guest ${vmid}`, 'VM.Config.Disk', `/vms/${vmid}`);
+}
+
+function missingPrivilege(what: string, privilege: string, path: string): Gaps {
+  return hiddenGaps([{ what, privilege, path }]);
 }
