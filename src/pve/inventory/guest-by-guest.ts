@@ -31,6 +31,7 @@ export function remainingGuests<G extends Guest>(
   after: SortKey | undefined,
   stage: number | string,
 ): readonly G[] | undefined {
+  // Without a cursor, start at the beginning of this stage.
   const [cursorStage = stage, lastReadVmid = 0] = after ?? [];
   const order = compareSortKeys([cursorStage], [stage]);
   if (order > 0) return undefined;

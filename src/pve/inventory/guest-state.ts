@@ -56,10 +56,8 @@ export interface GuestCount {
 }
 
 /**
- * Counts the guests on each node (including templates) and how many of them are running. If the token can't see all guests, a count
- * of 0 becomes undefined.
- *
- * @param guestGaps whether the guest list is complete
+ * Counts the guests on each node (including templates) and how many of them are running. If the token can't see all guests,
+ * a count of 0 becomes undefined.
  */
 export function guestCounts({ guests, nodes }: Inventory, guestGaps: Gaps): ReadonlyMap<string, GuestCount> {
   const counts = new Map(nodes.map(({ node }) => [node, { guests: 0, running: 0 }]));

@@ -1,3 +1,5 @@
+/** Parses IPv4 and IPv6 addresses, networks and ranges into ranges of integers, and compares them. */
+
 import { isIP } from 'node:net';
 import { LRUCache } from 'lru-cache';
 
@@ -12,7 +14,7 @@ export interface IpRange {
 
 const BITS: Readonly<Record<Family, number>> = { 4: 32, 6: 128 };
 
-/** The same few addresses are compared for guest after guest. */
+/** Results are cached, because the same few addresses are compared for guest after guest. */
 const parseCache = new LRUCache<string, { readonly range: IpRange | undefined }>({ max: 1_000 });
 
 /** Accepts `192.0.2.1`, `192.0.2.0/24`, `192.0.2.1-192.0.2.9` and the same for IPv6; undefined for anything else. */

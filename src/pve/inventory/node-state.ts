@@ -1,17 +1,17 @@
 import { inSentence } from '../../answer/units.ts';
 import type { Words } from '../../util/words/phrase.ts';
 
-/** What the cluster knows about a node. */
+/** A node's state as seen from the entry node, which is the node that receives our requests and relays them to the others. */
 export interface NodeState {
   /** Whether the entry node is in contact with this node. It can't tell while its own corosync isn't running. */
   readonly status: 'online' | 'offline' | 'unknown';
   /** Whether the node is sending metrics. An online node that has been silent for five minutes must be queried directly. */
   readonly reports: boolean;
-  /** Only set if the node isn't online, and was asked anyway. */
+  /** Whether the node answered a direct request. Only set if it isn't online, and was queried anyway. */
   readonly responds?: boolean;
-  /** What came of asking, if it didn't respond. */
+  /** Says why that request failed, if it did. */
   readonly silence?: Words | undefined;
-  /** Only set on the entry node. */
+  /** True if corosync isn't running on the node. Only set on the entry node. */
   readonly lacksCorosync?: boolean;
 }
 
@@ -20,7 +20,7 @@ export function isReachable({ status, responds }: Pick<NodeState, 'status' | 're
   return status === 'online' || responds === true;
 }
 
-/** Whether the node's own corosync may be why it isn't in the cluster. */
+/** Whether the node is outside the cluster in a way that its own corosync could explain. */
 export function isOutsider({ status, lacksCorosync }: NodeState): boolean {
   return status === 'offline' || lacksCorosync === true;
 }
@@ -35,7 +35,7 @@ export function inMaintenance(
   return nodes.filter(({ haState }) => haState === 'maintenance').map(({ node }) => node);
 }
 
-/** Completes "pve2 is". */
+/** Describes a node's state, in words that complete "pve2 is". */
 export function stateText({ status, responds }: Pick<NodeState, 'status' | 'responds'>): string {
   if (responds === true) return status === 'offline' ? 'up, but not in the cluster' : 'up';
   return status === 'unknown' ? 'in an unknown state' : status;

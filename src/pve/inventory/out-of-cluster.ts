@@ -1,4 +1,8 @@
-/** Finds out what the inventory can't know about nodes that are out of the cluster. For the rest of the call, `readInventory` has it. */
+/**
+ * Corrects the inventory where it can be wrong about nodes. A node that is listed as offline may still respond, and if
+ * corosync is down on the entry node (the one that receives our requests), its list of the others is stale. `readInventory`
+ * applies the corrections for the rest of the call.
+ */
 
 import { withTimeout } from '../../api/call.ts';
 import { attempt, type Gaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
@@ -13,12 +17,16 @@ import { correctionsOf, type Inventory, readInventory } from './read-inventory.t
 /** Reads the inventory for an answer about one node, and asks that node if it isn't online. */
 export async function readInventoryAbout(call: Call, node: string): Promise<Inventory> {
   await Promise.all([probeUnlessOnline(call, node), discountStaleMembers(call)]);
-  // The entry node may have listed it as online, or not at all.
+  // Probe again, because before the correction the node may have been listed as online, or not at all.
   await probeUnlessOnline(call, node);
   return readInventory(call);
 }
 
-/** Source: GET /nodes/{node}/status (Sys.Audit on /nodes/{node}), or else /nodes/{node}/subscription (any user). */
+/**
+ * Sends one request to a node that isn't online, and records whether it responds.
+ *
+ * Source: GET /nodes/{node}/status (Sys.Audit on /nodes/{node}), or else /nodes/{node}/subscription (any user).
+ */
 async function probeUnlessOnline(call: Call, node: string): Promise<void> {
   const listedNode = (await readInventory(call)).nodes.find((n) => n.node === node);
   if (listedNode === undefined || listedNode.status === 'online' || listedNode.responds !== undefined) return;
@@ -42,7 +50,10 @@ function describeFailedProbe({ kind, reason = '', message }: ReadProblem): Words
   return "The node in PROXMOX_URL doesn't know its address, so it may well be up.";
 }
 
-/** For plain lists, which ask only if a node that isn't offline has no data. Without corosync, that takes up to five minutes. */
+/**
+ * A cheaper `discountStaleMembers` for plain lists: runs it only if a node with guests is neither reporting nor offline.
+ * After corosync stops, that symptom takes up to five minutes to appear.
+ */
 export async function discountSilentMembers(call: Call): Promise<Gaps> {
   const { nodes, guests } = await readInventory(call);
   const reportingOrOffline = new Set(
@@ -56,8 +67,8 @@ function hostNodesOf(guests: Inventory['guests']): readonly string[] {
 }
 
 /**
- * If corosync isn't running on the entry node, marks the other nodes as unknown. It then lists them as it last saw them, or not at
- * all. A token that can't read the cluster's status keeps that list.
+ * If corosync isn't running on the entry node, marks the other nodes as unknown, because the entry node then lists them as
+ * it last saw them, or not at all. Changes nothing if the token can't read the cluster's status.
  */
 export async function discountStaleMembers(call: Call): Promise<Gaps> {
   // Asking for the token's privileges first would cost every call a round trip.

@@ -48,7 +48,7 @@ function noQuorumOutage({ nodes, guests }: Inventory): Outage {
   };
 }
 
-/** An entry node without corosync, and nodes that respond although they are listed as offline. */
+/** Returns an outage for an entry node without corosync, and for each node that responds although it is listed as offline. */
 export function membershipOutages({ nodes }: Pick<Inventory, 'nodes'>): readonly Outage[] {
   const respondingNodes = nodes.filter(({ status, responds }) => status === 'offline' && responds === true);
   return [
@@ -68,8 +68,8 @@ function withoutCorosync(node: string): Outage {
 }
 
 /**
- * Describes the outage caused by offline nodes. "Offline" only means that the cluster has lost contact with a node; the node and
- * its guests may still be running.
+ * Describes the outage caused by offline nodes. "Offline" only means that the cluster has lost contact with a node; the node
+ * and its guests may still be running.
  *
  * @param isolatedNode the only node that is online, if it lacks quorum
  */
@@ -82,7 +82,7 @@ function offlineOutage(nodes: readonly string[], guestCount: number, isolatedNod
     isolatedNode !== undefined && nodes.length > 1
       ? `${isolatedNode} sees no other node, so it may be the one that is cut off. `
       : '';
-  // Otherwise, the finding about the offline node leads there.
+  // If no node is isolated, the finding about the offline node already suggests this call.
   const probeHint = isolatedNode === undefined ? '' : suggestCall('get_node_status', `node=${nodes[0]} asks that node itself. `);
   return {
     offline: nodes,
@@ -95,7 +95,10 @@ function countGuestsOn({ guests }: Pick<Inventory, 'guests'>, nodes: readonly st
   return guests.filter(({ node, template }) => !template && nodes.includes(node)).length;
 }
 
-/** A list doesn't wait for a node that is out of the cluster, so it leads to the tool that does. */
+/**
+ * Suggests get_node_status for the first node that isn't online. That tool queries such a node, whereas a list doesn't wait
+ * for it.
+ */
 export function stepToAbsentNode({ nodes }: Inventory, among?: ReadonlySet<string>): readonly Words[] {
   const absent = nodes.find(({ node, status }) => status !== 'online' && (among === undefined || among.has(node)));
   return absent === undefined ? [] : [suggestCall('get_node_status', `node=${absent.node} asks that node itself.`)];

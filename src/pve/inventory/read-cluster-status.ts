@@ -1,3 +1,5 @@
+/** Reads the cluster's members, quorum and votes, as seen by the entry node: the node that receives our requests. */
+
 import { cleaned } from '../../answer/shown-text.ts';
 import { withTimeout } from '../../api/call.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
@@ -28,7 +30,7 @@ export interface ClusterStatus {
   readonly members: readonly Member[];
   /** Set if corosync isn't running on the entry node. It then lists the other members as it last saw them, or not at all. */
   readonly lacksCorosync?: true;
-  /** Set if HA's status couldn't be read, which alone can refute a quorum. */
+  /** Set if the quorum couldn't be confirmed, because HA's status couldn't be read. See `readClusterStatus`. */
   readonly unconfirmed?: Gaps;
 }
 
@@ -52,12 +54,13 @@ export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
   if (!claimed.clustered) return { ...inquorate, lacksCorosync: true };
   const entryNode = claimed.members.find(({ local }) => local);
   const isStopped = entryNode && (await isCorosyncStopped(call, entryNode.node));
-  // Without corosync, the status stays as it last was, so it contradicts the loss of quorum.
+  // If the services can't be read, look for a status that contradicts the loss of quorum: without corosync, it stays as it
+  // last was.
   const isStale = claimed.quorate === true || claimed.members.every(({ online }) => online);
   return (isStopped ?? isStale) ? { ...inquorate, lacksCorosync: true } : inquorate;
 }
 
-/** Undefined if unknown. The checks of the services report why. */
+/** Returns undefined if corosync's state can't be read. The service checks report the reason. */
 const isCorosyncStopped = oncePerCall(
   async (call: Call, node: string): Promise<boolean | undefined> => {
     const read = attempt({ node }, () => readServices(call, node));
@@ -68,7 +71,10 @@ const isCorosyncStopped = oncePerCall(
   (node) => node,
 );
 
-/** The entry node, if it sees none of several other members. Its own fault is then likelier than one of all the others. */
+/**
+ * Returns the entry node if it lacks corosync, or sees none of several other members. It is then more likely to be at fault
+ * than all the others are.
+ */
 export function isolatedNode({ quorate, members, lacksCorosync }: ClusterStatus): string | undefined {
   if (lacksCorosync) return members.find(({ local }) => local)?.node;
   const online = members.filter((member) => member.online);

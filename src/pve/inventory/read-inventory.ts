@@ -1,3 +1,8 @@
+/**
+ * The inventory is the cluster's resource list: all guests, nodes, storages and pools, with their last reported state. Each
+ * node's status daemon, pvestatd, supplies its part, and the entry node, which receives our requests, serves the list.
+ */
+
 import { cleaned } from '../../answer/shown-text.ts';
 import { formatDuration } from '../../answer/units.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
@@ -47,11 +52,14 @@ export interface Guest {
   readonly maxDisk: number | undefined;
   /** In seconds. */
   readonly uptime: number | undefined;
-  /** Bytes since the guest's process started, which a migration also does. */
+  /** Bytes since the guest's process started. A migration starts a new process. */
   readonly counters?: Readonly<Record<'diskRead' | 'diskWrite' | 'netIn' | 'netOut', number | undefined>> | undefined;
   /** True if pvestatd seems to have had no answer from QEMU. It then lists "running", and the host's view of the memory. */
   readonly isGuessed?: true | undefined;
-  /** In bytes, and only from a VM's live status: what the balloon leaves it, what its system sees, and what that has swapped out. */
+  /**
+   * In bytes, and only from a VM's live status: the memory that the balloon leaves the VM, the memory that its operating
+   * system sees, and the amount that this has swapped out.
+   */
   readonly balloon?: number | undefined;
   readonly memSeen?: number | undefined;
   readonly swappedOut?: number | undefined;
@@ -59,12 +67,13 @@ export interface Guest {
   readonly vitals?: Vitals | undefined;
 }
 
-/** A VM's signs of life. Times are in seconds. */
+/** Evidence from a VM's live status of whether it still responds. Times are in seconds. */
 interface Vitals {
-  /** By our clock. */
+  /** When the status was read, by our clock. */
   readonly readAt: number;
   /** False if the inventory, a few seconds earlier, had it stopped or halted. */
   readonly wasRunning: boolean;
+  /** True if QEMU's monitor didn't answer. */
   readonly isMonitorSilent: boolean;
   /** When its balloon driver last reported, by its node's clock. */
   readonly reportedAt: number | undefined;
@@ -128,7 +137,7 @@ export async function readInventory(call: Call): Promise<Inventory> {
 
 type Corrections = ReadonlyMap<string, Partial<NodeState>>;
 
-/** What `out-of-cluster.ts` has found out about nodes during this call. */
+/** The corrections that `out-of-cluster.ts` has made to the nodes' states during this call, by node. */
 export const correctionsOf = oncePerCall((_: Call) => new Map<string, Partial<NodeState>>());
 
 /** The inventory as it was last read, if that was recent. It may be out of date. */
@@ -143,7 +152,7 @@ const uptimeSamples = new WeakMap<Session, Map<string, UptimeSample>>();
 /**
  * Returns the inventory with `reportedAgo` set on nodes whose data is stale.
  *
- * @param liveUptimes uptimes read directly from the nodes; without them, stale data is detected by comparing with an earlier read
+ * @param liveUptimes read directly from the nodes; without them, stale data is detected by comparing with an earlier read
  */
 export function markStaleNodes(
   session: Session,
@@ -294,7 +303,10 @@ function parseCounters(row: Raw, isGuessed: boolean): Guest['counters'] {
   };
 }
 
-/** The disk counters come from QEMU, and any VM that has booted from a disk has read something. */
+/**
+ * Whether a VM's row has only what the host knows. The disk counters come from QEMU, and any VM that has booted from a disk
+ * has read something.
+ */
 function lacksQemuFigures(row: Raw): boolean {
   const hasNoDiskIo = numberOf(row['diskread']) === 0 && numberOf(row['diskwrite']) === 0;
   if (!hasNoDiskIo) return false;
@@ -380,7 +392,7 @@ export async function nodeCoverage(call: Call, inventory: Inventory): Promise<Ga
   return mergeGaps(staleGaps, await call.rights.canSeeAll({ privilege: 'Sys.Audit', under: '/nodes', what: 'node metrics' }));
 }
 
-/** Whether the node exists and is online. One that has responded to this call counts as online. */
+/** Whether the node exists and is online. A node that has responded during this call counts as online. */
 export function isOnline(nodes: readonly Pick<Node, 'node' | 'status' | 'responds'>[], name: string): boolean {
   return nodes.some((n) => n.node === name && isReachable(n));
 }
@@ -423,7 +435,7 @@ export function unreachedText(node: Node): Words {
   return phrase`${stateText(node)}, so it wasn't asked.`;
 }
 
-/** Describes a node that is up but not reporting. `since` is the age of its last report. */
+/** Describes a node that is up but not reporting. `age` is that of its last report. */
 function notReporting(node: string, age?: string): Outage {
   return {
     what: age === undefined ? `${node} reports no status or usage data` : `status and usage data from ${node} are ${age} old`,

@@ -89,7 +89,10 @@ export function stoppedCoreServices(services: readonly Service[], use: NodeUse):
   return services.filter((s) => isMeantToRun(s) && serviceVerdict(s) === 'stopped');
 }
 
-/** A standalone node doesn't run corosync, and people without HA disable its services to spare their disks. */
+/**
+ * Whether the node needs a service. A standalone node doesn't run corosync, and people without HA disable its services to
+ * spare their disks.
+ */
 export function isNeeded({ service }: Service, { isClustered, usesHa }: NodeUse): boolean {
   if (service === 'corosync') return isClustered;
   return HA_SERVICES.has(service) ? usesHa : CORE_SERVICES.has(service);
@@ -109,7 +112,10 @@ export function syncsTime(services: readonly Service[]): boolean {
   return services.some((s) => TIME_SERVICES.has(s.service) && serviceVerdict(s) === 'running');
 }
 
-/** The time service that is installed, if none runs. A package that another has replaced leaves its unit masked. */
+/**
+ * If no time service runs, returns the one that is installed. A masked unit doesn't count: a package that another has
+ * replaced leaves one behind.
+ */
 export function idleTimeService(services: readonly Service[]): Service | undefined {
   if (syncsTime(services)) return undefined;
   return services.find((s) => TIME_SERVICES.has(s.service) && serviceVerdict(s) !== 'absent' && s.unit !== 'masked');

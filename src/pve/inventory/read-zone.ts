@@ -8,7 +8,7 @@ import { type TimeZone, zoneOfClock } from '../../util/time/zone.ts';
 import type { Call } from '../api/call.ts';
 import { readInventory } from './read-inventory.ts';
 
-/** Undefined if it can't be read. Source: GET /nodes/{node}/time. */
+/** Reads a node's time zone, or returns undefined if that fails. Source: GET /nodes/{node}/time. */
 export const readTimeZone = oncePerCall(
   async (call: Call, node: string): Promise<TimeZone | undefined> => {
     const { data } = await attempt({ node }, async () => rawOf((await call.get('/nodes/{node}/time', { node })).data));
@@ -19,7 +19,10 @@ export const readTimeZone = oncePerCall(
   (node) => node,
 );
 
-/** The zone of the given node if that is online, or else of the first that is. A check reports nodes whose zones differ. */
+/**
+ * Reads the time zone of the preferred node if that is online, or else of another online node. One node is enough, because a
+ * health check reports nodes whose zones differ.
+ */
 export async function readNodesZone(call: Call, preferred?: string): Promise<TimeZone | undefined> {
   const online = (await readInventory(call)).nodes.filter(({ status }) => status === 'online');
   const chosenNode = online.find(({ node }) => node === preferred) ?? online.find(({ reports }) => reports) ?? online[0];
@@ -27,7 +30,11 @@ export async function readNodesZone(call: Call, preferred?: string): Promise<Tim
   return withTimeout(call, LIMIT_MS.timeZone).wait(readTimeZone(call, chosenNode.node));
 }
 
-/** @param now when the first page was requested, in seconds since the epoch */
+/**
+ * Parses a tool's `since` and `until` arguments in the nodes' time zone.
+ *
+ * @param now when the first page was requested, in seconds since the epoch
+ */
 export async function readPeriod(
   call: Call,
   args: PeriodArguments & { readonly node?: string | undefined },

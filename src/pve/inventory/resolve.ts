@@ -1,3 +1,5 @@
+/** Finds the guest or node that a tool's arguments name, and explains why if there is none. */
+
 import { inSentence } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { attempt, type Gaps } from '../../api/reading.ts';
@@ -66,7 +68,7 @@ export async function resolveGuest(call: Call, query: GuestQuery): Promise<Resol
   return { guest: liveGuest?.data ?? guest, inventory, notes: mismatchNotes(guest, inventory, query) };
 }
 
-/** A name in another case, or a label such as `VM 502`, counts only if no guest has that name as typed. */
+/** Returns the guests that match the query. Tries the exact name, then the name in any case, then a label such as `VM 502`. */
 export function guestsMeant(inventory: Inventory, { vmid, name }: GuestQuery): readonly Guest[] {
   const guests = inventory.guests.filter((g) => vmid === undefined || g.vmid === vmid);
   if (name === undefined) return guests;
@@ -175,7 +177,10 @@ export const ABSENCE_LABELS: Readonly<Record<Absence, string>> = {
   unknown: '(deleted or hidden)',
 };
 
-/** Distinguishes hidden guests from deleted ones by checking whether their vmids are in use. Checks at most MAX_LOOKED_UP vmids. */
+/**
+ * Returns a function that tells hidden guests from deleted ones, by whether their vmids are in use. Checks at most
+ * `MAX_VMID_LOOKUPS` vmids.
+ */
 export async function absenceOf(call: Call, vmids: readonly number[], guestGaps: Gaps): Promise<(vmid?: number) => Absence> {
   if (guestGaps.coverage === 'complete') return () => 'gone';
   const vmidsToCheck = [...new Set(vmids)].slice(0, MAX_VMID_LOOKUPS);
@@ -208,7 +213,7 @@ export function requireOnlineNode(inventory: Inventory, node: string): string {
   });
 }
 
-/** The node that a call names. A standalone node needs no name. */
+/** Returns the given node name or, if there is none, that of the only node. Throws if there are several to choose from. */
 export async function resolveNodeName(call: Call, given: string | undefined): Promise<string> {
   if (given !== undefined) return given;
   const names = (await readInventory(call)).nodes.map(({ node }) => node).sort();

@@ -1,4 +1,7 @@
-/** Next steps that only some tokens can take, or that only some clusters have a use for. */
+/**
+ * A step is a tool call that an answer's `Next:` line suggests. The steps here are conditional: they need a privilege, or a
+ * feature that the cluster may not use.
+ */
 
 import type { Answer } from '../../answer/answer.ts';
 import { attempt, mergeGaps } from '../../api/reading.ts';
@@ -7,12 +10,12 @@ import { type Grant, keepGranted, onlyGranted, type Phrase, suggestCall, type Wo
 import type { Call } from '../api/call.ts';
 import type { Inventory } from './read-inventory.ts';
 
-/** A step that is offered only to a caller who can read the journal of this node, or of all nodes. */
+/** Marks a step so that it is offered only to a caller who can read this node's journal, or without a node, all journals. */
 export function withJournal(node: string | undefined, step: Words): Phrase {
   return onlyGranted({ privilege: 'Sys.Syslog', path: node === undefined ? '/nodes' : `/nodes/${node}` }, step);
 }
 
-/** A service's state doesn't say since when it has been so, hence a whole week. */
+/** Suggests reading a service's log. It covers a whole week, because a service's state doesn't say when it changed. */
 export function serviceStep(node: string, service: string): Phrase {
   return withJournal(
     node,
@@ -22,7 +25,11 @@ export function serviceStep(node: string, service: string): Phrase {
 
 export const TO_SDN = suggestCall('get_sdn', 'shows the SDN zones, VNets and subnets.');
 
-/** @param nics those of a guest; without them, the subject is the node's whole network */
+/**
+ * Suggests the SDN tool if the node has SDN zones, and the subject may use them.
+ *
+ * @param nics a guest's network interfaces; without them, the subject is the node's whole network
+ */
 export function sdnSteps(
   { networks }: Inventory,
   nodeName: string,

@@ -1,4 +1,7 @@
-/** A later release can add a key or a value that reverses a rule's meaning, so a rule that has one is not evaluated. */
+/**
+ * Finds the settings that this program doesn't recognise in a rule, such as an HA rule or a backup job. A later release can
+ * add a key or a value that reverses a rule's meaning, so a rule that has one is not evaluated.
+ */
 
 import { lineOf } from '../../answer/shown-text.ts';
 import { shortList } from '../../answer/units.ts';
@@ -7,6 +10,7 @@ import { byText, type Raw, textOf } from '../../api/lenient.ts';
 export interface KnownSettings {
   /** The keys that can have any value. */
   readonly keys: readonly string[];
+  /** The keys that have a fixed set of values, with those values. */
   readonly choices?: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -14,7 +18,10 @@ const COMMON_KEYS: readonly string[] = ['comment', 'digest', 'errors'];
 const MAX_SETTING_CHARS = 60;
 const MAX_LISTED_SETTINGS = 3;
 
-/** Returns `key` or `key=value` for each. The value of an unknown key is left out, because it could be a secret. */
+/**
+ * Returns `key` for each unknown key, and `key=value` for each unknown value of a known key. An unknown key's value is left
+ * out, because it could be a secret.
+ */
 export function unknownSettings(row: Raw, { keys, choices = {} }: KnownSettings): readonly string[] {
   const unknown = Object.entries(row).flatMap(([key, value]) => {
     const isSet = (value ?? '') !== '';

@@ -1,4 +1,7 @@
-/** Finds lines in a node's journal under the digest's rules. Whatever isn't quoted has no say in what is found. */
+/**
+ * Searches a node's journal. As in a digest of the journal, only the safe parts of known programs' lines are quoted. Text
+ * that isn't quoted never decides a match, or a search could reveal it.
+ */
 
 import { lineOf } from '../../answer/shown-text.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
@@ -19,15 +22,15 @@ import { readJournal } from './read-journal.ts';
 import { ofService } from './service-filter.ts';
 
 const MAX_LINES_READ = 300_000;
-/** Each is kept until the node's lines are folded. */
+/** Every match stays in memory until the node's similar lines are grouped into rows. */
 const MAX_MATCHES = 100_000;
-/** Far more rows than anyone pages through. */
+/** Maximum number of different `FoundLine.kind` values: far more rows than anyone pages through. */
 const MAX_KINDS = 5_000;
 const MAX_LINE_CHARS = 1_000;
 
 export interface LineSearch extends Period {
   readonly grep: Grep;
-  /** A line must have this number too, which spares redacting the others. */
+  /** A line must contain this number too. Lines without it needn't be redacted. */
   readonly vmid: number | undefined;
   readonly service: string | undefined;
   /** A further test for the lines that match. */
@@ -35,11 +38,13 @@ export interface LineSearch extends Period {
 }
 
 export interface FoundLine extends Omit<JournalEntry, 'message' | 'pid'> {
+  /** Undefined for a program whose lines aren't quoted. */
   readonly family: ProgramFamily | undefined;
   /** Undefined if the line isn't quoted. */
   readonly text: string | undefined;
+  /** True if any of the message is withheld or shortened. */
   readonly isCut: boolean;
-  /** The same for texts that differ only in their numbers, and name the same devices and guests. */
+  /** A grouping key: equal for texts that differ only in their numbers, and name the same devices and guests. */
   readonly kind: string | undefined;
 }
 
@@ -50,18 +55,24 @@ export interface FoundLines extends Extent {
   /** The programs that were searched, but aren't quoted. */
   readonly unquoted: ReadonlySet<string>;
   readonly matched: Matched;
-  /** Set if no line was of the service: the programs that did log. */
+  /** If the service logged nothing, the programs that did. */
   readonly otherPrograms: ReadonlySet<string> | undefined;
 }
 
-/** What {@link wordsOf} understands. As words, `10.*` wouldn't find 101, nor `timed*out` a timeout. */
+/**
+ * The wildcards, quotes and escapes that a search for words handles without a regular expression. `10.*` and `timed*out`
+ * aren't among them: as words, they wouldn't find `101` or `timeout`.
+ */
 const WORD_SEARCH_SYNTAX = /(?<!\d)\.\*|(?<!\S)\*|\*$|^\.$|"|\\[^\w<>|]/g;
 
 export function parseWords(grep: string): Promise<Grep> {
   return parseGrep(grep, WORD_SEARCH_SYNTAX);
 }
 
-/** Takes `link down` and `"link down"`. `*`, `.*` and the mark of a cut stand for anything. */
+/**
+ * Splits a search into lower-case words: `link down` gives two, and `"link down"` one. `*`, `.*` and `…` stand for anything,
+ * so they are dropped.
+ */
 export function wordsOf(text: string): readonly string[] {
   const words = text.replace(/\.?\*|^\.$|…/g, ' ').match(/"[^"]+"|\S+/g) ?? [];
   return words.map((word) =>
@@ -84,7 +95,8 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
   const unquoted = new Set<string>();
   // The period includes its last second.
   const until = search.to < call.now() / 1000 - 1 ? Math.floor(search.to) + 1 : undefined;
-  // The reader skips a flood only if it knows that the lines are running out.
+  // Without a filter, every line matches. Pass the lower limit then: the reader skips a flood only if it sees its lines
+  // running out.
   const maxLines = hasWords(search) || search.service !== undefined ? MAX_LINES_READ : MAX_MATCHES;
   const reach = await readJournal(call, { node, since: search.from, until, maxLines, maxMs, skipsFloods: true }, (entries) => {
     for (const line of entries.map(toSearchable)) {
@@ -97,7 +109,8 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
       hits.push({ ...hit, line: line.shown() });
       kinds.add(line.shown().kind);
     }
-    // The reader would finish its page, and quoting a page of long lines can take the other nodes' time.
+    // Check the deadline here too. The reader would finish its page, and a page of long lines can use up the other nodes'
+    // time.
     return hits.length >= MAX_MATCHES || kinds.size >= MAX_KINDS || call.now() >= deadline ? 'enough' : undefined;
   });
   const { data: extent, ...gaps } = extentOf(node, reach, search);
@@ -105,12 +118,14 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
   return withGaps({ ...extent, ...chooseReadings(hits), linesRead: reach.lines, unquoted, otherPrograms }, gaps);
 }
 
+/** Whether the search needs a line to contain some word or vmid, instead of matching every line. */
 export function hasWords({ grep, vmid }: LineSearch): boolean {
   return vmid !== undefined || grep.every(({ text }) => wordsOf(text).length > 0);
 }
 
 function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searchable) => Hit<Searchable> | undefined {
-  // Text that is found only in lines that the search leaves out mustn't win against the regular expression.
+  // A literal match can rule out reading the search as a regular expression, so it counts only in lines that `keeps`
+  // accepts.
   function literalFilter(text: string): LineFilter<Searchable> {
     const hasAll = havingWords(text);
     return (line) => hasAll(line) && keeps(line.shown());
@@ -127,7 +142,10 @@ function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searc
   };
 }
 
-/** The answer shows no PID, so a PID counts only for a search that has its bracket. */
+/**
+ * Tests a line against a regular expression. The answer shows no PID, so the PID is searched only if the pattern has its
+ * bracket, as in `sshd\[12`.
+ */
 function matchesPattern(line: Searchable, pattern: Pattern): boolean {
   const withPid = /\w\\\[/.test(pattern.source) ? [headOf(line)] : [];
   return hasPattern(line, pattern, [`${line.program}: `, ...withPid], shownText);
@@ -138,7 +156,7 @@ function havingWords(text: string): LineFilter<Searchable> {
   return (line) => filters.every((has) => has(line));
 }
 
-/** A number matches only as a whole, so that a guest's id isn't found in every larger figure. */
+/** Returns a filter for one word. A number matches only as a whole, so that a guest's id isn't found in every larger figure. */
 function havingWord(word: string): LineFilter<Searchable> {
   const mentionsPid = /\w\[|\[\d/.test(word);
   const contains = containing(word, shownText, mentionsPid ? headOf : ({ program }) => `${program}: `);

@@ -3,15 +3,19 @@
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { TimeZone } from '../../util/time/zone.ts';
 
+/** Every time zone is a multiple of this away from UTC. */
 const ZONE_STEP_S = 15 * MINUTE;
 
-/** The times of a page's cursors, in seconds since the epoch. The first is that of its first line. */
+/**
+ * The period of one page of the journal, in seconds since the epoch, from its cursors. `first` is the time of its first
+ * line.
+ */
 export interface PageSpan {
   readonly first: number;
   readonly last: number;
 }
 
-/** Lines can be a little out of order without a step of the clock. */
+/** Lines can be this far out of order although the clock hasn't changed. */
 const MAX_DISORDER_S = MINUTE;
 
 interface LocalDay {
@@ -24,10 +28,11 @@ interface LocalDay {
 }
 
 /**
- * Returns a function that takes the times of a page's lines (`Nov 30 07:00:01`), oldest first, and gives seconds since the epoch.
- * On a quiet node, only a line that comes once an hour shows that an hour has come twice.
+ * Returns a function that converts the time stamps of a page's lines (`Nov 30 07:00:01`) to seconds since the epoch. Call it
+ * for each line, oldest first. Set `isHourly` for a line that is logged once an hour: on a quiet node, nothing else shows
+ * that an hour has repeated at the end of summer time.
  *
- * @param zone if it is unknown, the first line and its cursor tell the offset
+ * @param zone if it is unknown, the offset is worked out from the first line and `span.first`
  */
 export function pageClock(span: PageSpan, zone: TimeZone | undefined): (stamp: string, isHourly?: boolean) => number {
   let previousTime: number | undefined;
@@ -62,8 +67,9 @@ function secondsSinceMidnight(stamp: string): number {
 }
 
 /**
- * The date's year is that of the previous line, or else the latest that the page allows, since a clock can be set years ahead. A
- * date outside the page comes from a wrong clock, and gets the nearest year.
+ * Returns the start of a date that has no year. The date's year is that of the previous line, or else the latest that the
+ * page allows, since a clock can be set years ahead. A date outside the page comes from a wrong clock, and gets the nearest
+ * year.
  */
 function midnightOf(date: string, previous: number, span: PageSpan): number {
   const [nearest = previous] = midnightsAround(date, previous).sort((a, b) => Math.abs(a - previous) - Math.abs(b - previous));
@@ -72,7 +78,7 @@ function midnightOf(date: string, previous: number, span: PageSpan): number {
   return onPage ?? nearest;
 }
 
-/** A date in the year of this time, the year before and the year after. */
+/** Returns the start of a date in the year of `time`, the year before and the year after. */
 function midnightsAround(date: string, time: number): number[] {
   const year = new Date(time * 1000).getUTCFullYear();
   return [year - 1, year, year + 1]
@@ -85,7 +91,10 @@ function offsetsAround(midnight: number, zone: TimeZone): number[] {
   return [...new Set([zone.offsetAt(midnight - DAY), zone.offsetAt(midnight + 2 * DAY)])];
 }
 
-/** When summer time ends, an hour comes twice. A line belongs to the first, unless that would put it before `notBefore`. */
+/**
+ * Converts a local time to which either of two offsets may apply. When summer time ends, an hour comes twice. A line belongs
+ * to the first, unless that would put it before `notBefore`.
+ */
 function toUtcNearZoneChange(
   local: number,
   [oldOffset, newOffset]: readonly [number, number],

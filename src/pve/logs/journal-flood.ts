@@ -1,17 +1,19 @@
-/** Finds where a flood of lines began, with a few small requests, so that the reader can go on from there. */
+/**
+ * A flood is a stretch of a journal with more lines than a read can afford. The journal is read backwards, so this file
+ * finds where a flood began, with a few small requests (probes), and the reader continues from there.
+ */
 
 import { isFromKernel, type JournalEntry } from '../../logs/journal-entry.ts';
 import type { Cursor, JournalSource, Page } from './journal-page.ts';
 
 const PROBE_LINES = 100;
-/** Enough to find the second in a day. */
+/** Enough for a binary search to narrow a day down to a second. */
 const MAX_PROBES = 17;
-/** A stretch belongs to the flood if its lines come at least this share as fast. */
+/** A stretch belongs to the flood if it has at least this share of the flood's lines per second. */
 const MIN_RATE_SHARE = 0.2;
 /** From `warning` to `emerg`. */
 const PROBLEM_PRIORITIES = [4, 3, 2, 1, 0];
 
-/** Lines per second. */
 export function rateOf({ entries }: Page): number {
   const seconds = (entries[0]?.time ?? 0) - (entries.at(-1)?.time ?? 0);
   return entries.length / Math.max(seconds, 1);
@@ -26,7 +28,7 @@ export interface Progress {
   readonly msLeft: number;
 }
 
-/** Whether it is time to skip: only the reserve is left, and at the pace so far it won't do for the lines that are needed. */
+/** Whether only the reserved time is left, and at the pace so far it is too short for the lines that are needed. */
 export function runsOutOfTime(linesNeeded: number, { lines, msUsed, msLeft }: Progress): boolean {
   if (msLeft >= (msUsed + msLeft) * RESERVED_TIME_SHARE) return false;
   return linesNeeded > (lines / msUsed) * msLeft;
@@ -35,6 +37,7 @@ export function runsOutOfTime(linesNeeded: number, { lines, msUsed, msLeft }: Pr
 export interface Flood {
   /** The oldest entry that has been read. */
   readonly end: Cursor;
+  /** Lines per second. */
   readonly rate: number;
 }
 
@@ -76,20 +79,22 @@ export async function findFloodStart(
   return earliestInFlood;
 }
 
-/** The lines from one entry up to another, if the journal has numbered them in one series. */
+/** Counts the lines from one entry up to another. Undefined unless the journal has numbered both in one series. */
 export function linesBetween(older: Cursor, newer: Cursor): number | undefined {
   return older.series === newer.series && newer.number >= older.number ? newer.number - older.number : undefined;
 }
 
-/** What is worth asking for within a flood: whatever leaves out most of its lines. */
+/** The filters that leave out most of a flood's lines, so that the remaining ones can still be read. */
 export interface Siftings {
-  /** The least severe priority that does, and at least a warning. */
+  /** The least severe priority that works as such a filter, from `warning` up. Undefined if none does. */
   readonly priority: number | undefined;
+  /** True if the filter for the kernel's lines works. */
   readonly hasKernel: boolean;
 }
 
 export const NO_SIFTINGS: Siftings = { priority: undefined, hasKernel: false };
 
+/** Chooses the filters that keep less than a twentieth of a sample of the flood. */
 export function siftingsOf(flood: readonly JournalEntry[]): Siftings {
   const keepsFew = (keeps: (entry: JournalEntry) => boolean): boolean => flood.filter(keeps).length < flood.length / 20;
   return {

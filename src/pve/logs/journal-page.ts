@@ -1,4 +1,4 @@
-/** One request for the end of a node's journal, or for the lines before a time or a cursor. */
+/** Reads one page of a node's journal: its last lines, or those before a time or a cursor. */
 
 import { ApiError } from '../../api/errors.ts';
 import { attempt } from '../../api/reading.ts';
@@ -18,7 +18,7 @@ interface PageRequest {
   readonly lines: number;
   /** The page ends before this entry or this time; by default, it ends with the journal. */
   readonly before: Cursor | number | undefined;
-  /** The `boot` of the entry at `before`. */
+  /** The `JournalEntry.boot` of the entry at `before`, from which the page goes on counting reboots. */
   readonly boot: number;
   /** Needs {@link JournalSource.hasFilters}. A cursor must come from a page with the same filter, or the node reads past it. */
   readonly filter?: Filter | undefined;
@@ -29,11 +29,12 @@ export type Filter = { readonly kernel: true } | { readonly priority: number };
 export interface Page {
   /** Newest first. */
   readonly entries: readonly JournalEntry[];
-  /** Of the oldest entry. Undefined if there is none. */
+  /** The cursor of the oldest entry. Undefined if the page is empty. */
   readonly oldest: Cursor | undefined;
 }
 
 export interface JournalSource {
+  /** True if the node can filter its journal and return structured entries. Older releases return only text. */
   readonly hasFilters: boolean;
   page(request: PageRequest): Promise<Page>;
 }
@@ -51,7 +52,7 @@ export async function openJournal(call: Call, node: string): Promise<JournalSour
       const query = { lastentries: lines, ...end, structured: hasFilters || undefined, ...filterQuery };
       const { data } = await call.get('/nodes/{node}/journal', { node }, query);
       if (!Array.isArray(data)) throw new ApiError('malformed-answer', 'The API response for the journal is not a list.');
-      // The node has just named this entry, so its reader has failed.
+      // The node has just returned this cursor, so an empty response means that its journal reader failed.
       if (data.length === 0 && typeof before === 'object')
         throw new ApiError('upstream', 'The journal changed while it was read.');
       return parsePage(data, zone, boot, typeof before === 'object');
@@ -59,15 +60,19 @@ export async function openJournal(call: Call, node: string): Promise<JournalSour
   };
 }
 
-/** Nodes of one cluster can differ. One whose version is unknown is asked for text, which all of them have. */
+/**
+ * Checks the node's own release, since nodes of one cluster can differ. False if that is unknown, because every release can
+ * return text.
+ */
 async function readHasFilters(call: Call, node: string): Promise<boolean> {
   const { data: release, problems } = await attempt({ node }, () => readNodeRelease(call, node));
-  // A silent node would make the caller wait as long again for each further request.
+  // Give up on a node that doesn't respond, or the caller would wait as long again for each further request.
   const noResponse = problems.find(({ kind }) => kind === 'timeout' || kind === 'node-unreachable');
   if (noResponse !== undefined) throw new ApiError(noResponse.kind, noResponse.message, { broken: noResponse.broken });
   return release !== undefined && atLeast(release, '9.2.4');
 }
 
+/** Parses a systemd cursor, `s=…;i=…;b=…;t=…`. Its numbers are hexadecimal, and `t` is in microseconds. */
 function parseCursor(text: string) {
   const field = (name: string): string | undefined => new RegExp(`\\b${name}=(\\w+)`).exec(text)?.[1];
   const time = Number.parseInt(field('t') ?? '', 16) / 1e6;
@@ -84,8 +89,10 @@ function parseCursor(text: string) {
 }
 
 /**
+ * Turns a response into entries, each with its time and its boot.
+ *
  * @param rows oldest first, between two cursors
- * @param isContinued a reboot after the last line counts only if the entry that follows it has been read
+ * @param isContinued true if the entry after this page has been read; only then does a reboot after the last line count
  */
 function parsePage(
   rows: readonly (JournalLine | JournalMark)[],

@@ -3,17 +3,23 @@
 import type { JournalEntry } from '../../logs/journal-entry.ts';
 import { HOUR, MINUTE } from '../../util/time/durations.ts';
 
-/** A running node logs at least cron's hourly job, so a longer pause within a boot is likely to be a step of the clock. */
+/**
+ * A running node logs at least cron's hourly job, so a longer pause within a boot probably means that the clock jumped (a
+ * step).
+ */
 const LONGEST_PAUSE_S = HOUR + 5 * MINUTE;
 /** More than a node logs from its boot until its clock is set. */
 const MAX_MISDATED_LINES = 10_000;
 
-/** Cuts by position and not by time, so that lines logged while the clock was wrong are kept. */
+/**
+ * Decides which entries belong to the period. It starts at the oldest entry that is dated within it, and includes every
+ * entry after that one whatever its date, so that lines logged while the clock was wrong are kept.
+ */
 export class PeriodStart {
   readonly #since: number;
   /** The oldest entry that is dated within the period. */
   #oldest: JournalEntry | undefined;
-  /** The entries before that one. They belong to the period if one before them does. */
+  /** The entries before `#oldest`, held back in case a still earlier one is dated within the period. */
   #held: readonly JournalEntry[] = [];
 
   constructor(since: number) {
@@ -30,7 +36,10 @@ export class PeriodStart {
     return admitted;
   }
 
-  /** When the clock may have been stepped into the period. Until more is read, the older entries don't show that it has ended. */
+  /**
+   * The time to which the clock seems to have jumped, if a long pause precedes `#oldest`. The held entries may then be
+   * misdated, so the reader must go on to find the period's start.
+   */
   get suspectedStep(): number | undefined {
     const afterPause = this.#oldest;
     const [beforePause] = this.#held;

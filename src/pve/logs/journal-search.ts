@@ -9,9 +9,12 @@ import { type JournalReach, readJournal } from './read-journal.ts';
 import { cleanLine, type LogQuery } from './read-node-log.ts';
 import { noServiceNotes, ofService } from './service-filter.ts';
 
-/** What one call reads of a period. Without `since`, nobody has asked to go far back. */
+/**
+ * Maximum number of lines that a search reads: `period` with `since`, and `open` without, when nobody has asked to go far
+ * back.
+ */
 const MAX_LINES = { period: 300_000, open: 20_000 };
-/** Each match is redacted before it counts, which is costly. */
+/** Counting stops here, because each match has to be redacted first, which is costly. */
 const MAX_MATCHES = 2_000;
 const MAX_PROGRAMS = 30;
 /** Matches a search pattern that looks for a date or a time, such as `06:00` or `2026-11`. */
@@ -27,9 +30,11 @@ export interface JournalMatches {
   readonly shown: readonly JournalEntry[];
   /** The newest match that isn't shown. */
   readonly following: JournalEntry | undefined;
+  /** The number of matches. */
   readonly found: number;
+  /** The number of lines that were searched. */
   readonly searched: number;
-  /** How the search was read. */
+  /** Notes on how `grep` was interpreted, or on a `service` that matched nothing. */
   readonly notes: readonly string[];
   readonly reach: JournalReach;
 }
@@ -67,13 +72,16 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
   return { shown: matches.slice(0, lines), following: matches[lines], found: matches.length, searched, notes, reach };
 }
 
-/** The time counts only for a pattern that looks for one, or `\d{4}` would match every line. */
+/**
+ * Returns the prefixes with which a message is tested. The time is included only for a pattern that looks for one, or
+ * `\d{4}` would match every line.
+ */
 function searchablePrefixes(entry: JournalEntry, source: string): readonly string[] {
   const head = LOOKS_FOR_TIME.test(source) ? timeOf(entry) + headOf(entry) : headOf(entry);
   return [head, `${entry.program}: `];
 }
 
-/** Lines such as `2026-11-30T06:00:01Z pvestatd[912]: text`. */
+/** Formats entries as `2026-11-30T06:00:01Z pvestatd[912]: text`. Without `grep`, reboots are marked too. */
 export function shownLines(entries: readonly JournalEntry[], { grep }: JournalSearch): string[] {
   return entries.flatMap((entry, index) => {
     const line = timeOf(entry) + cleanLine(headOf(entry) + shownMessage(entry));
@@ -82,7 +90,10 @@ export function shownLines(entries: readonly JournalEntry[], { grep }: JournalSe
   });
 }
 
-/** No redaction finds the relay password in all the lines in which Postfix repeats it. Its start script passes some of them on. */
+/**
+ * Returns the message, but only the safe part of a line from Postfix, because redaction can't find the relay password in all
+ * the lines that repeat it. Postfix's start script passes on some such lines from `postconf`.
+ */
 function shownMessage({ program, message: { text } }: JournalEntry): string {
   if (!isPostfix(program) && !/\bpostconf: /.test(text)) return text;
   return quotablePartOfPostfix(text) ?? '[not shown, as it can hold the relay password; journalctl on the node has it]';

@@ -1,7 +1,8 @@
 /**
- * In an incident, a whole team asks for the same journal. Deep reads take turns page by page, so that they advance together and leave
- * one of the node's three request slots to first pages and other calls. Callers share the queue, as they share the node; no data
- * passes from one to another.
+ * Queues the page requests of deep reads (those that can take many pages) of a node's journal. In an incident, a whole team
+ * asks for the same journal. Queuing page by page lets their reads advance together, and leaves one of the node's three
+ * request slots to first pages and other calls. Callers share the queue, as they share the node; no data passes from one to
+ * another.
  */
 
 import pLimit, { type LimitFunction } from 'p-limit';
@@ -18,7 +19,10 @@ function queueOf({ address }: Session, node: string): LimitFunction {
   return queue;
 }
 
-/** Undefined, without a request, if the turn doesn't come within `maxWaitMs`. */
+/**
+ * Runs `read` once the node's queue has a free slot. Returns undefined, without a request, if that takes more than
+ * `maxWaitMs`.
+ */
 export function readInTurn<T>(session: Session, node: string, maxWaitMs: number, read: () => Promise<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     let hasTimedOut = false;
@@ -34,7 +38,10 @@ export function readInTurn<T>(session: Session, node: string, maxWaitMs: number,
   });
 }
 
-/** The share of its lines that a deep read can have beside the others. Each keeps a tally, so the memory would grow with their number. */
+/**
+ * Returns the fraction of its line limit that a deep read can use while others are queued. Each read keeps a tally of its
+ * lines, so memory use would otherwise grow with their number.
+ */
 export function fairShare(session: Session, node: string): number {
   const { activeCount, pendingCount } = queueOf(session, node);
   return Math.min(1, PAGES_AT_A_TIME / (activeCount + pendingCount + 1));

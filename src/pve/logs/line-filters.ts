@@ -1,4 +1,7 @@
-/** Tests for the lines of a journal. A yes rests only on what the caller can be shown, or a search could spell out the rest. */
+/**
+ * Filters for searching a journal. A match depends only on text that the caller can be shown; otherwise, repeated searches
+ * could spell out a redacted secret.
+ */
 
 import { lineOf } from '../../answer/shown-text.ts';
 import { isoTime } from '../../answer/units.ts';
@@ -7,7 +10,7 @@ import type { Pattern } from '../../logs/pattern.ts';
 
 export type LineFilter<E> = (entry: E) => boolean;
 
-/** As much of an entry's message as the caller can be shown. */
+/** Returns as much of an entry's message as the caller can be shown. */
 export type ShownOf<E> = (entry: E) => string;
 
 export function timeOf({ time }: JournalEntry): string {
@@ -18,24 +21,26 @@ export function headOf({ program, pid }: JournalEntry): string {
   return pid === undefined ? `${program}: ` : `${program}[${pid}]: `;
 }
 
+/** Returns a filter for the lines that contain the text, ignoring case and the amount of white space. */
 export function containing<E extends JournalEntry>(grep: string, shownOf: ShownOf<E>, shownHead = headOf): LineFilter<E> {
   const wanted = grep.toLowerCase();
   const words = wanted.split(/\s+/).filter((word) => word !== '');
   const phrase = wanted.replace(/\s+/g, ' ');
-  // Formatting every line's time is slow.
+  // Include a line's time only if the search looks like one (`06:00`), because formatting it is slow.
   const mayBeTime = /\d[-:t]\d/.test(wanted);
   return (entry) => {
     const head = ((mayBeTime ? timeOf(entry) : '') + shownHead(entry)).toLowerCase();
-    // Only a line that has all the words is redacted.
+    // Redaction is costly, so first rule out the lines whose raw text lacks a word.
     if (!words.every((word) => head.includes(word) || entry.message.includes(word))) return false;
     return (head + lineOf(shownOf(entry), Number.POSITIVE_INFINITY).toLowerCase()).includes(phrase);
   };
 }
 
 /**
- * Raw text can't rule a line out here: `key=(a|\[redacted)` would then show whether the secret begins with `a`.
+ * Whether the shown part of an entry matches a regular expression. The expression is never run on the raw text, even to rule
+ * a line out: `key=(a|\[redacted)` would then show whether the secret begins with `a`.
  *
- * @param heads what can stand before the message
+ * @param heads the prefixes to try before the message, such as `sshd[912]: `
  */
 export function hasPattern<E extends JournalEntry>(
   entry: E,
@@ -44,10 +49,11 @@ export function hasPattern<E extends JournalEntry>(
   shownOf: ShownOf<E>,
 ): boolean {
   if (pattern.problem !== undefined) return false;
+  // Every match contains `pattern.word`, so lines without it are ruled out cheaply.
   const isInHead = entry.program.toLowerCase().includes(pattern.word);
   if (!isInHead && !entry.message.includes(pattern.word)) return false;
   const message = lineOf(shownOf(entry), Number.POSITIVE_INFINITY);
-  // The word could be in a part that is cut, which must decide nothing.
+  // Check the shown text too, because the word could be in a withheld part, which must not affect the result.
   if (!isInHead && !message.toLowerCase().includes(pattern.word)) return false;
   if (pattern.source.includes('^') && pattern.test(message)) return true;
   return heads.some((head) => pattern.test(head + message));

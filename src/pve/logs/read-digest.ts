@@ -1,4 +1,7 @@
-/** The one door through which answers get a node's journal, other than `get_node_log`. */
+/**
+ * Reads nodes' journals into digests: summaries of what stands out in a period, compared with the days before it. Every
+ * answer but that of `get_node_log` gets its journals here, where the settings and the token's privileges are checked.
+ */
 
 import { counted, isoTime } from '../../answer/units.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
@@ -12,6 +15,7 @@ import type { Period } from '../../util/time/period.ts';
 import type { Call } from '../api/call.ts';
 import { type JournalReach, readJournal, type Skipped } from './read-journal.ts';
 
+/** How much of a period was read from a node's journal. */
 export interface Extent {
   readonly node: string;
   /** How far back into the period the journal was read. */
@@ -21,7 +25,10 @@ export interface Extent {
 }
 
 export interface NodeDigest extends Digest, Extent {
-  /** The end of the newest flood that was skipped, also before the period. */
+  /**
+   * The end of the newest flood (a stretch with too many lines to read) that was skipped, even if that was before the
+   * period.
+   */
   readonly skippedUntil?: number | undefined;
 }
 
@@ -86,7 +93,7 @@ export function readBootDigest(call: Call, node: string, period: Period): Promis
 
 type ReadQueue = <T>(read: () => Promise<T>) => Promise<T>;
 
-/** Each read waits for the one that was asked for two places before it. */
+/** Returns a queue that runs `NODES_AT_A_TIME` reads at once. Each read waits for the one that many places ahead of it. */
 function createReadQueue(): ReadQueue {
   const lanes: Promise<unknown>[] = Array.from({ length: NODES_AT_A_TIME }, () => Promise.resolve());
   return (read) => {
@@ -96,7 +103,11 @@ function createReadQueue(): ReadQueue {
   };
 }
 
-/** @param read is told how many nodes are left to share the time, its own included */
+/**
+ * Calls `read` for each node whose journal the caller can see, and reports the others as gaps.
+ *
+ * @param read gets the number of nodes that are left to share the time, including its own
+ */
 async function readPermittedJournals<T>(
   call: Call,
   nodes: readonly string[],
@@ -170,7 +181,10 @@ export function extentOf(node: string, reach: JournalReach, period: Period): Rea
   );
 }
 
-/** The node's reader answers alike if there is no line and if it fails to find its place. */
+/**
+ * Whether the journal returned no lines at all. Either there are none, or the node's journal reader failed to find its
+ * position.
+ */
 function isBlank({ stop, lines }: JournalReach): boolean {
   return stop === 'journal-start' && lines === 0;
 }

@@ -1,6 +1,9 @@
 /**
- * The one reader of a node's journal. It pages backwards, and keeps no page. Each request runs a short-lived process on the node;
- * unlike /syslog, it doesn't block one of pvedaemon's workers.
+ * The only reader of a node's journal. It pages backwards within a budget of lines and time, hands the entries to a
+ * consumer, and keeps none. A flood, which is a stretch with more lines than the budget allows, can be skipped to reach what
+ * came before it.
+ *
+ * Each request runs a short-lived process on the node; unlike /syslog, it doesn't block one of pvedaemon's workers.
  */
 
 import { setImmediate } from 'node:timers/promises';
@@ -39,8 +42,8 @@ export interface JournalQuery {
   /** Exclusive. By default, the journal's end. */
   readonly until?: number | undefined;
   /**
-   * The caller needs all from this time on, so those pages are read ahead. What lies before it is good to have, but no line is
-   * skipped for its sake.
+   * The start of the part that the caller needs, whose pages are prefetched. Entries between `since` and this time are
+   * optional: no flood is skipped to reach them.
    */
   readonly neededSince?: number | undefined;
   readonly maxLines: number;
@@ -51,7 +54,7 @@ export interface JournalQuery {
   readonly onlyKernel?: boolean | undefined;
 }
 
-/** A part of the period that was not read in full. It never contains a reboot. Its siftings were read nevertheless. */
+/** A flood that was skipped, except for the lines that pass its filters. It never contains a reboot. */
 export interface Skipped extends Siftings {
   readonly from: number;
   readonly to: number;
@@ -59,11 +62,19 @@ export interface Skipped extends Siftings {
   readonly lines: number | undefined;
 }
 
+/** How far a read got, and why it stopped. */
 export interface JournalReach {
   /** How many entries were handed over. */
   readonly lines: number;
   /** How far back the journal was read: `since`, if the whole period was. */
   readonly reached: number;
+  /**
+   * Why the read stopped:
+   * - `period`, `journal-start`: it reached `since`, or the journal's first entry
+   * - `lines`, `time`: that budget ran out
+   * - `enough`: the consumer ended it
+   * - `failure`: a request failed
+   */
   readonly stop: 'period' | 'journal-start' | 'lines' | 'time' | 'enough' | 'failure';
   /** Newest first. */
   readonly skipped: readonly Skipped[];
@@ -98,13 +109,14 @@ class BackwardRead {
   #hasEnough = false;
   /** The time of the last entry that was handed over. */
   #lastTime: number | undefined;
+  /** Set once `run` has stopped waiting, so that the unfinished read hands over nothing more. */
   #isCutShort = false;
   /** The oldest entry so far, and its boot. */
   #oldest: Cursor | undefined;
   #boot = 0;
-  /** So many lines are kept from a flood. */
+  /** The part of the line budget that a flood can't use. 0 if floods aren't skipped. */
   #reserve = 0;
-  /** What was left when the reserve was set. */
+  /** The budget that was left when the reserve was set, for measuring the pace since. */
   #budget = { lines: 0, ms: 0 };
 
   constructor(call: Call, source: JournalSource, query: JournalQuery, consume: PageTaker, msLeft: () => number) {
@@ -123,12 +135,12 @@ class BackwardRead {
       const read = this.#readPeriod();
       const stop = await withTimeout(this.#call, this.#call.remaining() * HARD_TIME_SHARE).wait(read);
       if (stop !== undefined) return this.#reach(stop, NO_GAPS);
-      // With nothing to lose, wait for the first page or for the reason why it doesn't come.
+      // Nothing has been handed over yet, so keep waiting for the first page or its error.
       if (this.#lastTime === undefined) return this.#reach(await read, NO_GAPS);
       this.#isCutShort = true;
       return { ...this.#reach('time', NO_GAPS), reached: this.#lastTime };
     } catch (thrown) {
-      // Only the API's failures leave what was read worth having.
+      // Keep a partial result only after a failure of the API.
       if (this.#oldest === undefined || !(thrown instanceof ApiError)) throw thrown;
       return this.#reach('failure', gapFrom(thrown, { node: this.#query.node }));
     }
@@ -138,7 +150,7 @@ class BackwardRead {
     const { since, until } = this.#query;
     // Without any entry before `until`, the journal doesn't reach into the period.
     const oldest = this.#start.suspectedStep ?? this.#oldest?.time ?? until ?? since;
-    // A taker can have enough in the middle of a page.
+    // The consumer can end the read in the middle of a page.
     const last = stop === 'enough' ? (this.#lastTime ?? oldest) : oldest;
     const reached = stop === 'period' ? since : Math.max(since, last);
     return { lines: this.#handedOver, reached, stop, skipped: [...this.#skipped], gaps };
@@ -150,7 +162,8 @@ class BackwardRead {
     for (;;) {
       const page = await nextPage;
       if (page === undefined) return 'time';
-      // A short page doesn't show where the journal begins: a step of the clock can end one early.
+      // Only an empty or repeated page marks the journal's start. A short one doesn't: a jump of the clock can end a page
+      // early.
       if (page.oldest === undefined || page.oldest.text === this.#oldest?.text)
         return this.#isBeforePeriod() ? 'period' : 'journal-start';
       this.#oldest = page.oldest;
@@ -174,10 +187,12 @@ class BackwardRead {
     return neededSince !== undefined && oldest.time >= neededSince && this.#reasonToStop() === undefined;
   }
 
+  /** Whether the budget exceeds one full page. Such reads queue with those of other calls. */
   #isDeep(): boolean {
     return this.#query.maxLines > MAX_PAGE_LINES;
   }
 
+  /** Lowers the line budget of a deep read while others are reading the same journal. */
   #keepToShare(page: Page): void {
     const { node, maxLines } = this.#query;
     const share = Math.floor(maxLines * fairShare(this.#call.session, node));
@@ -210,7 +225,7 @@ class BackwardRead {
     });
   }
 
-  /** Undefined if the time ends while other reads have their turn. */
+  /** Requests the page before `newer`. Returns undefined if time runs out while it waits for a slot. */
   #requestOlder(newer: Page): Promise<Page | undefined> {
     const lines = this.#nextPageLines(newer);
     const request = (): Promise<Page> => this.#request(lines);
@@ -220,7 +235,10 @@ class BackwardRead {
     return page;
   }
 
-  /** In portions, because a page of long lines takes seconds, during which other requests and calls must proceed. */
+  /**
+   * Passes entries to the consumer in portions, because a page of long lines takes seconds, during which other requests and
+   * calls must proceed.
+   */
   async #handOver(entries: readonly JournalEntry[]): Promise<void> {
     const wanted = this.#query.onlyKernel ? entries.filter(isFromKernel) : entries;
     for (let offset = 0; offset < wanted.length && !this.#hasEnough; offset += PORTION_LINES) {
@@ -238,6 +256,7 @@ class BackwardRead {
     return rateOf(page) * ((this.#oldest?.time ?? 0) - time);
   }
 
+  /** Sizes the next page to reach `since`. If the needed lines exceed the budget, the page ends where the reserve begins. */
   #nextPageLines(page: Page): number {
     if (this.#start.suspectedStep !== undefined) return Math.min(this.#maxPageLines, this.#linesLeft);
     const expected = Math.ceil(this.#linesBackTo(this.#query.since, page) * PAGE_MARGIN);
@@ -253,6 +272,7 @@ class BackwardRead {
     this.#reserve = Math.floor(this.#linesLeft * (1 - FLOOD_SHARE));
   }
 
+  /** Whether to skip now: only the reserve of time or of lines is left, and at this page's rate it is too small. */
   #isFlooded(page: Page): boolean {
     const needed = this.#linesBackTo(this.#neededSince, page);
     const msLeft = this.#msLeft();
@@ -262,6 +282,7 @@ class BackwardRead {
     return this.#linesLeft <= this.#reserve && needed > this.#linesLeft;
   }
 
+  /** Moves the read to the flood's start, and hands over the flood's severe and kernel lines if they are few enough. */
   async #skipFlood(page: Page, end: Cursor): Promise<void> {
     const since = this.#neededSince;
     const start = await findFloodStart(this.#probing(), { end, rate: rateOf(page) }, since, this.#linesLeft);
@@ -301,7 +322,7 @@ class BackwardRead {
     };
   }
 
-  /** The entries of a skipped part that pass a filter. Undefined if they are too many as well. */
+  /** Reads the entries of a flood that pass a filter. Returns undefined if even those are too many. */
   async #readFiltered(filter: Filter, from: number, end: Cursor): Promise<readonly JournalEntry[] | undefined> {
     const lines = Math.min(Math.ceil(this.#linesLeft / 2), MAX_PAGE_LINES);
     if (lines <= 0) return undefined;
@@ -313,7 +334,7 @@ class BackwardRead {
   }
 }
 
-/** Newest first. The kernel's severe lines are in both lists. */
+/** Merges the lists, newest first, without repeating the kernel's severe lines, which are in both. */
 function mergeFiltered(
   severeEntries: readonly JournalEntry[],
   kernelEntries: readonly JournalEntry[] | undefined,

@@ -1,3 +1,5 @@
+/** Reads the logs other than the journal: those of Ceph, of the firewall and of the cluster. */
+
 import { lineOf } from '../../answer/shown-text.ts';
 import { isoTime } from '../../answer/units.ts';
 import { byText, intOf, listOf, numberOf, textOf, timeOf } from '../../api/lenient.ts';
@@ -149,7 +151,7 @@ export interface ClusterLogEntry {
   readonly tag: string | undefined;
   /** Syslog priority: 3 is an error, 4 a warning, 6 information. */
   readonly priority: number | undefined;
-  /** Not shortened, because its middle can say that its end must be cut. */
+  /** The whole message. Shortening could remove the words in its middle which show that its end must be withheld. */
   readonly message: string;
   /** The entry formatted as a single line. */
   readonly line: string;

@@ -1,4 +1,7 @@
-/** What `service=` means: units and programs, by name or by glob, as for `journalctl -u` and `-t`. */
+/**
+ * Implements the `service=` argument, which selects journal lines by unit or program, with names or globs, as `journalctl
+ * -u` and `-t` do.
+ */
 
 import { shortList } from '../../answer/units.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
@@ -9,7 +12,10 @@ import type { LineFilter, ShownOf } from './line-filters.ts';
 const UNIT_SUFFIX = /\.(?:service|scope|(?:auto)?mount|timer|socket|target|slice|swap|path|device)$/;
 const MAX_PROGRAMS = 30;
 
-/** The lines of a service's program and its helpers (`postfix/smtp`, `sshd-session`), and what systemd says about the service. */
+/**
+ * Returns a filter for the lines of the services' programs and their helpers (`postfix/smtp`, `sshd-session`), and for what
+ * systemd says about the services.
+ */
 export async function ofService<E extends JournalEntry>(services: string, shownOf: ShownOf<E>): Promise<LineFilter<E>> {
   const names = services.toLowerCase().split(/[,|]/);
   // A group such as `pve{daemon,proxy}` matches nothing, because splitting it gives no valid names.
@@ -23,13 +29,15 @@ async function filterForService<E extends JournalEntry>(service: string, shownOf
   const unit = service.replace(/@?\.service$|[@:]$/, '');
   const isUnit = await compileGlob(unit);
   const isTemplate = await compileGlob(unit.startsWith('*@') ? unit : withoutInstance(unit));
+  // The part before the first wildcard: `pve` of `pve*`.
   const literalPrefix = unit.replace(/\.?[*?[].*/, '');
   const matchByProgram = new Map<string, boolean>();
 
   function isProgramOfService(program: string): boolean {
+    // `postfix/smtp` gives `postfix` and `postfix/smtp`.
     const prefixes = [...program.matchAll(/[/@-]|$/g)].map(({ index }) => program.slice(0, index));
     const names = [...prefixes, ...prefixes.flatMap(servicesOf), program.replace(/^\/.*\//, '')];
-    // Most programs don't log their instance.
+    // Most programs don't log their instance, so `ceph-osd@3` has to match plain `ceph-osd`.
     return names.some(program.includes('@') ? isUnit : isTemplate);
   }
 
@@ -50,6 +58,7 @@ async function filterForService<E extends JournalEntry>(service: string, shownOf
   };
 }
 
+/** Turns a unit such as `ceph-osd@3` into its template, `ceph-osd`. */
 function withoutInstance(unit: string): string {
   return unit.replace(/@.*/, '');
 }
@@ -65,9 +74,9 @@ async function compileGlob(glob: string): Promise<(name: string) => boolean> {
   return (await compilePattern(`^${source}$`)).test;
 }
 
-/** For a search in which no line was of the service. */
+/** Returns the notes for a search in which the service matched no line. They suggest the programs that did log. */
 export function noServiceNotes(programs: Iterable<string>): readonly string[] {
-  // A program chooses its own name, and a note has no fence.
+  // List only short, plain names: a program chooses its own name, and a note isn't fenced off as untrusted text.
   const names = [...new Set(programs)].filter((name) => /^[\w./@-]{1,24}$/.test(name)).sort();
   return [
     'No line is from that service. service= takes literal names and globs, such as pve*,corosync, but no regular expression.',

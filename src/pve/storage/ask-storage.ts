@@ -1,4 +1,7 @@
-/** Chooses the node through which a shared storage is listed. */
+/**
+ * Chooses the node through which a shared storage is listed. A request to a storage that hangs blocks one of the node's few
+ * API workers, so it must not be repeated on node after node.
+ */
 import type { ReadOptions } from '../../api/call.ts';
 import { toApiError } from '../../api/errors.ts';
 import { rawOf } from '../../api/lenient.ts';
@@ -20,8 +23,8 @@ interface Where {
 }
 
 /**
- * Queries a storage through a node. A shared one is read through another node if the first is busy, has an outage or hangs on
- * something else. But a storage that may itself be what hangs would cost the next node a worker too.
+ * Queries a storage through a node. A shared storage is read through another node if the first is busy, has an outage or
+ * hangs on something else, but not if the storage itself may be what hangs.
  */
 export async function askStorage<T>(
   call: Call,
@@ -36,11 +39,12 @@ export async function askStorage<T>(
 
   const findWaitingNode = (): string | undefined =>
     nodesWaitingFor(call, storage).find((name) => sharedRows.some((row) => row.node === name));
-  // Only that node's gate can tell whether the earlier request has ended.
+  // Stay with a node that still has a request for this storage: only its hang gate can tell whether that request has ended.
   const nodeAlreadyWaiting = findWaitingNode();
   if (nodeAlreadyWaiting !== undefined || otherNodes.length === 0) return ask({ storage, node: nodeAlreadyWaiting ?? node });
 
   function mayHangOnStorage(held: HeldRequest): boolean {
+    // A request that touches all storages, or a container, can hang on any storage.
     if (held.resources.includes('storages') || held.resources.includes('container')) return true;
     // A storage of the same type may be on the same server.
     return storages.some((row) => row.storage === storageOf(held) && row.plugin === sharedRows[0]?.plugin);

@@ -1,3 +1,5 @@
+/** Works out which storages share a file system or a ZFS pool, by comparing their sizes and usage. */
+
 import type { Node } from '../inventory/read-inventory.ts';
 import type { Storage } from './read-storage.ts';
 
@@ -44,7 +46,7 @@ export function liesOnRoot(
   return nodes.some((node) => node.node === report.node && isRootOf(node, report));
 }
 
-/** The same for a local storage. Running out of space there endangers the node itself. */
+/** Whether a local storage lies on its node's root file system, where running out of space endangers the node itself. */
 export function isOnRoot(storage: Storage, nodes: readonly Node[]): boolean {
   return !storage.shared && liesOnRoot(storage, { ...storage, node: storage.nodes[0] }, nodes);
 }

@@ -19,11 +19,16 @@ export interface Backup {
   readonly time: number | undefined;
   /** In bytes. Requires the backup privileges. */
   readonly size: number | undefined;
-  /** PBS only: true if it is still being written, or broke off. */
+  /** PBS only: true if the backup is still being written, or was interrupted. */
   readonly unfinished?: boolean | undefined;
-  /** A dry run shows none of these, nor `unfinished`: `withCompletion` takes them from the tasks. */
+  /**
+   * A dry run doesn't show whether a backup is complete, so `withCompletion` sets `unfinished` and these three from the
+   * tasks.
+   */
   readonly isBeingWritten?: boolean | undefined;
+  /** True if no task shows that the backup was completed. */
   readonly mayBeUnfinished?: boolean | undefined;
+  /** True if the backup may not be restorable. Set together with `mayBeUnfinished`. */
   readonly isDoubtful?: boolean | undefined;
   readonly format: string | undefined;
   readonly protected: boolean | undefined;
@@ -77,7 +82,7 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
   // If the storage didn't respond, don't fall back to listing backups with a prune dry run, which would fail too.
   if (contentList !== undefined && contentList.data === undefined) return { ...contentList, data: [] };
 
-  // With the backup privileges for all guests, the list lacks only renamed files, which are no guest's.
+  // With the backup privileges for all guests, the content list lacks only renamed files, which belong to no guest.
   const hasAllPrivileges = rights.missing.length === 0;
   const coverage = hasAllPrivileges ? 'complete' : 'partial';
   const withoutDryRun: BackupList = { data: newestFirst(fromContent), problems: [], coverage, hidden: rights.missing };
@@ -116,7 +121,7 @@ export async function readDryRun(
   }
 }
 
-/** Whether the release is newer than the last one that is known to allow auditors the dry run. */
+/** Whether the release is newer than the last one known to let an auditor's token use the dry run. */
 export function mayRefuseDryRun(release: Release): boolean {
   return atLeast(release, '9.2.12');
 }
@@ -186,6 +191,7 @@ async function backupRights(call: Call, { storage, vmid, type }: Omit<BackupQuer
   return { listedAll: missing.length === 0, some: missing.length === 0, missing };
 }
 
+/** Checks for VM.Backup on one guest or, without a vmid, on all guests. */
 async function vmBackupCoverage(call: Call, vmid: number | undefined, type: GuestType | undefined): Promise<Gaps> {
   if (vmid === undefined) return call.rights.canSeeAll({ privilege: 'VM.Backup', under: '/vms', what: 'backups' });
   const path = `/vms/${vmid}`;
@@ -258,6 +264,7 @@ function parseGuestType(value: unknown): GuestType | undefined {
   return text === 'lxc' || text === 'ct' ? 'lxc' : undefined;
 }
 
+/** Extracts the guest from `nas:backup/vzdump-qemu-100-…` or `pbs:backup/vm/100/…`. */
 function fromVolid(volid: string): { vmid: number | undefined; type: GuestType | undefined } {
   const match = /vzdump-(qemu|lxc)-(\d+)-/.exec(volid) ?? /backup\/(vm|ct)\/(\d+)\//.exec(volid);
   return { vmid: vmidOf(match?.[2]), type: parseGuestType(match?.[1]) };

@@ -85,7 +85,7 @@ function listingKey(storage: string, node: string, type: GuestType): string {
   return `${type} ${storage} ${node}`;
 }
 
-/** The guest that a volume is named after, and is deleted with. */
+/** Returns the guest that a volume is named after, and is deleted with: 100 for `tank:vm-100-disk-0` or `local:100/data.raw`. */
 export function ownerOf(volid: string): number | undefined {
   const vmid = /^(?:vm|base|subvol|basevol)-(\d+)-/.exec(volumeName(volid))?.[1] ?? /:(\d+)\/[^/]+$/.exec(volid)?.[1];
   return vmid === undefined ? undefined : Number(vmid);

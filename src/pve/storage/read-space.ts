@@ -9,7 +9,7 @@ import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { isOnRoot } from './file-systems.ts';
 import { mergeStorages, type Storage, storagesOf } from './read-storage.ts';
 
-/** A storage that the inventory calls available, as it does for about five minutes after a storage has stopped answering. */
+/** A storage that doesn't respond although the inventory lists it as available, which it does for about five more minutes. */
 export interface SilentStorage {
   readonly node: string;
   /**
@@ -31,7 +31,8 @@ export interface LiveState {
 }
 
 /**
- * Asks nodes about their storages as they are now. A node touches all its storages for that, so a dead one delays the response.
+ * Reads the storages' current state and free space from their nodes. A node touches all its storages for that, so a dead one
+ * delays the response.
  *
  * Source: GET /nodes/{node}/storage, one request per node involved (rows need Datastore.Audit).
  */
@@ -94,7 +95,10 @@ function findSuspects(call: Call, node: string, inventory: Inventory, isStatdStu
   return { node, how: 'hangs', suspects: outsideRoot.length > 0 ? outsideRoot : nodeStorages };
 }
 
-/** It asks the session, because a health check that has waited for a storage sends nothing more. */
+/**
+ * Whether even a request for the node's time is slow. Uses a new call, because a health check that has waited for a storage
+ * sends nothing more.
+ */
 async function isNodeSlow({ session, signal }: Call, node: string): Promise<boolean> {
   const call = createCall(session, { signal, budgetMs: LIMIT_MS.slowNode });
   const { problems } = await attempt({ node }, () => call.get('/nodes/{node}/time', { node }));
@@ -118,7 +122,7 @@ export function withLiveState(storage: Storage, silent: readonly SilentStorage[]
   return { ...storage, state: 'inactive', unreachableFrom: [], used: undefined, total: undefined };
 }
 
-/** Describes a storage without free space. Any that is unused is reserved by the file system or a quota. */
+/** Describes a storage without free space. If some space is unused all the same, the file system or a quota reserves it. */
 export function noRoomText(storage: Storage | undefined): string {
   const hasUnused = (storage?.used ?? 0) < (storage?.total ?? 0);
   return `${hasUnused ? 'the remaining space is reserved' : 'no space is left'}, so writes fail`;
@@ -138,7 +142,7 @@ async function readStorageStates(call: Call, node: string) {
       const isActive = boolOf(row['active']);
       // An inactive storage reports meaningless zeros.
       const free = isActive === true ? numberOf(row['avail']) : undefined;
-      // One that has just been disabled isn't active either.
+      // A storage that has just been disabled isn't active either, but that is no failure.
       const isInactive = isActive === false && boolOf(row['enabled']) !== false;
       return storage === undefined ? [] : [[storage, { free, isInactive }] as const];
     }),

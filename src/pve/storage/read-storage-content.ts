@@ -103,7 +103,10 @@ function byKind(a: Volume, b: Volume): number {
 
 const GUEST_DISK_KINDS: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state']);
 
-/** The node lists the whole storage before it leaves out what the token can't see, so even an empty answer can hang. */
+/**
+ * Whether the token can see any volume of this kind. If not, the request is best avoided: the node lists the whole storage
+ * before it filters by privilege, so even an empty answer can hang.
+ */
 async function canSeeAny({ rights }: Call, { storage, plugin, vmid }: BackupQuery, kind: string): Promise<boolean> {
   if (await rights.has('Datastore.Allocate', `/storage/${storage}`)) return true;
   if (kind === 'snippets' || LUN_PLUGINS.has(plugin)) return false;
