@@ -64,8 +64,8 @@ export async function readAccess(call: Call): Promise<Reading<AccessData>> {
 /** Merges group memberships from the user list and the group list. */
 function withMembers(users: readonly AccessUser[], groups: readonly AccessGroup[]): readonly AccessUser[] {
   return users.map((user) => {
-    const more = groups.filter((g) => g.members.includes(user.user)).map((g) => g.group);
-    return { ...user, groups: [...new Set([...user.groups, ...more])].sort(byText) };
+    const fromGroupList = groups.filter((g) => g.members.includes(user.user)).map((g) => g.group);
+    return { ...user, groups: [...new Set([...user.groups, ...fromGroupList])].sort(byText) };
   });
 }
 
@@ -73,9 +73,9 @@ function withMembers(users: readonly AccessUser[], groups: readonly AccessGroup[
 export function parseAccessUsers(data: unknown) {
   return listOf(data, 'users')
     .flatMap((row) => {
-      const found = textOf(row['userid']);
-      if (found === undefined) return [];
-      const user = cleanText(found);
+      const userId = textOf(row['userid']);
+      if (userId === undefined) return [];
+      const user = cleanText(userId);
       const keys = textOf(row['keys']);
       return [
         {
@@ -162,14 +162,14 @@ export function parseTfa(data: unknown) {
         type: textOf(entry['type']) ?? 'unknown',
         on: boolOf(entry['enable']) ?? true,
       }));
-      const kinds = (on: boolean): readonly string[] =>
+      const factorTypes = (on: boolean): readonly string[] =>
         [...new Set(entries.filter((e) => e.on === on).map((e) => e.type))].sort(byText);
       return [
         {
           user: cleanText(user),
           /** Enabled factor types: `totp`, `webauthn`, `recovery`, ... */
-          enabled: kinds(true),
-          disabled: kinds(false),
+          enabled: factorTypes(true),
+          disabled: factorTypes(false),
         },
       ];
     })

@@ -52,8 +52,10 @@ export function parsePools(data: unknown): readonly Pool[] {
  */
 export async function readPoolMembers(call: Call, name: string, pools: readonly Pool[]): Promise<PoolMembers> {
   await requirePool(call, name, { pools: pools.map((p) => p.pool), guests: [] });
-  const nested = atLeast(await call.release(), '8.1');
-  const { data } = nested ? await call.get('/pools', {}, { poolid: name }) : await call.get('/pools/{poolid}', { poolid: name });
+  const supportsNesting = atLeast(await call.release(), '8.1');
+  const { data } = supportsNesting
+    ? await call.get('/pools', {}, { poolid: name })
+    : await call.get('/pools/{poolid}', { poolid: name });
   return parsePoolMembers(data, name);
 }
 
@@ -81,20 +83,20 @@ export function nestedPools(pools: readonly Pool[], name: string): readonly Pool
 export type PoolSums = Readonly<ReturnType<typeof sumGuests>>;
 
 export function sumGuests(guests: readonly Guest[]) {
-  const real = guests.filter((g) => !g.template);
-  const running = real.filter((g) => g.status === 'running');
-  const unknown = real.filter((g) => g.status === 'unknown').length;
+  const nonTemplates = guests.filter((g) => !g.template);
+  const running = nonTemplates.filter((g) => g.status === 'running');
+  const unknown = nonTemplates.filter((g) => g.status === 'unknown').length;
   return {
     guests: guests.length,
     running: running.length,
     /** Number of guests whose state is unknown because their node isn't reporting. Undefined if there are none. */
     unknown: unknown === 0 ? undefined : unknown,
     /** CPUs assigned to all guests except templates. */
-    cpus: sum(real.map((g) => g.maxCpu)) ?? 0,
+    cpus: sum(nonTemplates.map((g) => g.maxCpu)) ?? 0,
     /** CPUs currently used by running guests; undefined if unknown. */
     cpusUsed: sum(running.map((g) => (g.cpu === undefined || g.maxCpu === undefined ? undefined : g.cpu * g.maxCpu))),
     /** Total memory assigned to guests, excluding templates, in bytes. */
-    memory: sum(real.map((g) => g.maxMem)) ?? 0,
+    memory: sum(nonTemplates.map((g) => g.maxMem)) ?? 0,
     /** Bytes currently in use; undefined if unknown. */
     memoryUsed: sum(running.map((g) => g.mem)),
     /** Total size of the boot disks and root file systems, in bytes. */

@@ -43,12 +43,12 @@ export function isOnPool(place: CephPlace, { name, applications, fileSystem }: C
 /** The pool that a storage takes its space from. Undefined for a file system with several data pools. */
 export function dataPoolOf({ pools = [] }: CephMap, place: CephPlace | undefined): CephPool | undefined {
   if (place?.kind !== 'cephfs') return pools.find(({ name }) => name === place?.dataPool);
-  const own = pools.filter((pool) => isOnPool(place, pool) && !pool.isMetadata);
-  return own.length === 1 ? own[0] : undefined;
+  const dataPools = pools.filter((pool) => isOnPool(place, pool) && !pool.isMetadata);
+  return dataPools.length === 1 ? dataPools[0] : undefined;
 }
 
-export function mayBeSame(one: string | undefined, other: string | undefined): boolean {
-  return one === undefined || other === undefined || one === other;
+export function mayBeSame(a: string | undefined, b: string | undefined): boolean {
+  return a === undefined || b === undefined || a === b;
 }
 
 export function ruleOf({ rules }: CephMap, pool: CephPool): CrushRule | undefined {

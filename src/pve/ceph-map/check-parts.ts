@@ -30,18 +30,18 @@ const PG = /\bpg (\d+)\.[\da-f]+/;
 const DAEMON = /\b(osd|mon|mgr|mds)\.([\w-]+)/g;
 
 export function partsOf({ summary, details }: CephCheck, pools: readonly CephPool[] = []): CheckParts {
-  const placed = details.flatMap((line) => {
+  const attributedLines = details.flatMap((line) => {
     const part = subjectOf(line, pools);
     return part === undefined ? [] : [{ ...part, line }];
   });
-  const groups = details.filter((line) => PG.test(line));
-  const counts = [...summary.matchAll(/(\d+) pgs?\b/g)].map(([, count]) => Number(count));
-  const lacksGroups = groups.length >= MAX_DETAILS || groups.length < Math.max(0, ...counts);
-  const isUnplaced = groups.some((line) => subjectOf(line, pools) === undefined);
-  const byPart = [...groupBy(placed, ({ kind, name }) => `${kind} ${name}`).values()];
+  const pgLines = details.filter((line) => PG.test(line));
+  const pgCounts = [...summary.matchAll(/(\d+) pgs?\b/g)].map(([, count]) => Number(count));
+  const lacksPgLines = pgLines.length >= MAX_DETAILS || pgLines.length < Math.max(0, ...pgCounts);
+  const hasUnknownPool = pgLines.some((line) => subjectOf(line, pools) === undefined);
+  const byPart = [...groupBy(attributedLines, ({ kind, name }) => `${kind} ${name}`).values()];
   return {
     parts: byPart.map((same) => ({ kind: same[0].kind, name: same[0].name, lines: same.map(({ line }) => line) })),
-    isCut: lacksGroups || isUnplaced || [summary, ...details].some((line) => CUT_MARK.test(line)),
+    isCut: lacksPgLines || hasUnknownPool || [summary, ...details].some((line) => CUT_MARK.test(line)),
   };
 }
 
@@ -50,14 +50,14 @@ function subjectOf(line: string, pools: readonly CephPool[]): CephPart | undefin
   if (kind !== undefined && daemon !== undefined) return { kind, name: daemon };
   const fileSystem = /^fs (\S+) /.exec(line)?.[1];
   if (fileSystem !== undefined) return { kind: 'fs', name: fileSystem };
-  const pool = poolIn(line, pools);
+  const pool = findPoolName(line, pools);
   return pool === undefined ? undefined : { kind: 'pool', name: pool };
 }
 
 /** A PG's id begins with the number of its pool. */
-function poolIn(line: string, pools: readonly CephPool[]): string | undefined {
-  const number = PG.exec(line)?.[1];
-  if (number !== undefined) return pools.find(({ id }) => id === Number(number))?.name;
+function findPoolName(line: string, pools: readonly CephPool[]): string | undefined {
+  const poolId = PG.exec(line)?.[1];
+  if (poolId !== undefined) return pools.find(({ id }) => id === Number(poolId))?.name;
   const quoted = /\bpool '([^']+)'/.exec(line)?.[1];
   const unquoted = /\b[Pp]ool (\S+)/.exec(line)?.[1];
   return quoted ?? pools.find(({ name }) => name === unquoted)?.name;
@@ -77,8 +77,8 @@ export function isAboutQuota({ lines }: Pick<CheckedPart, 'lines'>): boolean {
 
 /** The daemons that a check names anywhere, as in `daemons [osd.0,osd.4] have slow ops`. */
 export function daemonsIn({ summary, details }: CephCheck): readonly CephPart[] {
-  const found = [...[summary, ...details].join('\n').matchAll(DAEMON)];
-  return [...new Map(found.map(([whole, kind = '', name = '']) => [whole, { kind, name }])).values()];
+  const matches = [...[summary, ...details].join('\n').matchAll(DAEMON)];
+  return [...new Map(matches.map(([fullName, kind = '', name = '']) => [fullName, { kind, name }])).values()];
 }
 
 /** Whether a pool may rest on a part. Every pool rests on the monitors and managers. */
@@ -93,6 +93,6 @@ export function liesOn(map: CephMap, place: CephPlace, part: CephPart): boolean 
   if (kind === 'mds') return place.kind === 'cephfs';
   if (kind === 'fs') return place.kind === 'cephfs' && mayBeSame(place.fileSystem, name);
   if (kind === 'pool' && place.kind === 'rbd') return name === place.pool || name === place.dataPool;
-  const own = (map.pools ?? []).filter((pool) => isOnPool(place, pool));
-  return own.length === 0 || own.some((pool) => restsOn(map, pool, part));
+  const storagePools = (map.pools ?? []).filter((pool) => isOnPool(place, pool));
+  return storagePools.length === 0 || storagePools.some((pool) => restsOn(map, pool, part));
 }

@@ -24,7 +24,7 @@ export type CephPool = Readonly<ReturnType<typeof parseCephPools>[number]>;
 /** A Ceph version and the daemons or nodes running it. `kind` is, for example, `node`, `mon`, `mgr`, `mds` or `osd`. */
 export type CephVersion = Readonly<ReturnType<typeof parseCephVersions>[number]>;
 
-export type CephOsd = Readonly<NonNullable<ReturnType<typeof osdOf>>>;
+export type CephOsd = Readonly<NonNullable<ReturnType<typeof parseOsd>>>;
 
 export type CephOsdTree = Readonly<ReturnType<typeof parseCephOsds>>;
 
@@ -32,28 +32,28 @@ export type CephOsdTree = Readonly<ReturnType<typeof parseCephOsds>>;
 export type CephDaemon = Readonly<ReturnType<typeof parseCephDaemons>[number]>;
 
 export function parseCephStatus(data: unknown) {
-  const all = rawOf(data);
-  const health = rawOf(all['health']);
-  const monmap = rawOf(all['monmap']);
-  const mgrmap = rawOf(all['mgrmap']);
-  const fsmap = rawOf(all['fsmap']);
+  const response = rawOf(data);
+  const health = rawOf(response['health']);
+  const monmap = rawOf(response['monmap']);
+  const mgrmap = rawOf(response['mgrmap']);
+  const fsmap = rawOf(response['fsmap']);
   // Ceph releases before Octopus nest these values one level deeper.
-  const outer = rawOf(all['osdmap']);
+  const outer = rawOf(response['osdmap']);
   const osdmap = outer['osdmap'] === undefined ? outer : rawOf(outer['osdmap']);
-  const pgmap = rawOf(all['pgmap']);
-  const names = commaList(all['quorum_names']);
-  const mdsIn = (state: string) =>
+  const pgmap = rawOf(response['pgmap']);
+  const quorumNames = commaList(response['quorum_names']);
+  const mdsNamesInState = (state: string) =>
     rowsOf(fsmap['by_rank']).flatMap((row) => (row['status'] === state ? (textOf(row['name']) ?? []) : []));
   const standbys = intOf(fsmap['up:standby']);
   return {
     /** For example, `HEALTH_OK`, `HEALTH_WARN` or `HEALTH_ERR`. */
     health: textOf(health['status']) ?? 'unknown',
-    checks: [...laggyChecks(mdsIn('up:active(laggy or crashed)')), ...parseChecks(health)],
-    fsid: textOf(all['fsid']),
-    monitors: [...new Set([...rowsOf(monmap['mons']).flatMap((row) => textOf(row['name']) ?? []), ...names])].sort(byText),
+    checks: [...laggyChecks(mdsNamesInState('up:active(laggy or crashed)')), ...parseChecks(health)],
+    fsid: textOf(response['fsid']),
+    monitors: [...new Set([...rowsOf(monmap['mons']).flatMap((row) => textOf(row['name']) ?? []), ...quorumNames])].sort(byText),
     /** For example, `10.0.0.1:6789/0`. */
     monitorAddresses: rowsOf(monmap['mons']).flatMap((row) => textOf(row['addr']) ?? []),
-    inQuorum: [...names].sort(byText),
+    inQuorum: [...quorumNames].sort(byText),
     managerAvailable: boolOf(mgrmap['available']),
     activeManager: textOf(mgrmap['active_name']),
     standbyManagers: intOf(mgrmap['num_standbys']) ?? listLength(mgrmap['standbys']),
@@ -61,9 +61,9 @@ export function parseCephStatus(data: unknown) {
     // Ceph repeats this key for each file system, so only the last one's arrives.
     mdsMax: unique(rowsOf(fsmap['by_rank']).map((row) => row['filesystem_id'])).length > 1 ? undefined : intOf(fsmap['max']),
     // Ceph doesn't count a hot standby, which it lists under the rank that it follows.
-    mdsStandby: standbys === undefined ? undefined : standbys + mdsIn('up:standby-replay').length,
+    mdsStandby: standbys === undefined ? undefined : standbys + mdsNamesInState('up:standby-replay').length,
     /** The names of the metadata servers that serve a file system. */
-    mdsActive: mdsIn('up:active'),
+    mdsActive: mdsNamesInState('up:active'),
     osds: intOf(osdmap['num_osds']),
     osdsUp: intOf(osdmap['num_up_osds']),
     osdsIn: intOf(osdmap['num_in_osds']),
@@ -92,7 +92,7 @@ export function parseCephStatus(data: unknown) {
 }
 
 /** Checks that Ceph rates as warnings, although guests hang, data is missing or recovery is stuck. */
-const GRAVE_WARNINGS: ReadonlySet<string> = new Set([
+const SEVERE_WARNINGS: ReadonlySet<string> = new Set([
   'PG_AVAILABILITY',
   'OBJECT_UNFOUND',
   'PG_BACKFILL_FULL',
@@ -107,13 +107,13 @@ export function isAboutOldKeys({ check }: Pick<CephCheck, 'check'>): boolean {
 
 export function isGrave({ check, severity }: CephCheck): boolean {
   if (isAboutOldKeys({ check })) return false;
-  return severity === 'HEALTH_ERR' || GRAVE_WARNINGS.has(check);
+  return severity === 'HEALTH_ERR' || SEVERE_WARNINGS.has(check);
 }
 
 /** With no standby, a dead metadata server keeps its rank, and none of Ceph's checks reports it. `MDS_LAGGY` is our own code. */
-function laggyChecks(names: readonly string[]): readonly CephCheck[] {
-  if (names.length === 0) return [];
-  const daemons = names.map((name) => `mds.${name}`).join(', ');
+function laggyChecks(quorumNames: readonly string[]): readonly CephCheck[] {
+  if (quorumNames.length === 0) return [];
+  const daemons = quorumNames.map((name) => `mds.${name}`).join(', ');
   const summary = lineOf(`the MDS map marks ${daemons} as laggy or crashed, and no standby has taken over`);
   return [{ check: 'MDS_LAGGY', severity: 'HEALTH_WARN', summary, details: [], muted: false }];
 }
@@ -127,8 +127,8 @@ function parseChecks(health: Raw): readonly CephCheck[] {
         check: oneLine(check, 60),
         severity: textOf(row['severity']) ?? 'unknown',
         summary: lineOf(textOf(rawOf(row['summary'])['message']) ?? ''),
-        details: rowsOf(row['detail']).flatMap((d) => {
-          const message = textOf(d['message']);
+        details: rowsOf(row['detail']).flatMap((detail) => {
+          const message = textOf(detail['message']);
           return message === undefined ? [] : [lineOf(message)];
         }),
         muted: boolOf(row['muted']) ?? false,
@@ -178,58 +178,58 @@ export function parseCephFlags(data: unknown): readonly string[] {
 
 /** Groups daemons by type and version. */
 export function parseCephVersions(data: unknown) {
-  const found = new Map<string, { kind: string; version: string; who: string[] }>();
+  const byKindAndVersion = new Map<string, { kind: string; version: string; who: string[] }>();
   const add = (kind: string, version: string | undefined, who: string) => {
     if (version === undefined) return;
     const key = `${kind} ${version}`;
-    const entry = found.get(key) ?? { kind, version: oneLine(version, 40), who: [] };
+    const entry = byKindAndVersion.get(key) ?? { kind, version: oneLine(version, 40), who: [] };
     entry.who.push(oneLine(who, 60));
-    found.set(key, entry);
+    byKindAndVersion.set(key, entry);
   };
-  const all = rawOf(data);
+  const response = rawOf(data);
   for (const kind of ['mon', 'mgr', 'mds', 'node']) {
-    for (const [id, value] of Object.entries(rawOf(all[kind]))) {
+    for (const [id, value] of Object.entries(rawOf(response[kind]))) {
       const row = rawOf(value);
-      const short = textOf(row['ceph_version_short']) ?? textOf(rawOf(row['version'])['str']);
-      add(kind, short, textOf(row['name']) ?? id.split('@')[0] ?? id);
+      const version = textOf(row['ceph_version_short']) ?? textOf(rawOf(row['version'])['str']);
+      add(kind, version, textOf(row['name']) ?? id.split('@')[0] ?? id);
     }
   }
   // OSDs are returned as an array, with no metadata for those that are down.
-  for (const row of rowsOf(all['osd'])) {
+  for (const row of rowsOf(response['osd'])) {
     const id = intOf(row['id']);
     if (id !== undefined) add('osd', textOf(row['ceph_version_short']), `osd.${id}`);
   }
-  return [...found.values()]
+  return [...byKindAndVersion.values()]
     .map((entry) => ({ ...entry, who: entry.who.sort(byText) }))
     .sort((a, b) => byText(a.kind, b.kind) || byText(b.version, a.version));
 }
 
 /** Flattens the tree returned by `/nodes/{node}/ceph/osd`. */
 export function parseCephOsds(data: unknown) {
-  const all = rawOf(data);
+  const response = rawOf(data);
   const osds: CephOsd[] = [];
-  collect(all['root'], undefined, osds, 0);
+  collectOsds(response['root'], undefined, osds, 0);
   osds.sort((a, b) => a.id - b.id);
-  return { osds, flags: commaList(all['flags']) };
+  return { osds, flags: commaList(response['flags']) };
 }
 
 const MAX_DEPTH = 12;
 
-function collect(value: unknown, host: string | undefined, into: CephOsd[], depth: number): void {
+function collectOsds(value: unknown, host: string | undefined, into: CephOsd[], depth: number): void {
   const row = rawOf(value);
   const name = textOf(row['name']);
   const type = textOf(row['type']);
   if (type === 'osd' || (boolOf(row['leaf']) === true && /^osd\.\d+$/.test(name ?? ''))) {
-    const osd = osdOf(row, host);
+    const osd = parseOsd(row, host);
     if (osd !== undefined) into.push(osd);
     return;
   }
   if (depth >= MAX_DEPTH) return;
-  const below = type === 'host' ? name : host;
-  for (const child of rowsOf(row['children'])) collect(child, below, into, depth + 1);
+  const hostOfChildren = type === 'host' ? name : host;
+  for (const child of rowsOf(row['children'])) collectOsds(child, hostOfChildren, into, depth + 1);
 }
 
-function osdOf(row: Raw, host: string | undefined) {
+function parseOsd(row: Raw, host: string | undefined) {
   const id = intOf(row['id']) ?? intOf(textOf(row['name'])?.replace(/^osd\./, ''));
   if (id === undefined) return undefined;
   const status = textOf(row['status']);

@@ -26,36 +26,36 @@ const INACTIVE_SOMEWHERE: Stoppage = {
 
 /** The certain ones first. A check that is muted stops I/O just the same. */
 export function stoppagesOf(map: CephMap, place: CephPlace, checks?: readonly CephCheck[]): readonly Stoppage[] {
-  const found = (checks ?? map.status.checks).flatMap((check) => JUDGES.get(check.check)?.(check, place, map) ?? []);
-  if (checks === undefined && hasUnreportedInactive(map)) found.push(INACTIVE_SOMEWHERE);
-  return found.sort((a, b) => Number(b.isCertain) - Number(a.isCertain));
+  const stoppages = (checks ?? map.status.checks).flatMap((check) => JUDGES.get(check.check)?.(check, place, map) ?? []);
+  if (checks === undefined && hasUnreportedInactive(map)) stoppages.push(INACTIVE_SOMEWHERE);
+  return stoppages.sort((a, b) => Number(b.isCertain) - Number(a.isCertain));
 }
 
 type Judge = (check: CephCheck, place: CephPlace, map: CephMap) => readonly Stoppage[];
 
 const JUDGES: ReadonlyMap<string, Judge> = new Map([
-  ['OSDMAP_FLAGS', paused],
-  ['POOL_FULL', full],
-  ['PG_AVAILABILITY', inactive],
-  ['MDS_ALL_DOWN', ofFileSystem({ why: 'CephFS has no active metadata server', isCertain: true, stopsReads: true })],
-  ['FS_DEGRADED', ofFileSystem({ why: 'CephFS is degraded', isCertain: false, stopsReads: true })],
-  ['MDS_LAGGY', ofFileSystem({ why: "a metadata server of CephFS doesn't respond", isCertain: false, stopsReads: true })],
-  ['MDS_READ_ONLY', ofFileSystem({ why: 'CephFS has a read-only metadata server', isCertain: false, stopsReads: false })],
+  ['OSDMAP_FLAGS', judgePauseFlags],
+  ['POOL_FULL', judgeFullPools],
+  ['PG_AVAILABILITY', judgeInactivePgs],
+  ['MDS_ALL_DOWN', fileSystemJudge({ why: 'CephFS has no active metadata server', isCertain: true, stopsReads: true })],
+  ['FS_DEGRADED', fileSystemJudge({ why: 'CephFS is degraded', isCertain: false, stopsReads: true })],
+  ['MDS_LAGGY', fileSystemJudge({ why: "a metadata server of CephFS doesn't respond", isCertain: false, stopsReads: true })],
+  ['MDS_READ_ONLY', fileSystemJudge({ why: 'CephFS has a read-only metadata server', isCertain: false, stopsReads: false })],
 ]);
 
-function paused({ summary }: CephCheck): readonly Stoppage[] {
+function judgePauseFlags({ summary }: CephCheck): readonly Stoppage[] {
   if (!/\bpause(?:rd|wr)\b/.test(summary)) return [];
   return [{ why: 'Ceph is paused', isCertain: true, stopsReads: summary.includes('pauserd') }];
 }
 
 /** A pool that is only close to its quota can be listed too, as `pool 'a' has 9 GiB (max 10 GiB)`. */
-function full(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
+function judgeFullPools(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
   const { parts } = partsOf(check, map.pools);
   if (parts.length === 0) return [{ why: 'a pool of Ceph is full, which may be its own', isCertain: false, stopsReads: false }];
-  const own = parts.filter((part) => liesOn(map, place, part) && part.lines.some((line) => line.includes("' is full")));
-  return own.map(({ name, lines }) => ({
+  const fullPools = parts.filter((part) => liesOn(map, place, part) && part.lines.some((line) => line.includes("' is full")));
+  return fullPools.map(({ name, lines }) => ({
     why: `Ceph pool ${name} ${/\(.*quota/.test(lines.join()) ? 'has reached its quota' : 'is full'}`,
-    isCertain: place.kind === 'rbd' || isMapped(map, place),
+    isCertain: place.kind === 'rbd' || arePoolsKnown(map, place),
     stopsReads: false,
   }));
 }
@@ -66,32 +66,35 @@ function hasUnreportedInactive({ status }: CephMap): boolean {
   return status.groupStates.some(({ state }) => /\b(?:peered|down|incomplete)\b/.test(state));
 }
 
-function inactive(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
+function judgeInactivePgs(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
   const { parts, isCut } = partsOf(check, map.pools);
-  const states = map.status.groupStates.filter(({ state }) => !/^active\b/.test(state));
-  const count = states.reduce((sum, state) => sum + state.count, 0);
-  if (count === map.status.groups) return [{ why: 'Ceph has no active PG', isCertain: true, stopsReads: true }];
-  const own = parts.find((part) => liesOn(map, place, part));
-  if (own !== undefined && isMapped(map, place)) {
-    const isPartial = own.lines.length !== map.pools?.find(({ name }) => name === own.name)?.groups;
-    return [{ why: `Ceph pool ${own.name} has inactive PGs`, isCertain: true, stopsReads: true, isPartial }];
+  const inactiveStates = map.status.groupStates.filter(({ state }) => !/^active\b/.test(state));
+  const inactiveCount = inactiveStates.reduce((sum, state) => sum + state.count, 0);
+  if (inactiveCount === map.status.groups) return [{ why: 'Ceph has no active PG', isCertain: true, stopsReads: true }];
+  const affectedPool = parts.find((part) => liesOn(map, place, part));
+  if (affectedPool !== undefined && arePoolsKnown(map, place)) {
+    const isPartial = affectedPool.lines.length !== map.pools?.find(({ name }) => name === affectedPool.name)?.groups;
+    return [{ why: `Ceph pool ${affectedPool.name} has inactive PGs`, isCertain: true, stopsReads: true, isPartial }];
   }
-  const areAllNamed = !isCut && parts.length > 0 && check.details.length >= count;
-  if (areAllNamed && isMapped(map, place)) return [];
+  const areAllNamed = !isCut && parts.length > 0 && check.details.length >= inactiveCount;
+  if (areAllNamed && arePoolsKnown(map, place)) return [];
   return [INACTIVE_SOMEWHERE];
 }
 
-function ofFileSystem(stoppage: Stoppage): Judge {
+function fileSystemJudge(stoppage: Stoppage): Judge {
   return (check, place, map) => {
     if (place.kind !== 'cephfs') return [];
-    const named = partsOf(check).parts.filter(({ kind }) => kind === 'fs');
-    if (named.length > 0 && !named.some((part) => liesOn(map, place, part))) return [];
-    return [{ ...stoppage, isCertain: stoppage.isCertain && (place.fileSystem !== undefined || isMapped(map, place)) }];
+    const namedFileSystems = partsOf(check).parts.filter(({ kind }) => kind === 'fs');
+    if (namedFileSystems.length > 0 && !namedFileSystems.some((part) => liesOn(map, place, part))) return [];
+    return [{ ...stoppage, isCertain: stoppage.isCertain && (place.fileSystem !== undefined || arePoolsKnown(map, place)) }];
   };
 }
 
 /** Whether a storage's pools are known. One that names no file system can be on any of several. */
-function isMapped({ pools = [] }: CephMap, place: CephPlace): boolean {
-  const own = pools.filter((pool) => isOnPool(place, pool));
-  return own.length > 0 && (place.kind === 'rbd' || own.every(({ fileSystem }) => mayBeSame(fileSystem, own[0]?.fileSystem)));
+function arePoolsKnown({ pools = [] }: CephMap, place: CephPlace): boolean {
+  const storagePools = pools.filter((pool) => isOnPool(place, pool));
+  return (
+    storagePools.length > 0 &&
+    (place.kind === 'rbd' || storagePools.every(({ fileSystem }) => mayBeSame(fileSystem, storagePools[0]?.fileSystem)))
+  );
 }

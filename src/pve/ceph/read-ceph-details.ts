@@ -32,8 +32,8 @@ export function parseCephFileSystems(data: unknown) {
     .flatMap((row) => {
       const name = short(row['name']);
       if (name === undefined) return [];
-      const many: readonly unknown[] = Array.isArray(row['data_pools']) ? row['data_pools'] : [row['data_pool']];
-      return [{ name, metadataPool: short(row['metadata_pool']), dataPools: many.flatMap((pool) => short(pool) ?? []) }];
+      const dataPools: readonly unknown[] = Array.isArray(row['data_pools']) ? row['data_pools'] : [row['data_pool']];
+      return [{ name, metadataPool: short(row['metadata_pool']), dataPools: dataPools.flatMap((pool) => short(pool) ?? []) }];
     })
     .sort((a, b) => byText(a.name, b.name));
 }
@@ -115,8 +115,8 @@ export function parseCephOsdDetail(metadata: unknown, volume: unknown) {
     /** The OSD's devices, e.g. `block on nvme0n1 (ssd)`. */
     devices: rowsOf(rawOf(metadata)['devices']).map((row) => {
       const type = short(row['type']);
-      const on = short(row['physical_device']) ?? short(row['dev_node']) ?? 'unknown';
-      return `${short(row['device']) ?? 'device'} on ${on}${type === undefined ? '' : ` (${type})`}`;
+      const physicalDevice = short(row['physical_device']) ?? short(row['dev_node']) ?? 'unknown';
+      return `${short(row['device']) ?? 'device'} on ${physicalDevice}${type === undefined ? '' : ` (${type})`}`;
     }),
     store: short(osd['osd_objectstore']),
     encrypted: boolOf(osd['encrypted']),

@@ -32,6 +32,6 @@ export async function readCephMap(
 
 async function readPart<T>(what: string, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {
   const { data, ...gaps } = await attempt({}, read);
-  const unread = unreadGaps(data?.state === 'absent', `${what} not read, because none of the nodes checked has Ceph`);
-  return withGaps(data?.state === 'present' ? data.data : undefined, gaps, unread);
+  const absentGaps = unreadGaps(data?.state === 'absent', `${what} not read, because none of the nodes checked has Ceph`);
+  return withGaps(data?.state === 'present' ? data.data : undefined, gaps, absentGaps);
 }

@@ -20,9 +20,9 @@ import {
 import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 
 /** Maximum number of nodes to try when looking for one with Ceph. */
-const MAX_TRIED = 6;
+const MAX_NODES_TRIED = 6;
 /** Give up after this many unresponsive nodes, because Ceph itself is probably hanging. */
-const MAX_SILENT = 2;
+const MAX_SILENT_NODES = 2;
 
 /** `absent` means that Ceph is not set up on any of the queried nodes. */
 export type CephReading<T> = { readonly state: 'present'; readonly data: T; readonly notes: readonly string[] } | CephAbsent;
@@ -58,11 +58,11 @@ export async function readCephStatus(call: Call, online: readonly string[]): Pro
     return { state: 'present', data: parseCephStatus((await call.get('/cluster/ceph/status', {})).data), notes: [] };
   } catch (thrown) {
     const error = toApiError(thrown);
-    if (isCephTimeout(error)) return firstWithCeph(call, [await nodeThatReachesCeph(call, online, error)], readOn);
+    if (isCephTimeout(error)) return firstWithCeph(call, [await findNodeThatReachesCeph(call, online, error)], readOn);
     if (!isAbsent(error)) throw error;
-    return firstWithCeph(call, online, readOn).catch(async (second: unknown) => {
-      if (!isCephTimeout(toApiError(second))) throw second;
-      return firstWithCeph(call, [await nodeThatReachesCeph(call, online, toApiError(second))], readOn);
+    return firstWithCeph(call, online, readOn).catch(async (fallbackError: unknown) => {
+      if (!isCephTimeout(toApiError(fallbackError))) throw fallbackError;
+      return firstWithCeph(call, [await findNodeThatReachesCeph(call, online, toApiError(fallbackError))], readOn);
     });
   }
 }
@@ -71,19 +71,19 @@ export async function readCephStatus(call: Call, online: readonly string[]): Pro
  * One time-out may be a slow moment, or the fault of one node, so another node is asked. Its list of monitors comes even without
  * a quorum, and then has no state. Source: GET /cluster/status, /nodes/{node}/ceph/mon.
  */
-const nodeThatReachesCeph = oncePerCall(async (call: Call, online: readonly string[], timeout: ApiError): Promise<string> => {
+const findNodeThatReachesCeph = oncePerCall(async (call: Call, online: readonly string[], timeout: ApiError): Promise<string> => {
   const members = await attempt({}, () => call.get('/cluster/status', {}));
-  const entry = textOf(rowsOf(members.data?.data).find(({ local }) => boolOf(local) === true)?.['name']);
-  const nodes = online.toSorted((a, b) => Number(a === entry) - Number(b === entry));
-  const { data: second } = await attempt({}, () =>
+  const entryNode = textOf(rowsOf(members.data?.data).find(({ local }) => boolOf(local) === true)?.['name']);
+  const nodes = online.toSorted((a, b) => Number(a === entryNode) - Number(b === entryNode));
+  const { data: retry } = await attempt({}, () =>
     firstWithCeph(call, nodes, async (node) => {
       const { data } = await call.get('/nodes/{node}/ceph/mon', { node });
       return { node, monitors: parseCephDaemons('mon', data) };
     }),
   );
   // A configuration without monitors of its own is that of an external Ceph.
-  if (second?.state !== 'present' || second.data.monitors.length === 0) throw timeout;
-  const { node, monitors } = second.data;
+  if (retry?.state !== 'present' || retry.data.monitors.length === 0) throw timeout;
+  const { node, monitors } = retry.data;
   if (monitors.every(({ state }) => state === 'unknown')) throw new CephSilent(monitors);
   return node;
 });
@@ -129,11 +129,11 @@ export async function firstWithCeph<T>(
   nodes: readonly string[],
   read: (node: string) => Promise<T>,
 ): Promise<CephReading<T>> {
-  const asked: string[] = [];
-  const silent: string[] = [];
+  const nodesWithoutCeph: string[] = [];
+  const silentNodes: string[] = [];
   let failure: ApiError | undefined;
   let reason: string | undefined;
-  for (const node of nodes.slice(0, MAX_TRIED)) {
+  for (const node of nodes.slice(0, MAX_NODES_TRIED)) {
     // The call may have the first node's response already.
     if (node !== nodes[0] && call.remaining() <= 0) {
       failure ??= new ApiError('timeout', `Time ran out before ${node} and the remaining nodes could be checked for Ceph.`);
@@ -141,20 +141,20 @@ export async function firstWithCeph<T>(
     }
     try {
       const data = await read(node);
-      return { state: 'present', data, notes: silent.map((name) => `${name} did not respond; read from ${node}.`) };
+      return { state: 'present', data, notes: silentNodes.map((name) => `${name} did not respond; read from ${node}.`) };
     } catch (thrown) {
       const error = toApiError(thrown);
       if (error.kind === 'cancelled' || error.kind === 'forbidden' || error.kind === 'unauthenticated') throw error;
       if (isAbsent(error)) {
-        asked.push(node);
+        nodesWithoutCeph.push(node);
         reason = error.reason;
       } else {
-        silent.push(node);
+        silentNodes.push(node);
         failure ??= error;
-        if (silent.length >= MAX_SILENT) break;
+        if (silentNodes.length >= MAX_SILENT_NODES) break;
       }
     }
   }
   if (failure !== undefined) throw failure;
-  return { state: 'absent', reason, asked };
+  return { state: 'absent', reason, asked: nodesWithoutCeph };
 }

@@ -39,13 +39,13 @@ export type FirewallLevel =
   | { readonly scope: 'vnet'; readonly vnet: string };
 
 /** Maximum number of IP sets to read in one call. The same limit applies to security groups. */
-const MAX_OPENED = 30;
+const MAX_CONTENT_READS = 30;
 
 export async function readFirewallOptions(call: Call, level: FirewallLevel): Promise<FirewallOptions> {
-  return parseFirewallOptions((await getOf(call, level, 'options')).data);
+  return parseFirewallOptions((await getAtLevel(call, level, 'options')).data);
 }
 
-function getOf(call: Call, level: FirewallLevel, what: 'options' | 'rules') {
+function getAtLevel(call: Call, level: FirewallLevel, what: 'options' | 'rules') {
   if (level.scope === 'cluster') return call.get(`/cluster/firewall/${what}`, {});
   if (level.scope === 'node') return call.get(`/nodes/{node}/firewall/${what}`, { node: level.node });
   if (level.scope === 'vnet') return call.get(`/cluster/sdn/vnets/{vnet}/firewall/${what}`, { vnet: level.vnet });
@@ -54,7 +54,7 @@ function getOf(call: Call, level: FirewallLevel, what: 'options' | 'rules') {
 }
 
 export async function readFirewallRules(call: Call, level: FirewallLevel): Promise<readonly FirewallRule[]> {
-  return parseFirewallRules((await getOf(call, level, 'rules')).data);
+  return parseFirewallRules((await getAtLevel(call, level, 'rules')).data);
 }
 
 /** The firewall rules of the datacenter, a node, a guest or a VNet, and the options that determine whether they apply. */
@@ -80,15 +80,15 @@ export async function readFirewallAliases(call: Call, level: FirewallLevel): Pro
 export async function readIpSets(call: Call, level: FirewallLevel): Promise<Reading<readonly IpSet[]>> {
   if (level.scope !== 'cluster' && level.scope !== 'guest') return { data: [], ...NO_GAPS };
   const names = parseNamed((await getIpSets(call, level)).data, 'name');
-  const opened = await fanOut(
+  const contents = await fanOut(
     call,
-    names.slice(0, MAX_OPENED),
+    names.slice(0, MAX_CONTENT_READS),
     () => ({}),
     async ({ name }) => parseIpSetEntries((await getIpSet(call, level, name)).data),
   );
   return {
-    data: names.map((n) => ({ ...n, entries: opened.byItem.get(n) })),
-    ...mergeGaps(opened.gaps, limitGaps(names.length, MAX_OPENED, 'IP sets')),
+    data: names.map((item) => ({ ...item, entries: contents.byItem.get(item) })),
+    ...mergeGaps(contents.gaps, limitGaps(names.length, MAX_CONTENT_READS, 'IP sets')),
   };
 }
 
@@ -114,20 +114,20 @@ export async function readSecurityGroups(call: Call, only?: ReadonlySet<string>)
   const names = parseNamed((await call.get('/cluster/firewall/groups', {})).data, 'group').filter(
     (g) => only === undefined || only.has(g.name),
   );
-  const opened = await fanOut(
+  const contents = await fanOut(
     call,
-    names.slice(0, MAX_OPENED),
+    names.slice(0, MAX_CONTENT_READS),
     () => ({}),
     async ({ name }) => parseFirewallRules((await call.get('/cluster/firewall/groups/{group}', { group: name })).data),
   );
   return {
-    data: names.map((n) => ({ ...n, rules: opened.byItem.get(n) })),
-    ...mergeGaps(opened.gaps, limitGaps(names.length, MAX_OPENED, 'security groups')),
+    data: names.map((item) => ({ ...item, rules: contents.byItem.get(item) })),
+    ...mergeGaps(contents.gaps, limitGaps(names.length, MAX_CONTENT_READS, 'security groups')),
   };
 }
 
-export function limitGaps(count: number, most: number, what: string): Gaps {
-  return capGaps(count > most, `the other ${what}`, `only the first ${most} of ${count} ${what} were read`);
+export function limitGaps(count: number, limit: number, what: string): Gaps {
+  return capGaps(count > limit, `the other ${what}`, `only the first ${limit} of ${count} ${what} were read`);
 }
 
 /** A name, such as `SSH`, that rules can use in place of a service's ports. */
@@ -164,8 +164,8 @@ function parseFirewallOptions(data: unknown): FirewallOptions {
 
 const RULE_TYPES: readonly string[] = ['in', 'out', 'forward', 'group'];
 const RULE_KEYS: readonly string[] = 'pos enable macro proto source dest sport dport icmp-type iface ipversion log'.split(' ');
-const OF_RULE: KnownSettings = { keys: RULE_KEYS, choices: { type: RULE_TYPES, action: ['ACCEPT', 'DROP', 'REJECT'] } };
-const OF_GROUP_RULE: KnownSettings = { keys: [...RULE_KEYS, 'type', 'action'] };
+const RULE_SETTINGS: KnownSettings = { keys: RULE_KEYS, choices: { type: RULE_TYPES, action: ['ACCEPT', 'DROP', 'REJECT'] } };
+const GROUP_RULE_SETTINGS: KnownSettings = { keys: [...RULE_KEYS, 'type', 'action'] };
 
 export function parseFirewallRules(data: unknown) {
   return listOf(data, 'firewall rules')
@@ -191,11 +191,11 @@ export function parseFirewallRules(data: unknown) {
           icmpType: textOf(row['icmp-type']),
           iface: textOf(row['iface']),
           log: textOf(row['log']) === 'nolog' ? undefined : textOf(row['log']),
-          comment: comment(row['comment']),
+          comment: parseComment(row['comment']),
           /** Errors that the API reports for the rule, such as a missing IP set. */
           errors: errors.length === 0 ? undefined : cleanText(errors.join('; ')),
           /** The settings that keep us from telling whom it matches, if there are any. */
-          unknown: nonEmpty(unknownSettings(row, row['type'] === 'group' ? OF_GROUP_RULE : OF_RULE)),
+          unknown: nonEmpty(unknownSettings(row, row['type'] === 'group' ? GROUP_RULE_SETTINGS : RULE_SETTINGS)),
         },
       ];
     })
@@ -207,7 +207,7 @@ function parseAliases(data: unknown) {
     .flatMap((row) => {
       const name = textOf(row['name']);
       const cidr = textOf(row['cidr']);
-      return name === undefined || cidr === undefined ? [] : [{ name, cidr, comment: comment(row['comment']) }];
+      return name === undefined || cidr === undefined ? [] : [{ name, cidr, comment: parseComment(row['comment']) }];
     })
     .sort((a, b) => byText(a.name, b.name));
 }
@@ -219,7 +219,7 @@ function parseNamed(
   return listOf(data, 'names')
     .flatMap((row) => {
       const name = textOf(row[key]);
-      return name === undefined ? [] : [{ name, comment: comment(row['comment']) }];
+      return name === undefined ? [] : [{ name, comment: parseComment(row['comment']) }];
     })
     .sort((a, b) => byText(a.name, b.name));
 }
@@ -233,7 +233,7 @@ function parseIpSetEntries(data: unknown): readonly string[] {
     .sort(byText);
 }
 
-function comment(value: unknown): string | undefined {
+function parseComment(value: unknown): string | undefined {
   const text = textOf(value);
   return text === undefined ? undefined : scrubFreeText(cleanText(text)).text;
 }
@@ -257,11 +257,11 @@ export function policies(
   scope: FirewallLevel['scope'],
   options: FirewallOptions,
 ): { readonly in: string; readonly out: string; readonly forward: string } {
-  const of = (key: string, fallback: string): string => String(options[key] ?? fallback);
+  const policy = (key: string, fallback: string): string => String(options[key] ?? fallback);
   return {
-    in: of('policy_in', scope === 'cluster' || scope === 'guest' ? 'DROP' : 'ACCEPT'),
-    out: of('policy_out', 'ACCEPT'),
-    forward: of('policy_forward', 'ACCEPT'),
+    in: policy('policy_in', scope === 'cluster' || scope === 'guest' ? 'DROP' : 'ACCEPT'),
+    out: policy('policy_out', 'ACCEPT'),
+    forward: policy('policy_forward', 'ACCEPT'),
   };
 }
 

@@ -25,10 +25,20 @@ export function defaultController({ values, disks }: GuestConfig): string | unde
 /** The settings that a configuration leaves out, each with the value that applies then. */
 export function defaultValues(config: GuestConfig): ReadonlyMap<string, string> {
   const board = config.values.get('arch') === 'aarch64' ? { machine: 'virt' } : { machine: 'i440fx', bios: 'seabios' };
-  const ofVm = { agent: '0', ostype: 'other', cores: '1', sockets: '1', numa: '0', kvm: '1', acpi: '1', tablet: '1', ...board };
+  const vmDefaults = {
+    agent: '0',
+    ostype: 'other',
+    cores: '1',
+    sockets: '1',
+    numa: '0',
+    kvm: '1',
+    acpi: '1',
+    tablet: '1',
+    ...board,
+  };
   const defaults = {
     ...{ onboot: '0', protection: '0', template: '0', memory: '512' },
-    ...(config.type === 'qemu' ? { ...ofVm, hotplug: 'network,disk,usb' } : { unprivileged: '0', swap: '512' }),
+    ...(config.type === 'qemu' ? { ...vmDefaults, hotplug: 'network,disk,usb' } : { unprivileged: '0', swap: '512' }),
     cpu: defaultCpuType(config),
     scsihw: defaultController(config),
   };
@@ -39,8 +49,9 @@ export function defaultValues(config: GuestConfig): ReadonlyMap<string, string> 
 
 /** The resolver settings that Proxmox VE copies from the node: into a container when it starts, into a VM through cloud-init. */
 export function inheritedDnsKeys({ type, values, disks, nics }: GuestConfig): readonly ('nameserver' | 'searchdomain')[] {
-  const isSetUp = type === 'lxc' ? values.get('ostype') !== 'unmanaged' : disks.some(({ kind }) => kind === 'cloud-init');
-  if (!isSetUp || nics.length === 0) return [];
+  const isConfiguredByPve =
+    type === 'lxc' ? values.get('ostype') !== 'unmanaged' : disks.some(({ kind }) => kind === 'cloud-init');
+  if (!isConfiguredByPve || nics.length === 0) return [];
   return (['nameserver', 'searchdomain'] as const).filter((key) => !values.has(key));
 }
 
@@ -51,9 +62,9 @@ export function inheritedDnsKeys({ type, values, disks, nics }: GuestConfig): re
  */
 export function defaultsOf(config: GuestConfig, node: string, dns?: NodeDns): readonly string[] {
   const cpu = defaultCpuType(config);
-  const ofNode = { nameserver: dns?.servers.join(' '), searchdomain: dns?.search };
+  const nodeValues = { nameserver: dns?.servers.join(' '), searchdomain: dns?.search };
   const inherited = inheritedDnsKeys(config).map((key) =>
-    dns === undefined ? `${key} from ${node}` : `${key}=${ofNode[key] || 'none'} from ${node}`,
+    dns === undefined ? `${key} from ${node}` : `${key}=${nodeValues[key] || 'none'} from ${node}`,
   );
   return [...(cpu === undefined ? [] : [`cpu=${cpu}`]), ...systemDefaults(config, node), ...inherited];
 }

@@ -5,7 +5,7 @@ import { readByGuest, unreadGuestGaps } from '../inventory/guest-by-guest.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { type ConfigQuery, type GuestConfig, readGuestConfig } from './read-guest-config.ts';
 
-const MAX_UNREPORTED = 100;
+const MAX_TEMPLATE_LOOKUPS = 100;
 
 /** The guest configurations that could be read within the time limit. */
 export interface ConfigScan {
@@ -45,9 +45,9 @@ export async function withTemplatesKnown(
   guests: readonly Guest[],
 ): Promise<Reading<readonly Guest[]>> {
   const unreported = readableGuests({ ...inventory, guests }).filter(({ status }) => status === 'unknown');
-  const { configs, gaps } = await scanGuestConfigs(call, unreported.slice(0, capFor(call, MAX_UNREPORTED)));
+  const { configs, gaps } = await scanGuestConfigs(call, unreported.slice(0, capFor(call, MAX_TEMPLATE_LOOKUPS)));
   const templates = configs.filter(({ config }) => config.values.get('template') === '1').map(({ guest }) => guest);
-  const known = guests.map((guest) => (templates.includes(guest) ? { ...guest, template: true } : guest));
+  const correctedGuests = guests.map((guest) => (templates.includes(guest) ? { ...guest, template: true } : guest));
   const why = "on a node that isn't reporting, some of the guests may be templates";
-  return withGaps(known, gaps, capGaps(configs.length < unreported.length, 'which guests are templates', why));
+  return withGaps(correctedGuests, gaps, capGaps(configs.length < unreported.length, 'which guests are templates', why));
 }

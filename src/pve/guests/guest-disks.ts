@@ -65,7 +65,7 @@ function parseDisk(key: string, value: string, type: GuestType): GuestDisk | und
   const volume = properties.get(defaultKey);
   if (volume === undefined) return undefined;
   const kind = kindOf(key, volume, textOf(properties.get('media')), type);
-  const clone = LINKED_CLONE.exec(volume)?.[1];
+  const templateVmid = LINKED_CLONE.exec(volume)?.[1];
   return {
     key,
     kind,
@@ -74,7 +74,7 @@ function parseDisk(key: string, value: string, type: GuestType): GuestDisk | und
     size: sizeOf(properties.get('size')),
     mount: kind === 'root' ? '/' : properties.get('mp'),
     backup: inBackup(kind, boolOf(properties.get('backup')), type),
-    cloneOf: clone === undefined ? undefined : Number(clone),
+    cloneOf: templateVmid === undefined ? undefined : Number(templateVmid),
     options: [...properties]
       .filter(([name]) => !OWN_COLUMNS.has(name))
       .map(([name, option]) => `${name}=${option}`)

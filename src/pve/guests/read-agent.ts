@@ -131,12 +131,12 @@ export async function readAgentTimezone(call: Call, guest: Guest): Promise<strin
  * Source: GET /nodes/{node}/qemu/{vmid}/agent/get-time.
  */
 export async function readAgentClock(call: Call, guest: Guest): Promise<number | undefined> {
-  const asked = call.now();
+  const sentAtMs = call.now();
   const response = await askAgent(call, guest, '/nodes/{node}/qemu/{vmid}/agent/get-time');
   if (response.clockOffset === undefined) return undefined;
   // The response's Date header is truncated to whole seconds, so add half a second to compensate.
-  const took = call.now() - asked;
-  return parseAgentClock(response.data, asked + took / 2 + response.clockOffset + 500, took);
+  const tookMs = call.now() - sentAtMs;
+  return parseAgentClock(response.data, sentAtMs + tookMs / 2 + response.clockOffset + 500, tookMs);
 }
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/get-vcpus. */
@@ -156,7 +156,7 @@ function resultOf(data: unknown): Readonly<Record<string, unknown>> {
 }
 
 /** A command that the agent refuses comes back with status 200, and with the error as its result. */
-function listIn(data: unknown, what: string): ReturnType<typeof listOf> {
+function resultList(data: unknown, what: string): ReturnType<typeof listOf> {
   const refusal = agentText(rawOf(resultOf(data)['error'])['desc']);
   if (refusal === undefined) return listOf(rawOf(data)['result'], what);
   const causes = "An agent refuses commands that it lacks or blocks, and nearly all while the guest's file systems are frozen";
@@ -164,7 +164,7 @@ function listIn(data: unknown, what: string): ReturnType<typeof listOf> {
 }
 
 export function parseAgentInterfaces(data: unknown): readonly GuestInterface[] {
-  return listIn(data, "the guest's interfaces").flatMap((row) => {
+  return resultList(data, "the guest's interfaces").flatMap((row) => {
     const name = oneLineOf(row['name'], INTERFACE_CHARS);
     if (name === undefined) return [];
     // The agent omits `ip-addresses` for an interface that has none.
@@ -178,9 +178,9 @@ export function parseAgentInterfaces(data: unknown): readonly GuestInterface[] {
 
 export function parseOsInfo(data: unknown) {
   const result = resultOf(data);
-  const named = [textOf(result['name']), textOf(result['version'])].filter((part) => part !== undefined).join(' ');
+  const nameAndVersion = [textOf(result['name']), textOf(result['version'])].filter((part) => part !== undefined).join(' ');
   return {
-    name: agentText(result['pretty-name']) ?? agentText(named) ?? agentText(result['id']),
+    name: agentText(result['pretty-name']) ?? agentText(nameAndVersion) ?? agentText(result['id']),
     kernel: agentText(result['kernel-release']),
     machine: agentText(result['machine']),
   };
@@ -197,7 +197,7 @@ const UNMOUNTED = 'System Reserved';
  * One that is mounted several times (bind mounts, btrfs subvolumes) is listed under its shortest mount point.
  */
 export function parseFileSystems(data: unknown) {
-  const mounts = listIn(data, "the guest's file systems")
+  const mounts = resultList(data, "the guest's file systems")
     .flatMap((row) => {
       const mount = agentText(row['mountpoint']);
       return mount === undefined ? [] : [{ row, mount }];
@@ -205,7 +205,7 @@ export function parseFileSystems(data: unknown) {
     .sort((a, b) => a.mount.length - b.mount.length);
   // Only `name` identifies a file system: on Windows, all partitions of a disk have the same `dev`.
   const byName = groupBy(mounts, ({ row, mount }) => textOf(row['name']) ?? mount);
-  const found = [...byName.values()].map(([{ row, mount }]) => {
+  const fileSystems = [...byName.values()].map(([{ row, mount }]) => {
     const total = numberOf(row['total-bytes']);
     return {
       mount,
@@ -219,14 +219,14 @@ export function parseFileSystems(data: unknown) {
       diskKeys: diskKeysOf(row['disk']),
     };
   });
-  return found.sort((a, b) => (fullness(b) ?? -1) - (fullness(a) ?? -1) || byText(a.mount, b.mount));
+  return fileSystems.sort((a, b) => (fullness(b) ?? -1) - (fullness(a) ?? -1) || byText(a.mount, b.mount));
 }
 
 /** A SCSI disk that has no serial number of its own reports its configuration key as one. */
 function diskKeysOf(disks: unknown): readonly string[] | undefined {
-  const all = rowsOf(disks);
-  const keys = all.flatMap(({ serial }) => /(?:^|_)drive-(scsi\d+)$/.exec(agentText(serial) ?? '')?.[1] ?? []);
-  return keys.length > 0 && keys.length === all.length ? keys : undefined;
+  const diskRows = rowsOf(disks);
+  const keys = diskRows.flatMap(({ serial }) => /(?:^|_)drive-(scsi\d+)$/.exec(agentText(serial) ?? '')?.[1] ?? []);
+  return keys.length > 0 && keys.length === diskRows.length ? keys : undefined;
 }
 
 /**
@@ -248,7 +248,7 @@ export function fullness({
 }
 
 export function parseAgentUsers(data: unknown) {
-  const users = listIn(data, "the guest's users").flatMap((row) => {
+  const users = resultList(data, "the guest's users").flatMap((row) => {
     const user = agentText(row['user']);
     return user === undefined
       ? []

@@ -20,9 +20,9 @@ export interface GuestFileSystem {
  * Maximum number of VMs to query in one call. An unresponsive agent takes seconds to time out, and each node gets only a few
  * concurrent requests.
  */
-const MAX_ASKED = 300;
+const MAX_QUERIED_VMS = 300;
 /** File systems at least this full are listed even if the same guest has a fuller one. */
-const NOTEWORTHY = 0.8;
+const NOTEWORTHY_USAGE = 0.8;
 
 /**
  * Reads file system usage inside guests. A container's root file system comes from the inventory; each VM takes one request to its
@@ -37,30 +37,33 @@ export async function readGuestFileSystems(
 ): Promise<Reading<readonly GuestFileSystem[]>> {
   const active = guests.filter((g) => isActive(g) && isOnline(nodes, g.node));
   const containers = active.filter((g) => g.type === 'lxc');
-  const running = active.filter((g) => g.type === 'qemu' && g.status === 'running');
-  const right = running.length === 0 ? undefined : await agentPrivilege(call);
-  const asked = right?.held === false ? [] : running;
-  const scan = await readByGuest(call, asked, (guest) => tryReadFileSystems(call, guest), { most: MAX_ASKED });
-  const unseen = (why: string): readonly number[] => scan.results.flatMap(({ guest, data }) => (data === why ? guest.vmid : []));
+  const runningVms = active.filter((g) => g.type === 'qemu' && g.status === 'running');
+  const agentAccess = runningVms.length === 0 ? undefined : await agentPrivilege(call);
+  const queriedVms = agentAccess?.held === false ? [] : runningVms;
+  const scan = await readByGuest(call, queriedVms, (guest) => tryReadFileSystems(call, guest), { most: MAX_QUERIED_VMS });
+  const vmidsWith = (why: string): readonly number[] =>
+    scan.results.flatMap(({ guest, data }) => (data === why ? guest.vmid : []));
   const haltedVms = active.filter((g) => g.type === 'qemu' && g.status !== 'running').map((g) => g.vmid);
-  const found = [
-    ...containers.flatMap((guest): GuestFileSystem[] => systemOf(guest, { mount: '/', used: guest.disk, total: guest.maxDisk })),
+  const fileSystems = [
+    ...containers.flatMap((guest): GuestFileSystem[] =>
+      toGuestFileSystem(guest, { mount: '/', used: guest.disk, total: guest.maxDisk }),
+    ),
     ...scan.results.flatMap(({ guest, data }) => {
       if (typeof data === 'string') return [];
-      const systems = data.flatMap((system) => (fullness(system) === undefined ? [] : systemOf(guest, system)));
-      return systems.filter(({ used }, index) => index === 0 || used >= NOTEWORTHY);
+      const systems = data.flatMap((system) => (fullness(system) === undefined ? [] : toGuestFileSystem(guest, system)));
+      return systems.filter(({ used }, index) => index === 0 || used >= NOTEWORTHY_USAGE);
     }),
   ];
   return {
-    data: found,
+    data: fileSystems,
     ...mergeGaps(
-      unreadGuestGaps(scan.stoppedAfter, asked),
+      unreadGuestGaps(scan.stoppedAfter, queriedVms),
       scan.gaps,
-      right?.held === false ? agentPrivilegeGaps(right.privilege, running.length) : NO_GAPS,
-      unseenGaps('agent not responding', unseen('silent')),
-      unseenGaps(AGENT_SPARED, unseen('spared')),
-      unseenGaps('no agent', unseen('none')),
-      unseenGaps('paused or suspended', haltedVms),
+      agentAccess?.held === false ? agentPrivilegeGaps(agentAccess.privilege, runningVms.length) : NO_GAPS,
+      unmeasuredGaps('agent not responding', vmidsWith('silent')),
+      unmeasuredGaps(AGENT_SPARED, vmidsWith('spared')),
+      unmeasuredGaps('no agent', vmidsWith('none')),
+      unmeasuredGaps('paused or suspended', haltedVms),
       truncationGaps(
         containers.length > 0,
         'for containers, only the root file system is measured, not their mount points',
@@ -78,7 +81,7 @@ async function tryReadFileSystems(call: Call, guest: Guest) {
   }
 }
 
-function systemOf(
+function toGuestFileSystem(
   guest: Guest,
   { mount, used, total }: { readonly mount: string; readonly used: number | undefined; readonly total: number | undefined },
 ): GuestFileSystem[] {
@@ -89,19 +92,19 @@ function systemOf(
 }
 
 /** Maximum number of vmids in each message about guests whose file systems couldn't be read. */
-const MAX_NAMED = 20;
+const MAX_LISTED_VMIDS = 20;
 
-function unseenGaps(why: string, vmids: readonly number[]): Gaps {
-  return capGaps(vmids.length > 0, "guests' file systems", `${why}: ${shortList(vmids, MAX_NAMED)}`);
+function unmeasuredGaps(why: string, vmids: readonly number[]): Gaps {
+  return capGaps(vmids.length > 0, "guests' file systems", `${why}: ${shortList(vmids, MAX_LISTED_VMIDS)}`);
 }
 
 /** Before 9.0, querying agents requires VM.Monitor, which also gives access to the QEMU monitor, so don't suggest granting it. */
-function agentPrivilegeGaps(privilege: string, machines: number): Gaps {
+function agentPrivilegeGaps(privilege: string, vmCount: number): Gaps {
   if (privilege === 'VM.Monitor')
     return capGaps(
       true,
       'file systems inside VMs',
-      `${counted(machines, 'running VM')} can't be checked: before 9.0 that needs VM.Monitor, which allows far more than reading`,
+      `${counted(vmCount, 'running VM')} can't be checked: before 9.0 that needs VM.Monitor, which allows far more than reading`,
     );
   return hiddenGaps([{ what: 'file systems inside VMs', privilege, path: '/vms' }]);
 }

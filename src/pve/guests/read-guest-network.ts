@@ -71,7 +71,7 @@ export async function readGuestNetwork(
 
 /** Reads a running container's addresses. No agent is needed. */
 export async function readContainerAddresses(call: Call, guest: Guest): Promise<Reading<LiveInterfaces | undefined>> {
-  if (guest.status !== 'running') return { data: undefined, ...notLive(guest) };
+  if (guest.status !== 'running') return { data: undefined, ...noLiveAddressGaps(guest) };
   return attempt({ node: guest.node, vmid: guest.vmid }, async () => ({
     source: 'container' as const,
     interfaces: await readLxcInterfaces(call, guest),
@@ -86,7 +86,7 @@ export async function readVmAddresses(
 ): Promise<Reading<LiveInterfaces | undefined>> {
   const enabled = agentEnabled(config?.values.get('agent'));
   if (!canQueryAgent(guest, enabled))
-    return { data: undefined, ...(config === undefined || isIsolated(config) ? NO_GAPS : notLive(guest)) };
+    return { data: undefined, ...(config === undefined || isIsolated(config) ? NO_GAPS : noLiveAddressGaps(guest)) };
   return attempt({ node: guest.node, vmid: guest.vmid }, async () => ({
     source: 'agent' as const,
     interfaces: await readAgentInterfaces(call, guest),
@@ -99,7 +99,7 @@ export function isIsolated(config: GuestConfig): boolean {
 }
 
 /** Reports that a guest's live addresses are unknown because it isn't running or has no agent. This doesn't count as a failure. */
-function notLive(guest: Guest): Gaps {
+function noLiveAddressGaps(guest: Guest): Gaps {
   const running = guest.status === 'running';
   const why = running
     ? 'without a guest agent, only configured addresses are known'
@@ -125,11 +125,11 @@ export function parseLxcInterfaces(data: unknown): readonly GuestInterface[] {
   return listOf(data, "the container's interfaces").flatMap((row) => {
     const name = oneLineOf(row['name'], INTERFACE_CHARS);
     if (name === undefined) return [];
-    const listed = rowsOf(row['ip-addresses']).flatMap((address) => {
+    const allAddresses = rowsOf(row['ip-addresses']).flatMap((address) => {
       const ip = textOf(address['ip-address']);
       return ip === undefined ? [] : [{ ip: cleanText(ip), prefix: numberOf(address['prefix']) }];
     });
-    const single = [textOf(row['inet']), textOf(row['inet6'])].flatMap((cidr) => {
+    const onePerFamily = [textOf(row['inet']), textOf(row['inet6'])].flatMap((cidr) => {
       const [ip, prefix] = (cidr ?? '').split('/');
       return ip === undefined || ip === '' ? [] : [{ ip: cleanText(ip), prefix: numberOf(prefix) }];
     });
@@ -137,7 +137,7 @@ export function parseLxcInterfaces(data: unknown): readonly GuestInterface[] {
       {
         name,
         mac: normalMac(row['hardware-address'] ?? row['hwaddr']),
-        addresses: listed.length > 0 ? listed : single,
+        addresses: allAddresses.length > 0 ? allAddresses : onePerFamily,
       },
     ];
   });
@@ -157,12 +157,12 @@ export function assembleNetwork(configured: readonly GuestNic[] | undefined, liv
         leftOut += 1;
         continue;
       }
-      seen.add(plain(ip));
+      seen.add(normaliseIp(ip));
       // A guest can change an interface's MAC address, so fall back to matching by name (containers) or by IP address.
       const nic =
         (found.mac === undefined ? undefined : byMac.get(found.mac)) ??
         byName.get(found.name) ??
-        nics.find((own) => [own.ip, own.ip6].some((a) => a !== undefined && ipOf(a) === plain(ip)))?.key;
+        nics.find((own) => [own.ip, own.ip6].some((a) => a !== undefined && ipOf(a) === normaliseIp(ip)))?.key;
       addresses.push({
         address: prefix === undefined ? ip : `${ip}/${prefix}`,
         interface: found.name,
@@ -190,51 +190,51 @@ export function assembleNetwork(configured: readonly GuestNic[] | undefined, liv
 
 /** Strips the prefix length from an address. */
 function ipOf(address: string): string {
-  return plain(address.split('/')[0] ?? '');
+  return normaliseIp(address.split('/')[0] ?? '');
 }
 
 /** Strips the zone (`%eth0`) from an address and converts it to lower case. */
-function plain(ip: string): string {
+function normaliseIp(ip: string): string {
   return ip.replace(/%.*$/, '').toLowerCase();
 }
 
 /** True for loopback and link-local addresses, which every guest has and which are no use for reaching it. */
 export function isLocal(ip: string): boolean {
-  const address = plain(ip);
+  const address = normaliseIp(ip);
   return /^127\.|^169\.254\./.test(address) || address === '::1' || /^fe[89ab][0-9a-f]:/.test(address);
 }
 
 /** Names the addresses that a guest should have, but doesn't report. */
 export function missingAddressNotes(network: GuestNetwork): readonly string[] {
   if (network.liveSource === undefined) return [];
-  const drift = network.addresses.filter((a) => a.source === 'config').map((a) => `${a.address} (${a.nic})`);
-  const waiting = withoutLease(network);
+  const unreported = network.addresses.filter((a) => a.source === 'config').map((a) => `${a.address} (${a.nic})`);
+  const unleasedNics = nicsWithoutLease(network);
   return [
-    ...(drift.length === 0 ? [] : [`Configured but not reported by the guest: ${drift.join(', ')}.`]),
-    ...(waiting.length === 0 ? [] : [`No DHCP address is currently assigned to ${waiting.join(', ')}.`]),
+    ...(unreported.length === 0 ? [] : [`Configured but not reported by the guest: ${unreported.join(', ')}.`]),
+    ...(unleasedNics.length === 0 ? [] : [`No DHCP address is currently assigned to ${unleasedNics.join(', ')}.`]),
   ];
 }
 
 export function dhcp6Notes(network: GuestNetwork): readonly string[] {
-  const waiting = network.liveSource === undefined ? [] : withoutLease(network, 6);
-  return waiting.length === 0 ? [] : [`No DHCPv6 address is currently assigned to ${waiting.join(', ')} (ip6=dhcp).`];
+  const unleasedNics = network.liveSource === undefined ? [] : nicsWithoutLease(network, 6);
+  return unleasedNics.length === 0 ? [] : [`No DHCPv6 address is currently assigned to ${unleasedNics.join(', ')} (ip6=dhcp).`];
 }
 
-function withoutLease({ nics, addresses }: GuestNetwork, family: 4 | 6 = 4): readonly string[] {
-  const asking = nics.filter(({ ip, ip6 }) => (family === 4 ? ip : ip6) === 'dhcp').map(({ key }) => key);
-  return asking.filter((key) => !addresses.some(({ nic, address }) => nic === key && isIP(ipOf(address)) === family));
+function nicsWithoutLease({ nics, addresses }: GuestNetwork, family: 4 | 6 = 4): readonly string[] {
+  const dhcpNics = nics.filter(({ ip, ip6 }) => (family === 4 ? ip : ip6) === 'dhcp').map(({ key }) => key);
+  return dhcpNics.filter((key) => !addresses.some(({ nic, address }) => nic === key && isIP(ipOf(address)) === family));
 }
 
 /** Returns notes about differences between live and configured addresses, and about unknown or omitted addresses. */
 export function networkNotes(network: GuestNetwork, guest: Guest): readonly string[] {
   const notes = [...missingAddressNotes(network), ...dhcp6Notes(network)];
-  const foreign = new Set(
+  const unmatchedInterfaces = new Set(
     network.addresses.flatMap((a) => (a.nic === undefined && a.interface !== undefined ? [a.interface] : [])),
   );
   // These names come from the guest, so quote them to set them apart from our own text.
-  const names = [...foreign].map((name) => JSON.stringify(name)).join(', ');
+  const names = [...unmatchedInterfaces].map((name) => JSON.stringify(name)).join(', ');
   if (network.nicsKnown && names !== '') notes.push(`Interfaces with no matching network device in the configuration: ${names}.`);
-  const unknown = network.liveSource === undefined ? withoutLease(network) : [];
+  const unknown = network.liveSource === undefined ? nicsWithoutLease(network) : [];
   const whileOff = guest.status === 'running' ? '' : ' while the guest is not running';
   if (unknown.length > 0) notes.push(`No DHCP address is known for ${unknown.join(', ')}${whileOff}.`);
   // A link-local address alone shows that DHCP has failed.

@@ -8,7 +8,7 @@ import type { Guest, GuestType } from '../inventory/read-inventory.ts';
 export type GuestStatus = Readonly<ReturnType<typeof parseGuestStatus>>;
 
 /** The fields that only QEMU's monitor can supply, in every release from 7 on. */
-const FROM_MONITOR = ['running-qemu', 'running-machine', 'blockstat', 'proxmox-support', 'ballooninfo'];
+const MONITOR_FIELDS = ['running-qemu', 'running-machine', 'blockstat', 'proxmox-support', 'ballooninfo'];
 
 /**
  * Reads a guest's live status.
@@ -25,10 +25,10 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0) {
   const row = rawOf(data);
   const status = textOf(row['status']) ?? 'unknown';
   // Guests that aren't running report meaningless zeros.
-  const live = status === 'running';
-  const whileLive = (value: unknown): number | undefined => (live ? numberOf(value) : undefined);
+  const isRunning = status === 'running';
+  const ifRunning = (value: unknown): number | undefined => (isRunning ? numberOf(value) : undefined);
   const balloon = rawOf(row['ballooninfo']);
-  const memSeen = whileLive(positive(balloon['total_mem']));
+  const memSeen = ifRunning(positive(balloon['total_mem']));
   const ha = rawOf(row['ha']);
   return {
     name: cleaned(row['name']),
@@ -44,38 +44,38 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0) {
     /** Seconds since the guest last accessed any of its disks. */
     disksIdle: idleTimeOf(rawOf(row['blockstat'])),
     /** True if nothing in the response came from QEMU, to which the API gives 3 s. `qmpStatus` is then a guess. */
-    isGuessed: type === 'qemu' && row['qmpstatus'] === 'running' && FROM_MONITOR.every((key) => row[key] === undefined),
+    isGuessed: type === 'qemu' && row['qmpstatus'] === 'running' && MONITOR_FIELDS.every((key) => row[key] === undefined),
     /** CPUs available to the guest, capped at the host's count. May be fractional if a CPU limit is set. */
     cpus: numberOf(row['cpus']),
     /** In bytes. */
-    mem: whileLive(row['mem']),
+    mem: ifRunning(row['mem']),
     maxMem: numberOf(row['maxmem']),
     /** Host memory used by the guest's process, in bytes (9.0 and later). */
-    memHost: type === 'qemu' ? whileLive(row['memhost']) : undefined,
+    memHost: type === 'qemu' ? ifRunning(row['memhost']) : undefined,
     /** The guest's current memory size after ballooning, in bytes. */
-    balloon: whileLive(balloon['actual'] ?? row['balloon']),
+    balloon: ifRunning(balloon['actual'] ?? row['balloon']),
     /** The memory that the guest's own system has, in bytes, if its balloon driver reports it. */
     memSeen,
     /** What a VM's system has swapped since it booted, in bytes; undefined if nothing, or if no balloon driver reports it. */
-    swappedIn: whileLive(positive(balloon['mem_swapped_in'])),
-    swappedOut: whileLive(positive(balloon['mem_swapped_out'])),
+    swappedIn: ifRunning(positive(balloon['mem_swapped_in'])),
+    swappedOut: ifRunning(positive(balloon['mem_swapped_out'])),
     /** Minimum memory with ballooning, in bytes. */
     balloonMin: numberOf(row['balloon_min']),
-    swap: whileLive(row['swap']),
+    swap: ifRunning(row['swap']),
     maxSwap: numberOf(row['maxswap']),
     /** Root file system usage in bytes. Containers only, because the host can't see inside a VM. */
-    disk: type === 'lxc' ? whileLive(row['disk']) : undefined,
+    disk: type === 'lxc' ? ifRunning(row['disk']) : undefined,
     /** Size of the boot disk or root file system, in bytes. */
     maxDisk: positive(row['maxdisk']),
     /** In seconds. */
-    uptime: whileLive(row['uptime']),
+    uptime: ifRunning(row['uptime']),
     /** Network and disk I/O since the guest started, in bytes. */
-    netIn: whileLive(row['netin']),
-    netOut: whileLive(row['netout']),
-    diskRead: whileLive(row['diskread']),
-    diskWrite: whileLive(row['diskwrite']),
+    netIn: ifRunning(row['netin']),
+    netOut: ifRunning(row['netout']),
+    diskRead: ifRunning(row['diskread']),
+    diskWrite: ifRunning(row['diskwrite']),
     /** Fraction (0..1) of the last 10 s in which some or all of the guest's tasks were stalled; from 9.0 on. */
-    pressure: live ? parsePressure(row) : undefined,
+    pressure: isRunning ? parsePressure(row) : undefined,
     /** Whether the agent is enabled in the running configuration; VMs only. */
     agent: type === 'qemu' ? (boolOf(row['agent']) ?? false) : undefined,
     haManaged: boolOf(ha['managed']),
@@ -92,8 +92,8 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0) {
 /** A disk that was never read or written says nothing about the guest. */
 function idleTimeOf(disks: Raw): number | undefined {
   const isUsed = (disk: Raw): boolean => numberOf(disk['rd_bytes']) !== 0 || numberOf(disk['wr_bytes']) !== 0;
-  const used = Object.values(disks).map(rawOf).filter(isUsed);
-  const nanoseconds = used.flatMap((disk) => numberOf(disk['idle_time_ns']) ?? []);
+  const usedDisks = Object.values(disks).map(rawOf).filter(isUsed);
+  const nanoseconds = usedDisks.flatMap((disk) => numberOf(disk['idle_time_ns']) ?? []);
   return nanoseconds.length === 0 ? undefined : Math.min(...nanoseconds) / 1e9;
 }
 
@@ -107,6 +107,6 @@ function parsePressure(row: Raw) {
 }
 
 function positive(value: unknown): number | undefined {
-  const found = numberOf(value);
-  return found === undefined || found <= 0 ? undefined : found;
+  const number = numberOf(value);
+  return number === undefined || number <= 0 ? undefined : number;
 }

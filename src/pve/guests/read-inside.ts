@@ -37,14 +37,14 @@ export function isInsidePart(name: string): name is InsidePart {
 }
 
 /** Long enough that the next page doesn't wait for the same silent agents again, in milliseconds. */
-const REMEMBER_MS = 30_000;
+const CACHE_MS = 30_000;
 
 export type InsideReader = (guest: Guest, config: GuestConfig | undefined) => Promise<Reading<Inside>>;
 
 /** A silent agent holds a worker for 3 s. From a node's first one on, its agents are asked one at a time. */
 export function insideReader(call: Call, parts: readonly InsidePart[]): InsideReader {
-  const lanes = new Map<string, LimitFunction>();
-  const lasting = withCache(call, REMEMBER_MS);
+  const queuesByNode = new Map<string, LimitFunction>();
+  const cachingCall = withCache(call, CACHE_MS);
   // Any command shows whether the agent responds.
   const commands = parts.length > 1 ? parts.filter((part) => part !== 'ping') : parts;
 
@@ -60,10 +60,10 @@ export function insideReader(call: Call, parts: readonly InsidePart[]): InsideRe
     if (!agentEnabled(config.values.get('agent'))) return withGaps({ why: 'no agent' });
     const { privilege, held } = await agentPrivilege(call);
     if (held === false) return withGaps({ why: "this token can't ask agents" }, deniedGaps(privilege));
-    const lane = lanes.get(guest.node) ?? pLimit(SLOTS);
-    lanes.set(guest.node, lane);
+    const lane = queuesByNode.get(guest.node) ?? pLimit(SLOTS);
+    queuesByNode.set(guest.node, lane);
     return lane(async () => {
-      const reading = await askAgent(lasting, guest, commands);
+      const reading = await askAgent(cachingCall, guest, commands);
       if (reading.data.responds === false) lane.concurrency = 1;
       return reading;
     });

@@ -41,13 +41,13 @@ export function parsePending(data: unknown): PendingConfig {
   for (const row of listOf(data, 'pending changes')) {
     const key = textOf(row['key']);
     if (key === undefined) continue;
-    const now = row['value'] ?? row['old'];
-    const after = row['pending'] ?? row['new'];
-    if (now !== undefined && now !== null) running[key] = now;
+    const current = row['value'] ?? row['old'];
+    const pending = row['pending'] ?? row['new'];
+    if (current !== undefined && current !== null) running[key] = current;
     // The API sends 1, or 2 for a forced removal.
     const deleted = boolOf(row['delete']) ?? false;
-    if (!deleted && (after === undefined || after === null || isSame(now, after))) continue;
-    changes.push({ key, now: shown(key, now), after: deleted ? undefined : shown(key, after), deleted });
+    if (!deleted && (pending === undefined || pending === null || isUnchanged(current, pending))) continue;
+    changes.push({ key, now: displayValue(key, current), after: deleted ? undefined : displayValue(key, pending), deleted });
   }
   return { running, changes: changes.sort((a, b) => compareKeys(a.key, b.key)) };
 }
@@ -63,14 +63,14 @@ export async function readCloudInitChanges(call: Call, guest: Guest): Promise<re
 }
 
 /** Two redacted values look identical but may differ, so they count as changed. */
-function isSame(now: unknown, after: unknown): boolean {
-  const written = textOf(after);
-  const text = written ?? JSON.stringify(after);
-  return !text.includes(REDACTED) && text === (written === undefined ? JSON.stringify(now) : textOf(now));
+function isUnchanged(current: unknown, pending: unknown): boolean {
+  const written = textOf(pending);
+  const text = written ?? JSON.stringify(pending);
+  return !text.includes(REDACTED) && text === (written === undefined ? JSON.stringify(current) : textOf(current));
 }
 
 /** Formats a value for display. The guest's notes and list values are replaced with a placeholder. */
-function shown(key: string, value: unknown): string | undefined {
+function displayValue(key: string, value: unknown): string | undefined {
   if (value === undefined || value === null) return undefined;
   if (key === 'description') return `(${String(value).length} characters)`;
   if (key === 'sshkeys' || Array.isArray(value) || isRaw(value)) return '(list)';

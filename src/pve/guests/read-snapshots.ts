@@ -40,7 +40,7 @@ export async function readSnapshots(call: Call, guest: Guest): Promise<SnapshotT
 }
 
 export function parseSnapshots(data: unknown): SnapshotTree {
-  const found = new Map<string, Omit<Snapshot, 'depth'>>();
+  const byName = new Map<string, Omit<Snapshot, 'depth'>>();
   let parentOfCurrent: string | undefined;
   for (const row of listOf(data, 'snapshots')) {
     const name = textOf(row['name']);
@@ -51,7 +51,7 @@ export function parseSnapshots(data: unknown): SnapshotTree {
       continue;
     }
     const description = textOf(row['description'])?.trim();
-    found.set(name, {
+    byName.set(name, {
       name,
       parent,
       time: timeOf(row['snaptime']),
@@ -60,7 +60,7 @@ export function parseSnapshots(data: unknown): SnapshotTree {
       state: textOf(row['snapstate']),
     });
   }
-  return { snapshots: inTreeOrder(found), parentOfCurrent };
+  return { snapshots: inTreeOrder(byName), parentOfCurrent };
 }
 
 /** Operations that the guest's storages support; a field is undefined if it could not be read. */
@@ -85,9 +85,9 @@ export async function readGuestFeatures(call: Call, guest: Guest): Promise<Readi
   return gather({ snapshot: ask('snapshot'), linkedClone: ask('clone'), fullClone: ask('copy') });
 }
 
-function inTreeOrder(found: ReadonlyMap<string, Omit<Snapshot, 'depth'>>): readonly Snapshot[] {
+function inTreeOrder(byName: ReadonlyMap<string, Omit<Snapshot, 'depth'>>): readonly Snapshot[] {
   // A snapshot whose parent was deleted becomes a root.
-  const children = groupBy(found.values(), ({ parent }) => (parent !== undefined && found.has(parent) ? parent : undefined));
+  const children = groupBy(byName.values(), ({ parent }) => (parent !== undefined && byName.has(parent) ? parent : undefined));
   const ordered: Snapshot[] = [];
   const placed = new Set<string>();
   const place = (snapshot: Omit<Snapshot, 'depth'>, depth: number): void => {
@@ -98,7 +98,7 @@ function inTreeOrder(found: ReadonlyMap<string, Omit<Snapshot, 'depth'>>): reado
   };
   for (const root of sortedByTime(children.get(undefined) ?? [])) place(root, 0);
   // In a broken configuration, parent links can form a cycle. Add any snapshots that weren't reached from a root.
-  for (const rest of sortedByTime([...found.values()])) place(rest, 0);
+  for (const snapshot of sortedByTime([...byName.values()])) place(snapshot, 0);
   return ordered;
 }
 

@@ -16,17 +16,17 @@ import { isMultiGuestBackup, isTaskType } from '../tasks/task-types.ts';
 import { parsePending } from './read-pending.ts';
 
 /** Each is the name of both a kind of task and its lock. */
-const FREEZING = ['backup', 'snapshot', 'clone'] as const;
-type Freezing = (typeof FREEZING)[number];
+const FREEZING_OPERATIONS = ['backup', 'snapshot', 'clone'] as const;
+type FreezingOperation = (typeof FREEZING_OPERATIONS)[number];
 
 /** A backup can begin during a call, so older tasks and locks are read again. */
-const FRESH_MS = 2_000;
+const MAX_AGE_MS = 2_000;
 
 export const AGENT_SPARED = 'agent not asked during a backup, snapshot or clone';
 
 /** Nothing has failed, so it has the same kind as an agent that isn't enabled. */
 export class AgentSpared extends ApiError {
-  constructor(operation: Freezing) {
+  constructor(operation: FreezingOperation) {
     super('not-configured', `The guest agent is not asked during a ${operation}.`, { isUnsent: true });
   }
 }
@@ -39,40 +39,42 @@ const queueOf = oncePerCall(
 
 /** Sends a command to the guest's agent, or throws `AgentSpared`. */
 export function unlessFreezing<T>(call: Call, guest: Guest, send: () => Promise<T>): Promise<T> {
-  const inTurn = queueOf(call, guest.node);
-  return inTurn(async () => {
-    const operation = await readFreezing(call, guest);
+  const enqueue = queueOf(call, guest.node);
+  return enqueue(async () => {
+    const operation = await readFreezingOperation(call, guest);
     if (operation !== undefined) throw new AgentSpared(operation);
     return send();
   });
 }
 
-async function readFreezing(call: Call, guest: Guest): Promise<Freezing | undefined> {
+async function readFreezingOperation(call: Call, guest: Guest): Promise<FreezingOperation | undefined> {
   // Without the tasks, nothing shows that a lock is only left over.
   if (!(await call.rights.has('Sys.Audit', '/'))) return readLock(call, guest);
-  const { data: running } = await attempt({}, () => readRunningTasks(call));
-  if (running === undefined) return readLock(call, guest);
+  const { data: runningTasks } = await attempt({}, () => readRunningTasks(call));
+  if (runningTasks === undefined) return readLock(call, guest);
   // A clone freezes its source, but locks only the new VM.
-  const own = FREEZING.find((kind) => running.some((task) => isTaskType(task, kind) && taskVmid(task) === guest.vmid));
-  if (own !== undefined) return own;
+  const operationOnGuest = FREEZING_OPERATIONS.find((kind) =>
+    runningTasks.some((task) => isTaskType(task, kind) && taskVmid(task) === guest.vmid),
+  );
+  if (operationOnGuest !== undefined) return operationOnGuest;
   // Only the lock shows which guest a job has got to.
-  const isJobRunning = running.some((task) => isMultiGuestBackup(task) && task.node === guest.node);
+  const isJobRunning = runningTasks.some((task) => isMultiGuestBackup(task) && task.node === guest.node);
   return isJobRunning && (await readLock(call, guest)) === 'backup' ? 'backup' : undefined;
 }
 
 async function readRunningTasks(call: Call): Promise<readonly Task[]> {
   const path = '/cluster/tasks';
-  const known = await call.get(path, {});
-  const { data } = call.now() - known.at <= FRESH_MS ? known : await call.readViaGate({ path }, FRESH_MS);
+  const cached = await call.get(path, {});
+  const { data } = call.now() - cached.at <= MAX_AGE_MS ? cached : await call.readViaGate({ path }, MAX_AGE_MS);
   const unended = listOf(data, 'tasks').filter((row) => row['endtime'] === undefined);
   return parseTasks(unended).filter(({ state }) => state === 'running');
 }
 
-async function readLock(call: Call, { node, vmid }: Guest): Promise<Freezing | undefined> {
+async function readLock(call: Call, { node, vmid }: Guest): Promise<FreezingOperation | undefined> {
   const path = '/nodes/{node}/qemu/{vmid}/pending';
   const params = { node, vmid };
-  const known = await call.get(path, params);
-  const { data } = call.now() - known.at <= FRESH_MS ? known : await call.readViaGate({ path, params }, FRESH_MS);
+  const cached = await call.get(path, params);
+  const { data } = call.now() - cached.at <= MAX_AGE_MS ? cached : await call.readViaGate({ path, params }, MAX_AGE_MS);
   const { lock } = parsePending(data).running;
-  return FREEZING.find((kind) => kind === lock);
+  return FREEZING_OPERATIONS.find((kind) => kind === lock);
 }

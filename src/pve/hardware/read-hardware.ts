@@ -58,9 +58,9 @@ export function parsePciDevices(data: unknown) {
 }
 
 function idsOf(vendor: unknown, device: unknown): string | undefined {
-  const v = cleaned(vendor)?.replace(/^0x/, '').toLowerCase();
-  const d = cleaned(device)?.replace(/^0x/, '').toLowerCase();
-  return v === undefined || d === undefined ? undefined : `${v}:${d}`;
+  const vendorId = cleaned(vendor)?.replace(/^0x/, '').toLowerCase();
+  const deviceId = cleaned(device)?.replace(/^0x/, '').toLowerCase();
+  return vendorId === undefined || deviceId === undefined ? undefined : `${vendorId}:${deviceId}`;
 }
 
 /** A type of virtual device that a card can be split into. */
@@ -119,10 +119,10 @@ export function checkPciMapping(
   devices: readonly PciDevice[] | undefined,
 ): 'yes' | 'no' | 'differs' | undefined {
   if (devices === undefined || entry.kind !== 'pci' || entry.path === undefined) return undefined;
-  const found = pciDevicesAt(entry.path, devices);
-  if (found.some((list) => list.length === 0)) return 'no';
+  const devicesPerAddress = pciDevicesAt(entry.path, devices);
+  if (devicesPerAddress.some((list) => list.length === 0)) return 'no';
   const { ids } = entry;
-  return ids !== undefined && found.some((list) => !list.some((d) => d.ids === ids)) ? 'differs' : 'yes';
+  return ids !== undefined && devicesPerAddress.some((list) => !list.some((d) => d.ids === ids)) ? 'differs' : 'yes';
 }
 
 /** Returns the devices at each semicolon-separated address in `path`. An address like `01:00` matches all of its PCI functions. */

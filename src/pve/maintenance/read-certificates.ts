@@ -23,16 +23,16 @@ export async function readUsesAcme(call: Call, node: string): Promise<boolean> {
 
 export function parseCertificates(data: unknown) {
   const rows = listOf(data, 'certificates');
-  const ownShown = rows.some((row) => textOf(row['filename']) === 'pveproxy-ssl.pem');
+  const hasCustomCertificate = rows.some((row) => textOf(row['filename']) === 'pveproxy-ssl.pem');
   return namedRows(rows, 'filename', (file, row) => {
     const bits = intOf(row['public-key-bits']);
     const type = cleaned(row['public-key-type']);
     return {
       file,
       /** Common name, or the whole subject if there is none. */
-      subject: nameOf(cleaned(row['subject'])),
-      issuer: nameOf(cleaned(row['issuer'])),
-      san: sanOf(row['san']),
+      subject: commonName(cleaned(row['subject'])),
+      issuer: commonName(cleaned(row['issuer'])),
+      san: parseAlternativeNames(row['san']),
       /** In epoch seconds. */
       notBefore: timeOf(row['notbefore']),
       notAfter: timeOf(row['notafter']),
@@ -47,24 +47,24 @@ export function parseCertificates(data: unknown) {
        * - `node`: issued by the cluster, but overridden by a custom certificate
        * - `ca`: the cluster CA, identical on every node
        */
-      use: useOf(file, ownShown),
+      use: useOf(file, hasCustomCertificate),
     };
   });
 }
 
-function useOf(file: string, ownShown: boolean): 'web' | 'node' | 'ca' | 'other' {
+function useOf(file: string, hasCustomCertificate: boolean): 'web' | 'node' | 'ca' | 'other' {
   if (file === 'pveproxy-ssl.pem') return 'web';
-  if (file === 'pve-ssl.pem') return ownShown ? 'node' : 'web';
+  if (file === 'pve-ssl.pem') return hasCustomCertificate ? 'node' : 'web';
   return file === 'pve-root-ca.pem' ? 'ca' : 'other';
 }
 
 /** Extracts the common name from a DN such as `/OU=PVE Cluster Node/CN=pve1.example`. */
-function nameOf(distinguished: string | undefined): string | undefined {
+function commonName(distinguished: string | undefined): string | undefined {
   if (distinguished === undefined) return undefined;
   return /(?:^|[/,]\s*)CN\s*=\s*([^/,]+)/.exec(distinguished)?.[1]?.trim() ?? distinguished;
 }
 
-function sanOf(value: unknown): readonly string[] {
+function parseAlternativeNames(value: unknown): readonly string[] {
   const list: readonly unknown[] = Array.isArray(value) ? value : (textOf(value)?.split(/[\s,]+/) ?? []);
   return list.flatMap((name) => cleaned(name) ?? []);
 }

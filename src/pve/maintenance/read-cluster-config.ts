@@ -68,7 +68,7 @@ export function parseMetricServers(data: unknown): readonly MetricServer[] {
   }));
 }
 
-const LISTED: ReadonlySet<string> = new Set(['id', 'type', 'server', 'port', 'disable', 'digest']);
+const NON_DETAIL_KEYS: ReadonlySet<string> = new Set(['id', 'type', 'server', 'port', 'disable', 'digest']);
 
 /** Source: GET /cluster/metrics/server/{id} (Sys.Audit on /). */
 export async function readMetricServerDetails(call: Call, id: string): Promise<string | undefined> {
@@ -78,7 +78,7 @@ export async function readMetricServerDetails(call: Call, id: string): Promise<s
 export function parseMetricServerDetails(data: unknown): string | undefined {
   const row = rawOf(data);
   const parts = Object.keys(row)
-    .filter((key) => !LISTED.has(key))
+    .filter((key) => !NON_DETAIL_KEYS.has(key))
     .sort(byText)
     .flatMap((key) => {
       const value = key === 'otel-resource-attributes' ? attributesOf(row[key]) : flat(row[key]);

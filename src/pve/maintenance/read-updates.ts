@@ -66,12 +66,12 @@ export function findDrift(nodes: readonly { readonly node: string; readonly vers
     versions: new Map(versions.packages.map((p) => [p.name, p.installed])),
   }));
   return [...names].sort(byText).flatMap((name) => {
-    const groups = new Map<string, string[]>();
+    const nodesByVersion = new Map<string, string[]>();
     for (const { node, versions } of installed) {
       const version = versions.get(name) ?? 'not installed';
-      groups.set(version, [...(groups.get(version) ?? []), node]);
+      nodesByVersion.set(version, [...(nodesByVersion.get(version) ?? []), node]);
     }
-    return groups.size < 2 ? [] : [{ name, versions: new Map([...groups].sort(([a], [b]) => byText(a, b))) }];
+    return nodesByVersion.size < 2 ? [] : [{ name, versions: new Map([...nodesByVersion].sort(([a], [b]) => byText(a, b))) }];
   });
 }
 
@@ -105,22 +105,26 @@ export function parseRepositories(data: unknown): Repositories {
       const repository = parseRepository(row, cleaned(file['path']));
       const origin = textOf(own.find(({ kind }) => kind === 'origin')?.['message']);
       const vendor = repository.enabled ? vendorOf(repository, origin) : undefined;
-      return { repository, infos: own, vendor, suites: texts(row['Suites']) };
+      return { repository, infos: own, vendor, suites: textList(row['Suites']) };
     }),
   );
   const isMinor = (info: Raw): boolean =>
     /not recommended/.test(textOf(info['message']) ?? '') ||
     entries.some(({ infos, vendor }) => infos.includes(info) && vendor === undefined);
-  const placeOf = (row: Raw): string => {
+  const describeSource = (row: Raw): string => {
     const suites = entries.find(({ infos }) => infos.includes(row))?.suites ?? [];
     return [cleaned(row['path'])?.split('/').at(-1) ?? 'sources', ...suites].join(' ');
   };
   const remarks = [
-    ...mixedReleases(entries),
-    ...rowsOf(root['errors']).map((row) => ({ about: placeOf(row), remark: remark(row['error'], row['path']), isMinor: false })),
+    ...mixedReleaseRemarks(entries),
+    ...rowsOf(root['errors']).map((row) => ({
+      about: describeSource(row),
+      remark: remarkText(row['error'], row['path']),
+      isMinor: false,
+    })),
     ...infos
       .filter(({ kind }) => kind === 'warning')
-      .map((row) => ({ about: placeOf(row), remark: remark(row['message'], row['path']), isMinor: isMinor(row) })),
+      .map((row) => ({ about: describeSource(row), remark: remarkText(row['message'], row['path']), isMinor: isMinor(row) })),
   ];
   return { repositories: entries.map(({ repository }) => repository), remarks: remarks.filter((r) => r.remark !== '') };
 }
@@ -143,15 +147,15 @@ function vendorOf({ source }: Repository, origin: string | undefined): Entry['ve
 const DEBIAN_RELEASE = /^(?:buster|bullseye|bookworm|trixie|forky|duke)\b/;
 
 /** During an upgrade, the node accepts both its own release and the next, so it doesn't warn of a half-finished switch. */
-function mixedReleases(entries: readonly Entry[]): readonly RepositoryRemark[] {
-  const used = entries.flatMap(({ repository: { file }, vendor, suites }) =>
+function mixedReleaseRemarks(entries: readonly Entry[]): readonly RepositoryRemark[] {
+  const releaseUses = entries.flatMap(({ repository: { file }, vendor, suites }) =>
     suites.flatMap((suite) => {
       const release = DEBIAN_RELEASE.exec(suite)?.[0];
       return vendor === undefined || release === undefined ? [] : [{ release, where: `${vendor} in ${file?.split('/').at(-1)}` }];
     }),
   );
-  const parts = [...groupBy(used, ({ release }) => release)].map(
-    ([release, same]) => `${release} (${[...new Set(same.map(({ where }) => where))].join(', ')})`,
+  const parts = [...groupBy(releaseUses, ({ release }) => release)].map(
+    ([release, uses]) => `${release} (${[...new Set(uses.map(({ where }) => where))].join(', ')})`,
   );
   return parts.length < 2
     ? []
@@ -165,7 +169,7 @@ function mixedReleases(entries: readonly Entry[]): readonly RepositoryRemark[] {
 }
 
 function parseRepository(row: Raw, file: string | undefined) {
-  const words = [row['URIs'], row['Suites'], row['Components']].flatMap((list) => texts(list));
+  const words = [row['URIs'], row['Suites'], row['Components']].flatMap((list) => textList(list));
   return {
     /** The source line with secrets redacted, such as `http://download.proxmox.com/debian/pve trixie pve-no-subscription`. */
     source: oneLine(scrubFreeText(words.join(' ')).text, 200),
@@ -176,12 +180,12 @@ function parseRepository(row: Raw, file: string | undefined) {
   };
 }
 
-function texts(value: unknown): readonly string[] {
+function textList(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((v) => cleaned(v) ?? []);
   return isRaw(value) ? [] : [cleaned(value)].filter((v) => v !== undefined);
 }
 
-function remark(message: unknown, path: unknown): string {
+function remarkText(message: unknown, path: unknown): string {
   const text = commentOf(message);
   if (text === undefined) return '';
   const where = cleaned(path);

@@ -28,10 +28,10 @@ const SINCE_9: readonly Archive[] = [
 ];
 
 /** A few missing minutes at the start are better than a coarser history of the whole period. */
-const SLACK = 5 * MINUTE;
+const MAX_MISSING_S = 5 * MINUTE;
 
 /** The finest history that reaches back to a time, or else the year's. Times are in seconds since the epoch. */
 export function finestTimeframe(release: Release, from: number, now: number): Timeframe {
   const archives = atLeast(release, '9.0') ? SINCE_9 : BEFORE_9;
-  return archives.find(({ interval, points }) => now - from - SLACK <= interval * points)?.timeframe ?? 'year';
+  return archives.find(({ interval, points }) => now - from - MAX_MISSING_S <= interval * points)?.timeframe ?? 'year';
 }

@@ -22,22 +22,26 @@ export function canSleep({ type, use }: Disk): boolean {
 }
 
 /** Maximum number of disks per node whose SMART values a quick answer reads, one request each. */
-const MAX_SMART = 24;
+const MAX_SMART_READS = 24;
 
 /** Lists all disks of a node, and runs smartctl once on each that can't sleep. */
 export async function readAwakeDisks(call: Call, node: string): Promise<Reading<readonly CheckedDisk[]>> {
   const disks = await readDisks(call, node, false);
   const awake = disks.filter((disk) => !canSleep(disk));
-  const { data, ...gaps } = await withHealthOf(call, node, disks, awake.slice(0, MAX_SMART));
+  const { data, ...gaps } = await readHealthPerDisk(call, node, disks, awake.slice(0, MAX_SMART_READS));
   return withGaps(
     data,
     gaps,
-    capGaps(awake.length > MAX_SMART, 'the other disks', `SMART was not read for ${awake.length - MAX_SMART} disks on ${node}`),
+    capGaps(
+      awake.length > MAX_SMART_READS,
+      'the other disks',
+      `SMART was not read for ${awake.length - MAX_SMART_READS} disks on ${node}`,
+    ),
   );
 }
 
 /** A list with health runs smartctl on one disk after the other, and holds up the node's storages meanwhile. */
-const MOST_IN_ONE_LIST = { disks: 4, sleeping: 1 };
+const SINGLE_REQUEST_LIMITS = { disks: 4, sleeping: 1 };
 
 /**
  * Lists all disks of a node with their health, which wakes them. Many disks get a request each, so that none takes long.
@@ -46,28 +50,33 @@ const MOST_IN_ONE_LIST = { disks: 4, sleeping: 1 };
  */
 export async function readAllDisks(call: Call, node: string, from = 0): Promise<Reading<readonly CheckedDisk[]>> {
   const disks = await readDisks(call, node, false);
-  const areFew = disks.length <= MOST_IN_ONE_LIST.disks && disks.filter(canSleep).length <= MOST_IN_ONE_LIST.sleeping;
-  return areFew && from === 0 ? complete(await readDisks(call, node, true)) : withHealthOf(call, node, disks, disks.slice(from));
+  const fitsOneRequest =
+    disks.length <= SINGLE_REQUEST_LIMITS.disks && disks.filter(canSleep).length <= SINGLE_REQUEST_LIMITS.sleeping;
+  return fitsOneRequest && from === 0
+    ? complete(await readDisks(call, node, true))
+    : readHealthPerDisk(call, node, disks, disks.slice(from));
 }
 
-async function withHealthOf(
+async function readHealthPerDisk(
   call: Call,
   node: string,
   disks: readonly Disk[],
-  asked: readonly Disk[],
+  disksToCheck: readonly Disk[],
 ): Promise<Reading<readonly CheckedDisk[]>> {
   const nameOf = ({ path }: Disk): string => `${node} ${path}`;
-  const out = await fanOut(
+  const perDisk = await fanOut(
     call,
-    backlogFirst(call.backlog, 'disks', asked, nameOf),
+    backlogFirst(call.backlog, 'disks', disksToCheck, nameOf),
     () => ({ node }),
     (disk) => withHealth(call, node, disk),
   );
-  addToBacklog(call.backlog, 'disks', out.left.map(nameOf));
-  const late = `time ran out for ${out.left.length} of the ${counted(disks.length, 'disk')} on ${node}`;
+  addToBacklog(call.backlog, 'disks', perDisk.left.map(nameOf));
+  const lateReason = `time ran out for ${perDisk.left.length} of the ${counted(disks.length, 'disk')} on ${node}`;
   return withGaps(
-    disks.map((disk) => out.byItem.get(disk) ?? { ...disk, smartSkipped: true, isLate: out.left.includes(disk) || undefined }),
-    out.left.length === 0 ? out.gaps : { ...out.gaps, why: [late] },
+    disks.map(
+      (disk) => perDisk.byItem.get(disk) ?? { ...disk, smartSkipped: true, isLate: perDisk.left.includes(disk) || undefined },
+    ),
+    perDisk.left.length === 0 ? perDisk.gaps : { ...perDisk.gaps, why: [lateReason] },
   );
 }
 

@@ -30,12 +30,12 @@ export interface Disk {
  *
  * Source: GET /nodes/{node}/disks/list (Sys.Audit on /).
  */
-export async function readDisks(call: Call, node: string, health: boolean): Promise<readonly Disk[]> {
-  const { data } = await call.get('/nodes/{node}/disks/list', { node }, { skipsmart: health ? undefined : true });
-  return parseDisks(data, health);
+export async function readDisks(call: Call, node: string, withHealth: boolean): Promise<readonly Disk[]> {
+  const { data } = await call.get('/nodes/{node}/disks/list', { node }, { skipsmart: withHealth ? undefined : true });
+  return parseDisks(data, withHealth);
 }
 
-export function parseDisks(data: unknown, health: boolean): readonly Disk[] {
+export function parseDisks(data: unknown, withHealth: boolean): readonly Disk[] {
   return listOf(data, 'disks')
     .flatMap((row) => {
       const path = cleaned(row['devpath']);
@@ -50,8 +50,8 @@ export function parseDisks(data: unknown, health: boolean): readonly Disk[] {
           size: numberOf(row['size']),
           type: cleaned(row['type']),
           use: useOf(row),
-          health: health ? healthOf(row['health']) : undefined,
-          lifeLeft: health ? lifeLeftOf(row['wearout']) : undefined,
+          health: withHealth ? healthOf(row['health']) : undefined,
+          lifeLeft: withHealth ? lifeLeftOf(row['wearout']) : undefined,
         },
       ];
     })
@@ -60,8 +60,8 @@ export function parseDisks(data: unknown, health: boolean): readonly Disk[] {
 
 function useOf(row: Raw): string | undefined {
   const osds = (Array.isArray(row['osdid-list']) ? row['osdid-list'] : [row['osdid']]).flatMap((id: unknown) => {
-    const n = numberOf(id);
-    return n === undefined || n < 0 ? [] : [n];
+    const osdId = numberOf(id);
+    return osdId === undefined || osdId < 0 ? [] : [osdId];
   });
   const used = cleaned(row['used']);
   if (osds.length > 0) return `Ceph OSD ${osds.sort((a, b) => a - b).join(', ')}`;

@@ -52,22 +52,22 @@ export async function readNodeDisks(
 }
 
 async function readDisksWithSmart(call: Call, node: string): Promise<Reading<readonly Disk[]>> {
-  const listed = await readAllDisks(call, node);
-  const { data, ...gaps } = await withSmart(call, node, listed.data);
-  return withGaps(data, listed, gaps);
+  const diskList = await readAllDisks(call, node);
+  const { data, ...gaps } = await withSmart(call, node, diskList.data);
+  return withGaps(data, diskList, gaps);
 }
 
 /** Adds the SMART values to the disks that have reported their health. The others have none. */
 export async function withSmart(call: Call, node: string, disks: readonly Disk[]): Promise<Reading<readonly Disk[]>> {
-  const asked = disks.filter((disk) => disk.health !== undefined && disk.smart === undefined);
-  const out = await fanOut(
+  const disksToRead = disks.filter((disk) => disk.health !== undefined && disk.smart === undefined);
+  const perDisk = await fanOut(
     call,
-    asked,
+    disksToRead,
     () => ({ node }),
     (disk) => readSmart(call, node, disk.path),
   );
   return withGaps(
-    disks.map((disk) => ({ ...disk, smart: disk.smart ?? out.byItem.get(disk) })),
-    out.gaps,
+    disks.map((disk) => ({ ...disk, smart: disk.smart ?? perDisk.byItem.get(disk) })),
+    perDisk.gaps,
   );
 }

@@ -31,8 +31,8 @@ export interface NodeNetwork {
  * Source: GET /nodes/{node}/network (any user).
  */
 export async function readNodeNetwork(call: Call, node: string): Promise<Reading<NodeNetwork>> {
-  const [got, coverage] = await Promise.all([call.get('/nodes/{node}/network', { node }), bridgeCoverage(call)]);
-  const network = { interfaces: parseInterfaces(got.data), pending: parsePendingNetwork(got.changes) };
+  const [response, coverage] = await Promise.all([call.get('/nodes/{node}/network', { node }), bridgeCoverage(call)]);
+  const network = { interfaces: parseInterfaces(response.data), pending: parsePendingNetwork(response.changes) };
   return { data: { ...network, hidesBridges: coverage.hidden.length > 0 }, ...coverage };
 }
 
@@ -65,10 +65,10 @@ function parseInterface(row: Raw, name: string) {
     method: cleaned(row['method']),
     method6: cleaned(row['method6']),
     /** Addresses in CIDR notation, IPv4 first. */
-    addresses: [address(row, ''), address(row, '6')].filter((a) => a !== undefined),
+    addresses: [cidrAddress(row, ''), cidrAddress(row, '6')].filter((a) => a !== undefined),
     gateways: [cleaned(row['gateway']), cleaned(row['gateway6'])].filter((g) => g !== undefined),
     /** Ports of a bridge or members of a bond. */
-    ports: words(row['bridge_ports'] ?? row['slaves'] ?? row['ovs_ports'] ?? row['ovs_bonds']),
+    ports: parsePorts(row['bridge_ports'] ?? row['slaves'] ?? row['ovs_ports'] ?? row['ovs_bonds']),
     /** The Open vSwitch bridge that the interface belongs to. */
     bridge: cleaned(row['ovs_bridge']),
     bond: bondText(row),
@@ -78,13 +78,13 @@ function parseInterface(row: Raw, name: string) {
     /** VLANs allowed on a bridge, such as `2-4094`. */
     vids: cleaned(row['bridge_vids']),
     mtu: intOf(row['mtu']),
-    comment: comment(row),
+    comment: parseComment(row),
     /** Additional configuration lines (`post-up ...`), with secrets redacted. */
     options: [
       ...cleanedList(row['options']),
       ...cleanedList(row['options6']),
       ...cleanedList(row['ovs_options']),
-      ...forwarding(row),
+      ...forwardingOption(row),
     ],
     /** Each VRF has its own routes. Older releases name it only among the options. */
     vrf: cleaned(row['vrf']),
@@ -93,16 +93,16 @@ function parseInterface(row: Raw, name: string) {
 }
 
 /** An address such as `10.0.0.11/24`. Older releases return address and mask separately. */
-function address(row: Raw, family: '' | '6'): string | undefined {
-  const whole = cleaned(row[`cidr${family}`]);
-  if (whole !== undefined) return whole;
-  const bare = cleaned(row[`address${family}`]);
+function cidrAddress(row: Raw, family: '' | '6'): string | undefined {
+  const cidr = cleaned(row[`cidr${family}`]);
+  if (cidr !== undefined) return cidr;
+  const address = cleaned(row[`address${family}`]);
   const mask = cleaned(row[`netmask${family}`]);
-  return bare === undefined || mask === undefined || bare.includes('/') ? bare : `${bare}/${mask}`;
+  return address === undefined || mask === undefined || address.includes('/') ? address : `${address}/${mask}`;
 }
 
 /** Older releases leave this line among the options. */
-function forwarding(row: Raw): readonly string[] {
+function forwardingOption(row: Raw): readonly string[] {
   return boolOf(row['ip-forward']) === true ? ['ip-forward on'] : [];
 }
 
@@ -128,12 +128,12 @@ function prefixed(prefix: string, text: string | undefined): string | undefined 
 }
 
 /** Comments are written by users, so they are scrubbed as free text. */
-function comment(row: Raw): string | undefined {
+function parseComment(row: Raw): string | undefined {
   const text = [textOf(row['comments']), textOf(row['comments6'])].filter((c) => c !== undefined).join(' ');
   return text.trim() === '' ? undefined : oneLine(scrubFreeText(text).text, 160);
 }
 
-function words(value: unknown): readonly string[] {
+function parsePorts(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((v) => cleaned(v) ?? []);
   // `none` means a bridge without ports.
   return (cleaned(value) ?? '').split(/[\s,;]+/).filter((word) => word !== '' && word !== 'none');

@@ -26,18 +26,19 @@ export async function readNodeVersions(call: Call, node: string): Promise<NodeVe
 
 export function parseNodeVersions(data: unknown) {
   const rows = listOf(data, 'package versions');
-  const packages = rows.flatMap(packageOf).sort((a, b) => byText(a.name, b.name));
-  const first = (key: string): string | undefined => rows.map((row) => cleaned(row[key])).find((value) => value !== undefined);
+  const packages = rows.flatMap(parsePackage).sort((a, b) => byText(a.name, b.name));
+  const firstValueOf = (key: string): string | undefined =>
+    rows.map((row) => cleaned(row[key])).find((value) => value !== undefined);
   const kernels = packages.flatMap((p) => (p.installed === undefined ? [] : (kernelOf(p.name) ?? [])));
   return {
     packages,
-    manager: first('ManagerVersion')?.split('/')[0],
-    runningKernel: first('RunningKernel'),
+    manager: firstValueOf('ManagerVersion')?.split('/')[0],
+    runningKernel: firstValueOf('RunningKernel'),
     newestKernel: kernels.sort(compareVersions).at(-1),
   };
 }
 
-function packageOf(row: Raw): readonly Package[] {
+function parsePackage(row: Raw): readonly Package[] {
   const name = cleaned(row['Package']);
   if (name === undefined) return [];
   const state = textOf(row['CurrentState']) ?? '';

@@ -61,18 +61,18 @@ export function parseSmart(data: unknown) {
     health: healthOf(row['health']),
     lifeLeft: lifeLeftOf(row['wearout']),
     /** The SMART attribute table, as reported by SATA and most other disks. */
-    attributes: rowsOf(row['attributes']).flatMap((a) => {
-      const name = cleaned(a['name']);
+    attributes: rowsOf(row['attributes']).flatMap((attribute) => {
+      const name = cleaned(attribute['name']);
       if (name === undefined) return [];
       return [
         {
-          id: cleaned(a['id']) ?? '',
+          id: cleaned(attribute['id']) ?? '',
           name,
-          value: cleaned(a['value']),
-          worst: cleaned(a['worst']),
-          threshold: cleaned(a['threshold']),
-          raw: cleaned(a['raw']),
-          failed: failedAttribute(a),
+          value: cleaned(attribute['value']),
+          worst: cleaned(attribute['worst']),
+          threshold: cleaned(attribute['threshold']),
+          raw: cleaned(attribute['raw']),
+          failed: failedAttribute(attribute),
         },
       ];
     }),

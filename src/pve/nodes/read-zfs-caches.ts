@@ -15,18 +15,18 @@ export type ZfsCaches = ReadonlyMap<string, number>;
  */
 export async function readZfsCaches(call: Call, nodes: readonly string[]): Promise<Reading<ZfsCaches>> {
   if (!atLeast(await call.release(), '9.0')) return complete(new Map());
-  const out = await eachNode(call, nodes, async (_, node) =>
-    latestCache((await call.get('/nodes/{node}/rrddata', { node }, { timeframe: 'hour', cf: 'AVERAGE' })).data),
+  const perNode = await eachNode(call, nodes, async (_, node) =>
+    latestCacheSize((await call.get('/nodes/{node}/rrddata', { node }, { timeframe: 'hour', cf: 'AVERAGE' })).data),
   );
-  const caches = new Map(out.results.flatMap(({ item, data }) => (data === undefined ? [] : [[item, data] as const])));
+  const caches = new Map(perNode.results.flatMap(({ item, data }) => (data === undefined ? [] : [[item, data] as const])));
   return withGaps(
     caches,
-    out.gaps,
-    unreadGaps(out.left.length > 0, `the ZFS cache of ${shortList(out.left)} was not read in time`),
+    perNode.gaps,
+    unreadGaps(perNode.left.length > 0, `the ZFS cache of ${shortList(perNode.left)} was not read in time`),
   );
 }
 
-function latestCache(data: unknown): number | undefined {
+function latestCacheSize(data: unknown): number | undefined {
   return [...listOf(data, 'metrics')]
     .sort((a, b) => (timeOf(a['time']) ?? 0) - (timeOf(b['time']) ?? 0))
     .flatMap((row) => numberOf(row['arcsize']) ?? [])

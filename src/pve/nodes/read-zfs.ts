@@ -23,7 +23,7 @@ export interface ZfsPool {
 }
 
 /** Maximum number of pools per node whose details are read; each request runs a program on the node. */
-const MAX_DETAILS = 8;
+const MAX_DETAILED_POOLS = 8;
 
 /**
  * Reads a node's pools with their details, the only source of data errors, device errors and the last scrub.
@@ -40,19 +40,19 @@ export async function readZfsPools(
   const pools = await listZfsPools(call, node);
   const wanted = pick(pools);
   const unhealthyFirst = wanted.toSorted((a, b) => Number(a.health === 'ONLINE') - Number(b.health === 'ONLINE'));
-  const out = await fanOut(
+  const details = await fanOut(
     call,
-    unhealthyFirst.slice(0, capFor(call, MAX_DETAILS)),
+    unhealthyFirst.slice(0, capFor(call, MAX_DETAILED_POOLS)),
     () => ({ node }),
     (pool) => readZfsDetail(call, node, pool.name),
   );
   return withGaps(
-    pools.map((pool) => ({ ...pool, detail: out.byItem.get(pool) })),
-    out.gaps,
+    pools.map((pool) => ({ ...pool, detail: details.byItem.get(pool) })),
+    details.gaps,
     capGaps(
-      wanted.length > capFor(call, MAX_DETAILS),
+      wanted.length > capFor(call, MAX_DETAILED_POOLS),
       "the other pools' disks",
-      `device errors were not read for ${wanted.length - MAX_DETAILS} ZFS pools on ${node}`,
+      `device errors were not read for ${wanted.length - MAX_DETAILED_POOLS} ZFS pools on ${node}`,
     ),
   );
 }

@@ -64,10 +64,10 @@ export async function readAddressSources(
   query: { readonly addresses: boolean; readonly vnets: boolean },
 ): Promise<Reading<AddressSources>> {
   const { data, ...gaps } = await gather({
-    ipam: query.addresses ? readIpam(call) : nothing<Ipam>({ entries: [], foreign: [] }),
-    membership: query.addresses ? readMembership(call) : nothing<readonly NodeAddress[]>([]),
+    ipam: query.addresses ? readIpam(call) : notRequested<Ipam>({ entries: [], foreign: [] }),
+    membership: query.addresses ? readMemberAddresses(call) : notRequested<readonly NodeAddress[]>([]),
     networks: readNetworks(call, inventory),
-    vnets: query.vnets ? readVlansOfVnets(call) : nothing<readonly VlanOfVnet[]>([]),
+    vnets: query.vnets ? readVlansOfVnets(call) : notRequested<readonly VlanOfVnet[]>([]),
   });
   const { ipam, membership, networks, vnets } = data;
   return {
@@ -91,7 +91,7 @@ export async function readAddressSources(
   };
 }
 
-function nothing<T>(data: T): Promise<Reading<T>> {
+function notRequested<T>(data: T): Promise<Reading<T>> {
   return Promise.resolve({ data, ...NO_GAPS });
 }
 
@@ -140,13 +140,13 @@ export function parseIpamStatus(data: unknown) {
 }
 
 /** Reads the cluster addresses of all members, including offline ones. */
-async function readMembership(call: Call): Promise<Reading<readonly NodeAddress[]>> {
+async function readMemberAddresses(call: Call): Promise<Reading<readonly NodeAddress[]>> {
   const [status, links] = await Promise.all([
     attempt({}, () => readClusterStatus(call)),
     attempt({}, async () => parseCorosyncNodes((await call.get('/cluster/config/nodes', {})).data)),
   ]);
   // A standalone node has no corosync links, so a failure to read them isn't reported as missing data.
-  const alone = status.data?.clustered === false;
+  const isStandalone = status.data?.clustered === false;
   return {
     data: [
       ...(status.data?.members ?? []).flatMap(({ node, ip }) =>
@@ -158,7 +158,7 @@ async function readMembership(call: Call): Promise<Reading<readonly NodeAddress[
     ],
     ...mergeGaps(
       deniedAsHidden(status, "the nodes' cluster addresses"),
-      alone ? NO_GAPS : deniedAsHidden(links, "the nodes' cluster links"),
+      isStandalone ? NO_GAPS : deniedAsHidden(links, "the nodes' cluster links"),
     ),
   };
 }
@@ -171,30 +171,30 @@ export interface NodeInterfaces {
 /** Reads the network interfaces of up to 32 online nodes. */
 export async function readNetworks(call: Call, inventory: Inventory): Promise<Reading<readonly NodeInterfaces[]>> {
   const online = onlineNodes(inventory);
-  const asked = online.slice(0, MAX_NETWORK_READS);
-  const out = await eachNode(call, asked, readNodeNetwork);
-  const left = capGaps(
-    online.length > asked.length,
+  const queriedNodes = online.slice(0, MAX_NETWORK_READS);
+  const perNode = await eachNode(call, queriedNodes, readNodeNetwork);
+  const limitGaps = capGaps(
+    online.length > queriedNodes.length,
     'the other nodes',
-    `only the interfaces of ${asked.length} of ${online.length} nodes were read`,
+    `only the interfaces of ${queriedNodes.length} of ${online.length} nodes were read`,
   );
   return {
-    data: out.results.map(({ item, data }) => ({ node: item, interfaces: data.data.interfaces })),
-    ...mergeGaps(out.gaps, left, ...out.results.map(({ data }) => data)),
+    data: perNode.results.map(({ item, data }) => ({ node: item, interfaces: data.data.interfaces })),
+    ...mergeGaps(perNode.gaps, limitGaps, ...perNode.results.map(({ data }) => data)),
   };
 }
 
 /** Reads the VNets that have a VLAN. A VNet's tag is a VLAN ID only in VLAN and QinQ zones; in other zones it is a VXLAN ID. */
 export async function readVlansOfVnets(call: Call): Promise<Reading<readonly VlanOfVnet[]>> {
   const sdn = await readSdn(call, new Set(['zones', 'vnets']));
-  const kinds = new Map((sdn.data.zones ?? []).map((zone) => [zone.id, zone.type]));
-  const found = (sdn.data.vnets ?? []).flatMap((vnet) => {
+  const zoneTypes = new Map((sdn.data.zones ?? []).map((zone) => [zone.id, zone.type]));
+  const vlans = (sdn.data.vnets ?? []).flatMap((vnet) => {
     const zone = vnet.settings.get('zone');
     const vlan = Number(vnet.settings.get('tag'));
-    const kind = zone === undefined ? undefined : kinds.get(zone);
-    return (kind === 'vlan' || kind === 'qinq') && Number.isInteger(vlan) ? [{ vnet: vnet.id, zone, vlan }] : [];
+    const zoneType = zone === undefined ? undefined : zoneTypes.get(zone);
+    return (zoneType === 'vlan' || zoneType === 'qinq') && Number.isInteger(vlan) ? [{ vnet: vnet.id, zone, vlan }] : [];
   });
-  return withGaps(found, sdn);
+  return withGaps(vlans, sdn);
 }
 
 export function externalIpamNote(ipams: readonly string[]): string {

@@ -14,7 +14,7 @@ export const MAX_SUBNET_READS = 24;
 type Pending = 'applied' | 'new' | 'changed' | 'deleted';
 
 /** An SDN object, including any pending changes. An object that is pending deletion keeps its current settings. */
-export type SdnObject = Readonly<NonNullable<ReturnType<typeof sdnObject>>>;
+export type SdnObject = Readonly<NonNullable<ReturnType<typeof parseSdnObject>>>;
 
 interface SdnSubnet extends SdnObject {
   readonly vnet: string;
@@ -60,21 +60,24 @@ export async function readSdn(call: Call, sections: ReadonlySet<SdnSection>): Pr
   const pending = { pending: 1 };
   const { data, ...gaps } = await gather({
     coverage: sdnCoverage(call, sections),
-    zones: part(has('zones'), async () => parseSdnObjects((await call.get('/cluster/sdn/zones', {}, pending)).data, 'zone')),
-    vnets: part(has('vnets') || has('subnets'), async () =>
+    zones: readSection(has('zones'), async () =>
+      parseSdnObjects((await call.get('/cluster/sdn/zones', {}, pending)).data, 'zone'),
+    ),
+    vnets: readSection(has('vnets') || has('subnets'), async () =>
       parseSdnObjects((await call.get('/cluster/sdn/vnets', {}, pending)).data, 'vnet'),
     ),
-    controllers: part(has('controllers'), async () =>
+    controllers: readSection(has('controllers'), async () =>
       parseSdnObjects((await call.get('/cluster/sdn/controllers', {}, pending)).data, 'controller'),
     ),
-    ipams: part(has('ipams'), async () => parseSdnObjects((await call.get('/cluster/sdn/ipams', {})).data, 'ipam')),
-    dns: part(has('dns'), async () => parseSdnObjects((await call.get('/cluster/sdn/dns', {})).data, 'dns')),
-    fabrics: part(has('fabrics') && fabricsKnown, async () =>
+    ipams: readSection(has('ipams'), async () => parseSdnObjects((await call.get('/cluster/sdn/ipams', {})).data, 'ipam')),
+    dns: readSection(has('dns'), async () => parseSdnObjects((await call.get('/cluster/sdn/dns', {})).data, 'dns')),
+    fabrics: readSection(has('fabrics') && fabricsKnown, async () =>
       parseSdnFabrics((await call.get('/cluster/sdn/fabrics/all', {}, pending)).data),
     ),
   });
-  const asked = Object.values(data).filter((one) => one?.asked);
-  if (asked.length > 0 && asked.every((one) => one?.missing)) return withGaps({ installed: false, vnetsLeft: 0, fabricsKnown });
+  const requested = Object.values(data).filter((section) => section?.asked);
+  if (requested.length > 0 && requested.every((section) => section?.missing))
+    return withGaps({ installed: false, vnetsLeft: 0, fabricsKnown });
   const { zones, vnets, controllers, ipams, dns, fabrics } = data;
   const subnets = has('subnets') ? await readSubnets(call, vnets.data ?? []) : undefined;
   return {
@@ -97,11 +100,11 @@ export async function readSdn(call: Call, sections: ReadonlySet<SdnSection>): Pr
 /** Zones, VNets and subnets only need SDN.Audit on the zones. All other objects need it on /sdn. */
 async function sdnCoverage(call: Call, sections: ReadonlySet<SdnSection>): Promise<Gaps> {
   if (sections.size === 0) return NO_GAPS;
-  const narrow = [...sections].every((section) => section === 'zones' || section === 'vnets' || section === 'subnets');
-  return call.rights.canSeeAll({ privilege: 'SDN.Audit', under: narrow ? '/sdn/zones' : '/sdn', what: 'SDN objects' });
+  const needsOnlyZones = [...sections].every((section) => section === 'zones' || section === 'vnets' || section === 'subnets');
+  return call.rights.canSeeAll({ privilege: 'SDN.Audit', under: needsOnlyZones ? '/sdn/zones' : '/sdn', what: 'SDN objects' });
 }
 
-interface Part<T> {
+interface SectionRead<T> {
   readonly asked: boolean;
   readonly data: T | undefined;
   readonly gaps: Gaps;
@@ -109,7 +112,7 @@ interface Part<T> {
   readonly missing: boolean;
 }
 
-async function part<T>(wanted: boolean, read: () => Promise<T>): Promise<Part<T>> {
+async function readSection<T>(wanted: boolean, read: () => Promise<T>): Promise<SectionRead<T>> {
   if (!wanted) return { asked: false, data: undefined, gaps: mergeGaps(), missing: false };
   const { data, ...gaps } = await attempt({}, read);
   return { asked: true, data, gaps, missing: gaps.problems.some(isNotApplicable) };
@@ -120,7 +123,7 @@ async function readSubnets(
   vnets: readonly SdnObject[],
 ): Promise<{ readonly data: readonly SdnSubnet[] | undefined; readonly gaps: Gaps; readonly left: number }> {
   const ids = vnets.map((v) => v.id);
-  const read = await fanOut(
+  const perVnet = await fanOut(
     call,
     ids.slice(0, MAX_SUBNET_READS),
     () => ({}),
@@ -135,9 +138,13 @@ async function readSubnets(
       }
     },
   );
-  const data = read.results.flatMap(({ item, data: subnets }) => subnets.map((subnet) => ({ ...subnet, vnet: item })));
-  const unread = ids.length > 0 && read.results.length === 0;
-  return { data: unread ? undefined : data.sort(bySubnet), gaps: read.gaps, left: Math.max(0, ids.length - MAX_SUBNET_READS) };
+  const data = perVnet.results.flatMap(({ item, data: subnets }) => subnets.map((subnet) => ({ ...subnet, vnet: item })));
+  const haveAllFailed = ids.length > 0 && perVnet.results.length === 0;
+  return {
+    data: haveAllFailed ? undefined : data.sort(bySubnet),
+    gaps: perVnet.gaps,
+    left: Math.max(0, ids.length - MAX_SUBNET_READS),
+  };
 }
 
 function bySubnet(a: SdnSubnet, b: SdnSubnet): number {
@@ -145,7 +152,7 @@ function bySubnet(a: SdnSubnet, b: SdnSubnet): number {
 }
 
 /** Keys that have their own column or carry no useful information. */
-const HEAD_KEYS: ReadonlySet<string> = new Set(['type', 'digest', 'state', 'pending', 'zone-type']);
+const NON_SETTING_KEYS: ReadonlySet<string> = new Set(['type', 'digest', 'state', 'pending', 'zone-type']);
 
 /**
  * Parses a list of SDN objects, requested with or without `pending=1`. If a change is pending, the row has the running state, and
@@ -155,23 +162,23 @@ const HEAD_KEYS: ReadonlySet<string> = new Set(['type', 'digest', 'state', 'pend
  */
 export function parseSdnObjects(data: unknown, idKey: string): readonly SdnObject[] {
   return listOf(data, 'SDN objects')
-    .flatMap((row) => sdnObject(row, idKey) ?? [])
+    .flatMap((row) => parseSdnObject(row, idKey) ?? [])
     .sort((a, b) => byText(a.id, b.id));
 }
 
-function sdnObject(row: Raw, idKey: string) {
+function parseSdnObject(row: Raw, idKey: string) {
   const pendingValues = rawOf(row['pending']);
   const id = textOf(row[idKey]) ?? textOf(row['id']) ?? textOf(pendingValues[idKey]);
   if (id === undefined) return undefined;
   const state = textOf(row['state']);
   const settings = new Map<string, string>();
   for (const [key, value] of Object.entries(row)) {
-    const text = HEAD_KEYS.has(key) || key === idKey ? undefined : valueText(value);
+    const text = NON_SETTING_KEYS.has(key) || key === idKey ? undefined : valueText(value);
     if (text !== undefined) settings.set(key, text);
   }
   const changes: string[] = [];
   for (const key of Object.keys(pendingValues).sort(byText)) {
-    if (HEAD_KEYS.has(key) || key === idKey) continue;
+    if (NON_SETTING_KEYS.has(key) || key === idKey) continue;
     const before = settings.get(key);
     const after = pendingValues[key] === 'deleted' ? undefined : valueText(pendingValues[key]);
     if (before === after) continue;
@@ -220,24 +227,24 @@ function valueText(value: unknown): string | undefined {
  */
 export function parseSdnFabrics(data: unknown): readonly SdnFabric[] {
   if (!isRaw(data)) throw new ApiError('malformed-answer', 'The API response for SDN fabrics is not an object.');
-  const rows = [...unwrapped(data['fabrics']), ...unwrapped(data['nodes'])];
+  const rows = [...unwrapRows(data['fabrics']), ...unwrapRows(data['nodes'])];
   const members = new Map<string, string[]>();
   const fabrics: Raw[] = [];
   for (const row of rows) {
     const member = { ...rawOf(row['pending']), ...row };
-    const of = textOf(member['fabric_id']);
+    const fabricId = textOf(member['fabric_id']);
     const node = textOf(member['node_id']);
-    if (of === undefined || node === undefined) {
+    if (fabricId === undefined || node === undefined) {
       fabrics.push(row);
       continue;
     }
     const address = textOf(member['ip']) ?? textOf(member['ip6']);
-    members.set(of, [...(members.get(of) ?? []), oneLine(address === undefined ? node : `${node} ${address}`, 80)]);
+    members.set(fabricId, [...(members.get(fabricId) ?? []), oneLine(address === undefined ? node : `${node} ${address}`, 80)]);
   }
   return parseSdnObjects(fabrics, 'id').map((fabric) => ({ fabric, nodes: (members.get(fabric.id) ?? []).sort(byText) }));
 }
 
-function unwrapped(value: unknown): readonly Raw[] {
+function unwrapRows(value: unknown): readonly Raw[] {
   return rowsOf(value).flatMap((row) => {
     if (isRaw(row['pending']) || textOf(row['id']) !== undefined || textOf(row['node_id']) !== undefined) return [row];
     const inner = Object.values(row)
