@@ -99,8 +99,7 @@ export function sumGuests(guests: readonly Guest[]) {
     memory: sum(nonTemplates.map((g) => g.maxMem)) ?? 0,
     /** Bytes currently in use; undefined if unknown. */
     memoryUsed: sum(running.map((g) => g.mem)),
-    /** Total size of the boot disks and root file systems, in bytes. */
-    // A template's disks take up space, too.
+    /** Total size of the boot disks and root file systems, in bytes. Includes templates, whose disks take up space too. */
     disk: sum(guests.map((g) => g.maxDisk)) ?? 0,
   };
 }

@@ -71,5 +71,7 @@ export function osdsUnder(map: CephMap, pool: CephPool): readonly CephOsd[] | un
 
 /** An OSD that is out goes on serving its PGs until they have moved. */
 export function holdsData(osd: CephOsd): boolean {
-  return osd.up !== false && (osd.in !== false || osd.groups !== 0);
+  const isDown = osd.up === false;
+  const isDrained = osd.in === false && osd.groups === 0;
+  return !isDown && !isDrained;
 }

@@ -7,38 +7,72 @@ export interface CrushRule {
   readonly osds: ReadonlyMap<number, string>;
 }
 
-export function parseCrushRules(text: string): ReadonlyMap<string, CrushRule> {
-  const devices = [...text.matchAll(/^device (\d+) (\S+)(?: class (\S+))?/gm)];
-  const blocks = [...text.matchAll(/^(\w+) (\S+) \{$([^{}]*)^\}/gm)].map(([, type, name = '', body = '']) => ({
-    type,
-    name,
-    body,
-  }));
-  const buckets = new Map(blocks.filter(({ type }) => type !== 'rule').map((block) => [block.name, block]));
+/** Matches `device 0 osd.0 class ssd`. */
+const DEVICE = /^device (\d+) (\S+)(?: class (\S+))?/gm;
+/** Matches a bucket, `host pve1 { … }`, or a rule, `rule fast { … }`. */
+const BLOCK = /^(\w+) (\S+) \{$([^{}]*)^\}/gm;
+/** Matches a child of a bucket: `item osd.0`. */
+const ITEM = /\bitem (\S+)/g;
+/** Matches a rule's starting point: `step take default class ssd`. */
+const TAKE_STEP = /\bstep take (\S+)(?: class (\S+))?/g;
+/** Matches `step chooseleaf firstn 0 type host`. */
+const CHOOSE_STEP = /\bstep choose.* (-?\d+) type (\S+)/g;
 
-  function osdsIn(root: string, wanted: string | undefined, domain: string): readonly (readonly [number, string])[] {
-    const reached = new Map<string, string | undefined>([[root, undefined]]);
-    // A map's iterator also visits what is added meanwhile.
-    for (const [name, above] of reached) {
-      const { type, body = '' } = buckets.get(name) ?? {};
-      for (const [, item = ''] of body.matchAll(/\bitem (\S+)/g)) reached.set(item, type === domain ? name : above);
-    }
-    const chosen = devices.filter(([, , name = '', own]) => reached.has(name) && (wanted === undefined || wanted === own));
-    return chosen.map(([, id, name = '']) => [Number(id), reached.get(name) ?? name]);
-  }
-
-  function ruleIn(body: string): CrushRule {
-    const domain = domainIn(body);
-    const takes = [...body.matchAll(/\bstep take (\S+)(?: class (\S+))?/g)];
-    return { domain, osds: new Map(takes.flatMap(([, root = '', wanted]) => osdsIn(root, wanted, domain))) };
-  }
-
-  return new Map(blocks.filter(({ type }) => type === 'rule').map(({ name, body }) => [name, ruleIn(body)]));
+interface Device {
+  readonly id: number;
+  readonly name: string;
+  readonly deviceClass: string | undefined;
 }
 
-/** The smallest kind of bucket that a rule chooses several of. */
-function domainIn(rule: string): string {
-  const steps = [...rule.matchAll(/\bstep choose.* (-?\d+) type (\S+)/g)];
-  const [, , domain = 'osd'] = steps.findLast(([, count, type]) => count !== '1' && type !== 'osd') ?? steps[0] ?? [];
-  return domain;
+interface Block {
+  readonly type: string | undefined;
+  readonly name: string;
+  readonly body: string;
+}
+
+/** Returns the rules by name. */
+export function parseCrushRules(text: string): ReadonlyMap<string, CrushRule> {
+  const devices = [...text.matchAll(DEVICE)].map(([, id, name = '', deviceClass]) => ({ id: Number(id), name, deviceClass }));
+  const blocks = [...text.matchAll(BLOCK)].map(([, type, name = '', body = '']) => ({ type, name, body }));
+  const buckets = new Map(blocks.filter(({ type }) => type !== 'rule').map((block) => [block.name, block]));
+  const rules = blocks.filter(({ type }) => type === 'rule');
+  return new Map(rules.map(({ name, body }) => [name, parseRule(body, buckets, devices)]));
+}
+
+function parseRule(body: string, buckets: ReadonlyMap<string, Block>, devices: readonly Device[]): CrushRule {
+  const domain = findDomainType(body);
+  const osds = new Map<number, string>();
+  for (const [, root = '', wantedClass] of body.matchAll(TAKE_STEP)) {
+    const domainByItem = mapItemsToDomains(root, domain, buckets);
+    for (const { id, name, deviceClass } of devices) {
+      const hasWantedClass = wantedClass === undefined || deviceClass === wantedClass;
+      // An OSD outside any bucket of the domain's type is its own failure domain.
+      if (hasWantedClass && domainByItem.has(name)) osds.set(id, domainByItem.get(name) ?? name);
+    }
+  }
+  return { domain, osds };
+}
+
+/** Maps everything under `root` to the bucket of type `domainType` that contains it, or to undefined if none does. */
+function mapItemsToDomains(
+  root: string,
+  domainType: string,
+  buckets: ReadonlyMap<string, Block>,
+): ReadonlyMap<string, string | undefined> {
+  const domainByItem = new Map<string, string | undefined>([[root, undefined]]);
+  // This walks the whole tree, because a map's iterator also visits the entries that are added meanwhile.
+  for (const [name, enclosingDomain] of domainByItem) {
+    const bucket = buckets.get(name);
+    if (bucket === undefined) continue;
+    const domain = bucket.type === domainType ? name : enclosingDomain;
+    for (const [, item = ''] of bucket.body.matchAll(ITEM)) domainByItem.set(item, domain);
+  }
+  return domainByItem;
+}
+
+/** Returns the smallest type of bucket that a rule chooses several of, or else the type in its first step. */
+function findDomainType(ruleBody: string): string {
+  const steps = [...ruleBody.matchAll(CHOOSE_STEP)].map(([, count, type]) => ({ count, type }));
+  const step = steps.findLast(({ count, type }) => count !== '1' && type !== 'osd') ?? steps[0];
+  return step?.type ?? 'osd';
 }

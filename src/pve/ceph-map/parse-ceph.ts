@@ -45,6 +45,7 @@ export function parseCephStatus(data: unknown) {
   const mdsNamesInState = (state: string) =>
     rowsOf(fsmap['by_rank']).flatMap((row) => (row['status'] === state ? (textOf(row['name']) ?? []) : []));
   const standbys = intOf(fsmap['up:standby']);
+  const fileSystemCount = unique(rowsOf(fsmap['by_rank']).map((row) => row['filesystem_id'])).length;
   return {
     /** For example, `HEALTH_OK`, `HEALTH_WARN` or `HEALTH_ERR`. */
     health: textOf(health['status']) ?? 'unknown',
@@ -57,10 +58,12 @@ export function parseCephStatus(data: unknown) {
     managerAvailable: boolOf(mgrmap['available']),
     activeManager: textOf(mgrmap['active_name']),
     standbyManagers: intOf(mgrmap['num_standbys']) ?? listLength(mgrmap['standbys']),
-    /** The number of CephFS metadata servers required. */
-    // Ceph repeats this key for each file system, so only the last one's arrives.
-    mdsMax: unique(rowsOf(fsmap['by_rank']).map((row) => row['filesystem_id'])).length > 1 ? undefined : intOf(fsmap['max']),
-    // Ceph doesn't count a hot standby, which it lists under the rank that it follows.
+    /**
+     * The number of CephFS metadata servers required. Undefined with several file systems: Ceph repeats the key for each, so only
+     * the last one's value arrives.
+     */
+    mdsMax: fileSystemCount > 1 ? undefined : intOf(fsmap['max']),
+    /** Includes hot standbys, which Ceph doesn't count, and lists under the rank that they follow. */
     mdsStandby: standbys === undefined ? undefined : standbys + mdsNamesInState('up:standby-replay').length,
     /** The names of the metadata servers that serve a file system. */
     mdsActive: mdsNamesInState('up:active'),
@@ -119,7 +122,10 @@ function laggyChecks(quorumNames: readonly string[]): readonly CephCheck[] {
 }
 
 function parseChecks(health: Raw): readonly CephCheck[] {
-  const rank = (check: CephCheck) => (check.muted ? 2 : isGrave(check) ? 0 : 1);
+  const rank = (check: CephCheck): number => {
+    if (check.muted) return 2;
+    return isGrave(check) ? 0 : 1;
+  };
   return Object.entries(rawOf(health['checks']))
     .map(([check, value]) => {
       const row = rawOf(value);

@@ -28,7 +28,7 @@ const INACTIVE_SOMEWHERE: Stoppage = {
 export function stoppagesOf(map: CephMap, place: CephPlace, checks?: readonly CephCheck[]): readonly Stoppage[] {
   const stoppages = (checks ?? map.status.checks).flatMap((check) => JUDGES.get(check.check)?.(check, place, map) ?? []);
   if (checks === undefined && hasUnreportedInactive(map)) stoppages.push(INACTIVE_SOMEWHERE);
-  return stoppages.sort((a, b) => Number(b.isCertain) - Number(a.isCertain));
+  return [...stoppages.filter(({ isCertain }) => isCertain), ...stoppages.filter(({ isCertain }) => !isCertain)];
 }
 
 type Judge = (check: CephCheck, place: CephPlace, map: CephMap) => readonly Stoppage[];
@@ -73,7 +73,9 @@ function judgeInactivePgs(check: CephCheck, place: CephPlace, map: CephMap): rea
   if (inactiveCount === map.status.groups) return [{ why: 'Ceph has no active PG', isCertain: true, stopsReads: true }];
   const affectedPool = parts.find((part) => liesOn(map, place, part));
   if (affectedPool !== undefined && arePoolsKnown(map, place)) {
-    const isPartial = affectedPool.lines.length !== map.pools?.find(({ name }) => name === affectedPool.name)?.groups;
+    const pool = map.pools?.find(({ name }) => name === affectedPool.name);
+    // The check has a line for each inactive PG.
+    const isPartial = affectedPool.lines.length !== pool?.groups;
     return [{ why: `Ceph pool ${affectedPool.name} has inactive PGs`, isCertain: true, stopsReads: true, isPartial }];
   }
   const areAllNamed = !isCut && parts.length > 0 && check.details.length >= inactiveCount;

@@ -74,7 +74,7 @@ export async function readCephStatus(call: Call, online: readonly string[]): Pro
 const findNodeThatReachesCeph = oncePerCall(async (call: Call, online: readonly string[], timeout: ApiError): Promise<string> => {
   const members = await attempt({}, () => call.get('/cluster/status', {}));
   const entryNode = textOf(rowsOf(members.data?.data).find(({ local }) => boolOf(local) === true)?.['name']);
-  const nodes = online.toSorted((a, b) => Number(a === entryNode) - Number(b === entryNode));
+  const nodes = [...online.filter((node) => node !== entryNode), ...online.filter((node) => node === entryNode)];
   const { data: retry } = await attempt({}, () =>
     firstWithCeph(call, nodes, async (node) => {
       const { data } = await call.get('/nodes/{node}/ceph/mon', { node });

@@ -74,5 +74,6 @@ function systemDefaults({ type, values }: GuestConfig, node: string): readonly s
   if (type === 'lxc') return values.has('timezone') ? [] : ['timezone as set inside'];
   const os = values.get('ostype');
   if (os === undefined) return ['ostype=other'];
-  return os.startsWith('w') && !values.has('localtime') ? [`localtime=1 (time zone of ${node})`] : [];
+  const isWindows = os.startsWith('w');
+  return isWindows && !values.has('localtime') ? [`localtime=1 (time zone of ${node})`] : [];
 }

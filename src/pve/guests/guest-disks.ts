@@ -85,7 +85,8 @@ function parseDisk(key: string, value: string, type: GuestType): GuestDisk | und
 function kindOf(key: string, volume: string, media: string | undefined, type: GuestType): DiskKind {
   if (key.startsWith('unused')) return 'unused';
   if (key === 'vmstate') return 'state';
-  if (type === 'lxc') return key === 'rootfs' ? 'root' : storageOf(volume) === undefined ? 'bind' : 'mount';
+  if (type === 'lxc' && key === 'rootfs') return 'root';
+  if (type === 'lxc') return storageOf(volume) === undefined ? 'bind' : 'mount';
   if (key.startsWith('efidisk')) return 'efi';
   if (key.startsWith('tpmstate')) return 'tpm';
   if (/[:/](?:vm-\d+-)?cloudinit(?:\.(?:raw|qcow2|vmdk))?$/.test(volume)) return 'cloud-init';

@@ -250,16 +250,13 @@ export function fullness({
 export function parseAgentUsers(data: unknown) {
   const users = resultList(data, "the guest's users").flatMap((row) => {
     const user = agentText(row['user']);
-    return user === undefined
-      ? []
-      : [
-          {
-            user,
-            domain: agentText(row['domain']),
-            /** In seconds since the epoch. */
-            since: timeOf(row['login-time']),
-          },
-        ];
+    if (user === undefined) return [];
+    return {
+      user,
+      domain: agentText(row['domain']),
+      /** In seconds since the epoch. */
+      since: timeOf(row['login-time']),
+    };
   });
   return users.sort((a, b) => byText(a.user, b.user) || (a.since ?? 0) - (b.since ?? 0));
 }

@@ -4,6 +4,7 @@ import type { Call } from '../api/call.ts';
 import { readByGuest, unreadGuestGaps } from '../inventory/guest-by-guest.ts';
 import { isActive } from '../inventory/guest-state.ts';
 import { type Guest, type Inventory, isOnline } from '../inventory/read-inventory.ts';
+import type { FileSystem } from './read-agent.ts';
 import { agentPrivilege, fullness, readFileSystems, whyNoAnswer } from './read-agent.ts';
 import { AGENT_SPARED } from './spare-agent.ts';
 
@@ -48,11 +49,7 @@ export async function readGuestFileSystems(
     ...containers.flatMap((guest): GuestFileSystem[] =>
       toGuestFileSystem(guest, { mount: '/', used: guest.disk, total: guest.maxDisk }),
     ),
-    ...scan.results.flatMap(({ guest, data }) => {
-      if (typeof data === 'string') return [];
-      const systems = data.flatMap((system) => (fullness(system) === undefined ? [] : toGuestFileSystem(guest, system)));
-      return systems.filter(({ used }, index) => index === 0 || used >= NOTEWORTHY_USAGE);
-    }),
+    ...scan.results.flatMap(({ guest, data }) => (typeof data === 'string' ? [] : pickNoteworthy(guest, data))),
   ];
   return {
     data: fileSystems,
@@ -71,6 +68,12 @@ export async function readGuestFileSystems(
       ),
     ),
   };
+}
+
+/** From a VM's file systems, which are sorted fullest first, picks the fullest and any others that are nearly full. */
+function pickNoteworthy(guest: Guest, fileSystems: readonly FileSystem[]): readonly GuestFileSystem[] {
+  const measured = fileSystems.flatMap((system) => (fullness(system) === undefined ? [] : toGuestFileSystem(guest, system)));
+  return measured.filter(({ used }, index) => index === 0 || used >= NOTEWORTHY_USAGE);
 }
 
 async function tryReadFileSystems(call: Call, guest: Guest) {

@@ -146,46 +146,66 @@ export function parseLxcInterfaces(data: unknown): readonly GuestInterface[] {
 /** Matches live interfaces with configured ones, and adds addresses that are only in the configuration. */
 export function assembleNetwork(configured: readonly GuestNic[] | undefined, live: LiveInterfaces | undefined): GuestNetwork {
   const nics = configured ?? [];
+  const reported = live === undefined ? { addresses: [], ips: new Set<string>(), leftOut: 0 } : collectLiveAddresses(nics, live);
+  const onlyConfigured = configuredAddresses(nics).filter(({ address }) => !reported.ips.has(ipOf(address)));
+  const addresses = [...reported.addresses, ...onlyConfigured].sort(compareAddresses);
+  return { addresses, nics, nicsKnown: configured !== undefined, liveSource: live?.source, leftOut: reported.leftOut };
+}
+
+interface LiveAddresses extends Pick<GuestNetwork, 'addresses' | 'leftOut'> {
+  /** The same addresses, normalised for comparison. */
+  readonly ips: ReadonlySet<string>;
+}
+
+function collectLiveAddresses(nics: readonly GuestNic[], { interfaces, source }: LiveInterfaces): LiveAddresses {
   const byMac = new Map(nics.flatMap((nic) => (nic.mac === undefined ? [] : [[nic.mac, nic.key] as const])));
   const byName = new Map(nics.flatMap((nic) => (nic.name === undefined ? [] : [[nic.name, nic.key] as const])));
+  // A guest can change an interface's MAC address, so fall back to matching by name (containers) or by IP address.
+  const findNicKey = ({ mac, name }: GuestInterface, ip: string): string | undefined =>
+    (mac === undefined ? undefined : byMac.get(mac)) ?? byName.get(name) ?? nics.find((nic) => isConfiguredOn(nic, ip))?.key;
+
   const addresses: GuestAddress[] = [];
-  const seen = new Set<string>();
+  const ips = new Set<string>();
   let leftOut = 0;
-  for (const found of live?.interfaces ?? []) {
-    for (const { ip, prefix } of found.addresses) {
+  for (const liveInterface of interfaces) {
+    for (const { ip, prefix } of liveInterface.addresses) {
       if (isLocal(ip)) {
         leftOut += 1;
         continue;
       }
-      seen.add(normaliseIp(ip));
-      // A guest can change an interface's MAC address, so fall back to matching by name (containers) or by IP address.
-      const nic =
-        (found.mac === undefined ? undefined : byMac.get(found.mac)) ??
-        byName.get(found.name) ??
-        nics.find((own) => [own.ip, own.ip6].some((a) => a !== undefined && ipOf(a) === normaliseIp(ip)))?.key;
+      ips.add(normaliseIp(ip));
       addresses.push({
         address: prefix === undefined ? ip : `${ip}/${prefix}`,
-        interface: found.name,
-        nic,
-        mac: found.mac,
-        source: live?.source ?? 'config',
+        interface: liveInterface.name,
+        nic: findNicKey(liveInterface, ip),
+        mac: liveInterface.mac,
+        source,
       });
     }
   }
-  for (const nic of nics) {
-    for (const address of [nic.ip, nic.ip6]) {
-      if (address === undefined || isIP(ipOf(address)) === 0 || seen.has(ipOf(address))) continue;
-      addresses.push({ address, interface: nic.name, nic: nic.key, mac: nic.mac, source: 'config' });
-    }
-  }
-  addresses.sort(
-    (a, b) =>
-      Number(a.nic === undefined) - Number(b.nic === undefined) ||
-      byText(a.nic, b.nic) ||
-      isIP(ipOf(a.address)) - isIP(ipOf(b.address)) ||
-      byText(a.address, b.address),
+  return { addresses, ips, leftOut };
+}
+
+function isConfiguredOn(nic: GuestNic, ip: string): boolean {
+  return [nic.ip, nic.ip6].some((address) => address !== undefined && ipOf(address) === normaliseIp(ip));
+}
+
+/** Returns the static addresses, skipping values such as `dhcp`. */
+function configuredAddresses(nics: readonly GuestNic[]): readonly GuestAddress[] {
+  return nics.flatMap((nic) =>
+    [nic.ip, nic.ip6].flatMap((address): GuestAddress[] => {
+      if (address === undefined || isIP(ipOf(address)) === 0) return [];
+      return [{ address, interface: nic.name, nic: nic.key, mac: nic.mac, source: 'config' }];
+    }),
   );
-  return { addresses, nics, nicsKnown: configured !== undefined, liveSource: live?.source, leftOut };
+}
+
+/** Sorts by configured interface, with unmatched addresses last, and then IPv4 before IPv6. */
+function compareAddresses(a: GuestAddress, b: GuestAddress): number {
+  const rank = ({ nic }: GuestAddress): number => (nic === undefined ? 1 : 0);
+  return (
+    rank(a) - rank(b) || byText(a.nic, b.nic) || isIP(ipOf(a.address)) - isIP(ipOf(b.address)) || byText(a.address, b.address)
+  );
 }
 
 /** Strips the prefix length from an address. */

@@ -48,25 +48,28 @@ export function insideReader(call: Call, parts: readonly InsidePart[]): InsideRe
   // Any command shows whether the agent responds.
   const commands = parts.length > 1 ? parts.filter((part) => part !== 'ping') : parts;
 
-  return async (guest, config) => {
-    if (parts.length === 0) return withGaps({});
-    if (guest.status !== 'running') return withGaps({ why: guest.status === 'unknown' ? 'state unknown' : statusOf(guest) });
-    if (guest.type === 'lxc') {
-      if (!parts.includes('interfaces')) return withGaps({});
-      const { data: live, ...gaps } = await readContainerAddresses(call, guest);
-      return withGaps({ live }, gaps);
-    }
+  const readVm: InsideReader = async (guest, config) => {
     if (config === undefined) return withGaps({});
     if (!agentEnabled(config.values.get('agent'))) return withGaps({ why: 'no agent' });
     const { privilege, held } = await agentPrivilege(call);
     if (held === false) return withGaps({ why: "this token can't ask agents" }, deniedGaps(privilege));
-    const lane = queuesByNode.get(guest.node) ?? pLimit(SLOTS);
-    queuesByNode.set(guest.node, lane);
-    return lane(async () => {
+    const queue = queuesByNode.get(guest.node) ?? pLimit(SLOTS);
+    queuesByNode.set(guest.node, queue);
+    return queue(async () => {
       const reading = await askAgent(cachingCall, guest, commands);
-      if (reading.data.responds === false) lane.concurrency = 1;
+      if (reading.data.responds === false) queue.concurrency = 1;
       return reading;
     });
+  };
+
+  return async (guest, config) => {
+    if (parts.length === 0) return withGaps({});
+    if (guest.status !== 'running') return withGaps({ why: guest.status === 'unknown' ? 'state unknown' : statusOf(guest) });
+    if (guest.type !== 'lxc') return readVm(guest, config);
+    // A container has no agent, so only its addresses can be read.
+    if (!parts.includes('interfaces')) return withGaps({});
+    const { data: live, ...gaps } = await readContainerAddresses(call, guest);
+    return withGaps({ live }, gaps);
   };
 }
 

@@ -46,7 +46,9 @@ export function parsePending(data: unknown): PendingConfig {
     if (current !== undefined && current !== null) running[key] = current;
     // The API sends 1, or 2 for a forced removal.
     const deleted = boolOf(row['delete']) ?? false;
-    if (!deleted && (pending === undefined || pending === null || isUnchanged(current, pending))) continue;
+    const hasNewValue = pending !== undefined && pending !== null;
+    const isChange = deleted || (hasNewValue && !isUnchanged(current, pending));
+    if (!isChange) continue;
     changes.push({ key, now: displayValue(key, current), after: deleted ? undefined : displayValue(key, pending), deleted });
   }
   return { running, changes: changes.sort((a, b) => compareKeys(a.key, b.key)) };
@@ -64,9 +66,11 @@ export async function readCloudInitChanges(call: Call, guest: Guest): Promise<re
 
 /** Two redacted values look identical but may differ, so they count as changed. */
 function isUnchanged(current: unknown, pending: unknown): boolean {
-  const written = textOf(pending);
-  const text = written ?? JSON.stringify(pending);
-  return !text.includes(REDACTED) && text === (written === undefined ? JSON.stringify(current) : textOf(current));
+  const scalarText = textOf(pending);
+  const pendingText = scalarText ?? JSON.stringify(pending);
+  if (pendingText.includes(REDACTED)) return false;
+  const currentText = scalarText === undefined ? JSON.stringify(current) : textOf(current);
+  return pendingText === currentText;
 }
 
 /** Formats a value for display. The guest's notes and list values are replaced with a placeholder. */

@@ -155,12 +155,13 @@ export async function readEmulatedHardware(call: Call, node: string): Promise<Em
 }
 
 export function parseCpuModels(data: unknown): EmulatedHardware['cpuModels'] {
+  const customFirst = ({ custom }: { readonly custom: boolean }): number => (custom ? 0 : 1);
   return listOf(data, 'CPU models')
     .flatMap((row) => {
       const name = cleaned(row['name']);
       return name === undefined ? [] : [{ name, vendor: cleaned(row['vendor']), custom: boolOf(row['custom']) ?? false }];
     })
-    .sort((a, b) => Number(b.custom) - Number(a.custom) || byText(a.name, b.name));
+    .sort((a, b) => customFirst(a) - customFirst(b) || byText(a.name, b.name));
 }
 
 export function parseMachines(data: unknown): EmulatedHardware['machines'] {

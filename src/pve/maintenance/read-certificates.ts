@@ -39,7 +39,7 @@ export function parseCertificates(data: unknown) {
       /** SHA-256, `AA:BB:...`. */
       fingerprint: cleaned(row['fingerprint']),
       /** Algorithm and size, such as `rsaEncryption 2048`. */
-      key: type === undefined ? undefined : bits === undefined ? type : `${type} ${bits}`,
+      key: type === undefined || bits === undefined ? type : `${type} ${bits}`,
       /** The size of an RSA key. */
       rsaBits: /rsa/i.test(type ?? '') ? bits : undefined,
       /**

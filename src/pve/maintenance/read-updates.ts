@@ -99,15 +99,7 @@ export async function readRepositories(call: Call, node: string): Promise<Reposi
 export function parseRepositories(data: unknown): Repositories {
   const root = rawOf(data);
   const infos = rowsOf(root['infos']);
-  const entries = rowsOf(root['files']).flatMap((file) =>
-    rowsOf(file['repositories']).map((row, index): Entry => {
-      const own = infos.filter((info) => info['path'] === file['path'] && intOf(info['index']) === index);
-      const repository = parseRepository(row, cleaned(file['path']));
-      const origin = textOf(own.find(({ kind }) => kind === 'origin')?.['message']);
-      const vendor = repository.enabled ? vendorOf(repository, origin) : undefined;
-      return { repository, infos: own, vendor, suites: textList(row['Suites']) };
-    }),
-  );
+  const entries = rowsOf(root['files']).flatMap((file) => parseSourcesFile(file, infos));
   const isMinor = (info: Raw): boolean =>
     /not recommended/.test(textOf(info['message']) ?? '') ||
     entries.some(({ infos, vendor }) => infos.includes(info) && vendor === undefined);
@@ -138,6 +130,17 @@ interface Entry {
   readonly suites: readonly string[];
 }
 
+/** Parses a file's repositories, and gives each the `infos` that refer to it by path and index. */
+function parseSourcesFile(file: Raw, allInfos: readonly Raw[]): readonly Entry[] {
+  return rowsOf(file['repositories']).map((row, index) => {
+    const infos = allInfos.filter((info) => info['path'] === file['path'] && intOf(info['index']) === index);
+    const repository = parseRepository(row, cleaned(file['path']));
+    const origin = textOf(infos.find(({ kind }) => kind === 'origin')?.['message']);
+    const vendor = repository.enabled ? vendorOf(repository, origin) : undefined;
+    return { repository, infos, vendor, suites: textList(row['Suites']) };
+  });
+}
+
 /** @param origin known once APT has fetched the repository, also through a mirror */
 function vendorOf({ source }: Repository, origin: string | undefined): Entry['vendor'] {
   if (origin === 'Proxmox' || /\.proxmox\.com\/| pve-/.test(source)) return 'Proxmox';
@@ -157,15 +160,9 @@ function mixedReleaseRemarks(entries: readonly Entry[]): readonly RepositoryRema
   const parts = [...groupBy(releaseUses, ({ release }) => release)].map(
     ([release, uses]) => `${release} (${[...new Set(uses.map(({ where }) => where))].join(', ')})`,
   );
-  return parts.length < 2
-    ? []
-    : [
-        {
-          about: 'mixed releases',
-          remark: `releases are mixed, so an upgrade can break the node: ${parts.join(' and ')}`,
-          isMinor: false,
-        },
-      ];
+  if (parts.length < 2) return [];
+  const remark = `releases are mixed, so an upgrade can break the node: ${parts.join(' and ')}`;
+  return [{ about: 'mixed releases', remark, isMinor: false }];
 }
 
 function parseRepository(row: Raw, file: string | undefined) {

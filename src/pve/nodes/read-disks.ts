@@ -39,7 +39,8 @@ export function parseDisks(data: unknown, withHealth: boolean): readonly Disk[] 
   return listOf(data, 'disks')
     .flatMap((row) => {
       const path = cleaned(row['devpath']);
-      if (path === undefined || textOf(row['parent']) !== undefined) return [];
+      const isPartition = textOf(row['parent']) !== undefined;
+      if (path === undefined || isPartition) return [];
       return [
         {
           path,
@@ -68,21 +69,22 @@ function useOf(row: Raw): string | undefined {
   return used ?? (boolOf(row['mounted']) === true ? 'mounted' : undefined);
 }
 
+/** Captures the disk in a partition's kernel name: `sdb` in `sdb1`, or `nvme0n1` in `nvme0n1p3`. */
+const PARTITION_NAME = /^(?:([shv]d[a-z]+)\d+|(nvme\d+n\d+|mmcblk\d+)p\d+)$/;
+
 /** The disk behind a ZFS device name such as `sdb1` or `ata-MODEL_SERIAL-part3`. */
 export function diskNamed(name: string, disks: readonly Disk[]): Disk | undefined {
-  const whole =
-    name
-      .split('/')
-      .at(-1)
-      ?.replace(/-part\d+$/, '') ?? name;
-  return disks.find(
-    ({ path, serial, byId, wwn }) =>
-      byId === whole ||
-      (wwn !== undefined && (whole === `wwn-${wwn}` || whole === `nvme-${wwn}`)) ||
-      path === `/dev/${whole.replace(/^(?:([shv]d[a-z]+)\d+|(nvme\d+n\d+|mmcblk\d+)p\d+)$/, '$1$2')}` ||
-      // An NVMe disk has a second name that ends in the number of its namespace.
-      (serial !== undefined && (whole.endsWith(`_${serial}`) || whole.endsWith(`_${serial}_1`))),
-  );
+  const baseName = name.split('/').at(-1) ?? name;
+  const diskName = baseName.replace(/-part\d+$/, '');
+  return disks.find((disk) => hasName(disk, diskName));
+}
+
+function hasName({ path, serial, byId, wwn }: Disk, name: string): boolean {
+  if (name === byId) return true;
+  if (wwn !== undefined && (name === `wwn-${wwn}` || name === `nvme-${wwn}`)) return true;
+  if (path === `/dev/${name.replace(PARTITION_NAME, '$1$2')}`) return true;
+  // An NVMe disk has a second name that ends in the number of its namespace.
+  return serial !== undefined && (name.endsWith(`_${serial}`) || name.endsWith(`_${serial}_1`));
 }
 
 /** A directory mounted by a dedicated systemd unit. */

@@ -170,24 +170,14 @@ function parseSdnObject(row: Raw, idKey: string) {
   const pendingValues = rawOf(row['pending']);
   const id = textOf(row[idKey]) ?? textOf(row['id']) ?? textOf(pendingValues[idKey]);
   if (id === undefined) return undefined;
-  const state = textOf(row['state']);
+  const isSetting = (key: string): boolean => key !== idKey && !NON_SETTING_KEYS.has(key);
   const settings = new Map<string, string>();
   for (const [key, value] of Object.entries(row)) {
-    const text = NON_SETTING_KEYS.has(key) || key === idKey ? undefined : valueText(value);
+    const text = isSetting(key) ? valueText(value) : undefined;
     if (text !== undefined) settings.set(key, text);
   }
-  const changes: string[] = [];
-  for (const key of Object.keys(pendingValues).sort(byText)) {
-    if (NON_SETTING_KEYS.has(key) || key === idKey) continue;
-    const before = settings.get(key);
-    const after = pendingValues[key] === 'deleted' ? undefined : valueText(pendingValues[key]);
-    if (before === after) continue;
-    changes.push(`${key}: ${before ?? 'unset'} -> ${after ?? 'unset'}`);
-    if (after === undefined) settings.delete(key);
-    else settings.set(key, after);
-  }
-  const pending: Pending =
-    state === 'new' || state === 'changed' || state === 'deleted' ? state : changes.length > 0 ? 'changed' : 'applied';
+  const changes = applyPendingValues(settings, pendingValues, isSetting);
+  const pending = pendingState(textOf(row['state']), changes);
   return {
     id: oneLine(id, 100),
     type: textOf(row['type']) ?? textOf(pendingValues['type']),
@@ -198,6 +188,25 @@ function parseSdnObject(row: Raw, idKey: string) {
     /** All other settings, as single-line strings; secrets are hidden. */
     settings: new Map([...settings].sort(([a], [b]) => byText(a, b))),
   };
+}
+
+/** Updates `settings` with the pending values, and returns a description of each change. */
+function applyPendingValues(settings: Map<string, string>, pendingValues: Raw, isSetting: (key: string) => boolean): string[] {
+  const changes: string[] = [];
+  for (const key of Object.keys(pendingValues).filter(isSetting).sort(byText)) {
+    const before = settings.get(key);
+    const after = pendingValues[key] === 'deleted' ? undefined : valueText(pendingValues[key]);
+    if (before === after) continue;
+    changes.push(`${key}: ${before ?? 'unset'} -> ${after ?? 'unset'}`);
+    if (after === undefined) settings.delete(key);
+    else settings.set(key, after);
+  }
+  return changes;
+}
+
+function pendingState(state: string | undefined, changes: readonly string[]): Pending {
+  if (state === 'new' || state === 'changed' || state === 'deleted') return state;
+  return changes.length > 0 ? 'changed' : 'applied';
 }
 
 /** Formats a setting as one line, joining lists and writing DHCP ranges as `from-to`. */
@@ -245,12 +254,10 @@ export function parseSdnFabrics(data: unknown): readonly SdnFabric[] {
 }
 
 function unwrapRows(value: unknown): readonly Raw[] {
+  const hasId = (row: Raw): boolean => textOf(row['id']) !== undefined || textOf(row['node_id']) !== undefined;
   return rowsOf(value).flatMap((row) => {
-    if (isRaw(row['pending']) || textOf(row['id']) !== undefined || textOf(row['node_id']) !== undefined) return [row];
-    const inner = Object.values(row)
-      .filter(isRaw)
-      .filter((v) => textOf(v['id']) !== undefined || textOf(v['node_id']) !== undefined);
-    return inner;
+    const isPlainRow = isRaw(row['pending']) || hasId(row);
+    return isPlainRow ? [row] : Object.values(row).filter(isRaw).filter(hasId);
   });
 }
 
