@@ -1,4 +1,7 @@
-/** What rests on what in Ceph: a storage on pools, a pool on the OSDs of its rule, and an OSD on its node. */
+/**
+ * The dependencies within Ceph: a storage uses pools, a pool uses the OSDs (disks) that its CRUSH rule can choose, and an
+ * OSD runs on a node. A pool's data is divided into placement groups (PGs).
+ */
 
 import { type Raw, textOf } from '../../api/lenient.ts';
 import { oneLine } from '../../redact/plain-text.ts';
@@ -6,7 +9,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import type { CrushRule } from './crush.ts';
 import type { CephOsd, CephPool, CephStatus } from './parse-ceph.ts';
 
-/** Whatever is absent wasn't read. */
+/** A field is undefined if it wasn't read. */
 export interface CephMap {
   readonly status: CephStatus;
   readonly pools?: readonly CephPool[] | undefined;
@@ -19,7 +22,10 @@ export type CephPlace =
   | { readonly kind: 'rbd'; readonly pool: string; readonly dataPool: string }
   | { readonly kind: 'cephfs'; readonly fileSystem: string | undefined };
 
-/** Reads a storage's definition. Undefined unless it is on the Ceph of these nodes. A namespace shares the fate of its pool. */
+/**
+ * Extracts the pool or file system from a storage's definition. Returns undefined unless the storage is on this cluster's
+ * own Ceph. A namespace is ignored, because it fails with its pool.
+ */
 export function cephPlaceOf(definition: Raw): CephPlace | undefined {
   const nameAt = (key: string) => oneLine(textOf(definition[key]) ?? '', 80) || undefined;
   if (definition['monhost'] !== undefined) return undefined;
@@ -28,13 +34,13 @@ export function cephPlaceOf(definition: Raw): CephPlace | undefined {
   return definition['type'] === 'rbd' ? { kind: 'rbd', pool, dataPool: nameAt('data-pool') ?? pool } : undefined;
 }
 
-/** Follows the word Ceph. */
+/** Returns a name such as `pool vmpool`, to follow the word "Ceph". */
 export function placeName(place: CephPlace): string {
   if (place.kind === 'cephfs') return `file system ${place.fileSystem ?? '(default)'}`;
   return place.pool === place.dataPool ? `pool ${place.pool}` : `pools ${place.pool}, ${place.dataPool}`;
 }
 
-/** A storage that names no file system can be on any. */
+/** Whether a storage may use a pool. A CephFS storage that names no file system can be on any. */
 export function isOnPool(place: CephPlace, { name, applications, fileSystem }: CephPool): boolean {
   if (place.kind === 'rbd') return name === place.pool || name === place.dataPool;
   return applications.includes('cephfs') && mayBeSame(place.fileSystem, fileSystem);
@@ -47,6 +53,7 @@ export function dataPoolOf({ pools = [] }: CephMap, place: CephPlace | undefined
   return dataPools.length === 1 ? dataPools[0] : undefined;
 }
 
+/** Whether two names are equal, or either is unknown. */
 export function mayBeSame(a: string | undefined, b: string | undefined): boolean {
   return a === undefined || b === undefined || a === b;
 }
@@ -55,12 +62,12 @@ export function ruleOf({ rules }: CephMap, pool: CephPool): CrushRule | undefine
   return rules?.get(pool.rule ?? '');
 }
 
-/** Without its rule, any OSD may hold a pool's data. */
+/** Whether an OSD may hold a pool's data. True for any OSD if the pool's rule is unknown. */
 export function mayUseOsd(map: CephMap, pool: CephPool, osd: number): boolean {
   return ruleOf(map, pool)?.osds.has(osd) ?? true;
 }
 
-/** These OSDs by the failure domain of a pool. Without its rule, that is their host. */
+/** Groups OSDs by the pool's failure domain, or by host if its rule is unknown. */
 export function byDomain(map: CephMap, pool: CephPool, osds: readonly CephOsd[]): readonly (readonly CephOsd[])[] {
   return [...groupBy(osds, ({ id, host }) => ruleOf(map, pool)?.osds.get(id) ?? host).values()];
 }
@@ -69,7 +76,7 @@ export function osdsUnder(map: CephMap, pool: CephPool): readonly CephOsd[] | un
   return map.osds?.filter(({ id }) => mayUseOsd(map, pool, id));
 }
 
-/** An OSD that is out goes on serving its PGs until they have moved. */
+/** Whether an OSD serves data, as far as is known. An OSD that is out goes on serving its PGs until they have moved. */
 export function holdsData(osd: CephOsd): boolean {
   const isDown = osd.up === false;
   const isDrained = osd.in === false && osd.groups === 0;

@@ -1,4 +1,7 @@
-/** Which parts of Ceph one of its health checks is about. That is taken from its words, so an unknown code is placed too. */
+/**
+ * Works out which parts of Ceph (pools, file systems and daemons) one of Ceph's own health checks is about. It parses the
+ * check's text and not its code, so unknown checks work too. A PG is a placement group: a slice of a pool.
+ */
 
 import { groupBy } from '../../util/collections/group-by.ts';
 import { type CephMap, type CephPlace, isOnPool, mayBeSame, mayUseOsd } from './ceph-map.ts';
@@ -12,20 +15,21 @@ export interface CephPart {
 }
 
 export interface CheckedPart extends CephPart {
-  /** The details about it. */
+  /** The check's detail lines about this part. */
   readonly lines: readonly string[];
 }
 
 export interface CheckParts {
-  /** The subjects of its details. */
+  /** The parts that the check's detail lines are about. */
   readonly parts: readonly CheckedPart[];
-  /** True if Ceph has left details out, or one of them can't be placed. Any other part may then be affected too. */
+  /** True if Ceph has left details out, or a PG's pool is unknown. Any other part may then be affected too. */
   readonly isCut: boolean;
 }
 
 /** The default of `mon_health_max_detail`. */
 const MAX_DETAILS = 50;
 const CUT_MARK = /left out for brevity|more pgs|\.\.\.|^Truncated/;
+/** Captures the pool's number in `pg 1.2f`. */
 const PG = /\bpg (\d+)\.[\da-f]+/;
 const DAEMON = /\b(osd|mon|mgr|mds)\.([\w-]+)/g;
 
@@ -54,7 +58,7 @@ function subjectOf(line: string, pools: readonly CephPool[]): CephPart | undefin
   return pool === undefined ? undefined : { kind: 'pool', name: pool };
 }
 
-/** A PG's id begins with the number of its pool. */
+/** Returns the pool that a line names, or that holds the PG that it names. */
 function findPoolName(line: string, pools: readonly CephPool[]): string | undefined {
   const poolId = PG.exec(line)?.[1];
   if (poolId !== undefined) return pools.find(({ id }) => id === Number(poolId))?.name;
@@ -71,6 +75,7 @@ export function groupsIn(lines: readonly string[]) {
   });
 }
 
+/** Whether a detail line mentions a quota in brackets, as in `pool 'a' has 9 GiB (max 10 GiB)`. */
 export function isAboutQuota({ lines }: Pick<CheckedPart, 'lines'>): boolean {
   return lines.some((line) => /\((?:.*quota|max )/.test(line));
 }
@@ -81,13 +86,13 @@ export function daemonsIn({ summary, details }: CephCheck): readonly CephPart[] 
   return [...new Map(matches.map(([fullName, kind = '', name = '']) => [fullName, { kind, name }])).values()];
 }
 
-/** Whether a pool may rest on a part. Every pool rests on the monitors and managers. */
+/** Whether a pool may depend on a part. Every pool depends on the monitors and managers. */
 export function restsOn(map: CephMap, pool: CephPool, { kind, name }: CephPart): boolean {
   if (kind === 'pool') return pool.name === name;
   return kind !== 'osd' || mayUseOsd(map, pool, Number(name));
 }
 
-/** Whether a storage may rest on a part. If its pools weren't read, only its definition can rule that out. */
+/** Whether a storage may depend on a part. If its pools weren't read, only its definition can rule that out. */
 export function liesOn(map: CephMap, place: CephPlace, part: CephPart): boolean {
   const { kind, name } = part;
   if (kind === 'mds') return place.kind === 'cephfs';

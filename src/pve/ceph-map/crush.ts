@@ -1,9 +1,12 @@
-/** Which OSDs each CRUSH rule can choose, from the map as `crushtool` prints it. */
+/**
+ * Parses Ceph's CRUSH map, as `crushtool` prints it, to find the OSDs (disks) that each rule can choose. The map is a tree
+ * of buckets, such as racks and hosts, with the OSDs as its leaves.
+ */
 
 export interface CrushRule {
-  /** What it spreads the copies over, such as `rack`, `host` or `osd`. */
+  /** The failure domain: the type of bucket over which the rule spreads copies, such as `rack`, `host` or `osd`. */
   readonly domain: string;
-  /** Its OSDs, each with the name of its failure domain. */
+  /** Maps the id of each OSD that the rule can choose to the name of its failure domain, such as `pve1`. */
   readonly osds: ReadonlyMap<number, string>;
 }
 

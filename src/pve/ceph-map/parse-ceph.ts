@@ -1,4 +1,4 @@
-/** What Ceph says about itself, parsed. */
+/** Parses the API's responses about Ceph: its status, pools, OSDs and daemons. "Groups" are placement groups (PGs). */
 
 import { lineOf } from '../../answer/shown-text.ts';
 import { boolOf, byText, commaList, intOf, listOf, numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
@@ -113,7 +113,10 @@ export function isGrave({ check, severity }: CephCheck): boolean {
   return severity === 'HEALTH_ERR' || SEVERE_WARNINGS.has(check);
 }
 
-/** With no standby, a dead metadata server keeps its rank, and none of Ceph's checks reports it. `MDS_LAGGY` is our own code. */
+/**
+ * Makes up a health check for metadata servers that are laggy or have crashed. With no standby, a dead metadata server keeps
+ * its rank, and none of Ceph's checks reports it. `MDS_LAGGY` is our own code.
+ */
 function laggyChecks(quorumNames: readonly string[]): readonly CephCheck[] {
   if (quorumNames.length === 0) return [];
   const daemons = quorumNames.map((name) => `mds.${name}`).join(', ');

@@ -1,19 +1,23 @@
 /**
- * Which of Ceph's health checks stop the I/O of a storage. Proxmox VE calls it active as long as the monitors answer. Findings,
- * placement and the guard against hanging requests all ask here.
+ * Works out from Ceph's health checks whether a storage's I/O has stopped. Proxmox VE doesn't show that: it calls the
+ * storage active as long as the monitors answer. Findings, placement and the guard against hanging requests all use this
+ * file.
+ *
+ * A PG is a placement group: a slice of a pool, which serves I/O only while it is active.
  */
 
 import { type CephMap, type CephPlace, isOnPool, mayBeSame } from './ceph-map.ts';
 import { liesOn, partsOf } from './check-parts.ts';
 import type { CephCheck } from './parse-ceph.ts';
 
+/** A reason why writes to a storage, and perhaps reads, have stopped. */
 export interface Stoppage {
   /** For example, `Ceph pool archive has reached its quota`. */
   readonly why: string;
   /** False if Ceph doesn't say whether this storage is among those affected. */
   readonly isCertain: boolean;
   readonly stopsReads: boolean;
-  /** True if some of its data can still be written. */
+  /** True if some of the storage's data can still be written. */
   readonly isPartial?: boolean;
 }
 
@@ -24,7 +28,11 @@ const INACTIVE_SOMEWHERE: Stoppage = {
   stopsReads: true,
 };
 
-/** The certain ones first. A check that is muted stops I/O just the same. */
+/**
+ * Returns a storage's stoppages, the certain ones first. A muted check stops I/O just the same.
+ *
+ * @param checks limits the result to these checks; by default, the whole status is considered
+ */
 export function stoppagesOf(map: CephMap, place: CephPlace, checks?: readonly CephCheck[]): readonly Stoppage[] {
   const stoppages = (checks ?? map.status.checks).flatMap((check) => JUDGES.get(check.check)?.(check, place, map) ?? []);
   if (checks === undefined && hasUnreportedInactive(map)) stoppages.push(INACTIVE_SOMEWHERE);
@@ -33,6 +41,7 @@ export function stoppagesOf(map: CephMap, place: CephPlace, checks?: readonly Ce
 
 type Judge = (check: CephCheck, place: CephPlace, map: CephMap) => readonly Stoppage[];
 
+/** The checks that can stop I/O, by their code. */
 const JUDGES: ReadonlyMap<string, Judge> = new Map([
   ['OSDMAP_FLAGS', judgePauseFlags],
   ['POOL_FULL', judgeFullPools],
@@ -48,7 +57,10 @@ function judgePauseFlags({ summary }: CephCheck): readonly Stoppage[] {
   return [{ why: 'Ceph is paused', isCertain: true, stopsReads: summary.includes('pauserd') }];
 }
 
-/** A pool that is only close to its quota can be listed too, as `pool 'a' has 9 GiB (max 10 GiB)`. */
+/**
+ * Counts only the pools that the check calls full. It can also list one that is only close to its quota, as `pool 'a' has 9
+ * GiB (max 10 GiB)`.
+ */
 function judgeFullPools(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
   const { parts } = partsOf(check, map.pools);
   if (parts.length === 0) return [{ why: 'a pool of Ceph is full, which may be its own', isCertain: false, stopsReads: false }];
@@ -60,7 +72,10 @@ function judgeFullPools(check: CephCheck, place: CephPlace, map: CephMap): reado
   }));
 }
 
-/** Ceph's health can take a minute to report inactive PGs. Unlike peering, these states don't pass by themselves. */
+/**
+ * Whether PGs are inactive although no health check says so yet, which can take a minute. `peering` is ignored, because it
+ * passes by itself.
+ */
 function hasUnreportedInactive({ status }: CephMap): boolean {
   if (status.checks.some(({ check }) => check === 'PG_AVAILABILITY')) return false;
   return status.groupStates.some(({ state }) => /\b(?:peered|down|incomplete)\b/.test(state));
@@ -83,6 +98,7 @@ function judgeInactivePgs(check: CephCheck, place: CephPlace, map: CephMap): rea
   return [INACTIVE_SOMEWHERE];
 }
 
+/** Returns a judge that applies the stoppage to a CephFS storage, unless the check names only other file systems. */
 function fileSystemJudge(stoppage: Stoppage): Judge {
   return (check, place, map) => {
     if (place.kind !== 'cephfs') return [];
@@ -92,7 +108,7 @@ function fileSystemJudge(stoppage: Stoppage): Judge {
   };
 }
 
-/** Whether a storage's pools are known. One that names no file system can be on any of several. */
+/** Whether a storage's pools are known. A CephFS storage that names no file system can be on any of several. */
 function arePoolsKnown({ pools = [] }: CephMap, place: CephPlace): boolean {
   const storagePools = pools.filter((pool) => isOnPool(place, pool));
   return (

@@ -7,7 +7,10 @@ import type { Inventory } from '../inventory/read-inventory.ts';
 import { type CephReading, likelyNodes, readCephOsds, readCephPools } from './read-ceph.ts';
 import { readCephCrush } from './read-ceph-details.ts';
 
-/** Whether Ceph reports anything that its parts could explain. An OSD that is down and out raises no health check. */
+/**
+ * Whether Ceph has a problem that its pools or OSDs could explain. The OSDs are counted too, because one that is down and
+ * out raises no health check.
+ */
 export function isAmiss({ checks, osds, osdsUp, osdsIn }: CephStatus): boolean {
   return checks.length > 0 || osdsUp !== osds || osdsIn !== osds;
 }

@@ -37,7 +37,7 @@ export interface CephAbsent {
 
 /** The error for a Ceph that two attempts couldn't reach, from different nodes if there are several. */
 export class CephSilent extends ApiError {
-  /** Those of its configuration. */
+  /** The monitors in Ceph's configuration. */
   readonly monitors: readonly CephDaemon[];
 
   constructor(monitors: readonly CephDaemon[]) {
@@ -68,8 +68,11 @@ export async function readCephStatus(call: Call, online: readonly string[]): Pro
 }
 
 /**
- * One time-out may be a slow moment, or the fault of one node, so another node is asked. Its list of monitors comes even without
- * a quorum, and then has no state. Source: GET /cluster/status, /nodes/{node}/ceph/mon.
+ * After a timeout, returns a node that can reach Ceph's monitors, or throws. One timeout may be a slow moment or the fault
+ * of one node, so the entry node is tried last. A node lists the monitors even if they have no quorum, but then without
+ * their state.
+ *
+ * Source: GET /cluster/status, /nodes/{node}/ceph/mon.
  */
 const findNodeThatReachesCeph = oncePerCall(async (call: Call, online: readonly string[], timeout: ApiError): Promise<string> => {
   const members = await attempt({}, () => call.get('/cluster/status', {}));
@@ -134,7 +137,7 @@ export async function firstWithCeph<T>(
   let failure: ApiError | undefined;
   let reason: string | undefined;
   for (const node of nodes.slice(0, MAX_NODES_TRIED)) {
-    // The call may have the first node's response already.
+    // Try the first node even if time is up, because its response may be cached.
     if (node !== nodes[0] && call.remaining() <= 0) {
       failure ??= new ApiError('timeout', `Time ran out before ${node} and the remaining nodes could be checked for Ceph.`);
       break;

@@ -194,7 +194,7 @@ export function parseFirewallRules(data: unknown) {
           comment: parseComment(row['comment']),
           /** Errors that the API reports for the rule, such as a missing IP set. */
           errors: errors.length === 0 ? undefined : cleanText(errors.join('; ')),
-          /** The settings that keep us from telling whom it matches, if there are any. */
+          /** The unrecognised settings, if any, that prevent us from knowing what the rule matches. */
           unknown: nonEmpty(unknownSettings(row, row['type'] === 'group' ? GROUP_RULE_SETTINGS : RULE_SETTINGS)),
         },
       ];
@@ -243,7 +243,7 @@ export function levelEnabled(scope: FirewallLevel['scope'], options: FirewallOpt
   return boolOf(options['enable']) ?? scope === 'node';
 }
 
-/** What a guest's firewall does besides its rules. The MAC filter is on by default, so no option need show it. */
+/** Describes what a guest's firewall does besides its rules. The MAC filter is on unless an option switches it off. */
 export function guestFilters(options: FirewallOptions): readonly string[] {
   return [
     ...(boolOf(options['macfilter']) === false ? [] : ['drops other MAC addresses than its own']),
@@ -265,12 +265,12 @@ export function policies(
   };
 }
 
-/** A rule of an unknown type could be for any direction. */
+/** Whether a rule applies to traffic in this direction. A rule of an unknown type could be for any direction. */
 export function isForDirection({ type }: FirewallRule, direction: 'in' | 'out' | 'forward'): boolean {
   return type === direction || !RULE_TYPES.includes(type);
 }
 
-/** A security group's rules, as limited by the rule that inserts the group. */
+/** Returns a security group's rules with the interface and any unknown settings of the rule that inserts the group. */
 export function insertedBy({ iface, unknown }: FirewallRule, rules: readonly FirewallRule[]): readonly FirewallRule[] {
   return rules.map((rule) => ({ ...rule, iface, unknown: rule.unknown ?? unknown }));
 }

@@ -1,4 +1,7 @@
-/** The values that apply to a guest because its configuration doesn't set them, as far as they can explain a trouble. */
+/**
+ * The defaults that apply to a guest where its configuration sets nothing. Only those that can explain a problem are
+ * included.
+ */
 
 import { propertiesOf } from '../../api/lenient.ts';
 import type { GuestConfig } from './read-guest-config.ts';
@@ -56,9 +59,9 @@ export function inheritedDnsKeys({ type, values, disks, nics }: GuestConfig): re
 }
 
 /**
- * Lists the defaults as `key=value`, and says which come from the node.
+ * Lists the notable defaults as `key=value`, and says which come from the node.
  *
- * @param dns undefined if the node's wasn't read
+ * @param dns the node's resolver settings; undefined if they weren't read
  */
 export function defaultsOf(config: GuestConfig, node: string, dns?: NodeDns): readonly string[] {
   const cpu = defaultCpuType(config);
@@ -69,7 +72,10 @@ export function defaultsOf(config: GuestConfig, node: string, dns?: NodeDns): re
   return [...(cpu === undefined ? [] : [`cpu=${cpu}`]), ...systemDefaults(config, node), ...inherited];
 }
 
-/** A container doesn't take its node's time zone unasked. A VM's OS type decides which time its hardware clock shows, and whether Windows gets the help that makes it fast. */
+/**
+ * Lists the defaults for the OS type and the time zone. A container doesn't inherit its node's time zone by default. A VM's
+ * OS type decides which time its hardware clock shows, and whether Windows gets the optimisations that make it fast.
+ */
 function systemDefaults({ type, values }: GuestConfig, node: string): readonly string[] {
   if (type === 'lxc') return values.has('timezone') ? [] : ['timezone as set inside'];
   const os = values.get('ostype');

@@ -38,7 +38,10 @@ export async function readCurrentConfigs(call: Call, guests: readonly Guest[]): 
   return withGaps(configs, gaps, unreadGuestGaps(stoppedAfter, guests));
 }
 
-/** While a node isn't reporting, only their configurations tell which of its guests are templates. */
+/**
+ * Corrects the `template` flag of guests whose node isn't reporting. The inventory lacks it then, so their configurations
+ * are read.
+ */
 export async function withTemplatesKnown(
   call: Call,
   inventory: Inventory,

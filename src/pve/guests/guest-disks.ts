@@ -19,7 +19,7 @@ export interface GuestDisk {
   readonly mount: string | undefined;
   /** Whether the volume is included in backups; undefined if not applicable (CD-ROM drives, unused volumes). */
   readonly backup: boolean | undefined;
-  /** Set if only its jobs' `exclude-path` leaves it out. */
+  /** Set if the volume is missing from backups only because of the backup jobs' `exclude-path`. */
   readonly isSkipped?: true;
   /** Vmid of the template on which this linked clone is based. */
   readonly cloneOf: number | undefined;
@@ -29,6 +29,7 @@ export interface GuestDisk {
 
 const QEMU_KEY = /^(?:(?:ide|sata|scsi|virtio)\d+|efidisk\d+|tpmstate\d+|unused\d+|vmstate)$/;
 const LXC_KEY = /^(?:rootfs|mp\d+|unused\d+)$/;
+/** Captures the template's vmid in a linked clone's volume, such as `tank:base-900-disk-0/vm-100-disk-0`. */
 const LINKED_CLONE = /(?:^|[:/])base(?:vol)?-(\d+)-disk-[^/]*\/(?:\d+\/)?(?:vm|subvol)-/;
 /** Options that have their own columns. */
 const OWN_COLUMNS: ReadonlySet<string> = new Set(['file', 'volume', 'size', 'media', 'mp', 'backup']);

@@ -56,6 +56,7 @@ export function parseNics(config: ReadonlyMap<string, string>, type: GuestType):
   for (const [key, value] of config) {
     if (!isNicKey(key)) continue;
     const properties = propertiesOf(value, 'model');
+    // A VM usually has its model as the key of its MAC address: `virtio=BC:24:11:00:00:01`.
     const model =
       type === 'qemu'
         ? ([...properties.keys()].find((name) => MODELS.has(name)) ?? properties.get('model'))

@@ -10,7 +10,7 @@ export interface GuestOs {
   readonly source: 'reported' | 'configured';
 }
 
-/** One OS type of a VM stands for several releases. A container's names its distribution. */
+/** Names for the values of `ostype`. A VM's value can stand for several releases, and a container's names its distribution. */
 const NAMES: ReadonlyMap<string, string> = new Map([
   ['wxp', 'Windows XP'],
   ['w2k', 'Windows 2000'],
@@ -37,7 +37,10 @@ const NAMES: ReadonlyMap<string, string> = new Map([
   ['unmanaged', 'Linux'],
 ]);
 
-/** What the agent reports wins over the OS type. Undefined if neither is there. An OS type without a name, such as `other`, stands as it is. */
+/**
+ * Returns the OS that the agent reports, or else the configured OS type, or undefined. A type without a name in the table,
+ * such as `other`, is returned as it is.
+ */
 export function guestOs(config: GuestConfig | undefined, reported?: OsInfo): GuestOs | undefined {
   if (reported?.name !== undefined) return { name: reported.name, source: 'reported' };
   const type = config?.values.get('ostype');

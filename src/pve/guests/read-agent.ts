@@ -1,3 +1,5 @@
+/** Sends read-only commands to the QEMU guest agent, which runs inside a VM, and parses its responses. */
+
 import { oneLineOf } from '../../answer/shown-text.ts';
 import { shareOf } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
@@ -47,7 +49,7 @@ export function canQueryAgent(guest: Guest, enabled: boolean): boolean {
   return isRunningVm(guest) && enabled && !isFrozen(guest);
 }
 
-/** Whether the settings keep a call from entering guests that it wasn't asked about. */
+/** Whether the settings forbid querying the agents of guests that the call wasn't asked about. */
 export function sparesAgents({ session }: Call): boolean {
   return session.health.skip?.includes('agents') === true;
 }
@@ -64,8 +66,9 @@ export async function agentPrivilege(call: Call): Promise<{ readonly privilege: 
 }
 
 /**
- * Checks whether the agent responds. Returns `silent` only if the node reports an agent timeout, because a client-side timeout
- * could be the node's fault.
+ * Checks whether the agent responds. Returns `silent` only if the node reports an agent timeout, because a client-side
+ * timeout could be the node's fault. Returns `spared` if the agent wasn't asked because of a backup, snapshot or clone, and
+ * undefined if the guest has stopped or its agent is disabled.
  */
 export async function readAgentState(call: Call, guest: Guest): Promise<'answers' | 'silent' | 'spared' | undefined> {
   try {
@@ -155,7 +158,10 @@ function resultOf(data: unknown): Readonly<Record<string, unknown>> {
   return rawOf(rawOf(data)['result']);
 }
 
-/** A command that the agent refuses comes back with status 200, and with the error as its result. */
+/**
+ * Returns the list in an agent's response, or throws if the agent refused the command. A command that the agent refuses
+ * comes back with status 200, and with the error as its result.
+ */
 function resultList(data: unknown, what: string): ReturnType<typeof listOf> {
   const refusal = agentText(rawOf(resultOf(data)['error'])['desc']);
   if (refusal === undefined) return listOf(rawOf(data)['result'], what);
@@ -222,7 +228,10 @@ export function parseFileSystems(data: unknown) {
   return fileSystems.sort((a, b) => (fullness(b) ?? -1) - (fullness(a) ?? -1) || byText(a.mount, b.mount));
 }
 
-/** A SCSI disk that has no serial number of its own reports its configuration key as one. */
+/**
+ * Returns the configuration keys of all the disks, or undefined if any is unknown. A SCSI disk without a serial number of
+ * its own reports its key instead, as in `drive-scsi1`.
+ */
 function diskKeysOf(disks: unknown): readonly string[] | undefined {
   const diskRows = rowsOf(disks);
   const keys = diskRows.flatMap(({ serial }) => /(?:^|_)drive-(scsi\d+)$/.exec(agentText(serial) ?? '')?.[1] ?? []);

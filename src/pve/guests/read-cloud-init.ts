@@ -8,7 +8,7 @@ export function hasCloudInit(guest: Guest, config: GuestConfig): boolean {
   return guest.type === 'qemu' && config.disks.some((disk) => disk.kind === 'cloud-init');
 }
 
-/** The addresses in `ipconfigN` reach a VM only through its cloud-init drive. */
+/** Returns a note if a VM has `ipconfigN` settings but no cloud-init drive, without which they never reach it. */
 export function cloudInitNotes(guest: Guest, config: GuestConfig | undefined): readonly string[] {
   if (config === undefined || hasCloudInit(guest, config)) return [];
   const keys = [...config.values.keys()].filter((key) => /^ipconfig\d+$/.test(key)).sort();

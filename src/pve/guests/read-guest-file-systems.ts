@@ -76,6 +76,7 @@ function pickNoteworthy(guest: Guest, fileSystems: readonly FileSystem[]): reado
   return measured.filter(({ used }, index) => index === 0 || used >= NOTEWORTHY_USAGE);
 }
 
+/** Returns the file systems, or a string that says why the agent gave none. */
 async function tryReadFileSystems(call: Call, guest: Guest) {
   try {
     return await readFileSystems(call, guest);

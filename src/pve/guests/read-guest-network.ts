@@ -257,7 +257,7 @@ export function networkNotes(network: GuestNetwork, guest: Guest): readonly stri
   const unknown = network.liveSource === undefined ? nicsWithoutLease(network) : [];
   const whileOff = guest.status === 'running' ? '' : ' while the guest is not running';
   if (unknown.length > 0) notes.push(`No DHCP address is known for ${unknown.join(', ')}${whileOff}.`);
-  // A link-local address alone shows that DHCP has failed.
+  // Mention omitted addresses only if the guest reported no others: a link-local address alone shows that DHCP has failed.
   if (network.leftOut > 0 && network.addresses.every(({ source }) => source === 'config'))
     notes.push(`${counted(network.leftOut, 'loopback or link-local address', 'loopback and link-local addresses')} omitted.`);
   return notes;

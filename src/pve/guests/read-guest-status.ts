@@ -39,7 +39,8 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0) {
     /** When the response arrived, in seconds since the epoch. */
     readAt,
     /** When the balloon driver last reported, by the node's clock. */
-    // Without its service, Windows' driver sends one empty report at each boot, so its silence means nothing.
+    // Ignore a report without memory figures. Without its service, Windows' driver sends one such report per boot, and no
+    // more.
     reportedAt: memSeen && positive(balloon['last_update']),
     /** Seconds since the guest last accessed any of its disks. */
     disksIdle: idleTimeOf(rawOf(row['blockstat'])),
@@ -89,7 +90,7 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0) {
   };
 }
 
-/** A disk that was never read or written says nothing about the guest. */
+/** Returns the seconds since any disk was last accessed. Disks that were never read or written are ignored. */
 function idleTimeOf(disks: Raw): number | undefined {
   const isUsed = (disk: Raw): boolean => numberOf(disk['rd_bytes']) !== 0 || numberOf(disk['wr_bytes']) !== 0;
   const usedDisks = Object.values(disks).map(rawOf).filter(isUsed);

@@ -1,4 +1,4 @@
-/** Asks many guests what they report about themselves, without letting silent agents occupy a node's workers. */
+/** Asks many guests what they report about themselves, without letting unresponsive guest agents occupy a node's API workers. */
 
 import pLimit, { type LimitFunction } from 'p-limit';
 import { toApiError } from '../../api/errors.ts';
@@ -13,13 +13,14 @@ import { agentEnabled, type GuestConfig } from './read-guest-config.ts';
 import { type LiveInterfaces, readContainerAddresses } from './read-guest-network.ts';
 import { AGENT_SPARED, AgentSpared } from './spare-agent.ts';
 
+/** What a running guest reports from inside: through its agent if it is a VM. */
 export interface Inside {
-  /** Undefined if its agent wasn't asked, or the request failed for another reason. */
+  /** Whether the agent responded. Undefined if it wasn't asked, or the request failed for another reason. */
   readonly responds?: boolean;
   readonly live?: LiveInterfaces | undefined;
   readonly os?: OsInfo;
   readonly hostName?: string | undefined;
-  /** Why the guest reports nothing. A failed request is a problem instead. */
+  /** Why the guest reports nothing, such as `no agent`. A failed request is reported as a gap instead. */
   readonly why?: string | undefined;
 }
 
@@ -36,12 +37,15 @@ export function isInsidePart(name: string): name is InsidePart {
   return Object.hasOwn(COMMANDS, name);
 }
 
-/** Long enough that the next page doesn't wait for the same silent agents again, in milliseconds. */
+/** Long enough that the answer's next page doesn't wait for the same unresponsive agents again. */
 const CACHE_MS = 30_000;
 
 export type InsideReader = (guest: Guest, config: GuestConfig | undefined) => Promise<Reading<Inside>>;
 
-/** A silent agent holds a worker for 3 s. From a node's first one on, its agents are asked one at a time. */
+/**
+ * Returns a function that reads these parts from one guest. An unresponsive agent holds a worker for 3 s, so once one is
+ * found, the other agents on its node are asked one at a time.
+ */
 export function insideReader(call: Call, parts: readonly InsidePart[]): InsideReader {
   const queuesByNode = new Map<string, LimitFunction>();
   const cachingCall = withCache(call, CACHE_MS);
@@ -90,7 +94,10 @@ async function askAgent(call: Call, guest: Guest, commands: readonly InsidePart[
   return withGaps(inside, ...gaps);
 }
 
-/** VM.Monitor also gives access to the QEMU monitor, so it isn't named as a privilege to grant. */
+/**
+ * Returns the gap for a token that can't query agents. VM.Monitor also gives access to the QEMU monitor, so it isn't named
+ * as a privilege to grant.
+ */
 function deniedGaps(privilege: string): Gaps {
   const unread = { problems: [], coverage: 'partial', hidden: [] } as const;
   if (privilege !== 'VM.Monitor') return { ...unread, hidden: [{ what: 'what guest agents report', privilege, path: '/vms' }] };

@@ -64,7 +64,10 @@ export async function readCloudInitChanges(call: Call, guest: Guest): Promise<re
   return parsePending(data).changes;
 }
 
-/** Two redacted values look identical but may differ, so they count as changed. */
+/**
+ * Compares scalars as text, and other values as JSON. Two redacted values look identical but may differ, so they count as
+ * changed.
+ */
 function isUnchanged(current: unknown, pending: unknown): boolean {
   const scalarText = textOf(pending);
   const pendingText = scalarText ?? JSON.stringify(pending);

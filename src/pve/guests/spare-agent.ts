@@ -1,6 +1,6 @@
 /**
- * A backup, snapshot or clone freezes a VM's file systems through its agent. The command that thaws them shares one channel with
- * ours, and the VM hangs if it gets lost. So the agent is left alone meanwhile.
+ * Holds back our commands to a VM's guest agent during a backup, snapshot or clone. These freeze the VM's file systems
+ * through the agent. The command that thaws them shares one channel with ours, and if it gets lost, the VM hangs.
  */
 
 import pLimit from 'p-limit';
@@ -19,19 +19,22 @@ import { parsePending } from './read-pending.ts';
 const FREEZING_OPERATIONS = ['backup', 'snapshot', 'clone'] as const;
 type FreezingOperation = (typeof FREEZING_OPERATIONS)[number];
 
-/** A backup can begin during a call, so older tasks and locks are read again. */
+/** Responses about tasks and locks that are older than this are read again, because a backup can begin during a call. */
 const MAX_AGE_MS = 2_000;
 
 export const AGENT_SPARED = 'agent not asked during a backup, snapshot or clone';
 
-/** Nothing has failed, so it has the same kind as an agent that isn't enabled. */
+/** The error for a command that was held back. Nothing has failed, so it has the same kind as that for a disabled agent. */
 export class AgentSpared extends ApiError {
   constructor(operation: FreezingOperation) {
     super('not-configured', `The guest agent is not asked during a ${operation}.`, { isUnsent: true });
   }
 }
 
-/** A command queues before the decision, which would otherwise be old by the time it is sent. */
+/**
+ * A queue for each node. A command waits here first and is checked afterwards, so that the check is still current when it is
+ * sent.
+ */
 const queueOf = oncePerCall(
   (_call: Call, _node: string) => pLimit(SLOTS),
   (node) => node,
@@ -48,11 +51,11 @@ export function unlessFreezing<T>(call: Call, guest: Guest, send: () => Promise<
 }
 
 async function readFreezingOperation(call: Call, guest: Guest): Promise<FreezingOperation | undefined> {
-  // Without the tasks, nothing shows that a lock is only left over.
+  // If the tasks can't be read, trust the lock, although it may only be left over.
   if (!(await call.rights.has('Sys.Audit', '/'))) return readLock(call, guest);
   const { data: runningTasks } = await attempt({}, () => readRunningTasks(call));
   if (runningTasks === undefined) return readLock(call, guest);
-  // A clone freezes its source, but locks only the new VM.
+  // Look at the tasks before the lock, because a clone freezes its source, but locks only the new VM.
   const operationOnGuest = FREEZING_OPERATIONS.find((kind) =>
     runningTasks.some((task) => isTaskType(task, kind) && taskVmid(task) === guest.vmid),
   );

@@ -133,6 +133,7 @@ export function pciDevicesAt(path: string, devices: readonly PciDevice[]): reado
     .map((address) => devices.filter((d) => d.address === address || d.address.startsWith(`${address}.`)));
 }
 
+/** Adds the default PCI domain if it is missing: `01:00` becomes `0000:01:00`. */
 function withDomain(address: string): string {
   const bare = address.trim().toLowerCase();
   return /^[0-9a-f]{4}:[0-9a-f]{2}:/.test(bare) ? bare : `0000:${bare}`;

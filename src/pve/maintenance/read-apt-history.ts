@@ -21,11 +21,11 @@ export interface AptRun {
   readonly node: string;
   /** In seconds since the epoch. */
   readonly start: number;
-  /** `open`: it has no end, and the node doesn't say whether it still runs. */
+  /** `open` means that the run has no end time, and the node doesn't say whether it is still running. */
   readonly state: 'done' | 'failed' | 'running' | 'interrupted' | 'open';
   readonly error: string | undefined;
   readonly user: string | undefined;
-  /** What it set out to do: APT logs them before it begins. */
+  /** The intended changes. APT logs them before it begins, so a run that failed may not have made them. */
   readonly changes: readonly PackageChange[];
 }
 

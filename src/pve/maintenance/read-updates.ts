@@ -78,7 +78,7 @@ export function findDrift(nodes: readonly { readonly node: string; readonly vers
 export type Repository = Readonly<ReturnType<typeof parseRepository>>;
 
 interface RepositoryRemark {
-  /** What it concerns, such as `debian.sources bookworm`. An entry's position won't do, because it changes. */
+  /** Identifies the repository, as in `debian.sources bookworm`. Its position in the file isn't used, because that changes. */
   readonly about: string;
   readonly remark: string;
   /** True if it is only a recommendation, or concerns a repository that is disabled, or that is neither Debian's nor Proxmox's. */
@@ -87,7 +87,7 @@ interface RepositoryRemark {
 
 export interface Repositories {
   readonly repositories: readonly Repository[];
-  /** The node's own errors and warnings, and a mix of releases, which it doesn't report. */
+  /** The node's own errors and warnings, plus ours about mixed Debian releases, which the node doesn't report. */
   readonly remarks: readonly RepositoryRemark[];
 }
 
@@ -125,7 +125,7 @@ export function parseRepositories(data: unknown): Repositories {
 interface Entry {
   readonly repository: Repository;
   readonly infos: readonly Raw[];
-  /** Set only for an enabled repository of the system itself. */
+  /** Set only for an enabled repository of Debian or Proxmox. */
   readonly vendor: 'Debian' | 'Proxmox' | undefined;
   readonly suites: readonly string[];
 }
@@ -149,7 +149,10 @@ function vendorOf({ source }: Repository, origin: string | undefined): Entry['ve
 
 const DEBIAN_RELEASE = /^(?:buster|bullseye|bookworm|trixie|forky|duke)\b/;
 
-/** During an upgrade, the node accepts both its own release and the next, so it doesn't warn of a half-finished switch. */
+/**
+ * Returns a remark if the repositories are for more than one Debian release. During an upgrade, the node accepts both its
+ * own release and the next, so it doesn't warn of a half-finished switch.
+ */
 function mixedReleaseRemarks(entries: readonly Entry[]): readonly RepositoryRemark[] {
   const releaseUses = entries.flatMap(({ repository: { file }, vendor, suites }) =>
     suites.flatMap((suite) => {

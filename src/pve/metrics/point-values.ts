@@ -1,9 +1,12 @@
 import { numberOf, type Raw } from '../../api/lenient.ts';
 
-/** The measurements of one point of a history, by the name of their series. */
+/** The values at one point in time of a metrics history, by series name, such as `cpu`. */
 export type PointValues = Pick<ReadonlyMap<string, number>, 'get' | 'has' | 'size'>;
 
-/** Reads from the response's own row. A health check has tens of thousands of points, and a map for each doubles their memory. */
+/**
+ * A map-like view of a row of the API's response. A health check has tens of thousands of points, and a real map for each
+ * would double their memory.
+ */
 export class RowValues implements PointValues {
   readonly #row: Raw;
 
@@ -12,7 +15,7 @@ export class RowValues implements PointValues {
   }
 
   get(name: string): number | undefined {
-    // Container pressure arrives as strings.
+    // `time` is not a series. The values are converted, because container pressure arrives as strings.
     const value = name === 'time' ? undefined : numberOf(this.#row[name]);
     // Stopped containers and all virtual machines are recorded with a disk usage of 0, which means unknown.
     return name === 'disk' && value === 0 ? undefined : value;

@@ -1,4 +1,4 @@
-/** The histories that Proxmox VE keeps: how far back each reaches, and how fine it is. */
+/** The metrics histories that Proxmox VE keeps: how far back each reaches, and at what resolution. */
 
 import { atLeast, type Release } from '../../api/release.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';

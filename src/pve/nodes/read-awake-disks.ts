@@ -12,11 +12,11 @@ import { isUnreadable, readSmart } from './read-smart.ts';
 export interface CheckedDisk extends Disk {
   /** True if smartctl wasn't run on the disk, or its result didn't arrive. `health` then says nothing about the disk. */
   readonly smartSkipped?: boolean;
-  /** True if that is because time ran out. */
+  /** True if `smartSkipped` is set because time ran out. */
   readonly isLate?: boolean;
 }
 
-/** Ceph keeps its OSDs busy all the time. */
+/** Whether a disk may be spun down. SSDs never are, and Ceph keeps its OSDs busy all the time. */
 export function canSleep({ type, use }: Disk): boolean {
   return type !== 'ssd' && type !== 'nvme' && use?.startsWith('Ceph OSD') !== true;
 }
@@ -40,7 +40,10 @@ export async function readAwakeDisks(call: Call, node: string): Promise<Reading<
   );
 }
 
-/** A list with health runs smartctl on one disk after the other, and holds up the node's storages meanwhile. */
+/**
+ * Up to this many disks, and disks that can sleep, one request lists all with their health. It runs smartctl on one disk
+ * after the other, and holds up the node's storages meanwhile.
+ */
 const SINGLE_REQUEST_LIMITS = { disks: 4, sleeping: 1 };
 
 /**
@@ -57,6 +60,10 @@ export async function readAllDisks(call: Call, node: string, from = 0): Promise<
     : readHealthPerDisk(call, node, disks, disks.slice(from));
 }
 
+/**
+ * Returns all `disks`, with the health of `disksToCheck`. In a report, disks that weren't reached in time go into its
+ * backlog, and are read first by the next one.
+ */
 async function readHealthPerDisk(
   call: Call,
   node: string,
@@ -86,7 +93,7 @@ async function withHealth(call: Call, node: string, disk: Disk): Promise<Disk> {
     if (smart.health === undefined) return disk;
     return { ...disk, smart, health: smart.health };
   } catch (thrown) {
-    // The full list also gives such a disk an unknown health, and reports no error.
+    // Leave the health unknown without reporting an error, as the API's own list of disks does.
     if (isUnreadable(toApiError(thrown))) return disk;
     throw thrown;
   }

@@ -26,7 +26,7 @@ export interface Disk {
 }
 
 /**
- * Lists a node's disks. SMART is only queried if `health` is set, because it can wake sleeping disks.
+ * Lists a node's disks. SMART is only queried if `withHealth` is set, because it can wake sleeping disks.
  *
  * Source: GET /nodes/{node}/disks/list (Sys.Audit on /).
  */

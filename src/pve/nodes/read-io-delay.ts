@@ -1,7 +1,7 @@
 import { listOf, numberOf, timeOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
 
-/** The newest points of a history are often still empty. */
+/** How many of the newest points are searched for a value, because the very newest are often still empty. */
 const RECENT_POINTS = 3;
 
 /**

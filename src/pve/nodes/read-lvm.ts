@@ -31,7 +31,7 @@ export function missingDevices({ devices }: VolumeGroup): number {
 /** A thin pool. If its data or metadata is full, nothing can be written to its volumes. */
 export type ThinPool = Readonly<ReturnType<typeof parseThinPools>[number]>;
 
-/** LVM shows 100% only when the last block has gone. */
+/** Whether a thin pool's data or metadata is completely full. LVM shows 100% only when the last block has gone. */
 export function isUsedUp(used: number | undefined, size: number | undefined): boolean {
   return used !== undefined && size !== undefined && size > 0 && used >= size;
 }

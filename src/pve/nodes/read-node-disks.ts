@@ -57,7 +57,7 @@ async function readDisksWithSmart(call: Call, node: string): Promise<Reading<rea
   return withGaps(data, diskList, gaps);
 }
 
-/** Adds the SMART values to the disks that have reported their health. The others have none. */
+/** Reads the missing SMART values of the disks that have reported their health. Other disks have no such values. */
 export async function withSmart(call: Call, node: string, disks: readonly Disk[]): Promise<Reading<readonly Disk[]>> {
   const disksToRead = disks.filter((disk) => disk.health !== undefined && disk.smart === undefined);
   const perDisk = await fanOut(

@@ -86,7 +86,7 @@ function parseInterface(row: Raw, name: string) {
       ...cleanedList(row['ovs_options']),
       ...forwardingOption(row),
     ],
-    /** Each VRF has its own routes. Older releases name it only among the options. */
+    /** The interface's VRF, which has its own routing table. Older releases name it only among the options. */
     vrf: cleaned(row['vrf']),
     altNames: cleanedList(row['altnames']),
   };
@@ -101,7 +101,7 @@ function cidrAddress(row: Raw, family: '' | '6'): string | undefined {
   return address === undefined || mask === undefined || address.includes('/') ? address : `${address}/${mask}`;
 }
 
-/** Older releases leave this line among the options. */
+/** Returns the `ip-forward` field as a line of the options, which is where older releases report it. */
 function forwardingOption(row: Raw): readonly string[] {
   return boolOf(row['ip-forward']) === true ? ['ip-forward on'] : [];
 }

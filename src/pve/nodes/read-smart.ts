@@ -45,12 +45,12 @@ export async function readSmart(call: Call, node: string, path: string): Promise
   }
 }
 
-/** smartctl exits with an error if it can't talk to the device, and it does so every time. */
+/** Whether smartctl failed because it can't talk to the device. A retry would fail in the same way. */
 export function isUnreadable({ reason = '' }: ApiError): boolean {
   return /S\.M\.A\.R\.T\. data: Exit code/.test(reason);
 }
 
-/** Since pve-storage 9.0.16, such a device gives an empty answer instead of the error. */
+/** Whether the response is empty. Since pve-storage 9.0.16, an unreadable device gives that instead of an error. */
 export function isBlank({ health, attributes }: Smart): boolean {
   return health === undefined && attributes.length === 0;
 }
@@ -91,13 +91,19 @@ function failedAttribute(row: Raw): string | undefined {
     : undefined;
 }
 
-/** A disk that doesn't report its health has `UNKNOWN`, `UNKNOWN!` (some USB enclosures) or `SMART Disabled`. */
+/**
+ * Returns the health, or undefined if the disk doesn't report it: `UNKNOWN`, `UNKNOWN!` (some USB enclosures) or `SMART
+ * Disabled`.
+ */
 export function healthOf(value: unknown): string | undefined {
   const text = cleaned(value);
   return text === undefined || /^(?:unknown!?|smart disabled)$/i.test(text) ? undefined : text;
 }
 
-/** The API's "wearout" counts down from 100, and on below zero once an NVMe or SAS disk has exceeded its rated endurance. */
+/**
+ * Returns the remaining lifetime as a fraction. The API's "wearout" counts down from 100, and on below zero once an NVMe or
+ * SAS disk has exceeded its rated endurance.
+ */
 export function lifeLeftOf(value: unknown): number | undefined {
   const percent = numberOf(value);
   return percent === undefined || percent > 100 ? undefined : Math.max(0, percent) / 100;

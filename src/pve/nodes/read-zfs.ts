@@ -147,7 +147,10 @@ function childrenOf(parent: Raw, depth: number): readonly ZfsDevice[] {
   });
 }
 
-/** ZFS abbreviates large counts, and the API drops the unit: `1.25K` arrives as 1.25. The result is then a lower bound. */
+/**
+ * Parses an error count. ZFS abbreviates large counts, and the API drops the unit: `1.25K` arrives as 1.25. A fraction is
+ * taken to be in K, which gives a lower bound.
+ */
 function errorCount(value: unknown): number | undefined {
   const count = numberOf(value);
   return count === undefined || Number.isInteger(count) ? count : Math.round(count * 1024);

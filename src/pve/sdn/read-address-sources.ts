@@ -95,8 +95,10 @@ function notRequested<T>(data: T): Promise<Reading<T>> {
   return Promise.resolve({ data, ...NO_GAPS });
 }
 
+/** The SDN's IP address management. */
 export interface Ipam {
   readonly entries: readonly IpamEntry[];
+  /** The names of the external IPAMs. */
   readonly foreign: readonly string[];
 }
 
