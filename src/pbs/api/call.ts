@@ -35,8 +35,8 @@ export async function onServer<T>(
 }
 
 /** Adds the server's name to everything that is missing. */
-export function labelled(given: Gaps, server: string): Gaps {
-  const gaps = deniedAsHidden(given);
+export function labelled(unlabelled: Gaps, server: string): Gaps {
+  const gaps = deniedAsHidden(unlabelled);
   return {
     ...gaps,
     problems: gaps.problems.map((problem) => ({ ...problem, where: { ...problem.where, server } })),

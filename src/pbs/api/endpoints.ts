@@ -13,7 +13,7 @@ export interface BackupServerEndpoint extends Endpoint {
 }
 
 /** Lets the readers of one call, and of calls that follow each other closely, share a response. */
-const SHORT = 2_000;
+const SHORT_CACHE_MS = 2_000;
 
 /**
  * Every request that can be sent to a Proxmox Backup Server. This list is the security boundary: on this product a GET can also
@@ -23,13 +23,13 @@ const SHORT = 2_000;
 export const endpoints = {
   '/ping': { opens: 'no-datastore' },
   '/version': { opens: 'no-datastore', cacheMs: 300_000 },
-  '/access/permissions': { opens: 'no-datastore', cacheMs: SHORT },
+  '/access/permissions': { opens: 'no-datastore', cacheMs: SHORT_CACHE_MS },
   '/access/acl': { opens: 'no-datastore', cacheMs: 10_000 },
 
-  '/admin/datastore': { opens: 'no-datastore', cacheMs: SHORT },
+  '/admin/datastore': { opens: 'no-datastore', cacheMs: SHORT_CACHE_MS },
   '/admin/datastore/{store}/namespace': {
     opens: 'on-a-worker',
-    cacheMs: SHORT,
+    cacheMs: SHORT_CACHE_MS,
     needs: ['Datastore.Audit', '/datastore/{store}'],
   },
   '/admin/datastore/{store}/status': {
@@ -37,7 +37,7 @@ export const endpoints = {
     query: { verbose: 'bool' },
     needs: ['Datastore.Audit', '/datastore/{store}'],
   },
-  '/admin/datastore/{store}/groups': { opens: 'on-a-worker', query: { ns: 'text' }, cacheMs: SHORT },
+  '/admin/datastore/{store}/groups': { opens: 'on-a-worker', query: { ns: 'text' }, cacheMs: SHORT_CACHE_MS },
   '/admin/datastore/{store}/snapshots': {
     opens: 'off-the-workers',
     query: { ns: 'text', 'backup-type': ['vm', 'ct', 'host'], 'backup-id': 'text' },
@@ -46,15 +46,20 @@ export const endpoints = {
   '/status/datastore-usage': { opens: 'all-on-a-worker' },
   '/config/datastore': { opens: 'no-datastore' },
 
-  '/admin/gc': { opens: 'on-a-worker', query: { store: { type: 'text', required: true } }, since: '3.2', cacheMs: SHORT },
-  '/admin/verify': { opens: 'no-datastore', cacheMs: SHORT },
-  '/admin/prune': { opens: 'no-datastore', cacheMs: SHORT },
-  '/admin/sync': { opens: 'no-datastore', query: { 'sync-direction': { type: ['all'], since: '3.3' } }, cacheMs: SHORT },
-  '/config/remote': { opens: 'no-datastore', cacheMs: SHORT },
-  '/tape/backup': { opens: 'no-datastore', cacheMs: SHORT },
+  '/admin/gc': {
+    opens: 'on-a-worker',
+    query: { store: { type: 'text', required: true } },
+    since: '3.2',
+    cacheMs: SHORT_CACHE_MS,
+  },
+  '/admin/verify': { opens: 'no-datastore', cacheMs: SHORT_CACHE_MS },
+  '/admin/prune': { opens: 'no-datastore', cacheMs: SHORT_CACHE_MS },
+  '/admin/sync': { opens: 'no-datastore', query: { 'sync-direction': { type: ['all'], since: '3.3' } }, cacheMs: SHORT_CACHE_MS },
+  '/config/remote': { opens: 'no-datastore', cacheMs: SHORT_CACHE_MS },
+  '/tape/backup': { opens: 'no-datastore', cacheMs: SHORT_CACHE_MS },
 
   // The server ignores the node's name, and only root@pam can ask for it.
-  '/nodes/localhost/status': { opens: 'no-datastore', cacheMs: SHORT, needs: ['Sys.Audit', '/system/status'] },
+  '/nodes/localhost/status': { opens: 'no-datastore', cacheMs: SHORT_CACHE_MS, needs: ['Sys.Audit', '/system/status'] },
   '/nodes/localhost/time': { opens: 'no-datastore', cacheMs: 300_000 },
   '/nodes/localhost/services': { opens: 'no-datastore', needs: ['Sys.Audit', '/system/services'] },
   '/nodes/localhost/disks/zfs': { opens: 'no-datastore', needs: ['Sys.Audit', '/system/disks'] },

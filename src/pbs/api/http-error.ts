@@ -16,8 +16,8 @@ export function errorFromResponse(
   { path, params }: { path: string; params: Params },
   { status, body, host }: HostResponse,
 ): ApiError {
-  const isPage = /<html|<!doctype/i.test(body.slice(0, 500));
-  const message = isPage ? '' : shortenError(lineOf(scrubEnds(body, 4_000, scrubFreeText).text, 4_000), 300);
+  const isHtmlPage = /<html|<!doctype/i.test(body.slice(0, 500));
+  const message = isHtmlPage ? '' : shortenError(lineOf(scrubEnds(body, 4_000, scrubFreeText).text, 4_000), 300);
   const detail = { status, reason: message };
   if (status === 401) {
     return new ApiError('unauthenticated', 'It refused the token.', {
@@ -25,10 +25,11 @@ export function errorFromResponse(
       status,
     });
   }
-  if (status === 403 && isPage) return new ApiError('upstream', `A proxy at ${host} refused the request (HTTP 403).`, { status });
+  if (status === 403 && isHtmlPage)
+    return new ApiError('upstream', `A proxy at ${host} refused the request (HTTP 403).`, { status });
   if (status === 403 || message === 'task access not allowed') {
     return new ApiError('forbidden', 'This token is not permitted to read that.', {
-      needs: needsOf(message, path, params),
+      needs: missingPrivilege(message, path, params),
       hint: `The command ${clusterCommand('check')} names the missing privileges, and how to grant them.`,
       status,
     });
@@ -53,9 +54,9 @@ export function errorFromResponse(
 }
 
 /** A handler's refusal names the privileges, any one of which would do. A route's own rule refuses without detail. */
-function needsOf(message: string, path: string, params: Params): Requirement | undefined {
-  const [, privilege, named] = /missing ([A-Za-z]+\.[A-Za-z]+)\S* on (\/\S*)/.exec(message) ?? [];
-  if (privilege !== undefined && named !== undefined) return { privilege, path: named };
+function missingPrivilege(message: string, path: string, params: Params): Requirement | undefined {
+  const [, privilege, aclPath] = /missing ([A-Za-z]+\.[A-Za-z]+)\S* on (\/\S*)/.exec(message) ?? [];
+  if (privilege !== undefined && aclPath !== undefined) return { privilege, path: aclPath };
   const needs = endpointIn<BackupServerEndpoint>(endpoints, path).needs;
   return needs && { privilege: needs[0], path: needs[1].replace('{store}', () => String(params['store'])) };
 }

@@ -14,7 +14,7 @@ export interface ListedDatastore {
 /** The datastores as configured. This doesn't touch their disks, so one whose disk is gone looks available. */
 export const readListedDatastores = oncePerCall(async (call: ServerCall): Promise<readonly ListedDatastore[]> => {
   const rows = listOf((await call.get('/admin/datastore', {})).data, 'the datastores');
-  return rows.flatMap(listedDatastore).sort((a, b) => byText(a.datastore, b.datastore));
+  return rows.flatMap(parseDatastore).sort((a, b) => byText(a.datastore, b.datastore));
 });
 
 export async function readDatastoreNames(call: ServerCall): Promise<readonly string[]> {
@@ -26,7 +26,7 @@ export function isReadable({ state }: { readonly state: string }): boolean {
   return state === 'available' || state === 'read-only';
 }
 
-function listedDatastore(row: Raw): ListedDatastore[] {
+function parseDatastore(row: Raw): ListedDatastore[] {
   const datastore = textOf(row['store']);
   if (datastore === undefined) return [];
   const maintenance = parseMaintenance(textOf(row['maintenance']));
@@ -37,9 +37,9 @@ function listedDatastore(row: Raw): ListedDatastore[] {
 /** Parses `read-only,message=Sealed%20for...`. Every other type, such as `delete` or `s3-refresh`, blocks reading too. */
 function parseMaintenance(text: string | undefined): Pick<ListedDatastore, 'state' | 'reason'> | undefined {
   if (text === undefined) return undefined;
-  const quotedOrNot = /(?:^|,)message=(?:"((?:[^"\\]|\\.)*)"|([^,]*))/;
-  const [, quoted, plain] = quotedOrNot.exec(text) ?? [];
-  const type = text.replace(quotedOrNot, '').replace(/type=|,/g, '');
+  const messagePattern = /(?:^|,)message=(?:"((?:[^"\\]|\\.)*)"|([^,]*))/;
+  const [, quoted, plain] = messagePattern.exec(text) ?? [];
+  const type = text.replace(messagePattern, '').replace(/type=|,/g, '');
   const reason = textOf(decodePercent(quoted ?? plain ?? ''));
   return type === 'read-only'
     ? { state: type, reason }

@@ -13,77 +13,78 @@ import { mayStillRun, type Watch } from './silence.ts';
 
 const SNAPSHOTS = '/admin/datastore/{store}/snapshots';
 /** For how long a probe counts. */
-const FRESH_MS = 5_000;
+const PROBE_VALID_MS = 5_000;
 /** Even cold disks open this many snapshots within seconds. */
-const MAX_SMALL = 300;
+const MAX_SMALL_SNAPSHOTS = 300;
 /** With more index files, counting the snapshots costs too much. A snapshot has one for each disk. */
-const MAX_COUNTED = 1_000;
+const MAX_INDEX_FILES_TO_COUNT = 1_000;
 
 /** The datastores that are known to be too large to be opened twice. */
-const largeOn = perServer(() => new Set<string>());
+const largeStoresOn = perServer(() => new Set<string>());
 
 export interface Probes {
   /** Looks up a name that no cache has seen. This also has the server load the datastore, which it would otherwise do on a worker. */
   lookUp(store: string): Promise<void>;
   isFresh(store: string): boolean;
   /** Opens what a request will open, except the groups' notes. `groupsOf` is the namespace whose groups it lists, if it does. */
-  rehearse(store: string, groupsOf: string | undefined): Promise<void>;
+  rehearse(store: string, groupsNamespace: string | undefined): Promise<void>;
   /** Opens all of a small datastore's directories to find out. */
   isSmall(store: string): Promise<boolean>;
 }
 
-/** @param walk opens every directory off the workers, and counts the snapshots. On one, it only loads the datastore, as `lookUp` has */
-export function createProbes(call: ServerCall, watch: Watch, walk: (store: string) => Promise<ApiResponse>): Probes {
-  const large = largeOn(call);
+/** @param walkDatastore opens every directory off the workers, and counts the snapshots. On one, it only loads the datastore, as `lookUp` has */
+export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (store: string) => Promise<ApiResponse>): Probes {
+  const largeStores = largeStoresOn(call);
   const lookUps = new Map<string, { readonly done: Promise<unknown>; answeredAt?: number }>();
 
   async function lookUp(store: string): Promise<void> {
     const ns = textOf(listableNamespace(await readRights(call), store));
     watch.throwIfSilent(store);
-    let last = lookUps.get(store);
-    if (last === undefined || (last.answeredAt !== undefined && !isFresh(store))) {
+    let latestLookUp = lookUps.get(store);
+    if (latestLookUp === undefined || (latestLookUp.answeredAt !== undefined && !isFresh(store))) {
       // The server's access log shows this name.
       const id = `mcp-proxmox-probe-${randomBytes(4).toString('hex')}`;
-      last = { done: answerTo(call.get(SNAPSHOTS, { store }, { ns, 'backup-id': id })) };
-      lookUps.set(store, last);
+      latestLookUp = { done: ignoringFileErrors(call.get(SNAPSHOTS, { store }, { ns, 'backup-id': id })) };
+      lookUps.set(store, latestLookUp);
     }
-    await last.done;
-    last.answeredAt ??= call.now();
+    await latestLookUp.done;
+    latestLookUp.answeredAt ??= call.now();
   }
 
   function isFresh(store: string): boolean {
     const answeredAt = lookUps.get(store)?.answeredAt;
-    return answeredAt !== undefined && call.now() - answeredAt < FRESH_MS;
+    return answeredAt !== undefined && call.now() - answeredAt < PROBE_VALID_MS;
   }
 
   const countSnapshots = oncePerCall(async (_: ServerCall, store: string): Promise<number> => {
-    const { counts } = rawOf((await answerTo(walk(store)))?.data);
+    const { counts } = rawOf((await ignoringFileErrors(walkDatastore(store)))?.data);
     return Object.values(rawOf(counts)).reduce((sum: number, type) => sum + (intOf(rawOf(type)['snapshots']) ?? 0), 0);
   }, String);
 
   const isSmall = oncePerCall(async (_: ServerCall, store: string): Promise<boolean> => {
-    if (large.has(store)) return false;
-    const [figures] = rowsOf((await answerTo(call.get('/admin/gc', {}, { store })))?.data);
-    const indexFiles = intOf(figures?.['index-file-count']) ?? 0;
+    if (largeStores.has(store)) return false;
+    const [gcStatus] = rowsOf((await ignoringFileErrors(call.get('/admin/gc', {}, { store })))?.data);
+    const indexFiles = intOf(gcStatus?.['index-file-count']) ?? 0;
     // Before the first garbage collection, the count is 0 whatever the size.
-    if (textOf(figures?.['upid']) !== undefined && indexFiles <= MAX_SMALL) watch.noteSmall(store);
-    if (indexFiles > MAX_COUNTED || (await countSnapshots(call, store)) > MAX_SMALL) large.add(store);
+    if (textOf(gcStatus?.['upid']) !== undefined && indexFiles <= MAX_SMALL_SNAPSHOTS) watch.noteSmall(store);
+    if (indexFiles > MAX_INDEX_FILES_TO_COUNT || (await countSnapshots(call, store)) > MAX_SMALL_SNAPSHOTS)
+      largeStores.add(store);
     else watch.noteSmall(store);
-    return !large.has(store);
+    return !largeStores.has(store);
   }, String);
 
-  async function rehearse(store: string, groupsOf: string | undefined): Promise<void> {
+  async function rehearse(store: string, groupsNamespace: string | undefined): Promise<void> {
     await lookUp(store);
     await countSnapshots(call, store);
     // The files of the groups' owners are what a walk leaves out.
-    if (groupsOf !== undefined) await answerTo(call.get(SNAPSHOTS, { store }, { ns: textOf(groupsOf) }));
+    if (groupsNamespace !== undefined) await ignoringFileErrors(call.get(SNAPSHOTS, { store }, { ns: textOf(groupsNamespace) }));
   }
 
   return { lookUp, isFresh, rehearse, isSmall: (store) => isSmall(call, store) };
 }
 
 /** An error from the file system is an answer too, and gives undefined. A refusal is none: it comes before anything is opened. */
-async function answerTo<T>(response: Promise<T>): Promise<T | undefined> {
+async function ignoringFileErrors<T>(response: Promise<T>): Promise<T | undefined> {
   try {
     return await response;
   } catch (thrown) {

@@ -8,13 +8,13 @@ import { redaction } from './redaction-rules.ts';
 import { UPID } from './upid.ts';
 
 /** Disks may have to spin up, or be cold. And the server goes on with a request that we give up, so its answer is worth waiting for. */
-const DATASTORE_TIMEOUTS = 6;
+const DATASTORE_TIMEOUT_FACTOR = 6;
 
 function routeOf(path: string, { store }: Params): Route {
   const { opens } = endpointIn<BackupServerEndpoint>(endpoints, path);
   const target = store === undefined ? { part: withoutPlaceholders(path) } : { part: `datastore ${store}`, lane: String(store) };
   if (opens === 'no-datastore') return target;
-  return { ...target, timeouts: DATASTORE_TIMEOUTS, isSentOnce: opens !== 'off-the-workers' };
+  return { ...target, timeouts: DATASTORE_TIMEOUT_FACTOR, isSentOnce: opens !== 'off-the-workers' };
 }
 
 /** Proxmox Backup Server, as `src/api/` sees it. */

@@ -26,7 +26,7 @@ export interface Reference {
 export function configuredIdentity({ session }: ServerCall): Identity {
   const addresses = session.address.urls.map((url) => {
     const { hostname, port, protocol } = new URL(url);
-    return { host: plainHost(hostname), port: Number(port || (protocol === 'https:' ? 443 : 80)) };
+    return { host: normaliseHost(hostname), port: Number(port || (protocol === 'https:' ? 443 : 80)) };
   });
   return { server: session.name, addresses, fingerprints: session.address.fingerprints };
 }
@@ -45,13 +45,15 @@ export const readIdentity = oncePerCall(async (call: ServerCall): Promise<Identi
  * share a wildcard certificate, so confirm a match by what the datastore holds.
  */
 export function serversMatching<I extends Identity>(reference: Reference, servers: readonly I[]): readonly I[] {
-  const host = plainHost(reference.host);
-  const byAddress = servers.filter(({ addresses }) => addresses.some((one) => one.host === host && one.port === reference.port));
+  const host = normaliseHost(reference.host);
+  const byAddress = servers.filter(({ addresses }) =>
+    addresses.some((address) => address.host === host && address.port === reference.port),
+  );
   const fingerprint = reference.fingerprint?.toUpperCase();
   if (byAddress.length > 0 || fingerprint === undefined) return byAddress;
   return servers.filter(({ fingerprints }) => fingerprints.includes(fingerprint));
 }
 
-function plainHost(host: string): string {
+function normaliseHost(host: string): string {
   return host.toLowerCase().replace(/^\[|\]$|\.$/g, '');
 }

@@ -12,7 +12,7 @@ export type Readers = 'explained' | 'unexplained' | 'unknown';
 /** The types of task that read the datastore with which their id begins. */
 const READING_TASK = /^(?:verif|reader|tape-backup)/;
 /** The id of the verification that follows a backup. It counts as that backup's writer. */
-const NEW_SNAPSHOT = /^[^:]+:(?:vm|ct|host)\/[^/]+\/[0-9A-F]{8}$/;
+const NEW_SNAPSHOT_VERIFICATION = /^[^:]+:(?:vm|ct|host)\/[^/]+\/[0-9A-F]{8}$/;
 /** Stands in a sync job's task id where a remote would. */
 const NO_REMOTE = '-';
 /** Ordinary requests count too, for a moment, so a surplus has to last. */
@@ -25,17 +25,22 @@ export function canCount(rights: Rights, store: string): boolean {
 
 /**
  * @param waitMs how long to wait for a surplus to end
- * @param countOwn how many of the readers are known to be harmless requests
+ * @param countHarmless how many of the readers are known to be harmless requests
  */
-export async function judgeReaders(call: ServerCall, store: string, waitMs = 0, countOwn = (): number => 0): Promise<Readers> {
+export async function judgeReaders(
+  call: ServerCall,
+  store: string,
+  waitMs = 0,
+  countHarmless = (): number => 0,
+): Promise<Readers> {
   const rights = await readRights(call);
   if (!canCount(rights, store)) return 'unknown';
   const { data = 'unknown' } = await attempt({}, async (): Promise<Readers> => {
-    let left = Math.max(MIN_WAIT_MS, waitMs);
-    for (let pause = FIRST_PAUSE_MS; (await countSurplus(call, store)) > countOwn(); pause *= 2) {
-      if (left <= 0) return rights.has('Sys.Audit', '/system/tasks') ? 'unexplained' : 'unknown';
-      await call.session.clock.sleep(Math.min(pause, left));
-      left -= pause;
+    let msLeft = Math.max(MIN_WAIT_MS, waitMs);
+    for (let pauseMs = FIRST_PAUSE_MS; (await countSurplus(call, store)) > countHarmless(); pauseMs *= 2) {
+      if (msLeft <= 0) return rights.has('Sys.Audit', '/system/tasks') ? 'unexplained' : 'unknown';
+      await call.session.clock.sleep(Math.min(pauseMs, msLeft));
+      msLeft -= pauseMs;
     }
     return 'explained';
   });
@@ -61,12 +66,14 @@ async function readCount(call: ServerCall, store: string): Promise<Record<'reade
 
 /** One too many would hide a request that hangs, so only tasks that surely read the datastore count. */
 function countReadingTasks(tasks: readonly Upid[], store: string, writers: number): number {
-  const own = tasks.filter(({ id }) => id.split(/[:/]/, 1)[0] === store);
-  const readers = own.filter(({ type, id }) => READING_TASK.test(type) && !(type === 'verify' && NEW_SNAPSHOT.test(id)));
+  const storeTasks = tasks.filter(({ id }) => id.split(/[:/]/, 1)[0] === store);
+  const readers = storeTasks.filter(
+    ({ type, id }) => READING_TASK.test(type) && !(type === 'verify' && NEW_SNAPSHOT_VERIFICATION.test(id)),
+  );
   const syncs = tasks.filter(({ type }) => type === 'syncjob').map(({ id }) => id.split(':'));
   const localCopies = syncs.filter(([remote, source]) => remote === NO_REMOTE && source === store);
-  const withRemotes = syncs.filter(([remote, , local]) => remote !== NO_REMOTE && local === store);
+  const remoteSyncs = syncs.filter(([remote, , local]) => remote !== NO_REMOTE && local === store);
   // The id doesn't tell a push, which reads, from a pull, which writes.
-  const pushes = Math.max(0, withRemotes.length - writers);
+  const pushes = Math.max(0, remoteSyncs.length - writers);
   return readers.length + localCopies.length + pushes;
 }

@@ -5,7 +5,7 @@ import { dropped, type FieldRule } from '../../redact/fields/field-rules.ts';
 const unscanned: FieldRule = (value) => value;
 
 const numbersOnly: FieldRule = (value) =>
-  Array.isArray(value) ? value.map((one) => (typeof one === 'number' ? one : null)) : null;
+  Array.isArray(value) ? value.map((item) => (typeof item === 'number' ? item : null)) : null;
 
 const BACKUPS = fields(
   ['backup-type', unscanned],

@@ -8,13 +8,13 @@ import type { Privilege } from './endpoints.ts';
 import type { ServerCall } from './server-call.ts';
 
 /** Maps each privilege held on a path to whether it propagates. */
-type Held = ReadonlyMap<string, boolean>;
+type HeldPrivileges = ReadonlyMap<string, boolean>;
 
 export type AclEntry = Readonly<Awaited<ReturnType<typeof readOwnAcl>>[number]>;
 
 export interface Rights {
   /** The paths on which the token has any privilege. */
-  readonly granted: ReadonlyMap<string, Held>;
+  readonly granted: ReadonlyMap<string, HeldPrivileges>;
   /** The ACL's entries for the token and its user; undefined if the token can't read the ACL. */
   readonly ownAcl: readonly AclEntry[] | undefined;
   has(privilege: Privilege, path: string): boolean;
@@ -29,7 +29,7 @@ export interface Rights {
 export const readRights = oncePerCall(async (call: ServerCall): Promise<Rights> => {
   const { data } = await call.get('/access/permissions', {});
   const granted = new Map(
-    Object.entries(rawOf(data)).map(([path, held]): [string, Held] => [
+    Object.entries(rawOf(data)).map(([path, held]): [string, HeldPrivileges] => [
       path,
       new Map(Object.entries(rawOf(held)).map(([privilege, propagates]) => [privilege, boolOf(propagates) === true])),
     ]),
@@ -40,11 +40,11 @@ export const readRights = oncePerCall(async (call: ServerCall): Promise<Rights> 
 
 async function readOwnAcl(call: ServerCall) {
   const { identity } = call.session;
-  const own = [identity, identity.split('!')[0]];
+  const tokenAndUser = [identity, identity.split('!')[0]];
   const entries = listOf((await call.get('/access/acl', {})).data, 'the ACL');
   return entries.flatMap((entry) => {
     const [path, role = '', holder = ''] = ['path', 'roleid', 'ugid'].map((key) => textOf(entry[key]));
-    return path !== undefined && own.includes(holder)
+    return path !== undefined && tokenAndUser.includes(holder)
       ? [
           {
             path,
@@ -61,13 +61,13 @@ async function readOwnAcl(call: ServerCall) {
  * @param granted omits the paths on which the token has nothing, so a NoAccess entry looks like an inherited grant
  * @param ownAcl tells the two apart
  */
-export function rightsFrom(granted: ReadonlyMap<string, Held>, ownAcl: Rights['ownAcl']): Rights {
-  const holes = new Set(ownAcl?.map(({ path }) => path).filter((path) => !granted.has(path)));
+export function rightsFrom(granted: ReadonlyMap<string, HeldPrivileges>, ownAcl: Rights['ownAcl']): Rights {
+  const deniedPaths = new Set(ownAcl?.map(({ path }) => path).filter((path) => !granted.has(path)));
 
   function inherits(privilege: Privilege, path: string): boolean {
-    for (const above of lineOf(path)) {
-      if (holes.has(above)) return false;
-      const held = granted.get(above);
+    for (const ancestor of pathAndAncestors(path)) {
+      if (deniedPaths.has(ancestor)) return false;
+      const held = granted.get(ancestor);
       // Entries that don't propagate are passed over; the nearest one that does replaces all above it.
       if (held !== undefined && [...held.values()].includes(true)) return held.get(privilege) === true;
     }
@@ -76,7 +76,7 @@ export function rightsFrom(granted: ReadonlyMap<string, Held>, ownAcl: Rights['o
   const has = (privilege: Privilege, path: string): boolean => granted.get(path)?.has(privilege) ?? inherits(privilege, path);
 
   function canSeeAll(what: string, privilege: Privilege, path: string): Gaps {
-    const below = [...granted.keys(), ...holes].filter(
+    const below = [...granted.keys(), ...deniedPaths].filter(
       (other) => other.startsWith(`${path}/`) && !(has(privilege, other) && inherits(privilege, other)),
     );
     const lacking = inherits(privilege, path) ? below.filter((one) => !below.some((top) => one.startsWith(`${top}/`))) : [path];
@@ -100,7 +100,7 @@ export function needsAudit(path: string): ApiError {
 }
 
 /** A path and those above it, nearest first. */
-function lineOf(path: string): readonly string[] {
+function pathAndAncestors(path: string): readonly string[] {
   const parts = path.split('/').filter((part) => part !== '');
   return [...parts.map((_, index) => `/${parts.slice(0, parts.length - index).join('/')}`), '/'];
 }

@@ -18,7 +18,7 @@ interface Wait {
   readonly response: Promise<ApiResponse>;
 }
 
-const sharedBy = perServer(() => ({
+const sharedStateOf = perServer(() => ({
   pauses: new Map<string, { readonly ms: number; readonly until: number }>(),
   waits: new Set<Wait>(),
 }));
@@ -38,11 +38,11 @@ export interface Watch extends Silence {
 }
 
 export function createWatch(call: UnguardedCall): Watch {
-  const { pauses, waits } = sharedBy(call);
-  const silent = new Map<string, ApiError>();
+  const { pauses, waits: processWaits } = sharedStateOf(call);
+  const silenceErrors = new Map<string, ApiError>();
   const answeredAt = new Map<string, number>();
-  const ownWaits = new Set<Wait>();
-  const small = new Set<string>();
+  const callWaits = new Set<Wait>();
+  const smallStores = new Set<string>();
   let ping: Promise<unknown> | undefined;
 
   async function over(part: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse> {
@@ -60,7 +60,7 @@ export function createWatch(call: UnguardedCall): Watch {
   }
 
   async function waitFor(wait: Wait): Promise<ApiResponse> {
-    for (const set of [waits, ownWaits]) set.add(wait);
+    for (const set of [processWaits, callWaits]) set.add(wait);
     try {
       const answer = await wait.response;
       answeredAt.set(wait.part, call.now());
@@ -70,7 +70,7 @@ export function createWatch(call: UnguardedCall): Watch {
       if (showsSilence(wait, error)) noteSilence(wait.part, error);
       throw error;
     } finally {
-      for (const set of [waits, ownWaits]) set.delete(wait);
+      for (const set of [processWaits, callWaits]) set.delete(wait);
     }
   }
 
@@ -84,22 +84,22 @@ export function createWatch(call: UnguardedCall): Watch {
 
   /** A part that answers other requests meanwhile is only busy. */
   function isOverdue({ part, since }: Wait): boolean {
-    const waited = call.now() - Math.max(since, answeredAt.get(part) ?? since);
-    if (part === SERVER) return waited >= LIMIT_MS.backupServerSilence.server;
-    if (!answeredAt.has(part)) return waited >= LIMIT_MS.backupServerSilence.unopened;
-    return small.has(part) && waited >= LIMIT_MS.backupServerSilence.small;
+    const waitedMs = call.now() - Math.max(since, answeredAt.get(part) ?? since);
+    if (part === SERVER) return waitedMs >= LIMIT_MS.backupServerSilence.server;
+    if (!answeredAt.has(part)) return waitedMs >= LIMIT_MS.backupServerSilence.unopened;
+    return smallStores.has(part) && waitedMs >= LIMIT_MS.backupServerSilence.small;
   }
 
   function noteSilence(part: string, error: ApiError): void {
-    if (silent.has(part)) return;
-    silent.set(part, error);
+    if (silenceErrors.has(part)) return;
+    silenceErrors.set(part, error);
     const ms = Math.min(PAUSE_MS.longest, Math.max(PAUSE_MS.first, 2 * (pauses.get(part)?.ms ?? 0)));
     pauses.set(part, { ms, until: call.now() + ms });
   }
 
   /** A server that has answered nothing is known to be off without this. */
   function sendPing(): void {
-    if (ping !== undefined || !answeredAt.has(SERVER) || silent.has(SERVER)) return;
+    if (ping !== undefined || !answeredAt.has(SERVER) || silenceErrors.has(SERVER)) return;
     // `waitFor` notes the outcome.
     ping = Promise.allSettled([waitFor({ part: SERVER, since: call.now(), response: call.get('/ping', {}) })]).then(() => {
       ping = undefined;
@@ -107,33 +107,36 @@ export function createWatch(call: UnguardedCall): Watch {
   }
 
   function isSilent(part: string): boolean {
-    return silent.has(part) || [...ownWaits].some((wait) => wait.part === part && isOverdue(wait));
+    return silenceErrors.has(part) || [...callWaits].some((wait) => wait.part === part && isOverdue(wait));
   }
 
   return {
     over,
     isSilent,
-    isSmall: (store) => small.has(store),
+    isSmall: (store) => smallStores.has(store),
     awaitSpinUp(maxMs) {
-      const first = [...ownWaits].filter(({ part }) => !answeredAt.has(part));
-      const left = ({ since }: Wait): number => Math.min(maxMs, since + LIMIT_MS.spinUp - call.now());
-      return Promise.allSettled(first.map((wait) => withTimeout(call, left(wait)).wait(wait.response)));
+      const unansweredWaits = [...callWaits].filter(({ part }) => !answeredAt.has(part));
+      const msLeft = ({ since }: Wait): number => Math.min(maxMs, since + LIMIT_MS.spinUp - call.now());
+      return Promise.allSettled(unansweredWaits.map((wait) => withTimeout(call, msLeft(wait)).wait(wait.response)));
     },
     async hasStopped() {
       if (ping !== undefined && !isSilent(SERVER)) await withTimeout(call, LIMIT_MS.backupServerSilence.server).wait(ping);
       return isSilent(SERVER);
     },
     throwIfSilent(store) {
-      const left = (pauses.get(store)?.until ?? 0) - call.now();
-      if (left > 0 && !silent.has(store))
-        silent.set(store, new ApiError('timeout', `It did not respond earlier; next retry in ${formatDuration(left / 1000)}.`));
-      const error = silent.get(store);
+      const msLeft = (pauses.get(store)?.until ?? 0) - call.now();
+      if (msLeft > 0 && !silenceErrors.has(store))
+        silenceErrors.set(
+          store,
+          new ApiError('timeout', `It did not respond earlier; next retry in ${formatDuration(msLeft / 1000)}.`),
+        );
+      const error = silenceErrors.get(store);
       if (error !== undefined) throw error;
     },
-    noteSmall: (store) => small.add(store),
+    noteSmall: (store) => smallStores.add(store),
     noteListed: (store) => pauses.delete(store),
-    noteStuck: (store, error) => silent.set(store, error),
-    countWaiting: (store) => [...waits].filter(({ part }) => part === store).length,
+    noteStuck: (store, error) => silenceErrors.set(store, error),
+    countWaiting: (store) => [...processWaits].filter(({ part }) => part === store).length,
   };
 }
 

@@ -28,7 +28,7 @@ import { createTurns, HeldBack } from './worker-turn.ts';
 const NAMESPACES = '/admin/datastore/{store}/namespace';
 const GROUPS = '/admin/datastore/{store}/groups';
 /** The part of a call's time that one step can take, so that the rest of the answer is still read. */
-const SHARE = 0.55;
+const STEP_TIME_SHARE = 0.55;
 
 type Path = keyof typeof endpoints;
 type Request<P extends Path = Path> = readonly [path: P, params: PathParams<P>, query?: Query | undefined];
@@ -37,14 +37,14 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   const { clock } = unguarded.session;
   const watch = createWatch(unguarded);
   const call: ServerCall = { ...unguarded, silence: watch, get };
-  const stepMs = call.remaining() * SHARE;
+  const stepMs = call.remaining() * STEP_TIME_SHARE;
   const probes = createProbes(call, watch, (store) =>
     watch.over(store, unguarded.get('/admin/datastore/{store}/status', { store }, { verbose: true })),
   );
-  const turns = createTurns(call, watch);
+  const workerLock = createTurns(call, watch);
 
   /** A probe and a reader both ask for this. */
-  const listAll = oncePerCall(
+  const listAllSnapshots = oncePerCall(
     (_: ServerCall, store: string, ns: string) =>
       watch.over(store, unguarded.get('/admin/datastore/{store}/snapshots', { store }, { ns: textOf(ns) })),
     (store, ns) => `${store}/${ns}`,
@@ -53,8 +53,8 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   /** A shorter deadline ends only the wait. The request goes on, so that the watch learns whether its datastore is silent. */
   async function get(path: Path, params: PathParams<Path>, query?: Query, { limit }: ReadOptions = {}): Promise<ApiResponse> {
     if (limit === undefined) return send(path, params, query);
-    const left = limit.deadline - clock.now();
-    const response = left > 0 ? await waitAtMost(clock, left, send(path, params, query)) : undefined;
+    const msLeft = limit.deadline - clock.now();
+    const response = msLeft > 0 ? await waitAtMost(clock, msLeft, send(path, params, query)) : undefined;
     if (response !== undefined) return response;
     throw new ApiError('timeout', `It did not respond within ${formatDuration(Math.max(0, limit.ms) / 1000)}.`);
   }
@@ -63,48 +63,48 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
     const [path, params, query = {}] = request;
     const { opens } = endpointIn<BackupServerEndpoint>(endpoints, path);
     if (opens === 'no-datastore') return watch.over(undefined, unguarded.get(...request));
-    if (opens === 'all-on-a-worker') return sendInTurn(request, undefined, await readEveryDatastore(call));
+    if (opens === 'all-on-a-worker') return sendWithLock(request, undefined, await readEveryDatastore(call));
     const store = storeIn(params, query);
     const namespace = textOf(query['ns']) ?? '';
     if (opens === 'off-the-workers') {
-      const isWhole = query['backup-type'] === undefined && query['backup-id'] === undefined;
-      return isWhole ? listAll(call, store, namespace) : watch.over(store, unguarded.get(...request));
+      const isUnfiltered = query['backup-type'] === undefined && query['backup-id'] === undefined;
+      return isUnfiltered ? listAllSnapshots(call, store, namespace) : watch.over(store, unguarded.get(...request));
     }
-    const groupsOf = path === GROUPS ? namespace : undefined;
-    if (path === NAMESPACES || path === GROUPS) await asStep(probeListing(store, groupsOf));
-    const response = await sendInTurn(request, store, [store]);
+    const groupsNamespace = path === GROUPS ? namespace : undefined;
+    if (path === NAMESPACES || path === GROUPS) await withStepTimeout(probeListing(store, groupsNamespace));
+    const response = await sendWithLock(request, store, [store]);
     if (path === GROUPS) watch.noteListed(store);
     return response;
   }
 
-  async function probeListing(store: string, groupsOf: string | undefined): Promise<void> {
+  async function probeListing(store: string, groupsNamespace: string | undefined): Promise<void> {
     await probes.lookUp(store);
-    if (await probes.isSmall(store)) return probes.rehearse(store, groupsOf);
-    if (!(await turns.isInDoubt(store))) return;
-    if (groupsOf !== undefined) throw new HeldBack('the datastore has readers that no task explains');
+    if (await probes.isSmall(store)) return probes.rehearse(store, groupsNamespace);
+    if (!(await workerLock.isInDoubt(store))) return;
+    if (groupsNamespace !== undefined) throw new HeldBack('the datastore has readers that no task explains');
     await probes.rehearse(store, undefined);
   }
 
   /** The probe comes before the queue, so that a dead datastore holds up no other. If it expires there, it is made again. */
-  async function sendInTurn(request: Request, store: string | undefined, stores: readonly string[]): Promise<ApiResponse> {
+  async function sendWithLock(request: Request, store: string | undefined, stores: readonly string[]): Promise<ApiResponse> {
     const [path, params, query = {}] = request;
-    await asStep(Promise.all(stores.map(probes.lookUp)));
+    await withStepTimeout(Promise.all(stores.map(probes.lookUp)));
     // The session may ask for the release first, and a failure of that says nothing about the datastore.
     if (endpointIn<BackupServerEndpoint>(endpoints, path).since !== undefined) await call.release();
     let response: Promise<ApiResponse> | undefined;
-    await turns.take(stores, () => {
+    await workerLock.take(stores, () => {
       if (!stores.every(probes.isFresh)) return undefined;
       // The session sends the two as one request. The second goes on if the caller leaves, as the server does.
-      response = asStep(unguarded.get(path, params, query));
+      response = withStepTimeout(unguarded.get(path, params, query));
       // The caller gets a failure below, once the turn is over.
       void Promise.allSettled([response]);
-      const unhurried = withoutCall(call.now() + LIMIT_MS.listenToBackupServer);
-      return watch.over(store, call.session.get(path, params, query, unhurried));
+      const detachedRequester = withoutCall(call.now() + LIMIT_MS.listenToBackupServer);
+      return watch.over(store, call.session.get(path, params, query, detachedRequester));
     });
-    return response ?? sendInTurn(request, store, stores);
+    return response ?? sendWithLock(request, store, stores);
   }
 
-  async function asStep<T>(step: Promise<T>): Promise<T> {
+  async function withStepTimeout<T>(step: Promise<T>): Promise<T> {
     const ended = await withTimeout(call, stepMs).wait(Promise.allSettled([step]));
     if (ended === undefined) throw lateError('It');
     return step;

@@ -20,9 +20,9 @@ import { mayStillRun, type Watch } from './silence.ts';
 /** Cold disks can take this long to list a large datastore. Only a request that takes longer raises an alarm. */
 const OVERDUE_MS = 60_000;
 /** The part of a call's time that it waits for one earlier request. */
-const PATIENCE = 0.4;
+const WAIT_TIME_SHARE = 0.4;
 const POLL_MS = 40;
-const RISK = "another could stop the server's backups";
+const RISK_TEXT = "another could stop the server's backups";
 
 /** The error for a request that wasn't sent. It says nothing against the datastore that it was for. */
 export class HeldBack extends ApiError {
@@ -51,45 +51,45 @@ export interface Turns {
 }
 
 export function createTurns(call: ServerCall, watch: Watch): Turns {
-  const turnMs = call.remaining() * PATIENCE;
+  const maxWaitMs = call.remaining() * WAIT_TIME_SHARE;
   const oneAtATime = pLimit(1);
-  const firstSeen = new Map<string, number>();
-  const ended = new Set<string>();
-  const pendingOf = oncePerCall(async (_: ServerCall) => openPendingRequests(call, (await readIdentity(call)).fingerprints));
+  const firstSeenAt = new Map<string, number>();
+  const endedNames = new Set<string>();
+  const openPending = oncePerCall(async (_: ServerCall) => openPendingRequests(call, (await readIdentity(call)).fingerprints));
 
   async function take(stores: readonly string[], send: () => Promise<unknown> | undefined): Promise<void> {
     const rights = await readRights(call);
-    const own = await waitForTurn(stores);
+    const ownRequest = await acquire(stores);
     const request = send();
-    if (request === undefined) return own.end('answered');
-    firstSeen.set(own.name, call.now());
+    if (request === undefined) return ownRequest.end('answered');
+    firstSeenAt.set(ownRequest.name, call.now());
     const ending = request.then(
-      () => own.end('answered'),
-      (thrown: unknown) => own.end(outcomeOf(toApiError(thrown))),
+      () => ownRequest.end('answered'),
+      (thrown: unknown) => ownRequest.end(outcomeOf(toApiError(thrown))),
     );
     // Without the count, only the answer shows that a slow server is done, so a command that has finished still waits for it.
     if (!stores.every((store) => canCount(rights, store))) call.session.closeAfter(ending);
-    await withTimeout(call, turnMs).wait(ending);
+    await withTimeout(call, maxWaitMs).wait(ending);
   }
 
-  async function waitForTurn(stores: readonly string[]): Promise<OwnRequest> {
-    const pending = await pendingOf(call);
-    const list = (): readonly PendingRequest[] => pending.list().filter(({ name }) => !ended.has(name));
+  async function acquire(stores: readonly string[]): Promise<OwnRequest> {
+    const pending = await openPending(call);
+    const listPending = (): readonly PendingRequest[] => pending.list().filter(({ name }) => !endedNames.has(name));
     for (;;) {
       await throwIfBlocked();
       if (call.signal.aborted) throw cancelledError();
       if (call.remaining() <= 0) throw outOfTimeError();
-      const earlier = list();
+      const earlier = listPending();
       if (earlier.length === 0) {
         // Each process writes before it looks again, so of two that come at once, at least one sees the other.
-        const own = pending.add({ stores }, call.now());
-        if (list().every(({ name }) => name === own.name)) return own;
-        own.end('answered');
+        const ownRequest = pending.add({ stores }, call.now());
+        if (listPending().every(({ name }) => name === ownRequest.name)) return ownRequest;
+        ownRequest.end('answered');
       }
       for (const { name } of earlier) {
-        const since = firstSeen.get(name) ?? call.now();
-        firstSeen.set(name, since);
-        if (call.now() - since >= turnMs)
+        const since = firstSeenAt.get(name) ?? call.now();
+        firstSeenAt.set(name, since);
+        if (call.now() - since >= maxWaitMs)
           throw new HeldBack('an earlier request is still under way; try again in a minute', { isBlocked: false });
       }
       await call.session.clock.sleep(POLL_MS * Math.random());
@@ -97,27 +97,27 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
   }
 
   async function throwIfBlocked(): Promise<void> {
-    const pending = await pendingOf(call);
+    const pending = await openPending(call);
     for (const request of pending.list()) if (request.state !== 'awaited') await throwUnlessEnded(call, request);
     if (pending.lacksFolder) await throwIfUnexplained(call);
   }
 
   const throwUnlessEnded = oncePerCall(
     async (_: ServerCall, request: PendingRequest): Promise<void> => {
-      const [pending, visible] = await Promise.all([pendingOf(call), readDatastoreNames(call)]);
-      const stores = request.stores.length > 0 ? request.stores : visible;
-      const untilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
-      const readers = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(untilOverdue(), turnMs))));
+      const [pending, visibleStores] = await Promise.all([openPending(call), readDatastoreNames(call)]);
+      const stores = request.stores.length > 0 ? request.stores : visibleStores;
+      const msUntilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
+      const readers = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(msUntilOverdue(), maxWaitMs))));
       // No probe can stand in for the count: only a worker opens a group's notes.
-      if (readers.every((one) => one === 'explained')) {
+      if (readers.every((verdict) => verdict === 'explained')) {
         pending.remove(request);
-        ended.add(request.name);
+        endedNames.add(request.name);
         return;
       }
-      const held = stores.filter((_, index) => readers[index] === 'unexplained');
-      const named = stores.filter((store) => visible.includes(store));
-      const error = new HeldBack(blockText(named, clearingStep(pending, [request])), { busy: held });
-      if (untilOverdue() <= 0) for (const store of held) watch.noteStuck(store, error);
+      const busyStores = stores.filter((_, index) => readers[index] === 'unexplained');
+      const nameableStores = stores.filter((store) => visibleStores.includes(store));
+      const error = new HeldBack(blockText(nameableStores, clearingStep(pending, [request])), { busy: busyStores });
+      if (msUntilOverdue() <= 0) for (const store of busyStores) watch.noteStuck(store, error);
       throw error;
     },
     ({ name }) => name,
@@ -126,17 +126,19 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
   /** Without files, only the count shows what other processes have sent. */
   const throwIfUnexplained = oncePerCall(async (_: ServerCall): Promise<void> => {
     const stores = await readDatastoreNames(call);
-    const readers = await Promise.all(stores.map((store) => judgeReaders(call, store, turnMs, () => watch.countWaiting(store))));
-    const held = stores.filter((_, index) => readers[index] === 'unexplained');
-    if (held.length === 0) return;
+    const readers = await Promise.all(
+      stores.map((store) => judgeReaders(call, store, maxWaitMs, () => watch.countWaiting(store))),
+    );
+    const busyStores = stores.filter((_, index) => readers[index] === 'unexplained');
+    if (busyStores.length === 0) return;
     throw new HeldBack(
-      `a request for ${subjectOf(held)} may hang, and ${RISK}. Check its disks. If they are only busy, make ${shownPath(call.session.stateFolder)} a folder that only this user can write to`,
+      `a request for ${describeStores(busyStores)} may hang, and ${RISK_TEXT}. Check its disks. If they are only busy, make ${shownPath(call.session.stateFolder)} a folder that only this user can write to`,
     );
   });
 
   const isInDoubt = oncePerCall(async (_: ServerCall, store: string): Promise<boolean> => {
     await throwIfBlocked();
-    const pending = await pendingOf(call);
+    const pending = await openPending(call);
     const countOwn = (): number =>
       watch.countWaiting(store) + pending.list().filter(({ stores }) => stores.includes(store)).length;
     return (await judgeReaders(call, store, 0, countOwn)) === 'unexplained';
@@ -151,10 +153,10 @@ function outcomeOf(error: ApiError): Outcome {
   return mayStillRun(error) && !error.isUnsent ? 'failed' : 'answered';
 }
 
-function blockText(stores: readonly string[], clear: string): string {
-  return `a request for ${subjectOf(stores)} is still unanswered, and ${RISK}. If this lasts, check its disks; once they respond or the server has restarted, ${clear}`;
+function blockText(stores: readonly string[], howToClear: string): string {
+  return `a request for ${describeStores(stores)} is still unanswered, and ${RISK_TEXT}. If this lasts, check its disks; once they respond or the server has restarted, ${howToClear}`;
 }
 
-function subjectOf(stores: readonly string[]): string {
+function describeStores(stores: readonly string[]): string {
   return stores.length === 0 ? 'another datastore' : `datastore ${inSentence(stores, 'or', 2)}`;
 }

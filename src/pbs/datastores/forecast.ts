@@ -3,8 +3,8 @@
 import { numberOf, type Raw, timeOf } from '../../api/lenient.ts';
 import { DAY, MINUTE } from '../../util/time/durations.ts';
 
-const MIN_HISTORY = 3 * DAY;
-const USUAL_STEP = 30 * MINUTE;
+const MIN_HISTORY_S = 3 * DAY;
+const DEFAULT_STEP_S = 30 * MINUTE;
 /** How much of the forecast's rate of growth the later half of the history must show. */
 const MIN_RECENT_SHARE = 1 / 2;
 
@@ -19,12 +19,12 @@ export function forecastOf(row: Raw, usedNow: number, now: number): number | und
   if (!Array.isArray(row['history'])) return fullAt;
   const points = pointsOf(row);
   const span = historySpanOf(row);
-  if (span < MIN_HISTORY) return undefined;
+  if (span < MIN_HISTORY_S) return undefined;
   // The first backups fill a datastore quickly, and then it levels off. Peaks are compared, because each collection makes a dip.
   const halfSpan = span / 2;
-  const earlier = points.filter(({ time }) => time <= (points[0]?.time ?? 0) + halfSpan);
+  const firstHalf = points.filter(({ time }) => time <= (points[0]?.time ?? 0) + halfSpan);
   const peak = Math.max(peakOf(points), usedNow);
-  const recentRate = (peak - peakOf(earlier)) / halfSpan;
+  const recentRate = (peak - peakOf(firstHalf)) / halfSpan;
   const forecastRate = (1 - peak) / (fullAt - now);
   return recentRate >= forecastRate * MIN_RECENT_SHARE ? fullAt : undefined;
 }
@@ -36,7 +36,7 @@ export function historySpanOf(row: Raw): number {
 }
 
 function pointsOf(row: Raw): readonly { readonly time: number; readonly used: number }[] {
-  const step = numberOf(row['history-delta']) ?? USUAL_STEP;
+  const step = numberOf(row['history-delta']) ?? DEFAULT_STEP_S;
   return [row['history']].flat().flatMap((used, index) => (typeof used === 'number' ? [{ time: index * step, used }] : []));
 }
 

@@ -47,22 +47,22 @@ const lastNamespaces = createCallerCache<Map<string, readonly string[]>>();
  */
 export async function readDatastores(call: ServerCall, only?: readonly string[]): Promise<Reading<readonly Datastore[]>> {
   const listed = (await readListedDatastores(call)).filter(({ datastore }) => only?.includes(datastore) ?? true);
-  const opened = await fanOut(
+  const namespaceReads = await fanOut(
     call,
     listed.filter(isReadable),
     ({ datastore }) => ({ datastore }),
     ({ datastore }) => readNamespaces(call, datastore),
   );
-  const found = opened.byItem;
+  const readingsByStore = namespaceReads.byItem;
   const datastores = listed.map((store): Datastore => {
-    const known = { ...store, isSilent: false, namespaces: undefined };
-    if (!isReadable(store) || found.has(store)) return { ...known, ...found.get(store)?.data };
-    const problem = opened.gaps.problems.find(({ where }) => where.datastore === store.datastore);
+    const base = { ...store, isSilent: false, namespaces: undefined };
+    if (!isReadable(store) || readingsByStore.has(store)) return { ...base, ...readingsByStore.get(store)?.data };
+    const problem = namespaceReads.gaps.problems.find(({ where }) => where.datastore === store.datastore);
     const isSilent = call.silence.isSilent(store.datastore);
     const state = problem?.kind === 'upstream' && !isSilent ? 'error' : 'unknown';
-    return { ...known, state, isSilent, reason: problem?.message.toString() };
+    return { ...base, state, isSilent, reason: problem?.message.toString() };
   });
-  return withGaps(datastores, opened.gaps, ...found.values(), closedGaps(listed));
+  return withGaps(datastores, namespaceReads.gaps, ...readingsByStore.values(), unreadableStoreGaps(listed));
 }
 
 /**
@@ -127,7 +127,7 @@ const readNamespaces = oncePerCall(
   String,
 );
 
-function closedGaps(datastores: readonly ListedDatastore[]): Gaps {
+function unreadableStoreGaps(datastores: readonly ListedDatastore[]): Gaps {
   return mergeGaps(
     ...datastores.map(({ datastore, state }): Gaps => {
       if (state === 'unplugged') {

@@ -7,26 +7,30 @@ import { forecastOf, historySpanOf } from './forecast.ts';
 import { type Datastore, isReadable } from './read-datastores.ts';
 
 /** The space of a datastore's file system in bytes, which includes files that aren't backups. */
-export type Space = Readonly<NonNullable<ReturnType<typeof spaceOf>>>;
+export type Space = Readonly<NonNullable<ReturnType<typeof parseSpace>>>;
 
 /** Reads the space of each datastore that can be opened, keyed by name. */
 export async function readSpace(
   call: ServerCall,
   datastores: readonly Datastore[],
 ): Promise<Reading<ReadonlyMap<string, Space>>> {
-  const open = datastores.filter(isReadable).map(({ datastore }) => datastore);
-  const isWorthTrying = open.length > 0 && !datastores.some(({ isSilent }) => isSilent);
-  const together = isWorthTrying ? await attempt({}, () => readTogether(call)) : undefined;
-  const rows = together?.data === undefined ? await readOneByOne(call, open) : withGaps(together.data);
+  const readableStores = datastores.filter(isReadable).map(({ datastore }) => datastore);
+  const isWorthTrying = readableStores.length > 0 && !datastores.some(({ isSilent }) => isSilent);
+  const combined = isWorthTrying ? await attempt({}, () => readTogether(call)) : undefined;
+  const rows = combined?.data === undefined ? await readOneByOne(call, readableStores) : withGaps(combined.data);
   const spaces = new Map<string, Space>();
-  const withheld: string[] = [];
+  const hiddenStores: string[] = [];
   for (const [datastore, row] of rows.data) {
-    if (!open.includes(datastore) || row['error'] !== undefined) continue;
-    const space = spaceOf(row, call.now() / 1000);
-    if (space === undefined) withheld.push(datastore);
+    if (!readableStores.includes(datastore) || row['error'] !== undefined) continue;
+    const space = parseSpace(row, call.now() / 1000);
+    if (space === undefined) hiddenStores.push(datastore);
     else spaces.set(datastore, space);
   }
-  const hidden = withheld.map((datastore) => ({ what: 'space', privilege: 'Datastore.Audit', path: `/datastore/${datastore}` }));
+  const hidden = hiddenStores.map((datastore) => ({
+    what: 'space',
+    privilege: 'Datastore.Audit',
+    path: `/datastore/${datastore}`,
+  }));
   return withGaps(spaces, rows, ...(hidden.length === 0 ? [] : [hiddenGaps(hidden)]));
 }
 
@@ -56,7 +60,7 @@ async function readOneByOne(call: ServerCall, names: readonly string[]): Promise
 }
 
 /** Without the privilege, the sizes are absent, 0 or (before 3.1.3) -1. */
-function spaceOf(row: Raw, now: number) {
+function parseSpace(row: Raw, now: number) {
   const [used = -1, free = -1] = [numberOf(row['used']), numberOf(row['avail'])];
   if (used < 0 || free < 0 || used + free === 0) return undefined;
   return {

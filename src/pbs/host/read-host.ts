@@ -34,7 +34,7 @@ export interface Host {
 export async function readHost(call: ServerCall): Promise<Reading<Host>> {
   const rights = await readRights(call);
   /** Each refusal takes the server half a second and a line of its log, so nothing is asked for that it would refuse. */
-  const part = async <T>(
+  const readIfPermitted = async <T>(
     privilege: Privilege,
     path: string,
     read: (call: ServerCall) => Promise<T>,
@@ -45,14 +45,14 @@ export async function readHost(call: ServerCall): Promise<Reading<Host>> {
   const [version, parts] = await Promise.all([
     call.get('/version', {}),
     gather({
-      status: part('Sys.Audit', '/system/status', readStatus),
-      services: part('Sys.Audit', '/system/services', readServices),
-      zfsPools: part('Sys.Audit', '/system/disks', readZfsPools),
+      status: readIfPermitted('Sys.Audit', '/system/status', readStatus),
+      services: readIfPermitted('Sys.Audit', '/system/services', readServices),
+      zfsPools: readIfPermitted('Sys.Audit', '/system/disks', readZfsPools),
     }),
   ]);
-  const numbers = ['version', 'release'].flatMap((key) => textOf(rawOf(version.data)[key]) ?? []);
+  const versionParts = ['version', 'release'].flatMap((key) => textOf(rawOf(version.data)[key]) ?? []);
   const host = {
-    version: textOf(numbers.join('.')),
+    version: textOf(versionParts.join('.')),
     certificateExpires: version.certificateExpiresAt && version.certificateExpiresAt / 1000,
     ...parts.data,
   };

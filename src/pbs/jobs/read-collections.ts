@@ -19,9 +19,9 @@ export interface CollectionRows {
 }
 
 export async function readCollectionRows(call: ServerCall, datastores: readonly Datastore[]): Promise<Reading<CollectionRows>> {
-  const open = datastores.filter(isReadable).map(({ datastore }) => datastore);
+  const readableStores = datastores.filter(isReadable).map(({ datastore }) => datastore);
   const { data, ...gaps } = await gather({
-    status: readStatus(call, open),
+    status: readStatus(call, readableStores),
     config: attempt({}, async () => listOf((await call.get('/config/datastore', {})).data, 'the datastores')),
   });
   const mayRun = datastores.filter((store) => isReadable(store) || store.state === 'unknown');
@@ -30,7 +30,10 @@ export async function readCollectionRows(call: ServerCall, datastores: readonly 
   return withGaps({ status: data.status, unread, config: byName }, gaps);
 }
 
-async function readStatus(call: ServerCall, open: readonly string[]): Promise<Reading<ReadonlyMap<string, Raw | undefined>>> {
+async function readStatus(
+  call: ServerCall,
+  readableStores: readonly string[],
+): Promise<Reading<ReadonlyMap<string, Raw | undefined>>> {
   const read = async (store: string): Promise<Raw | undefined> => {
     try {
       return listOf((await call.get('/admin/gc', {}, { store })).data, 'garbage collection')[0];
@@ -39,7 +42,7 @@ async function readStatus(call: ServerCall, open: readonly string[]): Promise<Re
       throw thrown;
     }
   };
-  const { byItem, gaps } = await fanOut(call, open, (datastore) => ({ datastore }), read);
+  const { byItem, gaps } = await fanOut(call, readableStores, (datastore) => ({ datastore }), read);
   return withGaps(byItem, gaps);
 }
 
@@ -62,12 +65,12 @@ export function collectionOf(
   const [status, config] = [rows.status.get(datastore), rows.config.get(datastore)];
   if (status === undefined && config === undefined) return undefined;
   const figures = status ?? space?.collected ?? {};
-  const goodRun = textOf(figures['upid']);
+  const goodRunUpid = textOf(figures['upid']);
   // It would look as if it had never run.
-  if (goodRun === undefined && rows.unread.includes(datastore)) return undefined;
-  const goodStart = parseUpid(goodRun)?.start;
-  const task = problemTasks.find(
-    ({ type, id, start }) => type === 'garbage_collection' && id === datastore && start >= (goodStart ?? 0),
+  if (goodRunUpid === undefined && rows.unread.includes(datastore)) return undefined;
+  const goodRunStart = parseUpid(goodRunUpid)?.start;
+  const problemTask = problemTasks.find(
+    ({ type, id, start }) => type === 'garbage_collection' && id === datastore && start >= (goodRunStart ?? 0),
   );
   const amount = (key: string): number => numberOf(figures[key]) ?? 0;
   return {
@@ -79,12 +82,12 @@ export function collectionOf(
     schedule: textOf(status?.['schedule'] ?? config?.['gc-schedule']),
     disabled: false,
     nextRun: timeOf(status?.['next-run']),
-    last: task ?? lastRunOf(status ?? {}, goodRun, goodStart),
+    last: problemTask ?? lastRunOf(status ?? {}, goodRunUpid, goodRunStart),
     figures:
-      goodRun === undefined
+      goodRunUpid === undefined
         ? undefined
         : {
-            time: goodStart,
+            time: goodRunStart,
             indexFiles: amount('index-file-count'),
             logical: amount('index-data-bytes'),
             onDisk: amount('disk-bytes'),
@@ -95,14 +98,14 @@ export function collectionOf(
 }
 
 /** After a failure, the state is the new run's, but the task id is still that of the last good run. */
-function lastRunOf(row: Raw, goodRun: string | undefined, goodStart: number | undefined): LastRun | undefined {
-  const status = textOf(row['last-run-state']) ?? (goodRun === undefined ? undefined : 'OK');
+function lastRunOf(row: Raw, goodRunUpid: string | undefined, goodRunStart: number | undefined): LastRun | undefined {
+  const status = textOf(row['last-run-state']) ?? (goodRunUpid === undefined ? undefined : 'OK');
   if (status === undefined) return undefined;
-  const isThatRun = status === 'OK' || status.startsWith('WARNINGS');
+  const isGoodRun = status === 'OK' || status.startsWith('WARNINGS');
   return {
     status,
     end: timeOf(row['last-run-endtime']),
-    start: isThatRun ? goodStart : undefined,
-    upid: isThatRun ? goodRun : undefined,
+    start: isGoodRun ? goodRunStart : undefined,
+    upid: isGoodRun ? goodRunUpid : undefined,
   };
 }

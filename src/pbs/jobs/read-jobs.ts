@@ -9,19 +9,19 @@ import { KEEP_RULES, type LastRun, type PruneJob, type SyncJob, type TapeJob, ty
 
 export async function readVerifyJobs(call: ServerCall): Promise<Reading<readonly VerifyJob[]>> {
   const [{ data }, rights] = await Promise.all([call.get('/admin/verify', {}), readRights(call)]);
-  const jobs = jobsOf(data, 'verify', (row) => ({
+  const jobs = parseJobs(data, 'verify', (row) => ({
     skipsVerified: boolOf(row['ignore-verified']) ?? true,
     outdatedAfter: intOf(row['outdated-after']),
   }));
-  return withGaps(jobs, rights.canSeeAll(JOBS, 'Datastore.Audit', '/datastore'));
+  return withGaps(jobs, rights.canSeeAll(HIDDEN_JOBS_LABEL, 'Datastore.Audit', '/datastore'));
 }
 
 export async function readPruneJobs(call: ServerCall): Promise<Reading<readonly PruneJob[]>> {
   const [{ data }, rights] = await Promise.all([call.get('/admin/prune', {}), readRights(call)]);
-  const jobs = jobsOf(data, 'prune', (row) => ({
+  const jobs = parseJobs(data, 'prune', (row) => ({
     keep: KEEP_RULES.map((rule) => [rule, intOf(row[`keep-${rule}`]) ?? 0] as const).filter(([, count]) => count > 0),
   }));
-  return withGaps(jobs, rights.canSeeAll(JOBS, 'Datastore.Audit', '/datastore'));
+  return withGaps(jobs, rights.canSeeAll(HIDDEN_JOBS_LABEL, 'Datastore.Audit', '/datastore'));
 }
 
 /** Lists pull, push and local jobs. A job on another server that pulls from this one is listed only there. */
@@ -30,12 +30,12 @@ export async function readSyncJobs(call: ServerCall): Promise<Reading<readonly S
   // Only pull jobs are listed by default. Older releases have no others, and refuse the parameter.
   const canPush = release === undefined || atLeast(release, '3.3');
   const { data } = await call.get('/admin/sync', {}, canPush ? { 'sync-direction': 'all' } : {});
-  const jobs = jobsOf(data, 'sync', (row) => {
-    const here = { ...placeOf(row['store'], row['ns']), remote: undefined };
-    const there = { ...placeOf(row['remote-store'], row['remote-ns']), remote: textOf(row['remote']) };
+  const jobs = parseJobs(data, 'sync', (row) => {
+    const localEnd = { ...placeOf(row['store'], row['ns']), remote: undefined };
+    const otherEnd = { ...placeOf(row['remote-store'], row['remote-ns']), remote: textOf(row['remote']) };
     const isPush = row['sync-direction'] === 'push';
     return {
-      ...(isPush ? { source: here, target: there } : { source: there, target: here }),
+      ...(isPush ? { source: localEnd, target: otherEnd } : { source: otherEnd, target: localEnd }),
       filters: filtersOf(row),
       owner: isPush ? undefined : (textOf(row['owner']) ?? 'root@pam'),
       transferLast: intOf(row['transfer-last']),
@@ -44,13 +44,13 @@ export async function readSyncJobs(call: ServerCall): Promise<Reading<readonly S
       encryptedOnly: boolOf(row['encrypted-only']) === true,
     };
   });
-  const remote = rights.canSeeAll('sync jobs with other servers', 'Remote.Audit', '/remote');
-  return withGaps(jobs, rights.canSeeAll(JOBS, 'Datastore.Audit', '/datastore'), remote);
+  const remoteGaps = rights.canSeeAll('sync jobs with other servers', 'Remote.Audit', '/remote');
+  return withGaps(jobs, rights.canSeeAll(HIDDEN_JOBS_LABEL, 'Datastore.Audit', '/datastore'), remoteGaps);
 }
 
 export async function readTapeJobs(call: ServerCall): Promise<Reading<readonly TapeJob[]>> {
   const [{ data }, rights] = await Promise.all([call.get('/tape/backup', {}), readRights(call)]);
-  const jobs = jobsOf(data, 'tape', (row) => ({ pool: textOf(row['pool']), filters: filtersOf(row) }));
+  const jobs = parseJobs(data, 'tape', (row) => ({ pool: textOf(row['pool']), filters: filtersOf(row) }));
   return withGaps(jobs, rights.canSeeAll('tape jobs', 'Tape.Audit', '/tape'));
 }
 
@@ -69,9 +69,9 @@ export async function readRemotes(call: ServerCall) {
 }
 
 /** One label for the three kinds, so that they make one line in an answer. */
-const JOBS = 'other jobs';
+const HIDDEN_JOBS_LABEL = 'other jobs';
 
-function jobsOf<const K extends string, T>(data: unknown, kind: K, own: (row: Raw) => T) {
+function parseJobs<const K extends string, T>(data: unknown, kind: K, parseKindFields: (row: Raw) => T) {
   return listOf(data, `the ${kind} jobs`)
     .map((row) => ({
       kind,
@@ -82,7 +82,7 @@ function jobsOf<const K extends string, T>(data: unknown, kind: K, own: (row: Ra
       disabled: boolOf(row['disable']) === true,
       last: lastRunOf(row),
       nextRun: timeOf(row['next-run']),
-      ...own(row),
+      ...parseKindFields(row),
     }))
     .sort((a, b) => byText(a.id, b.id));
 }

@@ -61,7 +61,7 @@ export function firstLine(value: unknown): string | undefined {
 /** Lists one place's groups. The server reads no snapshot's manifest for this, though before 4.0.17 it opens each one's directory. */
 const readGroups = oncePerCall(async (call: ServerCall, { datastore, namespace }: Place): Promise<readonly Group[]> => {
   const [rows, release] = await Promise.all([readGroupRows(call, { datastore, namespace }), call.release()]);
-  const isExact = release === undefined || atLeast(release, '4.1');
+  const isLastBackupReliable = release === undefined || atLeast(release, '4.1');
   return rows.flatMap((row): Group[] => {
     const name = groupNameOf(row);
     if (name === undefined) return [];
@@ -72,7 +72,7 @@ const readGroups = oncePerCall(async (call: ServerCall, { datastore, namespace }
         namespace,
         ...name,
         count,
-        mayHaveNewer: !isExact && count > 1,
+        mayHaveNewer: !isLastBackupReliable && count > 1,
         lastFinished: commaList(row['files']).includes(MANIFEST) ? timeOf(row['last-backup']) : undefined,
         indexFiles: commaList(row['files']).filter((file) => file.endsWith('idx')).length,
         owner: textOf(row['owner']),
@@ -106,9 +106,9 @@ function groupRowsFrom(snapshots: readonly Raw[]): readonly Raw[] {
     files: rowsOf(row['files']).map(({ filename }) => filename),
   }));
   const newestFirst = rows.sort((a, b) => b.time - a.time);
-  return [...groupBy(newestFirst, ({ type, id }) => `${type}/${id}`).values()].map((own) => {
-    const { row, time, files } = own.find((one) => one.files.includes(MANIFEST)) ?? own[0];
-    return { ...row, comment: undefined, 'backup-count': own.length, 'last-backup': time, files };
+  return [...groupBy(newestFirst, ({ type, id }) => `${type}/${id}`).values()].map((groupSnapshots) => {
+    const { row, time, files } = groupSnapshots.find((snapshot) => snapshot.files.includes(MANIFEST)) ?? groupSnapshots[0];
+    return { ...row, comment: undefined, 'backup-count': groupSnapshots.length, 'last-backup': time, files };
   });
 }
 

@@ -23,7 +23,7 @@ export interface MissingChunk {
 type MissingChunks = ReadonlyMap<string, readonly MissingChunk[]>;
 
 /** Long enough for a monthly schedule. */
-const LOOK_BACK = 35 * DAY;
+const LOOK_BACK_S = 35 * DAY;
 const MAX_TASKS = 1_000;
 
 const MISSING_CHUNK = /non-existent chunk \S+ required by "(.+)"$/;
@@ -32,7 +32,7 @@ const INDEX_FILE = /((?:\/ns\/[^/]+){0,7})\/((?:vm|ct|host)\/[^/]+)\/([\d:T-]+Z)
 /** Reads what the last garbage collection of each datastore missed. */
 export const readMissingChunks = oncePerCall(async (call: ServerCall): Promise<Reading<MissingChunks>> => {
   if (!seesAllTasks(await readRights(call))) return complete(new Map());
-  const since = Math.floor(call.now() / 1000) - LOOK_BACK;
+  const since = Math.floor(call.now() / 1000) - LOOK_BACK_S;
   const { data: tasks } = await readTasks(call, { typefilter: 'garbage_collection', since }, MAX_TASKS);
   const ended = tasks.filter(({ type, status }) => type === 'garbage_collection' && status !== undefined);
   const runs = [...groupBy(ended, ({ id }) => id).values()].flatMap(runsToRead);
@@ -40,24 +40,24 @@ export const readMissingChunks = oncePerCall(async (call: ServerCall): Promise<R
     call,
     runs.map(({ upid }) => upid),
   );
-  const missing = runs.flatMap((run) => (logs.get(run.upid)?.lines ?? []).flatMap(({ text }) => chunksNamedBy(text, run)));
+  const missing = runs.flatMap((run) => (logs.get(run.upid)?.lines ?? []).flatMap(({ text }) => parseMissingChunk(text, run)));
   const isCut = missing.length > 0 && [...logs.values()].some(({ lines, total }) => lines.length < total);
-  const cut = capGaps(isCut, 'further missing chunks', 'garbage collection reports more missing chunks than were read');
+  const cutGaps = capGaps(isCut, 'further missing chunks', 'garbage collection reports more missing chunks than were read');
   return withGaps(
     groupBy(missing, ({ group }) => group),
     gaps,
-    cut,
+    cutGaps,
   );
 });
 
 /** A run that broke off hasn't seen every snapshot, so the last complete one still counts. Returns the older one first. */
 function runsToRead(newestFirst: readonly Task[]): readonly Task[] {
   const completed = newestFirst.find(({ status }) => outcomeOf(status) !== 'failed');
-  const last = newestFirst.filter((run, index) => index === 0 || run === completed);
-  return last.filter(({ status }) => outcomeOf(status) !== 'ok').reverse();
+  const relevantRuns = newestFirst.filter((run, index) => index === 0 || run === completed);
+  return relevantRuns.filter(({ status }) => outcomeOf(status) !== 'ok').reverse();
 }
 
-function chunksNamedBy(line: string, { id: datastore, start }: Task): readonly MissingChunk[] {
+function parseMissingChunk(line: string, { id: datastore, start }: Task): readonly MissingChunk[] {
   const [, path = ''] = MISSING_CHUNK.exec(line) ?? [];
   const [, directories = '', group, date = ''] = INDEX_FILE.exec(path) ?? [];
   if (group === undefined) return [];

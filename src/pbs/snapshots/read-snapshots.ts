@@ -49,11 +49,11 @@ export function isUnfinished({ finished, hasDamagedManifest }: Snapshot): boolea
 /** How many snapshots one answer reads unless it was asked for more. The server opens a file for each. */
 export const SNAPSHOT_BUDGET = 20_000;
 /** A list comes whole or not at all, and the server finishes it even if nobody waits. So a larger namespace is read group by group. */
-const MAX_PER_REQUEST = 300;
+const MAX_SNAPSHOTS_PER_REQUEST = 300;
 /** How many lists a datastore is asked for at a time. That leaves one of its three slots to other reads. */
 const LISTS_AT_A_TIME = 2;
 /** A request costs the server about as much as this many snapshots. */
-const REQUEST_COST = 20;
+const REQUEST_COST_IN_SNAPSHOTS = 20;
 
 /** Lists the snapshots of a place, or of one group in it, newest first. */
 export const readSnapshots = oncePerCall(
@@ -62,11 +62,11 @@ export const readSnapshots = oncePerCall(
     const { data } = await call.get('/admin/datastore/{store}/snapshots', { store: place.datastore }, query);
     if (!Array.isArray(data)) throw new ApiError('malformed-answer', 'The API response for the snapshots is not a list.');
     const hasFailures = data.some((row) => rawOf(rawOf(row)['verification'])['state'] === 'failed');
-    const home = { datastore: place.datastore, node: hasFailures ? await readHostName(call) : undefined };
-    const shared: Shared = { archives: new Map(), verifications: new Map() };
+    const location = { datastore: place.datastore, node: hasFailures ? await readHostName(call) : undefined };
+    const shared: SharedValues = { archives: new Map(), verifications: new Map() };
     const snapshots: Snapshot[] = [];
     for (const row of data) {
-      const snapshot = isRaw(row) ? snapshotOf(row, home, shared) : undefined;
+      const snapshot = isRaw(row) ? parseSnapshot(row, location, shared) : undefined;
       if (snapshot !== undefined) snapshots.push(snapshot);
     }
     return snapshots.sort((a, b) => b.time - a.time);
@@ -85,40 +85,47 @@ interface SnapshotRequest<G> {
  * Reads the snapshots of some groups in their order, by place or group by group, whichever costs the server less. A group that
  * couldn't be read, or that time didn't reach, is absent from the result.
  *
- * @param all every group of the same places, which tells what a whole place would cost
+ * @param allGroups every group of the same places, which tells what a whole place would cost
  */
 export async function readSnapshotsOf<G extends Group>(
   call: ServerCall,
   wanted: readonly G[],
-  all: readonly Group[],
+  allGroups: readonly Group[],
 ): Promise<Reading<ReadonlyMap<G, readonly Snapshot[]>>> {
   const queues = new Map<string, LimitFunction>();
-  const inTurn = ({ place, only }: SnapshotRequest<G>): Promise<readonly Snapshot[]> => {
+  const readQueued = ({ place, only }: SnapshotRequest<G>): Promise<readonly Snapshot[]> => {
     const queue = queues.get(place.datastore) ?? pLimit(LISTS_AT_A_TIME);
     queues.set(place.datastore, queue);
     return queue(() => (call.remaining() > 0 ? readSnapshots(call, place, only) : Promise.reject(outOfTimeError())));
   };
-  const requests = requestsFor(wanted, all);
-  const [missing, { results, gaps }] = await Promise.all([
+  const requests = requestsFor(wanted, allGroups);
+  const [missingChunks, { results, gaps }] = await Promise.all([
     requests.length === 0 ? NOT_ASKED : attemptReading(() => readMissingChunks(call)),
-    fanOut(call, requests, ({ place }) => ({ datastore: placeText(place) }), inTurn),
+    fanOut(call, requests, ({ place }) => ({ datastore: placeText(place) }), readQueued),
   ]);
-  const found = new Map<G, readonly Snapshot[]>(wanted.filter(({ count }) => count === 0).map((group) => [group, []]));
+  const snapshotsByGroup = new Map<G, readonly Snapshot[]>(wanted.filter(({ count }) => count === 0).map((group) => [group, []]));
   for (const { item, data } of results) {
     const byName = groupBy(data, groupName);
     for (const group of item.groups)
-      found.set(group, withMissingChunks(byName.get(groupName(group)) ?? [], missing.data?.get(groupText(group))));
+      snapshotsByGroup.set(
+        group,
+        withMissingChunks(byName.get(groupName(group)) ?? [], missingChunks.data?.get(groupText(group))),
+      );
   }
-  return withGaps(found, gaps, missing);
+  return withGaps(snapshotsByGroup, gaps, missingChunks);
 }
 
 function withMissingChunks(snapshots: readonly Snapshot[], chunks: readonly MissingChunk[] | undefined): readonly Snapshot[] {
   if (chunks === undefined) return snapshots;
   const bySnapshot = groupBy(chunks, (chunk) => snapshotNeeding(chunk, snapshots));
   return snapshots.map((snapshot) => {
-    const own = bySnapshot.get(snapshot);
-    if (own === undefined) return snapshot;
-    return { ...snapshot, missedChunkAt: own.at(-1)?.foundAt, isChunkOfRemoved: own.every(({ time }) => time !== snapshot.time) };
+    const snapshotChunks = bySnapshot.get(snapshot);
+    if (snapshotChunks === undefined) return snapshot;
+    return {
+      ...snapshot,
+      missedChunkAt: snapshotChunks.at(-1)?.foundAt,
+      isChunkOfRemoved: snapshotChunks.every(({ time }) => time !== snapshot.time),
+    };
   });
 }
 
@@ -131,29 +138,29 @@ function snapshotNeeding({ time, foundAt }: MissingChunk, newestFirst: readonly 
   return next.time === time || next.time > foundAt ? next : undefined;
 }
 
-export function requestsFor<G extends Group>(wanted: readonly G[], all: readonly Group[]): readonly SnapshotRequest<G>[] {
-  const neighbours = groupBy(all, placeText);
-  const filled = wanted.filter(({ count }) => count > 0);
-  const asWhole = [...groupBy(filled, placeText)].filter(([place, groups]) => {
-    const whole = countOf(neighbours.get(place) ?? groups);
-    return whole <= MAX_PER_REQUEST && whole <= countOf(groups) + REQUEST_COST * (groups.length - 1);
+export function requestsFor<G extends Group>(wanted: readonly G[], allGroups: readonly Group[]): readonly SnapshotRequest<G>[] {
+  const groupsByPlace = groupBy(allGroups, placeText);
+  const nonEmptyGroups = wanted.filter(({ count }) => count > 0);
+  const cheaperAsWhole = [...groupBy(nonEmptyGroups, placeText)].filter(([place, groups]) => {
+    const whole = countOf(groupsByPlace.get(place) ?? groups);
+    return whole <= MAX_SNAPSHOTS_PER_REQUEST && whole <= countOf(groups) + REQUEST_COST_IN_SNAPSHOTS * (groups.length - 1);
   });
-  const wholePlaces = new Map(asWhole);
-  return filled.flatMap((group): SnapshotRequest<G>[] => {
-    const together = wholePlaces.get(placeText(group));
-    if (together === undefined) return [{ place: group, groups: [group], only: group }];
-    return together[0] === group ? [{ place: group, groups: together, only: undefined }] : [];
+  const wholePlaces = new Map(cheaperAsWhole);
+  return nonEmptyGroups.flatMap((group): SnapshotRequest<G>[] => {
+    const placeGroups = wholePlaces.get(placeText(group));
+    if (placeGroups === undefined) return [{ place: group, groups: [group], only: group }];
+    return placeGroups[0] === group ? [{ place: group, groups: placeGroups, only: undefined }] : [];
   });
 }
 
 /** Returns the first groups whose snapshots fit in the budget, and at least one. */
 export function withinBudget<G extends Group>(groups: readonly G[], budget: number = SNAPSHOT_BUDGET): readonly G[] {
-  let left = budget;
-  const over = groups.findIndex(({ count }) => {
-    left -= count;
-    return left < 0;
+  let budgetLeft = budget;
+  const firstOverBudget = groups.findIndex(({ count }) => {
+    budgetLeft -= count;
+    return budgetLeft < 0;
   });
-  return over < 0 ? groups : groups.slice(0, Math.max(1, over));
+  return firstOverBudget < 0 ? groups : groups.slice(0, Math.max(1, firstOverBudget));
 }
 
 export function countOf(groups: readonly Group[]): number {
@@ -161,39 +168,41 @@ export function countOf(groups: readonly Group[]): number {
 }
 
 /** Values that thousands of snapshots have in common are kept once. */
-interface Shared {
+interface SharedValues {
   readonly archives: Map<string, readonly string[]>;
   readonly verifications: Map<string, Verification | undefined>;
 }
 
 /** The server names a snapshot by its date, with a year of four digits. */
-const LAST_TIME = Date.UTC(10_000, 0) / 1000;
+const MAX_SNAPSHOT_TIME = Date.UTC(10_000, 0) / 1000;
 
-function snapshotOf(row: Raw, home: Pick<Verification, 'node' | 'datastore'>, shared: Shared): Snapshot | undefined {
+function parseSnapshot(row: Raw, location: Pick<Verification, 'node' | 'datastore'>, shared: SharedValues): Snapshot | undefined {
   const name = groupNameOf(row);
   const time = timeOf(row['backup-time']);
-  if (name === undefined || time === undefined || time > LAST_TIME) return undefined;
+  if (name === undefined || time === undefined || time > MAX_SNAPSHOT_TIME) return undefined;
   const files = rowsOf(row['files']);
-  const data = files.filter(({ filename }) => isArchive(filename));
+  const archiveFiles = files.filter(({ filename }) => isArchive(filename));
   const size = numberOf(row['size']);
   // A manifest that the server can't parse is listed, but gives no size.
   const hasManifest = files.some(({ filename }) => filename === MANIFEST);
   const finished = hasManifest && size !== undefined;
   const { state, upid } = rawOf(row['verification']);
-  const archives = data.map(({ filename }) => String(filename));
+  const archives = archiveFiles.map(({ filename }) => String(filename));
   return {
     type: name.type,
     id: name.id,
     time,
-    datastore: home.datastore,
+    datastore: location.datastore,
     finished,
     hasDamagedManifest: hasManifest && !finished,
     size,
     protected: row['protected'] === true,
-    encryption: finished ? encryptionOf(data.length > 0 ? data : files) : undefined,
+    encryption: finished ? encryptionOf(archiveFiles.length > 0 ? archiveFiles : files) : undefined,
     comment: firstLine(row['comment']),
-    archives: kept(shared.archives, archives.join(), () => archives),
-    verification: kept(shared.verifications, `${state}${textOf(upid)}`, () => parseVerification(state, textOf(upid), home)),
+    archives: getOrCreate(shared.archives, archives.join(), () => archives),
+    verification: getOrCreate(shared.verifications, `${state}${textOf(upid)}`, () =>
+      parseVerification(state, textOf(upid), location),
+    ),
   };
 }
 
@@ -207,11 +216,11 @@ function encryptionOf(files: readonly Raw[]): Snapshot['encryption'] {
   return files.some((file) => file['crypt-mode'] === 'sign-only') ? 'signed' : 'none';
 }
 
-function kept<T>(known: Map<string, T>, key: string, make: () => T): T {
-  let value = known.get(key);
+function getOrCreate<T>(cache: Map<string, T>, key: string, make: () => T): T {
+  let value = cache.get(key);
   if (value === undefined) {
     value = make();
-    known.set(key, value);
+    cache.set(key, value);
   }
   return value;
 }

@@ -17,21 +17,22 @@ export interface Verification {
   readonly datastore: string | undefined;
 }
 
-/** @param home where the snapshot lies. A failure counts as its own unless the task is known to have run elsewhere. */
+/** @param location where the snapshot lies. A failure counts as its own unless the task is known to have run elsewhere. */
 export function parseVerification(
   state: unknown,
   upid: string | undefined,
-  home: Partial<Pick<Verification, 'node' | 'datastore'>> = {},
+  location: Partial<Pick<Verification, 'node' | 'datastore'>> = {},
 ): Verification | undefined {
   if (state !== 'ok' && state !== 'failed') return undefined;
   const task = parseUpid(upid);
   // Every kind of verification task has an id that starts with its datastore.
   const [node, datastore] = [task?.node, textOf(task?.id.split(/[:/]/, 1)[0])];
-  const isElsewhere = task?.type.startsWith('verif') && (differ(datastore, home.datastore) || differ(node, home.node));
+  const isElsewhere =
+    task?.type.startsWith('verif') && (areKnownToDiffer(datastore, location.datastore) || areKnownToDiffer(node, location.node));
   return { state: state === 'failed' && isElsewhere ? 'failed-elsewhere' : state, time: task?.start, node, datastore };
 }
 
-function differ(a: string | undefined, b: string | undefined): boolean {
+function areKnownToDiffer(a: string | undefined, b: string | undefined): boolean {
   return a !== undefined && b !== undefined && a !== b;
 }
 

@@ -15,24 +15,33 @@ export interface TaskLog {
 }
 
 /** Of a longer log, the beginning and the end are searched for reasons. */
-const SEARCHED = { head: 3_000, tail: 1_000 };
+const SEARCHED_LINES = { head: 3_000, tail: 1_000 };
 
-const TIME = /^(\d{4}-\d\d-\d\dT[\d:+Z-]+): /;
+const TIME_PREFIX = /^(\d{4}-\d\d-\d\dT[\d:+Z-]+): /;
 
 async function readLogLines(call: ServerCall, upid: string, start: number, limit: number): Promise<TaskLog> {
   const { data, total } = await call.get('/nodes/localhost/tasks/{upid}/log', { upid }, { start, limit });
   const raw = rowsOf(data).map((row, index) => ({ n: intOf(row['n']) ?? start + index, text: textOf(row['t']) ?? '' }));
-  const lines = raw.map(({ n, text }) => ({ n, text: text.replace(TIME, '') }));
-  const written = Date.parse(raw.flatMap(({ text }) => TIME.exec(text)?.[1] ?? []).at(-1) ?? '');
-  return { lines, total: total ?? lines.at(-1)?.n ?? 0, lastWritten: Number.isNaN(written) ? undefined : written / 1000 };
+  const lines = raw.map(({ n, text }) => ({ n, text: text.replace(TIME_PREFIX, '') }));
+  const lastWrittenMs = Date.parse(raw.flatMap(({ text }) => TIME_PREFIX.exec(text)?.[1] ?? []).at(-1) ?? '');
+  return {
+    lines,
+    total: total ?? lines.at(-1)?.n ?? 0,
+    lastWritten: Number.isNaN(lastWrittenMs) ? undefined : lastWrittenMs / 1000,
+  };
 }
 
 /** Reads the lines of a log that are worth searching. Returns undefined if the server no longer has the log. */
 export async function readLog(call: ServerCall, upid: string): Promise<TaskLog | undefined> {
   try {
-    const head = await readLogLines(call, upid, 1, SEARCHED.head);
-    if (head.total <= SEARCHED.head) return head;
-    const tail = await readLogLines(call, upid, Math.max(SEARCHED.head, head.total - SEARCHED.tail) + 1, SEARCHED.tail);
+    const head = await readLogLines(call, upid, 1, SEARCHED_LINES.head);
+    if (head.total <= SEARCHED_LINES.head) return head;
+    const tail = await readLogLines(
+      call,
+      upid,
+      Math.max(SEARCHED_LINES.head, head.total - SEARCHED_LINES.tail) + 1,
+      SEARCHED_LINES.tail,
+    );
     return { lines: [...head.lines, ...tail.lines], total: head.total, lastWritten: tail.lastWritten };
   } catch (thrown) {
     if (toApiError(thrown).kind === 'not-found') return undefined;

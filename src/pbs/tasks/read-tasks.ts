@@ -40,8 +40,8 @@ export async function readTasks(call: ServerCall, filter: TaskFilter, limit: num
     if (upid === undefined || parts === undefined) return [];
     return [{ ...parts, upid, end: timeOf(row['endtime']), status: textOf(row['status']) }];
   });
-  const cut = capGaps(rows.length >= limit, 'older tasks', `only its newest ${limit} matching tasks were read`);
-  return withGaps(tasks, cut, seesAllTasks(rights) ? NO_GAPS : OTHERS_HIDDEN);
+  const cutGaps = capGaps(rows.length >= limit, 'older tasks', `only its newest ${limit} matching tasks were read`);
+  return withGaps(tasks, cutGaps, seesAllTasks(rights) ? NO_GAPS : OTHERS_HIDDEN);
 }
 
 /**
@@ -49,15 +49,15 @@ export async function readTasks(call: ServerCall, filter: TaskFilter, limit: num
  * single verifications, so it serves only to reach further back.
  */
 export async function readTasksOn(call: ServerCall, filter: TaskFilter, limit: number): Promise<Reading<readonly Task[]>> {
-  const { store, ...anywhere } = filter;
-  const all = await readTasks(call, anywhere, limit);
-  if (store === undefined) return all;
+  const { store, ...otherFilters } = filter;
+  const ofAllStores = await readTasks(call, otherFilters, limit);
+  if (store === undefined) return ofAllStores;
   // A restore from tape lists all of its datastores.
-  const newest = all.data.filter((task) => datastoreOf(task)?.split(', ').includes(store));
-  if (all.data.length < limit) return { ...all, data: newest };
+  const newest = ofAllStores.data.filter((task) => datastoreOf(task)?.split(', ').includes(store));
+  if (ofAllStores.data.length < limit) return { ...ofAllStores, data: newest };
   const older = await readTasks(call, filter, limit);
   const tasks = new Map([...newest, ...older.data].map((task) => [task.upid, task]));
-  return withGaps([...tasks.values()], all, older);
+  return withGaps([...tasks.values()], ofAllStores, older);
 }
 
 export function seesAllTasks(rights: Rights): boolean {

@@ -32,11 +32,11 @@ export function needsLog(status: string | undefined): boolean {
 
 /** Returns the distinct reasons in order. A job goes on after an error, so there can be one for each group. */
 export function reasonsIn(lines: readonly string[]): readonly string[] {
-  return [...new Set(lines.filter(isReason).map(elided))];
+  return [...new Set(lines.filter(isReason).map(abbreviate))];
 }
 
 /** Elides chunk digests and the directories above a namespace or group. */
-function elided(line: string): string {
+function abbreviate(line: string): string {
   return line
     .trim()
     .replace(/\b([0-9a-f]{8})[0-9a-f]{56}\b/g, '$1…')
@@ -65,8 +65,8 @@ export function reasonText(status: string | undefined, reasons: readonly string[
   if (status === undefined || status === 'OK') return undefined;
   if (status === 'unknown') return 'it was interrupted, and left no result';
   if (unfinished !== undefined) return `it ran into unfinished snapshots: ${shortList(unfinished, 3)}`;
-  if (first === undefined || !needsLog(status)) return shortenError(elided(status), MAX_CHARS);
-  return shortenError(first, MAX_CHARS) + (reasons.length > 1 ? ` (+${reasons.length - 1} more)` : '');
+  if (first === undefined || !needsLog(status)) return shortenError(abbreviate(status), MAX_REASON_CHARS);
+  return shortenError(first, MAX_REASON_CHARS) + (reasons.length > 1 ? ` (+${reasons.length - 1} more)` : '');
 }
 
-const MAX_CHARS = 170;
+const MAX_REASON_CHARS = 170;
