@@ -12,12 +12,17 @@ import { clusterCommand } from '../../util/words/own-command.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 
+/** How much of a body is searched for the start of an HTML page. */
+const HTML_SEARCH_CHARS = 500;
+const MAX_SCRUBBED_CHARS = 4_000;
+const MAX_MESSAGE_CHARS = 300;
+
 export function errorFromResponse(
   { path, params }: { path: string; params: Params },
   { status, body, host }: HostResponse,
 ): ApiError {
-  const isHtmlPage = /<html|<!doctype/i.test(body.slice(0, 500));
-  const message = isHtmlPage ? '' : shortenError(lineOf(scrubEnds(body, 4_000, scrubFreeText).text, 4_000), 300);
+  const isHtmlPage = /<html|<!doctype/i.test(body.slice(0, HTML_SEARCH_CHARS));
+  const message = isHtmlPage ? '' : redactedMessage(body);
   const detail = { status, reason: message };
   if (status === 401) {
     return new ApiError('unauthenticated', 'It refused the token.', {
@@ -51,6 +56,11 @@ export function errorFromResponse(
     ...detail,
     hint,
   });
+}
+
+function redactedMessage(body: string): string {
+  const { text } = scrubEnds(body, MAX_SCRUBBED_CHARS, scrubFreeText);
+  return shortenError(lineOf(text, MAX_SCRUBBED_CHARS), MAX_MESSAGE_CHARS);
 }
 
 /** A handler's refusal names the privileges, any one of which would do. A route's own rule refuses without detail. */

@@ -41,7 +41,6 @@ function parseMaintenance(text: string | undefined): Pick<ListedDatastore, 'stat
   const [, quoted, plain] = messagePattern.exec(text) ?? [];
   const type = text.replace(messagePattern, '').replace(/type=|,/g, '');
   const reason = textOf(decodePercent(quoted ?? plain ?? ''));
-  return type === 'read-only'
-    ? { state: type, reason }
-    : { state: 'offline', reason: reason ?? (type === 'offline' ? undefined : type) };
+  if (type === 'read-only' || type === 'offline') return { state: type, reason };
+  return { state: 'offline', reason: reason ?? type };
 }

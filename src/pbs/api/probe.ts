@@ -66,9 +66,10 @@ export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (sto
     const [gcStatus] = rowsOf((await ignoringFileErrors(call.get('/admin/gc', {}, { store })))?.data);
     const indexFiles = intOf(gcStatus?.['index-file-count']) ?? 0;
     // Before the first garbage collection, the count is 0 whatever the size.
-    if (textOf(gcStatus?.['upid']) !== undefined && indexFiles <= MAX_SMALL_SNAPSHOTS) watch.noteSmall(store);
-    if (indexFiles > MAX_INDEX_FILES_TO_COUNT || (await countSnapshots(call, store)) > MAX_SMALL_SNAPSHOTS)
-      largeStores.add(store);
+    const hasBeenCollected = textOf(gcStatus?.['upid']) !== undefined;
+    if (hasBeenCollected && indexFiles <= MAX_SMALL_SNAPSHOTS) watch.noteSmall(store);
+    const isLarge = indexFiles > MAX_INDEX_FILES_TO_COUNT || (await countSnapshots(call, store)) > MAX_SMALL_SNAPSHOTS;
+    if (isLarge) largeStores.add(store);
     else watch.noteSmall(store);
     return !largeStores.has(store);
   }, String);

@@ -44,16 +44,13 @@ async function readOwnAcl(call: ServerCall) {
   const entries = listOf((await call.get('/access/acl', {})).data, 'the ACL');
   return entries.flatMap((entry) => {
     const [path, role = '', holder = ''] = ['path', 'roleid', 'ugid'].map((key) => textOf(entry[key]));
-    return path !== undefined && tokenAndUser.includes(holder)
-      ? [
-          {
-            path,
-            role,
-            /** A user or a token. */
-            holder,
-          },
-        ]
-      : [];
+    if (path === undefined || !tokenAndUser.includes(holder)) return [];
+    return {
+      path,
+      role,
+      /** A user or a token. */
+      holder,
+    };
   });
 }
 
@@ -75,12 +72,17 @@ export function rightsFrom(granted: ReadonlyMap<string, HeldPrivileges>, ownAcl:
   }
   const has = (privilege: Privilege, path: string): boolean => granted.get(path)?.has(privilege) ?? inherits(privilege, path);
 
+  /** Returns the highest paths, at or below `path`, where the token lacks the privilege or it doesn't propagate. */
+  function findLackingPaths(privilege: Privilege, path: string): readonly string[] {
+    if (!inherits(privilege, path)) return [path];
+    const isFullyGranted = (subpath: string): boolean => has(privilege, subpath) && inherits(privilege, subpath);
+    const lacking = [...granted.keys(), ...deniedPaths].filter((subpath) => isBelow(subpath, path) && !isFullyGranted(subpath));
+    return lacking.filter((subpath) => !lacking.some((ancestor) => isBelow(subpath, ancestor)));
+  }
+
   function canSeeAll(what: string, privilege: Privilege, path: string): Gaps {
-    const below = [...granted.keys(), ...deniedPaths].filter(
-      (other) => other.startsWith(`${path}/`) && !(has(privilege, other) && inherits(privilege, other)),
-    );
-    const lacking = inherits(privilege, path) ? below.filter((one) => !below.some((top) => one.startsWith(`${top}/`))) : [path];
-    if (lacking.length > 0) return hiddenGaps(lacking.map((at) => ({ what, privilege, path: at })));
+    const lacking = findLackingPaths(privilege, path);
+    if (lacking.length > 0) return hiddenGaps(lacking.map((lackingPath) => ({ what, privilege, path: lackingPath })));
     return ownAcl === undefined ? ACL_UNKNOWN : NO_GAPS;
   }
   return { granted, ownAcl, has, canSeeAll };
@@ -99,6 +101,10 @@ export function needsAudit(path: string): ApiError {
   });
 }
 
+function isBelow(path: string, ancestor: string): boolean {
+  return path.startsWith(`${ancestor}/`);
+}
+
 /** A path and those above it, nearest first. */
 function pathAndAncestors(path: string): readonly string[] {
   const parts = path.split('/').filter((part) => part !== '');
@@ -107,10 +113,10 @@ function pathAndAncestors(path: string): readonly string[] {
 
 /** A namespace whose snapshots the token can list; the root if possible. */
 export function listableNamespace(rights: Rights, store: string): string {
-  const top = `/datastore/${store}`;
-  const path = [top, ...[...rights.granted.keys()].filter((one) => one.startsWith(`${top}/`))].find(
-    (one) => rights.has('Datastore.Audit', one) || rights.has('Datastore.Backup', one),
-  );
-  if (path === undefined) throw needsAudit(top);
-  return path.slice(top.length + 1);
+  const storePath = `/datastore/${store}`;
+  const namespacePaths = [...rights.granted.keys()].filter((path) => isBelow(path, storePath));
+  const canList = (path: string): boolean => rights.has('Datastore.Audit', path) || rights.has('Datastore.Backup', path);
+  const listablePath = [storePath, ...namespacePaths].find(canList);
+  if (listablePath === undefined) throw needsAudit(storePath);
+  return listablePath.slice(storePath.length + 1);
 }

@@ -86,13 +86,17 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
         if (listPending().every(({ name }) => name === ownRequest.name)) return ownRequest;
         ownRequest.end('answered');
       }
-      for (const { name } of earlier) {
-        const since = firstSeenAt.get(name) ?? call.now();
-        firstSeenAt.set(name, since);
-        if (call.now() - since >= maxWaitMs)
-          throw new HeldBack('an earlier request is still under way; try again in a minute', { isBlocked: false });
-      }
+      throwIfWaitedTooLong(earlier);
       await call.session.clock.sleep(POLL_MS * Math.random());
+    }
+  }
+
+  function throwIfWaitedTooLong(earlierRequests: readonly PendingRequest[]): void {
+    for (const { name } of earlierRequests) {
+      const since = firstSeenAt.get(name) ?? call.now();
+      firstSeenAt.set(name, since);
+      if (call.now() - since >= maxWaitMs)
+        throw new HeldBack('an earlier request is still under way; try again in a minute', { isBlocked: false });
     }
   }
 
@@ -102,6 +106,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
     if (pending.lacksFolder) await throwIfUnexplained(call);
   }
 
+  /** Removes the record of an abandoned or failed request if its datastores have no unexplained readers, and otherwise throws. */
   const throwUnlessEnded = oncePerCall(
     async (_: ServerCall, request: PendingRequest): Promise<void> => {
       const [pending, visibleStores] = await Promise.all([openPending(call), readDatastoreNames(call)]);

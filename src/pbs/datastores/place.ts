@@ -23,10 +23,11 @@ export interface JobScope extends Place {
 /** Returns the levels from the scope's namespace down to the place, or undefined if the place is outside the scope. */
 export function levelsBelow(scope: JobScope, place: Place): readonly string[] | undefined {
   if (scope.datastore !== place.datastore) return undefined;
-  const [top, levels] = [levelsOf(scope.namespace), levelsOf(place.namespace)];
-  if (top.some((level, index) => levels[index] !== level)) return undefined;
-  const below = levels.slice(top.length);
-  return below.length <= (scope.maxDepth ?? below.length) ? below : undefined;
+  const scopeLevels = levelsOf(scope.namespace);
+  const placeLevels = levelsOf(place.namespace);
+  if (scopeLevels.some((level, index) => placeLevels[index] !== level)) return undefined;
+  const extraLevels = placeLevels.slice(scopeLevels.length);
+  return scope.maxDepth === undefined || extraLevels.length <= scope.maxDepth ? extraLevels : undefined;
 }
 
 export function covers(scope: JobScope, place: Place): boolean {

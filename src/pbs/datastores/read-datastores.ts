@@ -46,7 +46,7 @@ const lastNamespaces = createCallerCache<Map<string, readonly string[]>>();
  * @param only limits the read, so that an unrelated dead datastore costs nothing
  */
 export async function readDatastores(call: ServerCall, only?: readonly string[]): Promise<Reading<readonly Datastore[]>> {
-  const listed = (await readListedDatastores(call)).filter(({ datastore }) => only?.includes(datastore) ?? true);
+  const listed = (await readListedDatastores(call)).filter(({ datastore }) => only === undefined || only.includes(datastore));
   const namespaceReads = await fanOut(
     call,
     listed.filter(isReadable),
@@ -77,8 +77,8 @@ export function withSilence<D extends Datastore>(store: D, call: ServerCall, has
 }
 
 export function placesOf(datastores: readonly Datastore[]): readonly Place[] {
-  return datastores.flatMap(({ datastore, likelyNamespaces = [], namespaces = likelyNamespaces }) =>
-    namespaces.map((namespace) => ({ datastore, namespace })),
+  return datastores.flatMap(({ datastore, namespaces, likelyNamespaces }) =>
+    (namespaces ?? likelyNamespaces ?? []).map((namespace) => ({ datastore, namespace })),
   );
 }
 
@@ -93,11 +93,8 @@ export function visibleGroupsAt(rights: Rights, place: Place): VisibleGroups {
 
 /** Whether a namespace is certain not to exist. A NoAccess entry hides one just as well, and only the ACL shows that. */
 export function lacksNamespace({ datastore, namespaces }: Datastore, rights: Rights, namespace: string): boolean {
-  return (
-    namespaces?.includes(namespace) === false &&
-    rights.ownAcl !== undefined &&
-    visibleGroupsAt(rights, { datastore, namespace }) === 'all'
-  );
+  if (namespaces === undefined || namespaces.includes(namespace)) return false;
+  return rights.ownAcl !== undefined && visibleGroupsAt(rights, { datastore, namespace }) === 'all';
 }
 
 /** What is missing from a place's groups because of the token's privileges. */

@@ -61,7 +61,9 @@ async function readOneByOne(call: ServerCall, names: readonly string[]): Promise
 
 /** Without the privilege, the sizes are absent, 0 or (before 3.1.3) -1. */
 function parseSpace(row: Raw, now: number) {
-  const [used = -1, free = -1] = [numberOf(row['used']), numberOf(row['avail'])];
+  const used = numberOf(row['used']);
+  const free = numberOf(row['avail']);
+  if (used === undefined || free === undefined) return undefined;
   if (used < 0 || free < 0 || used + free === 0) return undefined;
   return {
     used,

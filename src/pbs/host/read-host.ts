@@ -74,8 +74,9 @@ async function readStatus(call: ServerCall): Promise<Host['status']> {
 /** Without systemd, as in a container image, the list is empty. */
 async function readServices(call: ServerCall): Promise<Host['services']> {
   return listOf((await call.get('/nodes/localhost/services', {})).data, 'the services').map((row) => {
-    const [name = '', state = 'unknown'] = [textOf(row['service']), textOf(row['state'])];
-    // SSH can be started by its socket, and a time service doesn't start in a container.
+    const name = textOf(row['service']) ?? '';
+    const state = textOf(row['state']) ?? 'unknown';
+    // Only the server's own services must run: SSH can be started by its socket, and a time service doesn't start in a container.
     const mustRun = name.startsWith('proxmox-backup') && row['unit-state'] !== 'not-found';
     return { name, state, isDown: state === 'failed' || (state === 'dead' && mustRun) };
   });

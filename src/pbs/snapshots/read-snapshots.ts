@@ -142,8 +142,9 @@ export function requestsFor<G extends Group>(wanted: readonly G[], allGroups: re
   const groupsByPlace = groupBy(allGroups, placeText);
   const nonEmptyGroups = wanted.filter(({ count }) => count > 0);
   const cheaperAsWhole = [...groupBy(nonEmptyGroups, placeText)].filter(([place, groups]) => {
-    const whole = countOf(groupsByPlace.get(place) ?? groups);
-    return whole <= MAX_SNAPSHOTS_PER_REQUEST && whole <= countOf(groups) + REQUEST_COST_IN_SNAPSHOTS * (groups.length - 1);
+    const costAsWhole = countOf(groupsByPlace.get(place) ?? groups);
+    const costByGroup = countOf(groups) + REQUEST_COST_IN_SNAPSHOTS * (groups.length - 1);
+    return costAsWhole <= MAX_SNAPSHOTS_PER_REQUEST && costAsWhole <= costByGroup;
   });
   const wholePlaces = new Map(cheaperAsWhole);
   return nonEmptyGroups.flatMap((group): SnapshotRequest<G>[] => {

@@ -25,8 +25,9 @@ export function parseVerification(
 ): Verification | undefined {
   if (state !== 'ok' && state !== 'failed') return undefined;
   const task = parseUpid(upid);
+  const node = task?.node;
   // Every kind of verification task has an id that starts with its datastore.
-  const [node, datastore] = [task?.node, textOf(task?.id.split(/[:/]/, 1)[0])];
+  const datastore = textOf(task?.id.split(/[:/]/, 1)[0]);
   const isElsewhere =
     task?.type.startsWith('verif') && (areKnownToDiffer(datastore, location.datastore) || areKnownToDiffer(node, location.node));
   return { state: state === 'failed' && isElsewhere ? 'failed-elsewhere' : state, time: task?.start, node, datastore };
