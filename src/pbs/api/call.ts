@@ -10,7 +10,10 @@ export type { ServerCall };
 
 const guarded = oncePerCall(withWorkerGuard);
 
-/** The backup servers that this caller can query; always the same objects. Every request to them passes the guard. */
+/**
+ * Returns a call for each backup server that this caller can query; always the same objects. Their requests pass through
+ * worker-guard.ts, which keeps a hung datastore from freezing the server.
+ */
 export function backupServersOf(context: CallContext): readonly ServerCall[] {
   return context.callsOn(pbs).map((unguarded) => guarded(unguarded));
 }

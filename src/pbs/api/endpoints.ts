@@ -6,8 +6,11 @@ export interface BackupServerEndpoint extends Endpoint {
   /** The privilege and ACL path that the server demands. Without this, it filters the response by privilege instead. */
   readonly needs?: readonly [Privilege, string];
   /**
-   * Whether its handler opens a datastore, and where. The server has few worker threads, and a dead mount keeps one for good: see
-   * worker-guard.ts.
+   * Whether the server's handler opens a datastore, and on which thread. The server has few worker threads, and a dead mount
+   * blocks one for good: see worker-guard.ts.
+   * - `off-the-workers`: opens one datastore on a separate thread
+   * - `on-a-worker`: opens one datastore on a worker
+   * - `all-on-a-worker`: opens every datastore on a worker
    */
   readonly opens: 'no-datastore' | 'off-the-workers' | 'on-a-worker' | 'all-on-a-worker';
 }
@@ -58,7 +61,7 @@ export const endpoints = {
   '/config/remote': { opens: 'no-datastore', cacheMs: SHORT_CACHE_MS },
   '/tape/backup': { opens: 'no-datastore', cacheMs: SHORT_CACHE_MS },
 
-  // The server ignores the node's name, and only root@pam can ask for it.
+  // `localhost` stands in for the node's name, which the server ignores and only root@pam can look up.
   '/nodes/localhost/status': { opens: 'no-datastore', cacheMs: SHORT_CACHE_MS, needs: ['Sys.Audit', '/system/status'] },
   '/nodes/localhost/time': { opens: 'no-datastore', cacheMs: 300_000 },
   '/nodes/localhost/services': { opens: 'no-datastore', needs: ['Sys.Audit', '/system/services'] },

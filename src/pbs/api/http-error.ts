@@ -1,4 +1,7 @@
-/** Explains a backup server's error. Its message is the body, as plain text, and nearly every failure has status 400. */
+/**
+ * Turns a backup server's error response into an `ApiError`. The server sends its message as plain text in the body, and
+ * nearly every failure has status 400.
+ */
 
 import { lineOf } from '../../answer/shown-text.ts';
 import { endpointIn, type Params } from '../../api/allow-list.ts';
@@ -63,7 +66,10 @@ function redactedMessage(body: string): string {
   return shortenError(lineOf(text, MAX_SCRUBBED_CHARS), MAX_MESSAGE_CHARS);
 }
 
-/** A handler's refusal names the privileges, any one of which would do. A route's own rule refuses without detail. */
+/**
+ * Returns the privilege that the token lacks. A refusal by a handler names the privileges, any one of which would do. A
+ * refusal by a route's own rule gives no detail, so the privilege then comes from our list of endpoints.
+ */
 function missingPrivilege(message: string, path: string, params: Params): Requirement | undefined {
   const [, privilege, aclPath] = /missing ([A-Za-z]+\.[A-Za-z]+)\S* on (\/\S*)/.exec(message) ?? [];
   if (privilege !== undefined && aclPath !== undefined) return { privilege, path: aclPath };

@@ -1,3 +1,8 @@
+/**
+ * A request that hangs blocks one of a backup server's few worker threads. Each request that can is therefore recorded in a
+ * file in the state folder, where other processes see it, and hold back theirs.
+ */
+
 import { commaList } from '../../api/lenient.ts';
 import {
   createRequestMemory,
@@ -8,18 +13,18 @@ import {
 import { perServer, type UnguardedCall } from './server-call.ts';
 
 export interface PendingRequest extends RecordedRequest {
-  /** The datastores that it opens; none if its file is damaged. */
+  /** The datastores that the request opens; empty if its file is damaged. */
   readonly stores: readonly string[];
 }
 
 interface PendingRequests extends RequestFiles {
-  /** Those to this server, by whichever token or URL. */
+  /** Lists the requests to this server, whichever token or URL they used. */
   list(): readonly PendingRequest[];
 }
 
 const memoryOf = perServer(createRequestMemory);
 
-/** The requests that may hold one of a backup server's workers. */
+/** Opens the record of one server's pending requests. The server is recognised by its URLs and certificate fingerprints. */
 export function openPendingRequests(call: UnguardedCall, fingerprints: readonly string[]): PendingRequests {
   const { address, stateFolder, clock } = call.session;
   const files = openRequestFiles({ stateFolder, prefix: 'pbs', urls: address.urls, fingerprints }, memoryOf(call), clock);

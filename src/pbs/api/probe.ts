@@ -1,6 +1,7 @@
 /**
- * Tries a datastore with requests that wait for its file system on threads of their own, so that most hangs cost no worker at all.
- * A cache can answer for names, and one file can hang alone, so the best probe opens all that the real request will open.
+ * Tests whether a datastore responds, before a request that would block one of the server's few worker threads if it hung. A
+ * probe is a request that waits for the file system on a separate thread, so most hangs cost no worker at all. A cache can
+ * answer for known names, and a single file can hang, so the best probe opens everything that the real request will open.
  */
 import { randomBytes } from 'node:crypto';
 import { oncePerCall } from '../../api/call-cache.ts';
@@ -12,27 +13,39 @@ import { perServer, type ServerCall } from './server-call.ts';
 import { mayStillRun, type Watch } from './silence.ts';
 
 const SNAPSHOTS = '/admin/datastore/{store}/snapshots';
-/** For how long a probe counts. */
 const PROBE_VALID_MS = 5_000;
-/** Even cold disks open this many snapshots within seconds. */
+/** A datastore with up to this many snapshots counts as small: even cold disks open them within seconds. */
 const MAX_SMALL_SNAPSHOTS = 300;
 /** With more index files, counting the snapshots costs too much. A snapshot has one for each disk. */
 const MAX_INDEX_FILES_TO_COUNT = 1_000;
 
-/** The datastores that are known to be too large to be opened twice. */
+/** The datastores that are known to be too large to open twice, for a probe and then for the real request. */
 const largeStoresOn = perServer(() => new Set<string>());
 
 export interface Probes {
-  /** Looks up a name that no cache has seen. This also has the server load the datastore, which it would otherwise do on a worker. */
+  /**
+   * Looks up a random backup id, which no cache can answer for. This also makes the server load the datastore, which it
+   * would otherwise do on a worker.
+   */
   lookUp(store: string): Promise<void>;
+  /** Whether the datastore has answered a `lookUp` recently. */
   isFresh(store: string): boolean;
-  /** Opens what a request will open, except the groups' notes. `groupsOf` is the namespace whose groups it lists, if it does. */
+  /**
+   * Opens everything that a listing will open, except the groups' notes.
+   *
+   * @param groupsNamespace the namespace whose groups will be listed; undefined for a listing of namespaces
+   */
   rehearse(store: string, groupsNamespace: string | undefined): Promise<void>;
-  /** Opens all of a small datastore's directories to find out. */
+  /** Whether a datastore is small enough for `rehearse`. Finding out can open all its directories. */
   isSmall(store: string): Promise<boolean>;
 }
 
-/** @param walkDatastore opens every directory off the workers, and counts the snapshots. On one, it only loads the datastore, as `lookUp` has */
+/**
+ * Creates the probes for one call.
+ *
+ * @param walkDatastore sends a request that opens every directory on a separate thread, and counts the snapshots. It uses a
+ * worker only to load the datastore, which `lookUp` has done already
+ */
 export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (store: string) => Promise<ApiResponse>): Probes {
   const largeStores = largeStoresOn(call);
   const lookUps = new Map<string, { readonly done: Promise<unknown>; answeredAt?: number }>();
@@ -41,6 +54,7 @@ export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (sto
     const ns = textOf(listableNamespace(await readRights(call), store));
     watch.throwIfSilent(store);
     let latestLookUp = lookUps.get(store);
+    // Share a look-up that is still pending or fresh.
     if (latestLookUp === undefined || (latestLookUp.answeredAt !== undefined && !isFresh(store))) {
       // The server's access log shows this name.
       const id = `mcp-proxmox-probe-${randomBytes(4).toString('hex')}`;
@@ -77,14 +91,17 @@ export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (sto
   async function rehearse(store: string, groupsNamespace: string | undefined): Promise<void> {
     await lookUp(store);
     await countSnapshots(call, store);
-    // The files of the groups' owners are what a walk leaves out.
+    // The walk doesn't open the groups' owner files, but listing the snapshots does.
     if (groupsNamespace !== undefined) await ignoringFileErrors(call.get(SNAPSHOTS, { store }, { ns: textOf(groupsNamespace) }));
   }
 
   return { lookUp, isFresh, rehearse, isSmall: (store) => isSmall(call, store) };
 }
 
-/** An error from the file system is an answer too, and gives undefined. A refusal is none: it comes before anything is opened. */
+/**
+ * Returns the response, or undefined for an error from the file system, which also proves that it responds. A refusal is
+ * rethrown, because it comes before anything is opened.
+ */
 async function ignoringFileErrors<T>(response: Promise<T>): Promise<T | undefined> {
   try {
     return await response;

@@ -7,9 +7,13 @@ import { errorFromResponse } from './http-error.ts';
 import { redaction } from './redaction-rules.ts';
 import { UPID } from './upid.ts';
 
-/** Disks may have to spin up, or be cold. And the server goes on with a request that we give up, so its answer is worth waiting for. */
+/**
+ * A request that opens a datastore gets this many times the configured timeout. Disks may be cold or have to spin up, and
+ * the server goes on with a request that we give up, so its answer is worth waiting for.
+ */
 const DATASTORE_TIMEOUT_FACTOR = 6;
 
+/** Gives each datastore in a path its own request queue. A request that can block a worker thread is never sent twice. */
 function routeOf(path: string, { store }: Params): Route {
   const { opens } = endpointIn<BackupServerEndpoint>(endpoints, path);
   const target = store === undefined ? { part: withoutPlaceholders(path) } : { part: `datastore ${store}`, lane: String(store) };

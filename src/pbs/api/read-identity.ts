@@ -7,7 +7,7 @@ import { readRights } from './rights.ts';
 import type { ServerCall } from './server-call.ts';
 
 export interface Identity {
-  /** Its name in the settings. */
+  /** The server's name in the settings. */
   readonly server: string;
   /** The configured addresses; hosts are in lower case, and without brackets. */
   readonly addresses: readonly { readonly host: string; readonly port: number }[];
@@ -22,7 +22,7 @@ export interface Reference {
   readonly fingerprint: string | undefined;
 }
 
-/** What the settings alone say. This works while the server is off. */
+/** Returns the identity from the settings alone, which works while the server is off. */
 export function configuredIdentity({ session }: ServerCall): Identity {
   const addresses = session.address.urls.map((url) => {
     const { hostname, port, protocol } = new URL(url);
@@ -31,10 +31,11 @@ export function configuredIdentity({ session }: ServerCall): Identity {
   return { server: session.name, addresses, fingerprints: session.address.fingerprints };
 }
 
+/** Returns the configured identity, plus the fingerprint that the server reports, if the token can read that. */
 export const readIdentity = oncePerCall(async (call: ServerCall): Promise<Identity> => {
   const configured = configuredIdentity(call);
   if (!(await readRights(call)).has('Sys.Audit', '/system/status')) return configured;
-  // Without the reported fingerprint fewer references match, and those that don't are treated as unseen.
+  // A failure is ignored: fewer references match without this fingerprint, and the others count as not checked.
   const status = await attempt({}, () => call.get('/nodes/localhost/status', {}));
   const reported = textOf(rawOf(rawOf(status.data?.data)['info'])['fingerprint'])?.toUpperCase();
   return { ...configured, fingerprints: [...configured.fingerprints, ...(reported === undefined ? [] : [reported])] };

@@ -1,4 +1,7 @@
-/** The server counts who reads a datastore. A request stays in that count until it ends or the server restarts. */
+/**
+ * Detects requests that hang on a backup server. The server counts each datastore's readers, and a request stays in that
+ * count until it ends or the server restarts. So a lasting surplus of readers over running tasks points to a hung request.
+ */
 import { ApiError } from '../../api/errors.ts';
 import { intOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
@@ -11,11 +14,14 @@ export type Readers = 'explained' | 'unexplained' | 'unknown';
 
 /** The types of task that read the datastore with which their id begins. */
 const READING_TASK = /^(?:verif|reader|tape-backup)/;
-/** The id of the verification that follows a backup. It counts as that backup's writer. */
+/**
+ * Matches the task id of the verification that follows a backup. The server counts that as the backup's writer, not as a
+ * reader.
+ */
 const NEW_SNAPSHOT_VERIFICATION = /^[^:]+:(?:vm|ct|host)\/[^/]+\/[0-9A-F]{8}$/;
-/** Stands in a sync job's task id where a remote would. */
+/** Replaces the remote in the task id of a local sync job. */
 const NO_REMOTE = '-';
-/** Ordinary requests count too, for a moment, so a surplus has to last. */
+/** A surplus must last at least this long, because ordinary requests are counted too while they run. */
 const MIN_WAIT_MS = 600;
 const FIRST_PAUSE_MS = 200;
 
@@ -24,8 +30,10 @@ export function canCount(rights: Rights, store: string): boolean {
 }
 
 /**
+ * Polls a datastore's readers until the surplus is gone, or the wait is over.
+ *
  * @param waitMs how long to wait for a surplus to end
- * @param countHarmless how many of the readers are known to be harmless requests
+ * @param countHarmless returns how many of the readers are known to be harmless requests
  */
 export async function judgeReaders(
   call: ServerCall,
@@ -52,7 +60,7 @@ async function countSurplus(call: ServerCall, store: string): Promise<number> {
   if (before.readers === 0) return 0;
   const { data } = await call.get('/nodes/localhost/tasks', {}, { running: true, limit: 1_000 });
   const tasks = rowsOf(data).flatMap((row) => parseUpid(textOf(row['upid'])) ?? []);
-  // A task that has started since the first count must not explain one of its readers.
+  // Count again, so that a task that has started meanwhile can't explain a reader of the first count.
   const after = await readCount(call, store);
   return Math.max(before.readers, after.readers) - countReadingTasks(tasks, store, after.writers);
 }
@@ -64,16 +72,17 @@ async function readCount(call: ServerCall, store: string): Promise<Record<'reade
   return { readers, writers: intOf(write) ?? 0 };
 }
 
-/** One too many would hide a request that hangs, so only tasks that surely read the datastore count. */
+/** Counts the tasks that are certain to read the datastore. Counting one too many would hide a request that hangs. */
 function countReadingTasks(tasks: readonly Upid[], store: string, writers: number): number {
   const storeTasks = tasks.filter(({ id }) => id.split(/[:/]/, 1)[0] === store);
   const readers = storeTasks.filter(
     ({ type, id }) => READING_TASK.test(type) && !(type === 'verify' && NEW_SNAPSHOT_VERIFICATION.test(id)),
   );
+  // A sync job's id begins with `remote:remote datastore:local datastore`.
   const syncs = tasks.filter(({ type }) => type === 'syncjob').map(({ id }) => id.split(':'));
   const localCopies = syncs.filter(([remote, source]) => remote === NO_REMOTE && source === store);
   const remoteSyncs = syncs.filter(([remote, , local]) => remote !== NO_REMOTE && local === store);
-  // The id doesn't tell a push, which reads, from a pull, which writes.
+  // The id doesn't distinguish a push, which reads, from a pull, which writes, so assume that every writer is a pull.
   const pushes = Math.max(0, remoteSyncs.length - writers);
   return readers.length + localCopies.length + pushes;
 }

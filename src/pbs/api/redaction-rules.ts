@@ -1,7 +1,12 @@
+/** How secrets are redacted from a backup server's responses, for the endpoints where the general rules aren't enough. */
+
 import { fields, redactionRules } from '../../redact/fields/endpoint-rules.ts';
 import { dropped, type FieldRule } from '../../redact/fields/field-rules.ts';
 
-/** For fields that the server restricts to plain names. Scanning them would take most of the time for a list of snapshots. */
+/**
+ * Passes a field on without scanning it for secrets. Only for fields that the server restricts to plain names: scanning them
+ * would take most of the time for a list of snapshots.
+ */
 const unscanned: FieldRule = (value) => value;
 
 const numbersOnly: FieldRule = (value) =>
@@ -23,7 +28,7 @@ const TASKS = {
 /** Jobs are shown without their comments, so those are dropped unread. */
 const JOBS = { logText: new Set(['last-run-state']), fields: fields(['comment', dropped], ['last-run-upid', unscanned]) };
 
-/** The fields that need more than the general rules. */
+/** The rules by endpoint; `{}` stands for any one segment of the path. */
 export const redaction = redactionRules([
   ['/access/permissions', { keysAreData: true }],
   ['/admin/datastore/{}/groups', { fields: BACKUPS }],

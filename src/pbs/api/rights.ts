@@ -1,4 +1,7 @@
-/** What a token can see. The server filters its lists silently, so an empty list proves nothing without this. */
+/**
+ * Works out what a token can see on a backup server. The server filters its lists silently, so an empty list proves nothing
+ * without this.
+ */
 
 import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError } from '../../api/errors.ts';
@@ -55,12 +58,15 @@ async function readOwnAcl(call: ServerCall) {
 }
 
 /**
+ * Combines the token's effective permissions with its ACL entries.
+ *
  * @param granted omits the paths on which the token has nothing, so a NoAccess entry looks like an inherited grant
  * @param ownAcl tells the two apart
  */
 export function rightsFrom(granted: ReadonlyMap<string, HeldPrivileges>, ownAcl: Rights['ownAcl']): Rights {
   const deniedPaths = new Set(ownAcl?.map(({ path }) => path).filter((path) => !granted.has(path)));
 
+  /** Whether the privilege propagates from this path or from one above it. */
   function inherits(privilege: Privilege, path: string): boolean {
     for (const ancestor of pathAndAncestors(path)) {
       if (deniedPaths.has(ancestor)) return false;
@@ -111,7 +117,7 @@ function pathAndAncestors(path: string): readonly string[] {
   return [...parts.map((_, index) => `/${parts.slice(0, parts.length - index).join('/')}`), '/'];
 }
 
-/** A namespace whose snapshots the token can list; the root if possible. */
+/** Returns a namespace whose snapshots the token can list, preferring the root (`''`). Throws if there is none. */
 export function listableNamespace(rights: Rights, store: string): string {
   const storePath = `/datastore/${store}`;
   const namespacePaths = [...rights.granted.keys()].filter((path) => isBelow(path, storePath));

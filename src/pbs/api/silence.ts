@@ -1,4 +1,7 @@
-/** Notices that a datastore, or the whole server, has stopped responding. */
+/**
+ * Watches a call's requests to notice when a datastore, or the whole backup server, is silent: it has stopped responding. If
+ * a request is slow, a ping shows which of the two is at fault. A "part" is either of them.
+ */
 import { formatDuration } from '../../answer/units.ts';
 import { isOutOfTime, withTimeout } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
@@ -6,11 +9,15 @@ import type { ApiResponse } from '../../api/response.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { perServer, type Silence, type UnguardedCall } from './server-call.ts';
 
-/** How long a silent datastore is left alone. The pause doubles each time, because every lost request keeps one of some hundred threads. */
+/**
+ * How long a silent datastore is left alone. The pause doubles each time, because every lost request blocks one of the
+ * server's few hundred threads.
+ */
 const PAUSE_MS = { first: 8_000, longest: 3_600_000 };
 /** Stands for the server itself. No datastore can have this name. */
 const SERVER = '';
 
+/** A request whose response is outstanding. */
 interface Wait {
   /** A datastore, or `SERVER` for a ping. */
   readonly part: string;
@@ -24,7 +31,7 @@ const sharedStateOf = perServer(() => ({
 }));
 
 export interface Watch extends Silence {
-  /** Passes a response on, and notes if it doesn't come. `store` is the datastore that the request opens, if any. */
+  /** Watches a request: returns its response, and notes if none comes. `store` is the datastore that it opens, if any. */
   over(store: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse>;
   /** Throws if the datastore was silent in this call, or shortly before. */
   throwIfSilent(store: string): void;
@@ -74,6 +81,7 @@ export function createWatch(call: UnguardedCall): Watch {
     }
   }
 
+  /** Whether a request's failure shows that its part is silent. */
   function showsSilence(wait: Wait, error: ApiError): boolean {
     if (!mayStillRun(error)) return false;
     if (isOutOfTime(call)) return isOverdue(wait);
@@ -82,7 +90,10 @@ export function createWatch(call: UnguardedCall): Watch {
     return wait.part === SERVER || !isConnectionFailure;
   }
 
-  /** A part that answers other requests meanwhile is only busy. */
+  /**
+   * Whether a request has waited long enough for its part to count as silent. Any other answer from the part restarts the
+   * wait, because it is then only busy. A large datastore that has answered once is never overdue.
+   */
   function isOverdue({ part, since }: Wait): boolean {
     const waitedMs = call.now() - Math.max(since, answeredAt.get(part) ?? since);
     if (part === SERVER) return waitedMs >= LIMIT_MS.backupServerSilence.server;
@@ -97,7 +108,7 @@ export function createWatch(call: UnguardedCall): Watch {
     pauses.set(part, { ms, until: call.now() + ms });
   }
 
-  /** A server that has answered nothing is known to be off without this. */
+  /** Checks that the server still responds. Skipped if it has answered nothing yet, which already shows that it is off. */
   function sendPing(): void {
     if (ping !== undefined || !answeredAt.has(SERVER) || silenceErrors.has(SERVER)) return;
     // `waitFor` notes the outcome.
@@ -141,8 +152,9 @@ export function createWatch(call: UnguardedCall): Watch {
 }
 
 /**
- * Whether the server may still be working on the request, or never got it. A status above 500 is a proxy's, which may have given up
- * waiting. The lock is the configuration's: the server gives up on it when another request hangs while holding it.
+ * Whether the server may still be working on the request, or never got it. A status above 500 comes from a proxy, which may
+ * have given up waiting. "Unable to acquire lock" refers to the configuration's lock, which another request may hold while
+ * it hangs.
  */
 export function mayStillRun({ kind, status = 0, reason = '' }: ApiError): boolean {
   return kind === 'timeout' || kind === 'unreachable' || status > 500 || reason.includes('Unable to acquire lock');

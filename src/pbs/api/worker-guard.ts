@@ -1,10 +1,10 @@
 /**
- * Keeps a datastore that hangs from freezing the whole backup server. The server has one worker thread per core and never cancels
- * a request, so each request that opens a dead mount on a worker takes that worker for good.
+ * Keeps a datastore that hangs from freezing the whole backup server. The server has one worker thread per core and never
+ * cancels a request, so each request that opens a dead mount on a worker blocks that worker for good.
  *
- * Such a request needs its turn (worker-turn.ts), so that we never hold more than one. A probe comes first (probe.ts), so that we
- * rarely hold any. One risk stays: after a restart or a change to datastore.cfg, any client's first request reopens all datastores
- * under a lock.
+ * Such a request must take a lock (worker-turn.ts), so that we never block more than one worker. A probe comes first
+ * (probe.ts), so that we rarely block any. One risk remains: after a restart or a change to datastore.cfg, any client's
+ * first request reopens all datastores while it holds a lock within the server.
  */
 
 import { formatDuration } from '../../answer/units.ts';
@@ -43,14 +43,17 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   );
   const workerLock = createTurns(call, watch);
 
-  /** A probe and a reader both ask for this. */
+  /** Lists a namespace's snapshots once per call, because both a probe and a reader ask for them. */
   const listAllSnapshots = oncePerCall(
     (_: ServerCall, store: string, ns: string) =>
       watch.over(store, unguarded.get('/admin/datastore/{store}/snapshots', { store }, { ns: textOf(ns) })),
     (store, ns) => `${store}/${ns}`,
   );
 
-  /** A shorter deadline ends only the wait. The request goes on, so that the watch learns whether its datastore is silent. */
+  /**
+   * Sends a request. A time limit ends only the wait: the request goes on, so that `watch` learns whether its datastore is
+   * silent.
+   */
   async function get(path: Path, params: PathParams<Path>, query?: Query, { limit }: ReadOptions = {}): Promise<ApiResponse> {
     if (limit === undefined) return send(path, params, query);
     const msLeft = limit.deadline - clock.now();
@@ -59,6 +62,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
     throw new ApiError('timeout', `It did not respond within ${formatDuration(Math.max(0, limit.ms) / 1000)}.`);
   }
 
+  /** Applies the precautions that the endpoint needs, according to what it `opens`. */
   async function send(...request: Request): Promise<ApiResponse> {
     const [path, params, query = {}] = request;
     const { opens } = endpointIn<BackupServerEndpoint>(endpoints, path);
@@ -77,6 +81,10 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
     return response;
   }
 
+  /**
+   * Probes before a listing of namespaces, or of the groups in `groupsNamespace`. A small datastore is probed in full. A
+   * large one gets only a look-up, unless it has unexplained readers, which may be requests that hang.
+   */
   async function probeListing(store: string, groupsNamespace: string | undefined): Promise<void> {
     await probes.lookUp(store);
     if (await probes.isSmall(store)) return probes.rehearse(store, groupsNamespace);
@@ -85,18 +93,25 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
     await probes.rehearse(store, undefined);
   }
 
-  /** The probe comes before the queue, so that a dead datastore holds up no other. If it expires there, it is made again. */
+  /**
+   * Probes the datastores, and sends the request once it has the lock. The probe comes first, so that a dead datastore holds
+   * up no other. If it expires during the wait for the lock, both steps are repeated.
+   *
+   * @param store the datastore to blame if no response comes; undefined if the request opens all
+   */
   async function sendWithLock(request: Request, store: string | undefined, stores: readonly string[]): Promise<ApiResponse> {
     const [path, params, query = {}] = request;
     await withStepTimeout(Promise.all(stores.map(probes.lookUp)));
-    // The session may ask for the release first, and a failure of that says nothing about the datastore.
+    // Read the release now. The session would otherwise do so with the request, and a failure would be blamed on the
+    // datastore.
     if (endpointIn<BackupServerEndpoint>(endpoints, path).since !== undefined) await call.release();
     let response: Promise<ApiResponse> | undefined;
     await workerLock.take(stores, () => {
       if (!stores.every(probes.isFresh)) return undefined;
-      // The session sends the two as one request. The second goes on if the caller leaves, as the server does.
+      // The session merges the two `get` calls into one request. The first is the caller's. The second holds the lock, and
+      // goes on if the caller gives up, as the server does.
       response = withStepTimeout(unguarded.get(path, params, query));
-      // The caller gets a failure below, once the turn is over.
+      // Avoid an unhandled rejection: the caller gets the failure below, once `take` has returned.
       void Promise.allSettled([response]);
       const detachedRequester = withoutCall(call.now() + LIMIT_MS.listenToBackupServer);
       return watch.over(store, call.session.get(path, params, query, detachedRequester));
@@ -119,10 +134,14 @@ function storeIn(params: Params, query: Query): string {
   return store;
 }
 
-/** A route that opens every datastore also opens those that the token can't see, and so can't probe. */
+/**
+ * Returns the datastores to probe before a request that opens them all. Throws if some may be hidden from the token, because
+ * the request would open those too, and they can't be probed.
+ */
 async function readEveryDatastore(call: ServerCall): Promise<readonly string[]> {
   const rights = await readRights(call);
   const { hidden } = rights.canSeeAll('datastores', 'Datastore.Audit', '/datastore');
+  // A longer path than `/datastore/main` is only a namespace.
   const isWholeDatastore = (path: string): boolean => path.split('/').length <= 3;
   if (rights.ownAcl === undefined || hidden.some(({ path }) => isWholeDatastore(path))) throw needsAudit('/datastore');
   return (await readListedDatastores(call)).filter(isReadable).map(({ datastore }) => datastore);

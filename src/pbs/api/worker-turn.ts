@@ -1,6 +1,7 @@
 /**
- * The one rule: while a request of ours may hold one of a server's workers, no process sends it another that can. A request that is
- * under way is waited for. One that nobody waits for any more blocks the rest until the server is known to be done with it.
+ * A lock, shared between processes through files, on the requests that can block one of a backup server's worker threads.
+ * While one such request is pending, no process sends another. A request that is under way is waited for. A request that has
+ * been abandoned or has failed keeps the lock until the server's count of readers shows that it has ended.
  */
 import pLimit from 'p-limit';
 import { inSentence } from '../../answer/units.ts';
@@ -24,7 +25,7 @@ const WAIT_TIME_SHARE = 0.4;
 const POLL_MS = 40;
 const RISK_TEXT = "another could stop the server's backups";
 
-/** The error for a request that wasn't sent. It says nothing against the datastore that it was for. */
+/** The error for a request that wasn't sent. It doesn't mean that anything is wrong with the request's own datastore. */
 export class HeldBack extends ApiError {
   /** False if an earlier request is merely under way. */
   readonly isBlocked: boolean;
@@ -46,7 +47,7 @@ export interface Turns {
    * @param send returns a promise that settles when the request itself ends, or undefined if it has sent nothing
    */
   take(stores: readonly string[], send: () => Promise<unknown> | undefined): Promise<void>;
-  /** Whether a datastore has readers that nothing explains. One may be a request of another user or machine that hangs. */
+  /** Whether a datastore has readers that nothing explains. One may be a hung request from another user or machine. */
   isInDoubt(store: string): Promise<boolean>;
 }
 
@@ -67,11 +68,12 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
       () => ownRequest.end('answered'),
       (thrown: unknown) => ownRequest.end(outcomeOf(toApiError(thrown))),
     );
-    // Without the count, only the answer shows that a slow server is done, so a command that has finished still waits for it.
+    // If the token can't count readers, only the response shows that the request has ended, so wait for it even at exit.
     if (!stores.every((store) => canCount(rights, store))) call.session.closeAfter(ending);
     await withTimeout(call, maxWaitMs).wait(ending);
   }
 
+  /** Waits until no request is pending, and then records ours. Ending that record releases the lock. */
   async function acquire(stores: readonly string[]): Promise<OwnRequest> {
     const pending = await openPending(call);
     const listPending = (): readonly PendingRequest[] => pending.list().filter(({ name }) => !endedNames.has(name));
@@ -81,7 +83,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
       if (call.remaining() <= 0) throw outOfTimeError();
       const earlier = listPending();
       if (earlier.length === 0) {
-        // Each process writes before it looks again, so of two that come at once, at least one sees the other.
+        // Each process records its request before it checks again, so of two that come at once, at least one sees the other.
         const ownRequest = pending.add({ stores }, call.now());
         if (listPending().every(({ name }) => name === ownRequest.name)) return ownRequest;
         ownRequest.end('answered');
@@ -100,6 +102,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
     }
   }
 
+  /** Throws if a request that nobody is waiting for may still be running on the server. */
   async function throwIfBlocked(): Promise<void> {
     const pending = await openPending(call);
     for (const request of pending.list()) if (request.state !== 'awaited') await throwUnlessEnded(call, request);
@@ -113,7 +116,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
       const stores = request.stores.length > 0 ? request.stores : visibleStores;
       const msUntilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
       const readers = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(msUntilOverdue(), maxWaitMs))));
-      // No probe can stand in for the count: only a worker opens a group's notes.
+      // A probe can't replace the count of readers, because only a worker opens a group's notes, where the request may hang.
       if (readers.every((verdict) => verdict === 'explained')) {
         pending.remove(request);
         endedNames.add(request.name);
@@ -128,7 +131,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
     ({ name }) => name,
   );
 
-  /** Without files, only the count shows what other processes have sent. */
+  /** Throws if any datastore has unexplained readers. Without a state folder, nothing else shows other processes' requests. */
   const throwIfUnexplained = oncePerCall(async (_: ServerCall): Promise<void> => {
     const stores = await readDatastoreNames(call);
     const readers = await Promise.all(
@@ -152,7 +155,10 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
   return { take: (stores, send) => oneAtATime(take, stores, send), isInDoubt: (store) => isInDoubt(call, store) };
 }
 
-/** A request is cancelled only when the program ends. */
+/**
+ * Returns how to record a request that ended with an error. It is cancelled, and so `left` running, only when the program
+ * ends.
+ */
 function outcomeOf(error: ApiError): Outcome {
   if (error.kind === 'cancelled') return 'left';
   return mayStillRun(error) && !error.isUnsent ? 'failed' : 'answered';

@@ -9,7 +9,8 @@ const DEFAULT_STEP_S = 30 * MINUTE;
 const MIN_RECENT_SHARE = 1 / 2;
 
 /**
- * When a datastore will be full, from its row of `/status/datastore-usage`.
+ * Returns when a datastore will be full, from its row of `/status/datastore-usage`. Returns undefined if the server has no
+ * forecast, or the history doesn't support it.
  *
  * @param usedNow as a fraction, like the points of the history
  */
@@ -20,7 +21,8 @@ export function forecastOf(row: Raw, usedNow: number, now: number): number | und
   const points = pointsOf(row);
   const span = historySpanOf(row);
   if (span < MIN_HISTORY_S) return undefined;
-  // The first backups fill a datastore quickly, and then it levels off. Peaks are compared, because each collection makes a dip.
+  // Check that the growth continues: the first backups fill a datastore quickly, and then it levels off. Peaks are compared,
+  // because each garbage collection makes a dip.
   const halfSpan = span / 2;
   const firstHalf = points.filter(({ time }) => time <= (points[0]?.time ?? 0) + halfSpan);
   const peak = Math.max(peakOf(points), usedNow);

@@ -1,4 +1,4 @@
-/** A namespace of a datastore. Groups with the same type and id in different places are unrelated. */
+/** A namespace of a datastore. Backup groups with the same name, such as `vm/100`, in different places are unrelated. */
 export interface Place {
   readonly datastore: string;
   /** Empty for the root namespace. */
@@ -20,7 +20,10 @@ export interface JobScope extends Place {
   readonly maxDepth: number | undefined;
 }
 
-/** Returns the levels from the scope's namespace down to the place, or undefined if the place is outside the scope. */
+/**
+ * Returns the levels from the scope's namespace down to the place: `['b', 'c']` from `a` to `a/b/c`. Returns undefined if
+ * the place is outside the scope.
+ */
 export function levelsBelow(scope: JobScope, place: Place): readonly string[] | undefined {
   if (scope.datastore !== place.datastore) return undefined;
   const scopeLevels = levelsOf(scope.namespace);

@@ -29,15 +29,18 @@ export interface Datastore extends Omit<ListedDatastore, 'state'> {
   readonly state: DatastoreState;
   /** The maintenance message, or the server's error. */
   readonly reason: string | undefined;
-  /** True if it was asked, and did not respond in time. */
+  /** True if the datastore was queried, and did not respond in time. */
   readonly isSilent: boolean;
   /** The namespaces that this token can see, sorted; the root is empty. Undefined if they can't be listed. */
   readonly namespaces: readonly string[] | undefined;
-  /** If the list of namespaces was held back: those that it had when last listed, or else the highest that the token can list. */
+  /**
+   * A substitute for `namespaces` if their request was held back to protect the server: the namespaces when last listed, or
+   * else the highest that the token can list.
+   */
   readonly likelyNamespaces?: readonly string[] | undefined;
 }
 
-/** By datastore. */
+/** Each datastore's namespaces when they were last listed. */
 const lastNamespaces = createCallerCache<Map<string, readonly string[]>>();
 
 /**
@@ -91,7 +94,10 @@ export function visibleGroupsAt(rights: Rights, place: Place): VisibleGroups {
   return rights.has('Datastore.Backup', path) ? 'own' : 'none';
 }
 
-/** Whether a namespace is certain not to exist. A NoAccess entry hides one just as well, and only the ACL shows that. */
+/**
+ * Whether a namespace is certain not to exist. An unlisted one may only be hidden by a NoAccess entry, which only the ACL
+ * shows.
+ */
 export function lacksNamespace({ datastore, namespaces }: Datastore, rights: Rights, namespace: string): boolean {
   if (namespaces === undefined || namespaces.includes(namespace)) return false;
   return rights.ownAcl !== undefined && visibleGroupsAt(rights, { datastore, namespace }) === 'all';

@@ -15,6 +15,7 @@ export async function readSpace(
   datastores: readonly Datastore[],
 ): Promise<Reading<ReadonlyMap<string, Space>>> {
   const readableStores = datastores.filter(isReadable).map(({ datastore }) => datastore);
+  // Prefer the single request for all datastores, which alone has forecasts, unless a silent datastore would make it hang.
   const isWorthTrying = readableStores.length > 0 && !datastores.some(({ isSilent }) => isSilent);
   const combined = isWorthTrying ? await attempt({}, () => readTogether(call)) : undefined;
   const rows = combined?.data === undefined ? await readOneByOne(call, readableStores) : withGaps(combined.data);
@@ -34,7 +35,10 @@ export async function readSpace(
   return withGaps(spaces, rows, ...(hidden.length === 0 ? [] : [hiddenGaps(hidden)]));
 }
 
-/** The API names no file system. Two readings of one differ only by what was written in between. */
+/**
+ * Whether two datastores share a file system, which the API doesn't name. Their figures then differ only by what was written
+ * between the two measurements.
+ */
 export function isSameFileSystem(a: Pick<Space, 'used' | 'free'>, b: Pick<Space, 'used' | 'free'>): boolean {
   const tolerance = (a.used + a.free) / 100_000;
   return Math.abs(a.used - b.used) <= tolerance && Math.abs(a.free - b.free) <= tolerance;
@@ -59,7 +63,7 @@ async function readOneByOne(call: ServerCall, names: readonly string[]): Promise
   return withGaps(new Map(results.map(({ item, data }) => [item, data])), gaps, noForecast);
 }
 
-/** Without the privilege, the sizes are absent, 0 or (before 3.1.3) -1. */
+/** Returns undefined if the token lacks the privilege: the sizes are then absent, 0 or (before 3.1.3) -1. */
 function parseSpace(row: Raw, now: number) {
   const used = numberOf(row['used']);
   const free = numberOf(row['avail']);

@@ -11,7 +11,7 @@ export interface LastRun {
   readonly upid: string | undefined;
 }
 
-/** A job's `JobScope` is its side on this server. */
+/** What all jobs have in common. The inherited `JobScope` is the datastore and namespace on this server, even for a sync job. */
 interface JobBase extends JobScope {
   readonly id: string;
   /** In the server's time zone. A job without one runs only when started by hand. */
@@ -53,9 +53,9 @@ export interface SyncJob extends JobBase {
   readonly filters: readonly string[];
   /** For a pull, the owner of the groups that it creates. */
   readonly owner: string | undefined;
-  /** It copies only this many of each group's newest snapshots. */
+  /** The job copies only this many of each group's newest snapshots. */
   readonly transferLast: number | undefined;
-  /** It deletes from the target what is gone from the source. */
+  /** True if the job deletes from the target what is gone from the source. */
   readonly removesVanished: boolean;
   readonly verifiedOnly: boolean;
   readonly encryptedOnly: boolean;
@@ -88,7 +88,10 @@ export interface CollectionJob extends JobBase {
 
 export type Job = VerifyJob | PruneJob | SyncJob | TapeJob | CollectionJob;
 
-/** Its comment is dropped unread, so a job with a made-up id is called by its schedule and place. */
+/**
+ * Names a job in an answer. Jobs' comments are never read, so a job with a generated id is described by its schedule and
+ * place.
+ */
 export function serverJobTitle(job: Job): string {
   if (job.kind === 'gc') return job.id;
   return jobTitle({ ...job, target: job.kind === 'sync' ? `to ${syncEndText(job.target)}` : `on ${placeText(job)}` });
@@ -104,8 +107,8 @@ export function isScheduled(job: Job): boolean {
 }
 
 /**
- * A prune job without any keep option, as the dialog for a new datastore makes it, removes nothing. Release 4.2.3 runs it and logs a
- * warning; 4.2.0 never starts it.
+ * Whether this is a prune job without any keep option, which removes nothing. The dialog for a new datastore creates such a
+ * job. Release 4.2.3 runs it and logs a warning; 4.2.0 never starts it.
  */
 export function isIdle(job: Job): boolean {
   return job.kind === 'prune' && job.keep.length === 0;

@@ -11,9 +11,9 @@ import type { CollectionJob, LastRun } from './job.ts';
 
 /** What the server says about the datastores' garbage collection, by datastore. */
 export interface CollectionRows {
-  /** Its state. Missing for a datastore that can't be opened, and before 3.2. */
+  /** The rows of `/admin/gc`. Missing for a datastore that can't be opened, and before 3.2. */
   readonly status: ReadonlyMap<string, Raw | undefined>;
-  /** Those on which it may run, but whose state couldn't be read. */
+  /** The datastores on which garbage collection may run, but whose status couldn't be read. */
   readonly unread: readonly string[];
   readonly config: ReadonlyMap<string, Raw>;
 }
@@ -52,9 +52,9 @@ export function isOnS3(datastore: string, { config }: CollectionRows): boolean {
 }
 
 /**
- * Puts together a datastore's garbage collection. Returns undefined if the token can see nothing of it.
+ * Describes a datastore's garbage collection as a job. Returns undefined if the token can see nothing of it.
  *
- * @param troubles tasks that aren't OK, newest first. Before 3.2, or if no run ever succeeded, only they show a failure.
+ * @param problemTasks tasks that aren't OK, newest first. Before 3.2, or if no run ever succeeded, only they show a failure.
  */
 export function collectionOf(
   datastore: string,
@@ -66,7 +66,7 @@ export function collectionOf(
   if (status === undefined && config === undefined) return undefined;
   const figures = status ?? space?.collected ?? {};
   const goodRunUpid = textOf(figures['upid']);
-  // It would look as if it had never run.
+  // Without its status, the job would look as if it had never run.
   if (goodRunUpid === undefined && rows.unread.includes(datastore)) return undefined;
   const goodRunStart = parseUpid(goodRunUpid)?.start;
   const problemTask = problemTasks.find(
@@ -97,7 +97,10 @@ export function collectionOf(
   };
 }
 
-/** After a failure, the state is the new run's, but the task id is still that of the last good run. */
+/**
+ * Returns the last run, with its start and task id only if it succeeded. After a failure, the state is the new run's, but
+ * the task id is still that of the last good run.
+ */
 function lastRunOf(row: Raw, goodRunUpid: string | undefined, goodRunStart: number | undefined): LastRun | undefined {
   const status = textOf(row['last-run-state']) ?? (goodRunUpid === undefined ? undefined : 'OK');
   if (status === undefined) return undefined;

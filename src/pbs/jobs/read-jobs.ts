@@ -68,7 +68,7 @@ export async function readRemotes(call: ServerCall) {
   }));
 }
 
-/** One label for the three kinds, so that they make one line in an answer. */
+/** Hidden verify, prune and sync jobs share one label, so that they make one line in an answer. */
 const HIDDEN_JOBS_LABEL = 'other jobs';
 
 function parseJobs<const K extends string, T>(data: unknown, kind: K, parseKindFields: (row: Raw) => T) {
@@ -97,7 +97,7 @@ function placeOf(datastore: unknown, namespace: unknown): Place {
   return { datastore: textOf(datastore) ?? '', namespace: textOf(namespace) ?? '' };
 }
 
-/** A regular expression can hold commas and spaces, so the list is never split. */
+/** Returns a job's group filters. A string is never split, because a filter's regular expression can hold commas and spaces. */
 function filtersOf(row: Raw): readonly string[] {
   return [row['group-filter']].flat().flatMap((filter) => textOf(filter) ?? []);
 }

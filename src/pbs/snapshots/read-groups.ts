@@ -82,6 +82,10 @@ const readGroups = oncePerCall(async (call: ServerCall, { datastore, namespace }
   });
 }, placeText);
 
+/**
+ * Reads the list of groups. If that request is held back to protect the server's workers, derives the list from the
+ * snapshots.
+ */
 async function readGroupRows(call: ServerCall, { datastore, namespace }: Place): Promise<readonly Raw[]> {
   const [params, query] = [{ store: datastore }, { ns: textOf(namespace) }];
   try {
@@ -89,9 +93,9 @@ async function readGroupRows(call: ServerCall, { datastore, namespace }: Place):
     return listOf(data, 'the backup groups');
   } catch (thrown) {
     if (!(thrown instanceof HeldBack) || thrown.busy.includes(datastore) || call.silence.isSilent(datastore)) throw thrown;
-    // A server that is merely slow is spared a long list.
+    // If the server is merely slow, don't burden it with a large datastore's snapshots.
     if (!thrown.isBlocked && !call.silence.isSmall(datastore)) throw thrown;
-    // This holds no worker, but it opens every snapshot, and may hang like the request before it.
+    // Listing the snapshots blocks no worker, but it opens every one, and may hang like the request before it.
     const { data } = await withTimeout(call, call.remaining() / 2).get('/admin/datastore/{store}/snapshots', params, query);
     return groupRowsFrom(listOf(data, 'the snapshots'));
   }
@@ -116,11 +120,11 @@ export interface GroupListing {
   readonly groups: readonly Group[];
   /** The places that were listed, by `placeText`. */
   readonly listed: ReadonlySet<string>;
-  /** Those whose list is complete. Only there does a missing group mean that it doesn't exist. */
+  /** The places whose list is complete. Only there does a missing group mean that it doesn't exist. */
   readonly complete: ReadonlySet<string>;
 }
 
-/** Lists the groups of several places, passing over those that the token can only pass through. */
+/** Lists the groups of several places, skipping those in which the token can see no groups. */
 export async function readAllGroups(call: ServerCall, places: readonly Place[]): Promise<Reading<GroupListing>> {
   const rights = await readRights(call);
   const { results, gaps } = await fanOut(

@@ -1,4 +1,7 @@
-/** Garbage collection notices a missing chunk, but marks no snapshot: only its log names the one that needs the chunk. */
+/**
+ * Finds the snapshots that lack a chunk of their data. Garbage collection notices a missing chunk, but doesn't mark the
+ * snapshot: only its log names it.
+ */
 
 import { oncePerCall } from '../../api/call-cache.ts';
 import { capGaps, complete, type Reading, withGaps } from '../../api/reading.ts';
@@ -11,7 +14,7 @@ import { readLogs } from '../tasks/read-task-log.ts';
 import { outcomeOf, readTasks, seesAllTasks, type Task } from '../tasks/read-tasks.ts';
 
 export interface MissingChunk {
-  /** As `groupText` names it. */
+  /** The snapshot's group, in the form of `groupText`: `main/office vm/100`. */
   readonly group: string;
   /** The time of the snapshot that needs it. */
   readonly time: number;
@@ -27,9 +30,13 @@ const LOOK_BACK_S = 35 * DAY;
 const MAX_TASKS = 1_000;
 
 const MISSING_CHUNK = /non-existent chunk \S+ required by "(.+)"$/;
+/**
+ * Captures the namespace's directories, the group and the time in
+ * `/ns/office/vm/100/2026-01-31T02:00:00Z/drive-scsi0.img.fidx`.
+ */
 const INDEX_FILE = /((?:\/ns\/[^/]+){0,7})\/((?:vm|ct|host)\/[^/]+)\/([\d:T-]+Z)\/[^/]+$/;
 
-/** Reads what the last garbage collection of each datastore missed. */
+/** Reads the chunks that each datastore's last garbage collection reported as missing. */
 export const readMissingChunks = oncePerCall(async (call: ServerCall): Promise<Reading<MissingChunks>> => {
   if (!seesAllTasks(await readRights(call))) return complete(new Map());
   const since = Math.floor(call.now() / 1000) - LOOK_BACK_S;
@@ -50,7 +57,10 @@ export const readMissingChunks = oncePerCall(async (call: ServerCall): Promise<R
   );
 });
 
-/** A run that broke off hasn't seen every snapshot, so the last complete one still counts. Returns the older one first. */
+/**
+ * Returns a datastore's last completed run and its newest run, in that order, unless they ended with OK. An interrupted run
+ * hasn't seen every snapshot, so the last completed one still counts.
+ */
 function runsToRead(newestFirst: readonly Task[]): readonly Task[] {
   const completed = newestFirst.find(({ status }) => outcomeOf(status) !== 'failed');
   const relevantRuns = newestFirst.filter((run, index) => index === 0 || run === completed);
@@ -61,6 +71,7 @@ function parseMissingChunk(line: string, { id: datastore, start }: Task): readon
   const [, path = ''] = MISSING_CHUNK.exec(line) ?? [];
   const [, directories = '', group, date = ''] = INDEX_FILE.exec(path) ?? [];
   if (group === undefined) return [];
+  // `/ns/a/ns/b` is the namespace `a/b`.
   const namespace = directories.replace(/\/ns(\/[^/]+)/g, '$1').slice(1);
   return [{ group: `${placeText({ datastore, namespace })} ${group}`, time: Date.parse(date) / 1000, foundAt: start }];
 }

@@ -14,15 +14,15 @@ import { parseVerification, readHostName, type Verification } from './verificati
 export interface Snapshot extends GroupName {
   /** The time that the client gave, in seconds since the epoch. */
   readonly time: number;
-  /** Where it lies; undefined if only a cluster lists it. */
+  /** Undefined if the snapshot is known only from a cluster's list of backups. */
   readonly datastore?: string | undefined;
   /** False while it is being written, after a crash, and if its manifest is damaged. */
   readonly finished: boolean;
   /** True if it has a manifest that the server can't read. */
   readonly hasDamagedManifest?: boolean | undefined;
-  /** When the last garbage collection began, if that missed one of its chunks. */
+  /** When the last garbage collection began, if it found one of the snapshot's chunks missing. */
   readonly missedChunkAt?: number | undefined;
-  /** True if that chunk was a removed snapshot's, so that this one only may need it. */
+  /** True if the chunk was reported for a snapshot that has since been removed, so it isn't certain that this one needs it. */
   readonly isChunkOfRemoved?: boolean | undefined;
   /** The size of the backed-up data before deduplication and compression. */
   readonly size: number | undefined;
@@ -41,14 +41,17 @@ export function isUsable({ finished, verification }: Pick<Snapshot, 'finished' |
   return finished && verification?.state !== 'failed';
 }
 
-/** Whether a snapshot is still being written, or broke off. */
+/** Whether a snapshot is still being written, or was interrupted. */
 export function isUnfinished({ finished, hasDamagedManifest }: Snapshot): boolean {
   return !finished && hasDamagedManifest !== true;
 }
 
 /** How many snapshots one answer reads unless it was asked for more. The server opens a file for each. */
 export const SNAPSHOT_BUDGET = 20_000;
-/** A list comes whole or not at all, and the server finishes it even if nobody waits. So a larger namespace is read group by group. */
+/**
+ * A namespace with more snapshots is read group by group, because a list comes whole or not at all, and the server finishes
+ * it even if nobody waits.
+ */
 const MAX_SNAPSHOTS_PER_REQUEST = 300;
 /** How many lists a datastore is asked for at a time. That leaves one of its three slots to other reads. */
 const LISTS_AT_A_TIME = 2;
@@ -62,6 +65,7 @@ export const readSnapshots = oncePerCall(
     const { data } = await call.get('/admin/datastore/{store}/snapshots', { store: place.datastore }, query);
     if (!Array.isArray(data)) throw new ApiError('malformed-answer', 'The API response for the snapshots is not a list.');
     const hasFailures = data.some((row) => rawOf(rawOf(row)['verification'])['state'] === 'failed');
+    // The host's name is needed only to tell whether a failed verification ran on this server.
     const location = { datastore: place.datastore, node: hasFailures ? await readHostName(call) : undefined };
     const shared: SharedValues = { archives: new Map(), verifications: new Map() };
     const snapshots: Snapshot[] = [];
@@ -76,16 +80,17 @@ export const readSnapshots = oncePerCall(
 
 interface SnapshotRequest<G> {
   readonly place: Place;
-  /** The wanted groups that it serves. */
+  /** The wanted groups that the request covers. */
   readonly groups: readonly G[];
+  /** The group to filter by; undefined to list the whole place. */
   readonly only: G | undefined;
 }
 
 /**
- * Reads the snapshots of some groups in their order, by place or group by group, whichever costs the server less. A group that
- * couldn't be read, or that time didn't reach, is absent from the result.
+ * Reads the snapshots of the wanted groups in their order, by place or group by group, whichever costs the server less. A
+ * group that couldn't be read, or wasn't reached in time, is absent from the result.
  *
- * @param allGroups every group of the same places, which tells what a whole place would cost
+ * @param allGroups every group of the same places, which shows what a whole place would cost
  */
 export async function readSnapshotsOf<G extends Group>(
   call: ServerCall,
@@ -129,15 +134,20 @@ function withMissingChunks(snapshots: readonly Snapshot[], chunks: readonly Miss
   });
 }
 
-/** The snapshot that needs a missing chunk. Removing it fixes nothing, so its nearest relative then takes its place. */
+/**
+ * Returns the snapshot that needs a missing chunk. If that has been removed, which fixes nothing, returns the next later
+ * one, or else the newest.
+ */
 function snapshotNeeding({ time, foundAt }: MissingChunk, newestFirst: readonly Snapshot[]): Snapshot | undefined {
   const finished = newestFirst.filter((snapshot) => snapshot.finished);
   const next = finished.findLast((snapshot) => snapshot.time >= time);
   if (next === undefined) return finished[0];
-  // Garbage collection begins with the newest, so it would have named a later one that it saw.
+  // Garbage collection begins with the newest snapshot, so it would have named a later one that existed and needed the
+  // chunk.
   return next.time === time || next.time > foundAt ? next : undefined;
 }
 
+/** Plans one request per group, or a single one for a place where that is cheaper. */
 export function requestsFor<G extends Group>(wanted: readonly G[], allGroups: readonly Group[]): readonly SnapshotRequest<G>[] {
   const groupsByPlace = groupBy(allGroups, placeText);
   const nonEmptyGroups = wanted.filter(({ count }) => count > 0);
@@ -174,7 +184,7 @@ interface SharedValues {
   readonly verifications: Map<string, Verification | undefined>;
 }
 
-/** The server names a snapshot by its date, with a year of four digits. */
+/** A later time is invalid, because the server names a snapshot by its date, with a year of four digits. */
 const MAX_SNAPSHOT_TIME = Date.UTC(10_000, 0) / 1000;
 
 function parseSnapshot(row: Raw, location: Pick<Verification, 'node' | 'datastore'>, shared: SharedValues): Snapshot | undefined {
@@ -211,7 +221,7 @@ function isArchive(filename: unknown): boolean {
   return typeof filename === 'string' && filename.endsWith('idx') && !filename.startsWith('catalog.');
 }
 
-/** A snapshot's `fingerprint` doesn't tell, because a backup that is only signed has one too. */
+/** Goes by the files' `crypt-mode`, and not by the snapshot's `fingerprint`, which a backup that is only signed has too. */
 function encryptionOf(files: readonly Raw[]): Snapshot['encryption'] {
   if (files.some((file) => file['crypt-mode'] === 'encrypt')) return 'encrypted';
   return files.some((file) => file['crypt-mode'] === 'sign-only') ? 'signed' : 'none';

@@ -1,4 +1,4 @@
-/** A snapshot's verification result. A sync copies it with the manifest, so it can be that of another copy. */
+/** Parses a snapshot's verification result. A sync job copies the result with the manifest, so it can belong to another copy. */
 import { oncePerCall } from '../../api/call-cache.ts';
 import { textOf } from '../../api/lenient.ts';
 import { attemptReading } from '../../api/reading.ts';
@@ -17,7 +17,12 @@ export interface Verification {
   readonly datastore: string | undefined;
 }
 
-/** @param location where the snapshot lies. A failure counts as its own unless the task is known to have run elsewhere. */
+/**
+ * Returns undefined if the snapshot has no result.
+ *
+ * @param location where the snapshot is stored. A failure counts as this copy's unless the task is known to have run
+ * elsewhere.
+ */
 export function parseVerification(
   state: unknown,
   upid: string | undefined,

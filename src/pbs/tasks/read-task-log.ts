@@ -7,14 +7,14 @@ import type { ServerCall } from '../api/call.ts';
 import { reasonsIn, taskExcerpt } from './reasons.ts';
 
 export interface TaskLog {
-  /** Without their times. */
+  /** The lines, without their time stamps. */
   readonly lines: readonly LogLine[];
   readonly total: number;
   /** When the last line was written, in seconds since the epoch. */
   readonly lastWritten: number | undefined;
 }
 
-/** Of a longer log, the beginning and the end are searched for reasons. */
+/** Only this many lines at the beginning and the end of a log are searched for reasons. */
 const SEARCHED_LINES = { head: 3_000, tail: 1_000 };
 
 const TIME_PREFIX = /^(\d{4}-\d\d-\d\dT[\d:+Z-]+): /;

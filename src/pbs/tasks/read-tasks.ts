@@ -13,7 +13,10 @@ export interface Task extends Upid {
 
 export type Outcome = 'ok' | 'warning' | 'failed' | 'running';
 
-/** An error text needn't contain the word "error". `unknown` means that the task ended without a result, as in a crash. */
+/**
+ * Classifies a task's status. Any other text than `OK` or `WARNINGS` is a failure: an error needn't contain the word
+ * "error", and `unknown` means that the task ended without a result, as in a crash.
+ */
 export function outcomeOf(status: string | undefined): Outcome {
   if (status === undefined) return 'running';
   if (status === 'OK') return 'ok';
@@ -45,8 +48,8 @@ export async function readTasks(call: ServerCall, filter: TaskFilter, limit: num
 }
 
 /**
- * Like `readTasks`, but with all tasks of the filter's datastore. The server's own filter drops those of tapes, restores and
- * single verifications, so it serves only to reach further back.
+ * Like `readTasks`, but filters by datastore itself, because the server's filter drops the tasks of tapes, restores and
+ * single verifications. That filter is used only to reach further back once the limit is hit.
  */
 export async function readTasksOn(call: ServerCall, filter: TaskFilter, limit: number): Promise<Reading<readonly Task[]>> {
   const { store, ...otherFilters } = filter;

@@ -4,7 +4,7 @@ import { isVagueError, kindOf, type LogWording, shortenError } from '../../logs/
 import { excerptOf, type LogLine } from '../../logs/log-excerpt.ts';
 
 const WORDING: LogWording = {
-  // Counts, headings, the clean-up, and a client that looks for a previous backup.
+  // Lines that only sound like errors: counts, headings, the clean-up, and a client that looks for a previous backup.
   harmless: [
     /\(\d+ errors\)$/,
     /^Failed to verify the following/,
@@ -25,7 +25,7 @@ export function taskExcerpt(lines: readonly LogLine[]): readonly LogLine[] {
   return excerptOf(lines, WORDING);
 }
 
-/** Whether a task's status leaves its reason to the log. */
+/** Whether a task's status is too vague to explain its problem without the log. */
 export function needsLog(status: string | undefined): boolean {
   return status !== undefined && (status.startsWith('WARNINGS') || isVagueError(status, WORDING));
 }
@@ -35,7 +35,7 @@ export function reasonsIn(lines: readonly string[]): readonly string[] {
   return [...new Set(lines.filter(isReason).map(abbreviate))];
 }
 
-/** Elides chunk digests and the directories above a namespace or group. */
+/** Shortens chunk digests, and drops the directories above a namespace or group. */
 function abbreviate(line: string): string {
   return line
     .trim()
