@@ -1,5 +1,5 @@
 /**
- * A request that hangs blocks one of a backup server's few worker threads. Each request that can is therefore recorded in a
+ * A request that hangs blocks one of a backup server's few worker threads. Each request that could do so is therefore recorded in a
  * file in the state folder, where other processes see it, and hold back theirs.
  */
 

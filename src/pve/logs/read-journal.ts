@@ -99,8 +99,8 @@ class BackwardRead {
   readonly #source: JournalSource;
   readonly #query: JournalQuery;
   readonly #neededSince: number;
-  readonly #start: PeriodStart;
-  readonly #take: PageTaker;
+  readonly #periodStart: PeriodStart;
+  readonly #consume: PageTaker;
   readonly #msLeft: () => number;
   readonly #skipped: Skipped[] = [];
   #linesLeft: number;
@@ -115,17 +115,17 @@ class BackwardRead {
   #oldest: Cursor | undefined;
   #boot = 0;
   /** The part of the line budget that a flood can't use. 0 if floods aren't skipped. */
-  #reserve = 0;
+  #reservedLines = 0;
   /** The budget that was left when the reserve was set, for measuring the pace since. */
-  #budget = { lines: 0, ms: 0 };
+  #budgetAtReserve = { lines: 0, ms: 0 };
 
   constructor(call: Call, source: JournalSource, query: JournalQuery, consume: PageTaker, msLeft: () => number) {
     this.#call = call;
     this.#source = source;
     this.#query = query;
     this.#neededSince = query.neededSince ?? query.since;
-    this.#start = new PeriodStart(query.since);
-    this.#take = consume;
+    this.#periodStart = new PeriodStart(query.since);
+    this.#consume = consume;
     this.#msLeft = msLeft;
     this.#linesLeft = query.maxLines;
   }
@@ -134,22 +134,22 @@ class BackwardRead {
     try {
       const read = this.#readPeriod();
       const stop = await withTimeout(this.#call, this.#call.remaining() * HARD_TIME_SHARE).wait(read);
-      if (stop !== undefined) return this.#reach(stop, NO_GAPS);
+      if (stop !== undefined) return this.#describeReach(stop, NO_GAPS);
       // Nothing has been handed over yet, so keep waiting for the first page or its error.
-      if (this.#lastTime === undefined) return this.#reach(await read, NO_GAPS);
+      if (this.#lastTime === undefined) return this.#describeReach(await read, NO_GAPS);
       this.#isCutShort = true;
-      return { ...this.#reach('time', NO_GAPS), reached: this.#lastTime };
+      return { ...this.#describeReach('time', NO_GAPS), reached: this.#lastTime };
     } catch (thrown) {
       // Keep a partial result only after a failure of the API.
       if (this.#oldest === undefined || !(thrown instanceof ApiError)) throw thrown;
-      return this.#reach('failure', gapFrom(thrown, { node: this.#query.node }));
+      return this.#describeReach('failure', gapFrom(thrown, { node: this.#query.node }));
     }
   }
 
-  #reach(stop: Stop, gaps: Gaps): JournalReach {
+  #describeReach(stop: Stop, gaps: Gaps): JournalReach {
     const { since, until } = this.#query;
     // Without any entry before `until`, the journal doesn't reach into the period.
-    const oldest = this.#start.suspectedStep ?? this.#oldest?.time ?? until ?? since;
+    const oldest = this.#periodStart.suspectedStep ?? this.#oldest?.time ?? until ?? since;
     // The consumer can end the read in the middle of a page.
     const last = stop === 'enough' ? (this.#lastTime ?? oldest) : oldest;
     const reached = stop === 'period' ? since : Math.max(since, last);
@@ -169,8 +169,8 @@ class BackwardRead {
       this.#oldest = page.oldest;
       this.#boot = page.entries.at(-1)?.boot ?? this.#boot;
       this.#linesLeft -= page.entries.length;
-      this.#keepToShare(page);
-      const inPeriod = this.#start.admit(page.entries);
+      this.#limitToFairShare(page);
+      const inPeriod = this.#periodStart.admit(page.entries);
       const isFlooded = this.#isFlooded(page);
       const prefetchedPage = !isFlooded && this.#shouldPrefetch(page.oldest) ? this.#requestOlder(page) : undefined;
       await this.#handOver(inPeriod);
@@ -193,7 +193,7 @@ class BackwardRead {
   }
 
   /** Lowers the line budget of a deep read while others are reading the same journal. */
-  #keepToShare(page: Page): void {
+  #limitToFairShare(page: Page): void {
     const { node, maxLines } = this.#query;
     const share = Math.floor(maxLines * fairShare(this.#call.session, node));
     const leftOfShare = share - this.#handedOver - page.entries.length;
@@ -205,7 +205,7 @@ class BackwardRead {
   #reasonToStop(): Stop | undefined {
     if (this.#hasEnough) return 'enough';
     if (this.#isCutShort) return 'time';
-    if (this.#isBeforePeriod() && this.#start.suspectedStep === undefined) return 'period';
+    if (this.#isBeforePeriod() && this.#periodStart.suspectedStep === undefined) return 'period';
     if (this.#linesLeft <= 0) return 'lines';
     return this.#msLeft() <= 0 ? 'time' : undefined;
   }
@@ -247,7 +247,7 @@ class BackwardRead {
       const portion = wanted.slice(offset, offset + PORTION_LINES);
       this.#handedOver += portion.length;
       this.#lastTime = portion.at(-1)?.time;
-      this.#hasEnough = this.#take(portion) === 'enough';
+      this.#hasEnough = this.#consume(portion) === 'enough';
     }
   }
 
@@ -258,9 +258,9 @@ class BackwardRead {
 
   /** Sizes the next page to reach `since`. If the needed lines exceed the budget, the page ends where the reserve begins. */
   #nextPageLines(page: Page): number {
-    if (this.#start.suspectedStep !== undefined) return Math.min(this.#maxPageLines, this.#linesLeft);
+    if (this.#periodStart.suspectedStep !== undefined) return Math.min(this.#maxPageLines, this.#linesLeft);
     const expected = Math.ceil(this.#linesBackTo(this.#query.since, page) * PAGE_MARGIN);
-    const beforeReserve = this.#linesLeft - this.#reserve;
+    const beforeReserve = this.#linesLeft - this.#reservedLines;
     const fits = this.#linesBackTo(this.#neededSince, page) <= this.#linesLeft;
     const allowed = fits || beforeReserve <= 0 ? this.#linesLeft : beforeReserve;
     return Math.min(Math.max(expected, MIN_PAGE_LINES), this.#maxPageLines, allowed);
@@ -268,29 +268,29 @@ class BackwardRead {
 
   #setReserve(): void {
     if (!this.#query.skipsFloods || this.#query.onlyKernel) return;
-    this.#budget = { lines: this.#linesLeft, ms: this.#msLeft() };
-    this.#reserve = Math.floor(this.#linesLeft * (1 - FLOOD_SHARE));
+    this.#budgetAtReserve = { lines: this.#linesLeft, ms: this.#msLeft() };
+    this.#reservedLines = Math.floor(this.#linesLeft * (1 - FLOOD_SHARE));
   }
 
   /** Whether to skip now: only the reserve of time or of lines is left, and at this page's rate it is too small. */
   #isFlooded(page: Page): boolean {
     const needed = this.#linesBackTo(this.#neededSince, page);
     const msLeft = this.#msLeft();
-    if (this.#reserve < MIN_PAGE_LINES || msLeft <= 0) return false;
-    const progress = { lines: this.#budget.lines - this.#linesLeft, msUsed: this.#budget.ms - msLeft, msLeft };
+    if (this.#reservedLines < MIN_PAGE_LINES || msLeft <= 0) return false;
+    const progress = { lines: this.#budgetAtReserve.lines - this.#linesLeft, msUsed: this.#budgetAtReserve.ms - msLeft, msLeft };
     if (needed > MAX_PAGE_LINES && runsOutOfTime(needed, progress)) return true;
-    return this.#linesLeft <= this.#reserve && needed > this.#linesLeft;
+    return this.#linesLeft <= this.#reservedLines && needed > this.#linesLeft;
   }
 
   /** Moves the read to the flood's start, and hands over the flood's severe and kernel lines if they are few enough. */
   async #skipFlood(page: Page, end: Cursor): Promise<void> {
     const since = this.#neededSince;
-    const start = await findFloodStart(this.#probing(), { end, rate: rateOf(page) }, since, this.#linesLeft);
+    const start = await findFloodStart(this.#probeSource(), { end, rate: rateOf(page) }, since, this.#linesLeft);
     const { priority, hasKernel } = this.#source.hasFilters ? siftingsOf(page.entries) : NO_SIFTINGS;
     const canFilter = priority !== undefined || hasKernel;
     // If the flood fills the rest of the period and can't be filtered, skipping gains nothing, so go on reading it.
     if (start === undefined || (start.time < since && !canFilter)) {
-      this.#reserve = 0;
+      this.#reservedLines = 0;
       return;
     }
     const from = Math.max(start.time, since);
@@ -312,7 +312,7 @@ class BackwardRead {
   }
 
   /** The same source, with the probes' lines charged to the budget. */
-  #probing(): JournalSource {
+  #probeSource(): JournalSource {
     return {
       ...this.#source,
       page: (request) => {

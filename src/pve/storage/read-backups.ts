@@ -71,14 +71,14 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
   const { node, storage, vmid } = query;
   const where = { node, storage };
   const rights = await backupRights(call, query);
-  const contentList = rights.some
+  const contentList = rights.listsSome
     ? await attempt(where, async () =>
         parseContentBackups((await readContent(call, where, { content: 'backup', vmid })).data, storage),
       )
     : undefined;
   const fromContent = contentList?.data ?? [];
   if (contentList?.problems.some(({ kind }) => kind === 'forbidden')) return { ...contentList, data: [], isRefused: true };
-  if (rights.listedAll) return { ...(contentList ?? NO_GAPS), data: newestFirst(fromContent) };
+  if (rights.listsAll) return { ...(contentList ?? NO_GAPS), data: newestFirst(fromContent) };
   // If the storage didn't respond, don't fall back to listing backups with a prune dry run, which would fail too.
   if (contentList !== undefined && contentList.data === undefined) return { ...contentList, data: [] };
 
@@ -158,9 +158,9 @@ async function missingForDetails(call: Call, backups: readonly Sourced[]): Promi
 
 interface BackupRights {
   /** True if the storage's content list shows this token every backup, including renamed ones. */
-  readonly listedAll: boolean;
+  readonly listsAll: boolean;
   /** True if the storage's content list shows this token at least some of the backups. */
-  readonly some: boolean;
+  readonly listsSome: boolean;
   readonly missing: readonly Hidden[];
 }
 
@@ -170,16 +170,16 @@ export async function listedGuests(
   storage: string,
   guests: readonly Pick<Guest, 'vmid' | 'type'>[],
 ): Promise<ReadonlySet<number>> {
-  const { some, missing } = await backupRights(call, { storage });
-  if (!some || missing.length === 0) return new Set();
+  const { listsSome, missing } = await backupRights(call, { storage });
+  if (!listsSome || missing.length === 0) return new Set();
   const rights = await Promise.all(guests.map(({ vmid, type }) => backupRights(call, { storage, vmid, type })));
-  return new Set(guests.filter((_, index) => rights[index]?.listedAll).map(({ vmid }) => vmid));
+  return new Set(guests.filter((_, index) => rights[index]?.listsAll).map(({ vmid }) => vmid));
 }
 
 async function backupRights(call: Call, { storage, vmid, type }: Omit<BackupQuery, 'node' | 'plugin'>): Promise<BackupRights> {
   const path = `/storage/${storage}`;
   const [privileges, guestGaps] = await Promise.all([call.rights.atVisible(path), vmBackupCoverage(call, vmid, type)]);
-  if (privileges.has('Datastore.Allocate')) return { listedAll: true, some: true, missing: [] };
+  if (privileges.has('Datastore.Allocate')) return { listsAll: true, listsSome: true, missing: [] };
   const canAllocateSpace = privileges.has('Datastore.AllocateSpace');
   const missing: Hidden[] = [];
   const what = vmid === undefined ? `backups on ${storage}` : `backups of guest ${vmid} on ${storage}`;
@@ -187,8 +187,8 @@ async function backupRights(call: Call, { storage, vmid, type }: Omit<BackupQuer
   if (guestGaps.coverage !== 'complete')
     missing.push({ what, privilege: 'VM.Backup', path: vmid === undefined ? '/vms' : `/vms/${vmid}` });
   // A renamed backup file has no vmid in its name, so it stays hidden even from a token with VM.Backup on every guest.
-  if (vmid === undefined) return { listedAll: false, some: canAllocateSpace, missing };
-  return { listedAll: missing.length === 0, some: missing.length === 0, missing };
+  if (vmid === undefined) return { listsAll: false, listsSome: canAllocateSpace, missing };
+  return { listsAll: missing.length === 0, listsSome: missing.length === 0, missing };
 }
 
 /** Checks for VM.Backup on one guest or, without a vmid, on all guests. */
