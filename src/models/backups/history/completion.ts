@@ -26,19 +26,20 @@ export function traceSnapshots(
   snapshots: readonly Backup[],
 ): readonly TracedSnapshot[] {
   const traced: TracedSnapshot[] = [];
-  const isBackedUpUnseen = guest?.lock === 'backup' && !Number.isFinite(history.listedSince.get(guest.node));
-  let hasUsable = false;
-  let hasFailed = false;
+  const hasUnlistedRunningBackup = guest?.lock === 'backup' && !Number.isFinite(history.listedSince.get(guest.node));
+  let hasUsableSnapshot = false;
+  let hasNewerFailure = false;
   for (const snapshot of snapshots) {
     const runs = runsDuring(history, snapshot, guest);
-    let completion = completionOf(snapshot, runs, guest);
-    const isInDoubt = hasFailed || (traced.length === 0 && isBackedUpUnseen);
-    if (completion === 'untraced' && !hasUsable && isInDoubt) completion = 'unconfirmed';
-    if (completion === 'failed' || completion === 'unconfirmed') hasFailed ||= runs.some(({ task }) => task.state !== 'running');
+    let completion = judgeCompletion(snapshot, runs, guest);
+    const isInDoubt = hasNewerFailure || (traced.length === 0 && hasUnlistedRunningBackup);
+    if (completion === 'untraced' && !hasUsableSnapshot && isInDoubt) completion = 'unconfirmed';
+    if (completion === 'failed' || completion === 'unconfirmed')
+      hasNewerFailure ||= runs.some(({ task }) => task.state !== 'running');
     traced.push({ snapshot, completion, runs });
-    hasUsable ||= completion === 'whole' || completion === 'untraced';
+    hasUsableSnapshot ||= completion === 'whole' || completion === 'untraced';
     // A job that always fails on another guest would cost a log for each older snapshot.
-    if (hasUsable && completion !== 'failed' && !runs.every(({ task }) => hasSucceeded(task))) break;
+    if (hasUsableSnapshot && completion !== 'failed' && !runs.every(({ task }) => hasSucceeded(task))) break;
   }
   return traced;
 }
@@ -53,33 +54,33 @@ function runsDuring({ runs }: BackupHistory, { vmid, time = 0 }: Backup, guest: 
 }
 
 /** Several runs can span a snapshot's time: one on each node, and those that wait for their turn. */
-function completionOf(snapshot: Backup, runs: readonly BackupRun[], guest: Guest | undefined): Completion {
+function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Guest | undefined): Completion {
   if (runs.length > 0 && runs.every(({ task }) => hasSucceeded(task))) return 'whole';
   let likeliest: Completion = 'untraced';
   for (const run of runs) {
     const outcome = run.log?.guests.find(({ vmid }) => vmid === snapshot.vmid);
-    const isNamed = outcome?.snapshotTime !== undefined && outcome.snapshotTime === snapshot.time;
-    if (!isNamed && (run.target ?? snapshot.storage) !== snapshot.storage) continue;
+    const namesSnapshot = outcome?.snapshotTime !== undefined && outcome.snapshotTime === snapshot.time;
+    if (!namesSnapshot && (run.target ?? snapshot.storage) !== snapshot.storage) continue;
     if (outcome === undefined) {
-      if (likeliest === 'untraced') likeliest = withoutOutcome(run, guest);
+      if (likeliest === 'untraced') likeliest = guessFromTask(run, guest);
       continue;
     }
-    if (!isNamed && outcome.snapshotTime !== undefined && runs.length > 1) continue;
+    if (!namesSnapshot && outcome.snapshotTime !== undefined && runs.length > 1) continue;
     if (outcome.result === 'ok' || outcome.isSaved || hasSucceeded(run.task)) return 'whole';
     likeliest = outcome.result === 'unfinished' && run.task.state === 'running' ? 'running' : 'failed';
-    if (isNamed) break;
+    if (namesSnapshot) break;
   }
   return likeliest;
 }
 
 /** For a run whose log doesn't name the guest, or wasn't read. */
-function withoutOutcome(run: BackupRun, guest: Guest | undefined): Completion {
+function guessFromTask(run: BackupRun, guest: Guest | undefined): Completion {
   const { task } = run;
-  const isOwn = task.id !== undefined || task.node === guest?.node;
+  const isForGuestOrItsNode = task.id !== undefined || task.node === guest?.node;
   // A node that crashes loses the end of the log.
   const isLogComplete = !lacksWholeLog(run) && task.state !== 'unknown';
   if (isLogComplete && task.id === undefined) return 'untraced';
-  if (hasSucceeded(task)) return isOwn ? 'whole' : 'untraced';
-  const isWriting = task.id !== undefined || (isOwn && guest?.lock === 'backup');
+  if (hasSucceeded(task)) return isForGuestOrItsNode ? 'whole' : 'untraced';
+  const isWriting = task.id !== undefined || (isForGuestOrItsNode && guest?.lock === 'backup');
   return task.state === 'running' && isWriting ? 'running' : 'unconfirmed';
 }

@@ -52,12 +52,12 @@ export function findDueJobs(tasks: readonly Task[], jobs: readonly BackupJob[]):
 export function findRoutineRuns(tasks: readonly Task[], jobs: readonly BackupJob[]): ReadonlyMap<Task, readonly BackupJob[]> {
   const routine = new Map(findDueJobs(tasks, jobs));
   for (const job of jobs) {
-    const pause = (longestPause(job.schedule ?? '') ?? 0) + MAX_START_DELAY_S;
+    const maxPause = (longestPause(job.schedule ?? '') ?? 0) + MAX_START_DELAY_S;
     const series = groupByStart(tasks.filter((task) => wasDue(job, task)));
     const starts = series.map(([{ start = 0 }]) => start);
     for (const [at, start] of starts.entries()) {
       const [newer = start, older = 0] = [starts[at - 1], starts[at + 1]];
-      if (newer - start > pause || start - older > pause) for (const task of series[at] ?? []) routine.delete(task);
+      if (newer - start > maxPause || start - older > maxPause) for (const task of series[at] ?? []) routine.delete(task);
     }
   }
   return routine;

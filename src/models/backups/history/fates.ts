@@ -21,15 +21,19 @@ export function deletedFrom(task: Task): { readonly vmid: number | undefined; re
  */
 export function withFates(runs: readonly GuestRun[], removals: readonly Task[], sources: HistorySources): readonly GuestRun[] {
   if (removals.length === 0) return runs;
-  const judged: GuestRun[] = [];
+  const judgedRuns: GuestRun[] = [];
   for (const run of runs) {
-    const later = judged.filter(({ fate, storage, task }) => fate !== undefined && isAt(run, storage, task.node, sources));
-    const since = removals.filter((task) => mayHaveRemoved(task, run, sources));
-    judged.push(
-      run.fate === 'kept' && sources.unlisted?.has(run.storage) ? { ...run, ...fateOf(run, later, since, sources) } : run,
+    const laterBackups = judgedRuns.filter(
+      ({ fate, storage, task }) => fate !== undefined && isStoredOn(run, storage, task.node, sources),
+    );
+    const laterRemovals = removals.filter((task) => mayHaveRemoved(task, run, sources));
+    judgedRuns.push(
+      run.fate === 'kept' && sources.unlisted?.has(run.storage)
+        ? { ...run, ...decideFate(run, laterBackups, laterRemovals, sources) }
+        : run,
     );
   }
-  return judged;
+  return judgedRuns;
 }
 
 export function mayHaveRemoved(task: Task, run: GuestRun, sources: HistorySources): boolean {
@@ -37,19 +41,19 @@ export function mayHaveRemoved(task: Task, run: GuestRun, sources: HistorySource
   if (storage === undefined || vmid !== run.vmid || !wasActiveAfter(task, run.time)) return false;
   // The storage may have had another name then.
   const isGone = sources.definitions.every((definition) => definition.storage !== storage);
-  return isAt(run, isGone ? run.storage : storage, task.node, sources);
+  return isStoredOn(run, isGone ? run.storage : storage, task.node, sources);
 }
 
 /** Whether a backup lies on what a node knows as this storage. */
-function isAt(run: GuestRun, storage: string | undefined, node: string, { definitions }: HistorySources): boolean {
+function isStoredOn(run: GuestRun, storage: string | undefined, node: string, { definitions }: HistorySources): boolean {
   const isLocal = definitions.some((definition) => definition.storage === storage && !definition.shared);
   return run.storage === storage && (!isLocal || run.task.node === node);
 }
 
-/** @param later the guest's later backups in the same place */
-function fateOf(
+/** @param laterBackups the guest's later backups in the same place */
+function decideFate(
   run: GuestRun,
-  later: readonly GuestRun[],
+  laterBackups: readonly GuestRun[],
   removals: readonly Task[],
   { records }: HistorySources,
 ): Pick<GuestRun, 'fate' | 'deletion'> {
@@ -57,15 +61,16 @@ function fateOf(
   const deletions = removals.filter((task) => isTaskType(task, 'delete-volume'));
   const deletion = deletions.find((task) => isVolumeOf(run, volumeOf(task)));
   if (deletion !== undefined) return { fate: 'deleted', deletion };
-  const prunes = later.map(({ part }) => part?.pruned ?? []);
-  if (later.some(({ fate }) => fate === 'kept')) return { fate: 'kept' };
-  if (prunes.includes('all') || prunes.flat().some((volume) => isVolumeOf(run, volume))) return { fate: 'pruned' };
-  const isPrunedByHand = later.some(({ time }) =>
+  const prunedByLaterRuns = laterBackups.map(({ part }) => part?.pruned ?? []);
+  if (laterBackups.some(({ fate }) => fate === 'kept')) return { fate: 'kept' };
+  if (prunedByLaterRuns.includes('all') || prunedByLaterRuns.flat().some((volume) => isVolumeOf(run, volume)))
+    return { fate: 'pruned' };
+  const isPrunedByHand = laterBackups.some(({ time }) =>
     removals.some((task) => isTaskType(task, 'prune') && wasActiveAfter(task, time)),
   );
-  if (prunes.includes('unnamed') || isPrunedByHand) return { fate: 'unsure' };
-  const others = deletions.filter(({ state }) => state !== 'failed').map(volumeOf);
-  const unexplained = others.filter((volume) => !later.some((one) => isVolumeOf(one, volume)));
+  if (prunedByLaterRuns.includes('unnamed') || isPrunedByHand) return { fate: 'unsure' };
+  const deletedVolumes = deletions.filter(({ state }) => state !== 'failed').map(volumeOf);
+  const unexplained = deletedVolumes.filter((volume) => !laterBackups.some((laterRun) => isVolumeOf(laterRun, volume)));
   return { fate: unexplained.some((volume) => castsDoubt(volume, run)) ? 'unsure' : 'kept' };
 }
 
@@ -77,8 +82,8 @@ function isVolumeOf({ part }: GuestRun, volume: string | undefined): boolean {
 function castsDoubt(volume: string | undefined, { part }: GuestRun): boolean {
   if (volume === undefined) return true;
   if (!volume.includes(':backup/')) return false;
-  const [deleted, own] = [volume, part?.archive].map((name) => archiveNamed(name, 0)?.time);
-  return part?.archive === undefined || (deleted ?? 0) > (own ?? 0);
+  const [deletedTime, backupTime] = [volume, part?.archive].map((name) => archiveNamed(name, 0)?.time);
+  return part?.archive === undefined || (deletedTime ?? 0) > (backupTime ?? 0);
 }
 
 /** The guest and the time in an archive's name. A file's name has its node's local time. */

@@ -15,10 +15,10 @@ import { type BackupHistory, type BackupRun, lacksWholeLog } from './history.ts'
 /** Whether the job's last run was on time, and didn't select the guest. */
 export function awaitsFirstRun(history: BackupHistory, job: BackupJob, guest: Guest): boolean {
   const runs = listRecentRuns(history, job);
-  const last = runs.find(({ task }) => task.node === guest.node);
-  if (job.selection.kind === 'pool') return last !== undefined && wasOutsidePool(guest, last, runs, history);
+  const lastOnNode = runs.find(({ task }) => task.node === guest.node);
+  if (job.selection.kind === 'pool') return lastOnNode !== undefined && wasOutsidePool(guest, lastOnNode, runs, history);
   // Every node logs the same selection, and one without any of a job's guests starts no task.
-  const run = last ?? runs.find(({ log }) => log !== undefined);
+  const run = lastOnNode ?? runs.find(({ log }) => log !== undefined);
   if (run?.log?.command === undefined) return false;
   const { command, guests } = run.log;
   // A job that fails before its first guest won't save this one by waiting.
@@ -43,8 +43,8 @@ function wasOutsidePool(guest: Guest, last: BackupRun, runs: readonly BackupRun[
     return false;
   if (history.now - (guest.uptime ?? 0) <= start) return true;
   // HA moves a guest without a task, so one that has started since may have been on any node.
-  const areAllListed = [...history.listedSince.values()].every((since) => since <= start);
-  return areAllListed && [...groupBy(runs, ({ task }) => task.node).values()].every(([newest]) => lacksGuest(newest));
+  const areAllNodesListed = [...history.listedSince.values()].every((since) => since <= start);
+  return areAllNodesListed && [...groupBy(runs, ({ task }) => task.node).values()].every(([newest]) => lacksGuest(newest));
 }
 
 /** The job's finished runs that are on time, newest first. One without a known command counts if the job was due then. */

@@ -108,7 +108,7 @@ export function ownRunsOf(history: BackupHistory | undefined, { vmid, type }: Gu
 }
 
 /** The nodes on which a guest is, or has had a task. */
-export function hostNodesOf({ tasksByGuest }: BackupHistory, vmid: number, today: string | undefined): readonly string[] {
-  const former = tasksByGuest.get(vmid)?.map(({ node }) => node) ?? [];
-  return unique(today === undefined ? former : [today, ...former]);
+export function hostNodesOf({ tasksByGuest }: BackupHistory, vmid: number, currentNode: string | undefined): readonly string[] {
+  const taskNodes = tasksByGuest.get(vmid)?.map(({ node }) => node) ?? [];
+  return unique(currentNode === undefined ? taskNodes : [currentNode, ...taskNodes]);
 }

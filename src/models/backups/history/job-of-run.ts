@@ -16,23 +16,23 @@ import type { BackupRun } from './history.ts';
 type Run = Omit<BackupRun, 'jobs'>;
 
 /** The scheduler runs jobs as this user, and never with a token. */
-const SCHEDULER = 'root@pam';
+const SCHEDULER_USER = 'root@pam';
 
 /** Takes one node's runs, newest first, and the jobs and guests of that node. */
 export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guests: readonly Guest[]): readonly BackupRun[] {
-  const read = runs.flatMap((run) => (run.log?.command ? runWith(run, jobsByCommand(run, run.log.command, jobs)) : []));
-  const logged = read.map((run) =>
-    runWith(
+  const matchedRuns = runs.flatMap((run) => (run.log?.command ? createRun(run, jobsByCommand(run, run.log.command, jobs)) : []));
+  const loggedRuns = matchedRuns.map((run) =>
+    createRun(
       run,
-      run.jobs.filter((job) => !isLookalike(run, job, read)),
+      run.jobs.filter((job) => !isLookalike(run, job, matchedRuns)),
     ),
   );
-  const byTask = new Map(logged.map((run) => [run.task, run]));
-  const candidates = jobs.filter(({ enabled }) => enabled).map((job) => candidateOf(job, logged, guests));
+  const byTask = new Map(loggedRuns.map((run) => [run.task, run]));
+  const candidates = jobs.filter(({ enabled }) => enabled).map((job) => candidateOf(job, loggedRuns, guests));
   // A schedule is trusted only once a log shows that its job keeps to it on this node.
-  const punctual = candidates.filter(({ job, known }) => known.some((task) => wasDue(job, task))).map(({ job }) => job);
-  const scheduled = runs.map(({ task }) => task).filter(({ user }) => user === SCHEDULER);
-  const dueJobs = findRoutineRuns(scheduled, punctual);
+  const punctualJobs = candidates.filter(({ job, known }) => known.some((task) => wasDue(job, task))).map(({ job }) => job);
+  const schedulerTasks = runs.map(({ task }) => task).filter(({ user }) => user === SCHEDULER_USER);
+  const dueJobs = findRoutineRuns(schedulerTasks, punctualJobs);
   return runs.map((run) => byTask.get(run.task) ?? withLikelyJobs(run, candidates, dueJobs.get(run.task)));
 }
 
@@ -42,28 +42,31 @@ function withLikelyJobs(run: Run, candidates: readonly Candidate[], due: BackupR
   const dueJobs = log === undefined ? due : undefined;
   const possible = jobsByTask(run, candidates).filter((job) => !isOtherJobsRun({ task, dueJobs }, job));
   const isDecidedByTime = task.state === 'failed' && possible.length > 1 && possible.some((job) => wasDue(job, task));
-  return runWith(run, isDecidedByTime ? possible.filter((job) => wasDue(job, task) !== false) : possible, dueJobs);
+  return createRun(run, isDecidedByTime ? possible.filter((job) => wasDue(job, task) !== false) : possible, dueJobs);
 }
 
 /** Spreading would give thousands of runs a shape of their own each, which slows every reader. */
-function runWith({ task, log, target }: Run, jobs: readonly BackupJob[], dueJobs?: BackupRun['dueJobs']): BackupRun {
+function createRun({ task, log, target }: Run, jobs: readonly BackupJob[], dueJobs?: BackupRun['dueJobs']): BackupRun {
   return { task, log, target, jobs, dueJobs };
 }
 
 /** The closest selection decides, and then the options. Jobs that differ only in their schedules can't be told apart. */
 function jobsByCommand({ task, target }: Run, command: BackupCommand, jobs: readonly BackupJob[]): readonly BackupJob[] {
-  const fitting = jobs.filter((job) => (job.storage ?? job.directory) === target && isStartOf(job, task, command));
-  const bySelection = highest(fitting, (job) => likeness(job, command));
-  const byOptions = highest(bySelection, (job) => -differences(job, command).length);
-  return highest(byOptions, ({ enabled }) => Number(enabled));
+  const fitting = jobs.filter((job) => (job.storage ?? job.directory) === target && mayBeRunOf(job, task, command));
+  const bySelection = keepHighestScoring(fitting, (job) => selectionSimilarity(job, command));
+  const byOptions = keepHighestScoring(bySelection, (job) => -differingOptions(job, command).length);
+  return keepHighestScoring(byOptions, ({ enabled }) => Number(enabled));
 }
 
 /** A script, or a job that has been deleted, can share guests with a job. The job's own run shortly before gives it away. */
 function isLookalike(run: BackupRun, job: BackupJob, runs: readonly BackupRun[]): boolean {
-  const shareOfJob = ({ log }: BackupRun): number => (log?.command?.options.has('quiet') ? likeness(job, log.command) : 0);
-  if (shareOfJob(run) === 0 || shareOfJob(run) === 1) return false;
+  const similarityIfScheduled = ({ log }: BackupRun): number =>
+    log?.command?.options.has('quiet') ? selectionSimilarity(job, log.command) : 0;
+  if (similarityIfScheduled(run) === 0 || similarityIfScheduled(run) === 1) return false;
   const pause = longestPause(job.schedule ?? '') ?? 0;
-  return runs.some((own) => own.jobs.includes(job) && followsWithin(pause, run.task, own.task) && shareOfJob(own) === 1);
+  return runs.some(
+    (other) => other.jobs.includes(job) && followsWithin(pause, run.task, other.task) && similarityIfScheduled(other) === 1,
+  );
 }
 
 function followsWithin(seconds: number, { start = 0 }: Task, { start: earlier = 0 }: Task): boolean {
@@ -71,27 +74,27 @@ function followsWithin(seconds: number, { start = 0 }: Task, { start: earlier = 
   return apart >= 0 && apart < seconds;
 }
 
-function highest(jobs: readonly BackupJob[], scoreOf: (job: BackupJob) => number): readonly BackupJob[] {
+function keepHighestScoring(jobs: readonly BackupJob[], scoreOf: (job: BackupJob) => number): readonly BackupJob[] {
   if (jobs.length < 2) return jobs;
   const best = Math.max(...jobs.map(scoreOf));
   return jobs.filter((job) => scoreOf(job) === best);
 }
 
 /** The scheduler and "Run now" have marks, by which their runs are still the job's after it has been edited. */
-function isStartOf(job: BackupJob, { user = '' }: Task, command: BackupCommand): boolean {
+function mayBeRunOf(job: BackupJob, { user = '' }: Task, command: BackupCommand): boolean {
   const { options, vmids } = command;
-  const share = likeness(job, command);
-  if (share === 0) return false;
-  if (user === SCHEDULER && options.get('quiet') === '1') return true;
+  const similarity = selectionSimilarity(job, command);
+  if (similarity === 0) return false;
+  if (user === SCHEDULER_USER && options.get('quiet') === '1') return true;
   if (user.includes('!')) return false;
   if (options.has('all') && options.has('node')) return true;
-  if (user !== SCHEDULER || share < 1) return false;
+  if (user !== SCHEDULER_USER || similarity < 1) return false;
   // Backups of one guest are made by hand every day. A command for all of a job's guests needn't repeat its other options.
-  return differences(job, command).every((key) => vmids.length !== 1 && !options.has(key));
+  return differingOptions(job, command).every((key) => vmids.length !== 1 && !options.has(key));
 }
 
 /** From 0 if they select different guests, to 1 if they select the same. */
-function likeness({ selection }: BackupJob, { vmids, options }: BackupCommand): number {
+function selectionSimilarity({ selection }: BackupJob, { vmids, options }: BackupCommand): number {
   if (selection.kind === 'pool') return Number(selection.pool === options.get('pool'));
   if (selection.kind === 'guests') return overlap(selection.vmids, vmids);
   if (options.get('all') !== '1') return 0;
@@ -99,12 +102,12 @@ function likeness({ selection }: BackupJob, { vmids, options }: BackupCommand): 
   return overlap(['the rest', ...selection.exclude], ['the rest', ...excluded]);
 }
 
-function overlap(some: readonly unknown[], others: readonly unknown[]): number {
-  const { size } = new Set([...some, ...others]);
-  return (some.length + others.length - size) / Math.max(1, size);
+function overlap(left: readonly unknown[], right: readonly unknown[]): number {
+  const { size: unionSize } = new Set([...left, ...right]);
+  return (left.length + right.length - unionSize) / Math.max(1, unionSize);
 }
 
-function differences(job: BackupJob, { options }: BackupCommand): readonly string[] {
+function differingOptions(job: BackupJob, { options }: BackupCommand): readonly string[] {
   const compared = [
     ['mode', job.mode, options.get('mode') ?? 'snapshot'],
     ['compress', job.compress, options.get('compress')],
@@ -113,7 +116,7 @@ function differences(job: BackupJob, { options }: BackupCommand): readonly strin
     ['script', job.hasHook === true, options.has('script')],
     ['remove', job.options?.some((option) => option.startsWith('remove=')) === true, options.has('remove')],
   ] as const;
-  return compared.filter(([, own, logged]) => own !== logged).map(([key]) => key);
+  return compared.filter(([, configured, logged]) => configured !== logged).map(([key]) => key);
 }
 
 interface Candidate {
@@ -131,18 +134,18 @@ function candidateOf(job: BackupJob, logged: readonly BackupRun[], guests: reado
 
 /** The jobs that fit a task's user, target and id. One that logged another run at the same time can't be meant. */
 function jobsByTask({ task, target }: Run, candidates: readonly Candidate[]): readonly BackupJob[] {
-  if (task.user !== SCHEDULER) return [];
+  if (task.user !== SCHEDULER_USER) return [];
   const possible = candidates.filter(({ job, known }) => {
     if (target !== undefined && target !== (job.directory ?? targetOf(job, task.node))) return false;
     return known.every((other) => !startedTogether(task, other));
   });
-  const fitting = possible.filter((candidate) => hasIdOf(candidate, task));
+  const fitting = possible.filter((candidate) => fitsTaskId(candidate, task));
   if (fitting.length > 0 || task.id !== undefined) return fitting.map(({ job }) => job);
   return possible.filter(({ ids }) => ids.length > 0).map(({ job }) => job);
 }
 
 /** A task names its guest if the run had just one on the node. The job may have gained or lost guests since. */
-function hasIdOf({ job, known, ids }: Candidate, task: Task): boolean {
+function fitsTaskId({ job, known, ids }: Candidate, task: Task): boolean {
   if (task.id === undefined && (job.selection.kind === 'all' || ids.length > 1)) return true;
   const previous = known.find((other) => newestTaskFirst(task, other) < 0);
   const pause = Math.min(DAY, longestPause(job.schedule ?? '') ?? 0);

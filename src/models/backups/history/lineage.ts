@@ -25,18 +25,18 @@ export function existedSince({ tasksByGuest }: BackupHistory, vmid: number, remo
     tasksByGuest
       .get(vmid)
       ?.filter((task) => isTaskType(task, 'restore') || (isTaskType(task, 'create', 'destroy') && hasSucceeded(task))) ?? [];
-  const last = changes[removal === undefined ? 0 : changes.indexOf(removal) + 1];
-  return isTaskType(last, 'restore') ? 0 : (last?.start ?? 0);
+  const previousChange = changes[removal === undefined ? 0 : changes.indexOf(removal) + 1];
+  return isTaskType(previousChange, 'restore') ? 0 : (previousChange?.start ?? 0);
 }
 
 /** The tasks after which a VMID can be another guest's. A VM's creation is in its configuration, and a clone has no task. */
-function changesOfGuest({ tasksByGuest, records }: BackupHistory, vmid: number): readonly Task[] {
-  const all = tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'destroy', 'restore', 'create')) ?? [];
-  return all.filter((task, at) => {
+function listIdentityChanges({ tasksByGuest, records }: BackupHistory, vmid: number): readonly Task[] {
+  const lifecycleTasks = tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'destroy', 'restore', 'create')) ?? [];
+  return lifecycleTasks.filter((task, at) => {
     if (hasSucceeded(task)) return task.type !== 'qmcreate';
     if (!isTaskType(task, 'restore')) return false;
     // A restore that failed may have left the guest untouched, so it counts only where there was none.
-    const followsRemoval = isTaskType(all.slice(at).find(hasSucceeded), 'destroy');
+    const followsRemoval = isTaskType(lifecycleTasks.slice(at).find(hasSucceeded), 'destroy');
     return records.get(task.upid)?.volume !== undefined && (task.state === 'running' || followsRemoval);
   });
 }
@@ -44,20 +44,20 @@ function changesOfGuest({ tasksByGuest, records }: BackupHistory, vmid: number):
 /**
  * Returns the time from which the backups under a guest's VMID are its own, or 0 if the tasks show no other guest.
  *
- * @param times those of the backups, newest first
+ * @param backupTimes those of the backups, newest first
  */
-export function loggedCreationOf(history: BackupHistory, guest: Guest, times: readonly number[]): number {
-  const changes = changesOfGuest(history, guest.vmid);
+export function loggedCreationOf(history: BackupHistory, guest: Guest, backupTimes: readonly number[]): number {
+  const changes = listIdentityChanges(history, guest.vmid);
   const creationAt = (time: number): number => {
     const change = changes.find(({ start = 0 }) => start < time);
     if (change?.start === undefined) return 0;
-    const continued = isTaskType(change, 'restore') ? restoredTime(history, change, guest, times) : undefined;
-    return continued === undefined ? change.start : creationAt(Math.min(continued, change.start));
+    const restoredBackupTime = isTaskType(change, 'restore') ? restoredTime(history, change, guest, backupTimes) : undefined;
+    return restoredBackupTime === undefined ? change.start : creationAt(Math.min(restoredBackupTime, change.start));
   };
   const created = creationAt(Number.POSITIVE_INFINITY);
   // Another guest may have been backed up under the VMID before this one was restored.
-  const foreign = times.find((time) => time >= created && creationAt(time) !== created);
-  return foreign === undefined ? created : foreign + 1;
+  const otherGuestsBackupTime = backupTimes.find((time) => time >= created && creationAt(time) !== created);
+  return otherGuestsBackupTime === undefined ? created : otherGuestsBackupTime + 1;
 }
 
 /** The time of the backup that was restored; undefined if that is another guest's. */
@@ -65,17 +65,17 @@ function restoredTime(
   history: BackupHistory,
   { upid, start = 0 }: Task,
   guest: Guest,
-  times: readonly number[],
+  backupTimes: readonly number[],
 ): number | undefined {
   const utcOffset = history.runs.find(({ log }) => log?.guests.length)?.log?.utcOffset ?? 0;
   const source = archiveNamed(history.records.get(upid)?.volume, utcOffset);
   if (source !== undefined && source.vmid !== guest.vmid) return undefined;
-  const wasMadeHere = history.runs.some(
+  const wasMadeByThisCluster = history.runs.some(
     ({ task }) => source && timeOfTask(task).from <= source.time && wasActiveAfter(task, source.time),
   );
-  if (wasMadeHere) return source?.time;
+  if (wasMadeByThisCluster) return source?.time;
   // The archive is unknown, or may be another cluster's, so the name in the VMID's last backup decides.
   const name = history.byGuest.get(guest.vmid)?.find(({ time, fate }) => fate !== undefined && time < start)?.part?.name;
   const isOthers = name !== undefined && name !== (guest.name ?? name);
-  return isOthers ? undefined : (source?.time ?? times.find((time) => time < start) ?? 0);
+  return isOthers ? undefined : (source?.time ?? backupTimes.find((time) => time < start) ?? 0);
 }

@@ -20,56 +20,61 @@ import { endedBefore, endedSince, FEW, SEVERAL, type Search, tasksOf } from './l
 import { type GuestGroup, lastKept, laterDeletions } from './logs-for-guests.ts';
 
 /** The places in the list, newest first, that are always tried. */
-const NEWEST_PLACES = [0, 1, 2, 4, 8, 16, 32];
+const SAMPLE_INDEXES = [0, 1, 2, 4, 8, 16, 32];
 /** Further places, as shares of the list's length. */
-const SPREAD = [0.5, 0.75, 1];
+const SAMPLE_FRACTIONS = [0.5, 0.75, 1];
 
 /** What a script has saved lately. Without a list, also what a job used to save. */
 export function formerBackups({ query, guests, runs }: GuestGroup): Search {
   return (history) => {
-    const unsaved = guests.filter(
+    const unsavedGuests = guests.filter(
       (guest) => !guest.template && !hasFreshBackup(guest, history) && !isInRunningJob(guest, history),
     );
-    if (unsaved.length === 0) return [];
-    const ofSeveral = withoutFrequentRuns(runs.filter(isMultiGuestBackup), history);
+    if (unsavedGuests.length === 0) return [];
+    const multiGuestRuns = withoutFrequentRuns(runs.filter(isMultiGuestBackup), history);
     const weekAgo = history.now - UNKNOWN_SCHEDULE;
-    const ofScripts = latestPerTimeOfDay(endedSince(weekAgo, ofSeveral)).slice(0, 2 * SEVERAL);
-    if (!query.lacksList) return ofScripts;
-    const ofOneGuest = endedSince(weekAgo, runs).filter(({ id }) => id !== undefined);
-    const alike = groupBy(unsaved, (guest) =>
+    const scriptRuns = latestPerTimeOfDay(endedSince(weekAgo, multiGuestRuns)).slice(0, 2 * SEVERAL);
+    if (!query.lacksList) return scriptRuns;
+    const singleGuestRuns = endedSince(weekAgo, runs).filter(({ id }) => id !== undefined);
+    const byExcludingJobs = groupBy(unsavedGuests, (guest) =>
       listExcludingJobs(guest, history)
         .map(({ id }) => id)
         .join(),
     );
-    const ofFormerJobs = [...alike.values()].flatMap((same) => {
-      const vmids = same.map(({ vmid }) => vmid);
-      return findLastBackups(vmids, likelyRunsOf(same[0], ofSeveral, history), history);
+    const formerJobRuns = [...byExcludingJobs.values()].flatMap((similarGuests) => {
+      const vmids = similarGuests.map(({ vmid }) => vmid);
+      return bisectForLastBackups(vmids, likelyRunsOf(similarGuests[0], multiGuestRuns, history), history);
     });
-    return [...ofOneGuest.slice(0, SEVERAL), ...ofScripts, ...ofFormerJobs];
+    return [...singleGuestRuns.slice(0, SEVERAL), ...scriptRuns, ...formerJobRuns];
   };
 }
 
 /**
  * The last backups before a guest's removal, on the nodes where it had tasks. Without any task, a few of each node's newest.
  *
- * @param away the storages that can't be reached. A backup there doesn't end the search.
+ * @param unreachableStorages the storages that can't be reached. A backup there doesn't end the search.
  */
-export function backupsOfRemoved(vmid: number, away: ReadonlySet<string | undefined>): Search {
+export function backupsOfRemoved(vmid: number, unreachableStorages: ReadonlySet<string | undefined>): Search {
   return (history) => {
     const tasks = history.tasksByGuest.get(vmid) ?? [];
     if (tasks.length === 0)
       return [...history.byNode.values()].flatMap((runs) => tasksOf(runs).filter(isMultiGuestBackup).slice(0, FEW));
     const removedAt = tasks.find((task) => isTaskType(task, 'destroy') && hasSucceeded(task))?.start ?? history.now;
-    const homes = hostNodesOf(history, vmid, undefined);
-    const before = tasksOf(history.runs).filter(
-      (task) => isMultiGuestBackup(task) && homes.includes(task.node) && (task.start ?? 0) < removedAt,
+    const hostNodes = hostNodesOf(history, vmid, undefined);
+    const runsBeforeRemoval = tasksOf(history.runs).filter(
+      (task) => isMultiGuestBackup(task) && hostNodes.includes(task.node) && (task.start ?? 0) < removedAt,
     );
-    const atHand = history.byGuest.get(vmid)?.filter(({ storage }) => !away.has(storage)) ?? [];
-    const since = Math.max(existsSince(history, vmid), lastKept(atHand));
-    const runs = withoutFrequentRuns(endedSince(since, before), history);
-    const byHand = endedSince(since, tasks).filter((task) => isTaskType(task, 'backup') && hasSucceeded(task));
+    const reachableResults = history.byGuest.get(vmid)?.filter(({ storage }) => !unreachableStorages.has(storage)) ?? [];
+    const since = Math.max(existsSince(history, vmid), lastKept(reachableResults));
+    const runs = withoutFrequentRuns(endedSince(since, runsBeforeRemoval), history);
+    const manualRuns = endedSince(since, tasks).filter((task) => isTaskType(task, 'backup') && hasSucceeded(task));
     const deletions = laterDeletions(history, vmid)?.(history) ?? [];
-    return [...deletions, ...byHand.slice(0, SEVERAL), ...runs.slice(0, 3 * SEVERAL), ...findLastBackups([vmid], runs, history)];
+    return [
+      ...deletions,
+      ...manualRuns.slice(0, SEVERAL),
+      ...runs.slice(0, 3 * SEVERAL),
+      ...bisectForLastBackups([vmid], runs, history),
+    ];
   };
 }
 
@@ -104,25 +109,27 @@ function likelyRunsOf(guest: Guest, runs: readonly Task[], history: BackupHistor
   const { jobs } = history;
   const excluding = listExcludingJobs(guest, history);
   if (excluding.length === 0) return runs;
-  const isOfOthers = (task: Task): boolean =>
+  const isOtherJobsTask = (task: Task): boolean =>
     jobs.some((job) => wasDue(job, task)) && excluding.every((job) => wasDue(job, task) === false);
-  return runs.filter((task) => !isOfOthers(task));
+  return runs.filter((task) => !isOtherJobsTask(task));
 }
 
 /**
  * Tries runs all over the list. From one that saved a guest, or that didn't exclude it yet, it closes in on the last such run.
  * Each of those takes a few more logs, so only several are followed.
  */
-function findLastBackups(vmids: readonly number[], runs: readonly Task[], history: BackupHistory): readonly Task[] {
+function bisectForLastBackups(vmids: readonly number[], runs: readonly Task[], history: BackupHistory): readonly Task[] {
   const findBackup = (vmid: number): Task | undefined =>
     history.byGuest.get(vmid)?.find(({ task, fate }) => fate !== undefined && isMultiGuestBackup(task))?.task;
-  const unfound = vmids.filter((vmid) => findBackup(vmid) === undefined);
+  const vmidsWithoutBackup = vmids.filter((vmid) => findBackup(vmid) === undefined);
   const backups = unique(vmids.flatMap((vmid) => findBackup(vmid) ?? []));
-  const read = runs.filter(({ upid }) => history.records.has(upid));
-  const beforeExclusions = unfound.flatMap((vmid) => findRunBeforeExclusion(vmid, read, history) ?? []).slice(0, SEVERAL);
+  const readRuns = runs.filter(({ upid }) => history.records.has(upid));
+  const beforeExclusions = vmidsWithoutBackup
+    .flatMap((vmid) => findRunBeforeExclusion(vmid, readRuns, history) ?? [])
+    .slice(0, SEVERAL);
   const recent = endedSince(history.now - UNKNOWN_SCHEDULE, backups);
   return [
-    ...(unfound.length > 0 ? spreadOver(runs) : []),
+    ...(vmidsWithoutBackup.length > 0 ? sampleRuns(runs) : []),
     ...unique([...backups.slice(0, SEVERAL), ...beforeExclusions]).flatMap((task) => halfwayAfter(task, runs, history)),
     // The rhythm of recent backups decides when the next is overdue.
     ...recent.flatMap((task) =>
@@ -134,9 +141,9 @@ function findLastBackups(vmids: readonly number[], runs: readonly Task[], histor
 }
 
 /** The newest of the runs for all guests that didn't exclude this one, if a later run did. */
-function findRunBeforeExclusion(vmid: number, read: readonly Task[], { records }: BackupHistory): Task | undefined {
+function findRunBeforeExclusion(vmid: number, readRuns: readonly Task[], { records }: BackupHistory): Task | undefined {
   let wasExcludedLater = false;
-  for (const task of read) {
+  for (const task of readRuns) {
     const command = records.get(task.upid)?.command;
     if (command?.options.get('all') !== '1') continue;
     if (isExcludedBy(command, vmid)) wasExcludedLater = true;
@@ -159,9 +166,9 @@ function halfwayAfter(run: Task, runs: readonly Task[], { records }: BackupHisto
 }
 
 /** Picks about ten starts: ever further apart, down to the oldest. */
-function spreadOver(runs: readonly Task[]): readonly Task[] {
+function sampleRuns(runs: readonly Task[]): readonly Task[] {
   const starts = groupByStart(runs);
-  const places = unique([...NEWEST_PLACES, ...SPREAD.map((share) => Math.round(share * (starts.length - 1)))]);
-  const tasks = places.toSorted((a, b) => a - b).flatMap((place) => starts[place] ?? []);
-  return tasks.slice(0, FEW * places.length);
+  const indexes = unique([...SAMPLE_INDEXES, ...SAMPLE_FRACTIONS.map((share) => Math.round(share * (starts.length - 1)))]);
+  const tasks = indexes.toSorted((a, b) => a - b).flatMap((index) => starts[index] ?? []);
+  return tasks.slice(0, FEW * indexes.length);
 }

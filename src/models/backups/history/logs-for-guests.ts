@@ -51,27 +51,27 @@ export function groupGuests(history: BackupHistory, query: HistoryQuery): readon
 
 /** Returns the runs since a guest's creation, on the nodes where it has been. Guests with the same runs mostly share one array. */
 function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: HistoryQuery): readonly Task[] {
-  const homes = hostNodesOf(history, guest.vmid, guest.node);
+  const hostNodes = hostNodesOf(history, guest.vmid, guest.node);
   // Beside a list, a search ends after a log or two anyway.
   const created = lacksList ? existsSince(history, guest.vmid) : 0;
   const hasOwnRuns = history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'backup'));
   const isReused = history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'destroy'));
   const runs =
-    homes.length === 1 && !hasOwnRuns
-      ? derive(runsOn(history, guest.node), listRunsForSeveral)
-      : homes
+    hostNodes.length === 1 && !hasOwnRuns
+      ? derive(runsOn(history, guest.node), listMultiGuestRuns)
+      : hostNodes
           .flatMap((node) => tasksOf(runsOn(history, node)))
           .filter((task) => mayHaveSaved(task, guest, history.now))
           .sort(newestTaskFirst);
   if (created === 0) return runs;
-  const sinceCreation = runs.findLastIndex((task) => wasActiveAfter(task, created)) + 1;
+  const countSinceCreation = runs.findLastIndex((task) => wasActiveAfter(task, created)) + 1;
   // If its VMID was used before, a few earlier runs show that the backups under it are another guest's.
-  return takeNewest(runs, sinceCreation + (isReused ? FEW : 0));
+  return takeNewest(runs, countSinceCreation + (isReused ? FEW : 0));
 }
 
 const takeNewest = derivedBy((runs: readonly Task[], count: number) => (count < runs.length ? runs.slice(0, count) : runs));
 
-function listRunsForSeveral(runs: readonly BackupRun[]): readonly Task[] {
+function listMultiGuestRuns(runs: readonly BackupRun[]): readonly Task[] {
   return tasksOf(runs).filter(isMultiGuestBackup);
 }
 
@@ -81,7 +81,7 @@ export function lastKept(results: readonly GuestRun[]): number {
 }
 
 /** A guest of which no recent backup by a job has been found so far. */
-interface Missing {
+interface MissingBackup {
   readonly guest: Guest;
   /** The time of its last known backup on the job's storage, or 0. */
   readonly last: number;
@@ -95,7 +95,7 @@ function dueSince({ job, query }: GroupInJob, { now }: BackupHistory): number {
 }
 
 /** A guest that waits for the job's first run isn't missing. */
-function findMissing(group: GroupInJob, history: BackupHistory): readonly Missing[] {
+function findMissingBackups(group: GroupInJob, history: BackupHistory): readonly MissingBackup[] {
   const { job, guests, query } = group;
   const since = dueSince(group, history);
   return guests.flatMap((guest) => {
@@ -108,24 +108,24 @@ function findMissing(group: GroupInJob, history: BackupHistory): readonly Missin
 }
 
 /** A job's last backup of each guest. The runs that other jobs account for aren't read. */
-export function lastBackupsBy(group: GroupInJob, listed: BackupHistory): Search {
+export function lastBackupsBy(group: GroupInJob, initialHistory: BackupHistory): Search {
   const { job } = group;
-  const likeliest = dueFirst(job, group.runs, listed);
+  const likeliest = dueFirst(job, group.runs, initialHistory);
   const nodes = unique(group.runs.map(({ node }) => node));
   return (history) => {
-    const missing = findMissing(group, history);
+    const missing = findMissingBackups(group, history);
     if (missing.length === 0) return [];
-    const onNodes = nodes.flatMap((node) => runsOn(history, node));
-    const ofOthers = new Set(tasksOf(onNodes.filter((run) => isOtherJobsRun(run, job))));
-    const runs = likeliest.filter((task) => !ofOthers.has(task));
+    const nodeRuns = nodes.flatMap((node) => runsOn(history, node));
+    const otherJobsRuns = new Set(tasksOf(nodeRuns.filter((run) => isOtherJobsRun(run, job))));
+    const runs = likeliest.filter((task) => !otherJobsRuns.has(task));
     // Guests that were last saved by the same run need the same logs.
-    const alike = groupBy(missing, ({ isFailing, last }) => `${isFailing} ${last && endedSince(last, runs).length}`);
-    return [...alike.values()].flatMap(([first]) => chooseRuns(first, endedSince(first.last, runs), group, history));
+    const byNeededLogs = groupBy(missing, ({ isFailing, last }) => `${isFailing} ${last && endedSince(last, runs).length}`);
+    return [...byNeededLogs.values()].flatMap(([first]) => chooseRuns(first, endedSince(first.last, runs), group, history));
   };
 }
 
 /** @param runs those since the guest's last known backup */
-function chooseRuns(missing: Missing, runs: readonly Task[], group: GroupInJob, history: BackupHistory): readonly Task[] {
+function chooseRuns(missing: MissingBackup, runs: readonly Task[], group: GroupInJob, history: BackupHistory): readonly Task[] {
   const recent = endedSince(dueSince(group, history), runs);
   const older = endedBefore(dueSince(group, history), runs);
   if (missing.restsOnLogs) {
@@ -136,8 +136,10 @@ function chooseRuns(missing: Missing, runs: readonly Task[], group: GroupInJob, 
   // The list has its backups, so the logs need only show why the job fails, and whether that lasts.
   if (missing.isFailing) return [...recent, ...older.slice(0, FEW)];
   const nodes = unique(recent.map(({ node }) => node));
-  const settled = nodes.filter((node) => runsOn(history, node).some((run) => run.log?.command && isReadRunOf(group.job, run)));
-  return recent.filter(({ node }) => !settled.includes(node));
+  const nodesWithReadRun = nodes.filter((node) =>
+    runsOn(history, node).some((run) => run.log?.command && isReadRunOf(group.job, run)),
+  );
+  return recent.filter(({ node }) => !nodesWithReadRun.includes(node));
 }
 
 /**
@@ -147,11 +149,14 @@ function chooseRuns(missing: Missing, runs: readonly Task[], group: GroupInJob, 
 export function backupsElsewhere(group: GroupInJob): Search {
   const { job } = group;
   return (history) => {
-    const missing = findMissing(group, history);
+    const missing = findMissingBackups(group, history);
     const [first] = missing;
     if (first === undefined) return [];
-    const all = endedSince(existsSince(history, first.guest.vmid), dueFirst(job, listPossibleRuns(job, history.runs), history));
-    const recent = endedSince(dueSince(group, history), all);
+    const possibleRuns = endedSince(
+      existsSince(history, first.guest.vmid),
+      dueFirst(job, listPossibleRuns(job, history.runs), history),
+    );
+    const recent = endedSince(dueSince(group, history), possibleRuns);
     const isJobKnown = history.runs.some((run) => run.log?.command && isReadRunOf(job, run));
     const forSelection = isJobKnown ? [] : recent.filter((task) => wasDue(job, task)).slice(0, FEW);
     if (!first.restsOnLogs) return forSelection;
@@ -159,22 +164,25 @@ export function backupsElsewhere(group: GroupInJob): Search {
     const beforeMove = recent.filter((task) =>
       missing.some(({ guest, isFailing }) => !isFailing || mayHaveSaved(task, guest, history.now)),
     );
-    return [...forSelection, ...beforeMove, ...endedBefore(dueSince(group, history), all).slice(0, FEW)];
+    return [...forSelection, ...beforeMove, ...endedBefore(dueSince(group, history), possibleRuns).slice(0, FEW)];
   };
 }
 
 /** A few backups by hand or by a script, which can be newer than the jobs'. Without a list, they also show a second copy. */
 export function backupsByHand({ query, guests, runs }: GuestGroup): Search {
-  const ofOneGuest = runs.filter((task) => task.id !== undefined && hasSucceeded(task));
+  const singleGuestRuns = runs.filter((task) => task.id !== undefined && hasSucceeded(task));
   return (history) => {
     const allSavedAt = Math.min(...guests.map((guest) => lastKept(ownRunsOf(history, guest))));
     const weekAgo = history.now - UNKNOWN_SCHEDULE;
     const newerSince = Math.max(allSavedAt, weekAgo);
-    const made = endedSince(query.lacksList ? Math.min(allSavedAt, weekAgo) : newerSince, ofOneGuest);
+    const manualRuns = endedSince(query.lacksList ? Math.min(allSavedAt, weekAgo) : newerSince, singleGuestRuns);
     const newest = endedSince(newerSince, runs.slice(0, FEW));
     // A list shows what a job made while the guest was still in it, so only the unscheduled runs can add anything.
-    const ofJobs = findDueJobs(newest.filter(hasSucceeded), query.lacksList ? [] : history.jobs.filter(({ enabled }) => enabled));
-    return [...newest.filter((task) => !ofJobs.has(task)), ...latestPerTimeOfDay(made).slice(0, FEW)];
+    const scheduledRuns = findDueJobs(
+      newest.filter(hasSucceeded),
+      query.lacksList ? [] : history.jobs.filter(({ enabled }) => enabled),
+    );
+    return [...newest.filter((task) => !scheduledRuns.has(task)), ...latestPerTimeOfDay(manualRuns).slice(0, FEW)];
   };
 }
 

@@ -38,17 +38,17 @@ export function lastRunOf(job: BackupJob, node: string): Search {
 export function runsSinceLastSuccess(job: BackupJob, node: string, vmid: number | undefined): Search {
   return (history) => {
     const runs = finishedRunsOn(history, node).filter((run) => !isOtherJobsRun(run, job));
-    const own = runs.filter((run) => isReadRunOf(job, run));
-    const success = own.find((run, at) => hasSucceeded(run.task) || (at === 0 && hasFailedOnlyOthers(run, vmid)));
-    const since = success === undefined ? runs : runs.slice(0, runs.indexOf(success));
-    if (since.some((run) => isReadRunOf(job, run))) return listRestOfStreak(job, since);
+    const jobRuns = runs.filter((run) => isReadRunOf(job, run));
+    const success = jobRuns.find((run, at) => hasSucceeded(run.task) || (at === 0 && hasFailedOnlyOthers(run, vmid)));
+    const sinceSuccess = success === undefined ? runs : runs.slice(0, runs.indexOf(success));
+    if (sinceSuccess.some((run) => isReadRunOf(job, run))) return listRestOfStreak(job, sinceSuccess);
 
     // Until a run of the job is seen to fail, only failed runs can show that it does.
-    const failed = tasksOf(since).filter(({ state }) => state === 'failed');
+    const failed = tasksOf(sinceSuccess).filter(({ state }) => state === 'failed');
     if (failed.length === 0) return [];
-    const asked = history.guests.filter((guest) => guest.node === node && (vmid === undefined || guest.vmid === vmid));
-    const hasGuestsHere = asked.some((guest) => jobSelects(job, guest) !== false);
-    return [...endedSince(history.now - allowedAge(job), failed), ...(hasGuestsHere ? failed.slice(0, SEVERAL) : [])];
+    const guestsInScope = history.guests.filter((guest) => guest.node === node && (vmid === undefined || guest.vmid === vmid));
+    const hasGuestsOnNode = guestsInScope.some((guest) => jobSelects(job, guest) !== false);
+    return [...endedSince(history.now - allowedAge(job), failed), ...(hasGuestsOnNode ? failed.slice(0, SEVERAL) : [])];
   };
 }
 
@@ -58,8 +58,8 @@ function listRestOfStreak(job: BackupJob, runs: readonly BackupRun[]): readonly 
   const oldest = failures.at(-1)?.start ?? 0;
   if (failures.length < SEVERAL) return endedSince(oldest - allowedAge(job), tasksOf(runs));
   // Further back, the task list gives the length of the streak, unless several jobs can be meant.
-  const unclear = runs.slice(0, MANY).filter(({ jobs }) => jobs.length > 1 && jobs.includes(job));
-  return [...endedSince(oldest, tasksOf(runs)), ...tasksOf(unclear)];
+  const ambiguousRuns = runs.slice(0, MANY).filter(({ jobs }) => jobs.length > 1 && jobs.includes(job));
+  return [...endedSince(oldest, tasksOf(runs)), ...tasksOf(ambiguousRuns)];
 }
 
 /** A run that failed only on some of its guests ends with `job errors`. */
@@ -77,7 +77,11 @@ export function repeatsOf(streak: Streak): Search {
   return (history) => {
     if (!history.records.has(last.upid)) return [last];
     if (history.records.has(recoveryOf(history, streak)?.upid ?? '')) return [];
-    const later = endedSince(last.end ?? 0, tasksOf(runsOn(history, last.node))).filter(hasSucceeded);
-    return [...later.slice(-FEW).reverse(), ...(recovery === undefined ? [] : [recovery]), ...later.slice(0, FEW)];
+    const laterSuccesses = endedSince(last.end ?? 0, tasksOf(runsOn(history, last.node))).filter(hasSucceeded);
+    return [
+      ...laterSuccesses.slice(-FEW).reverse(),
+      ...(recovery === undefined ? [] : [recovery]),
+      ...laterSuccesses.slice(0, FEW),
+    ];
   };
 }

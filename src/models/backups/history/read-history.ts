@@ -44,17 +44,17 @@ const ROUNDS_PER_STEP = 4;
  *
  * Source: GET /nodes/{node}/tasks and /nodes/{node}/tasks/{upid}/log; GET /cluster/tasks for the nodes that aren't listed.
  *
- * @param further nodes to list besides those that the query is about
+ * @param extraNodes nodes to list besides those that the query is about
  */
 export async function readBackupHistory(
   call: Call,
   inventory: Inventory,
   query: HistoryQuery,
-  further: readonly string[] = [],
+  extraNodes: readonly string[] = [],
 ): Promise<Reading<BackupHistory>> {
-  const own = unique([...(query.nodes ?? []), ...query.guests.map(({ node }) => node), ...further]);
-  const sources = await readSources(call, inventory, own, query);
-  const searched = await search(call, inventory, { ...sources.data, unlisted: query.unlisted }, query);
+  const nodesInScope = unique([...(query.nodes ?? []), ...query.guests.map(({ node }) => node), ...extraNodes]);
+  const sources = await readSources(call, inventory, nodesInScope, query);
+  const searched = await runSearches(call, inventory, { ...sources.data, unlisted: query.unlisted }, query);
   return withGaps(searched.data, sources, searched);
 }
 
@@ -64,9 +64,9 @@ const listTasks = oncePerCall(
     const read = readTasks(call, inventory, { node, perNode: ALL_TASKS, completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE });
     const list = await attemptPart(withTimeoutUnlessReport(call, ms), 'the list of backup tasks', read, { node });
     // Without this privilege, the list has only the token's own tasks.
-    const sees =
+    const auditPrivilege =
       list.data?.answered === 1 ? await attempt({ node }, () => call.rights.has('Sys.Audit', `/nodes/${node}`)) : NOT_ASKED;
-    return { ...list, seesAll: sees.data };
+    return { ...list, seesAll: auditPrivilege.data };
   },
   (node) => node,
 );
@@ -74,49 +74,49 @@ const listTasks = oncePerCall(
 async function readSources(
   call: Call,
   inventory: Inventory,
-  own: readonly string[],
+  nodesInScope: readonly string[],
   query: HistoryQuery,
 ): Promise<Reading<HistorySources>> {
-  const all = inventory.nodes.map(({ node }) => node);
+  const allNodes = inventory.nodes.map(({ node }) => node);
   const mayHaveMoved = query.followsMoves && query.guests.some(({ uptime = 0 }) => uptime < UNKNOWN_SCHEDULE);
   // Any node can delete a backup.
-  const nodes = query.unlisted?.size || mayHaveMoved ? all : own;
-  const limitOf = (node: string): number => (own.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
-  const lacksNodes = all.some((node) => !nodes.includes(node) || !isOnline(inventory.nodes, node));
+  const nodes = query.unlisted?.size || mayHaveMoved ? allNodes : nodesInScope;
+  const timeLimitMs = (node: string): number => (nodesInScope.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
+  const lacksNodes = allNodes.some((node) => !nodes.includes(node) || !isOnline(inventory.nodes, node));
   // The answers that rest on the jobs or the storages report those gaps themselves.
-  const [jobs, definitions, latest, lists] = await Promise.all([
+  const [jobs, definitions, clusterTasks, lists] = await Promise.all([
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
     lacksNodes && query.followsMoves ? attempt({}, () => readClusterTasks(call)) : NOT_ASKED,
-    Promise.all(nodes.map(async (node) => ({ node, ...(await listTasks(call, node, inventory, limitOf(node))) }))),
+    Promise.all(nodes.map(async (node) => ({ node, ...(await listTasks(call, node, inventory, timeLimitMs(node))) }))),
   ]);
-  const answered = lists.filter(({ data }) => data?.answered === 1);
-  const listedSince = new Map(all.map((node) => [node, Number.POSITIVE_INFINITY]));
-  for (const { node, data, seesAll } of answered) if (seesAll) listedSince.set(node, data?.keptSince.get(node) ?? 0);
-  const ofOthers = latest.data?.filter((task) => answered.every(({ node }) => node !== task.node)) ?? [];
-  const tasks = [...answered.flatMap(({ data }) => data?.tasks ?? []), ...ofOthers].sort(newestTaskFirst);
-  const needed = query.isAboutCluster ? nodes : own;
-  const silent = nodes.filter((node) => !needed.includes(node) && !Number.isFinite(listedSince.get(node)));
-  const unlisted = `backups made or deleted on ${shortList(silent)}`;
+  const answeredLists = lists.filter(({ data }) => data?.answered === 1);
+  const listedSince = new Map(allNodes.map((node) => [node, Number.POSITIVE_INFINITY]));
+  for (const { node, data, seesAll } of answeredLists) if (seesAll) listedSince.set(node, data?.keptSince.get(node) ?? 0);
+  const otherNodesTasks = clusterTasks.data?.filter((task) => answeredLists.every(({ node }) => node !== task.node)) ?? [];
+  const tasks = [...answeredLists.flatMap(({ data }) => data?.tasks ?? []), ...otherNodesTasks].sort(newestTaskFirst);
+  const requiredNodes = query.isAboutCluster ? nodes : nodesInScope;
+  const unreadOptionalNodes = nodes.filter((node) => !requiredNodes.includes(node) && !Number.isFinite(listedSince.get(node)));
+  const unlisted = `backups made or deleted on ${shortList(unreadOptionalNodes)}`;
   const settings = { guests: inventory.guests, jobs: jobs.data ?? [], definitions: definitions.data ?? [] };
   return withGaps(
     { ...settings, now: call.now() / 1000, tasks, listedSince, records: new Map() },
-    ...lists.filter(({ node }) => needed.includes(node)),
-    latest,
-    truncationGaps(silent.length > 0, `${unlisted} were not read`, unlisted),
+    ...lists.filter(({ node }) => requiredNodes.includes(node)),
+    clusterTasks,
+    truncationGaps(unreadOptionalNodes.length > 0, `${unlisted} were not read`, unlisted),
   );
 }
 
 /** Each round reads the likeliest log of every search, which is mostly the same one. */
-async function search(
+async function runSearches(
   call: Call,
   inventory: Inventory,
   sources: HistorySources,
   query: HistoryQuery,
 ): Promise<Reading<BackupHistory>> {
   const reader = createLogReader(call, inventory);
-  const historyWith = historyBuilder(sources);
-  let history = historyWith(reader.records);
+  const buildHistory = historyBuilder(sources);
+  let history = buildHistory(reader.records);
   const stages = searchesFor(history, query);
   let open: readonly Search[] = [];
   for (let round = 0; ; round += 1) {
@@ -129,7 +129,7 @@ async function search(
     if (steps.length === 0) return withGaps(history, reader.gaps());
     open = steps.map(({ one }) => one);
     await Promise.all(unique(steps.flatMap(({ tasks }) => tasks)).map(reader.read));
-    history = historyWith(reader.records);
+    history = buildHistory(reader.records);
   }
 }
 
@@ -156,27 +156,27 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
     onlineNodes(inventory).map((node) => [node, { logs: factor * MAX_LOGS, lines: factor * MAX_BACKUP_LINES }]),
   );
   const records = new Map<string, TaskRecord>();
-  const tried = new Set<string>();
-  const spent = new Set<string>();
+  const attemptedUpids = new Set<string>();
+  const exhaustedNodes = new Set<string>();
   const gaps: Gaps[] = [];
 
   async function read(task: Task): Promise<void> {
     const { node, upid } = task;
     const budget = budgets.get(node);
     if (budget === undefined || Math.min(budget.logs, budget.lines) <= 0) {
-      spent.add(node);
+      exhaustedNodes.add(node);
       budgets.delete(node);
       return;
     }
-    tried.add(upid);
+    attemptedUpids.add(upid);
     budget.logs -= 1;
     // Without any time, only the records that the session has kept are found.
     const ms = Math.min(LIMIT_MS.backupLog, call.remaining() - LIMIT_MS.afterBackupLogs);
-    const timed = withTimeoutUnlessReport(call, ms);
+    const timedCall = withTimeoutUnlessReport(call, ms);
     const { data: record, ...failure } = await attemptPart(
-      timed,
+      timedCall,
       'the log of a backup task',
-      readBackupLog(timed, task).then(complete),
+      readBackupLog(timedCall, task).then(complete),
       { node },
     );
     gaps.push(record === undefined && ms <= 0 ? lateGaps('time ran out while reading the logs of backups') : failure);
@@ -191,10 +191,10 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
   return {
     records,
     read,
-    isOpen: (task) => budgets.has(task.node) && !tried.has(task.upid),
+    isOpen: (task) => budgets.has(task.node) && !attemptedUpids.has(task.upid),
     gaps() {
-      const unread = `further backup logs on ${shortList([...spent].sort())}`;
-      return mergeGaps(...gaps, truncationGaps(spent.size > 0, `${unread} were not read`, unread));
+      const unread = `further backup logs on ${shortList([...exhaustedNodes].sort())}`;
+      return mergeGaps(...gaps, truncationGaps(exhaustedNodes.size > 0, `${unread} were not read`, unread));
     },
   };
 }
