@@ -48,7 +48,10 @@ export function traceSnapshots(
 function runsDuring({ runs }: BackupHistory, { vmid, time = 0 }: Backup, guest: Guest | undefined): readonly BackupRun[] {
   const during = runs.filter(({ task }) => {
     const { from, to } = timeOfTask(task);
-    return from <= time && (task.state === 'running' || time <= to) && (taskVmid(task) ?? vmid) === vmid;
+    const wasActive = from <= time && (task.state === 'running' || time <= to);
+    if (!wasActive) return false;
+    const onlyVmid = taskVmid(task);
+    return onlyVmid === undefined || onlyVmid === vmid;
   });
   return unique([...during.filter(({ task }) => task.node === guest?.node), ...during]);
 }
@@ -60,12 +63,14 @@ function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Gu
   for (const run of runs) {
     const outcome = run.log?.guests.find(({ vmid }) => vmid === snapshot.vmid);
     const namesSnapshot = outcome?.snapshotTime !== undefined && outcome.snapshotTime === snapshot.time;
-    if (!namesSnapshot && (run.target ?? snapshot.storage) !== snapshot.storage) continue;
+    const hasOtherTarget = run.target !== undefined && run.target !== snapshot.storage;
+    if (!namesSnapshot && hasOtherTarget) continue;
     if (outcome === undefined) {
       if (likeliest === 'untraced') likeliest = guessFromTask(run, guest);
       continue;
     }
-    if (!namesSnapshot && outcome.snapshotTime !== undefined && runs.length > 1) continue;
+    const namesOtherSnapshot = !namesSnapshot && outcome.snapshotTime !== undefined;
+    if (namesOtherSnapshot && runs.length > 1) continue;
     if (outcome.result === 'ok' || outcome.isSaved || hasSucceeded(run.task)) return 'whole';
     likeliest = outcome.result === 'unfinished' && run.task.state === 'running' ? 'running' : 'failed';
     if (namesSnapshot) break;

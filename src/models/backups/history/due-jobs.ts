@@ -56,8 +56,11 @@ export function findRoutineRuns(tasks: readonly Task[], jobs: readonly BackupJob
     const series = groupByStart(tasks.filter((task) => wasDue(job, task)));
     const starts = series.map(([{ start = 0 }]) => start);
     for (const [at, start] of starts.entries()) {
-      const [newer = start, older = 0] = [starts[at - 1], starts[at + 1]];
-      if (newer - start > maxPause || start - older > maxPause) for (const task of series[at] ?? []) routine.delete(task);
+      const newerStart = starts[at - 1] ?? start;
+      // The oldest run has no predecessor, so it never counts as routine.
+      const olderStart = starts[at + 1] ?? 0;
+      const isSeriesBroken = newerStart - start > maxPause || start - olderStart > maxPause;
+      if (isSeriesBroken) for (const task of series[at] ?? []) routine.delete(task);
     }
   }
   return routine;

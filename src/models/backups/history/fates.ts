@@ -27,18 +27,18 @@ export function withFates(runs: readonly GuestRun[], removals: readonly Task[], 
       ({ fate, storage, task }) => fate !== undefined && isStoredOn(run, storage, task.node, sources),
     );
     const laterRemovals = removals.filter((task) => mayHaveRemoved(task, run, sources));
-    judgedRuns.push(
-      run.fate === 'kept' && sources.unlisted?.has(run.storage)
-        ? { ...run, ...decideFate(run, laterBackups, laterRemovals, sources) }
-        : run,
-    );
+    const needsJudging = run.fate === 'kept' && sources.unlisted?.has(run.storage);
+    judgedRuns.push(needsJudging ? { ...run, ...decideFate(run, laterBackups, laterRemovals, sources) } : run);
   }
   return judgedRuns;
 }
 
 export function mayHaveRemoved(task: Task, run: GuestRun, sources: HistorySources): boolean {
-  const { storage, vmid = run.vmid } = deletedFrom(task) ?? {};
-  if (storage === undefined || vmid !== run.vmid || !wasActiveAfter(task, run.time)) return false;
+  const target = deletedFrom(task);
+  if (target === undefined) return false;
+  const { storage, vmid } = target;
+  const isForOtherGuest = vmid !== undefined && vmid !== run.vmid;
+  if (isForOtherGuest || !wasActiveAfter(task, run.time)) return false;
   // The storage may have had another name then.
   const isGone = sources.definitions.every((definition) => definition.storage !== storage);
   return isStoredOn(run, isGone ? run.storage : storage, task.node, sources);

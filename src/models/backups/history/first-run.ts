@@ -39,9 +39,11 @@ function wasOutsidePool(guest: Guest, last: BackupRun, runs: readonly BackupRun[
     hasReachedAllGuests(run) && !history.byGuest.get(guest.vmid)?.some(({ task }) => task === run.task);
   if (!lacksGuest(last)) return false;
   const { start = 0 } = last.task;
-  if (history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'migrate') && wasActiveAfter(task, start)))
-    return false;
-  if (history.now - (guest.uptime ?? 0) <= start) return true;
+  const guestTasks = history.tasksByGuest.get(guest.vmid);
+  const hasMigratedSince = guestTasks?.some((task) => isTaskType(task, 'migrate') && wasActiveAfter(task, start));
+  if (hasMigratedSince) return false;
+  const guestStartedAt = history.now - (guest.uptime ?? 0);
+  if (guestStartedAt <= start) return true;
   // HA moves a guest without a task, so one that has started since may have been on any node.
   const areAllNodesListed = [...history.listedSince.values()].every((since) => since <= start);
   return areAllNodesListed && [...groupBy(runs, ({ task }) => task.node).values()].every(([newest]) => lacksGuest(newest));

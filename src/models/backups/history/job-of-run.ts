@@ -55,7 +55,7 @@ function jobsByCommand({ task, target }: Run, command: BackupCommand, jobs: read
   const fitting = jobs.filter((job) => (job.storage ?? job.directory) === target && mayBeRunOf(job, task, command));
   const bySelection = keepHighestScoring(fitting, (job) => selectionSimilarity(job, command));
   const byOptions = keepHighestScoring(bySelection, (job) => -differingOptions(job, command).length);
-  return keepHighestScoring(byOptions, ({ enabled }) => Number(enabled));
+  return keepHighestScoring(byOptions, ({ enabled }) => (enabled ? 1 : 0));
 }
 
 /** A script, or a job that has been deleted, can share guests with a job. The job's own run shortly before gives it away. */
@@ -85,9 +85,12 @@ function mayBeRunOf(job: BackupJob, { user = '' }: Task, command: BackupCommand)
   const { options, vmids } = command;
   const similarity = selectionSimilarity(job, command);
   if (similarity === 0) return false;
-  if (user === SCHEDULER_USER && options.get('quiet') === '1') return true;
-  if (user.includes('!')) return false;
-  if (options.has('all') && options.has('node')) return true;
+  const isScheduled = user === SCHEDULER_USER && options.get('quiet') === '1';
+  if (isScheduled) return true;
+  const isApiToken = user.includes('!');
+  if (isApiToken) return false;
+  const isRunNow = options.has('all') && options.has('node');
+  if (isRunNow) return true;
   if (user !== SCHEDULER_USER || similarity < 1) return false;
   // Backups of one guest are made by hand every day. A command for all of a job's guests needn't repeat its other options.
   return differingOptions(job, command).every((key) => vmids.length !== 1 && !options.has(key));
@@ -95,7 +98,7 @@ function mayBeRunOf(job: BackupJob, { user = '' }: Task, command: BackupCommand)
 
 /** From 0 if they select different guests, to 1 if they select the same. */
 function selectionSimilarity({ selection }: BackupJob, { vmids, options }: BackupCommand): number {
-  if (selection.kind === 'pool') return Number(selection.pool === options.get('pool'));
+  if (selection.kind === 'pool') return selection.pool === options.get('pool') ? 1 : 0;
   if (selection.kind === 'guests') return overlap(selection.vmids, vmids);
   if (options.get('all') !== '1') return 0;
   const excluded = commaList(options.get('exclude')).map(Number);

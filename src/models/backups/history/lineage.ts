@@ -76,6 +76,7 @@ function restoredTime(
   if (wasMadeByThisCluster) return source?.time;
   // The archive is unknown, or may be another cluster's, so the name in the VMID's last backup decides.
   const name = history.byGuest.get(guest.vmid)?.find(({ time, fate }) => fate !== undefined && time < start)?.part?.name;
-  const isOthers = name !== undefined && name !== (guest.name ?? name);
-  return isOthers ? undefined : (source?.time ?? backupTimes.find((time) => time < start) ?? 0);
+  const hadOtherName = name !== undefined && guest.name !== undefined && name !== guest.name;
+  if (hadOtherName) return undefined;
+  return source?.time ?? backupTimes.find((time) => time < start) ?? 0;
 }

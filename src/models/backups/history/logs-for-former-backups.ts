@@ -23,6 +23,14 @@ import { type GuestGroup, lastKept, laterDeletions } from './logs-for-guests.ts'
 const SAMPLE_INDEXES = [0, 1, 2, 4, 8, 16, 32];
 /** Further places, as shares of the list's length. */
 const SAMPLE_FRACTIONS = [0.5, 0.75, 1];
+/** How many recent runs, each at another time of day, are tried for a script's backups. */
+const MAX_SCRIPT_RUNS = 2 * SEVERAL;
+/** How many of the runs just before a guest's removal are tried one by one. */
+const MAX_RUNS_BEFORE_REMOVAL = 3 * SEVERAL;
+/** How many starts before a recent backup are read to learn its schedule. */
+const STARTS_FOR_SCHEDULE = 5;
+/** How many runs are followed up by bisection, of those that saved a guest and of those before its exclusion. */
+const MAX_BISECTIONS = 8;
 
 /** What a script has saved lately. Without a list, also what a job used to save. */
 export function formerBackups({ query, guests, runs }: GuestGroup): Search {
@@ -33,7 +41,7 @@ export function formerBackups({ query, guests, runs }: GuestGroup): Search {
     if (unsavedGuests.length === 0) return [];
     const multiGuestRuns = withoutFrequentRuns(runs.filter(isMultiGuestBackup), history);
     const weekAgo = history.now - UNKNOWN_SCHEDULE;
-    const scriptRuns = latestPerTimeOfDay(endedSince(weekAgo, multiGuestRuns)).slice(0, 2 * SEVERAL);
+    const scriptRuns = latestPerTimeOfDay(endedSince(weekAgo, multiGuestRuns)).slice(0, MAX_SCRIPT_RUNS);
     if (!query.lacksList) return scriptRuns;
     const singleGuestRuns = endedSince(weekAgo, runs).filter(({ id }) => id !== undefined);
     const byExcludingJobs = groupBy(unsavedGuests, (guest) =>
@@ -72,7 +80,7 @@ export function backupsOfRemoved(vmid: number, unreachableStorages: ReadonlySet<
     return [
       ...deletions,
       ...manualRuns.slice(0, SEVERAL),
-      ...runs.slice(0, 3 * SEVERAL),
+      ...runs.slice(0, MAX_RUNS_BEFORE_REMOVAL),
       ...bisectForLastBackups([vmid], runs, history),
     ];
   };
@@ -124,20 +132,16 @@ function bisectForLastBackups(vmids: readonly number[], runs: readonly Task[], h
   const vmidsWithoutBackup = vmids.filter((vmid) => findBackup(vmid) === undefined);
   const backups = unique(vmids.flatMap((vmid) => findBackup(vmid) ?? []));
   const readRuns = runs.filter(({ upid }) => history.records.has(upid));
-  const beforeExclusions = vmidsWithoutBackup
-    .flatMap((vmid) => findRunBeforeExclusion(vmid, readRuns, history) ?? [])
-    .slice(0, SEVERAL);
-  const recent = endedSince(history.now - UNKNOWN_SCHEDULE, backups);
-  return [
-    ...(vmidsWithoutBackup.length > 0 ? sampleRuns(runs) : []),
-    ...unique([...backups.slice(0, SEVERAL), ...beforeExclusions]).flatMap((task) => halfwayAfter(task, runs, history)),
-    // The rhythm of recent backups decides when the next is overdue.
-    ...recent.flatMap((task) =>
-      seriesOf(task, endedBefore(task.start ?? 0, runs))
-        .slice(0, SEVERAL - FEW)
-        .flat(),
-    ),
-  ];
+  const beforeExclusions = vmidsWithoutBackup.flatMap((vmid) => findRunBeforeExclusion(vmid, readRuns, history) ?? []);
+  const startingPoints = unique([...backups.slice(0, MAX_BISECTIONS), ...beforeExclusions.slice(0, MAX_BISECTIONS)]);
+  const samples = vmidsWithoutBackup.length > 0 ? sampleRuns(runs) : [];
+  const midpoints = startingPoints.flatMap((task) => halfwayAfter(task, runs, history));
+  // The runs before a recent backup show its schedule, which decides when the next is overdue.
+  const precedingRuns = endedSince(history.now - UNKNOWN_SCHEDULE, backups).flatMap((task) => {
+    const earlierStarts = seriesOf(task, endedBefore(task.start ?? 0, runs));
+    return earlierStarts.slice(0, STARTS_FOR_SCHEDULE).flat();
+  });
+  return [...samples, ...midpoints, ...precedingRuns];
 }
 
 /** The newest of the runs for all guests that didn't exclude this one, if a later run did. */

@@ -37,7 +37,7 @@ export interface GuestGroup {
   readonly runs: readonly Task[];
 }
 
-interface GroupInJob extends GuestGroup {
+export interface GroupInJob extends GuestGroup {
   readonly job: BackupJob;
 }
 

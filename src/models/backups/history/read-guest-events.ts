@@ -36,53 +36,77 @@ export interface EventQuery {
   readonly wantsAll?: boolean | undefined;
 }
 
+interface EventScope {
+  readonly vmid: number;
+  /** Undefined if no visible guest has the VMID. */
+  readonly guest: Guest | undefined;
+  readonly wantsAll: boolean | undefined;
+  /** Whether a task is on the nodes and in the period that were asked about. */
+  isInScope(task: Task): boolean;
+}
+
 export async function readBackupEvents(call: Call, inventory: Inventory, query: EventQuery): Promise<Reading<BackupEvents>> {
   const { vmid, from = 0, to = Number.POSITIVE_INFINITY, wantsAll } = query;
-  const nodes = onlineNodes(inventory).filter((node) => node === (query.node ?? node));
-  const guest = inventory.guests.find((one) => one.vmid === vmid);
-  const isInScope = (task: Task): boolean => nodes.includes(task.node) && wasActiveAfter(task, from) && (task.start ?? 0) <= to;
-  const jobsIn = (known: BackupHistory): readonly Task[] => {
-    const homes = hostNodesOf(known, vmid, guest?.node);
-    const jobs = known.tasks.filter((task) => isMultiGuestBackup(task) && homes.includes(task.node) && isInScope(task));
-    return unique([...jobs.filter(({ state }) => FAILURES.includes(state)), ...(wantsAll ? jobs : [])]);
+  const nodes = onlineNodes(inventory).filter((node) => query.node === undefined || node === query.node);
+  const scope: EventScope = {
+    vmid,
+    guest: inventory.guests.find((guest) => guest.vmid === vmid),
+    wantsAll,
+    isInScope: (task) => nodes.includes(task.node) && wasActiveAfter(task, from) && (task.start ?? 0) <= to,
   };
-  const deletionsIn = ({ tasksByGuest }: BackupHistory): readonly Task[] =>
-    tasksByGuest.get(vmid)?.filter((task) => deletedFrom(task) !== undefined && isInScope(task)) ?? [];
-  /** The failed runs that may have missed the guest. */
-  const unclearIn = (known: BackupHistory): readonly BackupRun[] => {
-    const results = known.byGuest.get(vmid) ?? [];
-    const savedAt = results.find(({ ok }) => ok)?.time ?? 0;
-    const silent = jobsIn(known)
-      .slice(0, MAX_RUNS)
-      .filter((task) => results.every((run) => run.task !== task));
-    return known.runs.filter((run) => silent.includes(run.task) && mayHaveMissed(run, guest, savedAt));
-  };
-  const laterSuccessesIn = (known: BackupHistory): readonly Task[] => {
-    const unclear = unclearIn(known).find((run) => !lacksWholeLog(run));
-    if (unclear === undefined || guest === undefined) return [];
-    const later = endedSince(unclear.task.end ?? 0, tasksOf(runsOn(known, guest.node)))
-      .filter(isMultiGuestBackup)
-      .filter(hasSucceeded);
-    return unique([...later.filter((task) => isSameTimeOfDay(task, unclear.task)), ...later]).slice(0, FEW);
-  };
-  const also = [jobsIn, deletionsIn, laterSuccessesIn].map(
-    (search): Search =>
-      (known) =>
-        search(known).slice(0, MAX_RUNS),
-  );
-  const { data: history, ...gaps } = await readBackupHistory(call, inventory, { guests: [], also }, nodes);
-  const jobs = jobsIn(history);
-  const isAtGuest = ({ state, upid }: Task): boolean =>
+  const searches: readonly Search[] = [
+    (soFar) => listJobRuns(soFar, scope).slice(0, MAX_RUNS),
+    (soFar) => listDeletions(soFar, scope).slice(0, MAX_RUNS),
+    (soFar) => listLaterSuccesses(soFar, scope),
+  ];
+  const { data: history, ...gaps } = await readBackupHistory(call, inventory, { guests: [], also: searches }, nodes);
+
+  const jobRuns = listJobRuns(history, scope);
+  const isSavingGuest = ({ state, upid }: Task): boolean =>
     state === 'running' && history.records.get(upid)?.guests.find(({ result }) => result === 'unfinished')?.vmid === vmid;
   const events = {
-    runs: history.byGuest.get(vmid)?.filter(({ task }) => jobs.includes(task)) ?? [],
-    running: jobs.find(isAtGuest),
-    deletions: deletionsIn(history).map((task) => ({ ...task, volume: history.records.get(task.upid)?.volume })),
+    runs: history.byGuest.get(vmid)?.filter(({ task }) => jobRuns.includes(task)) ?? [],
+    running: jobRuns.find(isSavingGuest),
+    deletions: listDeletions(history, scope).map((task) => ({ ...task, volume: history.records.get(task.upid)?.volume })),
   };
-  const why = `only ${MAX_RUNS} of ${jobs.length} runs of backup jobs were read, failed ones first`;
-  const { length } = unclearIn(history);
-  const unknown = unreadGaps(length > 0, `${counted(length, 'failed backup run')} for several guests may include ${vmid}`);
-  return withGaps(events, gaps, unknown, capGaps(jobs.length > MAX_RUNS, 'the other backup runs', why));
+  const why = `only ${MAX_RUNS} of ${jobRuns.length} runs of backup jobs were read, failed ones first`;
+  const unclearCount = listUnclearRuns(history, scope).length;
+  const unclearGaps = unreadGaps(
+    unclearCount > 0,
+    `${counted(unclearCount, 'failed backup run')} for several guests may include ${vmid}`,
+  );
+  return withGaps(events, gaps, unclearGaps, capGaps(jobRuns.length > MAX_RUNS, 'the other backup runs', why));
+}
+
+/** Returns the failed runs for several guests on the nodes where the guest has been, and then the others if all are wanted. */
+function listJobRuns(history: BackupHistory, { vmid, guest, wantsAll, isInScope }: EventScope): readonly Task[] {
+  const hostNodes = hostNodesOf(history, vmid, guest?.node);
+  const runs = history.tasks.filter((task) => isMultiGuestBackup(task) && hostNodes.includes(task.node) && isInScope(task));
+  return unique([...runs.filter(({ state }) => FAILURES.includes(state)), ...(wantsAll ? runs : [])]);
+}
+
+function listDeletions({ tasksByGuest }: BackupHistory, { vmid, isInScope }: EventScope): readonly Task[] {
+  return tasksByGuest.get(vmid)?.filter((task) => deletedFrom(task) !== undefined && isInScope(task)) ?? [];
+}
+
+/** Returns the failed runs that have no result for the guest, but may have been meant to save it. */
+function listUnclearRuns(history: BackupHistory, scope: EventScope): readonly BackupRun[] {
+  const results = history.byGuest.get(scope.vmid) ?? [];
+  const savedAt = results.find(({ ok }) => ok)?.time ?? 0;
+  const tasksWithoutResult = listJobRuns(history, scope)
+    .slice(0, MAX_RUNS)
+    .filter((task) => results.every((run) => run.task !== task));
+  return history.runs.filter((run) => tasksWithoutResult.includes(run.task) && mayHaveMissed(run, scope.guest, savedAt));
+}
+
+/** Returns a few successful runs that may have saved the guest after an unclear one, those at the same time of day first. */
+function listLaterSuccesses(history: BackupHistory, scope: EventScope): readonly Task[] {
+  const unclearRun = listUnclearRuns(history, scope).find((run) => !lacksWholeLog(run));
+  if (unclearRun === undefined || scope.guest === undefined) return [];
+  const successes = endedSince(unclearRun.task.end ?? 0, tasksOf(runsOn(history, scope.guest.node)))
+    .filter(isMultiGuestBackup)
+    .filter(hasSucceeded);
+  return unique([...successes.filter((task) => isSameTimeOfDay(task, unclearRun.task)), ...successes]).slice(0, FEW);
 }
 
 /** For a run whose log doesn't name the guest. One that came to all of its guests ends with `job errors`. */

@@ -118,38 +118,55 @@ async function runSearches(
   const buildHistory = historyBuilder(sources);
   let history = buildHistory(reader.records);
   const stages = searchesFor(history, query);
-  let open: readonly Search[] = [];
+  let activeSearches: readonly Search[] = [];
   for (let round = 0; ; round += 1) {
-    const width = 1 + Math.floor(round / ROUNDS_PER_STEP);
-    const nextOf = (one: Search): readonly Task[] => firstOpen(one(history), width, reader);
-    let steps: { readonly one: Search; readonly tasks: readonly Task[] }[] = [];
-    // A log can reopen a search that had ended, so all are asked again once the open ones have ended too.
-    for (const stage of [open, ...stages])
-      if (steps.length === 0) steps = stage.map((one) => ({ one, tasks: nextOf(one) })).filter(({ tasks }) => tasks.length > 0);
+    const logsPerSearch = 1 + Math.floor(round / ROUNDS_PER_STEP);
+    // A log can reopen a search that had ended, so all are asked again once the active ones have ended too.
+    const steps = planRound([activeSearches, ...stages], (search) => takeReadable(search(history), logsPerSearch, reader));
     if (steps.length === 0) return withGaps(history, reader.gaps());
-    open = steps.map(({ one }) => one);
+    activeSearches = steps.map(({ search }) => search);
     await Promise.all(unique(steps.flatMap(({ tasks }) => tasks)).map(reader.read));
     history = buildHistory(reader.records);
   }
 }
 
-function firstOpen(tasks: readonly Task[], most: number, { isOpen }: LogReader): readonly Task[] {
-  const open: Task[] = [];
-  for (const task of tasks) {
-    if (isOpen(task) && !open.includes(task)) open.push(task);
-    if (open.length === most) break;
+/** A search, with the tasks whose logs it reads in this round. */
+interface SearchStep {
+  readonly search: Search;
+  readonly tasks: readonly Task[];
+}
+
+/** Returns the steps of the first stage that still wants a log. */
+function planRound(
+  stages: readonly (readonly Search[])[],
+  nextTasks: (search: Search) => readonly Task[],
+): readonly SearchStep[] {
+  for (const stage of stages) {
+    const steps = stage.map((search) => ({ search, tasks: nextTasks(search) })).filter(({ tasks }) => tasks.length > 0);
+    if (steps.length > 0) return steps;
   }
-  return open;
+  return [];
+}
+
+function takeReadable(tasks: readonly Task[], maxCount: number, { canRead }: LogReader): readonly Task[] {
+  const readable: Task[] = [];
+  for (const task of tasks) {
+    if (canRead(task) && !readable.includes(task)) readable.push(task);
+    if (readable.length === maxCount) break;
+  }
+  return readable;
 }
 
 interface LogReader {
+  /** The logs read so far, by UPID. */
   readonly records: ReadonlyMap<string, TaskRecord>;
-  isOpen(task: Task): boolean;
+  /** Whether the task's log hasn't been tried yet, and its node is still being asked. */
+  canRead(task: Task): boolean;
   read(task: Task): Promise<void>;
   gaps(): Gaps;
 }
 
-/** Keeps to each node's budget, and asks no further where a request has failed for a lasting reason. */
+/** Creates a reader that gives up on a node once its budget is spent, or a request has failed for a lasting reason. */
 function createLogReader(call: Call, inventory: Inventory): LogReader {
   const factor = call.readsAll ? REPORT_FACTOR : 1;
   const budgets = new Map(
@@ -191,7 +208,7 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
   return {
     records,
     read,
-    isOpen: (task) => budgets.has(task.node) && !attemptedUpids.has(task.upid),
+    canRead: (task) => budgets.has(task.node) && !attemptedUpids.has(task.upid),
     gaps() {
       const unread = `further backup logs on ${shortList([...exhaustedNodes].sort())}`;
       return mergeGaps(...gaps, truncationGaps(exhaustedNodes.size > 0, `${unread} were not read`, unread));
