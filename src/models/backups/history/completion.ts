@@ -9,7 +9,11 @@ import { hasSucceeded, taskVmid, timeOfTask } from '../../../pve/tasks/read-task
 import { unique } from '../../../util/collections/unique.ts';
 import { type BackupHistory, type BackupRun, lacksWholeLog } from './history.ts';
 
-/** `untraced`: no visible run made it. It may have been synced, or be older than the task list. */
+/**
+ * - `whole`, `running`, `failed`: what the run that made the snapshot shows
+ * - `unconfirmed`: it may be unfinished, and no log settles that
+ * - `untraced`: no visible run made it. It may have been synced, or be older than the task list.
+ */
 export type Completion = 'whole' | 'running' | 'failed' | 'unconfirmed' | 'untraced';
 
 export interface TracedSnapshot {
@@ -19,7 +23,12 @@ export interface TracedSnapshot {
   readonly runs: readonly BackupRun[];
 }
 
-/** @param snapshots one guest's on one storage, newest first */
+/**
+ * Finds the runs behind each snapshot, and judges whether it is complete. Once a usable snapshot is found, older ones may be
+ * left out of the result.
+ *
+ * @param snapshots one guest's on one storage, newest first
+ */
 export function traceSnapshots(
   history: BackupHistory,
   guest: Guest | undefined,
@@ -38,13 +47,13 @@ export function traceSnapshots(
       hasNewerFailure ||= runs.some(({ task }) => task.state !== 'running');
     traced.push({ snapshot, completion, runs });
     hasUsableSnapshot ||= completion === 'whole' || completion === 'untraced';
-    // A job that always fails on another guest would cost a log for each older snapshot.
+    // Stop here, or a job that always fails on another guest would cost a log for each older snapshot.
     if (hasUsableSnapshot && completion !== 'failed' && !runs.every(({ task }) => hasSucceeded(task))) break;
   }
   return traced;
 }
 
-/** Those on the guest's node come first. The guest may have moved since. */
+/** Returns the runs that were active at a snapshot's time, those on the guest's node first. The guest may have moved since. */
 function runsDuring({ runs }: BackupHistory, { vmid, time = 0 }: Backup, guest: Guest | undefined): readonly BackupRun[] {
   const during = runs.filter(({ task }) => {
     const { from, to } = timeOfTask(task);
@@ -56,7 +65,7 @@ function runsDuring({ runs }: BackupHistory, { vmid, time = 0 }: Backup, guest: 
   return unique([...during.filter(({ task }) => task.node === guest?.node), ...during]);
 }
 
-/** Several runs can span a snapshot's time: one on each node, and those that wait for their turn. */
+/** Judges a snapshot by the runs that span its time. There can be several: one on each node, and those waiting for the lock. */
 function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Guest | undefined): Completion {
   if (runs.length > 0 && runs.every(({ task }) => hasSucceeded(task))) return 'whole';
   let likeliest: Completion = 'untraced';
@@ -78,7 +87,7 @@ function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Gu
   return likeliest;
 }
 
-/** For a run whose log doesn't name the guest, or wasn't read. */
+/** Judges by a run whose log doesn't name the guest, or wasn't read. A task has an `id` only if it is for a single guest. */
 function guessFromTask(run: BackupRun, guest: Guest | undefined): Completion {
   const { task } = run;
   const isForGuestOrItsNode = task.id !== undefined || task.node === guest?.node;

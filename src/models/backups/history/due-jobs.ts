@@ -1,4 +1,7 @@
-/** What the schedules say about a run whose log wasn't read. They never overrule a logged command. */
+/**
+ * Uses the jobs' schedules to guess whose run a backup task was, if its log wasn't read. A logged command always outranks
+ * this.
+ */
 
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Task } from '../../../pve/tasks/read-tasks.ts';
@@ -33,8 +36,8 @@ export function groupByStart(tasks: readonly Task[]): readonly (readonly [Task, 
 }
 
 /**
- * Returns those of the jobs that account for each of a node's tasks: they were due then, and no more tasks began than jobs
- * were due.
+ * Maps each of a node's tasks to the jobs that were due when it began. Tasks are left out if more began together than jobs
+ * were due, because the schedules then don't account for them.
  */
 export function findDueJobs(tasks: readonly Task[], jobs: readonly BackupJob[]): ReadonlyMap<Task, readonly BackupJob[]> {
   const dueJobs = new Map<Task, readonly BackupJob[]>();

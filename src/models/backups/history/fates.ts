@@ -1,11 +1,11 @@
-/** Whether a backup that was made can still exist. */
+/** Decides the fate of each logged backup: whether it still exists, or has been deleted or pruned since. */
 
 import { vmidOf } from '../../../api/lenient.ts';
 import { type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import type { GuestRun, HistorySources } from './history.ts';
 
-/** The id of a deletion or a prune is `101@nas`, or just the storage. */
+/** Parses the id of a deletion or a prune, which is `101@nas` or just the storage. Returns undefined for other tasks. */
 export function deletedFrom(task: Task): { readonly vmid: number | undefined; readonly storage: string } | undefined {
   if (!isTaskType(task, 'delete-volume', 'prune')) return undefined;
   const [, vmid, storage = ''] = /^(?:(\d+)@)?(.*)/.exec(task.id ?? '') ?? [];
@@ -13,8 +13,9 @@ export function deletedFrom(task: Task): { readonly vmid: number | undefined; re
 }
 
 /**
- * Pruning spares the newest backup, so it only matters once that has been deleted. Otherwise the older ones stay `kept`: they
- * decide no verdict, and show the guest's schedule.
+ * Marks the runs whose backups were, or may have been, removed from a storage that can't be listed. Pruning spares the
+ * newest backup, so it only matters once that has been deleted. Otherwise the older ones stay `kept`: they decide no
+ * verdict, and show the guest's schedule.
  *
  * @param runs one guest's, newest first
  * @param removals deletions and prunes
@@ -78,7 +79,10 @@ function isVolumeOf({ part }: GuestRun, volume: string | undefined): boolean {
   return volume?.endsWith(`/${part?.archive}`) === true;
 }
 
-/** A deleted volume may be this backup if its name is unknown. If it is a later one, an unread run may have pruned this. */
+/**
+ * Whether the deletion of a volume puts this run's backup in doubt. If either name is unknown, the two may be the same. If
+ * the volume is a later backup, the unread run that made it may have pruned this one.
+ */
 function castsDoubt(volume: string | undefined, { part }: GuestRun): boolean {
   if (volume === undefined) return true;
   if (!volume.includes(':backup/')) return false;
@@ -86,7 +90,10 @@ function castsDoubt(volume: string | undefined, { part }: GuestRun): boolean {
   return part?.archive === undefined || (deletedTime ?? 0) > (backupTime ?? 0);
 }
 
-/** The guest and the time in an archive's name. A file's name has its node's local time. */
+/**
+ * Parses the VMID and time in an archive's name: `vzdump-qemu-101-2026_11_29-02_00_00.vma` for a file, in its node's local
+ * time, or `vm/101/2026-11-29T02:00:00Z` for a snapshot.
+ */
 export function archiveNamed(
   name: string | undefined,
   utcOffset: number,

@@ -33,7 +33,10 @@ export function isExcludedBy(command: BackupCommand, vmid: number): boolean {
   return derive(command, listExcluded).has(String(vmid));
 }
 
-/** A command names only the pool, so this takes the whole log of the node that the guest was on. */
+/**
+ * Whether the guest wasn't yet in the job's pool at its last run. A command names only the pool, so this needs the whole log
+ * of the node that the guest was on.
+ */
 function wasOutsidePool(guest: Guest, last: BackupRun, runs: readonly BackupRun[], history: BackupHistory): boolean {
   const lacksGuest = (run: BackupRun): boolean =>
     hasReachedAllGuests(run) && !history.byGuest.get(guest.vmid)?.some(({ task }) => task === run.task);
@@ -57,7 +60,10 @@ const listRecentRuns = derivedBy(({ runs, now }: BackupHistory, job: BackupJob):
   return possible.filter(({ task, log }) => log?.command !== undefined || wasDue(job, task) !== false);
 });
 
-/** A run that failed only on some of its guests ends with `job errors`. */
+/**
+ * Whether a run tried every guest, and its log shows them all. A run that failed only on some of its guests ends with `job
+ * errors`.
+ */
 function hasReachedAllGuests(run: BackupRun): boolean {
   return !lacksWholeLog(run) && (hasSucceeded(run.task) || run.task.status === 'job errors');
 }

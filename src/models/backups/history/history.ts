@@ -1,4 +1,7 @@
-/** The history of backups, as the tasks and their logs tell it. Everything that is said about backup runs is a function of it. */
+/**
+ * The history of backups, built from the tasks and their logs. All that is said about backup runs derives from it. A run is
+ * one backup task on one node, for one guest or several.
+ */
 
 import type { BackupLog, GuestPart } from '../../../pve/backups/backup-log.ts';
 import type { TaskRecord } from '../../../pve/backups/read-backup-log.ts';
@@ -19,7 +22,7 @@ export interface HistorySources {
   /** The storages whose backups no list shows. Elsewhere the list says what exists, so deletions aren't followed. */
   readonly unlisted?: ReadonlySet<string | undefined> | undefined;
   readonly tasks: readonly Task[];
-  /** By UPID, for the tasks whose logs were read. */
+  /** The parsed logs that have been read, by UPID. */
   readonly records: ReadonlyMap<string, TaskRecord>;
   /** For every node, from when its tasks are all listed; infinite if they weren't read. */
   readonly listedSince: ReadonlyMap<string, number>;
@@ -35,8 +38,9 @@ export interface BackupHistory extends HistorySources {
 
 export interface BackupRun {
   readonly task: Task;
+  /** Undefined if the log wasn't read. */
   readonly log: BackupLog | undefined;
-  /** The storage or directory that it names, by today's name. */
+  /** The storage or directory that the run wrote to, by today's name. */
   readonly target: string | undefined;
   /** The jobs that it may be a run of. */
   readonly jobs: readonly BackupJob[];
@@ -50,24 +54,29 @@ export interface GuestRun {
   readonly task: Task;
   readonly time: number;
   readonly ok: boolean;
+  /** Why the backup failed. */
   readonly why: string | undefined;
-  /** Undefined if the log wasn't read, or the run never came to the guest. */
+  /** The guest's part of the log. Undefined if the log wasn't read, or the run never came to the guest. */
   readonly part?: GuestPart | undefined;
   /** The storage that holds its backup or, failing that, the run's target. */
   readonly storage: string | undefined;
-  /** True if it was meant for no storage. */
+  /** True if the run wrote to a plain directory, outside all storages. */
   readonly isOutside?: boolean | undefined;
-  /** Those in the guest's part of the log, most severe first; undefined if the log wasn't read. */
+  /** The errors in the guest's part of the log, most severe first; undefined if the log wasn't read. */
   readonly errors?: readonly SurvivedError[] | undefined;
-  /** Only set if the log shows that its backup was written whole. */
+  /** What became of the backup. Only set if the log shows that it was written whole. */
   readonly fate?: Fate | undefined;
+  /** The task that deleted the backup. */
   readonly deletion?: Task | undefined;
 }
 
 /** `astray`: its folder is no longer a storage's. `unsure`: it may have been deleted or pruned. */
 type Fate = 'kept' | 'deleted' | 'pruned' | 'astray' | 'unsure';
 
-/** The errors of a task that still bear on a guest. One that has been stopped or started since is no longer frozen. */
+/**
+ * Returns the errors of a task that still matter. Those about the guest's state, such as being left frozen, end when it
+ * stops or restarts.
+ */
 export function errorsThatStand(
   { task, errors = [] }: Pick<GuestRun, 'task' | 'errors'>,
   { status, uptime }: Guest,
@@ -77,7 +86,10 @@ export function errorsThatStand(
   return errors.filter(({ bearsOn }) => bearsOn !== 'guest' || !hasRestarted);
 }
 
-/** A migration starts a guest anew, so another node can only have saved it before its last start. */
+/**
+ * Whether a backup task may have included the guest. A migration starts a guest anew, so another node can only have saved it
+ * before its last start.
+ */
 export function mayHaveSaved(task: Task, { vmid, node, uptime = 0 }: Guest, now: number): boolean {
   if (task.id !== undefined) return taskVmid(task) === vmid;
   return task.node === node || (task.start ?? 0) < now - uptime;
@@ -102,7 +114,7 @@ export function recentRunsOf({ byGuest, now }: BackupHistory, vmid: number): rea
   return byGuest.get(vmid)?.filter(({ task }) => wasActiveAfter(task, now - UNKNOWN_SCHEDULE)) ?? [];
 }
 
-/** Leaves out the runs of the earlier guests with its VMID. */
+/** Returns a guest's results, without those of earlier guests that had its VMID. */
 export function ownRunsOf(history: BackupHistory | undefined, { vmid, type }: Guest, created = 0): readonly GuestRun[] {
   return history?.byGuest.get(vmid)?.filter(({ time, part }) => time >= created && (part?.type ?? type) === type) ?? [];
 }

@@ -1,4 +1,4 @@
-/** The one judge of whose run a backup task was. Proxmox VE logs the command, but never the job's id. */
+/** Decides which backup job a task was a run of. Proxmox VE logs the command, but never the job's id. */
 
 import { commaList } from '../../../api/lenient.ts';
 import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
@@ -18,7 +18,7 @@ type Run = Omit<BackupRun, 'jobs'>;
 /** The scheduler runs jobs as this user, and never with a token. */
 const SCHEDULER_USER = 'root@pam';
 
-/** Takes one node's runs, newest first, and the jobs and guests of that node. */
+/** Adds to each run the jobs that it may belong to. Takes one node's runs, newest first, and that node's jobs and guests. */
 export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guests: readonly Guest[]): readonly BackupRun[] {
   const matchedRuns = runs.flatMap((run) => (run.log?.command ? createRun(run, jobsByCommand(run, run.log.command, jobs)) : []));
   const loggedRuns = matchedRuns.map((run) =>
@@ -36,7 +36,10 @@ export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guest
   return runs.map((run) => byTask.get(run.task) ?? withLikelyJobs(run, candidates, dueJobs.get(run.task)));
 }
 
-/** For a run whose command isn't known. If it failed, and several jobs can be meant, those that were due then are. */
+/**
+ * Guesses the jobs of a run whose command isn't known. If it failed and several jobs fit, those that weren't due are
+ * dropped.
+ */
 function withLikelyJobs(run: Run, candidates: readonly Candidate[], due: BackupRun['dueJobs']): BackupRun {
   const { task, log } = run;
   const dueJobs = log === undefined ? due : undefined;
@@ -45,12 +48,15 @@ function withLikelyJobs(run: Run, candidates: readonly Candidate[], due: BackupR
   return createRun(run, isDecidedByTime ? possible.filter((job) => wasDue(job, task) !== false) : possible, dueJobs);
 }
 
-/** Spreading would give thousands of runs a shape of their own each, which slows every reader. */
+/** Lists the fields one by one: spreading would give each of thousands of runs its own object shape, which slows all access. */
 function createRun({ task, log, target }: Run, jobs: readonly BackupJob[], dueJobs?: BackupRun['dueJobs']): BackupRun {
   return { task, log, target, jobs, dueJobs };
 }
 
-/** The closest selection decides, and then the options. Jobs that differ only in their schedules can't be told apart. */
+/**
+ * Returns the jobs that best fit a logged command: by their selection of guests, then by their options, and then enabled
+ * ones. Jobs that differ only in their schedules can't be told apart.
+ */
 function jobsByCommand({ task, target }: Run, command: BackupCommand, jobs: readonly BackupJob[]): readonly BackupJob[] {
   const fitting = jobs.filter((job) => (job.storage ?? job.directory) === target && mayBeRunOf(job, task, command));
   const bySelection = keepHighestScoring(fitting, (job) => selectionSimilarity(job, command));
@@ -58,7 +64,10 @@ function jobsByCommand({ task, target }: Run, command: BackupCommand, jobs: read
   return keepHighestScoring(byOptions, ({ enabled }) => (enabled ? 1 : 0));
 }
 
-/** A script, or a job that has been deleted, can share guests with a job. The job's own run shortly before gives it away. */
+/**
+ * Whether a run only resembles the job's, as that of a script or a deleted job with some of the same guests does. An exact
+ * run of the job shortly before shows that.
+ */
 function isLookalike(run: BackupRun, job: BackupJob, runs: readonly BackupRun[]): boolean {
   const similarityIfScheduled = ({ log }: BackupRun): number =>
     log?.command?.options.has('quiet') ? selectionSimilarity(job, log.command) : 0;
@@ -80,7 +89,10 @@ function keepHighestScoring(jobs: readonly BackupJob[], scoreOf: (job: BackupJob
   return jobs.filter((job) => scoreOf(job) === best);
 }
 
-/** The scheduler and "Run now" have marks, by which their runs are still the job's after it has been edited. */
+/**
+ * Whether the job could have issued this command. The scheduler and "Run now" add options of their own, by which their runs
+ * are recognised even after the job has been edited.
+ */
 function mayBeRunOf(job: BackupJob, { user = '' }: Task, command: BackupCommand): boolean {
   const { options, vmids } = command;
   const similarity = selectionSimilarity(job, command);
@@ -96,15 +108,17 @@ function mayBeRunOf(job: BackupJob, { user = '' }: Task, command: BackupCommand)
   return differingOptions(job, command).every((key) => vmids.length !== 1 && !options.has(key));
 }
 
-/** From 0 if they select different guests, to 1 if they select the same. */
+/** From 0 if the job and the command select different guests, to 1 if they select the same. */
 function selectionSimilarity({ selection }: BackupJob, { vmids, options }: BackupCommand): number {
   if (selection.kind === 'pool') return selection.pool === options.get('pool') ? 1 : 0;
   if (selection.kind === 'guests') return overlap(selection.vmids, vmids);
   if (options.get('all') !== '1') return 0;
   const excluded = commaList(options.get('exclude')).map(Number);
+  // The placeholder stands for the guests that both include, so that two selections of all guests never score 0.
   return overlap(['the rest', ...selection.exclude], ['the rest', ...excluded]);
 }
 
+/** The size of the intersection, divided by that of the union. */
 function overlap(left: readonly unknown[], right: readonly unknown[]): number {
   const { size: unionSize } = new Set([...left, ...right]);
   return (left.length + right.length - unionSize) / Math.max(1, unionSize);
@@ -122,6 +136,7 @@ function differingOptions(job: BackupJob, { options }: BackupCommand): readonly 
   return compared.filter(([, configured, logged]) => configured !== logged).map(([key]) => key);
 }
 
+/** An enabled job that a run without a logged command may belong to. */
 interface Candidate {
   readonly job: BackupJob;
   /** Its runs on the node, going by their commands. */
@@ -147,7 +162,10 @@ function jobsByTask({ task, target }: Run, candidates: readonly Candidate[]): re
   return possible.filter(({ ids }) => ids.length > 0).map(({ job }) => job);
 }
 
-/** A task names its guest if the run had just one on the node. The job may have gained or lost guests since. */
+/**
+ * Whether the job's run would have had this task's id. The id is the VMID if the run had just one guest on the node, and is
+ * missing otherwise. The job may have gained or lost guests since.
+ */
 function fitsTaskId({ job, known, ids }: Candidate, task: Task): boolean {
   if (task.id === undefined && (job.selection.kind === 'all' || ids.length > 1)) return true;
   const previous = known.find((other) => newestTaskFirst(task, other) < 0);

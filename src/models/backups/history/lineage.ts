@@ -19,7 +19,10 @@ export function existsSince({ tasksByGuest }: BackupHistory, vmid: number): numb
   return isTaskType(last, 'create') ? (last?.start ?? 0) : 0;
 }
 
-/** From when the backups under a VMID are those of the guest that a task removed. A clone has no task, but follows a removal. */
+/**
+ * Returns the time from which the backups under a VMID belong to the guest that `removal` removed, or 0 if unknown. That is
+ * its creation or, since a clone has no task under its VMID, the removal before it.
+ */
 export function existedSince({ tasksByGuest }: BackupHistory, vmid: number, removal: Task | undefined): number {
   const changes =
     tasksByGuest
@@ -44,10 +47,11 @@ function listIdentityChanges({ tasksByGuest, records }: BackupHistory, vmid: num
 /**
  * Returns the time from which the backups under a guest's VMID are its own, or 0 if the tasks show no other guest.
  *
- * @param backupTimes those of the backups, newest first
+ * @param backupTimes newest first
  */
 export function loggedCreationOf(history: BackupHistory, guest: Guest, backupTimes: readonly number[]): number {
   const changes = listIdentityChanges(history, guest.vmid);
+  // When the guest that had the VMID at `time` was created. A restore is followed back to the guest in its backup.
   const creationAt = (time: number): number => {
     const change = changes.find(({ start = 0 }) => start < time);
     if (change?.start === undefined) return 0;

@@ -1,3 +1,8 @@
+/**
+ * The types and helpers of the searches that choose which backup logs to read. `logs-to-read.ts` puts the searches in
+ * order.
+ */
+
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
@@ -10,7 +15,7 @@ import type { BackupHistory, BackupRun } from './history.ts';
 export const FEW = 3;
 /** Enough runs to show a schedule, or that a failure lasts. */
 export const SEVERAL = 8;
-/** How many runs are searched for the last backup of a guest that keeps failing, if no list shows it. */
+/** How far back a lasting failure is followed, such as for a failing guest's last backup if no list shows it. */
 export const MANY = 60;
 
 export interface HistoryQuery {
@@ -20,7 +25,7 @@ export interface HistoryQuery {
   readonly nodes?: readonly string[] | undefined;
   /** The storages whose backups no list shows, so that older runs, other nodes and deletions matter too. */
   readonly unlisted?: ReadonlySet<string | undefined> | undefined;
-  /** True if one of them is on, and so may hold the backups of any guest. */
+  /** True if one of the `unlisted` storages is switched on, and so may hold the backups of any guest. */
   readonly lacksList?: boolean | undefined;
   /** If set, a job that failed only on other guests isn't pursued. */
   readonly vmid?: number | undefined;
@@ -34,7 +39,10 @@ export interface HistoryQuery {
   readonly also?: readonly Search[] | undefined;
 }
 
-/** Returns the tasks whose logs could still change an answer, the likeliest first. It is asked again after each has been read. */
+/**
+ * Returns the tasks whose logs could still change an answer, the likeliest first. A search sends no request. It is called
+ * again after each round of logs, and has ended when it returns no task that is left to read.
+ */
 export type Search = (history: BackupHistory) => readonly Task[];
 
 export function tasksOf(runs: readonly BackupRun[]): readonly Task[] {
@@ -49,6 +57,7 @@ export function endedBefore(time: number, tasks: readonly Task[]): readonly Task
   return tasks.filter((task) => !wasActiveAfter(task, time));
 }
 
+/** Whether a run has finished, its log has been read, and it may be this job's. */
 export function isReadRunOf(job: BackupJob, { task, log, jobs }: BackupRun): boolean {
   return log !== undefined && task.state !== 'running' && jobs.some(({ id }) => id === job.id);
 }

@@ -1,4 +1,7 @@
-/** The search for the backups of a guest that no job saves now. Most such guests never had any, so they are worth few logs. */
+/**
+ * The searches for the logs of a guest that no job backs up now. Most such guests never had a backup, so the runs are only
+ * sampled.
+ */
 
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
@@ -19,9 +22,9 @@ import { existsSince } from './lineage.ts';
 import { endedBefore, endedSince, FEW, SEVERAL, type Search, tasksOf } from './log-search.ts';
 import { type GuestGroup, lastKept, laterDeletions } from './logs-for-guests.ts';
 
-/** The places in the list, newest first, that are always tried. */
+/** The indexes in the list of runs, newest first, that are always sampled. */
 const SAMPLE_INDEXES = [0, 1, 2, 4, 8, 16, 32];
-/** Further places, as shares of the list's length. */
+/** Further positions to sample, as fractions of the list's length. */
 const SAMPLE_FRACTIONS = [0.5, 0.75, 1];
 /** How many recent runs, each at another time of day, are tried for a script's backups. */
 const MAX_SCRIPT_RUNS = 2 * SEVERAL;
@@ -32,7 +35,7 @@ const STARTS_FOR_SCHEDULE = 5;
 /** How many runs are followed up by bisection, of those that saved a guest and of those before its exclusion. */
 const MAX_BISECTIONS = 8;
 
-/** What a script has saved lately. Without a list, also what a job used to save. */
+/** Searches for what a script has saved lately and, if backups can't be listed, for what a job used to save. */
 export function formerBackups({ query, guests, runs }: GuestGroup): Search {
   return (history) => {
     const unsavedGuests = guests.filter(
@@ -58,9 +61,10 @@ export function formerBackups({ query, guests, runs }: GuestGroup): Search {
 }
 
 /**
- * The last backups before a guest's removal, on the nodes where it had tasks. Without any task, a few of each node's newest.
+ * Searches for the last backups before a guest's removal, on the nodes where it had tasks. If it had none, a few of each
+ * node's newest runs are tried.
  *
- * @param unreachableStorages the storages that can't be reached. A backup there doesn't end the search.
+ * @param unreachableStorages a backup on one of these doesn't end the search
  */
 export function backupsOfRemoved(vmid: number, unreachableStorages: ReadonlySet<string | undefined>): Search {
   return (history) => {
@@ -123,8 +127,8 @@ function likelyRunsOf(guest: Guest, runs: readonly Task[], history: BackupHistor
 }
 
 /**
- * Tries runs all over the list. From one that saved a guest, or that didn't exclude it yet, it closes in on the last such run.
- * Each of those takes a few more logs, so only several are followed.
+ * Returns the next runs to read in search of the guests' last backups. It first samples the whole list. From a run that
+ * saved a guest, or didn't exclude it yet, it then bisects towards the last such run. Each bisection costs a few more logs.
  */
 function bisectForLastBackups(vmids: readonly number[], runs: readonly Task[], history: BackupHistory): readonly Task[] {
   const findBackup = (vmid: number): Task | undefined =>
@@ -156,7 +160,7 @@ function findRunBeforeExclusion(vmid: number, readRuns: readonly Task[], { recor
   return undefined;
 }
 
-/** The starts at the same time of day as a run's, newest first. */
+/** Returns the runs at the same time of day as this one, newest first, grouped into those that started together. */
 function seriesOf(run: Task, runs: readonly Task[]): ReturnType<typeof groupByStart> {
   return groupByStart(runs.filter((task) => isSameTimeOfDay(task, run)));
 }

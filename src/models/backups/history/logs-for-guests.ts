@@ -1,4 +1,7 @@
-/** The searches for the logs that show a guest's last backups. */
+/**
+ * The searches for the logs that show a guest's last backups. They dig deeper where the token gets no list of a storage's
+ * backups, because the logs are then the only evidence.
+ */
 
 import { type BackupJob, targetOf } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
@@ -37,6 +40,7 @@ export interface GuestGroup {
   readonly runs: readonly Task[];
 }
 
+/** The guests of a group that one job selects. */
 export interface GroupInJob extends GuestGroup {
   readonly job: BackupJob;
 }
@@ -52,7 +56,7 @@ export function groupGuests(history: BackupHistory, query: HistoryQuery): readon
 /** Returns the runs since a guest's creation, on the nodes where it has been. Guests with the same runs mostly share one array. */
 function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: HistoryQuery): readonly Task[] {
   const hostNodes = hostNodesOf(history, guest.vmid, guest.node);
-  // Beside a list, a search ends after a log or two anyway.
+  // The creation time is ignored if backups can be listed, because a search then ends after a log or two anyway.
   const created = lacksList ? existsSince(history, guest.vmid) : 0;
   const hasOwnRuns = history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'backup'));
   const isReused = history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'destroy'));
@@ -69,6 +73,7 @@ function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: History
   return takeNewest(runs, countSinceCreation + (isReused ? FEW : 0));
 }
 
+/** Cached, so that equal slices are the same array: guests are grouped by its identity. */
 const takeNewest = derivedBy((runs: readonly Task[], count: number) => (count < runs.length ? runs.slice(0, count) : runs));
 
 function listMultiGuestRuns(runs: readonly BackupRun[]): readonly Task[] {
@@ -90,11 +95,12 @@ interface MissingBackup {
   readonly restsOnLogs: boolean;
 }
 
+/** The time before which a backup is too old for the job. */
 function dueSince({ job, query }: GroupInJob, { now }: BackupHistory): number {
   return now - (query.maxAge ?? allowedAge(job));
 }
 
-/** A guest that waits for the job's first run isn't missing. */
+/** Returns the guests without a known recent backup by the job, except those that are waiting for its first run. */
 function findMissingBackups(group: GroupInJob, history: BackupHistory): readonly MissingBackup[] {
   const { job, guests, query } = group;
   const since = dueSince(group, history);
@@ -107,7 +113,7 @@ function findMissingBackups(group: GroupInJob, history: BackupHistory): readonly
   });
 }
 
-/** A job's last backup of each guest. The runs that other jobs account for aren't read. */
+/** Searches for a job's last backup of each guest. The runs that other jobs account for aren't read. */
 export function lastBackupsBy(group: GroupInJob, initialHistory: BackupHistory): Search {
   const { job } = group;
   const likeliest = dueFirst(job, group.runs, initialHistory);
@@ -124,7 +130,11 @@ export function lastBackupsBy(group: GroupInJob, initialHistory: BackupHistory):
   };
 }
 
-/** @param runs those since the guest's last known backup */
+/**
+ * Chooses the logs to read for one missing backup.
+ *
+ * @param runs those since the guest's last known backup
+ */
 function chooseRuns(missing: MissingBackup, runs: readonly Task[], group: GroupInJob, history: BackupHistory): readonly Task[] {
   const recent = endedSince(dueSince(group, history), runs);
   const older = endedBefore(dueSince(group, history), runs);
@@ -143,8 +153,8 @@ function chooseRuns(missing: MissingBackup, runs: readonly Task[], group: GroupI
 }
 
 /**
- * A job's runs on any node, for a guest whose backup is still missing. HA moves the guests of a dead node without a task there.
- * A few more runs show whom the job selected last, and that it isn't new.
+ * Searches a job's runs on all nodes for the backups that are still missing, because HA moves the guests of a dead node
+ * without a task there. A few more runs show which guests the job selected last, and that it isn't new.
  */
 export function backupsElsewhere(group: GroupInJob): Search {
   const { job } = group;
@@ -168,7 +178,10 @@ export function backupsElsewhere(group: GroupInJob): Search {
   };
 }
 
-/** A few backups by hand or by a script, which can be newer than the jobs'. Without a list, they also show a second copy. */
+/**
+ * Searches for a few backups by hand or by a script, which can be newer than the jobs'. Without a list, they also show a
+ * second copy.
+ */
 export function backupsByHand({ query, guests, runs }: GuestGroup): Search {
   const singleGuestRuns = runs.filter((task) => task.id !== undefined && hasSucceeded(task));
   return (history) => {
@@ -186,7 +199,7 @@ export function backupsByHand({ query, guests, runs }: GuestGroup): Search {
   };
 }
 
-/** The deletions that may have removed a guest's known backups. Undefined if it has had none. */
+/** Searches the deletions that may have removed a guest's known backups. Returns undefined if the guest has had none. */
 export function laterDeletions({ tasksByGuest }: BackupHistory, vmid: number): Search | undefined {
   const deletions = tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'delete-volume')) ?? [];
   if (deletions.length === 0) return undefined;

@@ -13,7 +13,7 @@ import { recoveryOf } from './job-results.ts';
 
 import { dueFirst, endedSince, FEW, isReadRunOf, listPossibleRuns, MANY, SEVERAL, type Search, tasksOf } from './log-search.ts';
 
-/** A node's last run, and several of those that failed in the last day. */
+/** Searches a node's last run, and several of those that failed in the last day. */
 export function latestRunsOn(node: string): Search {
   return (history) => {
     const ended = endedSince(history.now - UNKNOWN_SCHEDULE, tasksOf(finishedRunsOn(history, node)));
@@ -22,7 +22,7 @@ export function latestRunsOn(node: string): Search {
   };
 }
 
-/** A job's last run on a node, whatever its result, if that was on time. */
+/** Searches for a job's last run on a node, whatever its result, as far back as its schedule allows. */
 export function lastRunOf(job: BackupJob, node: string): Search {
   return (history) => {
     const recent = runsOn(history, node).filter(({ task }) => wasActiveAfter(task, history.now - allowedAge(job)));
@@ -31,7 +31,7 @@ export function lastRunOf(job: BackupJob, node: string): Search {
 }
 
 /**
- * The runs that show whether a job is failing on a node, and since when.
+ * Searches the runs that show whether a job is failing on a node, and since when.
  *
  * @param vmid if given, a job that failed only on other guests isn't pursued
  */
@@ -62,7 +62,7 @@ function listRestOfStreak(job: BackupJob, runs: readonly BackupRun[]): readonly 
   return [...endedSince(oldest, tasksOf(runs)), ...tasksOf(ambiguousRuns)];
 }
 
-/** A run that failed only on some of its guests ends with `job errors`. */
+/** Whether a run failed on some guests, which makes its status `job errors`, but not on this one. */
 function hasFailedOnlyOthers({ task, log }: BackupRun, vmid: number | undefined): boolean {
   return vmid !== undefined && task.status === 'job errors' && !vmidsOfTask(task, log?.guests ?? []).includes(vmid);
 }
@@ -71,7 +71,7 @@ function finishedRunsOn(history: BackupHistory, node: string): readonly BackupRu
   return runsOn(history, node).filter(({ task }) => task.state !== 'running');
 }
 
-/** A failed run, and the successes on its node that may have made up for it. */
+/** Searches a failed run, and then the earliest and the latest successes on its node that may have made up for it. */
 export function repeatsOf(streak: Streak): Search {
   const { last, recovery } = streak;
   return (history) => {

@@ -109,7 +109,10 @@ function listLaterSuccesses(history: BackupHistory, scope: EventScope): readonly
   return unique([...successes.filter((task) => isSameTimeOfDay(task, unclearRun.task)), ...successes]).slice(0, FEW);
 }
 
-/** For a run whose log doesn't name the guest. One that came to all of its guests ends with `job errors`. */
+/**
+ * Whether a run whose log doesn't name the guest may have failed to save it. A run that tried all its guests ends with `job
+ * errors`.
+ */
 function mayHaveMissed(run: BackupRun, guest: Guest | undefined, savedAt: number): boolean {
   if (!FAILURES.includes(run.task.state)) return false;
   if (lacksWholeLog(run)) return true;

@@ -35,12 +35,13 @@ import { searchesFor } from './logs-to-read.ts';
 const MAX_LOGS = 150;
 /** How many times as many logs and lines a report reads. */
 const REPORT_FACTOR = 4;
-/** A search that drags on reads one more log at a time after every so many rounds. */
+/** After every this many rounds, each search reads one more log per round, so that a long search speeds up. */
 const ROUNDS_PER_STEP = 4;
 
 /**
- * While all is well, this takes one list for each node, and one log for each job and node. Each question searches anew, but a
- * call lists a node's tasks once, and a session reads a log once.
+ * Lists the nodes' tasks, and reads the logs that the query needs. While all is well, this takes one list for each node, and
+ * one log for each job and node. Each query searches anew, but a call lists a node's tasks once, and a session reads a log
+ * once.
  *
  * Source: GET /nodes/{node}/tasks and /nodes/{node}/tasks/{upid}/log; GET /cluster/tasks for the nodes that aren't listed.
  *
@@ -58,7 +59,7 @@ export async function readBackupHistory(
   return withGaps(searched.data, sources, searched);
 }
 
-/** Unfiltered, because the API filters by one type at a time, and a node reads its whole list anyway. */
+/** Lists a node's tasks of all types, because the API filters by one type at a time, and a node reads its whole list anyway. */
 const listTasks = oncePerCall(
   async (call: Call, node: string, inventory: Inventory, ms: number) => {
     const read = readTasks(call, inventory, { node, perNode: ALL_TASKS, completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE });
@@ -71,6 +72,7 @@ const listTasks = oncePerCall(
   (node) => node,
 );
 
+/** Reads all that the history is built from, except the logs: the jobs, the storages and the task lists. */
 async function readSources(
   call: Call,
   inventory: Inventory,
@@ -107,7 +109,7 @@ async function readSources(
   );
 }
 
-/** Each round reads the likeliest log of every search, which is mostly the same one. */
+/** Reads logs in rounds until no search wants another. A round reads the likeliest log of each search, mostly the same one. */
 async function runSearches(
   call: Call,
   inventory: Inventory,
