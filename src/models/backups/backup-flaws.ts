@@ -10,9 +10,9 @@ import type { BackupCopy } from './copy.ts';
 const MIN_BYTES = { qemu: 1_024, lxc: 65_536 };
 
 /** A backup that is this many times smaller than the one before it has probably lost its data. */
-const SHRUNK_BY = 10;
+const SHRINK_FACTOR = 10;
 /** Below this size in bytes, backups vary too much to compare. */
-const MIN_COMPARED = 2 ** 30;
+const MIN_COMPARED_BYTES = 2 ** 30;
 
 /** `empty`: too small to hold anything. `shrunk`: far smaller than the one before it, but still usable. */
 type FlawKind = 'verification' | 'manifest' | 'unfinished' | 'empty' | 'future' | 'shrunk';
@@ -49,7 +49,7 @@ function defectOf(copy: BackupCopy, now: number): { readonly kind: FlawKind; rea
 /** The newest finished backup on a storage of a backup server, if it failed verification. Expects the newest first. */
 export function failedNewest(copies: readonly BackupCopy[]): BackupCopy | undefined {
   return [...groupBy(copies, ({ storage }) => storage).values()]
-    .flatMap((there) => there.find(({ unfinished }) => unfinished !== true) ?? [])
+    .flatMap((onStorage) => onStorage.find(({ unfinished }) => unfinished !== true) ?? [])
     .find(({ source, verification }) => source === 'snapshot' && verification === 'failed');
 }
 
@@ -62,29 +62,29 @@ export function runningBackup(copies: readonly BackupCopy[], lock: string | unde
 }
 
 /** Expects one guest's backups, newest first, and its lock. */
-export function flawsIn(all: readonly BackupCopy[], lock: string | undefined, now: number): readonly Flaw[] {
-  const running = runningBackup(all, lock, now);
-  const copies = all.filter((copy) => copy !== running);
+export function flawsIn(allCopies: readonly BackupCopy[], lock: string | undefined, now: number): readonly Flaw[] {
+  const running = runningBackup(allCopies, lock, now);
+  const copies = allCopies.filter((copy) => copy !== running);
   const flawed = copies.flatMap((copy) => {
     const defect = defectOf(copy, now);
     return defect === undefined ? [] : [{ ...defect, copy }];
   });
-  const alike = [...groupBy(flawed, ({ kind, copy }) => `${kind}\n${copy.storage}`).values()];
-  const flaws = alike.map(([{ kind, why, copy }, ...more]) => {
-    const older = `${counted(more.length + 1, 'older backup')} ${more.length === 0 ? 'is' : 'are'}`;
+  const byKindAndStorage = [...groupBy(flawed, ({ kind, copy }) => `${kind}\n${copy.storage}`).values()];
+  const flaws = byKindAndStorage.map(([{ kind, why, copy }, ...olderCopies]) => {
+    const older = `${counted(olderCopies.length + 1, 'older backup')} ${olderCopies.length === 0 ? 'is' : 'are'}`;
     return { kind, copy, text: `${copy === copies[0] ? 'newest backup is' : older} unusable: ${why} (${placeAndTime(copy)})` };
   });
-  return [...flaws, ...shrinkOf(copies.filter((copy) => defectOf(copy, now) === undefined))];
+  return [...flaws, ...findShrinkage(copies.filter((copy) => defectOf(copy, now) === undefined))];
 }
 
-export function flawsOf(all: readonly BackupCopy[], lock: string | undefined, now: number): readonly string[] {
-  return flawsIn(all, lock, now).map(({ text }) => text);
+export function flawsOf(allCopies: readonly BackupCopy[], lock: string | undefined, now: number): readonly string[] {
+  return flawsIn(allCopies, lock, now).map(({ text }) => text);
 }
 
-function shrinkOf([newest, ...older]: readonly BackupCopy[]): readonly Flaw[] {
-  const before = older.find(({ storage }) => storage === newest?.storage)?.size ?? 0;
-  if (newest?.size === undefined || before < MIN_COMPARED || newest.size * SHRUNK_BY > before) return [];
-  const text = `newest backup has only ${formatBytes(newest.size)}, down from ${formatBytes(before)} (${placeAndTime(newest)})`;
+function findShrinkage([newest, ...older]: readonly BackupCopy[]): readonly Flaw[] {
+  const previousSize = older.find(({ storage }) => storage === newest?.storage)?.size ?? 0;
+  if (newest?.size === undefined || previousSize < MIN_COMPARED_BYTES || newest.size * SHRINK_FACTOR > previousSize) return [];
+  const text = `newest backup has only ${formatBytes(newest.size)}, down from ${formatBytes(previousSize)} (${placeAndTime(newest)})`;
   return [{ kind: 'shrunk', copy: newest, text }];
 }
 

@@ -18,24 +18,24 @@ export interface StorageLocation {
  * The storages most likely to hold the newest backup come first: backup servers, then shared storages, then local storages on the
  * guest's node.
  */
-function rankOf({ plugin, shared, node }: StorageLocation, home: string): number {
+function rankOf({ plugin, shared, node }: StorageLocation, guestNode: string): number {
   if (plugin === 'pbs') return 0;
   if (shared) return 1;
-  return node === home ? 2 : 3;
+  return node === guestNode ? 2 : 3;
 }
 
 /** The nodes' rows of shared directories that show the node's root file system, and not what the other nodes see. */
-function unmountedAmong(rows: readonly StorageRow[], { nodes }: Inventory): readonly StorageRow[] {
+function findUnmountedRows(rows: readonly StorageRow[], { nodes }: Inventory): readonly StorageRow[] {
   const directories = rows.filter(({ shared, plugin }) => shared && plugin === 'dir');
-  return [...groupBy(directories, ({ storage }) => storage).values()].flatMap((all) => {
-    const reports = all.filter(({ total = 0 }) => total > 0);
+  return [...groupBy(directories, ({ storage }) => storage).values()].flatMap((storageRows) => {
+    const rowsWithSize = storageRows.filter(({ total = 0 }) => total > 0);
     const isOnRoot = (row: StorageRow) => nodes.some((node) => node.node === row.node && isRootOf(node, row));
     // A node may export a directory of its root file system to the others.
-    const isSeenByOthers = (row: StorageRow) => reports.some((other) => other !== row && isSameFileSystem(other, row));
-    const unmounted = reports.filter((row) => isOnRoot(row) && !isSeenByOthers(row));
+    const isSeenByOthers = (row: StorageRow) => rowsWithSize.some((other) => other !== row && isSameFileSystem(other, row));
+    const unmounted = rowsWithSize.filter((row) => isOnRoot(row) && !isSeenByOthers(row));
     // With nothing to compare it to, a directory on the root file system may be meant that way.
-    if (reports.length < 2) return [];
-    return unmounted.length === reports.length ? all : unmounted;
+    if (rowsWithSize.length < 2) return [];
+    return unmounted.length === rowsWithSize.length ? storageRows : unmounted;
   });
 }
 
@@ -45,42 +45,42 @@ function unmountedAmong(rows: readonly StorageRow[], { nodes }: Inventory): read
  */
 export function backupLocations(
   inventory: Inventory,
-  home: string,
+  guestNode: string,
   everywhere: boolean,
 ): { readonly places: readonly StorageLocation[]; readonly unreachable: readonly ReadProblem[] } {
   const online = new Set(onlineNodes(inventory));
-  const askable = new Set(queryableStorages(inventory));
-  const forBackups = inventory.storages.filter((s) => s.content.includes('backup'));
-  const unmounted = new Set(unmountedAmong(forBackups, inventory));
+  const queryable = new Set(queryableStorages(inventory));
+  const backupStorages = inventory.storages.filter((row) => row.content.includes('backup'));
+  const unmounted = new Set(findUnmountedRows(backupStorages, inventory));
   const isShared = (row: StorageRow): boolean => row.shared && !unmounted.has(row);
-  const candidates = forBackups.filter((row) => isShared(row) || row.node === home || everywhere);
+  const candidates = backupStorages.filter((row) => isShared(row) || row.node === guestNode || everywhere);
   const groups = groupBy(candidates, (row) => (isShared(row) ? row.storage : `${row.storage}\n${row.node}`));
   const places: StorageLocation[] = [];
   const unreachable: ReadProblem[] = [];
   for (const rows of groups.values()) {
-    const usable = rows.filter((r) => askable.has(r));
-    const row = usable.find((r) => r.node === home) ?? usable[0];
+    const usable = rows.filter((candidate) => queryable.has(candidate));
+    const row = usable.find((candidate) => candidate.node === guestNode) ?? usable[0];
     if (row === undefined) {
-      unreachable.push(...unreachableStorage(rows, home, online));
+      unreachable.push(...explainUnreachable(rows, guestNode, online));
       continue;
     }
     const { node, storage, plugin } = row;
     places.push({ node, storage, plugin, shared: isShared(row), isUnmounted: unmounted.has(row) });
   }
-  places.sort((a, b) => rankOf(a, home) - rankOf(b, home) || byText(a.storage, b.storage) || byText(a.node, b.node));
+  places.sort((a, b) => rankOf(a, guestNode) - rankOf(b, guestNode) || byText(a.storage, b.storage) || byText(a.node, b.node));
   return { places, unreachable };
 }
 
-function unreachableStorage(rows: readonly StorageRow[], home: string, online: ReadonlySet<string>): readonly ReadProblem[] {
-  const row = rows.find((r) => r.node === home) ?? rows[0];
+function explainUnreachable(rows: readonly StorageRow[], guestNode: string, online: ReadonlySet<string>): readonly ReadProblem[] {
+  const row = rows.find((candidate) => candidate.node === guestNode) ?? rows[0];
   if (row === undefined) return [];
   const { node, storage, shared } = row;
-  const down = !shared && !online.has(node);
+  const isNodeOffline = !shared && !online.has(node);
   return [
     {
       where: shared ? { storage } : { node, storage },
-      kind: down ? 'node-unreachable' : 'unreachable',
-      message: down
+      kind: isNodeOffline ? 'node-unreachable' : 'unreachable',
+      message: isNodeOffline
         ? phrase`${variable('node', node)} is offline, so the backups stored on it weren't listed.`
         : "The storage is not active, so its backups can't be listed.",
     },

@@ -21,8 +21,10 @@ export function verificationOf(copy: BackupCopy): Verification {
  */
 export function bestCopy(good: readonly BackupCopy[]): BackupCopy | undefined {
   const trusted = good.filter(({ isDoubtful }) => isDoubtful !== true);
-  const twins = trusted.filter(({ time }) => time === trusted[0]?.time);
-  return twins.find((copy) => verificationOf(copy) === 'yes') ?? twins.find(isSound) ?? twins[0] ?? good[0];
+  const copiesOfNewest = trusted.filter(({ time }) => time === trusted[0]?.time);
+  return (
+    copiesOfNewest.find((copy) => verificationOf(copy) === 'yes') ?? copiesOfNewest.find(isSound) ?? copiesOfNewest[0] ?? good[0]
+  );
 }
 
 const VERIFICATION_TEXT: Readonly<Record<Verification, string>> = {
@@ -44,8 +46,8 @@ export function bestCopyText(best: BackupCopy, now: number): string {
   const place = `the best copy is ${age}, on ${best.storage}`;
   // Only a backup server verifies.
   if (verification === 'no' && best.verification === undefined) return place;
-  const isPassed = verification === 'unseen' && best.verification === 'ok';
-  const verified = isPassed ? 'verified, but perhaps only another copy' : VERIFICATION_TEXT[verification];
+  const hasPassedSomewhere = verification === 'unseen' && best.verification === 'ok';
+  const verified = hasPassedSomewhere ? 'verified, but perhaps only another copy' : VERIFICATION_TEXT[verification];
   return `${place}, ${verified}`;
 }
 

@@ -110,15 +110,15 @@ export function copiesByGuest<C extends BackupCopy>(
   return (guest) => {
     const all = [...(byVmid.get(guest.vmid) ?? [])].sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
     return {
-      own: all.filter((c) => isCopyOf(c, guest, creationTimes)),
-      others: all.filter((c) => !isCopyOf(c, guest, creationTimes)),
+      own: all.filter((copy) => isCopyOf(copy, guest, creationTimes)),
+      others: all.filter((copy) => !isCopyOf(copy, guest, creationTimes)),
     };
   };
 }
 
 const HOST_NAME = /^(?=.*[a-z])[a-z0-9][a-z0-9.-]*$/;
 /** Words with which people label a backup by hand. */
-const OCCASION =
+const MANUAL_LABEL =
   /(?:^|[.-])(?:pre|post|before|after|final|last|v\d)|manual|backup|up(?:grade|date)|daily|nightly|weekly|monthly|yearly|clean|fresh|initial|working|keep/;
 
 /**
@@ -127,10 +127,10 @@ const OCCASION =
  */
 export function otherNameOn(copy: BackupCopy, guest: { readonly name: string | undefined; readonly node: string }) {
   const note = copy.notes?.trim().toLowerCase() ?? '';
-  if (guest.name === undefined || !HOST_NAME.test(note) || OCCASION.test(note)) return undefined;
+  if (guest.name === undefined || !HOST_NAME.test(note) || MANUAL_LABEL.test(note)) return undefined;
   // A job's template can join the name to the node or the VMID with hyphens.
-  const rest = `-${note}-`.replace(`-${guest.node.toLowerCase()}-`, '-').replace(`-${copy.vmid}-`, '-').slice(1, -1);
-  if (rest === '' || hasNameOf(copy, guest) || hasNameOf({ ...copy, notes: rest }, guest)) return undefined;
+  const bareName = `-${note}-`.replace(`-${guest.node.toLowerCase()}-`, '-').replace(`-${copy.vmid}-`, '-').slice(1, -1);
+  if (bareName === '' || hasNameOf(copy, guest) || hasNameOf({ ...copy, notes: bareName }, guest)) return undefined;
   return copy.notes;
 }
 

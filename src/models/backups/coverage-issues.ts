@@ -17,47 +17,49 @@ import { nearMissText } from './near-miss.ts';
 import { safetyIssues } from './safety-issues.ts';
 import { COVERAGE_STATES } from './verdict.ts';
 
-const QUOTED_CHARS = 100;
+const MAX_QUOTED_CHARS = 100;
 
 /** Everything that is wrong with a guest's backups, beyond what its state says. */
-export function issuesOf(c: GuestCoverage): readonly string[] {
-  const { guest, state, targets = [], vanished } = c;
+export function issuesOf(coverage: GuestCoverage): readonly string[] {
+  const { guest, state, targets = [], vanished } = coverage;
   const issues = [
-    ...new Set(targets.flatMap((target) => targetIssue(target, c))),
-    waitingText(c),
-    c.isPoolHidden && "can't see whether a job selects its pool: needs Pool.Audit on /pool",
-    c.undecidedJob && `can't tell whether a job selects it: ${unknownJobText(c.undecidedJob)}`,
-    c.nearMiss && nearMissText(c.nearMiss, guest),
-    lossText(c.leftOut),
-    comingLossText(c.leftOut),
-    c.running !== undefined && !c.isRecent && 'a new backup is running, and counts once it has finished',
-    failedRunsText(c),
-    unseenRunText(c),
-    loggedErrorsText(c),
-    dumpText(c),
-    vanished && vanishedText(vanished, c.runs),
-    ...c.flaws,
-    ...doubtsOn(c.good[0]),
-    c.newFor !== undefined && c.runs.length === 0 && `created ${formatDuration(c.newFor)} ago, so its first backup isn't overdue`,
-    c.good.length === 0 && othersText(c.others),
-    c.mayPredate && "when it was created was not read, so its backups may be an earlier guest's",
-    otherNameText(c.otherName),
-    otherOwnerText(c.copies),
-    ...safetyIssues(c.safety),
-    ...c.lateJobs.map(lateJobText),
-    ...c.lostCopies.map(lostCopyText),
-    c.skippedPaths.length > 0 && `its backups skip ${shortList(c.skippedPaths)} (exclude-path)`,
+    ...new Set(targets.flatMap((target) => targetIssue(target, coverage))),
+    waitingText(coverage),
+    coverage.isPoolHidden && "can't see whether a job selects its pool: needs Pool.Audit on /pool",
+    coverage.undecidedJob && `can't tell whether a job selects it: ${unknownJobText(coverage.undecidedJob)}`,
+    coverage.nearMiss && nearMissText(coverage.nearMiss, guest),
+    lossText(coverage.leftOut),
+    comingLossText(coverage.leftOut),
+    coverage.running !== undefined && !coverage.isRecent && 'a new backup is running, and counts once it has finished',
+    failedRunsText(coverage),
+    unseenRunText(coverage),
+    loggedErrorsText(coverage),
+    dumpText(coverage),
+    vanished && vanishedText(vanished, coverage.runs),
+    ...coverage.flaws,
+    ...doubtsOn(coverage.good[0]),
+    coverage.newFor !== undefined &&
+      coverage.runs.length === 0 &&
+      `created ${formatDuration(coverage.newFor)} ago, so its first backup isn't overdue`,
+    coverage.good.length === 0 && othersText(coverage.others),
+    coverage.mayPredate && "when it was created was not read, so its backups may be an earlier guest's",
+    otherNameText(coverage.otherName),
+    otherOwnerText(coverage.copies),
+    ...safetyIssues(coverage.safety),
+    ...coverage.lateJobs.map(lateJobText),
+    ...coverage.lostCopies.map(lostCopyText),
+    coverage.skippedPaths.length > 0 && `its backups skip ${shortList(coverage.skippedPaths)} (exclude-path)`,
     state === 'no-usable-backup-found' &&
       targets.some(goesByLogs) &&
       vanished === undefined &&
       !awaitsAllJobs(targets) &&
-      unloggedText(c),
+      unloggedText(coverage),
     state === 'no-usable-backup-found' &&
-      !c.isByLogs &&
-      !c.isAllRead &&
+      !coverage.isByLogs &&
+      !coverage.isAllRead &&
       "there may be a backup on a storage that couldn't be read",
-    overdueText(c),
-    !c.isNodeOnline && targets.length > 0 && `no job can back it up while ${guest.node} is offline`,
+    overdueText(coverage),
+    !coverage.isNodeOnline && targets.length > 0 && `no job can back it up while ${guest.node} is offline`,
   ];
   return issues.filter((issue) => typeof issue === 'string');
 }
@@ -84,13 +86,13 @@ export function unloggedText({ allowed = 0 }: GuestCoverage): string {
 
 /** A guest's latest runs, as far as they failed. Only the last days' runs are read, so the count can be cut off. */
 export function failureStreak({ runs, mayHaveMoreFailures }: GuestCoverage) {
-  const worked = runs.findIndex(({ ok }) => ok);
-  const failed = worked < 0 ? runs : runs.slice(0, worked);
-  return { last: failed[0], count: failed.length, mayBeMore: worked < 0 && mayHaveMoreFailures };
+  const successIndex = runs.findIndex(({ ok }) => ok);
+  const failed = successIndex < 0 ? runs : runs.slice(0, successIndex);
+  return { last: failed[0], count: failed.length, mayBeMore: successIndex < 0 && mayHaveMoreFailures };
 }
 
-function failedRunsText(c: GuestCoverage): string | undefined {
-  const { last, count, mayBeMore } = failureStreak(c);
+function failedRunsText(coverage: GuestCoverage): string | undefined {
+  const { last, count, mayBeMore } = failureStreak(coverage);
   if (last === undefined) return undefined;
   const runs = count === 1 ? 'last run' : `${mayBeMore ? 'at least the ' : ''}last ${count} runs`;
   return `${runs} failed${last.why === undefined ? '' : `: ${last.why}`}`;
@@ -109,7 +111,7 @@ export function loggedErrorsText({ errors }: GuestCoverage): string | undefined 
   const [worst] = errors;
   if (worst === undefined) return undefined;
   const others = new Set(errors.filter(({ kind }) => kind !== worst.kind).map(({ means }) => means));
-  const meanings = [describeError(worst, QUOTED_CHARS), ...others].join('; ');
+  const meanings = [describeError(worst, MAX_QUOTED_CHARS), ...others].join('; ');
   return `its last backup logged ${counted(errors.length, 'error')}: ${meanings}`;
 }
 
@@ -140,9 +142,9 @@ export function betterCopyText({ best, good: [newest] }: GuestCoverage, now: num
 }
 
 export function othersText(others: readonly BackupCopy[]): string | undefined {
-  const length = countOfCopies(others);
-  if (length === 0) return undefined;
-  return `${counted(length, 'backup')} with its VMID ${length === 1 ? 'is' : 'are'} of an earlier or another guest`;
+  const count = countOfCopies(others);
+  if (count === 0) return undefined;
+  return `${counted(count, 'backup')} with its VMID ${count === 1 ? 'is' : 'are'} of an earlier or another guest`;
 }
 
 export function otherNameText(name: string | undefined): string | undefined {
@@ -171,13 +173,13 @@ function targetIssue(
   { storage, state, needs, isAwaited }: JobTarget,
   { guest: { node }, runs }: GuestCoverage,
 ): readonly string[] {
-  const there = runs.filter((run) => run.storage === storage);
-  const [last] = there;
+  const runsToStorage = runs.filter((run) => run.storage === storage);
+  const [last] = runsToStorage;
   if (state === 'hidden')
     return [`backups on ${storage} not visible${needs === undefined ? '' : `: needs ${requirementText(needs)}`}`];
   if (state === 'unreachable') return [`backup storage ${storage} can't be read from ${node}`];
   if (state === 'outside') return [`its job writes to the directory ${storage}, where backups can't be checked`];
-  if (state === 'logs-unread' && there.some(({ fate }) => fate === 'unsure'))
+  if (state === 'logs-unread' && runsToStorage.some(({ fate }) => fate === 'unsure'))
     return [`the logs don't show whether a recent backup is left on ${storage} after a deletion`];
   // The guest's very last run has an issue of its own.
   if (state === 'not-logged' && last?.ok === false)
@@ -190,9 +192,9 @@ function targetIssue(
 }
 
 /** Sort key: the worst coverage comes first. */
-export function coverageRank(c: GuestCoverage): number {
-  const rank = COVERAGE_STATES.indexOf(c.state) * 10;
+export function coverageRank(coverage: GuestCoverage): number {
+  const rank = COVERAGE_STATES.indexOf(coverage.state) * 10;
   // A guest that isn't in any backup job is ranked as more urgent if it also has no backups.
-  if (c.state === 'no-job') return c.good.length === 0 && c.dump === undefined ? 1 : rank;
-  return c.state === 'covered' && issuesOf(c).length + c.leftOut.volumes.length === 0 ? rank + 5 : rank;
+  if (coverage.state === 'no-job') return coverage.good.length === 0 && coverage.dump === undefined ? 1 : rank;
+  return coverage.state === 'covered' && issuesOf(coverage).length + coverage.leftOut.volumes.length === 0 ? rank + 5 : rank;
 }

@@ -114,7 +114,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       .map((target) => withLogState(target, { guest, good, runs }, facts, options));
     const read = isAllRead(guest, facts);
     const safety = listing && safetyOf(guest, good, { listing, creationTimes: facts.creationTimes, now, isAllRead: read });
-    const unchecked = uncheckedBackups(runs, targets ?? []);
+    const unchecked = listUncheckedBackups(runs, targets ?? []);
     const stopped = unchecked.find(({ storage }) => targets?.some((target) => target.storage === storage && target.hasStopped));
     const judged = decisiveBackup(good, withoutAwaited(targets), options) ?? stopped;
     const source = judged === undefined ? sourceWithoutBackup(targets ?? [], read, facts) : sourceOf(judged);
@@ -151,18 +151,18 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       isAllRead: read,
       newFor: judged === undefined && lived <= (verdict.allowed ?? 0) ? lived : undefined,
       otherName: good[0] && otherNameOn(good[0], guest),
-      lateJobs: verdict.isRecent && options.maxAge === undefined ? lateJobsOf(withoutAwaited(targets), good, now, lived) : [],
+      lateJobs: verdict.isRecent && options.maxAge === undefined ? findLateJobs(withoutAwaited(targets), good, now, lived) : [],
       lostCopies: lostCopiesOf(evidence, facts.jobs ?? [], now),
       nearMiss: verdict.state === 'no-job' ? nearMissOf(facts.jobs ?? [], guest, good[0]) : undefined,
       safety,
-      skippedPaths: guest.type === 'lxc' ? skippedByAll(targets ?? []) : [],
+      skippedPaths: guest.type === 'lxc' ? pathsSkippedByAllJobs(targets ?? []) : [],
       flaws: flawsOf(copies, guest.lock, now),
       running: runningBackup(copies, guest.lock, now),
       runs,
-      mayHaveMoreFailures: history !== undefined && runs[0]?.ok === false && hasUnreadFailures(history, guest),
+      mayHaveMoreFailures: history !== undefined && runs[0]?.ok === false && mayHaveUnreadFailures(history, guest),
       lastRun: runs[0],
       lastLogged: unchecked[0],
-      vanished: vanishedRun(
+      vanished: findVanishedRun(
         runs,
         copies,
         ({ storage, task }) => isAllRead(guest, facts, storage) && !wasActiveAfter(task, listedAt),
@@ -180,14 +180,14 @@ export function restsOnLogs({ isByLogs, good, targets = [] }: GuestCoverage): bo
 
 function withLogState(
   target: JobTarget,
-  { guest, good, runs: all }: Pick<GuestCoverage, 'guest' | 'good' | 'runs'>,
+  { guest, good, runs: allRuns }: Pick<GuestCoverage, 'guest' | 'good' | 'runs'>,
   { everywhere: { history }, creationTimes }: BackupFacts,
   { now, maxAge }: CoverageOptions,
 ): JobTarget {
   if (history === undefined || !(goesByLogs(target) || isOutOfReach(target))) return target;
   const { job, storage, isAwaited } = target;
-  const runs = all.filter((run) => run.storage === storage);
-  const newest = [...good, ...uncheckedBackups(runs, [target])].find((copy) => copy.storage === storage)?.time;
+  const runs = allRuns.filter((run) => run.storage === storage);
+  const newest = [...good, ...listUncheckedBackups(runs, [target])].find((copy) => copy.storage === storage)?.time;
   const dueSince = now - (maxAge ?? allowedAge(job));
   const state = logStateOf(history, {
     guest,
@@ -203,14 +203,14 @@ function withLogState(
   return { ...target, hasStopped: state === 'logged' && newest !== undefined && newest < dueSince };
 }
 
-function uncheckedBackups(runs: readonly GuestRun[], targets: readonly JobTarget[]): readonly BackupCopy[] {
+function listUncheckedBackups(runs: readonly GuestRun[], targets: readonly JobTarget[]): readonly BackupCopy[] {
   return runs.flatMap((run) => {
-    const target = targets.find((one) => isOutOfReach(one) && one.storage === run.storage);
+    const target = targets.find((candidate) => isOutOfReach(candidate) && candidate.storage === run.storage);
     return target !== undefined && run.fate === 'kept' ? copyOfRun(run, target.storage) : [];
   });
 }
 
-function hasUnreadFailures(history: BackupHistory, { node }: Guest): boolean {
+function mayHaveUnreadFailures(history: BackupHistory, { node }: Guest): boolean {
   const unread = runsOn(history, node).filter(lacksWholeLog);
   return (
     history.listedSince.get(node) !== 0 || unread.some(({ task }) => isMultiGuestBackup(task) && FAILURES.includes(task.state))
@@ -220,14 +220,14 @@ function hasUnreadFailures(history: BackupHistory, { node }: Guest): boolean {
 /** Where a guest's backups were looked for in vain. The weakest source counts. */
 function sourceWithoutBackup(
   targets: readonly JobTarget[],
-  isRead: boolean,
+  areAllStoragesRead: boolean,
   { everywhere }: BackupFacts,
 ): BackupSource | undefined {
   if (targets.some(goesByLogs)) return 'task-logs';
-  const listed = targets.filter(({ state }) => state === 'read');
-  if (listed.length > 0)
-    return listed.every(({ storage }) => isJoined(everywhere.listing, storage)) ? 'backup-server' : 'storage-list';
-  if (isRead) return 'storage-list';
+  const listedTargets = targets.filter(({ state }) => state === 'read');
+  if (listedTargets.length > 0)
+    return listedTargets.every(({ storage }) => isJoined(everywhere.listing, storage)) ? 'backup-server' : 'storage-list';
+  if (areAllStoragesRead) return 'storage-list';
   return everywhere.places.some(usesLogs) ? 'task-logs' : undefined;
 }
 
@@ -253,24 +253,29 @@ function errorsOfNewest(
   return errorsThatStand(run, guest, now);
 }
 
-/** @param lived the guest's age in seconds */
-function lateJobsOf(targets: readonly JobTarget[], good: readonly BackupCopy[], now: number, lived: number): readonly LateJob[] {
+/** @param guestAge the guest's age in seconds */
+function findLateJobs(
+  targets: readonly JobTarget[],
+  good: readonly BackupCopy[],
+  now: number,
+  guestAge: number,
+): readonly LateJob[] {
   const late = targets.flatMap(({ job, storage, state }): LateJob[] => {
     const time = good.find((copy) => copy.storage === storage)?.time;
     const age = time === undefined ? undefined : now - time;
     const isKnown = state === 'read' || state === 'logged';
-    return isKnown && (age ?? lived) > allowedAge(job) ? [{ job, storage, age, isByLogs: state === 'logged' }] : [];
+    return isKnown && (age ?? guestAge) > allowedAge(job) ? [{ job, storage, age, isByLogs: state === 'logged' }] : [];
   });
   return [...groupBy(late, ({ storage }) => storage).values()].map(([first]) => first);
 }
 
-function skippedByAll([first, ...others]: readonly JobTarget[]): readonly string[] {
+function pathsSkippedByAllJobs([first, ...others]: readonly JobTarget[]): readonly string[] {
   const skipped = first?.job.excludedPaths.filter((path) => !isScratchPath(path)) ?? [];
   return skipped.filter((path) => others.every(({ job }) => job.excludedPaths.includes(path)));
 }
 
 /** @param wouldBeListed whether a complete list of the run's storage was read after the run had ended */
-function vanishedRun(
+function findVanishedRun(
   runs: readonly GuestRun[],
   copies: readonly BackupCopy[],
   wouldBeListed: (run: GuestRun) => boolean,

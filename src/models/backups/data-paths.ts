@@ -14,12 +14,12 @@ const DATABASES = `
 
 const SERVICES = 'home www html mail vmail git gitea forgejo gitlab nextcloud vaultwarden paperless docker/volumes';
 
-const DATABASE = `${anyOf(wordsOf(DATABASES))}(?:[_-]data|[_-]?\\d+)?(?:/|$)`;
+const DATABASE_DIR = `${anyOf(wordsOf(DATABASES))}(?:[_-]data|[_-]?\\d+)?(?:/|$)`;
 /** Such a directory holds what can be made again from a database. */
-const DERIVED = anyOf(wordsOf('backup dump export log cache tmp temp'));
+const DERIVED_DATA_DIR = anyOf(wordsOf('backup dump export log cache tmp temp'));
 /** Applications keep their database in a directory of their own, as in `/opt/wiki/postgres`. */
-const APPLICATION = `/(?:srv|opt|data|mnt|docker|home)(?:/(?!(?:[^/]*[_-])?${DERIVED}s?/)[^/]+){1,3}`;
-const DATABASE_PATH = new RegExp(`^${anyOf([...PARENTS, '/docker', APPLICATION])}/${DATABASE}`, 'i');
+const APPLICATION_DIR = `/(?:srv|opt|data|mnt|docker|home)(?:/(?!(?:[^/]*[_-])?${DERIVED_DATA_DIR}s?/)[^/]+){1,3}`;
+const DATABASE_PATH = new RegExp(`^${anyOf([...PARENTS, '/docker', APPLICATION_DIR])}/${DATABASE_DIR}`, 'i');
 /** Not the directories below it, which may hold only downloads or thumbnails. */
 const SERVICE_PATH = new RegExp(
   `^${anyOf([...PARENTS, '/var', '/var/spool', '/var/www'])}/${anyOf(wordsOf(SERVICES))}(?:[/_-]data)?/?$`,
@@ -29,7 +29,7 @@ const SERVICE_PATH = new RegExp(
 const ALL_SERVICES = /^\/var(?:\/lib)?\/?$/;
 
 /** A file system has at least this share of its disk's size. The rest is metadata and reserve. */
-const MIN_USABLE = 0.85;
+const MIN_USABLE_FRACTION = 0.85;
 
 function wordsOf(text: string): readonly string[] {
   return text.trim().split(/\s+/);
@@ -43,22 +43,23 @@ function anyOf(words: readonly string[]): string {
  * The well-known data directory that a volume holds, if any. Of a bind mount, only a database counts: other directories of the node
  * are shared on purpose all the time.
  *
- * @param inside the file systems that a VM's agent reports
+ * @param fileSystems the file systems that a VM's agent reports
  */
-export function dataPathOn(disk: GuestDisk, config: GuestConfig, inside: readonly FileSystem[] = []): string | undefined {
+export function dataPathOn(disk: GuestDisk, config: GuestConfig, fileSystems: readonly FileSystem[] = []): string | undefined {
   if (disk.options.includes('ro=1')) return undefined;
-  const mounts = disk.mount === undefined ? mountsOn(disk, config, inside) : [disk.mount];
+  const mounts = disk.mount === undefined ? mountsOn(disk, config, fileSystems) : [disk.mount];
   if (disk.kind === 'bind') return mounts.find((mount) => DATABASE_PATH.test(mount));
   return mounts.find((mount) => [DATABASE_PATH, SERVICE_PATH, ALL_SERVICES].some((pattern) => pattern.test(mount)));
 }
 
 /** If the agent doesn't name a file system's disks, it is on the one whose size it has, unless a saved one has that size too. */
-function mountsOn(disk: GuestDisk, { disks }: GuestConfig, inside: readonly FileSystem[]): readonly string[] {
-  const fills = ({ total = 0 }: FileSystem, { size = 0 }: GuestDisk): boolean => total <= size && total >= size * MIN_USABLE;
-  const saved = disks.filter(({ backup }) => backup === true);
+function mountsOn(disk: GuestDisk, { disks }: GuestConfig, fileSystems: readonly FileSystem[]): readonly string[] {
+  const fills = ({ total = 0 }: FileSystem, { size = 0 }: GuestDisk): boolean =>
+    total <= size && total >= size * MIN_USABLE_FRACTION;
+  const backedUpDisks = disks.filter(({ backup }) => backup === true);
   const isOnDisk = (system: FileSystem): boolean => {
     if (system.diskKeys !== undefined) return system.diskKeys.includes(disk.key);
-    return fills(system, disk) && !saved.some((other) => fills(system, other));
+    return fills(system, disk) && !backedUpDisks.some((other) => fills(system, other));
   };
-  return inside.filter(isOnDisk).map(({ mount }) => mount);
+  return fileSystems.filter(isOnDisk).map(({ mount }) => mount);
 }

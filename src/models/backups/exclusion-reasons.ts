@@ -31,12 +31,12 @@ export function whyExcluded(disk: GuestDisk, excluding: ExcludingGuest): string 
   if (storage === undefined) return 'passed through from the node';
   if (disk.options.includes('ro=1')) return 'read-only';
   if (isSystemDisk(disk, config)) return undefined;
-  if (LUN_PLUGINS.has(definitions.find((d) => d.storage === storage)?.plugin)) return 'a whole SAN disk';
-  const isByDefault = kind === 'mount' && !hasBackupFlag(disk, config);
+  if (LUN_PLUGINS.has(definitions.find((definition) => definition.storage === storage)?.plugin)) return 'a whole SAN disk';
+  const isExcludedByDefault = kind === 'mount' && !hasBackupFlag(disk, config);
   // A mount point that outlived its guest, or was made to, is as easily forgotten as any other.
-  if (owner !== guest.vmid && (vmids.has(owner) || !isByDefault)) return `owned by VMID ${owner}`;
+  if (owner !== guest.vmid && (vmids.has(owner) || !isExcludedByDefault)) return `owned by VMID ${owner}`;
   if (servesBackups(guest, config, definitions, guestAddresses)) return 'the guest serves a backup storage';
-  if (kind === 'mount') return isByDefault ? undefined : 'set to backup=0';
+  if (kind === 'mount') return isExcludedByDefault ? undefined : 'set to backup=0';
   if (room !== undefined && size > room) return 'larger than the whole backup storage';
   return undefined;
 }

@@ -17,7 +17,7 @@ export const MIN_AGE_WITHOUT_JOB = 36 * HOUR;
 const UTC_OFFSETS = [-12 * HOUR, 0, 12 * HOUR];
 
 /** Two backups that are closer together than this were made by hand. */
-const MIN_SCHEDULED_GAP = 0.75 * DAY;
+const MIN_SCHEDULED_PAUSE = 0.75 * DAY;
 
 /**
  * Returns the maximum age in seconds of the guest's newest backup. It is on time while any storage's backups are.
@@ -30,8 +30,8 @@ export function formerMaxAge(guest: Guest, good: readonly BackupCopy[], jobs: re
   if (newest === undefined) return UNKNOWN_SCHEDULE;
   const deadlines = [...groupBy(good, ({ storage }) => storage)].map(([storage, copies]) => {
     const times = copies.flatMap(({ time }) => time ?? []);
-    const writers = jobs.filter((job) => (job.storage ?? storage) === storage);
-    return (times[0] ?? 0) + withinLimits(byHistory(times) ?? byJobs(guest, times, writers));
+    const storageJobs = jobs.filter((job) => (job.storage ?? storage) === storage);
+    return (times[0] ?? 0) + clampMaxAge(maxAgeByHistory(times) ?? maxAgeByJobs(guest, times, storageJobs));
   });
   return Math.max(...deadlines) - newest;
 }
@@ -42,43 +42,47 @@ export function formerMaxAge(guest: Guest, good: readonly BackupCopy[], jobs: re
  * @param runs newest first
  */
 export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | undefined {
-  const made = runs.filter(({ ok }) => ok);
-  const [last] = made;
+  const successes = runs.filter(({ ok }) => ok);
+  const [last] = successes;
   if (last?.isOutside !== true) return undefined;
-  return now - last.time <= withinLimits(byHistory(made.map(({ time }) => time))) ? last : undefined;
+  return now - last.time <= clampMaxAge(maxAgeByHistory(successes.map(({ time }) => time))) ? last : undefined;
 }
 
 /** Without a sign of a schedule, a script may save the guest once a week. */
-function withinLimits(age = UNKNOWN_SCHEDULE): number {
+function clampMaxAge(age = UNKNOWN_SCHEDULE): number {
   return Math.min(UNKNOWN_SCHEDULE, Math.max(MIN_AGE_WITHOUT_JOB, age));
 }
 
 /** @param times newest first */
 export function showsSchedule(times: readonly number[]): boolean {
-  return byHistory(times) !== undefined;
+  return maxAgeByHistory(times) !== undefined;
 }
 
 /** Undefined if the backups are too few to show a schedule. */
-function byHistory(times: readonly number[]): number | undefined {
-  const rhythms = UTC_OFFSETS.map((offset) => rhythmOf(unthinned(times), offset));
+function maxAgeByHistory(times: readonly number[]): number | undefined {
+  const rhythms = UTC_OFFSETS.map((offset) => rhythmOf(dropThinnedBackups(times), offset));
   if (rhythms.some(({ interval }) => interval === undefined)) return undefined;
   return Math.max(...rhythms.map((rhythm) => rhythm.allowedAge));
 }
 
 /** Leaves out the old backups that pruning has thinned. Unlike after a weekend, the short pauses never return among them. */
-function unthinned(times: readonly number[]): readonly number[] {
-  const gaps = times.slice(1).map((time, at) => (times[at] ?? time) - time);
-  const usual = Math.max(DAY, ...gaps.slice(0, 2));
-  return times.slice(0, gaps.findLastIndex((gap) => gap <= 1.5 * usual) + 2);
+function dropThinnedBackups(times: readonly number[]): readonly number[] {
+  const pauses = times.slice(1).map((time, at) => (times[at] ?? time) - time);
+  const usualPause = Math.max(DAY, ...pauses.slice(0, 2));
+  return times.slice(0, pauses.findLastIndex((pause) => pause <= 1.5 * usualPause) + 2);
 }
 
 /** A job that still names the guest needs no further sign. Any other must match the pause between the last two backups. */
-function byJobs(guest: Guest, [newest = 0, before]: readonly number[], writers: readonly BackupJob[]): number | undefined {
-  const gap = before === undefined ? undefined : newest - before;
-  const fitting = writers.filter((job) => (gap ?? 0) <= allowedAge(job));
-  const naming = fitting.filter((job) => namesGuest(job, guest));
-  const former = naming.length === 0 && (gap ?? 0) >= MIN_SCHEDULED_GAP ? fitting : naming;
-  return former.length === 0 ? undefined : Math.min(...former.map(allowedAge));
+function maxAgeByJobs(
+  guest: Guest,
+  [newest = 0, previous]: readonly number[],
+  storageJobs: readonly BackupJob[],
+): number | undefined {
+  const pause = previous === undefined ? undefined : newest - previous;
+  const fittingJobs = storageJobs.filter((job) => (pause ?? 0) <= allowedAge(job));
+  const namingJobs = fittingJobs.filter((job) => namesGuest(job, guest));
+  const formerJobs = namingJobs.length === 0 && (pause ?? 0) >= MIN_SCHEDULED_PAUSE ? fittingJobs : namingJobs;
+  return formerJobs.length === 0 ? undefined : Math.min(...formerJobs.map(allowedAge));
 }
 
 /** Whether a job would back the guest up if it were enabled, or if it ran on the guest's node and lists it or its pool. */

@@ -10,24 +10,24 @@ export async function gapsAbout(
   call: Call,
   coverage: GuestCoverage,
   listing: ServerListing | undefined,
-  others: readonly Gaps[],
+  searchGaps: readonly Gaps[],
 ): Promise<Gaps> {
   const { guest, targets = [], copies, judged, best, restorable, safety } = coverage;
-  const named = [judged, best].filter((copy) => copy !== undefined);
-  const details = await hiddenDetails(call, named);
-  const ofServers = listing?.gaps ?? NO_GAPS;
+  const shownCopies = [judged, best].filter((copy) => copy !== undefined);
+  const detailGaps = await hiddenDetails(call, shownCopies);
+  const serverGaps = listing?.gaps ?? NO_GAPS;
   // Any place that wasn't read may hold the backup, or the second copy, that the answer lacks.
-  if (restorable !== 'fresh' || safety?.hasSecond === 'unseen') return mergeGaps(...others, ofServers, details);
+  if (restorable !== 'fresh' || safety?.hasSecond === 'unseen') return mergeGaps(...searchGaps, serverGaps, detailGaps);
 
-  const own = new Set([...targets, ...copies].map(({ storage }) => storage));
-  const concerns = ({ where: { node = guest.node, storage }, kind }: ReadProblem): boolean => {
+  const guestStorages = new Set([...targets, ...copies].map(({ storage }) => storage));
+  const concernsGuest = ({ where: { node = guest.node, storage }, kind }: ReadProblem): boolean => {
     if (storage === undefined) return node === guest.node;
     // A shared storage is read through any node that is online.
-    return own.has(storage) && (node === guest.node || kind !== 'node-unreachable');
+    return guestStorages.has(storage) && (node === guest.node || kind !== 'node-unreachable');
   };
-  const isUnlisted = [...own].some((storage) => listing?.unjoined.has(storage));
-  const all = mergeGaps(...others, isUnlisted ? ofServers : { ...ofServers, why: undefined }, details);
-  const problems = all.problems.filter(concerns);
-  const isComplete = all.coverage === 'partial' && problems.length + all.hidden.length === 0 && all.why === undefined;
-  return { ...all, problems, coverage: isComplete ? 'complete' : all.coverage };
+  const usesUnmatchedStorage = [...guestStorages].some((storage) => listing?.unjoined.has(storage));
+  const allGaps = mergeGaps(...searchGaps, usesUnmatchedStorage ? serverGaps : { ...serverGaps, why: undefined }, detailGaps);
+  const problems = allGaps.problems.filter(concernsGuest);
+  const isComplete = allGaps.coverage === 'partial' && problems.length + allGaps.hidden.length === 0 && allGaps.why === undefined;
+  return { ...allGaps, problems, coverage: isComplete ? 'complete' : allGaps.coverage };
 }

@@ -46,7 +46,7 @@ export function withoutAwaited(targets: readonly JobTarget[] = []): readonly Job
 }
 
 export function goesByLogs({ state }: JobTarget): boolean {
-  return LOG_STATES.some((one) => one === state);
+  return LOG_STATES.some((logState) => logState === state);
 }
 
 export function isOutOfReach({ state }: JobTarget): boolean {
@@ -89,14 +89,16 @@ export function targetOfJob(job: BackupJob, guest: Guest, facts: BackupSearch): 
 }
 
 /** Whether every storage that may hold the guest's backups was read. `only` limits the check to one storage. */
-export function isAllRead(guest: Guest, { allStorages, server, everywhere }: BackupSearch, only?: string): boolean {
+export function isAllRead(guest: Guest, { allStorages, server, everywhere }: BackupSearch, onlyStorage?: string): boolean {
   const isRead = ({ state, node, listed }: LocationReading): boolean =>
     state === 'read' ||
     listed?.has(guest.vmid) === true ||
     (state === 'guests' && server.asked.has(guest.vmid)) ||
     (node !== undefined && node !== guest.node);
   if (server.failed.has(guest.vmid)) return false;
-  if (only === undefined) return allStorages && everywhere.places.every(isRead);
-  const places = everywhere.places.filter(({ storage, node }) => storage === only && (node === undefined || node === guest.node));
+  if (onlyStorage === undefined) return allStorages && everywhere.places.every(isRead);
+  const places = everywhere.places.filter(
+    ({ storage, node }) => storage === onlyStorage && (node === undefined || node === guest.node),
+  );
   return places.length > 0 && places.every(isRead);
 }

@@ -38,7 +38,7 @@ export interface LeftOut<V extends LeftOutVolume = LeftOutVolume> {
 export const NOTHING_LEFT_OUT: LeftOut<never> = { volumes: [], data: [], loss: 'nothing' };
 
 /** A VM's excluded disk is taken for swap or scratch space up to this size, or up to the size of its memory. */
-const SCRATCH_BYTES = 16 * 2 ** 30;
+const MAX_SCRATCH_BYTES = 16 * 2 ** 30;
 const SCRATCH_NAME = /(?:^|[^a-z])(?:swap|pagefile|scratch|te?mp(?:db)?|caches?|transcodes?|logs?)(?:$|[^a-z])/i;
 /** Paths that containers borrow from their node. */
 const SYSTEM_PATH = /^\/(?:dev\/(?:bus|dri|net|serial|shm|snd)|proc|sys|(?:var\/)?run|etc|usr|lib)(?:\/|$)/;
@@ -51,19 +51,20 @@ export function isScratchPath(path: string): boolean {
   return SCRATCH_NAME.test(path) || SYSTEM_PATH.test(path);
 }
 
-/** @param inside the file systems that a VM's agent reports */
+/** @param fileSystems the file systems that a VM's agent reports */
 export function leftOutOf(
   guest: Pick<Guest, 'maxMem'>,
   config: GuestConfig,
   definitions: readonly StorageDefinition[],
-  inside?: readonly FileSystem[],
+  fileSystems?: readonly FileSystem[],
 ): LeftOut<GuestDisk> {
   const volumes = config.disks.filter(({ backup }) => backup === false);
   const included = keptDisks(config).map(({ key, volume }) => ({ key, volume }));
   if (volumes.length === 0) return { included, ...NOTHING_LEFT_OUT };
-  const isEmpty = included.length === 0;
+  const isBackupEmpty = included.length === 0;
   const boot = bootDiskOf(config);
-  const isVital = (disk: GuestDisk): boolean => isEmpty || disk === boot || dataPathOn(disk, config, inside) !== undefined;
+  const isVital = (disk: GuestDisk): boolean =>
+    isBackupEmpty || disk === boot || dataPathOn(disk, config, fileSystems) !== undefined;
   const data = volumes.filter((disk) => isVital(disk) || holdsData(disk, config, guest.maxMem ?? 0, definitions));
   return { volumes, data, included, loss: lossOf(config, data) };
 }
@@ -74,21 +75,22 @@ export function leftOutOf(
  * @param tasks the guest's
  */
 export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks: readonly Task[] = []): LeftOut {
-  const held = run?.part?.volumes;
-  if (run === undefined || held === undefined) return today;
+  const loggedVolumes = run?.part?.volumes;
+  if (run === undefined || loggedVolumes === undefined) return today;
   const { included = [] } = today;
-  const matched = matchVolumes(held, [...included, ...today.volumes]);
+  const matchedKeys = matchVolumes(loggedVolumes, [...included, ...today.volumes]);
   // These tasks number the disks anew, so that one can get another's id. Two then match the same, and only the keys are sure.
   const mayBeRenumbered = tasks.some(
     (task) => isTaskType(task, 'restore', 'migrate', 'move-disk') && wasActiveAfter(task, run.time),
   );
-  const saved = mayBeRenumbered && matched.size < held.length ? new Set(held.map(({ key }) => key)) : matched;
-  const added = included.filter(({ key }) => !saved.has(key)).map(({ key }) => ({ key, isNew: true }));
+  const savedKeys =
+    mayBeRenumbered && matchedKeys.size < loggedVolumes.length ? new Set(loggedVolumes.map(({ key }) => key)) : matchedKeys;
+  const added = included.filter(({ key }) => !savedKeys.has(key)).map(({ key }) => ({ key, isNew: true }));
   // The log lists a volume as included even if the job skips its path.
-  const dropped = today.data.filter(({ key, isSkipped }) => saved.has(key) && !isSkipped);
+  const dropped = today.data.filter(({ key, isSkipped }) => savedKeys.has(key) && !isSkipped);
   if (added.length + dropped.length === 0) return today;
   const data = [...today.data.filter((volume) => !dropped.includes(volume)), ...added];
-  const loss = held.length === 0 ? 'all' : 'some';
+  const loss = loggedVolumes.length === 0 ? 'all' : 'some';
   return { ...today, volumes: [...today.volumes, ...added], data, dropped, loss: data.length === 0 ? 'nothing' : loss };
 }
 
@@ -96,20 +98,20 @@ export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks
  * Returns today's keys of the volumes that a backup holds. Each matches at most one: first by its id, which survives a move to
  * another bus, and then by its key, which survives a move to another storage.
  */
-function matchVolumes(held: readonly IncludedVolume[], today: readonly IncludedVolume[]): ReadonlySet<string> {
+function matchVolumes(loggedVolumes: readonly IncludedVolume[], today: readonly IncludedVolume[]): ReadonlySet<string> {
   const findById = (id: string | undefined) => today.find(({ volume }) => id !== undefined && volume === id);
-  return new Set(held.map(({ key, volume }) => findById(volume)?.key ?? key));
+  return new Set(loggedVolumes.map(({ key, volume }) => findById(volume)?.key ?? key));
 }
 
 /** How much of a guest a restore loses with these volumes. */
-export function lossOf(config: GuestConfig, lost: readonly GuestDisk[]): LeftOut['loss'] {
+export function lossOf(config: GuestConfig, lostDisks: readonly GuestDisk[]): LeftOut['loss'] {
   const kept = keptDisks(config);
-  if (lost.length === 0) return 'nothing';
+  if (lostDisks.length === 0) return 'nothing';
   if (kept.length === 0) return 'all';
-  if (lost.some((disk) => disk === bootDiskOf(config))) return 'most';
+  if (lostDisks.some((disk) => disk === bootDiskOf(config))) return 'most';
   // Disks and directories of the node can't be compared by size, and often have a backup of their own.
-  const onStorages = lost.filter(({ storage }) => storage !== undefined);
-  return totalSize(onStorages) > Math.max(SCRATCH_BYTES, totalSize(kept)) ? 'most' : 'some';
+  const onStorages = lostDisks.filter(({ storage }) => storage !== undefined);
+  return totalSize(onStorages) > Math.max(MAX_SCRATCH_BYTES, totalSize(kept)) ? 'most' : 'some';
 }
 
 /** The volumes with user data that are in a guest's backups. */
@@ -132,7 +134,7 @@ export function hasBackupFlag({ key }: GuestDisk, { values }: GuestConfig): bool
 function holdsData(disk: GuestDisk, config: GuestConfig, memory: number, definitions: readonly StorageDefinition[]): boolean {
   const { kind, volume, mount = '', options, size } = disk;
   if (options.includes('ro=1')) return false;
-  if (kind === 'disk') return size === undefined || size > Math.max(SCRATCH_BYTES, memory);
+  if (kind === 'disk') return size === undefined || size > Math.max(MAX_SCRATCH_BYTES, memory);
   if (disk.isSkipped) return !isScratchPath(mount);
   if (kind === 'mount') return !(hasBackupFlag(disk, config) && VOLATILE_PATH.test(mount));
   const isOnServer = options.includes('shared=1') || storageAt(`${volume}/`, definitions)?.shared === true;
@@ -141,12 +143,14 @@ function holdsData(disk: GuestDisk, config: GuestConfig, memory: number, definit
 
 /** Lists volumes, e.g. `mp0 (bind mount /tank/shares), mp1 (200 GiB)`. */
 export function volumesText(volumes: readonly LeftOutVolume[]): string {
-  const about = ({ kind, volume, size, isNew }: LeftOutVolume): string => {
+  const describeVolume = ({ kind, volume, size, isNew }: LeftOutVolume): string => {
     if (isNew) return 'included from the next run';
     if (kind === 'bind') return `bind mount ${volume}`;
     return size === undefined ? 'size unknown' : formatBytes(size);
   };
-  return volumes.map((volume) => `${volume.key} (${about(volume)}${volume.isSkipped ? ', exclude-path' : ''})`).join(', ');
+  return volumes
+    .map((volume) => `${volume.key} (${describeVolume(volume)}${volume.isSkipped ? ', exclude-path' : ''})`)
+    .join(', ');
 }
 
 /** Says what a restore would lose, if anything. */

@@ -8,7 +8,7 @@ import { MIN_AGE_WITHOUT_JOB, namesGuest, showsSchedule } from './former-schedul
 import type { BackupEvidence } from './verdict.ts';
 
 /** How long a lost copy is reported once the guest has missed a backup. One that stays away for longer is meant to. */
-const LOST_COPY_S = 30 * DAY;
+const REPORTED_FOR_SECONDS = 30 * DAY;
 
 /** A job that used to back a guest up. It is disabled, or it no longer selects the guest. */
 export interface LostCopy {
@@ -23,31 +23,32 @@ type History = Pick<BackupEvidence, 'guest' | 'good' | 'targets'>;
 /** @param jobs the disabled ones too */
 export function lostCopiesOf(history: History, jobs: readonly BackupJob[], now: number): readonly LostCopy[] {
   const { guest, good, targets = [] } = history;
-  const elsewhere = good.filter(({ storage }) => targets.every((target) => target.storage !== storage));
-  return [...groupBy(elsewhere, ({ storage }) => storage)].flatMap(([storage, copies]) => {
+  const copiesWithoutJob = good.filter(({ storage }) => targets.every((target) => target.storage !== storage));
+  return [...groupBy(copiesWithoutJob, ({ storage }) => storage)].flatMap(([storage, copies]) => {
     const times = copies.flatMap(({ time }) => time ?? []);
-    const [last, before] = times;
-    if (last === undefined || before === undefined || !ranBeside(history, last)) return [];
-    const writers = jobs.filter((job) => job.storage === storage);
-    if (writers.some(({ selection }) => selection.kind === 'all' && selection.exclude.includes(guest.vmid))) return [];
-    const naming = writers.filter((job) => namesGuest(job, guest));
+    const [last, previous] = times;
+    if (last === undefined || previous === undefined || !wasSecondCopy(history, last)) return [];
+    const storageJobs = jobs.filter((job) => job.storage === storage);
+    if (storageJobs.some(({ selection }) => selection.kind === 'all' && selection.exclude.includes(guest.vmid))) return [];
+    const namingJobs = storageJobs.filter((job) => namesGuest(job, guest));
     // Backups by hand must not pass for those of a job that doesn't name the guest.
-    const former = naming.length === 0 && showsSchedule(times) ? writers.filter(({ enabled }) => enabled) : naming;
-    const job = former.find((each) => hasStoppedLately(each, last - before, now - last));
+    const formerJobs =
+      namingJobs.length === 0 && showsSchedule(times) ? storageJobs.filter(({ enabled }) => enabled) : namingJobs;
+    const job = formerJobs.find((formerJob) => hasStoppedLately(formerJob, last - previous, now - last));
     return job === undefined ? [] : [{ job, storage, age: now - last }];
   });
 }
 
 /** Whether all of today's jobs already saved the guest before `time`. One that began later has taken the other's place. */
-function ranBeside({ good, targets = [] }: History, time: number): boolean {
+function wasSecondCopy({ good, targets = [] }: History, time: number): boolean {
   const counts = targets.map(
     ({ storage }) => good.filter((copy) => copy.storage === storage && (copy.time ?? time) < time).length,
   );
   return counts.every((count) => count > 0) && counts.some((count) => count > 1);
 }
 
-/** @param gap between the last two backups, in seconds */
-function hasStoppedLately(job: BackupJob, gap: number, age: number): boolean {
+/** @param lastPause between the last two backups, in seconds */
+function hasStoppedLately(job: BackupJob, lastPause: number, age: number): boolean {
   const allowed = Math.max(MIN_AGE_WITHOUT_JOB, allowedAge(job));
-  return gap <= allowed && age > allowed && age <= allowed + LOST_COPY_S;
+  return lastPause <= allowed && age > allowed && age <= allowed + REPORTED_FOR_SECONDS;
 }

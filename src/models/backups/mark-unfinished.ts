@@ -11,7 +11,7 @@ import type { BackupHistory } from './history/history.ts';
 import type { Search } from './history/log-search.ts';
 import { readBackupHistory } from './history/read-history.ts';
 
-const SNAPSHOT = /:backup\/(?:vm|ct)\//;
+const SNAPSHOT_VOLID = /:backup\/(?:vm|ct)\//;
 
 const MARKS: Readonly<Record<Completion, Partial<Backup>>> = {
   whole: {},
@@ -22,27 +22,33 @@ const MARKS: Readonly<Record<Completion, Partial<Backup>>> = {
 };
 
 /** Keeps the order. No log is read while all runs succeed, and one that can't be read leaves its snapshots unconfirmed. */
-export async function withCompletion(call: Call, backups: readonly Backup[], known?: Inventory): Promise<readonly Backup[]> {
-  const snapshots = backups.filter(({ source, volid }) => source === 'dry-run' && SNAPSHOT.test(volid));
+export async function withCompletion(
+  call: Call,
+  backups: readonly Backup[],
+  knownInventory?: Inventory,
+): Promise<readonly Backup[]> {
+  const snapshots = backups.filter(({ source, volid }) => source === 'dry-run' && SNAPSHOT_VOLID.test(volid));
   if (snapshots.length === 0) return backups;
-  const inventory = known ?? (await readInventory(call));
+  const inventory = knownInventory ?? (await readInventory(call));
   const guests = new Map<number | undefined, Guest>(inventory.guests.map((guest) => [guest.vmid, guest]));
   snapshots.sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
   const groups = [...groupBy(snapshots, ({ storage, vmid }) => `${storage} ${vmid}`).values()];
   const tracers = groups.map((group) => (history: BackupHistory) => traceSnapshots(history, guests.get(group[0].vmid), group));
-  const also = tracers.map(
+  const searches = tracers.map(
     (trace): Search =>
       (history) =>
-        trace(history).flatMap(decidingTasks),
+        trace(history).flatMap(tasksWorthReading),
   );
   const nodes = groups.flatMap(([{ vmid }]) => guests.get(vmid)?.node ?? onlineNodes(inventory));
-  const { data: history } = await readBackupHistory(call, inventory, { guests: [], also, followsMoves: true }, nodes);
-  const found = new Map(tracers.flatMap((trace) => trace(history)).map(({ snapshot, completion }) => [snapshot, completion]));
-  return backups.map((backup) => ({ ...backup, ...MARKS[found.get(backup) ?? 'untraced'] }));
+  const { data: history } = await readBackupHistory(call, inventory, { guests: [], also: searches, followsMoves: true }, nodes);
+  const completions = new Map(
+    tracers.flatMap((trace) => trace(history)).map(({ snapshot, completion }) => [snapshot, completion]),
+  );
+  return backups.map((backup) => ({ ...backup, ...MARKS[completions.get(backup) ?? 'untraced'] }));
 }
 
-function decidingTasks({ snapshot, runs }: TracedSnapshot): readonly Task[] {
+function tasksWorthReading({ snapshot, runs }: TracedSnapshot): readonly Task[] {
   const tasks = runs.map(({ task }) => task);
-  const isNamed = ({ vmid, snapshotTime }: GuestPart): boolean => vmid === snapshot.vmid && snapshotTime === snapshot.time;
-  return tasks.every(hasSucceeded) || runs.some(({ log }) => log?.guests.some(isNamed)) ? [] : tasks;
+  const namesSnapshot = ({ vmid, snapshotTime }: GuestPart): boolean => vmid === snapshot.vmid && snapshotTime === snapshot.time;
+  return tasks.every(hasSucceeded) || runs.some(({ log }) => log?.guests.some(namesSnapshot)) ? [] : tasks;
 }

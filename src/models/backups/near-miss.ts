@@ -18,26 +18,26 @@ export interface NearMiss {
  */
 export function nearMissOf(jobs: readonly BackupJob[], guest: Guest, newest: BackupCopy | undefined): NearMiss | undefined {
   const enabled = jobs.filter((job) => job.enabled);
-  const isAway = (job: BackupJob): boolean =>
+  const selectsOnOtherNode = (job: BackupJob): boolean =>
     job.selection.kind !== 'all' && jobSelects({ ...job, node: undefined }, guest) === true;
   const excludes = ({ selection }: BackupJob): boolean => selection.kind === 'all' && selection.exclude.includes(guest.vmid);
   // A guest that leaves a pool leaves its job without a trace, except for its backups.
-  const mayHaveLeft = (job: BackupJob): boolean =>
+  const mayHaveLeftPool = (job: BackupJob): boolean =>
     job.selection.kind === 'pool' &&
     (job.node ?? guest.node) === guest.node &&
     targetsOf(job).some((storage) => storage === newest?.storage);
   return (
-    missOf(
+    toNearMiss(
       'disabled',
       jobs.filter((job) => !job.enabled && jobSelects(job, guest)),
     ) ??
-    missOf('other-node', enabled.filter(isAway)) ??
-    missOf('excluded', enabled.filter(excludes)) ??
-    missOf('other-pool', enabled.filter(mayHaveLeft))
+    toNearMiss('other-node', enabled.filter(selectsOnOtherNode)) ??
+    toNearMiss('excluded', enabled.filter(excludes)) ??
+    toNearMiss('other-pool', enabled.filter(mayHaveLeftPool))
   );
 }
 
-function missOf(why: NearMiss['why'], [job, ...others]: readonly BackupJob[]): NearMiss | undefined {
+function toNearMiss(why: NearMiss['why'], [job, ...others]: readonly BackupJob[]): NearMiss | undefined {
   return job && { why, jobs: [job, ...others] };
 }
 
@@ -51,10 +51,10 @@ export function nearMissText({ why, jobs }: NearMiss, { pool }: Guest): string {
     case 'excluded':
       return `excluded from job ${backupJobTitle(job)}`;
     case 'other-pool': {
-      const selections = jobs.map((one) => `job ${backupJobTitle(one)} selects ${selectionText(one)}`);
+      const selections = jobs.map((poolJob) => `job ${backupJobTitle(poolJob)} selects ${selectionText(poolJob)}`);
       // A guest whose pool the token can't see seems to have none.
-      const home = pool === undefined ? "isn't a member" : `is in pool ${pool}`;
-      return `${shortList(selections, 2)}, but the guest ${home}`;
+      const membership = pool === undefined ? "isn't a member" : `is in pool ${pool}`;
+      return `${shortList(selections, 2)}, but the guest ${membership}`;
     }
   }
 }

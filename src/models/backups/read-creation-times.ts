@@ -18,7 +18,7 @@ import { groupsOf, type ServerListing } from './servers/listing.ts';
 /** Maximum number of VMs whose configuration is read in one call on a large cluster. */
 export const MAX_LOOKUPS = 30;
 /** Among this many guests or fewer, all are looked up. */
-const FEW_GUESTS = 60;
+const MAX_GUESTS_FOR_FULL_LOOKUP = 60;
 
 /** A VM's configuration records its creation, and a restore keeps that record. A clone inherits its source's. */
 export function creationTimeOf(config: GuestConfig | undefined): number | undefined {
@@ -55,8 +55,8 @@ export async function readCreationTimes(
 ): Promise<Reading<CreationTimes>> {
   const now = call.now() / 1000;
   const copiesOf = copiesByGuest(copies, NO_CREATION_TIMES);
-  const isFew = guests.length <= FEW_GUESTS;
-  const doubts = guests
+  const isFew = guests.length <= MAX_GUESTS_FOR_FULL_LOOKUP;
+  const uncertainGuests = guests
     .filter(({ node }) => isOnline(inventory.nodes, node))
     .flatMap((guest): UncertainGuest[] => {
       const { own } = copiesOf(guest);
@@ -69,11 +69,11 @@ export async function readCreationTimes(
       return since < started ? [{ guest, times, newest, isDecisive: newest < started }] : [];
     })
     .sort((a, b) => Number(b.isDecisive) - Number(a.isDecisive) || a.newest - b.newest);
-  const vms = doubts.filter(({ guest }) => guest.type === 'qemu' || configs.has(guest.vmid));
-  const usual = isFew ? FEW_GUESTS : MAX_LOOKUPS;
+  const vms = uncertainGuests.filter(({ guest }) => guest.type === 'qemu' || configs.has(guest.vmid));
+  const usual = isFew ? MAX_GUESTS_FOR_FULL_LOOKUP : MAX_LOOKUPS;
   const most = call.readsAll ? Math.max(usual, vms.filter(({ isDecisive }) => isDecisive).length) : usual;
-  const left = vms.slice(most).filter(({ isDecisive }) => isDecisive).length;
-  const why = `the check for a reused VMID was skipped for ${counted(left, 'guest')}; vmid= runs it`;
+  const skippedCount = vms.slice(most).filter(({ isDecisive }) => isDecisive).length;
+  const why = `the check for a reused VMID was skipped for ${counted(skippedCount, 'guest')}; vmid= runs it`;
   const readRecorded = async (_: Call, guest: Guest): Promise<number | undefined> =>
     creationTimeOf(configs.get(guest.vmid) ?? (await readRunningConfig(call, guest)));
   const [recorded, { data: history, problems }] = await Promise.all([
@@ -82,23 +82,23 @@ export async function readCreationTimes(
       vms.slice(0, most).map(({ guest }) => guest),
       readRecorded,
     ),
-    doubts.length === 0
+    uncertainGuests.length === 0
       ? NOT_ASKED
-      : readChanges(
+      : readHistoryWithRestores(
           call,
           inventory,
-          doubts.map(({ guest }) => guest),
+          uncertainGuests.map(({ guest }) => guest),
         ),
   ]);
-  const creationTimes = doubts.map(({ guest, times }): [number, number] => {
+  const creationTimes = uncertainGuests.map(({ guest, times }): [number, number] => {
     const logged = history === undefined ? 0 : loggedCreationOf(history, guest, times);
     return [guest.vmid, Math.max(logged, recorded.byItem.get(guest) ?? 0)];
   });
   // Only a task that is found changes anything, so it is no gap that older ones have been dropped.
-  const failures = problems.filter(({ where }) => doubts.some(({ guest }) => guest.node === where.node));
+  const failures = problems.filter(({ where }) => uncertainGuests.some(({ guest }) => guest.node === where.node));
   return withGaps(
     new Map(creationTimes.filter(([, time]) => time > 0)),
-    capGaps(left > 0, "some guests' creation times", why),
+    capGaps(skippedCount > 0, "some guests' creation times", why),
     recorded.gaps,
     problemGaps(failures),
   );
@@ -106,15 +106,16 @@ export async function readCreationTimes(
 
 /** The vmids of the guests whose creation time was asked for, and didn't arrive in time. */
 export function undatedAmong(guests: readonly Guest[], { data, problems }: Reading<CreationTimes>): ReadonlySet<number> {
-  const late = problems.filter(({ kind }) => kind === 'timeout').map(({ where }) => where);
-  const isLate = ({ vmid, node }: Guest) => late.some((where) => (where.vmid ?? vmid) === vmid && (where.node ?? node) === node);
+  const timeouts = problems.filter(({ kind }) => kind === 'timeout').map(({ where }) => where);
+  const isLate = ({ vmid, node }: Guest) =>
+    timeouts.some((where) => (where.vmid ?? vmid) === vmid && (where.node ?? node) === node);
   return new Set(guests.filter((guest) => !data.has(guest.vmid) && isLate(guest)).map(({ vmid }) => vmid));
 }
 
 /** The time of the oldest snapshot in each of a guest's groups; 0 if it wasn't read. */
 function oldestTimes(listing: ServerListing, guest: Guest): readonly number[] {
-  const filled = groupsOf(listing, guest).filter(({ count }) => count > 0);
-  return filled.map((group) => listing.snapshots.get(group)?.at(-1)?.time ?? 0);
+  const nonEmptyGroups = groupsOf(listing, guest).filter(({ count }) => count > 0);
+  return nonEmptyGroups.map((group) => listing.snapshots.get(group)?.at(-1)?.time ?? 0);
 }
 
 export async function readRunningConfig(call: Call, guest: Guest): Promise<GuestConfig> {
@@ -122,11 +123,15 @@ export async function readRunningConfig(call: Call, guest: Guest): Promise<Guest
 }
 
 /** A guest may have been created or restored on any node. The logs of its backups give the name that it had before a restore. */
-async function readChanges(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<Reading<BackupHistory>> {
+async function readHistoryWithRestores(
+  call: Call,
+  inventory: Inventory,
+  guests: readonly Guest[],
+): Promise<Reading<BackupHistory>> {
   const nodes = onlineNodes(inventory);
-  const listed = await readBackupHistory(call, inventory, { guests: [] }, nodes);
-  const restored = guests.filter(({ vmid }) => restoresOf(listed.data, vmid).length > 0);
-  if (restored.length === 0) return listed;
-  const restores = restored.flatMap(({ vmid }) => restoresOf(listed.data, vmid));
+  const history = await readBackupHistory(call, inventory, { guests: [] }, nodes);
+  const restored = guests.filter(({ vmid }) => restoresOf(history.data, vmid).length > 0);
+  if (restored.length === 0) return history;
+  const restores = restored.flatMap(({ vmid }) => restoresOf(history.data, vmid));
   return readBackupHistory(call, inventory, { guests: restored, also: [() => restores] }, nodes);
 }

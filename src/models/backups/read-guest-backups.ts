@@ -96,16 +96,19 @@ export async function readGuestBackups(
   query: GuestBackupQuery,
 ): Promise<Reading<GuestBackups>> {
   const { config, limit, thorough } = query;
-  const [listed, known, leftOut] = await Promise.all([
+  const [clusterBackups, checkedVisibility, leftOut] = await Promise.all([
     readClusterBackups(call, inventory, { guest, limit, isOwnNodeOnly: !thorough }),
     thorough ? storageCoverage(call) : undefined,
     readGuestLeftOut(call, guest, config),
   ]);
-  const opened = await withSnapshots(call, listed.data, [guest]);
-  const logged = await withLogs(call, inventory, opened.data, NO_SERVER, { guests: [guest], isBrief: !thorough });
-  const { listing, places, history, backups } = logged.data;
+  const withServerSnapshots = await withSnapshots(call, clusterBackups.data, [guest]);
+  const withLoggedBackups = await withLogs(call, inventory, withServerSnapshots.data, NO_SERVER, {
+    guests: [guest],
+    isBrief: !thorough,
+  });
+  const { listing, places, history, backups } = withLoggedBackups.data;
   const now = call.now() / 1000;
-  const found = withServerFacts(
+  const copiesWithVmid = withServerFacts(
     backups.filter(({ vmid }) => vmid === guest.vmid),
     listing,
     [],
@@ -114,11 +117,11 @@ export async function readGuestBackups(
     call,
     inventory,
     [guest],
-    found,
+    copiesWithVmid,
     listing,
     config && new Map([[guest.vmid, config]]),
   );
-  const { own: copies, others } = copiesByGuest(found, creationTimes.data)(guest);
+  const { own: copies, others } = copiesByGuest(copiesWithVmid, creationTimes.data)(guest);
   const good = copies.filter((copy) => flawOf(copy, now) === undefined);
   const copiesAt = ({ storage, node }: LocationReading) =>
     copies.filter((copy) => copy.storage === storage && copy.node === node);
@@ -130,18 +133,20 @@ export async function readGuestBackups(
   storages.sort(
     (a, b) => (b.newest?.time ?? 0) - (a.newest?.time ?? 0) || byText(a.storage, b.storage) || byText(a.node, b.node),
   );
-  const recent = storages.some((s) => s.newest?.time !== undefined && s.newest.time > now - RECENT_SECONDS);
+  const hasRecentBackup = storages.some(
+    (summary) => summary.newest?.time !== undefined && summary.newest.time > now - RECENT_SECONDS,
+  );
   // Hidden storages matter even beside a recent backup if the answer says whether there is a second copy.
-  const coverage = known ?? (recent && listing === undefined ? NO_GAPS : await storageAuditGaps(call));
+  const visibility = checkedVisibility ?? (hasRecentBackup && listing === undefined ? NO_GAPS : await storageAuditGaps(call));
   const notAsked = backupLocations(inventory, guest.node, thorough)
     .places.slice(limit)
     .filter(({ storage }) => !isJoined(listing, storage))
     .map(({ storage, shared, node }) => (shared ? storage : `${storage} (${node})`));
   // Finding no backups is inconclusive unless the other nodes' local storages were also read.
-  const isInconclusive = !query.thorough && inventory.nodes.length > 1 && storages.every((s) => s.count === 0);
+  const isInconclusive = !query.thorough && inventory.nodes.length > 1 && storages.every((summary) => summary.count === 0);
   // As in the coverage, what another node keeps on its own disks is no second copy to count on.
   const unlisted = places.filter(({ state, node = guest.node }) => state !== 'read' && node === guest.node);
-  const isAllRead = unlisted.length + notAsked.length + coverage.hidden.length === 0;
+  const isAllRead = unlisted.length + notAsked.length + visibility.hidden.length === 0;
   const runs = ownRunsOf(history, guest, creationTimes.data.get(guest.vmid));
   const safety = listing && safetyOf(guest, good, { listing, creationTimes: creationTimes.data, now, isAllRead });
   return withGaps(
@@ -149,7 +154,7 @@ export async function readGuestBackups(
       storages,
       notAsked,
       unread: failed.length,
-      hidden: coverage.hidden.length > 0,
+      hidden: visibility.hidden.length > 0,
       flaws: flawsOf(copies, guest.lock, now),
       others,
       otherName: good[0] && otherNameOn(good[0], guest),
@@ -160,11 +165,11 @@ export async function readGuestBackups(
     },
     mergeGaps(
       searchGaps(notAsked, isInconclusive),
-      listed,
-      logged,
+      clusterBackups,
+      withLoggedBackups,
       listing?.gaps ?? NO_GAPS,
-      opened,
-      coverage,
+      withServerSnapshots,
+      visibility,
       creationTimes,
       leftOut,
       await hiddenDetails(call, good.slice(0, 1)),
@@ -194,8 +199,8 @@ async function readGuestLeftOut(call: Call, guest: Guest, config: GuestConfig | 
 async function storageAuditGaps(call: Call): Promise<Gaps> {
   const privilege = 'Datastore.Audit';
   const path = '/storage';
-  const held = await attempt({}, () => call.rights.has(privilege, path));
-  if (held.data !== false) return NO_GAPS;
+  const privilegeCheck = await attempt({}, () => call.rights.has(privilege, path));
+  if (privilegeCheck.data !== false) return NO_GAPS;
   return hiddenGaps([{ what: 'storages', privilege, path }]);
 }
 

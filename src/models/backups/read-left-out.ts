@@ -37,46 +37,49 @@ export async function readLeftOut(
   jobs: readonly BackupJob[] | undefined,
   definitions: readonly StorageDefinition[],
 ): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
-  const enabled = (jobs ?? []).filter((job) => job.enabled);
-  const opened = await fanOut(
+  const enabledJobs = (jobs ?? []).filter((job) => job.enabled);
+  const jobVolumes = await fanOut(
     call,
-    enabled.slice(0, capFor(call, MAX_JOBS)),
+    enabledJobs.slice(0, capFor(call, MAX_JOBS)),
     () => ({}),
     async ({ id }) => {
       const { data } = await call.get('/cluster/backup/{id}/included_volumes', { id });
       return { leftOut: parseIncludedVolumes(data), withMounts: guestsWithMounts(data) };
     },
   );
-  const leftOut = new Map(opened.results.flatMap(({ data }) => [...data.leftOut]));
-  const isSelectedBy = (some: readonly BackupJob[], guest: Guest): boolean => some.some((job) => jobSelects(job, guest));
-  const answered = opened.results.map(({ item }) => item);
-  const unread = guests.filter((guest) => jobs === undefined || (isSelectedBy(enabled, guest) && !isSelectedBy(answered, guest)));
+  const leftOut = new Map(jobVolumes.results.flatMap(({ data }) => [...data.leftOut]));
+  const isSelectedBy = (jobList: readonly BackupJob[], guest: Guest): boolean => jobList.some((job) => jobSelects(job, guest));
+  const answeredJobs = jobVolumes.results.map(({ item }) => item);
+  const guestsWithoutAnswer = guests.filter(
+    (guest) => jobs === undefined || (isSelectedBy(enabledJobs, guest) && !isSelectedBy(answeredJobs, guest)),
+  );
   // A job lists a volume as included even if it skips its path.
-  const withMounts = new Set(opened.results.flatMap(({ data }) => data.withMounts));
+  const withMounts = new Set(jobVolumes.results.flatMap(({ data }) => data.withMounts));
   const containers = guests.filter(({ vmid, node }) => withMounts.has(vmid) && isOnline(nodes, node));
-  const patterns = await readNodePatterns(call, containers, enabled);
-  const exclusions = { jobs: enabled, nodePatterns: patterns.data };
-  const unsure = guests
+  const patterns = await readNodePatterns(call, containers, enabledJobs);
+  const exclusions = { jobs: enabledJobs, nodePatterns: patterns.data };
+  const guestsWithSkippedPaths = guests
     .filter(({ vmid }) => withMounts.has(vmid) && !leftOut.get(vmid)?.volumes.length)
     .filter((guest) => allJobsSkip(exclusions, guest, (pattern) => !isScratchPath(pattern)));
-  for (const { vmid } of [...unread, ...unsure]) leftOut.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
+  for (const { vmid } of [...guestsWithoutAnswer, ...guestsWithSkippedPaths])
+    leftOut.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
   const needsConfig = ({ volumes, isUnread }: LeftOut = NOTHING_LEFT_OUT): boolean => isUnread === true || volumes.length > 0;
-  const wanted = guests.filter(({ vmid, node }) => needsConfig(leftOut.get(vmid)) && isOnline(nodes, node));
-  const configs = await eachGuest(call, wanted.slice(0, capFor(call, MAX_CONFIGS)), readRunningConfig);
+  const guestsToRead = guests.filter(({ vmid, node }) => needsConfig(leftOut.get(vmid)) && isOnline(nodes, node));
+  const configs = await eachGuest(call, guestsToRead.slice(0, capFor(call, MAX_CONFIGS)), readRunningConfig);
   const configured = configs.results.map(({ item, data }) => ({
     guest: item,
     config: withSkippedVolumes(data, item, exclusions),
   }));
-  for (const [vmid, known] of await readLeftOutOf(call, configured, definitions)) leftOut.set(vmid, known);
+  for (const [vmid, byConfig] of await readLeftOutOf(call, configured, definitions)) leftOut.set(vmid, byConfig);
   return withGaps(
     leftOut,
-    opened.gaps,
+    jobVolumes.gaps,
     configs.gaps,
     patterns,
     capGaps(
-      wanted.length > capFor(call, MAX_CONFIGS),
+      guestsToRead.length > capFor(call, MAX_CONFIGS),
       'the other guests',
-      `the excluded volumes were only read in full for ${MAX_CONFIGS} of ${wanted.length} guests; use node= or pool=`,
+      `the excluded volumes were only read in full for ${MAX_CONFIGS} of ${guestsToRead.length} guests; use node= or pool=`,
     ),
   );
 }
@@ -87,12 +90,14 @@ export async function readRearrangedGuests(
   { nodes }: Inventory,
   guests: readonly Guest[],
   history: BackupHistory,
-  byJobs: ReadonlyMap<number, LeftOut>,
+  leftOutByJobs: ReadonlyMap<number, LeftOut>,
 ): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
   const rearranged = guests.filter(({ vmid, node }) => {
-    const held = history.byGuest.get(vmid)?.find(({ ok }) => ok)?.part?.volumes ?? [];
-    const included = byJobs.get(vmid)?.included ?? [];
-    const hasMoved = held.some((old) => included.some(({ key, volume }) => volume && volume === old.volume && key !== old.key));
+    const loggedVolumes = history.byGuest.get(vmid)?.find(({ ok }) => ok)?.part?.volumes ?? [];
+    const included = leftOutByJobs.get(vmid)?.included ?? [];
+    const hasMoved = loggedVolumes.some((old) =>
+      included.some(({ key, volume }) => volume && volume === old.volume && key !== old.key),
+    );
     return hasMoved && isOnline(nodes, node);
   });
   const configs = await eachGuest(call, rearranged.slice(0, MAX_CONFIGS), readRunningConfig);
@@ -109,12 +114,14 @@ export async function readLeftOutOf(
   guests: ConfigScan['configs'],
   definitions: readonly StorageDefinition[],
 ): Promise<ReadonlyMap<number, LeftOut>> {
-  const doubtful = guests.filter(({ guest, config }) => {
+  const guestsWithScratchDisks = guests.filter(({ guest, config }) => {
     const { volumes, data } = leftOutOf(guest, config, definitions);
     return data.length < volumes.length;
   });
-  const { data: inside } = await readExcludedFileSystems(call, doubtful);
-  return new Map(guests.map(({ guest, config }) => [guest.vmid, leftOutOf(guest, config, definitions, inside.get(guest.vmid))]));
+  const { data: fileSystems } = await readExcludedFileSystems(call, guestsWithScratchDisks);
+  return new Map(
+    guests.map(({ guest, config }) => [guest.vmid, leftOutOf(guest, config, definitions, fileSystems.get(guest.vmid))]),
+  );
 }
 
 function guestsWithMounts(data: unknown): readonly number[] {
@@ -127,7 +134,7 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
   const guests = new Map<number, LeftOut>();
   for (const row of listOf(rawOf(data)['children'], "the job's volumes")) {
     const vmid = vmidOf(row['id']);
-    const all = rowsOf(row['children']).flatMap((volume) => {
+    const allVolumes = rowsOf(row['children']).flatMap((volume) => {
       const key = textOf(volume['id'])?.split(':').at(-1);
       const name = cleanText(textOf(volume['name']) ?? '');
       const bind = key?.startsWith('mp') && name.startsWith('/') ? { kind: 'bind' as const } : {};
@@ -135,10 +142,12 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
         ? []
         : [{ key: cleanText(key), volume: name || undefined, ...bind, isOut: boolOf(volume['included']) === false }];
     });
-    const volumes = all.flatMap(({ isOut, ...volume }) => (isOut ? [volume] : [])).sort((a, b) => compareKeys(a.key, b.key));
-    if (vmid === undefined || all.length === 0) continue;
+    const volumes = allVolumes
+      .flatMap(({ isOut, ...volume }) => (isOut ? [volume] : []))
+      .sort((a, b) => compareKeys(a.key, b.key));
+    if (vmid === undefined || allVolumes.length === 0) continue;
     // An EFI disk or a TPM state holds no user data.
-    const included = all
+    const included = allVolumes
       .filter(({ key, isOut }) => !isOut && !/^(?:efidisk|tpmstate)/.test(key))
       .map(({ key, volume }) => ({ key, volume }));
     const loss = included.length === 0 ? 'all' : 'some';

@@ -29,38 +29,42 @@ export async function readLocations(
   unreachable: readonly ReadProblem[],
   guest?: GuestId,
 ): Promise<Reading<SearchedStorages>> {
-  const listed = readServerListing(call);
-  const [{ data: listing, ...gaps }, out] = await Promise.all([
-    listed,
+  const pendingListing = readServerListing(call);
+  const [{ data: listing, ...gaps }, clusterLists] = await Promise.all([
+    pendingListing,
     fanOut(
       call,
       places,
       ({ node, storage }) => ({ node, storage }),
       async (place) =>
-        place.plugin === 'pbs' && isJoined((await listed).data, place.storage) ? undefined : readLocation(call, place, guest),
+        place.plugin === 'pbs' && isJoined((await pendingListing).data, place.storage)
+          ? undefined
+          : readLocation(call, place, guest),
     ),
   ]);
-  const read = new Map(out.results.map(({ item, data }) => [item, data]));
+  const readingByPlace = new Map(clusterLists.results.map(({ item, data }) => [item, data]));
   const searched = {
     listing,
-    readings: places.filter(({ storage }) => !isJoined(listing, storage)).map((place) => ({ place, reading: read.get(place) })),
+    readings: places
+      .filter(({ storage }) => !isJoined(listing, storage))
+      .map((place) => ({ place, reading: readingByPlace.get(place) })),
     unreachable: unreachable.filter(({ where }) => !isJoined(listing, where.storage)),
   };
-  return withGaps(searched, gaps, out.gaps);
+  return withGaps(searched, gaps, clusterLists.gaps);
 }
 
 async function readLocation(call: Call, place: StorageLocation, guest?: GuestId): Promise<ListedCopies> {
   const listed = await readStorageBackups(call, { ...place, vmid: guest?.vmid, type: guest?.type });
   const reading = { ...listed, data: await withCompletion(call, listed.data) };
-  if (reading.data.some(({ verification }) => verification === 'failed')) return withInheritedResults(call, place, reading);
+  if (reading.data.some(({ verification }) => verification === 'failed')) return markSyncedFailures(call, place, reading);
   if (place.isUnmounted !== true) return reading;
   return { ...reading, data: reading.data.map((backup) => ({ ...backup, strandedOn: place.node })) };
 }
 
 /** The cluster lists a failure that came with a sync like a copy's own. If the storage's datastore is unknown, it counts as that. */
-async function withInheritedResults(call: Call, { storage }: StorageLocation, reading: ListedCopies): Promise<ListedCopies> {
+async function markSyncedFailures(call: Call, { storage }: StorageLocation, reading: ListedCopies): Promise<ListedCopies> {
   const { data: definitions } = await attemptReading(() => readStorageDefinitions(call));
-  const datastore = definitions?.find((one) => one.storage === storage)?.backupServer?.datastore;
+  const datastore = definitions?.find((definition) => definition.storage === storage)?.backupServer?.datastore;
   const stateOf = ({ verification, verifyTask }: BackupCopy): string | undefined =>
     parseVerification(verification, verifyTask, { datastore: textOf(datastore) })?.state ?? verification;
   return { ...reading, data: reading.data.map((copy) => ({ ...copy, verification: stateOf(copy) })) };

@@ -36,48 +36,51 @@ export interface FoundWithLogs extends ClusterBackups {
 export async function withLogs(
   call: Call,
   inventory: Inventory,
-  found: ClusterBackups,
+  clusterBackups: ClusterBackups,
   server: ServerBackups,
   query: LogQuery,
 ): Promise<Reading<FoundWithLogs>> {
   const { guests, removed = [] } = query;
-  const wanted = [...guests, ...removed];
-  const [listed, { data: jobs }, { data: definitions = [] }] = await Promise.all([
-    Promise.all(found.places.map((place) => withRefusal(call, place, server, wanted))),
+  const allGuests = [...guests, ...removed];
+  const [markedPlaces, { data: jobs }, { data: definitions = [] }] = await Promise.all([
+    Promise.all(clusterBackups.places.map((place) => markRefusedOrBlocked(call, place, server, allGuests))),
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
   ]);
-  const off = mergeStorages(inventory, definitions).filter((storage) => isAway(storage, listed));
-  const closed = [...listed.filter((place) => usesLogs(place) || place.state === 'unreachable'), ...off];
+  const offStorages = mergeStorages(inventory, definitions).filter((storage) => isOffNow(storage, markedPlaces));
+  const placesWithoutList = [...markedPlaces.filter((place) => usesLogs(place) || place.state === 'unreachable'), ...offStorages];
   const directories = jobs?.flatMap(({ directory }) => directory ?? []) ?? [];
-  const unlisted = new Set([...closed.map(({ storage }) => storage), ...directories]);
-  const search = { ...query, unlisted, lacksList: listed.some(usesLogs), followsMoves: true };
+  const unlisted = new Set([...placesWithoutList.map(({ storage }) => storage), ...directories]);
+  const search = { ...query, unlisted, lacksList: markedPlaces.some(usesLogs), followsMoves: true };
   const { data: history, ...historyGaps } = await readBackupHistory(
     call,
     inventory,
     search,
     removed.length > 0 ? onlineNodes(inventory) : [],
   );
-  const runs = unique(wanted.map(({ vmid }) => vmid)).flatMap((vmid) => history.byGuest.get(vmid) ?? []);
-  const inUse = off.filter(({ storage }) => runs.some((run) => run.storage === storage) && !hasRefusedJob(history, storage));
-  const absences = await readAbsences(call, inUse, inventory);
-  const asleep = inUse.filter(({ storage, nodes }) => isOftenAway(absences.data, storage, nodes));
-  const places = withSleeping(listed, asleep).map((place) =>
-    hasRefusedJob(history, place.storage) ? { ...place, standIn: undefined } : place,
+  const runs = unique(allGuests.map(({ vmid }) => vmid)).flatMap((vmid) => history.byGuest.get(vmid) ?? []);
+  const offButInUse = offStorages.filter(
+    ({ storage }) => runs.some((run) => run.storage === storage) && !wasOffAtLastRun(history, storage),
   );
-  const own = jobs?.filter((job) => job.enabled && guests.some((guest) => jobSelects(job, guest) !== false));
-  const isUnused = (storage: string): boolean => query.isBrief === true && own?.flatMap(targetsOf).includes(storage) === false;
-  const backups = [...found.backups, ...runs.flatMap((run) => loggedCopy(run, places) ?? [])];
-  const byGuest = found.byGuest.filter(({ storage }) => !server.refused.has(storage));
+  const absences = await readAbsences(call, offButInUse, inventory);
+  const asleep = offButInUse.filter(({ storage, nodes }) => isOftenAway(absences.data, storage, nodes));
+  const places = markAsleep(markedPlaces, asleep).map((place) =>
+    wasOffAtLastRun(history, place.storage) ? { ...place, standIn: undefined } : place,
+  );
+  const guestJobs = jobs?.filter((job) => job.enabled && guests.some((guest) => jobSelects(job, guest) !== false));
+  const isUnused = (storage: string): boolean =>
+    query.isBrief === true && guestJobs?.flatMap(targetsOf).includes(storage) === false;
+  const backups = [...clusterBackups.backups, ...runs.flatMap((run) => loggedCopy(run, places) ?? [])];
+  const byGuest = clusterBackups.byGuest.filter(({ storage }) => !server.refused.has(storage));
   return withGaps(
-    { ...found, places, byGuest, backups, history, historyGaps },
+    { ...clusterBackups, places, byGuest, backups, history, historyGaps },
     ...places.map((place) => gapsOf(place, place.standIn === 'asleep' || isUnused(place.storage))),
     places.some(usesLogs) ? historyGaps : NO_GAPS,
     absences,
   );
 }
 
-async function withRefusal(
+async function markRefusedOrBlocked(
   call: Call,
   place: LocationReading,
   server: ServerBackups,
@@ -90,12 +93,12 @@ async function withRefusal(
   const isBlocked = problems.length > 0 && problems.every(({ isNodeBlocked }) => isNodeBlocked);
   // A storage that a request still waits for may be what blocks the node.
   if (!isBlocked || nodesWaitingFor(call, storage).length > 0) return place;
-  const answered = [...server.asked].filter((vmid) => state === 'guests' && !server.failed.get(vmid)?.includes(storage));
-  return { ...place, standIn: 'blocked', listed: new Set(answered) };
+  const listedVmids = [...server.asked].filter((vmid) => state === 'guests' && !server.failed.get(vmid)?.includes(storage));
+  return { ...place, standIn: 'blocked', listed: new Set(listedVmids) };
 }
 
-function isAway(storage: Storage, places: readonly LocationReading[]): boolean {
-  const place = places.find((one) => isPlaceOf(storage, one));
+function isOffNow(storage: Storage, places: readonly LocationReading[]): boolean {
+  const place = places.find((candidate) => isPlaceOf(storage, candidate));
   if (storage.state === 'disabled') return storage.content.includes('backup') && place === undefined;
   return storage.state === 'inactive' && place?.state === 'unreachable';
 }
@@ -105,7 +108,7 @@ function isPlaceOf({ storage, nodes }: Storage, place: LocationReading): boolean
 }
 
 /** A storage that didn't wake up for its last scheduled run may have died in its sleep. */
-function hasRefusedJob({ runs }: BackupHistory, storage: string): boolean {
+function wasOffAtLastRun({ runs }: BackupHistory, storage: string): boolean {
   const isScheduled = ({ task, jobs }: BackupRun): boolean => jobs.some((job) => isOnSchedule(task, job));
   const last = runs.find((run) => run.target === storage && (run.log?.command !== undefined || isScheduled(run)));
   if (last === undefined) return false;
@@ -114,13 +117,13 @@ function hasRefusedJob({ runs }: BackupHistory, storage: string): boolean {
 }
 
 /** The inventory doesn't list a disabled storage, so that has no place yet. */
-function withSleeping(places: readonly LocationReading[], asleep: readonly Storage[]): readonly LocationReading[] {
+function markAsleep(places: readonly LocationReading[], asleep: readonly Storage[]): readonly LocationReading[] {
   const disabled = asleep.filter(({ state }) => state === 'disabled');
   const added = disabled.map(
     ({ storage }): LocationReading => ({ storage, node: undefined, state: 'unreachable', needs: undefined }),
   );
   return [...places, ...added].map((place) =>
-    asleep.some((one) => isPlaceOf(one, place)) ? { ...place, standIn: 'asleep' } : place,
+    asleep.some((candidate) => isPlaceOf(candidate, place)) ? { ...place, standIn: 'asleep' } : place,
   );
 }
 

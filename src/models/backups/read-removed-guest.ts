@@ -42,52 +42,62 @@ export async function readRemovedGuest(
   inventory: Inventory,
   vmid: number,
 ): Promise<Reading<RemovedGuest | undefined>> {
-  const [listed, storages] = await Promise.all([readClusterBackups(call, inventory), storageCoverage(call)]);
+  const [clusterBackups, storageGaps] = await Promise.all([readClusterBackups(call, inventory), storageCoverage(call)]);
   const ofEitherType: readonly GuestId[] = [
     { vmid, type: 'qemu' },
     { vmid, type: 'lxc' },
   ];
-  const [server, opened] = await Promise.all([
-    readServerBackups(call, inventory, [{ vmid, node: onlineNodes(inventory)[0] ?? '' }], listed.data.byGuest, 1),
-    withSnapshots(call, listed.data, ofEitherType),
+  const [server, withServerSnapshots] = await Promise.all([
+    readServerBackups(call, inventory, [{ vmid, node: onlineNodes(inventory)[0] ?? '' }], clusterBackups.data.byGuest, 1),
+    withSnapshots(call, clusterBackups.data, ofEitherType),
   ]);
-  const away = new Set(
-    listed.data.places.filter(({ state, node }) => state === 'unreachable' && node === undefined).map(({ storage }) => storage),
+  const unreachableStorages = new Set(
+    clusterBackups.data.places
+      .filter(({ state, node }) => state === 'unreachable' && node === undefined)
+      .map(({ storage }) => storage),
   );
-  const logged = await withLogs(call, inventory, opened.data, server, {
+  const withLoggedBackups = await withLogs(call, inventory, withServerSnapshots.data, server, {
     guests: [],
     removed: ofEitherType,
-    also: [backupsOfRemoved(vmid, away)],
+    also: [backupsOfRemoved(vmid, unreachableStorages)],
   });
-  const { history, backups, places, listing } = logged.data;
+  const { history, backups, places, listing } = withLoggedBackups.data;
 
   const removal = history.tasksByGuest.get(vmid)?.find((task) => isTaskType(task, 'destroy') && hasSucceeded(task));
   const runs = history.byGuest.get(vmid)?.filter(({ fate }) => fate !== undefined) ?? [];
   const copies = [...backups, ...server.backups]
     .filter((copy) => copy.vmid === vmid)
     .sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
-  const since = existedSince(history, vmid, removal);
-  const own = copies.filter((copy) => isOfRemoved(copy, since, removal));
-  const best = bestCopy(own.filter((copy) => flawOf(copy, history.now) === undefined));
-  const last = runs.find(({ time, fate }) => time >= since && fate === 'kept');
-  const isOutOfReach = last !== undefined && last.time > (best?.time ?? 0) && isUnreachable(last, places);
+  const createdAt = existedSince(history, vmid, removal);
+  const ownCopies = copies.filter((copy) => belongsToRemovedGuest(copy, createdAt, removal));
+  const best = bestCopy(ownCopies.filter((copy) => flawOf(copy, history.now) === undefined));
+  const lastKeptRun = runs.find(({ time, fate }) => time >= createdAt && fate === 'kept');
+  const isOutOfReach = lastKeptRun !== undefined && lastKeptRun.time > (best?.time ?? 0) && isUnreachable(lastKeptRun, places);
   const guest = {
-    name: last?.part?.name,
+    name: lastKeptRun?.part?.name,
     removal,
     copies,
     best,
     excluded: runThatMade(best, runs)?.part?.excluded ?? [],
-    outOfReach: isOutOfReach ? copyOfRun(last, last.storage ?? '') : undefined,
-    flaws: flawsOf(own, undefined, history.now),
-    others: copies.filter((copy) => !own.includes(copy)),
+    outOfReach: isOutOfReach ? copyOfRun(lastKeptRun, lastKeptRun.storage ?? '') : undefined,
+    flaws: flawsOf(ownCopies, undefined, history.now),
+    others: copies.filter((copy) => !ownCopies.includes(copy)),
     isByLogs: places.some(usesLogs),
   };
   const hasTrace = removal !== undefined || copies.length + runs.length > 0;
-  return withGaps(hasTrace ? guest : undefined, listed, storages, server.gaps, opened, logged, listing?.gaps ?? NO_GAPS);
+  return withGaps(
+    hasTrace ? guest : undefined,
+    clusterBackups,
+    storageGaps,
+    server.gaps,
+    withServerSnapshots,
+    withLoggedBackups,
+    listing?.gaps ?? NO_GAPS,
+  );
 }
 
 /** A backup from before its creation is an earlier guest's. One from after its removal, or of the other type, is another cluster's. */
-function isOfRemoved({ time = 0, type, otherOwner }: BackupCopy, created: number, removal: Task | undefined): boolean {
+function belongsToRemovedGuest({ time = 0, type, otherOwner }: BackupCopy, created: number, removal: Task | undefined): boolean {
   if (time < created || otherOwner !== undefined) return false;
   if (removal === undefined) return true;
   const otherType = removal.type === 'qmdestroy' ? 'lxc' : 'qemu';

@@ -4,10 +4,10 @@ import { type GuestMirror, missedBy, type Safety } from './safety.ts';
 /** What is wrong with the jobs that should copy a guest's backups. */
 export function safetyIssues(safety: Safety | undefined): readonly string[] {
   if (safety === undefined) return [];
-  const missed = [...new Set(missedBy(safety).map(({ jobTitle }) => jobTitle))];
-  const instead = safety.hasSecond === 'yes' ? `, but it has a second copy on ${safety.second?.storage}` : '';
+  const skippingJobs = [...new Set(missedBy(safety).map(({ jobTitle }) => jobTitle))];
+  const secondCopyNote = safety.hasSecond === 'yes' ? `, but it has a second copy on ${safety.second?.storage}` : '';
   return [
-    ...(missed.length === 0 ? [] : [`sync job ${inSentence(missed)} leaves it out${instead}`]),
+    ...(skippingJobs.length === 0 ? [] : [`sync job ${inSentence(skippingJobs)} leaves it out${secondCopyNote}`]),
     ...new Set(safety.mirrors.filter(({ state }) => state === 'behind').map(behindText)),
   ];
 }

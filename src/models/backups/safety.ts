@@ -73,29 +73,29 @@ export interface SafetyFacts {
 export function safetyOf(guest: GuestId, good: readonly BackupCopy[], facts: SafetyFacts): Safety {
   const { listing, now } = facts;
   const [newest] = good;
-  const { mirrors, unseen, tapes } = copiesMadeOf(guest, facts);
+  const { mirrors, unseen, tapes } = findMirrors(guest, facts);
   const mirrored = mirrors.flatMap(({ copies }) => copies.filter((copy) => flawOf(copy, now) === undefined));
-  const found = [...good, ...mirrored].map((copy) => withSite(copy, listing));
+  const allCopies = [...good, ...mirrored].map((copy) => withSite(copy, listing));
   // Backups of different owners may be of different clusters' guests, so neither stands in for the other.
-  const everywhere = found
+  const everywhere = allCopies
     .filter(({ otherOwner }) => otherOwner === newest?.otherOwner)
     .sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
-  const home = newest && siteOf(withSite(newest, listing));
-  const elsewhere = everywhere.filter((copy) => siteOf(copy) !== home);
-  const foreign = found.filter((copy) => copy.otherOwner !== newest?.otherOwner && siteOf(copy) !== home);
+  const homeSite = newest && siteOf(withSite(newest, listing));
+  const elsewhere = everywhere.filter((copy) => siteOf(copy) !== homeSite);
+  const otherOwnersCopies = allCopies.filter((copy) => copy.otherOwner !== newest?.otherOwner && siteOf(copy) !== homeSite);
   const maybeOn = new Set([
     ...unseen,
     ...tapes.map((job) => `tape (job ${serverJobTitle(job)})`),
-    ...foreign.map(({ storage }) => storage),
+    ...otherOwnersCopies.map(({ storage }) => storage),
   ]);
   const isUnjoined = ({ storage }: BackupCopy): boolean => listing.unjoined.has(storage);
-  const isBlind = !facts.isAllRead || !listing.seesCopyJobs || maybeOn.size > 0 || good.some(isUnjoined);
+  const mayHaveMore = !facts.isAllRead || !listing.seesCopyJobs || maybeOn.size > 0 || good.some(isUnjoined);
   return {
     verified: newest && verificationOf(newest),
     lastVerified: everywhere.find((copy) => copy.verification === 'ok' && copy.isVerifiedHere !== false && !copy.isDoubtful),
-    hasSecond: secondCopyAmong(elsewhere, mirrors, isBlind),
+    hasSecond: secondCopyAmong(elsewhere, mirrors, mayHaveMore),
     second: elsewhere[0],
-    mayHaveMore: isBlind,
+    mayHaveMore,
     seesCopyJobs: listing.seesCopyJobs,
     maybeOn: [...maybeOn],
     oldest: everywhere.some(({ source, standsFor = 1 }) => standsFor > 1 || source === 'log')
@@ -110,10 +110,10 @@ export function safetyOf(guest: GuestId, good: readonly BackupCopy[], facts: Saf
 function secondCopyAmong(
   elsewhere: readonly BackupCopy[],
   mirrors: readonly GuestMirror[],
-  isBlind: boolean,
+  mayHaveMore: boolean,
 ): Safety['hasSecond'] {
   const [newest] = elsewhere;
-  if (newest === undefined) return isBlind ? 'unseen' : 'no';
+  if (newest === undefined) return mayHaveMore ? 'unseen' : 'no';
   // A cluster can have a storage on a sync job's target, so the place is told by its site.
   const isLagging = mirrors.some(({ isLagging, copies }) => isLagging && copies.some((copy) => siteOf(copy) === siteOf(newest)));
   return isLagging ? 'behind' : 'yes';
@@ -129,18 +129,18 @@ function withSite(copy: BackupCopy, { unjoined }: ServerListing): BackupCopy {
 }
 
 /** What the servers' sync jobs have made of a guest's backups, and the tape jobs that have run over them. */
-function copiesMadeOf(guest: GuestId, { listing, creationTimes }: SafetyFacts) {
+function findMirrors(guest: GuestId, { listing, creationTimes }: SafetyFacts) {
   const name = groupNameFor(guest);
-  const homes = listing.backupTargets.flatMap(({ place, listed, mirrors }) => {
-    const outlasting = mirrors.map(({ groups }) => groups.get(name)).find((group) => group !== undefined);
-    return listed?.groups.get(name) ?? (outlasting && absentAt(place, outlasting)) ?? [];
+  const homeGroups = listing.backupTargets.flatMap(({ place, listed, mirrors }) => {
+    const mirroredGroup = mirrors.map(({ groups }) => groups.get(name)).find((group) => group !== undefined);
+    return listed?.groups.get(name) ?? (mirroredGroup && absentAt(place, mirroredGroup)) ?? [];
   });
-  const synced = homes.flatMap((home) => syncedFrom(home, listing.copiesOf).map((copy) => ({ home, copy })));
+  const synced = homeGroups.flatMap((home) => syncedFrom(home, listing.copiesOf).map((copy) => ({ home, copy })));
   const mirrors = synced.map(({ home, copy }): GuestMirror => {
     const { route, group } = copy;
     const label = labelOf(copy);
-    const there = group === undefined ? [] : copiesIn(listing, group, label, otherOwnerOf(listing, home));
-    const copies = there.filter((one) => isCopyOf(one, guest, creationTimes));
+    const mirroredCopies = group === undefined ? [] : copiesIn(listing, group, label, otherOwnerOf(listing, home));
+    const copies = mirroredCopies.filter((candidate) => isCopyOf(candidate, guest, creationTimes));
     const exclusions = route.job.filters.filter((filter) => filter.startsWith('exclude:'));
     return {
       job: route.job.id,
@@ -155,8 +155,8 @@ function copiesMadeOf(guest: GuestId, { listing, creationTimes }: SafetyFacts) {
       copies,
     };
   });
-  const groups = [...homes, ...synced.flatMap(({ copy }) => copy.group ?? [])];
-  const unseen = synced.flatMap(({ copy }) => (isUnseen(copy) ? [labelOf(copy)] : []));
+  const groups = [...homeGroups, ...synced.flatMap(({ copy }) => copy.group ?? [])];
+  const unseen = synced.flatMap(({ copy }) => (hasUnlistedTarget(copy) ? [labelOf(copy)] : []));
   return {
     mirrors,
     unseen,
@@ -169,7 +169,7 @@ function labelOf({ place }: SyncedCopy): string {
 }
 
 /** A copy can be known to be behind from its source alone. */
-function isUnseen({ state, group }: SyncedCopy): boolean {
+function hasUnlistedTarget({ state, group }: SyncedCopy): boolean {
   return state === 'unseen' || (state === 'behind' && group === undefined);
 }
 

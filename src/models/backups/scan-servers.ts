@@ -43,22 +43,32 @@ export async function readServers(
   const servers = everywhere.byGuest;
   if (servers.length === 0) return NO_SCAN;
   const continued = after?.[0] === SCAN;
-  const rest = unscanned(guests, after);
-  const most = capFor(call, guestsPerCall(everywhere));
+  const pendingGuests = unscanned(guests, after);
+  const maxGuests = capFor(call, guestsPerCall(everywhere));
   // If all guests fit in one call, ignore `limit` and read them all, so that the rows can be sorted worst first.
-  const several = continued || rest.length > most;
-  const server = await readServerBackups(call, inventory, rest, servers, several ? Math.min(most, limit ?? most) : most);
+  const spansPages = continued || pendingGuests.length > maxGuests;
+  const server = await readServerBackups(
+    call,
+    inventory,
+    pendingGuests,
+    servers,
+    spansPages ? Math.min(maxGuests, limit ?? maxGuests) : maxGuests,
+  );
   if (server.refused.size === servers.length && !continued) return { ...NO_SCAN, server };
-  const from = continued ? Number(after?.[1] ?? 0) : 0;
+  const previousVmid = continued ? Number(after?.[1] ?? 0) : 0;
   const isReached = (vmid: number): boolean =>
     server.stoppedAfter === undefined || server.asked.has(vmid) || server.failed.has(vmid);
   // A report doesn't go by vmid.
-  const highest = server.stoppedAfter && Math.max(...server.asked, ...server.failed.keys());
+  const highestVmid = server.stoppedAfter && Math.max(...server.asked, ...server.failed.keys());
   return {
     server,
-    byNumber: several || server.stoppedAfter !== undefined,
+    byNumber: spansPages || server.stoppedAfter !== undefined,
     continued,
-    unfinished: resumePoint(SCAN, highest, `${servers.map((s) => s.storage).join(', ')} can only be read one guest at a time`),
-    looksAt: (vmid) => vmid > from && isReached(vmid),
+    unfinished: resumePoint(
+      SCAN,
+      highestVmid,
+      `${servers.map((backupServer) => backupServer.storage).join(', ')} can only be read one guest at a time`,
+    ),
+    looksAt: (vmid) => vmid > previousVmid && isReached(vmid),
   };
 }

@@ -11,7 +11,7 @@ import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 
-function jobsOf(guest: Guest, jobs: readonly BackupJob[]): readonly BackupJob[] {
+function jobsForContainer(guest: Guest, jobs: readonly BackupJob[]): readonly BackupJob[] {
   return guest.type === 'lxc' ? jobs.filter((job) => job.enabled && knownSettingsSelect(job, guest) !== false) : [];
 }
 
@@ -29,9 +29,11 @@ export async function readNodePatterns(
   guests: readonly Guest[],
   jobs: readonly BackupJob[],
 ): Promise<Reading<NodePatterns>> {
-  const storageOn = new Map(guests.flatMap((guest) => jobsOf(guest, jobs).map(({ storage }) => [guest.node, storage] as const)));
-  const { byItem, gaps } = await eachNode(call, [...storageOn.keys()], (_, node) =>
-    readPatternsOf(call, node, storageOn.get(node)),
+  const storageByNode = new Map(
+    guests.flatMap((guest) => jobsForContainer(guest, jobs).map(({ storage }) => [guest.node, storage] as const)),
+  );
+  const { byItem, gaps } = await eachNode(call, [...storageByNode.keys()], (_, node) =>
+    readPatternsOf(call, node, storageByNode.get(node)),
   );
   return withGaps(byItem, gaps);
 }
@@ -49,15 +51,17 @@ async function readPatternsOf(call: Call, node: string, storage: string | undefi
   });
   const patterns = rawOf(data)['exclude-path'];
   // A path can have spaces, as `Plex Media Server` does.
-  const listed: readonly unknown[] = Array.isArray(patterns) ? patterns : (textOf(patterns)?.split(',') ?? []);
-  return listed.flatMap((pattern) => textOf(pattern) || []);
+  const patternList: readonly unknown[] = Array.isArray(patterns) ? patterns : (textOf(patterns)?.split(',') ?? []);
+  return patternList.flatMap((pattern) => textOf(pattern) || []);
 }
 
 /** Whether a container has jobs, and each has such a pattern. One job without it is enough to save a volume. */
 export function allJobsSkip({ jobs, nodePatterns }: Exclusions, guest: Guest, applies: (pattern: string) => boolean): boolean {
-  const own = jobsOf(guest, jobs);
-  const ofNode = nodePatterns?.get(guest.node) ?? [];
-  return own.length > 0 && own.every(({ excludedPaths }) => [...ofNode, ...excludedPaths].some(applies));
+  const containerJobs = jobsForContainer(guest, jobs);
+  const patternsOfNode = nodePatterns?.get(guest.node) ?? [];
+  return (
+    containerJobs.length > 0 && containerJobs.every(({ excludedPaths }) => [...patternsOfNode, ...excludedPaths].some(applies))
+  );
 }
 
 export function withSkippedVolumes(config: GuestConfig, guest: Guest, exclusions: Exclusions): GuestConfig {
@@ -83,12 +87,12 @@ export function isIncludedMount({ kind, backup }: GuestDisk): boolean {
 /** Whether a shell pattern matches a directory, one above it, or all that is in it. Without a leading slash, it matches at any depth. */
 function skipsAllOf(pattern: string, directory: string): boolean {
   const glob = pattern.replace(/(?:\/(?:\*\*\/)?\??\*+|\/)$/, '');
-  const source = glob.replace(/\*\*\/|\*+|\[[!^]?(?:0-9|a-z|A-Z|\w)+\]|[^\w/]/g, regexOf);
+  const source = glob.replace(/\*\*\/|\*+|\[[!^]?(?:0-9|a-z|A-Z|\w)+\]|[^\w/]/g, globTokenToRegex);
   const path = directory.replace(/^\/?/, '/');
   return new RegExp(`${pattern.startsWith('/') ? '^' : '/'}${source}(?:/|$)`).test(path);
 }
 
-function regexOf(token: string): string {
+function globTokenToRegex(token: string): string {
   if (token === '**/') return '(?:.*/)?';
   if (token.startsWith('*')) return '[^/]*';
   if (token === '?') return '[^/]';

@@ -94,30 +94,32 @@ export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): B
   // A job that the guest has just joined sets its limit only if there is no other.
   const targets = nonEmpty(withoutAwaited(evidence.targets)) ?? evidence.targets;
   const { now, maxAge } = options;
-  const limitOf = ({ job }: JobTarget): number => maxAge ?? allowedAge(job);
-  const overdue = (targets ?? []).filter((target) => age === undefined || age > limitOf(target));
+  const maxAgeOf = ({ job }: JobTarget): number => maxAge ?? allowedAge(job);
+  const overdueJobs = (targets ?? []).filter((target) => age === undefined || age > maxAgeOf(target));
   // The backups on an unreachable storage can't be checked, so only the logs can show that its job has failed.
-  const failed = overdue.filter((target) => !isOutOfReach(target) || target.hasStopped);
-  const strictest = (jobs: readonly JobTarget[] = []) => (jobs.length === 0 ? maxAge : Math.min(...jobs.map(limitOf)));
-  const allowed = strictest(targets);
+  const failedJobs = overdueJobs.filter((target) => !isOutOfReach(target) || target.hasStopped);
+  const strictestMaxAge = (jobs: readonly JobTarget[] = []) => (jobs.length === 0 ? maxAge : Math.min(...jobs.map(maxAgeOf)));
+  const allowed = strictestMaxAge(targets);
 
-  if (guest.template) return notRecent('template', evidence, undefined, now);
-  if (evidence.isPoolHidden || evidence.undecidedJob !== undefined) return unknown('hidden', undefined);
-  if (targets?.length === 0) return withoutJob(evidence, now);
+  if (guest.template) return notRecentVerdict('template', evidence, undefined, now);
+  if (evidence.isPoolHidden || evidence.undecidedJob !== undefined) return unknownVerdict('hidden', undefined);
+  if (targets?.length === 0) return judgeWithoutJob(evidence, now);
   // Without the schedules, an age can only be held against an explicit max_age.
-  if (allowed === undefined || (targets === undefined && age === undefined)) return unknown('hidden', allowed);
-  if (overdue.length > 0 && mayHaveNewer(evidence, overdue, maxAge)) return unknown('hidden', strictest(overdue));
-  if (failed.length === 0 && overdue.some(({ state }) => state === 'outside')) return unknown('hidden', strictest(overdue));
-  if (overdue.length > 0 && failed.length === 0) return unknown('unreachable', strictest(overdue));
-  if (judged === undefined && failed.every(({ state }) => state === 'not-logged')) return unknown('hidden', allowed);
-  if (judged === undefined) return notRecent('no-usable-backup-found', evidence, strictest(failed), now);
-  if (age === undefined || age > allowed) return notRecent('stale', evidence, strictest(failed), now);
+  if (allowed === undefined || (targets === undefined && age === undefined)) return unknownVerdict('hidden', allowed);
+  if (overdueJobs.length > 0 && mayHaveNewer(evidence, overdueJobs, maxAge))
+    return unknownVerdict('hidden', strictestMaxAge(overdueJobs));
+  if (failedJobs.length === 0 && overdueJobs.some(({ state }) => state === 'outside'))
+    return unknownVerdict('hidden', strictestMaxAge(overdueJobs));
+  if (overdueJobs.length > 0 && failedJobs.length === 0) return unknownVerdict('unreachable', strictestMaxAge(overdueJobs));
+  if (judged === undefined && failedJobs.every(({ state }) => state === 'not-logged')) return unknownVerdict('hidden', allowed);
+  if (judged === undefined) return notRecentVerdict('no-usable-backup-found', evidence, strictestMaxAge(failedJobs), now);
+  if (age === undefined || age > allowed) return notRecentVerdict('stale', evidence, strictestMaxAge(failedJobs), now);
 
   const freshSince = now - allowed;
   const fresh = evidence.good.filter(({ time = 0 }) => time >= freshSince);
   const recent = { isRecent: true, allowed, restorable: restorableSince(freshSince, evidence) };
-  if (mayBeOthers(evidence, judged, freshSince)) return unknown('hidden', allowed);
-  if (fresh.every(({ mayBeUnfinished }) => mayBeUnfinished)) return unknown('doubtful', allowed);
+  if (mayBeAnotherGuests(evidence, judged, freshSince)) return unknownVerdict('hidden', allowed);
+  if (fresh.every(({ mayBeUnfinished }) => mayBeUnfinished)) return unknownVerdict('doubtful', allowed);
   if (fresh.every(({ isDoubtful }) => isDoubtful)) return { ...recent, state: 'doubtful' };
   if (evidence.errors.some(({ bearsOn }) => bearsOn === 'result')) return { ...recent, state: 'doubtful' };
   if (leftOut.loss !== 'nothing') return { ...recent, state: 'incomplete' };
@@ -125,14 +127,19 @@ export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): B
   return { ...recent, state: 'covered' };
 }
 
-function unknown(state: CoverageState, allowed: number | undefined): BackupVerdict {
+function unknownVerdict(state: CoverageState, allowed: number | undefined): BackupVerdict {
   return { state, allowed, isRecent: false, restorable: 'unseen' };
 }
 
-function notRecent(state: CoverageState, evidence: BackupEvidence, allowed: number | undefined, now: number): BackupVerdict {
+function notRecentVerdict(
+  state: CoverageState,
+  evidence: BackupEvidence,
+  allowed: number | undefined,
+  now: number,
+): BackupVerdict {
   const verdict = { state, allowed, isRecent: false };
   // Without a job, any storage is as likely as another to hold a newer backup.
-  if (state === 'no-job' && evidence.hasUnreadStorage) return unknown(state, allowed);
+  if (state === 'no-job' && evidence.hasUnreadStorage) return unknownVerdict(state, allowed);
   // A synced copy or a backup by hand can be fresh, although the job has left none.
   if (allowed !== undefined && restorableSince(now - allowed, evidence) === 'fresh') return { ...verdict, restorable: 'fresh' };
   if (evidence.best !== undefined) return { ...verdict, restorable: 'old' };
@@ -144,15 +151,17 @@ export function mayHaveUnseen({ hasUnreadStorage, isByLogs, source }: BackupEvid
   return hasUnreadStorage || isByLogs || source === undefined;
 }
 
-function withoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
+function judgeWithoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
   const { guest, judged, age, dump, formerMaxAge = UNKNOWN_SCHEDULE } = evidence;
   const allowed = formerMaxAge < UNKNOWN_SCHEDULE ? formerMaxAge : undefined;
   if (judged === undefined || age === undefined || age > formerMaxAge) {
     // The API can't show whether the file that a run wrote outside the storages is still there.
-    return dump === undefined ? notRecent('no-job', evidence, allowed, now) : { ...unknown('no-job', undefined), isRecent: true };
+    return dump === undefined
+      ? notRecentVerdict('no-job', evidence, allowed, now)
+      : { ...unknownVerdict('no-job', undefined), isRecent: true };
   }
-  if (judged.mayBeUnfinished) return unknown('no-job', undefined);
-  if ((otherNameOn(judged, guest) ?? judged.otherOwner) !== undefined) return unknown('no-job', undefined);
+  if (judged.mayBeUnfinished) return unknownVerdict('no-job', undefined);
+  if ((otherNameOn(judged, guest) ?? judged.otherOwner) !== undefined) return unknownVerdict('no-job', undefined);
   return { state: 'no-job', allowed, isRecent: true, restorable: restorableSince(now - formerMaxAge, evidence) };
 }
 
@@ -183,12 +192,12 @@ function mayHaveNewer(
 }
 
 /** Whether the fresh backup may be of an earlier guest with the same VMID, or of another cluster's. */
-function mayBeOthers({ guest, good, mayPredate }: BackupEvidence, judged: BackupCopy, freshSince: number): boolean {
+function mayBeAnotherGuests({ guest, good, mayPredate }: BackupEvidence, judged: BackupCopy, freshSince: number): boolean {
   if (mayPredate) return true;
   // The cluster can't add to a group of another owner.
   if (judged.otherOwner !== undefined) return true;
   if (otherNameOn(judged, guest) === undefined) return false;
   // A renaming doesn't explain the other name if only older backups have today's.
-  const named = good.find((copy) => copy.storage === judged.storage && hasNameOf(copy, guest));
-  return named?.time !== undefined && named.time < freshSince;
+  const lastWithOwnName = good.find((copy) => copy.storage === judged.storage && hasNameOf(copy, guest));
+  return lastWithOwnName?.time !== undefined && lastWithOwnName.time < freshSince;
 }

@@ -63,7 +63,7 @@ export function siteAt({ server, datastore }: Omit<ServerPlace, 'namespace'>): s
   return `${server}\n${datastore}`;
 }
 
-const TYPES = { vm: 'qemu', ct: 'lxc', host: undefined } as const;
+const GUEST_TYPES = { vm: 'qemu', ct: 'lxc', host: undefined } as const;
 
 export function groupNameFor({ type, vmid }: GuestId): string {
   return `${type === 'qemu' ? 'vm' : 'ct'}/${vmid}`;
@@ -111,7 +111,7 @@ export function copiesIn(
   storage: string,
   otherOwner: string | undefined,
 ): readonly BackupCopy[] {
-  const type = TYPES[group.type];
+  const type = GUEST_TYPES[group.type];
   if (type === undefined || !/^\d+$/.test(group.id) || group.count === 0) return [];
   const site = siteAt(group);
   const vmid = Number(group.id);

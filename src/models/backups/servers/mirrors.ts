@@ -46,15 +46,15 @@ export function absentAt({ server, datastore, namespace }: ServerPlace, { type, 
 export function syncedFrom(
   group: ServerGroup,
   copiesOf: CopyFinder,
-  before: readonly SyncedCopy[] = [],
-  start = group,
+  path: readonly SyncedCopy[] = [],
+  original = group,
 ): readonly SyncedCopy[] {
   return copiesOf(group).synced.flatMap((copy) => {
     const { route, place, state } = copy;
-    const passed = [start, ...before.map((step) => step.place)].map(placeKey);
-    if (passed.includes(placeKey(place)) || before.some((step) => step.route === route)) return [];
+    const visitedPlaces = [original, ...path.map((step) => step.place)].map(placeKey);
+    if (visitedPlaces.includes(placeKey(place)) || path.some((step) => step.route === route)) return [];
     const next = configured(place);
     if (next === undefined || state === 'filtered' || state === 'unseen') return [copy];
-    return [copy, ...syncedFrom(copy.group ?? absentAt(next, group), copiesOf, [...before, copy], start)];
+    return [copy, ...syncedFrom(copy.group ?? absentAt(next, group), copiesOf, [...path, copy], original)];
   });
 }

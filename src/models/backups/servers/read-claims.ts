@@ -15,24 +15,24 @@ import type { Claim, ClaimsOn } from '../../backup-server/claims.ts';
 import { canWrite, groupNameFor } from './listing.ts';
 
 export async function readClaims(context: CallContext, servers: readonly Identity[]): Promise<Reading<ClaimsOn>> {
-  const clusters = await Promise.all(clusterCallsIn(context).map((call) => readOrExplain(call, servers)));
+  const clusters = await Promise.all(clusterCallsIn(context).map((call) => readClaimsOrGap(call, servers)));
   return withGaps<ClaimsOn>((group) => clusters.flatMap(({ data }) => data(group)), mergeGaps(...clusters));
 }
 
-async function readOrExplain(call: Call, servers: readonly Identity[]): Promise<Reading<ClaimsOn>> {
-  const unread = (why: Words): Reading<ClaimsOn> =>
+async function readClaimsOrGap(call: Call, servers: readonly Identity[]): Promise<Reading<ClaimsOn>> {
+  const toGap = (why: Words): Reading<ClaimsOn> =>
     withGaps(() => [], unreadGaps(true, `backups are not matched to the guests of cluster ${call.session.name} (${why})`));
   try {
-    const read = await withTimeout(call, LIMIT_MS.clusterOfBackups).wait(readCluster(call, servers));
-    return read ?? unread('it did not respond in time');
+    const claims = await withTimeout(call, LIMIT_MS.clusterOfBackups).wait(readClusterClaims(call, servers));
+    return claims ?? toGap('it did not respond in time');
   } catch (thrown) {
     const error = toApiError(thrown);
     if (error.kind === 'cancelled') throw error;
-    return unread(asClause(error.words));
+    return toGap(asClause(error.words));
   }
 }
 
-async function readCluster(call: Call, servers: readonly Identity[]): Promise<Reading<ClaimsOn>> {
+async function readClusterClaims(call: Call, servers: readonly Identity[]): Promise<Reading<ClaimsOn>> {
   const cluster = call.session.name;
   const [definitions, { guests }, { coverage }] = await Promise.all([
     readStorageDefinitions(call),
@@ -40,16 +40,16 @@ async function readCluster(call: Call, servers: readonly Identity[]): Promise<Re
     guestCoverage(call),
   ]);
   const storages = definitions.data.flatMap(({ backupServer, namespace = '' }) => {
-    const [only, another] = backupServer === undefined ? [] : serversMatching(backupServer, servers);
-    if (backupServer === undefined || only === undefined || another !== undefined) return [];
-    return [{ ...backupServer, server: only.server, place: placeText({ ...backupServer, namespace }) }];
+    const [match, secondMatch] = backupServer === undefined ? [] : serversMatching(backupServer, servers);
+    if (backupServer === undefined || match === undefined || secondMatch !== undefined) return [];
+    return [{ ...backupServer, server: match.server, place: placeText({ ...backupServer, namespace }) }];
   });
   const byName = new Map(guests.map((guest) => [groupNameFor(guest), guest]));
   const claimsOn: ClaimsOn = (group): readonly Claim[] => {
-    const isOwn = storages.some(
+    const isWrittenByCluster = storages.some(
       ({ server, place, username }) => server === group.server && place === placeText(group) && canWrite(username, group),
     );
-    if (!isOwn || group.type === 'host') return [];
+    if (!isWrittenByCluster || group.type === 'host') return [];
     const guest = byName.get(groupName(group));
     if (guest === undefined) return [{ cluster, guest: coverage === 'complete' ? 'gone' : 'unseen', name: undefined }];
     return [{ cluster, guest: guest.template ? 'template' : 'exists', name: guest.name }];

@@ -10,10 +10,10 @@ import type { GuestId } from '../copy.ts';
 import { groupsOf, listingWith, type ServerListing } from './listing.ts';
 
 /** The budget if not all snapshots can be read anyway. It covers more guests than fit on a page. */
-const PART_BUDGET = SNAPSHOT_BUDGET / 4;
+const SNAPSHOTS_PER_PART = SNAPSHOT_BUDGET / 4;
 
 /** The part of a call's remaining time that the snapshots can use. */
-const SHARE = 2 / 3;
+const TIME_SHARE = 2 / 3;
 
 /** Whether one answer can read the snapshots of all these guests. */
 export function fitsBudget(listing: ServerListing, guests: readonly GuestId[]): boolean {
@@ -22,46 +22,46 @@ export function fitsBudget(listing: ServerListing, guests: readonly GuestId[]): 
 
 /** The first guests whose snapshots fit in the budget for a part of them, and at least one. */
 export function firstWithinBudget<G extends GuestId>(listing: ServerListing, guests: readonly G[]): readonly G[] {
-  let left = PART_BUDGET;
-  const over = guests.findIndex((guest) => {
-    left -= countOf(groupsOf(listing, guest));
-    return left < 0;
+  let remainingBudget = SNAPSHOTS_PER_PART;
+  const firstOverBudget = guests.findIndex((guest) => {
+    remainingBudget -= countOf(groupsOf(listing, guest));
+    return remainingBudget < 0;
   });
-  return over < 0 ? guests : guests.slice(0, Math.max(1, over));
+  return firstOverBudget < 0 ? guests : guests.slice(0, Math.max(1, firstOverBudget));
 }
 
 /**
  * Adds the snapshots of all the guests to the listing or, if those are too many, of the first ones.
  *
- * @param opens chooses the groups instead, for a caller with a budget of its own
+ * @param selectsGroup chooses the groups instead, for a caller with a budget of its own
  */
 export async function readGuestSnapshots(
   call: Call,
   listing: ServerListing,
-  all: readonly GuestId[],
-  opens?: (group: ServerGroup) => boolean,
+  allGuests: readonly GuestId[],
+  selectsGroup?: (group: ServerGroup) => boolean,
 ): Promise<Reading<ServerListing>> {
-  const guests = opens !== undefined || fitsBudget(listing, all) ? all : firstWithinBudget(listing, all);
-  const wanted = new Set(guests.flatMap((guest) => groupsOf(listing, guest)).filter(opens ?? (() => true)));
+  const guests = selectsGroup !== undefined || fitsBudget(listing, allGuests) ? allGuests : firstWithinBudget(listing, allGuests);
+  const wantedGroups = new Set(guests.flatMap((guest) => groupsOf(listing, guest)).filter(selectsGroup ?? (() => true)));
   // A slow server keeps what it has delivered by then, and leaves time for the reads that follow.
-  const ms = call.remaining() * SHARE;
+  const ms = call.remaining() * TIME_SHARE;
   const readings = await Promise.all(
     backupServersOf(call).map((server) => {
-      const isHere = (group: ServerGroup): boolean => group.server === server.session.name;
-      return onServer(withTimeout(server, ms), (on) =>
-        readSnapshotsOf(on, [...wanted].filter(isHere), listing.known.groups.filter(isHere)),
+      const isOnServer = (group: ServerGroup): boolean => group.server === server.session.name;
+      return onServer(withTimeout(server, ms), (serverCall) =>
+        readSnapshotsOf(serverCall, [...wantedGroups].filter(isOnServer), listing.known.groups.filter(isOnServer)),
       );
     }),
   );
   const snapshots = new Map(readings.flatMap(({ data = [] }) => [...data]));
-  const opened = all.filter((guest) => {
-    const filled = groupsOf(listing, guest).filter(({ count }) => count > 0);
-    return filled.length === 0 || filled.some((group) => wanted.has(group));
+  const coveredGuests = allGuests.filter((guest) => {
+    const nonEmptyGroups = groupsOf(listing, guest).filter(({ count }) => count > 0);
+    return nonEmptyGroups.length === 0 || nonEmptyGroups.some((group) => wantedGroups.has(group));
   });
-  const why = `verification was read for only ${opened.length} of ${all.length} guests`;
+  const why = `verification was read for only ${coveredGuests.length} of ${allGuests.length} guests`;
   return withGaps(
     listingWith(listing, snapshots),
     ...readings,
-    capGaps(opened.length < all.length, "the other guests' snapshots", why),
+    capGaps(coveredGuests.length < allGuests.length, "the other guests' snapshots", why),
   );
 }

@@ -28,7 +28,7 @@ import { configured, placeKey, sourcesOf, targetsOf } from './mirrors.ts';
  * The part of a call's remaining time that the servers get; the cluster needs its turn if they fail. A server that is off is noticed
  * much sooner, so this waits only for a slow one, whose answer is worth it.
  */
-const SHARE = 1 / 2;
+const TIME_SHARE = 1 / 2;
 
 interface Match {
   readonly storage: string;
@@ -58,34 +58,38 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
     routes,
     showsAllCopyJobs,
     gaps,
-  } = await readServers(calls.map((one) => withTimeout(one, one.remaining() * SHARE)));
-  const matched = storages.map((each) => matchOf(each, servers));
-  const matches = matched.flatMap(({ data }) => data ?? []);
+  } = await readServers(calls.map((serverCall) => withTimeout(serverCall, serverCall.remaining() * TIME_SHARE)));
+  const matchReadings = storages.map((storage) => matchStorage(storage, servers));
+  const matches = matchReadings.flatMap(({ data }) => data ?? []);
   const targets = matches.flatMap(({ place }) => targetsOf(place, routes));
   // The other sources of a target show which of its groups may be of other guests.
   const rivals = targets.flatMap((target) => sourcesOf(target, routes).flatMap((source) => configured(source) ?? []));
-  const places = distinct([...matches.map(({ place }) => place), ...targets, ...rivals]);
+  const places = uniquePlaces([...matches.map(({ place }) => place), ...targets, ...rivals]);
   const listedServers = await Promise.all(reached.map((setup) => readPlaces(setup, places)));
   const readings = listedServers.map((server) => namespacesOn(server, places));
   const namespaces = new Map(readings.flatMap(({ data }) => data.map((listed) => [placeKey(listed), listed])));
-  const results = matches.map((match) => joinOf(match, namespaces, routes));
+  const joinReadings = matches.map((match) => joinStorage(match, namespaces, routes));
   const isFed = ({ listed }: JoinedStorage): number => Number(sourcesOf(listed, routes).length > 0);
-  const joined = results.flatMap(({ data }) => data ?? []).sort((a, b) => isFed(a) - isFed(b));
-  const others = storages.filter((one) => !joined.some(({ storage }) => storage === one.storage));
-  const trusted = matches.filter((match, index) => !match.needsProof || results[index]?.data !== undefined);
+  const joined = joinReadings.flatMap(({ data }) => data ?? []).sort((a, b) => isFed(a) - isFed(b));
+  const unjoinedStorages = storages.filter((candidate) => !joined.some(({ storage }) => storage === candidate.storage));
+  const trustedMatches = matches.filter((match, index) => !match.needsProof || joinReadings[index]?.data !== undefined);
   const listedAt = (place: ServerPlace): ListedNamespace | undefined => namespaces.get(placeKey(place));
   const listing = {
     joined,
-    backupTargets: distinct(trusted.map(({ place }) => place)).map((place) => ({
+    backupTargets: uniquePlaces(trustedMatches.map(({ place }) => place)).map((place) => ({
       place,
       listed: listedAt(place),
       mirrors: targetsOf(place, routes).flatMap((target) => listedAt(target) ?? []),
     })),
-    unjoined: new Map(others.map(({ storage, reference }) => [storage, siteOf(reference, trusted)])),
+    unjoined: new Map(unjoinedStorages.map(({ storage, reference }) => [storage, siteOf(reference, trustedMatches)])),
     seesCopyJobs: showsAllCopyJobs,
     seesTasks: reached.some(({ rights }) => seesAllTasks(rights)),
-    gaps: mergeGaps(gaps.servers, gaps.jobs, ...matched, ...readings, ...results),
-    known: knownGroupsOf({ now: call.now() / 1000, routes, servers: new Map(listedServers.map((one) => [one.server, one])) }),
+    gaps: mergeGaps(gaps.servers, gaps.jobs, ...matchReadings, ...readings, ...joinReadings),
+    known: knownGroupsOf({
+      now: call.now() / 1000,
+      routes,
+      servers: new Map(listedServers.map((listed) => [listed.server, listed])),
+    }),
   };
   return withGaps(listingWith(listing, new Map()));
 }
@@ -96,45 +100,50 @@ function siteOf({ host, port, datastore }: ServerReference, matches: readonly Ma
   return siteAt({ server: known?.place.server ?? `${host}:${port}`, datastore });
 }
 
-function matchOf(
+function matchStorage(
   { storage, namespace, reference }: Pick<Match, 'storage' | 'reference'> & { readonly namespace: string },
   servers: readonly SyncSetup[],
 ): Reading<Match | undefined> {
   const { datastore } = reference;
-  const alike = serversFor(reference, servers);
-  const candidates = alike.filter(({ datastores }) => datastores?.includes(datastore) !== false);
-  const [only, another] = candidates;
-  if (another !== undefined)
-    return unjoined(
+  const matchingServers = findPossibleServers(reference, servers);
+  const candidates = matchingServers.filter(({ datastores }) => datastores?.includes(datastore) !== false);
+  const [match, secondMatch] = candidates;
+  if (secondMatch !== undefined)
+    return leaveUnjoined(
       `storage ${storage} may be on backup server ${inSentence(
         candidates.map(({ server }) => server),
         'or',
       )}`,
     );
-  if (only === undefined && alike.length > 0)
-    return unjoined(`backup server ${alike[0]?.server} shows no datastore ${datastore} for storage ${storage}`, unreadGaps);
+  if (match === undefined && matchingServers.length > 0)
+    return leaveUnjoined(
+      `backup server ${matchingServers[0]?.server} shows no datastore ${datastore} for storage ${storage}`,
+      unreadGaps,
+    );
   // A server that didn't respond couldn't report its certificate.
-  if (only === undefined && servers.some(({ datastores }) => datastores === undefined))
-    return unjoined(`storage ${storage} matches no backup server that responded`, unreadGaps);
-  if (only === undefined)
-    return unjoined(`no configured backup server has the address (${reference.host}) or certificate of storage ${storage}`);
-  const needsProof = serversMatching({ ...reference, fingerprint: undefined }, [only]).length === 0;
-  return withGaps({ storage, reference, needsProof, place: { server: only.server, datastore, namespace } });
+  if (match === undefined && servers.some(({ datastores }) => datastores === undefined))
+    return leaveUnjoined(`storage ${storage} matches no backup server that responded`, unreadGaps);
+  if (match === undefined)
+    return leaveUnjoined(`no configured backup server has the address (${reference.host}) or certificate of storage ${storage}`);
+  const needsProof = serversMatching({ ...reference, fingerprint: undefined }, [match]).length === 0;
+  return withGaps({ storage, reference, needsProof, place: { server: match.server, datastore, namespace } });
 }
 
 /** Without a certificate to go by, a server that is reached on another port of the same host, as through a proxy, may be meant too. */
-function serversFor(reference: ServerReference, servers: readonly SyncSetup[]): readonly SyncSetup[] {
+function findPossibleServers(reference: ServerReference, servers: readonly SyncSetup[]): readonly SyncSetup[] {
   const matching = serversMatching(reference, servers);
   if (matching.length > 0 || reference.fingerprint !== undefined) return matching;
-  return servers.filter((one) => one.addresses.some(({ port }) => serversMatching({ ...reference, port }, [one]).length > 0));
+  return servers.filter((server) =>
+    server.addresses.some(({ port }) => serversMatching({ ...reference, port }, [server]).length > 0),
+  );
 }
 
-function unjoined(why: string, gapsOf = truncationGaps): Reading<undefined> {
+function leaveUnjoined(why: string, gapsOf = truncationGaps): Reading<undefined> {
   const clause = `${why}, so only the cluster lists its backups`;
   return withGaps(undefined, gapsOf(true, clause, `a backup server's own list (${clause})`));
 }
 
-function joinOf(
+function joinStorage(
   { storage, reference: { username }, place, needsProof }: Match,
   namespaces: ReadonlyMap<string, ListedNamespace>,
   routes: readonly CopyRoute[],
@@ -142,23 +151,23 @@ function joinOf(
   const listed = namespaces.get(placeKey(place));
   if (listed === undefined) return withGaps(undefined);
   // A synced copy on a server with the same certificate has the same groups, but under the owner that its job gives them.
-  const owners = routes.filter((route) => sourceOf(route, place) !== undefined).map(({ job }) => job.owner);
-  if (needsProof && ![...listed.groups.values()].some((group) => canWrite(username, group) && !owners.includes(group.owner)))
-    return unjoined(`storage ${storage} may be on backup server ${place.server}, but its user has made no backups there`);
+  const syncOwners = routes.filter((route) => sourceOf(route, place) !== undefined).map(({ job }) => job.owner);
+  if (needsProof && ![...listed.groups.values()].some((group) => canWrite(username, group) && !syncOwners.includes(group.owner)))
+    return leaveUnjoined(`storage ${storage} may be on backup server ${place.server}, but its user has made no backups there`);
   return withGaps({ storage, username, listed });
 }
 
-function distinct(places: readonly ServerPlace[]): readonly ServerPlace[] {
+function uniquePlaces(places: readonly ServerPlace[]): readonly ServerPlace[] {
   return [...new Map(places.map((place) => [placeKey(place), place])).values()];
 }
 
 /** Lists the groups of those places that are on this server. A place that the token can't list in full is left out. */
 function readPlaces(setup: ServerSetup, places: readonly ServerPlace[]): Promise<ListedServer> {
-  const own = places.filter(({ server }) => server === setup.server);
-  const visible = new Set(own.filter((place) => visibleGroupsAt(setup.rights, place) === 'all').map(placeKey));
+  const serverPlaces = places.filter(({ server }) => server === setup.server);
+  const visible = new Set(serverPlaces.filter((place) => visibleGroupsAt(setup.rights, place) === 'all').map(placeKey));
   return readServerGroups(
     setup,
-    own.map(({ datastore }) => datastore),
+    serverPlaces.map(({ datastore }) => datastore),
     (place) => visible.has(placeKey(place)),
   );
 }
@@ -166,18 +175,18 @@ function readPlaces(setup: ServerSetup, places: readonly ServerPlace[]): Promise
 /** Sorts a server's groups into those of the places that are known in full, and says why the others aren't. */
 function namespacesOn(server: ListedServer, places: readonly ServerPlace[]): Reading<readonly ListedNamespace[]> {
   const { rights, stores } = server;
-  const own = places.filter((place) => place.server === server.server);
+  const serverPlaces = places.filter((place) => place.server === server.server);
   const groups = groupBy(server.groups, placeText);
-  const known = own.filter((place) => isKnownAt(server, place));
+  const known = serverPlaces.filter((place) => isKnownAt(server, place));
   const isUnlisted = (place: ServerPlace): boolean =>
     visibleGroupsAt(rights, place) === 'all' &&
     stores.some(({ datastore, namespaces }) => datastore === place.datastore && namespaces?.includes(place.namespace) === false);
-  const unlisted = own.filter((place) => !known.includes(place) && isUnlisted(place)).map(placeText);
+  const unlisted = serverPlaces.filter((place) => !known.includes(place) && isUnlisted(place)).map(placeText);
   const listed = known.map((place) => ({
     ...place,
     groups: new Map(groups.get(placeText(place))?.map((group) => [groupName(group), group])),
   }));
-  const hidden = own.map((place) => visibilityGaps(rights, place));
+  const hidden = serverPlaces.map((place) => visibilityGaps(rights, place));
   const missing = unreadGaps(unlisted.length > 0, `${inSentence(unlisted)} is missing or hidden`);
   return withGaps(listed, labelled(mergeGaps(...hidden, missing), server.server), server.gaps.datastores, server.gaps.groups);
 }

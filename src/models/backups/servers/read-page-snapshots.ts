@@ -11,7 +11,7 @@ import { groupsOf } from './listing.ts';
 import { firstWithinBudget, fitsBudget } from './read-guest-snapshots.ts';
 
 /** Begins the sort keys of an answer that is in parts, so that its later pages keep their order. */
-const IN_PARTS = 'part';
+const PART_KEY_PREFIX = 'part';
 
 /** The guests whose snapshots a page has read, if those aren't all. */
 export interface SnapshotPart {
@@ -22,38 +22,38 @@ export interface SnapshotPart {
   readonly unfinished: Paged<object>['unfinished'];
 }
 
-/** @param keysByGroups orders the guests by what every page knows; undefined if something else decides the pages */
+/** @param getSortKeys orders the guests by what every page knows; undefined if something else decides the pages */
 export async function readPageSnapshots(
   call: Call,
-  found: ClusterBackups,
+  clusterBackups: ClusterBackups,
   guests: readonly Guest[],
   { after, fields }: PageRequest,
-  keysByGroups: (() => ReadonlyMap<number, SortKey>) | undefined,
+  getSortKeys: (() => ReadonlyMap<number, SortKey>) | undefined,
 ): Promise<Reading<{ readonly everywhere: ClusterBackups; readonly part: SnapshotPart | undefined }>> {
-  const { listing } = found;
+  const { listing } = clusterBackups;
   // The picture of all guests today has no later pages.
-  const isPicture = fields?.includes('today') === true;
-  if (listing === undefined || keysByGroups === undefined || isPicture) {
-    const { data, ...gaps } = await withSnapshots(call, found, guests, isPicture ? () => true : undefined);
+  const isUnpaged = fields?.includes('today') === true;
+  if (listing === undefined || getSortKeys === undefined || isUnpaged) {
+    const { data, ...gaps } = await withSnapshots(call, clusterBackups, guests, isUnpaged ? () => true : undefined);
     return withGaps({ everywhere: data, part: undefined }, gaps);
   }
 
-  const keys = new Map([...keysByGroups()].map(([vmid, key]): [number, SortKey] => [vmid, [IN_PARTS, ...key]]));
+  const keys = new Map([...getSortKeys()].map(([vmid, key]): [number, SortKey] => [vmid, [PART_KEY_PREFIX, ...key]]));
   const keyOf = (guest: Guest | undefined): SortKey => keys.get(guest?.vmid ?? 0) ?? [];
-  const isContinued = after?.[0] === IN_PARTS;
-  const rest = guests
+  const isContinued = after?.[0] === PART_KEY_PREFIX;
+  const remainingGuests = guests
     .filter((guest) => !isContinued || compareSortKeys(keyOf(guest), after) > 0)
     .sort((a, b) => compareSortKeys(keyOf(a), keyOf(b)));
-  const planned = fitsBudget(listing, guests) ? rest : firstWithinBudget(listing, rest);
-  const { data: everywhere, ...gaps } = await withSnapshots(call, found, planned);
+  const plannedGuests = fitsBudget(listing, guests) ? remainingGuests : firstWithinBudget(listing, remainingGuests);
+  const { data: everywhere, ...gaps } = await withSnapshots(call, clusterBackups, plannedGuests);
 
   // A further page wouldn't help against an error, and an answer that began in another order can't change it.
-  const canGoOn = gaps.problems.length === 0 && (after === undefined || isContinued);
+  const canContinue = gaps.problems.length === 0 && (after === undefined || isContinued);
   const isUnread = (guest: Guest): boolean => groupsOf(listing, guest).some((group) => !everywhere.listing?.snapshots.has(group));
-  const firstLate = canGoOn ? planned.findIndex(isUnread) : -1;
-  const read = firstLate < 0 ? planned : planned.slice(0, Math.max(1, firstLate));
-  if (read.length === guests.length) return withGaps({ everywhere, part: undefined }, gaps);
-  const why = firstLate < 0 ? 'there are too many snapshots for one answer' : 'time ran out while reading snapshots';
-  const unfinished = read.length < rest.length ? { after: keyOf(read.at(-1)), why } : undefined;
-  return withGaps({ everywhere, part: { guests: read, keys, unfinished } }, gaps);
+  const firstUnreadIndex = canContinue ? plannedGuests.findIndex(isUnread) : -1;
+  const readGuests = firstUnreadIndex < 0 ? plannedGuests : plannedGuests.slice(0, Math.max(1, firstUnreadIndex));
+  if (readGuests.length === guests.length) return withGaps({ everywhere, part: undefined }, gaps);
+  const why = firstUnreadIndex < 0 ? 'there are too many snapshots for one answer' : 'time ran out while reading snapshots';
+  const unfinished = readGuests.length < remainingGuests.length ? { after: keyOf(readGuests.at(-1)), why } : undefined;
+  return withGaps({ everywhere, part: { guests: readGuests, keys, unfinished } }, gaps);
 }

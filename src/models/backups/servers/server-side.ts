@@ -17,7 +17,7 @@ import { LIMIT_MS } from '../../../util/time/limits.ts';
 import { suggestCall, type Words } from '../../../util/words/phrase.ts';
 
 /** The two machines' clocks can differ. */
-const MARGIN = 5 * MINUTE;
+const CLOCK_MARGIN_SECONDS = 5 * MINUTE;
 
 /**
  * The step for a run that failed on a backup server's storage. There is none if it failed on its guests for reasons of their own,
@@ -31,19 +31,21 @@ export function serverSideStep(
   guests: readonly GuestOutcome[],
   seesTasks: boolean,
 ): Words | undefined {
-  const missed = guests.filter(({ result }) => result !== 'ok');
-  const hasBegun = missed.some(({ snapshotTime }) => snapshotTime !== undefined);
-  if (start === undefined || !(hasBegun || leavesCauseOpen({ reason: undefined }, missed))) return undefined;
+  const failedGuests = guests.filter(({ result }) => result !== 'ok');
+  const hasReachedServer = failedGuests.some(({ snapshotTime }) => snapshotTime !== undefined);
+  if (start === undefined || !(hasReachedServer || leavesCauseOpen({ reason: undefined }, failedGuests))) return undefined;
   if (!seesTasks) return suggestCall('get_backup_server', 'shows the state of the backup server and its datastores.');
   return suggestCall(
     'list_backup_server_tasks',
-    `state=failed since=${isoTime(start - MARGIN)} shows what failed on the backup server, if anything.`,
+    `state=failed since=${isoTime(start - CLOCK_MARGIN_SECONDS)} shows what failed on the backup server, if anything.`,
   );
 }
 
 /** The step for the newest failed backup among the tasks that an answer shows. Without a configured server, nothing is read. */
-export async function readServerSideSteps(call: Call, shown: readonly Task[]): Promise<readonly Words[]> {
-  const [task] = shown.filter((one) => isTaskType(one, 'backup') && FAILURES.includes(one.state)).toSorted(newestTaskFirst);
+export async function readServerSideSteps(call: Call, shownTasks: readonly Task[]): Promise<readonly Words[]> {
+  const [task] = shownTasks
+    .filter((candidate) => isTaskType(candidate, 'backup') && FAILURES.includes(candidate.state))
+    .toSorted(newestTaskFirst);
   if (task === undefined || backupServersOf(call).length === 0) return [];
   // A log that can't be read is the answer's to report. Here it only means that any of the node's storages may have been the target.
   const [{ data: log }, { storages }] = await Promise.all([attempt({}, () => readBackupLog(call, task)), readInventory(call)]);
