@@ -91,7 +91,8 @@ export const NO_CREATION_TIMES: CreationTimes = new Map();
 /** Whether a copy is of this very guest. VMIDs are reused, so it must also be of its type and not older than it. */
 export function isCopyOf(copy: BackupCopy, { vmid, type }: GuestId, creationTimes: CreationTimes): boolean {
   const predates = copy.time !== undefined && copy.time < (creationTimes.get(vmid) ?? 0);
-  return copy.vmid === vmid && (copy.type ?? type) === type && !predates;
+  const hasSameType = copy.type === undefined || copy.type === type;
+  return copy.vmid === vmid && hasSameType && !predates;
 }
 
 /** The copies that carry a guest's VMID, newest first. */

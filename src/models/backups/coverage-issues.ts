@@ -49,19 +49,21 @@ export function issuesOf(coverage: GuestCoverage): readonly string[] {
     ...coverage.lateJobs.map(lateJobText),
     ...coverage.lostCopies.map(lostCopyText),
     coverage.skippedPaths.length > 0 && `its backups skip ${shortList(coverage.skippedPaths)} (exclude-path)`,
-    state === 'no-usable-backup-found' &&
-      targets.some(goesByLogs) &&
-      vanished === undefined &&
-      !awaitsAllJobs(targets) &&
-      unloggedText(coverage),
-    state === 'no-usable-backup-found' &&
-      !coverage.isByLogs &&
-      !coverage.isAllRead &&
-      "there may be a backup on a storage that couldn't be read",
+    ...(state === 'no-usable-backup-found' ? caveatsWithoutBackup(coverage) : []),
     overdueText(coverage),
     !coverage.isNodeOnline && targets.length > 0 && `no job can back it up while ${guest.node} is offline`,
   ];
   return issues.filter((issue) => typeof issue === 'string');
+}
+
+/** Says why a guest for which no backup was found may have one all the same. */
+function caveatsWithoutBackup(coverage: GuestCoverage): readonly (string | false)[] {
+  const { targets = [], vanished, isByLogs, isAllRead } = coverage;
+  const isMissingFromLogs = targets.some(goesByLogs) && vanished === undefined && !awaitsAllJobs(targets);
+  return [
+    isMissingFromLogs && unloggedText(coverage),
+    !isByLogs && !isAllRead && "there may be a backup on a storage that couldn't be read",
+  ];
 }
 
 export function waitingText({ targets = [] }: GuestCoverage): string | false {
@@ -94,13 +96,14 @@ export function failureStreak({ runs, mayHaveMoreFailures }: GuestCoverage) {
 function failedRunsText(coverage: GuestCoverage): string | undefined {
   const { last, count, mayBeMore } = failureStreak(coverage);
   if (last === undefined) return undefined;
-  const runs = count === 1 ? 'last run' : `${mayBeMore ? 'at least the ' : ''}last ${count} runs`;
+  const atLeast = mayBeMore ? 'at least the ' : '';
+  const runs = count === 1 ? 'last run' : `${atLeast}last ${count} runs`;
   return `${runs} failed${last.why === undefined ? '' : `: ${last.why}`}`;
 }
 
 /** A run that worked, where the storage can't show its backup. */
 function unseenRunText({ runs, good: [newest], state }: GuestCoverage): string | undefined {
-  const run = runs.find(({ ok, fate = 'kept' }) => ok && fate === 'kept');
+  const run = runs.find(({ ok, fate }) => ok && (fate === undefined || fate === 'kept'));
   const isUnseen = state === 'unreachable' || state === 'hidden';
   if (run === undefined || !isUnseen || (newest?.time ?? 0) >= run.time - MINUTE) return undefined;
   return `a run backed it up at ${isoTime(run.time)?.slice(0, 16)}Z${run.storage === undefined ? '' : `, to ${run.storage}`}`;
@@ -196,5 +199,6 @@ export function coverageRank(coverage: GuestCoverage): number {
   const rank = COVERAGE_STATES.indexOf(coverage.state) * 10;
   // A guest that isn't in any backup job is ranked as more urgent if it also has no backups.
   if (coverage.state === 'no-job') return coverage.good.length === 0 && coverage.dump === undefined ? 1 : rank;
-  return coverage.state === 'covered' && issuesOf(coverage).length + coverage.leftOut.volumes.length === 0 ? rank + 5 : rank;
+  const isFlawless = coverage.state === 'covered' && issuesOf(coverage).length === 0 && coverage.leftOut.volumes.length === 0;
+  return isFlawless ? rank + 5 : rank;
 }

@@ -11,6 +11,7 @@ import { MINUTE } from '../../util/time/durations.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
 import { flawOf, flawsOf, runningBackup } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
+import type { GuestCopies } from './copy.ts';
 import { type BackupCopy, type BackupSource, type CreationTimes, copiesByGuest, otherNameOn, sourceOf } from './copy.ts';
 import { formerMaxAge, recentDump } from './former-schedule.ts';
 import { awaitsFirstRun } from './history/first-run.ts';
@@ -91,86 +92,146 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
   readonly vanished: GuestRun | undefined;
 }
 
+/** What is the same for every guest. */
+interface SharedFacts {
+  readonly facts: BackupFacts;
+  /** The facts without the storages that are expected to give no list. */
+  readonly listableFacts: BackupFacts;
+  readonly options: CoverageOptions;
+  /** Undefined if jobs can't be read. */
+  readonly enabledJobs: readonly BackupJob[] | undefined;
+  copiesOf(guest: Guest): GuestCopies<BackupCopy>;
+}
+
+interface GuestFacts
+  extends Pick<GuestCoverage, 'guest' | 'copies' | 'others' | 'good' | 'runs' | 'targets' | 'safety' | 'isNodeOnline'> {
+  readonly areAllStoragesRead: boolean;
+  /** The logged backups in places that can't be reached or listed, newest first. */
+  readonly uncheckedBackups: readonly BackupCopy[];
+}
+
 /** Returns a function that evaluates one guest. Data shared by all guests is prepared only once. */
 export function backupJudge(facts: BackupFacts, options: CoverageOptions): (guest: Guest) => GuestCoverage {
-  const { now } = options;
-  const { listing, places, history, listedAt = now } = facts.everywhere;
-  // The logs stand in for a refused list, which is what an auditor gets every day.
-  const listable = {
-    ...facts,
-    everywhere: { ...facts.everywhere, places: places.filter(({ state, standIn }) => state !== 'logs' && standIn !== 'asleep') },
+  // The logs stand in for a refused list, which is what an auditor gets every day, and for a storage that is off as usual.
+  const listablePlaces = facts.everywhere.places.filter(({ state, standIn }) => state !== 'logs' && standIn !== 'asleep');
+  const shared: SharedFacts = {
+    facts,
+    listableFacts: { ...facts, everywhere: { ...facts.everywhere, places: listablePlaces } },
+    options,
+    enabledJobs: facts.jobs?.filter((job) => job.enabled),
+    copiesOf: copiesByGuest([...facts.everywhere.backups, ...facts.server.backups], facts.creationTimes),
   };
-  const copiesOf = copiesByGuest([...facts.everywhere.backups, ...facts.server.backups], facts.creationTimes);
-  const enabled = facts.jobs?.filter((job) => job.enabled);
   return (guest) => {
-    const { own, others } = copiesOf(guest);
-    const copies = withServerFacts(own, listing, facts.definitions);
-    const good = copies.filter((copy) => flawOf(copy, now) === undefined);
-    const lived = now - (facts.creationTimes.get(guest.vmid) ?? 0);
-    const runs = ownRunsOf(history, guest, facts.creationTimes.get(guest.vmid));
-    const targets = enabled
-      ?.filter((job) => jobSelects(job, guest) === true)
-      .map((job) => ({ isAwaited: history && awaitsFirstRun(history, job, guest), ...targetOfJob(job, guest, facts) }))
-      .map((target) => withLogState(target, { guest, good, runs }, facts, options));
-    const read = isAllRead(guest, facts);
-    const safety = listing && safetyOf(guest, good, { listing, creationTimes: facts.creationTimes, now, isAllRead: read });
-    const unchecked = listUncheckedBackups(runs, targets ?? []);
-    const stopped = unchecked.find(({ storage }) => targets?.some((target) => target.storage === storage && target.hasStopped));
-    const judged = decisiveBackup(good, withoutAwaited(targets), options) ?? stopped;
-    const source = judged === undefined ? sourceWithoutBackup(targets ?? [], read, facts) : sourceOf(judged);
-    const isNodeOnline = isOnline(facts.nodes, guest.node);
-    const hasNoJob = targets?.length === 0;
-    const evidence: BackupEvidence = {
-      guest,
-      targets,
-      isPoolHidden: hasNoJob && enabled?.some((job) => knownSettingsSelect(job, guest) === undefined) === true,
-      undecidedJob: hasNoJob || copies.length === 0 ? undecidedJob(enabled ?? [], guest) : undefined,
-      good,
-      best: bestCopy(safety?.everywhere ?? good),
-      judged,
-      age: judged?.time === undefined ? undefined : now - judged.time,
-      formerMaxAge: hasNoJob ? formerMaxAge(guest, good, facts.jobs ?? []) : undefined,
-      dump: hasNoJob ? recentDump(runs, now) : undefined,
-      errors: errorsOfNewest(runs, good, guest, now),
-      leftOut: leftOutOfBackup(
-        facts.leftOut?.get(guest.vmid) ?? NOTHING_LEFT_OUT,
-        runThatMade(good[0], runs),
-        history?.tasksByGuest.get(guest.vmid),
-      ),
-      mayPredate: facts.undated?.has(guest.vmid) === true && (judged?.time ?? now) < now - (guest.uptime ?? 0),
-      isByLogs: source === 'task-logs',
-      wasSkipped: wasSkipped(guest, facts),
-      hasUnreadStorage: !isNodeOnline || !isAllRead(guest, listable),
-      source,
-    };
+    const guestFacts = collectGuestFacts(guest, shared);
+    const evidence = deriveEvidence(guestFacts, shared);
     const verdict = verdictOn(evidence, options);
-    return {
-      isNodeOnline,
-      copies,
-      others,
-      isAllRead: read,
-      newFor: judged === undefined && lived <= (verdict.allowed ?? 0) ? lived : undefined,
-      otherName: good[0] && otherNameOn(good[0], guest),
-      lateJobs: verdict.isRecent && options.maxAge === undefined ? findLateJobs(withoutAwaited(targets), good, now, lived) : [],
-      lostCopies: lostCopiesOf(evidence, facts.jobs ?? [], now),
-      nearMiss: verdict.state === 'no-job' ? nearMissOf(facts.jobs ?? [], guest, good[0]) : undefined,
-      safety,
-      skippedPaths: guest.type === 'lxc' ? pathsSkippedByAllJobs(targets ?? []) : [],
-      flaws: flawsOf(copies, guest.lock, now),
-      running: runningBackup(copies, guest.lock, now),
-      runs,
-      mayHaveMoreFailures: history !== undefined && runs[0]?.ok === false && mayHaveUnreadFailures(history, guest),
-      lastRun: runs[0],
-      lastLogged: unchecked[0],
-      vanished: findVanishedRun(
-        runs,
-        copies,
-        ({ storage, task }) => isAllRead(guest, facts, storage) && !wasActiveAfter(task, listedAt),
-      ),
-      ...evidence,
-      ...verdict,
-    };
+    return addDetails(guestFacts, evidence, verdict, shared);
   };
+}
+
+function collectGuestFacts(guest: Guest, { facts, options, enabledJobs, copiesOf }: SharedFacts): GuestFacts {
+  const { now } = options;
+  const { creationTimes } = facts;
+  const { listing, history } = facts.everywhere;
+  const { own: ownCopies, others } = copiesOf(guest);
+  const copies = withServerFacts(ownCopies, listing, facts.definitions);
+  const good = copies.filter((copy) => flawOf(copy, now) === undefined);
+  const runs = ownRunsOf(history, guest, creationTimes.get(guest.vmid));
+  const targets = enabledJobs
+    ?.filter((job) => jobSelects(job, guest) === true)
+    .map((job) => ({ isAwaited: history && awaitsFirstRun(history, job, guest), ...targetOfJob(job, guest, facts) }))
+    .map((target) => withLogState(target, { guest, good, runs }, facts, options));
+  const areAllStoragesRead = isAllRead(guest, facts);
+  return {
+    guest,
+    copies,
+    others,
+    good,
+    runs,
+    targets,
+    areAllStoragesRead,
+    safety: listing && safetyOf(guest, good, { listing, creationTimes, now, isAllRead: areAllStoragesRead }),
+    uncheckedBackups: listUncheckedBackups(runs, targets ?? []),
+    isNodeOnline: isOnline(facts.nodes, guest.node),
+  };
+}
+
+function deriveEvidence(
+  guestFacts: GuestFacts,
+  { facts, listableFacts, options, enabledJobs = [] }: SharedFacts,
+): BackupEvidence {
+  const { guest, copies, good, runs, targets, safety, areAllStoragesRead, isNodeOnline } = guestFacts;
+  const { now } = options;
+  const judged = decisiveBackup(good, withoutAwaited(targets), options) ?? lastBackupOfStoppedJob(guestFacts);
+  const source = judged === undefined ? sourceWithoutBackup(targets ?? [], areAllStoragesRead, facts) : sourceOf(judged);
+  const hasNoJob = targets?.length === 0;
+  const leftOutToday = facts.leftOut?.get(guest.vmid) ?? NOTHING_LEFT_OUT;
+  const guestTasks = facts.everywhere.history?.tasksByGuest.get(guest.vmid);
+  const startedAt = now - (guest.uptime ?? 0);
+  const isFromBeforeStart = (judged?.time ?? now) < startedAt;
+  return {
+    guest,
+    targets,
+    isPoolHidden: hasNoJob && enabledJobs.some((job) => knownSettingsSelect(job, guest) === undefined),
+    undecidedJob: hasNoJob || copies.length === 0 ? undecidedJob(enabledJobs, guest) : undefined,
+    good,
+    best: bestCopy(safety?.everywhere ?? good),
+    judged,
+    age: judged?.time === undefined ? undefined : now - judged.time,
+    formerMaxAge: hasNoJob ? formerMaxAge(guest, good, facts.jobs ?? []) : undefined,
+    dump: hasNoJob ? recentDump(runs, now) : undefined,
+    errors: errorsOfNewest(runs, good, guest, now),
+    leftOut: leftOutOfBackup(leftOutToday, runThatMade(good[0], runs), guestTasks),
+    mayPredate: facts.undated?.has(guest.vmid) === true && isFromBeforeStart,
+    isByLogs: source === 'task-logs',
+    wasSkipped: wasSkipped(guest, facts),
+    hasUnreadStorage: !isNodeOnline || !isAllRead(guest, listableFacts),
+    source,
+  };
+}
+
+function addDetails(
+  guestFacts: GuestFacts,
+  evidence: BackupEvidence,
+  verdict: BackupVerdict,
+  { facts, options }: SharedFacts,
+): GuestCoverage {
+  const { guest, copies, others, good, runs, targets, safety, isNodeOnline } = guestFacts;
+  const { now } = options;
+  const { history, listedAt = now } = facts.everywhere;
+  const jobs = facts.jobs ?? [];
+  const guestAge = now - (facts.creationTimes.get(guest.vmid) ?? 0);
+  const isTooNewForBackup = evidence.judged === undefined && guestAge <= (verdict.allowed ?? 0);
+  const isRecentBySchedule = verdict.isRecent && options.maxAge === undefined;
+  const wouldBeListed = ({ storage, task }: GuestRun): boolean =>
+    isAllRead(guest, facts, storage) && !wasActiveAfter(task, listedAt);
+  return {
+    isNodeOnline,
+    copies,
+    others,
+    isAllRead: guestFacts.areAllStoragesRead,
+    newFor: isTooNewForBackup ? guestAge : undefined,
+    otherName: good[0] && otherNameOn(good[0], guest),
+    lateJobs: isRecentBySchedule ? findLateJobs(withoutAwaited(targets), good, now, guestAge) : [],
+    lostCopies: lostCopiesOf(evidence, jobs, now),
+    nearMiss: verdict.state === 'no-job' ? nearMissOf(jobs, guest, good[0]) : undefined,
+    safety,
+    skippedPaths: guest.type === 'lxc' ? pathsSkippedByAllJobs(targets ?? []) : [],
+    flaws: flawsOf(copies, guest.lock, now),
+    running: runningBackup(copies, guest.lock, now),
+    runs,
+    mayHaveMoreFailures: history !== undefined && runs[0]?.ok === false && mayHaveUnreadFailures(history, guest),
+    lastRun: runs[0],
+    lastLogged: guestFacts.uncheckedBackups[0],
+    vanished: findVanishedRun(runs, copies, wouldBeListed),
+    ...evidence,
+    ...verdict,
+  };
+}
+
+/** Returns the last logged backup on an unreachable target, if the logs show that the job has stopped making them. */
+function lastBackupOfStoppedJob({ uncheckedBackups, targets }: GuestFacts): BackupCopy | undefined {
+  return uncheckedBackups.find(({ storage }) => targets?.some((target) => target.storage === storage && target.hasStopped));
 }
 
 /** Whether anything that is said of a guest's backups comes from the tasks' logs. */
@@ -211,10 +272,9 @@ function listUncheckedBackups(runs: readonly GuestRun[], targets: readonly JobTa
 }
 
 function mayHaveUnreadFailures(history: BackupHistory, { node }: Guest): boolean {
-  const unread = runsOn(history, node).filter(lacksWholeLog);
-  return (
-    history.listedSince.get(node) !== 0 || unread.some(({ task }) => isMultiGuestBackup(task) && FAILURES.includes(task.state))
-  );
+  const isTaskListComplete = history.listedSince.get(node) === 0;
+  const unreadRuns = runsOn(history, node).filter(lacksWholeLog);
+  return !isTaskListComplete || unreadRuns.some(({ task }) => isMultiGuestBackup(task) && FAILURES.includes(task.state));
 }
 
 /** Where a guest's backups were looked for in vain. The weakest source counts. */
@@ -284,7 +344,7 @@ function findVanishedRun(
   if (run === undefined) return undefined;
   if (run.fate === 'deleted' || run.fate === 'astray') return runThatMade(copies[0], runs) === run ? undefined : run;
   const isThereOrReplaced = copies.some(
-    (copy) => (copy.time ?? run.time) >= run.time - MINUTE || runThatMade(copy, runs) === run,
+    (copy) => copy.time === undefined || copy.time >= run.time - MINUTE || runThatMade(copy, runs) === run,
   );
   return !isThereOrReplaced && run.isOutside !== true && wouldBeListed(run) ? run : undefined;
 }

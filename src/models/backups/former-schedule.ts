@@ -19,6 +19,9 @@ const UTC_OFFSETS = [-12 * HOUR, 0, 12 * HOUR];
 /** Two backups that are closer together than this were made by hand. */
 const MIN_SCHEDULED_PAUSE = 0.75 * DAY;
 
+/** A pause of up to this many times the usual one still counts as usual. */
+const PAUSE_TOLERANCE = 1.5;
+
 /**
  * Returns the maximum age in seconds of the guest's newest backup. It is on time while any storage's backups are.
  *
@@ -30,8 +33,9 @@ export function formerMaxAge(guest: Guest, good: readonly BackupCopy[], jobs: re
   if (newest === undefined) return UNKNOWN_SCHEDULE;
   const deadlines = [...groupBy(good, ({ storage }) => storage)].map(([storage, copies]) => {
     const times = copies.flatMap(({ time }) => time ?? []);
-    const storageJobs = jobs.filter((job) => (job.storage ?? storage) === storage);
-    return (times[0] ?? 0) + clampMaxAge(maxAgeByHistory(times) ?? maxAgeByJobs(guest, times, storageJobs));
+    const storageJobs = jobs.filter((job) => job.storage === undefined || job.storage === storage);
+    const maxAge = clampMaxAge(maxAgeByHistory(times) ?? maxAgeByJobs(guest, times, storageJobs));
+    return (times[0] ?? 0) + maxAge;
   });
   return Math.max(...deadlines) - newest;
 }
@@ -69,7 +73,9 @@ function maxAgeByHistory(times: readonly number[]): number | undefined {
 function dropThinnedBackups(times: readonly number[]): readonly number[] {
   const pauses = times.slice(1).map((time, at) => (times[at] ?? time) - time);
   const usualPause = Math.max(DAY, ...pauses.slice(0, 2));
-  return times.slice(0, pauses.findLastIndex((pause) => pause <= 1.5 * usualPause) + 2);
+  const lastUsualIndex = pauses.findLastIndex((pause) => pause <= PAUSE_TOLERANCE * usualPause);
+  // Pause n lies between backups n and n + 1, and both are kept.
+  return times.slice(0, lastUsualIndex + 2);
 }
 
 /** A job that still names the guest needs no further sign. Any other must match the pause between the last two backups. */

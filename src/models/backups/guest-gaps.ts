@@ -20,14 +20,17 @@ export async function gapsAbout(
   if (restorable !== 'fresh' || safety?.hasSecond === 'unseen') return mergeGaps(...searchGaps, serverGaps, detailGaps);
 
   const guestStorages = new Set([...targets, ...copies].map(({ storage }) => storage));
-  const concernsGuest = ({ where: { node = guest.node, storage }, kind }: ReadProblem): boolean => {
-    if (storage === undefined) return node === guest.node;
+  const concernsGuest = ({ where: { node, storage }, kind }: ReadProblem): boolean => {
+    const isOnOtherNode = node !== undefined && node !== guest.node;
+    if (storage === undefined) return !isOnOtherNode;
     // A shared storage is read through any node that is online.
-    return guestStorages.has(storage) && (node === guest.node || kind !== 'node-unreachable');
+    if (isOnOtherNode && kind === 'node-unreachable') return false;
+    return guestStorages.has(storage);
   };
   const usesUnmatchedStorage = [...guestStorages].some((storage) => listing?.unjoined.has(storage));
   const allGaps = mergeGaps(...searchGaps, usesUnmatchedStorage ? serverGaps : { ...serverGaps, why: undefined }, detailGaps);
   const problems = allGaps.problems.filter(concernsGuest);
-  const isComplete = allGaps.coverage === 'partial' && problems.length + allGaps.hidden.length === 0 && allGaps.why === undefined;
-  return { ...allGaps, problems, coverage: isComplete ? 'complete' : allGaps.coverage };
+  const isNothingMissing = problems.length === 0 && allGaps.hidden.length === 0 && allGaps.why === undefined;
+  const becomesComplete = allGaps.coverage === 'partial' && isNothingMissing;
+  return { ...allGaps, problems, coverage: becomesComplete ? 'complete' : allGaps.coverage };
 }

@@ -5,7 +5,13 @@ import { type BackupJob, targetOf } from '../../pve/backups/read-jobs.ts';
 import { type Guest, isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { LOG_STATES, type LogState } from './history/log-evidence.ts';
-import { type ClusterBackups, type LocationReading, type ServerBackups, unlistedPlace } from './read-coverage.ts';
+import {
+  type ClusterBackups,
+  isStorageOfNode,
+  type LocationReading,
+  type ServerBackups,
+  unlistedPlace,
+} from './read-coverage.ts';
 
 /** The backups that were found, and the places that were searched. */
 export interface BackupSearch {
@@ -75,17 +81,20 @@ export function targetOfJob(job: BackupJob, guest: Guest, facts: BackupSearch): 
     };
   if (unlistedPlace(facts.everywhere.places, storage, guest)) return { job, storage, state: 'logs-unread' };
   if (facts.server.failed.get(guest.vmid)?.includes(storage) === true) return { job, storage, state: 'unreachable' };
-  const place = facts.everywhere.places.find((p) => p.storage === storage && (p.node === undefined || p.node === guest.node));
-  if (place === undefined) {
-    const definition = facts.definitions.find((d) => d.storage === storage);
-    if (definition?.enabled === false)
-      return { job, storage, state: mayBePartTime(job, definition) ? 'unreachable' : 'disabled' };
-    if (facts.allStorages || definition !== undefined) return { job, storage, state: 'missing' };
-    return { job, storage, state: 'hidden', needs: { privilege: 'Datastore.Audit', path: `/storage/${storage}` } };
-  }
+  const place = facts.everywhere.places.find((candidate) => isStorageOfNode(candidate, storage, guest.node));
+  if (place === undefined) return targetWithoutPlace(job, storage, facts);
+  // The list was refused, but `unlistedPlace` found this guest's backups listed all the same.
   if (place.state === 'logs') return { job, storage, state: 'read' };
   if (place.state === 'guests') return { job, storage, state: facts.server.asked.has(guest.vmid) ? 'read' : 'unasked' };
   return { job, storage, state: place.state, needs: place.needs };
+}
+
+/** Explains why a job's storage isn't among those that were searched: it is disabled, missing or hidden. */
+function targetWithoutPlace(job: BackupJob, storage: string, facts: BackupSearch): JobTarget {
+  const definition = facts.definitions.find((candidate) => candidate.storage === storage);
+  if (definition?.enabled === false) return { job, storage, state: mayBePartTime(job, definition) ? 'unreachable' : 'disabled' };
+  if (facts.allStorages || definition !== undefined) return { job, storage, state: 'missing' };
+  return { job, storage, state: 'hidden', needs: { privilege: 'Datastore.Audit', path: `/storage/${storage}` } };
 }
 
 /** Whether every storage that may hold the guest's backups was read. `only` limits the check to one storage. */
@@ -97,8 +106,6 @@ export function isAllRead(guest: Guest, { allStorages, server, everywhere }: Bac
     (node !== undefined && node !== guest.node);
   if (server.failed.has(guest.vmid)) return false;
   if (onlyStorage === undefined) return allStorages && everywhere.places.every(isRead);
-  const places = everywhere.places.filter(
-    ({ storage, node }) => storage === onlyStorage && (node === undefined || node === guest.node),
-  );
+  const places = everywhere.places.filter((place) => isStorageOfNode(place, onlyStorage, guest.node));
   return places.length > 0 && places.every(isRead);
 }

@@ -24,13 +24,11 @@ export function nearMissOf(jobs: readonly BackupJob[], guest: Guest, newest: Bac
   // A guest that leaves a pool leaves its job without a trace, except for its backups.
   const mayHaveLeftPool = (job: BackupJob): boolean =>
     job.selection.kind === 'pool' &&
-    (job.node ?? guest.node) === guest.node &&
+    (job.node === undefined || job.node === guest.node) &&
     targetsOf(job).some((storage) => storage === newest?.storage);
+  const selectsIfEnabled = (job: BackupJob) => !job.enabled && jobSelects(job, guest);
   return (
-    toNearMiss(
-      'disabled',
-      jobs.filter((job) => !job.enabled && jobSelects(job, guest)),
-    ) ??
+    toNearMiss('disabled', jobs.filter(selectsIfEnabled)) ??
     toNearMiss('other-node', enabled.filter(selectsOnOtherNode)) ??
     toNearMiss('excluded', enabled.filter(excludes)) ??
     toNearMiss('other-pool', enabled.filter(mayHaveLeftPool))

@@ -55,40 +55,22 @@ export async function readCreationTimes(
 ): Promise<Reading<CreationTimes>> {
   const now = call.now() / 1000;
   const copiesOf = copiesByGuest(copies, NO_CREATION_TIMES);
-  const isFew = guests.length <= MAX_GUESTS_FOR_FULL_LOOKUP;
   const uncertainGuests = guests
     .filter(({ node }) => isOnline(inventory.nodes, node))
-    .flatMap((guest): UncertainGuest[] => {
-      const { own } = copiesOf(guest);
-      const newest = own[0]?.time ?? now - UNKNOWN_SCHEDULE;
-      // A synced copy can be older than all that the cluster has.
-      const onServers = listing === undefined ? [] : oldestTimes(listing, guest);
-      const since = Math.min(own.at(-1)?.time ?? newest, ...onServers);
-      const started = now - (guest.uptime ?? 0);
-      const times = own.flatMap(({ time }) => time ?? []);
-      return since < started ? [{ guest, times, newest, isDecisive: newest < started }] : [];
-    })
-    .sort((a, b) => Number(b.isDecisive) - Number(a.isDecisive) || a.newest - b.newest);
-  const vms = uncertainGuests.filter(({ guest }) => guest.type === 'qemu' || configs.has(guest.vmid));
-  const usual = isFew ? MAX_GUESTS_FOR_FULL_LOOKUP : MAX_LOOKUPS;
-  const most = call.readsAll ? Math.max(usual, vms.filter(({ isDecisive }) => isDecisive).length) : usual;
-  const skippedCount = vms.slice(most).filter(({ isDecisive }) => isDecisive).length;
+    .flatMap((guest) => toUncertainGuest(guest, copiesOf(guest).own, listing, now) ?? [])
+    .sort(decisiveThenOldestFirst);
+  const { chosenGuests, skippedCount } = chooseLookups(
+    call,
+    uncertainGuests.filter(({ guest }) => guest.type === 'qemu' || configs.has(guest.vmid)),
+    guests.length,
+  );
   const why = `the check for a reused VMID was skipped for ${counted(skippedCount, 'guest')}; vmid= runs it`;
   const readRecorded = async (_: Call, guest: Guest): Promise<number | undefined> =>
     creationTimeOf(configs.get(guest.vmid) ?? (await readRunningConfig(call, guest)));
+  const guestsToTrace = uncertainGuests.map(({ guest }) => guest);
   const [recorded, { data: history, problems }] = await Promise.all([
-    eachGuest(
-      call,
-      vms.slice(0, most).map(({ guest }) => guest),
-      readRecorded,
-    ),
-    uncertainGuests.length === 0
-      ? NOT_ASKED
-      : readHistoryWithRestores(
-          call,
-          inventory,
-          uncertainGuests.map(({ guest }) => guest),
-        ),
+    eachGuest(call, chosenGuests, readRecorded),
+    guestsToTrace.length === 0 ? NOT_ASKED : readHistoryWithRestores(call, inventory, guestsToTrace),
   ]);
   const creationTimes = uncertainGuests.map(({ guest, times }): [number, number] => {
     const logged = history === undefined ? 0 : loggedCreationOf(history, guest, times);
@@ -104,11 +86,42 @@ export async function readCreationTimes(
   );
 }
 
+/** Returns undefined if the guest has been running since before its oldest backup. */
+function toUncertainGuest(
+  guest: Guest,
+  copies: readonly BackupCopy[],
+  listing: ServerListing | undefined,
+  now: number,
+): UncertainGuest | undefined {
+  const newest = copies[0]?.time ?? now - UNKNOWN_SCHEDULE;
+  // A synced copy can be older than all that the cluster has.
+  const oldestOnServers = listing === undefined ? [] : oldestTimes(listing, guest);
+  const oldest = Math.min(copies.at(-1)?.time ?? newest, ...oldestOnServers);
+  const startedAt = now - (guest.uptime ?? 0);
+  const times = copies.flatMap(({ time }) => time ?? []);
+  return oldest < startedAt ? { guest, times, newest, isDecisive: newest < startedAt } : undefined;
+}
+
+function decisiveThenOldestFirst(a: UncertainGuest, b: UncertainGuest): number {
+  if (a.isDecisive !== b.isDecisive) return a.isDecisive ? -1 : 1;
+  return a.newest - b.newest;
+}
+
+/** Chooses the guests whose configurations are read, and counts the decisive ones that the limit leaves out. */
+function chooseLookups(call: Call, candidates: readonly UncertainGuest[], guestCount: number) {
+  const usualLimit = guestCount <= MAX_GUESTS_FOR_FULL_LOOKUP ? MAX_GUESTS_FOR_FULL_LOOKUP : MAX_LOOKUPS;
+  const limit = call.readsAll ? Math.max(usualLimit, candidates.filter(({ isDecisive }) => isDecisive).length) : usualLimit;
+  return {
+    chosenGuests: candidates.slice(0, limit).map(({ guest }) => guest),
+    skippedCount: candidates.slice(limit).filter(({ isDecisive }) => isDecisive).length,
+  };
+}
+
 /** The vmids of the guests whose creation time was asked for, and didn't arrive in time. */
 export function undatedAmong(guests: readonly Guest[], { data, problems }: Reading<CreationTimes>): ReadonlySet<number> {
   const timeouts = problems.filter(({ kind }) => kind === 'timeout').map(({ where }) => where);
-  const isLate = ({ vmid, node }: Guest) =>
-    timeouts.some((where) => (where.vmid ?? vmid) === vmid && (where.node ?? node) === node);
+  const isLate = (guest: Guest) =>
+    timeouts.some(({ vmid, node }) => (vmid === undefined || vmid === guest.vmid) && (node === undefined || node === guest.node));
   return new Set(guests.filter((guest) => !data.has(guest.vmid) && isLate(guest)).map(({ vmid }) => vmid));
 }
 

@@ -31,6 +31,7 @@ import { isJoined } from './read-locations.ts';
 import { withLogs } from './read-logged-backups.ts';
 import { type Safety, safetyOf } from './safety.ts';
 import { withServerFacts } from './server-facts.ts';
+import type { ServerListing } from './servers/listing.ts';
 
 /** A guest's backups on one storage. */
 export interface StorageBackups {
@@ -123,37 +124,25 @@ export async function readGuestBackups(
   );
   const { own: copies, others } = copiesByGuest(copiesWithVmid, creationTimes.data)(guest);
   const good = copies.filter((copy) => flawOf(copy, now) === undefined);
-  const copiesAt = ({ storage, node }: LocationReading) =>
-    copies.filter((copy) => copy.storage === storage && copy.node === node);
-  // A storage that couldn't be read must not appear to have no backups.
-  const failed = places.filter((place) => place.state === 'unreachable' && !usesLogs(place) && copiesAt(place).length === 0);
-  const storages = places
-    .filter((place) => !failed.includes(place))
-    .map((place) => summarize({ ...place, isByLogs: usesLogs(place), copies: copiesAt(place) }, now));
-  storages.sort(
-    (a, b) => (b.newest?.time ?? 0) - (a.newest?.time ?? 0) || byText(a.storage, b.storage) || byText(a.node, b.node),
-  );
+  const { storages, unreadCount } = summarisePlaces(places, copies, now);
   const hasRecentBackup = storages.some(
     (summary) => summary.newest?.time !== undefined && summary.newest.time > now - RECENT_SECONDS,
   );
   // Hidden storages matter even beside a recent backup if the answer says whether there is a second copy.
   const visibility = checkedVisibility ?? (hasRecentBackup && listing === undefined ? NO_GAPS : await storageAuditGaps(call));
-  const notAsked = backupLocations(inventory, guest.node, thorough)
-    .places.slice(limit)
-    .filter(({ storage }) => !isJoined(listing, storage))
-    .map(({ storage, shared, node }) => (shared ? storage : `${storage} (${node})`));
+  const notAsked = listSkippedStorages(inventory, guest, query, listing);
   // Finding no backups is inconclusive unless the other nodes' local storages were also read.
   const isInconclusive = !query.thorough && inventory.nodes.length > 1 && storages.every((summary) => summary.count === 0);
   // As in the coverage, what another node keeps on its own disks is no second copy to count on.
-  const unlisted = places.filter(({ state, node = guest.node }) => state !== 'read' && node === guest.node);
-  const isAllRead = unlisted.length + notAsked.length + visibility.hidden.length === 0;
+  const hasUnlistedPlace = places.some(({ state, node }) => state !== 'read' && (node === undefined || node === guest.node));
+  const isAllRead = !hasUnlistedPlace && notAsked.length === 0 && visibility.hidden.length === 0;
   const runs = ownRunsOf(history, guest, creationTimes.data.get(guest.vmid));
   const safety = listing && safetyOf(guest, good, { listing, creationTimes: creationTimes.data, now, isAllRead });
   return withGaps(
     {
       storages,
       notAsked,
-      unread: failed.length,
+      unread: unreadCount,
       hidden: visibility.hidden.length > 0,
       flaws: flawsOf(copies, guest.lock, now),
       others,
@@ -175,6 +164,33 @@ export async function readGuestBackups(
       await hiddenDetails(call, good.slice(0, 1)),
     ),
   );
+}
+
+/** Sums up the copies on each storage. A storage that couldn't be read is only counted, or it would appear to have no backups. */
+function summarisePlaces(places: readonly LocationReading[], copies: readonly BackupCopy[], now: number) {
+  const copiesAt = ({ storage, node }: LocationReading) =>
+    copies.filter((copy) => copy.storage === storage && copy.node === node);
+  const unreadPlaces = places.filter(
+    (place) => place.state === 'unreachable' && !usesLogs(place) && copiesAt(place).length === 0,
+  );
+  const storages = places
+    .filter((place) => !unreadPlaces.includes(place))
+    .map((place) => summarize({ ...place, isByLogs: usesLogs(place), copies: copiesAt(place) }, now))
+    .sort((a, b) => (b.newest?.time ?? 0) - (a.newest?.time ?? 0) || byText(a.storage, b.storage) || byText(a.node, b.node));
+  return { storages, unreadCount: unreadPlaces.length };
+}
+
+/** Names the storages beyond the query's limit, except those that a configured backup server has listed anyway. */
+function listSkippedStorages(
+  inventory: Inventory,
+  guest: Guest,
+  { limit, thorough }: GuestBackupQuery,
+  listing: ServerListing | undefined,
+): readonly string[] {
+  return backupLocations(inventory, guest.node, thorough)
+    .places.slice(limit)
+    .filter(({ storage }) => !isJoined(listing, storage))
+    .map(({ storage, shared, node }) => (shared ? storage : `${storage} (${node})`));
 }
 
 function searchGaps(notAsked: readonly string[], isInconclusive: boolean): Gaps {

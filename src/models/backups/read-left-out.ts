@@ -53,7 +53,8 @@ export async function readLeftOut(
   const guestsWithoutAnswer = guests.filter(
     (guest) => jobs === undefined || (isSelectedBy(enabledJobs, guest) && !isSelectedBy(answeredJobs, guest)),
   );
-  // A job lists a volume as included even if it skips its path.
+
+  // A job lists a volume as included even if it skips its path, so containers with mount points need a closer check.
   const withMounts = new Set(jobVolumes.results.flatMap(({ data }) => data.withMounts));
   const containers = guests.filter(({ vmid, node }) => withMounts.has(vmid) && isOnline(nodes, node));
   const patterns = await readNodePatterns(call, containers, enabledJobs);
@@ -61,6 +62,8 @@ export async function readLeftOut(
   const guestsWithSkippedPaths = guests
     .filter(({ vmid }) => withMounts.has(vmid) && !leftOut.get(vmid)?.volumes.length)
     .filter((guest) => allJobsSkip(exclusions, guest, (pattern) => !isScratchPath(pattern)));
+
+  // These guests count as unread until their configurations say more.
   for (const { vmid } of [...guestsWithoutAnswer, ...guestsWithSkippedPaths])
     leftOut.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
   const needsConfig = ({ volumes, isUnread }: LeftOut = NOTHING_LEFT_OUT): boolean => isUnread === true || volumes.length > 0;
@@ -134,14 +137,7 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
   const guests = new Map<number, LeftOut>();
   for (const row of listOf(rawOf(data)['children'], "the job's volumes")) {
     const vmid = vmidOf(row['id']);
-    const allVolumes = rowsOf(row['children']).flatMap((volume) => {
-      const key = textOf(volume['id'])?.split(':').at(-1);
-      const name = cleanText(textOf(volume['name']) ?? '');
-      const bind = key?.startsWith('mp') && name.startsWith('/') ? { kind: 'bind' as const } : {};
-      return key === undefined
-        ? []
-        : [{ key: cleanText(key), volume: name || undefined, ...bind, isOut: boolOf(volume['included']) === false }];
-    });
+    const allVolumes = rowsOf(row['children']).flatMap((volume) => parseVolume(volume) ?? []);
     const volumes = allVolumes
       .flatMap(({ isOut, ...volume }) => (isOut ? [volume] : []))
       .sort((a, b) => compareKeys(a.key, b.key));
@@ -154,4 +150,13 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
     guests.set(vmid, { volumes, included, data: volumes, loss: volumes.length === 0 ? 'nothing' : loss });
   }
   return guests;
+}
+
+/** Parses one volume of a job. `isOut` is true if backups leave it out. */
+function parseVolume(row: Readonly<Record<string, unknown>>) {
+  const key = textOf(row['id'])?.split(':').at(-1);
+  if (key === undefined) return undefined;
+  const name = cleanText(textOf(row['name']) ?? '');
+  const bind = key.startsWith('mp') && name.startsWith('/') ? { kind: 'bind' as const } : {};
+  return { key: cleanText(key), volume: name || undefined, ...bind, isOut: boolOf(row['included']) === false };
 }

@@ -11,7 +11,7 @@ import { withCompletion } from './mark-unfinished.ts';
 import type { ServerListing } from './servers/listing.ts';
 import { readServerListing } from './servers/read-listing.ts';
 
-type ListedCopies = Reading<readonly BackupCopy[]> & Pick<BackupList, 'isRefused'>;
+export type ListedCopies = Reading<readonly BackupCopy[]> & Pick<BackupList, 'isRefused'>;
 
 export interface SearchedStorages {
   /** What the configured backup servers hold. The storages that they list are in neither of the lists below. */

@@ -47,6 +47,8 @@ export async function withLogs(
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
   ]);
+
+  // Read the history, searching harder for the backups that no list shows.
   const offStorages = mergeStorages(inventory, definitions).filter((storage) => isOffNow(storage, markedPlaces));
   const placesWithoutList = [...markedPlaces.filter((place) => usesLogs(place) || place.state === 'unreachable'), ...offStorages];
   const directories = jobs?.flatMap(({ directory }) => directory ?? []) ?? [];
@@ -59,6 +61,8 @@ export async function withLogs(
     removed.length > 0 ? onlineNodes(inventory) : [],
   );
   const runs = unique(allGuests.map(({ vmid }) => vmid)).flatMap((vmid) => history.byGuest.get(vmid) ?? []);
+
+  // The logs also stand in for a storage that is usually off, as long as it is on for its jobs.
   const offButInUse = offStorages.filter(
     ({ storage }) => runs.some((run) => run.storage === storage) && !wasOffAtLastRun(history, storage),
   );
@@ -67,9 +71,10 @@ export async function withLogs(
   const places = markAsleep(markedPlaces, asleep).map((place) =>
     wasOffAtLastRun(history, place.storage) ? { ...place, standIn: undefined } : place,
   );
+
   const guestJobs = jobs?.filter((job) => job.enabled && guests.some((guest) => jobSelects(job, guest) !== false));
   const isUnused = (storage: string): boolean =>
-    query.isBrief === true && guestJobs?.flatMap(targetsOf).includes(storage) === false;
+    query.isBrief === true && guestJobs !== undefined && !guestJobs.flatMap(targetsOf).includes(storage);
   const backups = [...clusterBackups.backups, ...runs.flatMap((run) => loggedCopy(run, places) ?? [])];
   const byGuest = clusterBackups.byGuest.filter(({ storage }) => !server.refused.has(storage));
   return withGaps(

@@ -12,7 +12,14 @@ import type { GuestRun } from './history/history.ts';
 import { existedSince } from './history/lineage.ts';
 import { copyOfRun, runThatMade } from './history/log-evidence.ts';
 import { backupsOfRemoved } from './history/logs-for-former-backups.ts';
-import { type LocationReading, readClusterBackups, readServerBackups, usesLogs, withSnapshots } from './read-coverage.ts';
+import {
+  isStorageOfNode,
+  type LocationReading,
+  readClusterBackups,
+  readServerBackups,
+  usesLogs,
+  withSnapshots,
+} from './read-coverage.ts';
 import { withLogs } from './read-logged-backups.ts';
 
 export interface RemovedGuest {
@@ -105,6 +112,6 @@ function belongsToRemovedGuest({ time = 0, type, otherOwner }: BackupCopy, creat
 }
 
 function isUnreachable({ storage, task }: GuestRun, places: readonly LocationReading[]): boolean {
-  const place = places.find((one) => one.storage === storage && (one.node === undefined || one.node === task.node));
+  const place = places.find((candidate) => isStorageOfNode(candidate, storage, task.node));
   return place?.state === 'unreachable';
 }

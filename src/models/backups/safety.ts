@@ -98,12 +98,16 @@ export function safetyOf(guest: GuestId, good: readonly BackupCopy[], facts: Saf
     mayHaveMore,
     seesCopyJobs: listing.seesCopyJobs,
     maybeOn: [...maybeOn],
-    oldest: everywhere.some(({ source, standsFor = 1 }) => standsFor > 1 || source === 'log')
-      ? undefined
-      : everywhere.findLast(({ time }) => time)?.time,
+    oldest: oldestTime(everywhere),
     mirrors,
     everywhere,
   };
+}
+
+/** Returns undefined if older copies may exist: a group's snapshots weren't read, or only logs show the backups. */
+function oldestTime(newestFirst: readonly BackupCopy[]): number | undefined {
+  if (newestFirst.some(({ source, standsFor = 1 }) => standsFor > 1 || source === 'log')) return undefined;
+  return newestFirst.findLast(({ time }) => time)?.time;
 }
 
 /** @param elsewhere the good backups that aren't on the datastore or storage of the newest */

@@ -47,13 +47,8 @@ export async function readServers(
   const maxGuests = capFor(call, guestsPerCall(everywhere));
   // If all guests fit in one call, ignore `limit` and read them all, so that the rows can be sorted worst first.
   const spansPages = continued || pendingGuests.length > maxGuests;
-  const server = await readServerBackups(
-    call,
-    inventory,
-    pendingGuests,
-    servers,
-    spansPages ? Math.min(maxGuests, limit ?? maxGuests) : maxGuests,
-  );
+  const guestLimit = spansPages && limit !== undefined ? Math.min(maxGuests, limit) : maxGuests;
+  const server = await readServerBackups(call, inventory, pendingGuests, servers, guestLimit);
   if (server.refused.size === servers.length && !continued) return { ...NO_SCAN, server };
   const previousVmid = continued ? Number(after?.[1] ?? 0) : 0;
   const isReached = (vmid: number): boolean =>

@@ -84,10 +84,15 @@ export function isIncludedMount({ kind, backup }: GuestDisk): boolean {
   return kind === 'mount' && backup === true;
 }
 
+/** Matches an ending that means everything in a directory: a slash, alone or followed only by wildcards. */
+const ALL_CONTENTS_SUFFIX = /(?:\/(?:\*\*\/)?\??\*+|\/)$/;
+/** Matches what needs translating for a regular expression: wildcards, a class such as `[!0-9]`, and punctuation. */
+const GLOB_TOKEN = /\*\*\/|\*+|\[[!^]?(?:0-9|a-z|A-Z|\w)+\]|[^\w/]/g;
+
 /** Whether a shell pattern matches a directory, one above it, or all that is in it. Without a leading slash, it matches at any depth. */
 function skipsAllOf(pattern: string, directory: string): boolean {
-  const glob = pattern.replace(/(?:\/(?:\*\*\/)?\??\*+|\/)$/, '');
-  const source = glob.replace(/\*\*\/|\*+|\[[!^]?(?:0-9|a-z|A-Z|\w)+\]|[^\w/]/g, globTokenToRegex);
+  const glob = pattern.replace(ALL_CONTENTS_SUFFIX, '');
+  const source = glob.replace(GLOB_TOKEN, globTokenToRegex);
   const path = directory.replace(/^\/?/, '/');
   return new RegExp(`${pattern.startsWith('/') ? '^' : '/'}${source}(?:/|$)`).test(path);
 }
@@ -96,5 +101,6 @@ function globTokenToRegex(token: string): string {
   if (token === '**/') return '(?:.*/)?';
   if (token.startsWith('*')) return '[^/]*';
   if (token === '?') return '[^/]';
-  return token.length > 1 ? token.replace('!', '^') : `\\${token}`;
+  const isCharacterClass = token.length > 1;
+  return isCharacterClass ? token.replace('!', '^') : `\\${token}`;
 }

@@ -90,7 +90,7 @@ export interface BackupVerdict {
 
 /** The first case that applies decides. */
 export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): BackupVerdict {
-  const { guest, judged, age, leftOut } = evidence;
+  const { guest, judged, age } = evidence;
   // A job that the guest has just joined sets its limit only if there is no other.
   const targets = nonEmpty(withoutAwaited(evidence.targets)) ?? evidence.targets;
   const { now, maxAge } = options;
@@ -108,13 +108,23 @@ export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): B
   if (allowed === undefined || (targets === undefined && age === undefined)) return unknownVerdict('hidden', allowed);
   if (overdueJobs.length > 0 && mayHaveNewer(evidence, overdueJobs, maxAge))
     return unknownVerdict('hidden', strictestMaxAge(overdueJobs));
-  if (failedJobs.length === 0 && overdueJobs.some(({ state }) => state === 'outside'))
-    return unknownVerdict('hidden', strictestMaxAge(overdueJobs));
-  if (overdueJobs.length > 0 && failedJobs.length === 0) return unknownVerdict('unreachable', strictestMaxAge(overdueJobs));
-  if (judged === undefined && failedJobs.every(({ state }) => state === 'not-logged')) return unknownVerdict('hidden', allowed);
-  if (judged === undefined) return notRecentVerdict('no-usable-backup-found', evidence, strictestMaxAge(failedJobs), now);
+  const areAllOverdueOutOfReach = overdueJobs.length > 0 && failedJobs.length === 0;
+  if (areAllOverdueOutOfReach) {
+    const writesOutside = overdueJobs.some(({ state }) => state === 'outside');
+    return unknownVerdict(writesOutside ? 'hidden' : 'unreachable', strictestMaxAge(overdueJobs));
+  }
+  if (judged === undefined) {
+    const mayBeTooNew = failedJobs.every(({ state }) => state === 'not-logged');
+    if (mayBeTooNew) return unknownVerdict('hidden', allowed);
+    return notRecentVerdict('no-usable-backup-found', evidence, strictestMaxAge(failedJobs), now);
+  }
   if (age === undefined || age > allowed) return notRecentVerdict('stale', evidence, strictestMaxAge(failedJobs), now);
+  return judgeRecentBackup(evidence, judged, allowed, now);
+}
 
+/** Judges a guest whose backup is recent enough, by whether that is its own, is sound, and holds its data. */
+function judgeRecentBackup(evidence: BackupEvidence, judged: BackupCopy, allowed: number, now: number): BackupVerdict {
+  const { leftOut } = evidence;
   const freshSince = now - allowed;
   const fresh = evidence.good.filter(({ time = 0 }) => time >= freshSince);
   const recent = { isRecent: true, allowed, restorable: restorableSince(freshSince, evidence) };
@@ -161,7 +171,7 @@ function judgeWithoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
       : { ...unknownVerdict('no-job', undefined), isRecent: true };
   }
   if (judged.mayBeUnfinished) return unknownVerdict('no-job', undefined);
-  if ((otherNameOn(judged, guest) ?? judged.otherOwner) !== undefined) return unknownVerdict('no-job', undefined);
+  if (otherNameOn(judged, guest) !== undefined || judged.otherOwner !== undefined) return unknownVerdict('no-job', undefined);
   return { state: 'no-job', allowed, isRecent: true, restorable: restorableSince(now - formerMaxAge, evidence) };
 }
 

@@ -87,10 +87,12 @@ export function listedCopies(listing: ServerListing): readonly BackupCopy[] {
 
 /** A group's owner, unless the cluster writes to that group through one of its storages, or it is a synced copy of such a group. */
 export function otherOwnerOf(listing: ServerListing, group: ServerGroup): string | undefined {
-  const passed = new Set<ServerGroup>();
-  for (let at: ServerGroup | undefined = group; at && !passed.has(at); at = listing.copiesOf(at).origin?.group) {
-    if (isWrittenBy(listing, at)) return undefined;
-    passed.add(at);
+  const visited = new Set<ServerGroup>();
+  let current: ServerGroup | undefined = group;
+  while (current !== undefined && !visited.has(current)) {
+    if (isWrittenBy(listing, current)) return undefined;
+    visited.add(current);
+    current = listing.copiesOf(current).origin?.group;
   }
   return group.owner;
 }

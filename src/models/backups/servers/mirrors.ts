@@ -6,7 +6,8 @@ import { type CopyRoute, type RouteEnd, type ServerPlace, sourceOf, targetOf } f
 import type { ServerGroup } from '../../backup-server/read-survey.ts';
 
 export function placeKey(place: ServerPlace | RouteEnd): string {
-  return `${place.server ?? ('remote' in place ? `remote ${place.remote}` : '')}\n${placeText(place)}`;
+  const remote = 'remote' in place ? `remote ${place.remote}` : '';
+  return `${place.server ?? remote}\n${placeText(place)}`;
 }
 
 /** The end as a place on a configured server, if it is one. */
@@ -19,16 +20,10 @@ export function targetsOf(place: ServerPlace, routes: readonly CopyRoute[]): rea
   return routes.flatMap((route) => {
     const target = targetOf(route, place);
     const next = target && configured(target);
+    if (next === undefined) return [];
     // A job is followed once, or one that copies a namespace to below itself would lead on for ever.
-    return next === undefined
-      ? []
-      : [
-          next,
-          ...targetsOf(
-            next,
-            routes.filter((other) => other !== route),
-          ),
-        ];
+    const otherRoutes = routes.filter((other) => other !== route);
+    return [next, ...targetsOf(next, otherRoutes)];
   });
 }
 

@@ -61,16 +61,15 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
   } = await readServers(calls.map((serverCall) => withTimeout(serverCall, serverCall.remaining() * TIME_SHARE)));
   const matchReadings = storages.map((storage) => matchStorage(storage, servers));
   const matches = matchReadings.flatMap(({ data }) => data ?? []);
-  const targets = matches.flatMap(({ place }) => targetsOf(place, routes));
-  // The other sources of a target show which of its groups may be of other guests.
-  const rivals = targets.flatMap((target) => sourcesOf(target, routes).flatMap((source) => configured(source) ?? []));
-  const places = uniquePlaces([...matches.map(({ place }) => place), ...targets, ...rivals]);
+
+  const places = listRelevantPlaces(matches, routes);
   const listedServers = await Promise.all(reached.map((setup) => readPlaces(setup, places)));
   const readings = listedServers.map((server) => namespacesOn(server, places));
   const namespaces = new Map(readings.flatMap(({ data }) => data.map((listed) => [placeKey(listed), listed])));
+
   const joinReadings = matches.map((match) => joinStorage(match, namespaces, routes));
-  const isFed = ({ listed }: JoinedStorage): number => Number(sourcesOf(listed, routes).length > 0);
-  const joined = joinReadings.flatMap(({ data }) => data ?? []).sort((a, b) => isFed(a) - isFed(b));
+  const syncTargetsLast = ({ listed }: JoinedStorage): number => (sourcesOf(listed, routes).length > 0 ? 1 : 0);
+  const joined = joinReadings.flatMap(({ data }) => data ?? []).sort((a, b) => syncTargetsLast(a) - syncTargetsLast(b));
   const unjoinedStorages = storages.filter((candidate) => !joined.some(({ storage }) => storage === candidate.storage));
   const trustedMatches = matches.filter((match, index) => !match.needsProof || joinReadings[index]?.data !== undefined);
   const listedAt = (place: ServerPlace): ListedNamespace | undefined => namespaces.get(placeKey(place));
@@ -94,6 +93,14 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
   return withGaps(listingWith(listing, new Map()));
 }
 
+/** Returns the storages' places, the places that these are synced to, and the other sources of those. */
+function listRelevantPlaces(matches: readonly Match[], routes: readonly CopyRoute[]): readonly ServerPlace[] {
+  const targets = matches.flatMap(({ place }) => targetsOf(place, routes));
+  // The other sources of a target show which of its groups may be of other guests.
+  const sources = targets.flatMap((target) => sourcesOf(target, routes).flatMap((source) => configured(source) ?? []));
+  return uniquePlaces([...matches.map(({ place }) => place), ...targets, ...sources]);
+}
+
 /** Two storages with different namespaces of one datastore are lost together, even if no server lists them. */
 function siteOf({ host, port, datastore }: ServerReference, matches: readonly Match[]): string {
   const known = matches.find(({ reference }) => reference.host === host && reference.port === port);
@@ -106,15 +113,12 @@ function matchStorage(
 ): Reading<Match | undefined> {
   const { datastore } = reference;
   const matchingServers = findPossibleServers(reference, servers);
-  const candidates = matchingServers.filter(({ datastores }) => datastores?.includes(datastore) !== false);
-  const [match, secondMatch] = candidates;
-  if (secondMatch !== undefined)
-    return leaveUnjoined(
-      `storage ${storage} may be on backup server ${inSentence(
-        candidates.map(({ server }) => server),
-        'or',
-      )}`,
-    );
+  const candidates = matchingServers.filter(({ datastores }) => datastores === undefined || datastores.includes(datastore));
+  if (candidates.length > 1) {
+    const names = candidates.map(({ server }) => server);
+    return leaveUnjoined(`storage ${storage} may be on backup server ${inSentence(names, 'or')}`);
+  }
+  const [match] = candidates;
   if (match === undefined && matchingServers.length > 0)
     return leaveUnjoined(
       `backup server ${matchingServers[0]?.server} shows no datastore ${datastore} for storage ${storage}`,

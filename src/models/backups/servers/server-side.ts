@@ -49,8 +49,9 @@ export async function readServerSideSteps(call: Call, shownTasks: readonly Task[
   if (task === undefined || backupServersOf(call).length === 0) return [];
   // A log that can't be read is the answer's to report. Here it only means that any of the node's storages may have been the target.
   const [{ data: log }, { storages }] = await Promise.all([attempt({}, () => readBackupLog(call, task)), readInventory(call)]);
+  const loggedStorage = log?.command?.options.get('storage');
   const targets = storages.filter(
-    ({ node, storage }) => node === task.node && storage === (log?.command?.options.get('storage') ?? storage),
+    ({ node, storage }) => node === task.node && (loggedStorage === undefined || storage === loggedStorage),
   );
   if (log?.isOutside === true || !targets.some(({ plugin }) => plugin === 'pbs')) return [];
   const rights = await Promise.all(
