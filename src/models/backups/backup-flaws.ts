@@ -1,3 +1,8 @@
+/**
+ * Finds what is wrong with individual backups. A defect, such as a failed verification, makes a backup unusable. A flaw is
+ * a defect or a suspicious drop in size.
+ */
+
 import { counted, formatBytes, isoTime } from '../../answer/units.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -39,10 +44,11 @@ function defectOf(copy: BackupCopy, now: number): { readonly kind: FlawKind; rea
   if (copy.verification === 'failed') return { kind: 'verification', why: 'failed verification' };
   if (copy.hasDamagedManifest === true) return { kind: 'manifest', why: 'damaged manifest' };
   if (copy.unfinished === true) return { kind: 'unfinished', why: 'unfinished' };
-  // A backup server knows whether a backup is whole. Of a file, only the size tells.
+  // A backup server knows whether a backup is whole. For a file, the size is the only sign.
   if (copy.unfinished === undefined && copy.size !== undefined && copy.size < MIN_BYTES[copy.type ?? 'qemu'])
     return { kind: 'empty', why: `only ${counted(copy.size, 'byte')}` };
-  // It would look fresh until that date. The margin is for file names, which are in their node's time zone.
+  // A backup from the future would look fresh until then. The day's margin is for file names, which use their node's time
+  // zone.
   return (copy.time ?? 0) > now + DAY ? { kind: 'future', why: 'dated in the future' } : undefined;
 }
 
@@ -53,7 +59,7 @@ export function failedNewest(copies: readonly BackupCopy[]): BackupCopy | undefi
     .find(({ source, verification }) => source === 'snapshot' && verification === 'failed');
 }
 
-/** The backup that is being written right now, which looks like one that broke off. Expects the newest first. */
+/** Returns the backup that is being written now, which looks like an interrupted one. Expects the newest first. */
 export function runningBackup(copies: readonly BackupCopy[], lock: string | undefined, now: number): BackupCopy | undefined {
   const [newest] = copies;
   if (newest?.source === 'dry-run') return copies.find(({ isBeingWritten }) => isBeingWritten);
@@ -61,7 +67,7 @@ export function runningBackup(copies: readonly BackupCopy[], lock: string | unde
   return now - (newest.time ?? 0) < DAY ? newest : undefined;
 }
 
-/** Expects one guest's backups, newest first, and its lock. */
+/** Takes one guest's backups, newest first, and its lock. A backup that is still being written has no flaw. */
 export function flawsIn(allCopies: readonly BackupCopy[], lock: string | undefined, now: number): readonly Flaw[] {
   const running = runningBackup(allCopies, lock, now);
   const copies = allCopies.filter((copy) => copy !== running);

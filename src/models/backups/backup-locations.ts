@@ -1,3 +1,5 @@
+/** Chooses the storages to search for backups, and the node through which each is read. */
+
 import { byText } from '../../api/lenient.ts';
 import type { ReadProblem } from '../../api/reading.ts';
 import { type Inventory, onlineNodes, queryableStorages, type StorageRow } from '../../pve/inventory/read-inventory.ts';
@@ -24,7 +26,7 @@ function rankOf({ plugin, shared, node }: StorageLocation, guestNode: string): n
   return node === guestNode ? 2 : 3;
 }
 
-/** The nodes' rows of shared directories that show the node's root file system, and not what the other nodes see. */
+/** Finds where a shared directory isn't mounted: the node reports its own root file system, and not what the others see. */
 function findUnmountedRows(rows: readonly StorageRow[], { nodes }: Inventory): readonly StorageRow[] {
   const directories = rows.filter(({ shared, plugin }) => shared && plugin === 'dir');
   return [...groupBy(directories, ({ storage }) => storage).values()].flatMap((storageRows) => {

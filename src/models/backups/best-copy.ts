@@ -3,7 +3,7 @@
 import { formatDuration } from '../../answer/units.ts';
 import { type BackupCopy, isSound } from './copy.ts';
 
-/** `doubtful`: a backup that shares its data has failed since. */
+/** `doubtful`: a backup that shares its data has failed since. `unseen`: the result for this very copy isn't known. */
 export type Verification = 'yes' | 'no' | 'doubtful' | 'unseen';
 
 /** Whether this very copy passed verification. A result that came along with a sync doesn't count. */
@@ -15,9 +15,10 @@ export function verificationOf(copy: BackupCopy): Verification {
 }
 
 /**
- * The newest backup on which nothing casts doubt, and of its copies a verified one. Failing that, the newest of all.
+ * Returns the newest backup that isn't in doubt, preferring a verified copy of it. If all are in doubt, it returns the
+ * newest.
  *
- * @param good those with no known defects, newest first
+ * @param good the backups with no known defects, newest first
  */
 export function bestCopy(good: readonly BackupCopy[]): BackupCopy | undefined {
   const trusted = good.filter(({ isDoubtful }) => isDoubtful !== true);

@@ -1,9 +1,18 @@
-/** A copy of a guest, whichever product lists it, and the one judge of whose it is. */
+/**
+ * A copy is one backup of a guest in one place, whichever source shows it. This file also decides which guest a copy belongs
+ * to.
+ */
 
 import { groupBy } from '../../util/collections/group-by.ts';
 
 export interface BackupCopy {
-  /** What shows it: the cluster's list (`content`, the bare `dry-run`), a backup server's (`snapshot`, `group`), or a task's `log`. */
+  /**
+   * Where the copy is known from:
+   * - `content`: the cluster's list of a storage's content
+   * - `dry-run`: the cluster's prune dry run, which has few details
+   * - `snapshot`, `group`: a backup server's list of snapshots, or only of groups (one guest's snapshots)
+   * - `log`: a backup task's log
+   */
   readonly source: 'content' | 'dry-run' | 'snapshot' | 'group' | 'log';
   /** Set if only its group was read: it is the newest of this many. */
   readonly standsFor?: number | undefined;
@@ -25,7 +34,7 @@ export interface BackupCopy {
   readonly time: number | undefined;
   /** In bytes. */
   readonly size: number | undefined;
-  /** True if it is still being written, or broke off. */
+  /** True if it is still being written, or was interrupted. */
   readonly unfinished?: boolean | undefined;
   /** True if a running task is known to be writing it. */
   readonly isBeingWritten?: boolean | undefined;
@@ -117,8 +126,9 @@ export function copiesByGuest<C extends BackupCopy>(
   };
 }
 
+/** Matches a lower-case host name with at least one letter, such as `web1.example.com`. */
 const HOST_NAME = /^(?=.*[a-z])[a-z0-9][a-z0-9.-]*$/;
-/** Words with which people label a backup by hand. */
+/** Matches the words with which people label a backup by hand, such as `pre-upgrade` or `weekly`. */
 const MANUAL_LABEL =
   /(?:^|[.-])(?:pre|post|before|after|final|last|v\d)|manual|backup|up(?:grade|date)|daily|nightly|weekly|monthly|yearly|clean|fresh|initial|working|keep/;
 

@@ -1,4 +1,7 @@
-/** Puts the judge's verdict on a guest into words. */
+/**
+ * Puts what is wrong with a guest's backups into words. A function named `…Text` returns no string if its issue doesn't
+ * apply.
+ */
 
 import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import { requirementText } from '../../api/requirement.ts';
@@ -86,7 +89,7 @@ export function unloggedText({ allowed = 0 }: GuestCoverage): string {
   return `no run has backed it up for over ${formatDuration(allowed)}; an older backup may exist`;
 }
 
-/** A guest's latest runs, as far as they failed. Only the last days' runs are read, so the count can be cut off. */
+/** Counts a guest's failed runs since its last success. Only the last days' runs are read, so the count can be too low. */
 export function failureStreak({ runs, mayHaveMoreFailures }: GuestCoverage) {
   const successIndex = runs.findIndex(({ ok }) => ok);
   const failed = successIndex < 0 ? runs : runs.slice(0, successIndex);
@@ -101,7 +104,7 @@ function failedRunsText(coverage: GuestCoverage): string | undefined {
   return `${runs} failed${last.why === undefined ? '' : `: ${last.why}`}`;
 }
 
-/** A run that worked, where the storage can't show its backup. */
+/** Mentions a successful run whose backup can't be seen, because its storage is hidden or unreachable. */
 function unseenRunText({ runs, good: [newest], state }: GuestCoverage): string | undefined {
   const run = runs.find(({ ok, fate }) => ok && (fate === undefined || fate === 'kept'));
   const isUnseen = state === 'unreachable' || state === 'hidden';
@@ -118,7 +121,7 @@ export function loggedErrorsText({ errors }: GuestCoverage): string | undefined 
   return `its last backup logged ${counted(errors.length, 'error')}: ${meanings}`;
 }
 
-/** A run that the storages show nothing of. */
+/** Mentions a run that wrote outside the storages, if it is newer than every backup on them. */
 function dumpText({ dump, good: [newest] }: GuestCoverage): string | undefined {
   if (dump === undefined || (newest?.time ?? 0) >= dump.time - MINUTE) return undefined;
   return `saved outside the storages on ${isoTime(dump.time)?.slice(0, 10)}, where the backup can't be checked`;
@@ -172,6 +175,7 @@ function lostCopyText({ job, storage, age }: LostCopy): string {
   return `its second copy on ${storage} is ${formatDuration(age)} old: job ${backupJobTitle(job)} ${why}`;
 }
 
+/** Explains why the backups on one job's storage can't be seen or made, if that is so. */
 function targetIssue(
   { storage, state, needs, isAwaited }: JobTarget,
   { guest: { node }, runs }: GuestCoverage,
@@ -194,7 +198,7 @@ function targetIssue(
   return state === 'missing' ? [`backup storage ${storage} does not exist`] : [];
 }
 
-/** Sort key: the worst coverage comes first. */
+/** Sort key: the worst coverage comes first. The states are ten apart, which leaves room for ranks between them. */
 export function coverageRank(coverage: GuestCoverage): number {
   const rank = COVERAGE_STATES.indexOf(coverage.state) * 10;
   // A guest that isn't in any backup job is ranked as more urgent if it also has no backups.

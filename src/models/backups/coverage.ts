@@ -1,4 +1,7 @@
-/** Gathers what is known of each guest's backups, and has it judged. */
+/**
+ * Works out a guest's backup coverage in four steps: collect its backups, runs and jobs; derive the evidence; have
+ * `verdict.ts` judge that; and add the details that answers show.
+ */
 
 import { jobSelects, knownSettingsSelect, undecidedJob } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
@@ -53,6 +56,7 @@ export interface LateJob {
   readonly storage: string;
   /** Age in seconds of the newest good backup there, if there is one. */
   readonly age: number | undefined;
+  /** True if only the tasks' logs show the backups there. */
   readonly isByLogs: boolean;
 }
 
@@ -68,7 +72,7 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
   readonly newFor: number | undefined;
   /** The name on its newest good backup, if that suggests that the backup is another guest's. */
   readonly otherName: string | undefined;
-  /** Jobs that fail it although another one keeps it covered. */
+  /** The jobs that are overdue for the guest, although another one keeps it covered. */
   readonly lateJobs: readonly LateJob[];
   /** Jobs that made a second copy of it until lately. */
   readonly lostCopies: readonly LostCopy[];
@@ -82,8 +86,9 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
   readonly flaws: readonly string[];
   /** The backup that is being written, and doesn't count yet. */
   readonly running: BackupCopy | undefined;
-  /** Those that were read, newest first. */
+  /** The guest's results in the runs that were read, newest first. */
   readonly runs: readonly GuestRun[];
+  /** True if its last run failed, and runs that weren't read may have failed too. */
   readonly mayHaveMoreFailures: boolean;
   readonly lastRun: GuestRun | undefined;
   /** Its jobs' last backup in a place that can't be reached or listed. It doesn't count. */
@@ -239,6 +244,7 @@ export function restsOnLogs({ isByLogs, good, targets = [] }: GuestCoverage): bo
   return isByLogs || good[0]?.source === 'log' || targets.some(goesByLogs);
 }
 
+/** Adds what the tasks' logs show to a target whose backups can't be listed. Other targets are returned unchanged. */
 function withLogState(
   target: JobTarget,
   { guest, good, runs: allRuns }: Pick<GuestCoverage, 'guest' | 'good' | 'runs'>,
@@ -264,6 +270,7 @@ function withLogState(
   return { ...target, hasStopped: state === 'logged' && newest !== undefined && newest < dueSince };
 }
 
+/** Returns the backups that runs have logged on targets that are out of reach. */
 function listUncheckedBackups(runs: readonly GuestRun[], targets: readonly JobTarget[]): readonly BackupCopy[] {
   return runs.flatMap((run) => {
     const target = targets.find((candidate) => isOutOfReach(candidate) && candidate.storage === run.storage);
@@ -277,7 +284,7 @@ function mayHaveUnreadFailures(history: BackupHistory, { node }: Guest): boolean
   return !isTaskListComplete || unreadRuns.some(({ task }) => isMultiGuestBackup(task) && FAILURES.includes(task.state));
 }
 
-/** Where a guest's backups were looked for in vain. The weakest source counts. */
+/** For a guest without any backup, returns the weakest of the sources that were searched. */
 function sourceWithoutBackup(
   targets: readonly JobTarget[],
   areAllStoragesRead: boolean,
@@ -291,7 +298,10 @@ function sourceWithoutBackup(
   return everywhere.places.some(usesLogs) ? 'task-logs' : undefined;
 }
 
-/** A manual backup doesn't prove that a job works, so it counts only if the jobs made none, or with an explicit max_age. */
+/**
+ * Returns the backup whose age is judged: the newest on a job's storage. A manual backup doesn't prove that a job works, so
+ * it counts only if the jobs made none, or with an explicit max_age.
+ */
 function decisiveBackup(
   good: readonly BackupCopy[],
   targets: readonly JobTarget[],
@@ -313,7 +323,7 @@ function errorsOfNewest(
   return errorsThatStand(run, guest, now);
 }
 
-/** @param guestAge the guest's age in seconds */
+/** Returns at most one overdue job per storage. Without a backup there, the guest's age in seconds counts instead. */
 function findLateJobs(
   targets: readonly JobTarget[],
   good: readonly BackupCopy[],
@@ -334,7 +344,11 @@ function pathsSkippedByAllJobs([first, ...others]: readonly JobTarget[]): readon
   return skipped.filter((path) => others.every(({ job }) => job.excludedPaths.includes(path)));
 }
 
-/** @param wouldBeListed whether a complete list of the run's storage was read after the run had ended */
+/**
+ * Returns the guest's last successful run if the backup that it made is gone.
+ *
+ * @param wouldBeListed whether a complete list of the run's storage was read after the run had ended
+ */
 function findVanishedRun(
   runs: readonly GuestRun[],
   copies: readonly BackupCopy[],

@@ -1,4 +1,7 @@
-/** Directories that are known to hold what can't be made again. A path may only ever raise a grade. */
+/**
+ * Recognises directories that usually hold irreplaceable data, such as a database's. A match can make a volume's exclusion
+ * from backups more severe, but never less.
+ */
 
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { FileSystem } from '../../pve/guests/read-agent.ts';
@@ -14,18 +17,22 @@ const DATABASES = `
 
 const SERVICES = 'home www html mail vmail git gitea forgejo gitlab nextcloud vaultwarden paperless docker/volumes';
 
+/** Matches a database's directory name, such as `mysql`, `postgres_data` or `pgsql-16`. */
 const DATABASE_DIR = `${anyOf(wordsOf(DATABASES))}(?:[_-]data|[_-]?\\d+)?(?:/|$)`;
 /** Such a directory holds what can be made again from a database. */
 const DERIVED_DATA_DIR = anyOf(wordsOf('backup dump export log cache tmp temp'));
-/** Applications keep their database in a directory of their own, as in `/opt/wiki/postgres`. */
+/**
+ * Matches an application's directory, up to three levels deep, such as `/opt/wiki` in `/opt/wiki/postgres`. A path through
+ * derived data, such as `/opt/wiki/backups`, doesn't match.
+ */
 const APPLICATION_DIR = `/(?:srv|opt|data|mnt|docker|home)(?:/(?!(?:[^/]*[_-])?${DERIVED_DATA_DIR}s?/)[^/]+){1,3}`;
 const DATABASE_PATH = new RegExp(`^${anyOf([...PARENTS, '/docker', APPLICATION_DIR])}/${DATABASE_DIR}`, 'i');
-/** Not the directories below it, which may hold only downloads or thumbnails. */
+/** Matches a service's directory, such as `/var/www`, but not those below it, which may hold only downloads or thumbnails. */
 const SERVICE_PATH = new RegExp(
   `^${anyOf([...PARENTS, '/var', '/var/spool', '/var/www'])}/${anyOf(wordsOf(SERVICES))}(?:[/_-]data)?/?$`,
   'i',
 );
-/** These hold the directories of all services. */
+/** Matches `/var` and `/var/lib`, which hold the directories of all services. */
 const ALL_SERVICES = /^\/var(?:\/lib)?\/?$/;
 
 /** A file system has at least this share of its disk's size. The rest is metadata and reserve. */
@@ -40,10 +47,10 @@ function anyOf(words: readonly string[]): string {
 }
 
 /**
- * The well-known data directory that a volume holds, if any. Of a bind mount, only a database counts: other directories of the node
- * are shared on purpose all the time.
+ * Returns the well-known data directory that a volume holds, if any. On a bind mount only a database counts, because other
+ * directories of the node are often shared on purpose.
  *
- * @param fileSystems the file systems that a VM's agent reports
+ * @param fileSystems those that a VM's agent reports
  */
 export function dataPathOn(disk: GuestDisk, config: GuestConfig, fileSystems: readonly FileSystem[] = []): string | undefined {
   if (disk.options.includes('ro=1')) return undefined;
@@ -52,7 +59,10 @@ export function dataPathOn(disk: GuestDisk, config: GuestConfig, fileSystems: re
   return mounts.find((mount) => [DATABASE_PATH, SERVICE_PATH, ALL_SERVICES].some((pattern) => pattern.test(mount)));
 }
 
-/** If the agent doesn't name a file system's disks, it is on the one whose size it has, unless a saved one has that size too. */
+/**
+ * Returns the mount points on a VM's disk. If the agent doesn't name a file system's disks, it is matched by size, unless a
+ * disk that is backed up has that size too.
+ */
 function mountsOn(disk: GuestDisk, { disks }: GuestConfig, fileSystems: readonly FileSystem[]): readonly string[] {
   const fills = ({ total = 0 }: FileSystem, { size = 0 }: GuestDisk): boolean =>
     total <= size && total >= size * MIN_USABLE_FRACTION;

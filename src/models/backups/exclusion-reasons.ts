@@ -46,7 +46,10 @@ function isSystemDisk(disk: GuestDisk, config: GuestConfig): boolean {
   return disk === (disks.length === 1 ? disks[0] : bootDiskOf(config));
 }
 
-/** Backing up such a guest's data would copy the backups into a backup. Its address must show it: a name proves nothing. */
+/**
+ * Whether the guest is the server of a backup storage, so that backing up its data would copy the backups into a backup.
+ * Only its address counts as proof, not its name.
+ */
 export function servesBackups(
   guest: Guest,
   config: GuestConfig,

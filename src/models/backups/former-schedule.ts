@@ -23,10 +23,11 @@ const MIN_SCHEDULED_PAUSE = 0.75 * DAY;
 const PAUSE_TOLERANCE = 1.5;
 
 /**
- * Returns the maximum age in seconds of the guest's newest backup. It is on time while any storage's backups are.
+ * Returns the maximum age in seconds of the guest's newest backup. Each storage's backups give a deadline, and the latest
+ * counts.
  *
- * @param good newest first
- * @param jobs the disabled ones too
+ * @param good the guest's usable backups, newest first
+ * @param jobs including the disabled ones
  */
 export function formerMaxAge(guest: Guest, good: readonly BackupCopy[], jobs: readonly BackupJob[]): number {
   const newest = good[0]?.time;
@@ -52,7 +53,7 @@ export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | u
   return now - last.time <= clampMaxAge(maxAgeByHistory(successes.map(({ time }) => time))) ? last : undefined;
 }
 
-/** Without a sign of a schedule, a script may save the guest once a week. */
+/** An unknown age becomes the upper limit, because a script may save the guest only once a week. */
 function clampMaxAge(age = UNKNOWN_SCHEDULE): number {
   return Math.min(UNKNOWN_SCHEDULE, Math.max(MIN_AGE_WITHOUT_JOB, age));
 }
@@ -78,7 +79,10 @@ function dropThinnedBackups(times: readonly number[]): readonly number[] {
   return times.slice(0, lastUsualIndex + 2);
 }
 
-/** A job that still names the guest needs no further sign. Any other must match the pause between the last two backups. */
+/**
+ * Returns the maximum age by the strictest job that may have made these backups. Its schedule must allow the pause between
+ * the last two. Jobs that still name the guest are preferred; others count only if that pause looks scheduled.
+ */
 function maxAgeByJobs(
   guest: Guest,
   [newest = 0, previous]: readonly number[],

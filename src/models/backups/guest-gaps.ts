@@ -1,4 +1,4 @@
-/** Keeps, of all that a search for backups couldn't read, what bears on the answer about one guest. */
+/** Narrows the gaps of a search for backups to those that matter to one guest. */
 
 import { type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -27,6 +27,7 @@ export async function gapsAbout(
     if (isOnOtherNode && kind === 'node-unreachable') return false;
     return guestStorages.has(storage);
   };
+  // The servers' explanation matters only if the guest uses a storage on a backup server that only the cluster could list.
   const usesUnmatchedStorage = [...guestStorages].some((storage) => listing?.unjoined.has(storage));
   const allGaps = mergeGaps(...searchGaps, usesUnmatchedStorage ? serverGaps : { ...serverGaps, why: undefined }, detailGaps);
   const problems = allGaps.problems.filter(concernsGuest);

@@ -15,6 +15,7 @@ import {
 
 /** The backups that were found, and the places that were searched. */
 export interface BackupSearch {
+  /** The backups from the storages that list all guests at once. */
   readonly everywhere: Pick<ClusterBackups, 'backups' | 'places' | 'listing' | 'history' | 'listedAt'>;
   /** Backups from backup servers that this token has to query one guest at a time. */
   readonly server: Pick<ServerBackups, 'backups' | 'asked' | 'failed'>;
@@ -97,7 +98,10 @@ function targetWithoutPlace(job: BackupJob, storage: string, facts: BackupSearch
   return { job, storage, state: 'hidden', needs: { privilege: 'Datastore.Audit', path: `/storage/${storage}` } };
 }
 
-/** Whether every storage that may hold the guest's backups was read. `only` limits the check to one storage. */
+/**
+ * Whether every storage that may hold the guest's backups was read, or else `onlyStorage`. Other nodes' local storages don't
+ * count.
+ */
 export function isAllRead(guest: Guest, { allStorages, server, everywhere }: BackupSearch, onlyStorage?: string): boolean {
   const isRead = ({ state, node, listed }: LocationReading): boolean =>
     state === 'read' ||

@@ -22,6 +22,7 @@ export interface LeftOutVolume extends Partial<Pick<GuestDisk, 'kind' | 'volume'
 }
 
 export interface LeftOut<V extends LeftOutVolume = LeftOutVolume> {
+  /** All the volumes that backups leave out. */
   readonly volumes: readonly V[];
   /** The volumes that hold the guest's data, as opposed to swap, scratch space or what it borrows from elsewhere. */
   readonly data: readonly V[];
@@ -51,7 +52,11 @@ export function isScratchPath(path: string): boolean {
   return SCRATCH_NAME.test(path) || SYSTEM_PATH.test(path);
 }
 
-/** @param fileSystems the file systems that a VM's agent reports */
+/**
+ * Works out from a guest's configuration what its next backup will leave out.
+ *
+ * @param fileSystems those that a VM's agent reports
+ */
 export function leftOutOf(
   guest: Pick<Guest, 'maxMem'>,
   config: GuestConfig,
@@ -70,16 +75,18 @@ export function leftOutOf(
 }
 
 /**
- * A backup holds the volumes that its log lists. Without that list, today's configuration is the best guess.
+ * Corrects what backups leave out today by the volumes that one run's log lists. Without that list, today's configuration is
+ * the best guess.
  *
- * @param tasks the guest's
+ * @param tasks the guest's tasks
  */
 export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks: readonly Task[] = []): LeftOut {
   const loggedVolumes = run?.part?.volumes;
   if (run === undefined || loggedVolumes === undefined) return today;
   const { included = [] } = today;
   const matchedKeys = matchVolumes(loggedVolumes, [...included, ...today.volumes]);
-  // These tasks number the disks anew, so that one can get another's id. Two then match the same, and only the keys are sure.
+  // These tasks renumber the disks, so one can get another's id. If two logged volumes then match the same disk, only the
+  // keys are reliable.
   const mayBeRenumbered = tasks.some(
     (task) => isTaskType(task, 'restore', 'migrate', 'move-disk') && wasActiveAfter(task, run.time),
   );
@@ -126,17 +133,19 @@ export function bootDiskOf({ values, disks }: GuestConfig): GuestDisk | undefine
   return order.flatMap((wanted) => writable.filter(({ key }) => key === wanted))[0];
 }
 
-/** A mount point is left out by default, so only a flag that somebody wrote can show a choice. */
+/** Whether a volume has an explicit `backup=`. A mount point is left out by default, so only that flag shows a choice. */
 export function hasBackupFlag({ key }: GuestDisk, { values }: GuestConfig): boolean {
   return propertiesOf(values.get(key), 'volume').has('backup');
 }
 
+/** Whether an excluded volume probably holds the guest's data, and not swap, scratch space or files of the node or a server. */
 function holdsData(disk: GuestDisk, config: GuestConfig, memory: number, definitions: readonly StorageDefinition[]): boolean {
   const { kind, volume, mount = '', options, size } = disk;
   if (options.includes('ro=1')) return false;
   if (kind === 'disk') return size === undefined || size > Math.max(MAX_SCRATCH_BYTES, memory);
   if (disk.isSkipped) return !isScratchPath(mount);
   if (kind === 'mount') return !(hasBackupFlag(disk, config) && VOLATILE_PATH.test(mount));
+  // What remains is mounted from the node, so `volume` is a path there.
   const isOnServer = options.includes('shared=1') || storageAt(`${volume}/`, definitions)?.shared === true;
   return !isOnServer && !SYSTEM_PATH.test(volume) && !VOLATILE_PATH.test(volume) && !VOLATILE_PATH.test(mount);
 }

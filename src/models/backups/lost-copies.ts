@@ -7,7 +7,7 @@ import { allowedAge } from '../../util/time/schedule.ts';
 import { MIN_AGE_WITHOUT_JOB, namesGuest, showsSchedule } from './former-schedule.ts';
 import type { BackupEvidence } from './verdict.ts';
 
-/** How long a lost copy is reported once the guest has missed a backup. One that stays away for longer is meant to. */
+/** How long a lost copy is reported once the guest has missed a backup. After that, the loss is taken to be intended. */
 const REPORTED_FOR_SECONDS = 30 * DAY;
 
 /** A job that used to back a guest up. It is disabled, or it no longer selects the guest. */
@@ -20,7 +20,11 @@ export interface LostCopy {
 
 type History = Pick<BackupEvidence, 'guest' | 'good' | 'targets'>;
 
-/** @param jobs the disabled ones too */
+/**
+ * Finds the storages that got regular backups of the guest until lately, but that none of its jobs writes to now.
+ *
+ * @param jobs including the disabled ones
+ */
 export function lostCopiesOf(history: History, jobs: readonly BackupJob[], now: number): readonly LostCopy[] {
   const { guest, good, targets = [] } = history;
   const copiesWithoutJob = good.filter(({ storage }) => targets.every((target) => target.storage !== storage));
@@ -39,7 +43,7 @@ export function lostCopiesOf(history: History, jobs: readonly BackupJob[], now: 
   });
 }
 
-/** Whether all of today's jobs already saved the guest before `time`. One that began later has taken the other's place. */
+/** Whether all of today's jobs already saved the guest before `time`. A job that began later has replaced the former one. */
 function wasSecondCopy({ good, targets = [] }: History, time: number): boolean {
   const counts = targets.map(
     ({ storage }) => good.filter((copy) => copy.storage === storage && (copy.time ?? time) < time).length,
@@ -47,7 +51,7 @@ function wasSecondCopy({ good, targets = [] }: History, time: number): boolean {
   return counts.every((count) => count > 0) && counts.some((count) => count > 1);
 }
 
-/** @param lastPause between the last two backups, in seconds */
+/** @param lastPause the time between the last two backups, in seconds */
 function hasStoppedLately(job: BackupJob, lastPause: number, age: number): boolean {
   const allowed = Math.max(MIN_AGE_WITHOUT_JOB, allowedAge(job));
   return lastPause <= allowed && age > allowed && age <= allowed + REPORTED_FOR_SECONDS;

@@ -1,4 +1,7 @@
-/** Marks the snapshots from a prune dry run that aren't complete, or may not be. */
+/**
+ * Marks the snapshots that aren't complete, or may not be. A prune dry run lists unfinished snapshots like finished ones, so
+ * each is traced to the backup run that made it.
+ */
 
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestPart } from '../../pve/backups/backup-log.ts';
@@ -11,6 +14,7 @@ import type { BackupHistory } from './history/history.ts';
 import type { Search } from './history/log-search.ts';
 import { readBackupHistory } from './history/read-history.ts';
 
+/** Matches a backup on a backup server, such as `pbs:backup/vm/101/2026-11-29T02:00:00Z`. */
 const SNAPSHOT_VOLID = /:backup\/(?:vm|ct)\//;
 
 const MARKS: Readonly<Record<Completion, Partial<Backup>>> = {
@@ -21,7 +25,10 @@ const MARKS: Readonly<Record<Completion, Partial<Backup>>> = {
   unconfirmed: { isDoubtful: true, mayBeUnfinished: true },
 };
 
-/** Keeps the order. No log is read while all runs succeed, and one that can't be read leaves its snapshots unconfirmed. */
+/**
+ * Returns the backups in the same order, with their marks. No log is read while all runs succeed, and a log that can't be
+ * read leaves its snapshots unconfirmed.
+ */
 export async function withCompletion(
   call: Call,
   backups: readonly Backup[],
@@ -47,6 +54,7 @@ export async function withCompletion(
   return backups.map((backup) => ({ ...backup, ...MARKS[completions.get(backup) ?? 'untraced'] }));
 }
 
+/** Returns the runs that may have made a snapshot, unless all of them succeeded, or a log has already named it. */
 function tasksWorthReading({ snapshot, runs }: TracedSnapshot): readonly Task[] {
   const tasks = runs.map(({ task }) => task);
   const namesSnapshot = ({ vmid, snapshotTime }: GuestPart): boolean => vmid === snapshot.vmid && snapshotTime === snapshot.time;

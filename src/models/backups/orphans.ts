@@ -26,7 +26,7 @@ export function orphansOf(
 ): readonly OrphanGroup[] {
   const owners = new Map<number | undefined, GuestId>(guests.map((guest) => [guest.vmid, guest]));
   const orphans = copies.filter((copy) => {
-    // It may have been removed with its guest.
+    // A backup that only a log shows may have been removed with its guest.
     if (copy.source === 'log') return false;
     const owner = owners.get(copy.vmid);
     return owner === undefined || !isCopyOf(copy, owner, creationTimes);

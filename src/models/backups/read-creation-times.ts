@@ -25,7 +25,7 @@ export function creationTimeOf(config: GuestConfig | undefined): number | undefi
   return timeOf(propertiesOf(config?.values.get('meta')).get('ctime'));
 }
 
-/** The backups of a guest that may be older than it. A guest can't have been created since it last started. */
+/** A guest with backups from before its last start, which may therefore be older than the guest itself. */
 interface UncertainGuest {
   readonly guest: Guest;
   /** The times of its backups, newest first. */
@@ -135,7 +135,10 @@ export async function readRunningConfig(call: Call, guest: Guest): Promise<Guest
   return parseGuestConfig((await readPending(call, guest)).running, guest.type);
 }
 
-/** A guest may have been created or restored on any node. The logs of its backups give the name that it had before a restore. */
+/**
+ * Reads all nodes' tasks, since a guest may have been created or restored on any. For a restored guest it also reads the
+ * logs of its restores and of its backups, which give the name that it had before.
+ */
 async function readHistoryWithRestores(
   call: Call,
   inventory: Inventory,

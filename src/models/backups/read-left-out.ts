@@ -87,7 +87,10 @@ export async function readLeftOut(
   );
 }
 
-/** Judges by their configurations the VMs with a disk that has changed its bus since their last backup. Often more has changed. */
+/**
+ * Reads, by its configuration, what backups leave out of each VM with a disk that has changed its bus since the last backup.
+ * Often more than the bus has changed.
+ */
 export async function readRearrangedGuests(
   call: Call,
   { nodes }: Inventory,
@@ -127,6 +130,7 @@ export async function readLeftOutOf(
   );
 }
 
+/** Returns the VMIDs with a mount point among a job's volumes, whose ids look like `101:mp0`. */
 function guestsWithMounts(data: unknown): readonly number[] {
   const volumes = rowsOf(rawOf(data)['children']).flatMap((guest) => rowsOf(guest['children']));
   return volumes.flatMap(({ id }) => vmidOf(/^(\d+):mp/.exec(textOf(id) ?? '')?.[1]) ?? []);

@@ -61,7 +61,10 @@ async function readLocation(call: Call, place: StorageLocation, guest?: GuestId)
   return { ...reading, data: reading.data.map((backup) => ({ ...backup, strandedOn: place.node })) };
 }
 
-/** The cluster lists a failure that came with a sync like a copy's own. If the storage's datastore is unknown, it counts as that. */
+/**
+ * Marks the failed verifications that a sync brought along from another datastore, which the cluster lists like a copy's
+ * own. If the storage's datastore is unknown, they count as the copy's own.
+ */
 async function markSyncedFailures(call: Call, { storage }: StorageLocation, reading: ListedCopies): Promise<ListedCopies> {
   const { data: definitions } = await attemptReading(() => readStorageDefinitions(call));
   const datastore = definitions?.find((definition) => definition.storage === storage)?.backupServer?.datastore;
@@ -70,6 +73,7 @@ async function markSyncedFailures(call: Call, { storage }: StorageLocation, read
   return { ...reading, data: reading.data.map((copy) => ({ ...copy, verification: stateOf(copy) })) };
 }
 
+/** Whether a configured backup server has listed this storage itself, so that the cluster needn't. */
 export function isJoined(listing: ServerListing | undefined, storage: string | undefined): boolean {
   return listing?.joined.some((joined) => joined.storage === storage) ?? false;
 }

@@ -28,11 +28,14 @@ export interface LogQuery extends Pick<HistoryQuery, 'guests' | 'maxAge' | 'also
 
 export interface FoundWithLogs extends ClusterBackups {
   readonly history: BackupHistory;
-  /** They are among the reading's own gaps only if logs stand in for a list. */
+  /** The gaps of the history. They are among the reading's gaps only if logs stand in for a list. */
   readonly historyGaps: Gaps;
 }
 
-/** Its gaps include those of the storages that couldn't be listed. */
+/**
+ * Reads the history of backups, and adds the backups that it shows on storages without a list. The gaps include those of the
+ * storages that couldn't be listed.
+ */
 export async function withLogs(
   call: Call,
   inventory: Inventory,
@@ -85,6 +88,7 @@ export async function withLogs(
   );
 }
 
+/** Lets the logs stand in for a place whose list was refused, or wasn't requested because a hanging request blocks its node. */
 async function markRefusedOrBlocked(
   call: Call,
   place: LocationReading,
@@ -112,7 +116,10 @@ function isPlaceOf({ storage, nodes }: Storage, place: LocationReading): boolean
   return place.storage === storage && (place.node === undefined || nodes.includes(place.node));
 }
 
-/** A storage that didn't wake up for its last scheduled run may have died in its sleep. */
+/**
+ * Whether the last scheduled run to a storage ended before logging its command. The storage may then be broken, not just
+ * off.
+ */
 function wasOffAtLastRun({ runs }: BackupHistory, storage: string): boolean {
   const isScheduled = ({ task, jobs }: BackupRun): boolean => jobs.some((job) => isOnSchedule(task, job));
   const last = runs.find((run) => run.target === storage && (run.log?.command !== undefined || isScheduled(run)));
@@ -121,7 +128,10 @@ function wasOffAtLastRun({ runs }: BackupHistory, storage: string): boolean {
   return !runs.some(({ task, target, log }) => target === storage && log?.command && wasActiveAfter(task, last.task.start ?? 0));
 }
 
-/** The inventory doesn't list a disabled storage, so that has no place yet. */
+/**
+ * Marks the places of the storages that are off as usual. A disabled one gets a new place, since the inventory doesn't list
+ * it.
+ */
 function markAsleep(places: readonly LocationReading[], asleep: readonly Storage[]): readonly LocationReading[] {
   const disabled = asleep.filter(({ state }) => state === 'disabled');
   const added = disabled.map(
@@ -136,6 +146,7 @@ function gapsOf({ problems = [] }: LocationReading, hasFallback: boolean): Gaps 
   return problemGaps(problems.map((problem) => (hasFallback ? { ...problem, hasFallback } : problem)));
 }
 
+/** Returns the backup that a run made, if it may still exist and no list would show it. */
 function loggedCopy(run: GuestRun, places: readonly LocationReading[]): BackupCopy | undefined {
   const { node } = run.task;
   if (run.fate !== 'kept' || run.isOutside) return undefined;

@@ -23,15 +23,15 @@ import {
 import { withLogs } from './read-logged-backups.ts';
 
 export interface RemovedGuest {
-  /** As its last backup logged it. */
+  /** The guest's name, as its last backup logged it. */
   readonly name: string | undefined;
   /** Undefined if no listed task has removed it. */
   readonly removal: Task | undefined;
   /** Newest first. */
   readonly copies: readonly BackupCopy[];
-  /** The one to restore from. */
+  /** The copy to restore from. */
   readonly best: BackupCopy | undefined;
-  /** The keys of the volumes that it leaves out, as far as its log was read. */
+  /** The keys of the volumes that the best copy leaves out, as far as its log was read. */
   readonly excluded: readonly string[];
   /** A newer backup that a log shows, on a storage that can't be reached. */
   readonly outOfReach: BackupCopy | undefined;

@@ -1,4 +1,7 @@
-/** The judge of how safe a guest's backups are: whether they were verified and copied, and how far back they go. */
+/**
+ * Judges how safe a guest's backups are: whether they were verified, how far back they go, and whether they have a second
+ * copy. A mirror is a place to which a backup server's sync job copies them.
+ */
 
 import { placeText } from '../../pbs/datastores/place.ts';
 import { isScheduled, serverJobTitle } from '../../pbs/jobs/job.ts';
@@ -45,7 +48,7 @@ export interface Safety {
   readonly lastVerified: BackupCopy | undefined;
   /** Whether a good backup exists on another storage or datastore than the newest. `behind`: only where a sync job lags. */
   readonly hasSecond: 'yes' | 'behind' | 'no' | 'unseen';
-  /** The newest of those. */
+  /** The newest such second copy. */
   readonly second: BackupCopy | undefined;
   /** Whether there may be copies that weren't seen. */
   readonly mayHaveMore: boolean;
@@ -118,11 +121,12 @@ function secondCopyAmong(
 ): Safety['hasSecond'] {
   const [newest] = elsewhere;
   if (newest === undefined) return mayHaveMore ? 'unseen' : 'no';
-  // A cluster can have a storage on a sync job's target, so the place is told by its site.
+  // Sites are compared, not names, because a cluster can have a storage on a sync job's target.
   const isLagging = mirrors.some(({ isLagging, copies }) => isLagging && copies.some((copy) => siteOf(copy) === siteOf(newest)));
   return isLagging ? 'behind' : 'yes';
 }
 
+/** A copy's datastore if that is known, or else its storage. Copies on one site are lost together. */
 export function siteOf({ site, storage }: BackupCopy): string {
   return site ?? storage;
 }
@@ -136,6 +140,7 @@ function withSite(copy: BackupCopy, { unjoined }: ServerListing): BackupCopy {
 function findMirrors(guest: GuestId, { listing, creationTimes }: SafetyFacts) {
   const name = groupNameFor(guest);
   const homeGroups = listing.backupTargets.flatMap(({ place, listed, mirrors }) => {
+    // If the original group is gone or can't be listed, an empty one stands in for it, so that its copies are still found.
     const mirroredGroup = mirrors.map(({ groups }) => groups.get(name)).find((group) => group !== undefined);
     return listed?.groups.get(name) ?? (mirroredGroup && absentAt(place, mirroredGroup)) ?? [];
   });
@@ -172,7 +177,7 @@ function labelOf({ place }: SyncedCopy): string {
   return `${placeText(place)} on ${place.server ?? `remote ${place.remote}`}`;
 }
 
-/** A copy can be known to be behind from its source alone. */
+/** Whether the target's group wasn't listed. The source alone can still show that the copy is behind. */
 function hasUnlistedTarget({ state, group }: SyncedCopy): boolean {
   return state === 'unseen' || (state === 'behind' && group === undefined);
 }

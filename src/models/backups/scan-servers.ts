@@ -1,3 +1,8 @@
+/**
+ * Pages through the guests where a backup server's storage can only be listed one guest at a time. Such a scan goes by
+ * VMID, and the cursor holds the last one read.
+ */
+
 import type { SortKey } from '../../answer/spec.ts';
 import { capFor } from '../../api/call.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -15,8 +20,11 @@ export interface ServerScan {
   readonly server: ServerBackups;
   /** True if the rows are sorted by vmid, which happens when the scan spans several pages. */
   readonly byNumber: boolean;
+  /** True if an earlier page began the scan. */
   readonly continued: boolean;
+  /** Where the next page resumes, if the scan stopped early. */
   readonly unfinished: ReturnType<typeof resumePoint>;
+  /** Whether this page covers the guest. */
   looksAt(vmid: number): boolean;
 }
 
@@ -53,7 +61,7 @@ export async function readServers(
   const previousVmid = continued ? Number(after?.[1] ?? 0) : 0;
   const isReached = (vmid: number): boolean =>
     server.stoppedAfter === undefined || server.asked.has(vmid) || server.failed.has(vmid);
-  // A report doesn't go by vmid.
+  // A report reads the guests in another order, so the last VMID that was read needn't be the highest.
   const highestVmid = server.stoppedAfter && Math.max(...server.asked, ...server.failed.keys());
   return {
     server,

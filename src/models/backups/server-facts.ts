@@ -8,10 +8,16 @@ import { doubtfulAmong } from '../backup-server/damage.ts';
 import type { BackupCopy } from './copy.ts';
 import { type ServerListing, siteAt } from './servers/listing.ts';
 
-/** What a server will never show this token is hidden, as it would be without the server. Any other failure is silence. */
+/**
+ * After these problems a verification counts as hidden, as it would without the server. After any other, the server is
+ * `silent`.
+ */
 const PERMANENT_PROBLEMS: ReadonlySet<ReadProblem['kind']> = new Set(['forbidden', 'not-found', 'unsupported-by-this-release']);
 
-/** @param copies those of one guest */
+/**
+ * Marks those of one guest's copies that may share data with a damaged one, and those whose verification only a backup
+ * server could show.
+ */
 export function withServerFacts(
   copies: readonly BackupCopy[],
   listing: ServerListing | undefined,
@@ -30,12 +36,16 @@ export function withServerFacts(
   });
 }
 
-/** A server that doesn't answer can't show its certificate, so any storage that no server has listed may be on it. */
+/**
+ * Whether a server's temporary problem may concern this site (a datastore). A server that doesn't answer can't show its
+ * certificate, so any storage that no server has listed may be on it.
+ */
 function leavesSiteUnread({ kind, where: { server, datastore } }: ReadProblem, site: string): boolean {
   if (server === undefined || PERMANENT_PROBLEMS.has(kind)) return false;
   return datastore === undefined || site === siteAt({ server, datastore: datastore.replace(/\/.*/, '') });
 }
 
+/** Takes a guest's copies on one storage, and returns those that a failed verification of another puts in doubt. */
 function findDoubtfulCopies(copies: readonly BackupCopy[]): readonly BackupCopy[] {
   if (!copies.some(({ source, verification }) => source === 'content' && verification === 'failed')) return [];
   const snapshots = copies.map((copy) => ({

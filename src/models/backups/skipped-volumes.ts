@@ -39,8 +39,8 @@ export async function readNodePatterns(
 }
 
 /**
- * The request fails if the node's default storage takes no backups, and then works with a job's storage. That isn't named at once,
- * because naming the storage of a backup provider runs its plugin.
+ * Reads a node's `exclude-path` patterns. The request fails if the node's default storage takes no backups, and then works
+ * with a job's storage. That isn't named at once, because naming the storage of a backup provider runs its plugin.
  *
  * Source: GET /nodes/{node}/vzdump/defaults (Datastore.Audit on the storage).
  */
@@ -55,7 +55,7 @@ async function readPatternsOf(call: Call, node: string, storage: string | undefi
   return patternList.flatMap((pattern) => textOf(pattern) || []);
 }
 
-/** Whether a container has jobs, and each has such a pattern. One job without it is enough to save a volume. */
+/** Whether a container has jobs, and each has a pattern that `applies`. One job without it is enough to save a volume. */
 export function allJobsSkip({ jobs, nodePatterns }: Exclusions, guest: Guest, applies: (pattern: string) => boolean): boolean {
   const containerJobs = jobsForContainer(guest, jobs);
   const patternsOfNode = nodePatterns?.get(guest.node) ?? [];
@@ -64,13 +64,17 @@ export function allJobsSkip({ jobs, nodePatterns }: Exclusions, guest: Guest, ap
   );
 }
 
+/** Returns the configuration with the mount points that all jobs skip marked as excluded. */
 export function withSkippedVolumes(config: GuestConfig, guest: Guest, exclusions: Exclusions): GuestConfig {
   const isSkipped = (disk: GuestDisk): boolean =>
     isIncludedMount(disk) && allJobsSkip(exclusions, guest, (pattern) => skipsAllOf(pattern, disk.mount ?? ''));
   return { ...config, disks: config.disks.map((disk) => (isSkipped(disk) ? { ...disk, backup: false, isSkipped: true } : disk)) };
 }
 
-/** Reads the jobs only for a container with such a mount point. A token that can't see them gets the configuration as it is. */
+/**
+ * Like `withSkippedVolumes`, but reads the jobs, and only for a container that backs up a mount point. A token that can't
+ * see them gets the configuration as it is.
+ */
 export async function readSkippedVolumes(call: Call, config: GuestConfig, guest: Guest): Promise<Reading<GuestConfig>> {
   if (!config.disks.some(isIncludedMount)) return withGaps(config);
   const { data: jobs = [], ...gaps } = await attemptReading(async () =>

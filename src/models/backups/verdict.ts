@@ -35,7 +35,7 @@ export const COVERAGE_STATES = [
 ] as const;
 export type CoverageState = (typeof COVERAGE_STATES)[number];
 
-/** Whether a guest could be restored from a recent backup. */
+/** Whether a guest could be restored from a recent backup. `unseen` means that this isn't known. */
 export type Restorable = 'fresh' | 'old' | 'none' | 'unseen';
 
 export interface BackupEvidence {
@@ -59,7 +59,7 @@ export interface BackupEvidence {
   readonly dump: GuestRun | undefined;
   /** What the run that made its newest backup logged about it, most severe first. */
   readonly errors: readonly SurvivedError[];
-  /** True if that backup is from before the guest's last start, and the guest's creation time couldn't be read. */
+  /** True if `judged` is from before the guest's last start, and the guest's creation time couldn't be read. */
   readonly mayPredate: boolean;
   readonly leftOut: LeftOut;
   /** True if a backup server that must be asked guest by guest wasn't asked about this one. */

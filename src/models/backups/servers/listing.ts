@@ -1,4 +1,7 @@
-/** What the backup servers hold for a cluster's storages. */
+/**
+ * What the backup servers hold for a cluster's storages. A place is a namespace of a datastore, and a group holds one
+ * guest's snapshots there. A storage is joined if it was matched to a place that a configured server has listed.
+ */
 
 import type { Gaps } from '../../../api/reading.ts';
 import { parseUpid } from '../../../pbs/api/upid.ts';
@@ -45,9 +48,11 @@ export interface ServerListing {
   readonly seesTasks?: boolean;
   /** What the servers didn't show. The cluster lists the storages that they couldn't, so this bears only on what they add. */
   readonly gaps: Gaps;
+  /** The groups and sync routes from which `copiesOf` is built. */
   readonly known: KnownGroups;
   /** The snapshots that were read. The other groups show only their newest backup, and not whether it was verified. */
   readonly snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>;
+  /** Finds where a group was synced from, and where it is copied to. */
   readonly copiesOf: CopyFinder;
 }
 
@@ -148,7 +153,10 @@ export function copiesIn(
   }));
 }
 
-/** A sync copies the result of a verification, so only the datastore and the host that it names tell which copy was read. */
+/**
+ * Whether a verification read this very copy; undefined if that isn't known. A sync copies the result of a verification, so
+ * only the datastore and the host that it names tell which copy was read.
+ */
 function isVerifiedOn(
   { server, datastore }: ServerGroup,
   origin: Copies['origin'],

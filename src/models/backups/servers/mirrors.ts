@@ -10,7 +10,7 @@ export function placeKey(place: ServerPlace | RouteEnd): string {
   return `${place.server ?? remote}\n${placeText(place)}`;
 }
 
-/** The end as a place on a configured server, if it is one. */
+/** Returns a sync job's source or target as a place, or undefined if its server isn't configured. */
 export function configured(end: RouteEnd): ServerPlace | undefined {
   return end.server === undefined ? undefined : { server: end.server, datastore: end.datastore, namespace: end.namespace };
 }
@@ -37,7 +37,7 @@ export function absentAt({ server, datastore, namespace }: ServerPlace, { type, 
   return { server, datastore, namespace, type, id, count: 0, lastFinished: undefined, owner: undefined, comment: undefined };
 }
 
-/** A group's copies, and the copies of those. */
+/** Returns a group's copies, and the copies of those. `path` and `original` keep the recursion from going round in circles. */
 export function syncedFrom(
   group: ServerGroup,
   copiesOf: CopyFinder,

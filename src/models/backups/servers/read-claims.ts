@@ -14,6 +14,7 @@ import { asClause, type Words } from '../../../util/words/phrase.ts';
 import type { Claim, ClaimsOn } from '../../backup-server/claims.ts';
 import { canWrite, groupNameFor } from './listing.ts';
 
+/** Returns a function that gives a group's claims: one for each configured cluster that backs up to it. */
 export async function readClaims(context: CallContext, servers: readonly Identity[]): Promise<Reading<ClaimsOn>> {
   const clusters = await Promise.all(clusterCallsIn(context).map((call) => readClaimsOrGap(call, servers)));
   return withGaps<ClaimsOn>((group) => clusters.flatMap(({ data }) => data(group)), mergeGaps(...clusters));

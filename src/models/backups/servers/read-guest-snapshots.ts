@@ -20,7 +20,7 @@ export function fitsBudget(listing: ServerListing, guests: readonly GuestId[]): 
   return countOf(guests.flatMap((guest) => groupsOf(listing, guest))) <= SNAPSHOT_BUDGET;
 }
 
-/** The first guests whose snapshots fit in the budget for a part of them, and at least one. */
+/** Returns as many of the first guests as fit in `SNAPSHOTS_PER_PART`, and at least one. */
 export function firstWithinBudget<G extends GuestId>(listing: ServerListing, guests: readonly G[]): readonly G[] {
   let remainingBudget = SNAPSHOTS_PER_PART;
   const firstOverBudget = guests.findIndex((guest) => {

@@ -1,4 +1,7 @@
-/** Matches a cluster's storages with the configured backup servers, and lists their groups. */
+/**
+ * Matches a cluster's storages with places (a datastore and namespace) on the configured backup servers, and lists their
+ * groups. A storage for which both succeed is joined; the others are left to the cluster to list.
+ */
 
 import { inSentence } from '../../../answer/units.ts';
 import { withTimeout } from '../../../api/call.ts';
@@ -25,8 +28,8 @@ import { canWrite, type JoinedStorage, type ListedNamespace, listingWith, type S
 import { configured, placeKey, sourcesOf, targetsOf } from './mirrors.ts';
 
 /**
- * The part of a call's remaining time that the servers get; the cluster needs its turn if they fail. A server that is off is noticed
- * much sooner, so this waits only for a slow one, whose answer is worth it.
+ * The part of a call's remaining time that the servers get; the cluster needs the rest if they fail. A server that is off is
+ * noticed much sooner, so this waits only for a slow one, whose answer is worth it.
  */
 const TIME_SHARE = 1 / 2;
 
@@ -101,12 +104,16 @@ function listRelevantPlaces(matches: readonly Match[], routes: readonly CopyRout
   return uniquePlaces([...matches.map(({ place }) => place), ...targets, ...sources]);
 }
 
-/** Two storages with different namespaces of one datastore are lost together, even if no server lists them. */
+/**
+ * Identifies the datastore of an unjoined storage. Two storages with different namespaces of one datastore are lost
+ * together, even if no server lists them.
+ */
 function siteOf({ host, port, datastore }: ServerReference, matches: readonly Match[]): string {
   const known = matches.find(({ reference }) => reference.host === host && reference.port === port);
   return siteAt({ server: known?.place.server ?? `${host}:${port}`, datastore });
 }
 
+/** Finds the one configured server that a storage is on. If there is none, or several, a gap says so. */
 function matchStorage(
   { storage, namespace, reference }: Pick<Match, 'storage' | 'reference'> & { readonly namespace: string },
   servers: readonly SyncSetup[],
@@ -147,6 +154,7 @@ function leaveUnjoined(why: string, gapsOf = truncationGaps): Reading<undefined>
   return withGaps(undefined, gapsOf(true, clause, `a backup server's own list (${clause})`));
 }
 
+/** Pairs a storage with its listed namespace. An uncertain match needs a group there that the storage's user has written. */
 function joinStorage(
   { storage, reference: { username }, place, needsProof }: Match,
   namespaces: ReadonlyMap<string, ListedNamespace>,

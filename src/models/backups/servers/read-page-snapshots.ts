@@ -16,13 +16,18 @@ const PART_KEY_PREFIX = 'part';
 /** The guests whose snapshots a page has read, if those aren't all. */
 export interface SnapshotPart {
   readonly guests: readonly Guest[];
-  /** The order of all guests, by vmid. */
+  /** The sort key of every guest, by vmid. */
   readonly keys: ReadonlyMap<number, SortKey>;
   /** Where the next page goes on, unless this is the last part. */
   readonly unfinished: Paged<object>['unfinished'];
 }
 
-/** @param getSortKeys orders the guests by what every page knows; undefined if something else decides the pages */
+/**
+ * Returns the backups with their snapshots, and `part` if these cover only some of the guests.
+ *
+ * @param getSortKeys orders the guests by their groups alone, which every page knows; undefined if something else decides
+ * the pages
+ */
 export async function readPageSnapshots(
   call: Call,
   clusterBackups: ClusterBackups,
@@ -31,7 +36,7 @@ export async function readPageSnapshots(
   getSortKeys: (() => ReadonlyMap<number, SortKey>) | undefined,
 ): Promise<Reading<{ readonly everywhere: ClusterBackups; readonly part: SnapshotPart | undefined }>> {
   const { listing } = clusterBackups;
-  // The picture of all guests today has no later pages.
+  // A request for the field `today` is for an overview of all guests, which has no later pages.
   const isUnpaged = fields?.includes('today') === true;
   if (listing === undefined || getSortKeys === undefined || isUnpaged) {
     const { data, ...gaps } = await withSnapshots(call, clusterBackups, guests, isUnpaged ? () => true : undefined);

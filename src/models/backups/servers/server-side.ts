@@ -1,4 +1,7 @@
-/** Leads from a failed backup to the backup server's own account of it. The cluster often sees no more than a reset connection. */
+/**
+ * Suggests the call that shows a failed backup from the backup server's side. The cluster often sees only a reset
+ * connection.
+ */
 
 import { isoTime } from '../../../answer/units.ts';
 import { withTimeout } from '../../../api/call.ts';
@@ -20,8 +23,8 @@ import { suggestCall, type Words } from '../../../util/words/phrase.ts';
 const CLOCK_MARGIN_SECONDS = 5 * MINUTE;
 
 /**
- * The step for a run that failed on a backup server's storage. There is none if it failed on its guests for reasons of their own,
- * such as a lock, before it came to the server.
+ * Returns the call to suggest for a run that failed on a backup server's storage. There is none if its guests failed for
+ * reasons of their own, such as a lock, before it reached the server.
  *
  * @param guests those that the run names; none if it failed as a whole
  * @param seesTasks false if the server hides the cluster's tasks from its token, or doesn't respond
@@ -41,7 +44,10 @@ export function serverSideStep(
   );
 }
 
-/** The step for the newest failed backup among the tasks that an answer shows. Without a configured server, nothing is read. */
+/**
+ * Returns the call to suggest for the newest failed backup that an answer shows. Without a configured server, nothing is
+ * read.
+ */
 export async function readServerSideSteps(call: Call, shownTasks: readonly Task[]): Promise<readonly Words[]> {
   const [task] = shownTasks
     .filter((candidate) => isTaskType(candidate, 'backup') && FAILURES.includes(candidate.state))
