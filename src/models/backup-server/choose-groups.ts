@@ -9,10 +9,10 @@ import { sourceOf } from './copy-routes.ts';
 import { groupKey, type ServerGroup, type ServerSurvey, type Survey } from './read-survey.ts';
 
 /** What the overview spends on a large server. A group costs a request. */
-const SAMPLE = { groups: 80, snapshots: 4_000 };
+const SAMPLE_LIMITS = { groups: 80, snapshots: 4_000 };
 const MAX_LOGS = 7;
-const RECENT = 2 * DAY;
-const LONG_AGO = 30 * DAY;
+const STOPPED_MIN_AGE = 2 * DAY;
+const STOPPED_MAX_AGE = 30 * DAY;
 
 /**
  * All groups, those first whose snapshots most likely show a trouble.
@@ -23,17 +23,18 @@ export async function readUrgentFirst(survey: Survey, preferred: readonly string
   const { groups, routes, now } = survey;
   if (fitsSample(groups)) return groups;
   const byKey = new Map(groups.map((group) => [groupKey(group), group]));
-  const named = new Set((await Promise.all([...survey.servers.values()].map(readNamedByFailures))).flat());
-  const isNamed = (group: ServerGroup): boolean => named.has(`${group.server} ${group.datastore} ${groupName(group)}`);
+  const failedNames = new Set((await Promise.all([...survey.servers.values()].map(readFailedGroupNames))).flat());
+  const hasFailedTask = (group: ServerGroup): boolean =>
+    failedNames.has(`${group.server} ${group.datastore} ${groupName(group)}`);
   const originals = groups.filter((group) => routes.every((route) => sourceOf(route, group) === undefined));
   const hasStopped = ({ lastFinished }: ServerGroup): boolean =>
-    lastFinished === undefined || (now - lastFinished > RECENT && now - lastFinished < LONG_AGO);
+    lastFinished === undefined || (now - lastFinished > STOPPED_MIN_AGE && now - lastFinished < STOPPED_MAX_AGE);
   // Weekly backups look stopped on most days, so they get only a part of a sample ahead of the preferred groups.
   const stopped = originals.filter(hasStopped);
   return [
     ...new Set([
-      ...groups.filter(isNamed),
-      ...stopped.slice(0, SAMPLE.groups / 4),
+      ...groups.filter(hasFailedTask),
+      ...stopped.slice(0, SAMPLE_LIMITS.groups / 4),
       ...preferred.flatMap((key) => byKey.get(key) ?? []),
       ...stopped,
       ...originals,
@@ -44,15 +45,15 @@ export async function readUrgentFirst(survey: Survey, preferred: readonly string
 
 /** The first groups that the overview can afford. */
 export function sampleOf(groups: readonly ServerGroup[]): readonly ServerGroup[] {
-  return fitsSample(groups) ? groups : withinBudget(groups.slice(0, SAMPLE.groups), SAMPLE.snapshots);
+  return fitsSample(groups) ? groups : withinBudget(groups.slice(0, SAMPLE_LIMITS.groups), SAMPLE_LIMITS.snapshots);
 }
 
 function fitsSample(groups: readonly ServerGroup[]): boolean {
-  return countOf(groups) <= SAMPLE.snapshots && requestsFor(groups, groups).length <= SAMPLE.groups;
+  return countOf(groups) <= SAMPLE_LIMITS.snapshots && requestsFor(groups, groups).length <= SAMPLE_LIMITS.groups;
 }
 
 /** Returns names such as `pbs main vm/100`: a task names no namespace. A verify job names groups only in its log. */
-async function readNamedByFailures({ server, call, rights, problemTasks }: ServerSurvey): Promise<readonly string[]> {
+async function readFailedGroupNames({ server, call, rights, problemTasks }: ServerSurvey): Promise<readonly string[]> {
   const failed = problemTasks.filter(({ status }) => outcomeOf(status) === 'failed');
   const verifications = seesAllTasks(rights) ? failed.filter(({ type }) => type.startsWith('verif')) : [];
   // A log that can't be read changes only the order, and the answer says which groups it left.

@@ -218,6 +218,6 @@ export function secondCopyOf({ synced, tapes, origin }: Copies, survey: Survey):
   const has = (state: SyncedCopy['state']): boolean => synced.some((copy) => copy.state === state);
   if (has('current') || origin?.group?.lastFinished !== undefined) return 'yes';
   if (has('behind')) return 'behind';
-  const isOpen = has('unseen') || tapes.some(({ last }) => last !== undefined) || origin !== undefined;
-  return isOpen || !survey.showsAllCopyJobs ? 'unseen' : 'none';
+  const mayHaveUnseenCopy = has('unseen') || tapes.some(({ last }) => last !== undefined) || origin !== undefined;
+  return mayHaveUnseenCopy || !survey.showsAllCopyJobs ? 'unseen' : 'none';
 }

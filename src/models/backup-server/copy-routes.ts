@@ -32,35 +32,35 @@ export interface SyncSetup extends Identity {
 
 export function copyRoutes(servers: readonly SyncSetup[]): readonly CopyRoute[] {
   return servers.flatMap(({ server, syncJobs, remotes }) => {
-    const resolve = (end: SyncEnd, other: SyncEnd): RouteEnd => {
+    const resolveServer = (end: SyncEnd, otherEnd: SyncEnd): RouteEnd => {
       if (end.remote === undefined) return { ...end, server };
       const remote = remotes.find(({ name }) => name === end.remote);
       const [only, another] = (remote === undefined ? [] : serversMatching(remote, servers)).filter(
         // No job copies a namespace onto itself, so in that case another server has the same certificate.
-        (one) => one.datastores?.includes(end.datastore) !== false && !(one.server === server && isSamePlace(end, other)),
+        (one) => one.datastores?.includes(end.datastore) !== false && !(one.server === server && isSamePlace(end, otherEnd)),
       );
       return { ...end, server: another === undefined ? only?.server : undefined };
     };
     return syncJobs.map((job) => ({
       job,
       server,
-      source: resolve(job.source, job.target),
-      target: resolve(job.target, job.source),
+      source: resolveServer(job.source, job.target),
+      target: resolveServer(job.target, job.source),
     }));
   });
 }
 
 /** Where the route copies a place's backups to; undefined if the place is outside its source. Filters aren't considered. */
 export function targetOf({ job, source, target }: CopyRoute, place: ServerPlace): RouteEnd | undefined {
-  return mapped(source, target, job.maxDepth, place);
+  return translatePlace(source, target, job.maxDepth, place);
 }
 
 /** The reverse of {@link targetOf}. */
 export function sourceOf({ job, source, target }: CopyRoute, place: ServerPlace): RouteEnd | undefined {
-  return mapped(target, source, job.maxDepth, place);
+  return translatePlace(target, source, job.maxDepth, place);
 }
 
-function mapped(from: RouteEnd, to: RouteEnd, maxDepth: number | undefined, place: ServerPlace): RouteEnd | undefined {
+function translatePlace(from: RouteEnd, to: RouteEnd, maxDepth: number | undefined, place: ServerPlace): RouteEnd | undefined {
   const levels = from.server === place.server ? levelsBelow({ ...from, maxDepth }, place) : undefined;
   return levels && { ...to, ...descend(to, levels) };
 }

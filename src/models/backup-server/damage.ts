@@ -1,12 +1,12 @@
 /** Which snapshots are known to be damaged, and which others of their group that puts in doubt. */
 import { isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 
-type Judged = Pick<Snapshot, 'time' | 'finished' | 'verification' | 'datastore' | 'hasDamagedManifest' | 'missedChunkAt'>;
+type SnapshotState = Pick<Snapshot, 'time' | 'finished' | 'verification' | 'datastore' | 'hasDamagedManifest' | 'missedChunkAt'>;
 
 /** `failed`: in verification. `chunk`: garbage collection missed one of its chunks, and it hasn't passed since. */
 export type Damage = 'failed' | 'chunk' | 'manifest';
 
-export function damageOf({ hasDamagedManifest, verification, missedChunkAt, datastore }: Judged): Damage | undefined {
+export function damageOf({ hasDamagedManifest, verification, missedChunkAt, datastore }: SnapshotState): Damage | undefined {
   if (hasDamagedManifest === true) return 'manifest';
   if (verification?.state === 'failed') return 'failed';
   if (missedChunkAt === undefined) return undefined;
@@ -24,7 +24,7 @@ interface BadChunk {
   readonly before: number;
 }
 
-function badChunksOf(snapshot: Judged): readonly BadChunk[] {
+function badChunksOf(snapshot: SnapshotState): readonly BadChunk[] {
   const { time, verification, missedChunkAt = time, datastore } = snapshot;
   const damage = damageOf(snapshot);
   // Garbage collection names at least the newest snapshot that needs the chunk.
@@ -35,26 +35,26 @@ function badChunksOf(snapshot: Judged): readonly BadChunk[] {
 }
 
 /** The snapshots of a group that may need a bad chunk, and haven't passed since it was found. A verify job skips any with a result. */
-export function doubtfulAmong<S extends Judged>(snapshots: readonly S[]): ReadonlySet<S> {
+export function doubtfulAmong<S extends SnapshotState>(snapshots: readonly S[]): ReadonlySet<S> {
   const chunks = snapshots.flatMap(badChunksOf);
   if (chunks.length === 0) return new Set();
   const oldestFirst = snapshots.filter(({ finished }) => finished).sort((a, b) => a.time - b.time);
-  return new Set(chunks.flatMap((chunk) => doubtedBy(chunk, oldestFirst)));
+  return new Set(chunks.flatMap((chunk) => snapshotsInDoubt(chunk, oldestFirst)));
 }
 
 /** A new backup takes over the chunks of the one before it, unless that is marked as failed. So the doubt is handed on. */
-function doubtedBy<S extends Judged>(chunk: BadChunk, oldestFirst: readonly S[]): readonly S[] {
+function snapshotsInDoubt<S extends SnapshotState>(chunk: BadChunk, oldestFirst: readonly S[]): readonly S[] {
   const doubtful: S[] = [];
   let isHandedOn = false;
   for (const snapshot of oldestFirst) {
-    const mayNeedIt: boolean = snapshot.time < chunk.before || (isHandedOn && snapshot.time >= chunk.foundAt);
-    isHandedOn = mayNeedIt && isUsable(snapshot) && !isCleared(snapshot, chunk);
+    const mayNeedChunk: boolean = snapshot.time < chunk.before || (isHandedOn && snapshot.time >= chunk.foundAt);
+    isHandedOn = mayNeedChunk && isUsable(snapshot) && !isCleared(snapshot, chunk);
     if (isHandedOn) doubtful.push(snapshot);
   }
   return doubtful;
 }
 
-function isCleared({ time, verification, datastore }: Judged, chunk: BadChunk): boolean {
+function isCleared({ time, verification, datastore }: SnapshotState, chunk: BadChunk): boolean {
   if (verification?.state !== 'ok') return false;
   if (verification.datastore === chunk.datastore) return (verification.time ?? time) >= chunk.foundAt;
   // A failure that came with a sync says nothing against a copy that passed here.

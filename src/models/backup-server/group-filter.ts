@@ -6,26 +6,26 @@ import { regexMatches } from '../../util/words/rust-regex.ts';
  * undefined if it depends on a filter that can't be evaluated here.
  */
 export function filterVerdicts(filters: readonly string[], groups: readonly string[]): ReadonlyMap<string, boolean | undefined> {
-  const matched = filters.map((filter) => ({
+  const parsedFilters = filters.map((filter) => ({
     excludes: filter.startsWith('exclude:'),
-    matches: matchesOf(filter.replace(/^(?:ex|in)clude:/, ''), groups),
+    matches: evaluateFilter(filter.replace(/^(?:ex|in)clude:/, ''), groups),
   }));
-  const [includes, excludes] = [matched.filter((one) => !one.excludes), matched.filter((one) => one.excludes)];
+  const [includes, excludes] = [parsedFilters.filter((one) => !one.excludes), parsedFilters.filter((one) => one.excludes)];
   return new Map(
     groups.map((group, index) => {
-      const included = includes.length === 0 || any(includes.map(({ matches }) => matches?.[index]));
-      const excluded = any(excludes.map(({ matches }) => matches?.[index]));
+      const included = includes.length === 0 || anyMatches(includes.map(({ matches }) => matches?.[index]));
+      const excluded = anyMatches(excludes.map(({ matches }) => matches?.[index]));
       if (included === false || excluded === true) return [group, false];
       return [group, included === undefined || excluded === undefined ? undefined : true];
     }),
   );
 }
 
-function any(verdicts: readonly (boolean | undefined)[]): boolean | undefined {
+function anyMatches(verdicts: readonly (boolean | undefined)[]): boolean | undefined {
   return verdicts.includes(true) ? true : verdicts.includes(undefined) ? undefined : false;
 }
 
-function matchesOf(filter: string, names: readonly string[]): readonly boolean[] | undefined {
+function evaluateFilter(filter: string, names: readonly string[]): readonly boolean[] | undefined {
   const [, kind, value = ''] = /^(type|group|regex):(.*)$/s.exec(filter) ?? [];
   if (kind === 'type') return names.map((name) => name.startsWith(`${value}/`));
   if (kind === 'group') return names.map((name) => name === value);

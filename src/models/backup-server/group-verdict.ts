@@ -89,17 +89,17 @@ export function createGroupJudge(
   copiesOf: (group: ServerGroup) => Copies,
 ): (group: ServerGroup, snapshots: readonly Snapshot[] | undefined) => GroupVerdict {
   const { now } = survey;
-  const surroundings = new Map([...survey.servers].map(([name, server]) => [name, surroundingsOf(server, now)]));
+  const serverIndexes = new Map([...survey.servers].map(([name, server]) => [name, indexServer(server, now)]));
   return (group, snapshots) => {
-    const around = surroundings.get(group.server);
+    const around = serverIndexes.get(group.server);
     if (around === undefined) throw new Error(`${group.server} was not surveyed`);
     const copies = copiesOf(group);
     const finished = snapshots?.filter((snapshot) => snapshot.finished);
-    const last = finished === undefined ? group.lastFinished : finished[0]?.time;
+    const lastFinishedAt = finished === undefined ? group.lastFinished : finished[0]?.time;
     const { interval, allowedAge } = rhythmOf(finished?.map(({ time }) => time) ?? [], around.server.utcOffset);
     const syncPause = longestPause(copies.origin?.route.job.schedule ?? '') ?? 0;
-    const isLastKnown = last !== undefined && (snapshots !== undefined || group.mayHaveNewer !== true);
-    const isOverdue = isLastKnown && now - last > allowedAge + syncPause;
+    const isLastKnown = lastFinishedAt !== undefined && (snapshots !== undefined || group.mayHaveNewer !== true);
+    const isOverdue = isLastKnown && now - lastFinishedAt > allowedAge + syncPause;
     const doubtful = doubtfulAmong(snapshots ?? []);
     const tasks = around.backupTasks(group);
     const owners = around.currentOwners.get(placeText(group));
@@ -115,19 +115,21 @@ export function createGroupJudge(
       failed: finished?.filter(({ verification }) => verification?.state === 'failed') ?? [],
       doubtful,
       verified: new Map(finished?.map((snapshot) => [snapshot, verifiedOf(snapshot, { location, verifyJobs, doubtful }, now)])),
-      writing: writingOf(survey, around.server, group, snapshots?.[0], tasks, now),
+      writing: findSnapshotInProgress(survey, around.server, group, snapshots?.[0], tasks, now),
       isOverdue,
       interval,
       hasOtherOwner: isOverdue && owners !== undefined && !owners.has(group.owner),
-      failedTask: failedTaskOf(tasks, last, snapshots?.[0]),
+      failedTask: findFailedTask(tasks, lastFinishedAt, snapshots?.[0]),
       // A task names no namespace, so only its snapshot tells that it is this group's.
       longTask: tasks.find(
         (task) => runsLong(around.server.call, task) && snapshots?.some(({ time }) => Math.abs(task.start - time) < HOUR),
       ),
       copies,
     };
-    const isSealed = around.server.stores.some(({ datastore, state }) => datastore === group.datastore && state === 'read-only');
-    return { ...verdict, state: stateOf(verdict, isSealed, now) };
+    const isReadOnly = around.server.stores.some(
+      ({ datastore, state }) => datastore === group.datastore && state === 'read-only',
+    );
+    return { ...verdict, state: stateOf(verdict, isReadOnly, now) };
   };
 }
 
@@ -150,16 +152,16 @@ function locationOf(
 export const SAME_RUN = 120;
 
 /** The newest failure that belongs to a later run than the last finished backup. */
-function failedTaskOf(tasks: readonly Task[], last = 0, newest: Snapshot | undefined): Task | undefined {
+function findFailedTask(tasks: readonly Task[], lastFinishedAt = 0, newest: Snapshot | undefined): Task | undefined {
   const nextRun = newest !== undefined && isUnfinished(newest) ? newest.time : Number.POSITIVE_INFINITY;
-  const after = last + Math.min(SAME_RUN, (nextRun - last) / 2);
-  return tasks.find(({ status, start }) => outcomeOf(status) === 'failed' && start > after);
+  const cutOff = lastFinishedAt + Math.min(SAME_RUN, (nextRun - lastFinishedAt) / 2);
+  return tasks.find(({ status, start }) => outcomeOf(status) === 'failed' && start > cutOff);
 }
 
 /** The first case that applies decides. */
 function stateOf(
   { group, snapshots, isOverdue, writing, failed, damaged, doubtful, newestWritten }: Omit<GroupVerdict, 'state'>,
-  isSealed: boolean,
+  isReadOnly: boolean,
   now: number,
 ): GroupState {
   const settled = snapshots?.filter((snapshot) => snapshot !== writing?.snapshot || writing.maybe) ?? [];
@@ -171,7 +173,7 @@ function stateOf(
   if (newestWritten?.hasDamagedManifest === true) return 'damaged';
   if (newestFinished?.verification?.state === 'failed') return 'failed';
   if (newest?.finished === false && !isOld) return 'unfinished';
-  if (isOverdue && (isSealed || newest?.protected === true)) return 'kept';
+  if (isOverdue && (isReadOnly || newest?.protected === true)) return 'kept';
   if (isOverdue && isOld) return 'dormant';
   if (isOverdue) return 'stale';
   if (snapshots === undefined) return 'unread';
@@ -183,7 +185,7 @@ function stateOf(
 }
 
 /** A running backup and a crashed one look the same; only a running task tells them apart. */
-function writingOf(
+function findSnapshotInProgress(
   survey: Survey,
   server: ServerSurvey,
   group: ServerGroup,
@@ -192,22 +194,22 @@ function writingOf(
   now: number,
 ): GroupVerdict['writing'] {
   if (newest === undefined || !isUnfinished(newest)) return undefined;
-  const isBackedUp = tasks.some(({ status, start }) => status === undefined && Math.abs(start - newest.time) < HOUR);
-  const isSynced = survey.routes.some(
+  const isBeingBackedUp = tasks.some(({ status, start }) => status === undefined && Math.abs(start - newest.time) < HOUR);
+  const isBeingSynced = survey.routes.some(
     (route) => route.job.last !== undefined && route.job.last.status === undefined && sourceOf(route, group) !== undefined,
   );
-  if (isBackedUp || isSynced) return { snapshot: newest, maybe: false };
+  if (isBeingBackedUp || isBeingSynced) return { snapshot: newest, maybe: false };
   const seesTask = seesAllTasks(server.rights) || server.call.session.identity === group.owner;
   return !seesTask && now - newest.time < DAY ? { snapshot: newest, maybe: true } : undefined;
 }
 
-function surroundingsOf(server: ServerSurvey, now: number) {
+function indexServer(server: ServerSurvey, now: number) {
   const currentOwners = new Map<string, Set<string | undefined>>();
-  const namesakes = new Map<string, number>();
+  const groupCounts = new Map<string, number>();
   const taskKey = (datastore?: string, group?: string, user?: string): string => `${datastore} ${group} ${user?.split('!')[0]}`;
   const keyOf = (group: ServerGroup): string => taskKey(group.datastore, groupName(group), group.owner);
   for (const group of server.groups) {
-    namesakes.set(keyOf(group), (namesakes.get(keyOf(group)) ?? 0) + 1);
+    groupCounts.set(keyOf(group), (groupCounts.get(keyOf(group)) ?? 0) + 1);
     if (now - (group.lastFinished ?? 0) > CURRENT_FOR) continue;
     currentOwners.set(placeText(group), (currentOwners.get(placeText(group)) ?? new Set<string | undefined>()).add(group.owner));
   }
@@ -217,6 +219,6 @@ function surroundingsOf(server: ServerSurvey, now: number) {
   );
   /** A task names no namespace, so a failure can't be attributed if the same user has that group in several. */
   const backupTasks = (group: ServerGroup): readonly Task[] =>
-    (tasks.get(keyOf(group)) ?? []).filter(({ status }) => status === undefined || namesakes.get(keyOf(group)) === 1);
+    (tasks.get(keyOf(group)) ?? []).filter(({ status }) => status === undefined || groupCounts.get(keyOf(group)) === 1);
   return { server, currentOwners, backupTasks };
 }

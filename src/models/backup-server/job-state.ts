@@ -8,8 +8,8 @@ import { HOUR, MINUTE } from '../../util/time/durations.ts';
 export type JobState = Outcome | 'cannot-start' | 'never-ran' | 'disabled' | 'idle';
 
 /** The scheduler looks for due jobs once a minute, and also catches up on those that fell due while the server was off. */
-const START_GRACE = 15 * MINUTE;
-const SCHEDULER_DELAY = 90;
+const START_GRACE_SECONDS = 15 * MINUTE;
+const SCHEDULER_DELAY_SECONDS = 90;
 
 export interface JobSurroundings {
   /** In seconds since the epoch. */
@@ -20,12 +20,12 @@ export interface JobSurroundings {
   readonly uptime?: number | undefined;
 }
 
-export function jobState(job: Job, { now, datastore, uptime = START_GRACE }: JobSurroundings): JobState {
+export function jobState(job: Job, { now, datastore, uptime = START_GRACE_SECONDS }: JobSurroundings): JobState {
   const outcome = job.last && outcomeOf(job.last.status);
   if (outcome === 'running') return outcome;
   if (job.disabled) return 'disabled';
   if (isIdle(job)) return 'idle';
-  const isOverdue = now - (dueTimeOf(job) ?? now) > START_GRACE && uptime >= START_GRACE;
+  const isOverdue = now - (dueTimeOf(job) ?? now) > START_GRACE_SECONDS && uptime >= START_GRACE_SECONDS;
   if (isScheduled(job) && (isOverdue || isBlocked(job, datastore))) return 'cannot-start';
   return outcome ?? 'never-ran';
 }
@@ -38,7 +38,7 @@ export function dueTimeOf({ kind, nextRun, last }: Job): number | undefined {
   if (kind !== 'gc' || nextRun === undefined) return nextRun;
   if (last?.start === undefined) return undefined;
   const lateBy = (((last.start - nextRun) % HOUR) + HOUR) % HOUR;
-  return lateBy <= SCHEDULER_DELAY ? nextRun : undefined;
+  return lateBy <= SCHEDULER_DELAY_SECONDS ? nextRun : undefined;
 }
 
 /** Whether the datastore's state keeps the job from starting. */

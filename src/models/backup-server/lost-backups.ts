@@ -24,15 +24,15 @@ export interface Loss {
 }
 
 /** Pruning between two garbage collections seldom leaves less. */
-const USUALLY_LEFT = 1 / 2;
+const MIN_SHARE_LEFT = 1 / 2;
 
 /** The namespaces without backups and without namespaces below them, as a mount point is. None unless the whole datastore was listed. */
 function emptyNamespacesOf({ datastore, namespaces = [] }: Datastore, server: ListedServer): readonly string[] {
   const isListed = namespaces.every((namespace) => server.complete.has(placeText({ datastore, namespace })));
   const { hidden } = server.rights.canSeeAll('backups', 'Datastore.Audit', `/datastore/${datastore}`);
   if (!isListed || hidden.length > 0) return [];
-  const held = server.groups.filter((group) => group.datastore === datastore && hasFinished(group));
-  const inUse = new Set([...held.map(({ namespace }) => namespace), ...namespaces.flatMap(parentOf)]);
+  const groupsWithBackups = server.groups.filter((group) => group.datastore === datastore && hasFinished(group));
+  const inUse = new Set([...groupsWithBackups.map(({ namespace }) => namespace), ...namespaces.flatMap(parentOf)]);
   return namespaces.filter((namespace) => !inUse.has(namespace));
 }
 
@@ -40,17 +40,17 @@ function parentOf(namespace: string): readonly string[] {
   return namespace === '' ? [] : [namespace.split('/').slice(0, -1).join('/')];
 }
 
-function lossOf(store: Datastore, server: ListedServer, counted = 0): Loss | undefined {
+function detectLoss(store: Datastore, server: ListedServer, counted = 0): Loss | undefined {
   const empty = emptyNamespacesOf(store, server);
   const left = server.groups
     .filter((group) => group.datastore === store.datastore && hasFinished(group))
     .reduce((sum, { count, indexFiles = 1 }) => sum + count * Math.max(1, indexFiles), 0);
   const mayBeHidden = server.rights.ownAcl === undefined;
-  return empty.length > 0 && left < counted * USUALLY_LEFT ? { counted, left, empty, mayBeHidden } : undefined;
+  return empty.length > 0 && left < counted * MIN_SHARE_LEFT ? { counted, left, empty, mayBeHidden } : undefined;
 }
 
 export function lossIn(store: DatastoreReport, { survey }: ServerReport): Loss | undefined {
-  return lossOf(store, survey, store.collection?.job.figures?.indexFiles);
+  return detectLoss(store, survey, store.collection?.job.figures?.indexFiles);
 }
 
 /** `shows no backups` */
@@ -63,13 +63,16 @@ export function lossQuestion({ mayBeHidden }: Loss): string {
 }
 
 /** What was wrong with the lost backups may still be, so every verdict on their datastore is incomplete. */
-export function withLosses(read: Reports): Reports {
-  const { reports, gaps } = read;
-  const lost = reports.flatMap((report) =>
-    report.datastores.flatMap((store) => gapsOf(store, report.survey, lossIn(store, report))),
+export function withLosses(allReports: Reports): Reports {
+  const { reports, gaps } = allReports;
+  const lossGaps = reports.flatMap((report) =>
+    report.datastores.flatMap((store) => toLossGaps(store, report.survey, lossIn(store, report))),
   );
-  const withLost = (part: ReportPart): Gaps => mergeGaps(gaps[part], ...lost);
-  return { ...read, gaps: { ...gaps, datastores: withLost('datastores'), jobs: withLost('jobs'), backups: withLost('backups') } };
+  const addLossGaps = (part: ReportPart): Gaps => mergeGaps(gaps[part], ...lossGaps);
+  return {
+    ...allReports,
+    gaps: { ...gaps, datastores: addLossGaps('datastores'), jobs: addLossGaps('jobs'), backups: addLossGaps('backups') },
+  };
 }
 
 /** The same gaps, for an answer that has no other use for garbage collection. Asks only about datastores with an empty namespace. */
@@ -79,12 +82,12 @@ export async function readLossGaps(server: ListedServer): Promise<Gaps> {
   const { data: rows, ...gaps } = await onServer(server.call, (call) => readCollectionRows(call, stores));
   const losses = stores.flatMap((store) => {
     const counted = rows && collectionOf(store.datastore, rows, undefined, [])?.figures?.indexFiles;
-    return gapsOf(store, server, lossOf(store, server, counted));
+    return toLossGaps(store, server, detectLoss(store, server, counted));
   });
   return mergeGaps(gaps, ...losses);
 }
 
-function gapsOf({ datastore }: Datastore, { server }: ListedServer, loss: Loss | undefined): readonly Gaps[] {
+function toLossGaps({ datastore }: Datastore, { server }: ListedServer, loss: Loss | undefined): readonly Gaps[] {
   if (loss === undefined) return [];
   const message = `It ${lossText(loss)}, although its last garbage collection counted ${loss.left === 0 ? 'some' : 'many more'}: ${lossQuestion(loss)}`;
   return [{ problems: [{ where: { server, datastore }, kind: 'upstream', message }], coverage: 'partial', hidden: [] }];

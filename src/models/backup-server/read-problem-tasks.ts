@@ -22,10 +22,10 @@ export async function readProblemTasks(call: ServerCall): Promise<Reading<readon
     recent: readTasks(call, { errors: true, since }, MAX_TASKS),
     running: readTasks(call, { running: true }, MAX_TASKS),
   });
-  const older = data.running.filter(({ status, start }) => status === undefined && start < since);
-  const tasks = [...new Map([...data.recent, ...older].map((task) => [task.upid, task])).values()];
-  const long = tasks.filter((task) => runsLong(call, task)).map(({ upid }) => upid);
-  const logs = await readLogs(call, long.slice(0, capFor(call, MAX_LOGS)));
+  const olderRunning = data.running.filter(({ status, start }) => status === undefined && start < since);
+  const tasks = [...new Map([...data.recent, ...olderRunning].map((task) => [task.upid, task])).values()];
+  const longRunningUpids = tasks.filter((task) => runsLong(call, task)).map(({ upid }) => upid);
+  const logs = await readLogs(call, longRunningUpids.slice(0, capFor(call, MAX_LOGS)));
   const problemTasks = tasks.map((task) => ({ ...task, hang: hangOf(call, task, logs.data.get(task.upid)) }));
   return withGaps(problemTasks, gaps, logs);
 }

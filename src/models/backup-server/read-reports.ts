@@ -73,40 +73,44 @@ const MAX_LOGS = 12;
 /** Reads as many snapshots as one answer of the backup server's own tools can. */
 export async function readReports(calls: readonly ServerCall[], selection: Selection = {}): Promise<Reports> {
   const survey = await readSurvey(calls, selection);
-  const opened = withinBudget(await readUrgentFirst(survey));
+  const groupsToRead = withinBudget(await readUrgentFirst(survey));
   const advice = textFor(calls[0]?.missing, onlyWith('list_backup_snapshots', '; list_backup_snapshots pages through all'));
-  const read = await readReportsOn(survey, opened, selection);
-  const left = capGaps(
-    opened.length < survey.groups.length,
+  const reports = await readReportsOn(survey, groupsToRead, selection);
+  const skippedGaps = capGaps(
+    groupsToRead.length < survey.groups.length,
     'the other backup groups',
-    `${unopenedText(survey, opened)} were not read${advice}`,
+    `${unopenedText(survey, groupsToRead)} were not read${advice}`,
   );
-  return { ...read, gaps: { ...read.gaps, backups: mergeGaps(read.gaps.backups, left) } };
+  return { ...reports, gaps: { ...reports.gaps, backups: mergeGaps(reports.gaps.backups, skippedGaps) } };
 }
 
-export function unopenedText({ groups }: Survey, opened: readonly ServerGroup[]): string {
-  const snapshots = counted(countOf(groups) - countOf(opened), 'snapshot');
-  return `${snapshots} in ${groups.length - opened.length} of ${groups.length} backup groups`;
+export function unopenedText({ groups }: Survey, groupsToRead: readonly ServerGroup[]): string {
+  const snapshots = counted(countOf(groups) - countOf(groupsToRead), 'snapshot');
+  return `${snapshots} in ${groups.length - groupsToRead.length} of ${groups.length} backup groups`;
 }
 
-/** @param opened the groups whose snapshots are read, in this order; the caller says what it left out */
-export async function readReportsOn(survey: Survey, opened: readonly ServerGroup[], selection: Selection = {}): Promise<Reports> {
+/** @param groupsToRead the groups whose snapshots are read, in this order; the caller says what it left out */
+export async function readReportsOn(
+  survey: Survey,
+  groupsToRead: readonly ServerGroup[],
+  selection: Selection = {},
+): Promise<Reports> {
   const { now } = survey;
   const servers = [...survey.servers.values()].filter(({ server }) => server === (selection.server ?? server));
   // Snapshots come last, so that a slow disk costs only them.
   const parts = await Promise.all(servers.map((server) => readParts(server, selection, now)));
-  const { data, ...snapshotGaps } = await readVerdicts(survey, survey.groups, opened);
+  const { data, ...snapshotGaps } = await readVerdicts(survey, survey.groups, groupsToRead);
   const verdicts = groupBy(data.verdicts, ({ group }) => group.server);
   await Promise.all(servers.map(({ call }) => call.silence.awaitSpinUp(call.remaining())));
-  const stopped = await readStopped(servers);
+  const stoppedServers = await readStoppedServers(servers);
   return {
     survey,
-    unread: unreadServersOf(survey, stopped).filter(({ server }) => server === (selection.server ?? server)),
+    unread: unreadServersOf(survey, stoppedServers).filter(({ server }) => server === (selection.server ?? server)),
     reports: parts.map(({ server, datastores, jobs, host }): ServerReport => {
       const groups = verdicts.get(server.server) ?? [];
       return {
         survey: server,
-        datastores: (datastores.data ?? []).map((store) => withSilence(store, server.call, stopped.has(server.server))),
+        datastores: (datastores.data ?? []).map((store) => withSilence(store, server.call, stoppedServers.has(server.server))),
         jobs: (jobs.data ?? []).map((job) => withDamage(job, groups, server)),
         groups,
         host: host.data,
@@ -123,21 +127,21 @@ export async function readReportsOn(survey: Survey, opened: readonly ServerGroup
 
 const NO_PRIVILEGES = 'the token has no privileges; both it and its user need the role Audit';
 
-const STOPPED = 'it stopped responding while it was being read';
+const STOPPED_RESPONDING = 'it stopped responding while it was being read';
 
 /** The names of the servers that responded only at first. */
-async function readStopped(servers: readonly ServerSurvey[]): Promise<ReadonlySet<string>> {
+async function readStoppedServers(servers: readonly ServerSurvey[]): Promise<ReadonlySet<string>> {
   const names = await Promise.all(servers.map(async ({ server, call }) => ((await call.silence.hasStopped()) ? [server] : [])));
   return new Set(names.flat());
 }
 
-function unreadServersOf({ identities, gaps, servers }: Survey, stopped: ReadonlySet<string>): readonly UnreadServer[] {
+function unreadServersOf({ identities, gaps, servers }: Survey, stoppedServers: ReadonlySet<string>): readonly UnreadServer[] {
   return identities.flatMap((identity): UnreadServer[] => {
     const problem = gaps.servers.problems.find(({ where }) => where.server === identity.server);
     if (problem !== undefined) return [{ ...identity, kind: problem.kind, reason: problem.message }];
-    if (stopped.has(identity.server)) return [{ ...identity, kind: 'timeout', reason: STOPPED }];
-    const isBlind = servers.get(identity.server)?.rights.granted.size === 0;
-    return isBlind ? [{ ...identity, kind: 'forbidden', reason: NO_PRIVILEGES }] : [];
+    if (stoppedServers.has(identity.server)) return [{ ...identity, kind: 'timeout', reason: STOPPED_RESPONDING }];
+    const hasNoPrivileges = servers.get(identity.server)?.rights.granted.size === 0;
+    return hasNoPrivileges ? [{ ...identity, kind: 'forbidden', reason: NO_PRIVILEGES }] : [];
   });
 }
 
@@ -177,9 +181,9 @@ async function judgeJobs<J extends Job>(
   now: number,
   uptime: number | undefined,
 ): Promise<Reading<readonly (JobVerdict & { readonly job: J })[]>> {
-  const vague = jobs.flatMap(({ last }) => (needsLog(last?.status) ? (last?.upid ?? []) : []));
+  const upidsNeedingLog = jobs.flatMap(({ last }) => (needsLog(last?.status) ? (last?.upid ?? []) : []));
   const logs = seesAllTasks(server.rights)
-    ? await readReasons(server.call, vague.slice(0, capFor(server.call, MAX_LOGS)))
+    ? await readReasons(server.call, upidsNeedingLog.slice(0, capFor(server.call, MAX_LOGS)))
     : complete(undefined);
   const verdicts = jobs.map((job) => {
     const datastore = server.stores.find((store) => store.datastore === job.datastore)?.state;

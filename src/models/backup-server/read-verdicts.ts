@@ -18,12 +18,12 @@ export interface Verdicts {
 export async function readVerdicts(
   survey: Survey,
   groups: readonly ServerGroup[],
-  opened: readonly ServerGroup[],
+  groupsToRead: readonly ServerGroup[],
 ): Promise<Reading<Verdicts>> {
-  const byServer = groupBy(new Set(opened), ({ server }) => server);
+  const byServer = groupBy(new Set(groupsToRead), ({ server }) => server);
   const readings = await Promise.all(
-    [...survey.servers.values()].map(({ call, server, groups: all }) =>
-      onServer(call, () => readSnapshotsOf(call, byServer.get(server) ?? [], all)),
+    [...survey.servers.values()].map(({ call, server, groups: serverGroups }) =>
+      onServer(call, () => readSnapshotsOf(call, byServer.get(server) ?? [], serverGroups)),
     ),
   );
   const snapshots = new Map(readings.flatMap(({ data }) => [...(data ?? [])]));

@@ -3,7 +3,7 @@
 import { KEEP_RULES, type KeepRule, type PruneJob } from '../../pbs/jobs/job.ts';
 import { DAY } from '../../util/time/durations.ts';
 
-interface Kept {
+interface PrunableSnapshot {
   readonly time: number;
   readonly finished: boolean;
   readonly protected: boolean;
@@ -18,7 +18,7 @@ export type Retention = KeepRule | 'protected' | 'kept' | 'removed';
  * @param snapshots newest first
  * @param localTime formats a time in the server's zone, as `2026-12-25 01:00:03`
  */
-export function retentionOf<S extends Kept>(
+export function retentionOf<S extends PrunableSnapshot>(
   { keep }: Pick<PruneJob, 'keep'>,
   snapshots: readonly S[],
   localTime: (time: number) => string,
@@ -30,20 +30,20 @@ export function retentionOf<S extends Kept>(
     // The newest may still be running.
     else if (!snapshot.finished) outcomes.set(snapshot, index === 0 ? 'kept' : 'removed');
   }
-  const times = new Map(snapshots.map((snapshot) => [snapshot, localTime(snapshot.time)]));
+  const localTimes = new Map(snapshots.map((snapshot) => [snapshot, localTime(snapshot.time)]));
   for (const [rule, count] of keep) {
     const periodOf = (snapshot: S): string | number =>
-      rule === 'last' ? snapshot.time : PERIODS[rule](times.get(snapshot) ?? '');
+      rule === 'last' ? snapshot.time : PERIODS[rule](localTimes.get(snapshot) ?? '');
     // A protected snapshot, or one that may still be running, takes no period.
-    const keptByRules = [...outcomes].filter(([, outcome]) => KEEP_RULES.some((one) => one === outcome));
-    const taken = new Set(keptByRules.map(([snapshot]) => periodOf(snapshot)));
-    const periods = new Set<string | number>();
+    const keptByRules = [...outcomes].filter(([, outcome]) => KEEP_RULES.some((keepRule) => keepRule === outcome));
+    const periodsOfEarlierRules = new Set(keptByRules.map(([snapshot]) => periodOf(snapshot)));
+    const periodsOfThisRule = new Set<string | number>();
     for (const snapshot of snapshots) {
       const period = periodOf(snapshot);
-      if (outcomes.has(snapshot) || taken.has(period)) continue;
-      if (!periods.has(period) && periods.size === count) break;
-      outcomes.set(snapshot, periods.has(period) ? 'removed' : rule);
-      periods.add(period);
+      if (outcomes.has(snapshot) || periodsOfEarlierRules.has(period)) continue;
+      if (!periodsOfThisRule.has(period) && periodsOfThisRule.size === count) break;
+      outcomes.set(snapshot, periodsOfThisRule.has(period) ? 'removed' : rule);
+      periodsOfThisRule.add(period);
     }
   }
   return new Map(snapshots.map((snapshot) => [snapshot, outcomes.get(snapshot) ?? 'removed']));

@@ -25,20 +25,20 @@ export function rhythmOf(times: readonly number[], utcOffset: number): Rhythm {
   const [newest = 0] = times;
   // Further back than a week, pruning has widened the pauses.
   const recent = times.filter((time, index) => index < 2 || time >= newest - UNKNOWN_SCHEDULE);
-  const interval = longestGap(recent);
-  const usual = interval * PAUSES_ALLOWED + SLOW_RUN;
+  const interval = longestInterval(recent);
+  const usualMaxAge = interval * PAUSES_ALLOWED + SLOW_RUN;
   const isRegular = times.length >= REGULAR.backups && newest - (times.at(-1) ?? 0) > REGULAR.span;
-  if (!isRegular) return { interval: undefined, allowedAge: Math.max(usual, UNKNOWN_SCHEDULE) };
-  if (interval < WEEKEND && mayRestOnWeekends(recent, utcOffset)) return { interval, allowedAge: usual + WEEKEND };
-  return { interval, allowedAge: usual };
+  if (!isRegular) return { interval: undefined, allowedAge: Math.max(usualMaxAge, UNKNOWN_SCHEDULE) };
+  if (interval < WEEKEND && maySkipWeekends(recent, utcOffset)) return { interval, allowedAge: usualMaxAge + WEEKEND };
+  return { interval, allowedAge: usualMaxAge };
 }
 
-function longestGap(times: readonly number[]): number {
+function longestInterval(times: readonly number[]): number {
   return times.slice(1).reduce((longest, time, index) => Math.max(longest, (times[index] ?? time) - time), 0);
 }
 
 /** A short retention keeps no weekend's pause. What is left is a run of weekdays that ends on a Friday. */
-function mayRestOnWeekends(times: readonly number[], utcOffset: number): boolean {
+function maySkipWeekends(times: readonly number[], utcOffset: number): boolean {
   const days = times.map((time) => new Date((time + utcOffset) * 1000).getUTCDay());
   return days[0] === FRIDAY && !days.includes(SATURDAY) && !days.includes(SUNDAY);
 }

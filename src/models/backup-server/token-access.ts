@@ -15,14 +15,14 @@ import {
   userOf,
 } from './token-commands.ts';
 
-interface Need {
+interface AreaNeed {
   readonly area: string;
   readonly privilege: Privilege;
   readonly paths: readonly string[];
   readonly role: (typeof AUDIT_ROLES)[number];
 }
 
-const NEEDS: readonly Need[] = [
+const NEEDS: readonly AreaNeed[] = [
   { area: 'datastores', privilege: 'Datastore.Audit', paths: ['/datastore'], role: 'Audit' },
   { area: 'tasks', privilege: 'Sys.Audit', paths: ['/system/tasks'], role: 'Audit' },
   { area: 'host', privilege: 'Sys.Audit', paths: ['/system/status', '/system/services', '/system/disks'], role: 'Audit' },
@@ -32,7 +32,7 @@ const NEEDS: readonly Need[] = [
 ];
 
 /** What a stolen token could do to the backups. Other privileges are only named. */
-const ALLOWS: Readonly<Record<string, string>> = {
+const ABUSE_BY_PRIVILEGE: Readonly<Record<string, string>> = {
   'Datastore.Read': 'reading the contents of all backups',
   'Datastore.Backup': 'making backups, and reading the contents of its own',
   'Datastore.Prune': 'deleting its own backups',
@@ -72,66 +72,70 @@ export interface ServerAccess {
 }
 
 export function judgeAccess(tokenId: string, rights: Rights): ServerAccess {
-  const excess = excessOf(rights);
+  const excess = findExcessPrivileges(rights);
   const canReplace = excess.length > 0 && userOf(tokenId) !== userOf(SUGGESTED_TOKEN);
   const revoked = rights.ownAcl?.filter(({ holder, role }) => holder === tokenId && !/Audit$|^NoAccess$/.test(role));
   const remedies: readonly Remedy[] = [
     // The token may be the one that a cluster backs up with, so a new one is the safe way.
     { kind: 'replace', lines: canReplace ? createTokenLines(SUGGESTED_TOKEN) : [] },
     { kind: 'revoke', lines: revoked?.map(removeLine) ?? revokeUnknownRoles(tokenId, excess) },
-    { kind: 'grant', lines: grantsFor(tokenId, rights, revoked ?? []) },
+    { kind: 'grant', lines: grantCommands(tokenId, rights, revoked ?? []) },
   ];
   return {
     holdsAny: rights.granted.size > 0,
-    areas: NEEDS.map((need) => areaOf(need, rights)),
+    areas: NEEDS.map((need) => judgeArea(need, rights)),
     excess,
     remedies: remedies.filter(({ kind, lines }) => lines.length > 0 && (kind !== 'revoke' || excess.length > 0)),
   };
 }
 
-function lacksOf({ area, privilege, paths }: Need, rights: Rights): readonly Requirement[] {
+function missingPrivileges({ area, privilege, paths }: AreaNeed, rights: Rights): readonly Requirement[] {
   return paths.flatMap((top) => rights.canSeeAll(area, privilege, top).hidden.map(({ path }) => ({ privilege, path })));
 }
 
-function areaOf(need: Need, rights: Rights): Area {
-  const lacks = lacksOf(need, rights);
-  const places = [...need.paths, ...rights.granted.keys()].filter((path) => need.paths.some((top) => isWithin(path, top)));
+function judgeArea(need: AreaNeed, rights: Rights): Area {
+  const lacks = missingPrivileges(need, rights);
+  const pathsInArea = [...need.paths, ...rights.granted.keys()].filter((path) => need.paths.some((top) => isWithin(path, top)));
   // Datastore.Backup lists the backups that the token owns.
-  const showing: readonly Privilege[] =
+  const viewingPrivileges: readonly Privilege[] =
     need.privilege === 'Datastore.Audit' ? [need.privilege, 'Datastore.Backup'] : [need.privilege];
-  const seesSome = places.some((path) => showing.some((privilege) => rights.has(privilege, path)));
+  const seesSome = pathsInArea.some((path) => viewingPrivileges.some((privilege) => rights.has(privilege, path)));
   if (lacks.length === 0) return { area: need.area, sees: 'all', lacks };
   return { area: need.area, sees: seesSome ? 'some' : 'none', lacks };
 }
 
-function excessOf({ granted }: Rights): readonly Excess[] {
+function findExcessPrivileges({ granted }: Rights): readonly Excess[] {
   const held = [...granted].flatMap(([path, privileges]) => [...privileges.keys()].map((privilege) => ({ privilege, path })));
   const beyondAudit = held.filter(({ privilege }) => !privilege.endsWith('.Audit'));
   return [...groupBy(beyondAudit, ({ privilege }) => privilege)]
-    .map(([privilege, rows]) => ({ privilege, paths: topmost(rows.map(({ path }) => path)), allows: ALLOWS[privilege] }))
+    .map(([privilege, rows]) => ({
+      privilege,
+      paths: topmost(rows.map(({ path }) => path)),
+      allows: ABUSE_BY_PRIVILEGE[privilege],
+    }))
     .sort((a, b) => byText(a.privilege, b.privilege));
 }
 
 /** Without the ACL, the privileges show where a role is granted but not which. */
 function revokeUnknownRoles(tokenId: string, excess: readonly Excess[]): readonly string[] {
-  const paths = new Set(excess.flatMap((one) => one.paths));
+  const paths = new Set(excess.flatMap((entry) => entry.paths));
   return [`${LIST_ACL}  # shows the ROLE`, ...[...paths].map((path) => removeLine({ path, role: 'ROLE', holder: tokenId }))];
 }
 
 /** @param revoked entries whose removal also takes the audit privileges that they included */
-function grantsFor(tokenId: string, rights: Rights, revoked: readonly AclEntry[]): readonly string[] {
-  const closed = rights.ownAcl?.filter(({ role }) => role === 'NoAccess') ?? [];
+function grantCommands(tokenId: string, rights: Rights, revoked: readonly AclEntry[]): readonly string[] {
+  const noAccessEntries = rights.ownAcl?.filter(({ role }) => role === 'NoAccess') ?? [];
   // An entry replaces the roles from above, so a role on / doesn't reach below a path that has entries of its own.
-  const withEntries =
-    rights.ownAcl?.filter((entry) => !closed.includes(entry)).map(({ path }) => path) ?? pathsThatDiffer(rights);
+  const pathsWithEntries =
+    rights.ownAcl?.filter((entry) => !noAccessEntries.includes(entry)).map(({ path }) => path) ?? pathsThatDiffer(rights);
   const lines = NEEDS.flatMap((need) => {
-    const concerns = (path: string): boolean => need.paths.some((top) => isWithin(path, top) || isWithin(top, path));
+    const overlapsArea = (path: string): boolean => need.paths.some((top) => isWithin(path, top) || isWithin(top, path));
     const lacksAt = (path: string): boolean =>
       rights.granted.get(path)?.get(need.privilege) !== true || revoked.some((entry) => entry.path === path);
-    if (lacksOf(need, rights).length === 0 && !revoked.some(({ path }) => concerns(path))) return [];
-    const paths = ['/', ...withEntries].filter((path) => concerns(path) && lacksAt(path)).sort(byText);
+    if (missingPrivileges(need, rights).length === 0 && !revoked.some(({ path }) => overlapsArea(path))) return [];
+    const paths = ['/', ...pathsWithEntries].filter((path) => overlapsArea(path) && lacksAt(path)).sort(byText);
     return [
-      ...closed.filter(({ path }) => concerns(path)).map(removeLine),
+      ...noAccessEntries.filter(({ path }) => overlapsArea(path)).map(removeLine),
       ...paths.flatMap((path) => grantLines(tokenId, path, need.role)),
     ];
   });
