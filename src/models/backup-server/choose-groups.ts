@@ -13,6 +13,8 @@ const SAMPLE_LIMITS = { groups: 80, snapshots: 4_000 };
 const MAX_LOGS = 7;
 const STOPPED_MIN_AGE = 2 * DAY;
 const STOPPED_MAX_AGE = 30 * DAY;
+/** Captures the datastore and the group in a line such as `verify main:vm/100/2026-11-29T02:00:00Z`. */
+const VERIFY_LINE = /^verify ([^:\s]+):\S*?((?:vm|ct|host)\/[^/]+)\/\d{4}-/;
 
 /**
  * All groups, those first whose snapshots most likely show a trouble.
@@ -62,7 +64,7 @@ async function readFailedGroupNames({ server, call, rights, problemTasks }: Serv
     verifications.slice(0, MAX_LOGS).map(({ upid }) => upid),
   );
   const inLogs = [...logs.values()].flat().flatMap((line) => {
-    const [, datastore, group] = /^verify ([^:\s]+):\S*?((?:vm|ct|host)\/[^/]+)\/\d{4}-/.exec(line) ?? [];
+    const [, datastore, group] = VERIFY_LINE.exec(line) ?? [];
     return group === undefined ? [] : [`${datastore} ${group}`];
   });
   return [...failed.map((task) => `${datastoreOf(task)} ${groupOf(task)}`), ...inLogs].map((name) => `${server} ${name}`);

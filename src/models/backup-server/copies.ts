@@ -74,6 +74,15 @@ export function knownGroupsOf({
 
 export type CopyFinder = (group: ServerGroup) => Copies;
 
+/** The known groups, with the snapshots that were read and two look-ups. */
+interface CopyFacts extends Pick<KnownGroups, 'now' | 'routes' | 'isKnown'> {
+  readonly snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>;
+  /** Whether a job's filters select a group; undefined if they can't be evaluated. */
+  selects(job: SyncJob | TapeJob, group: ServerGroup): boolean | undefined;
+  /** Returns the group with the same name at another place. */
+  groupAt(end: RouteEnd, group: ServerGroup): ServerGroup | undefined;
+}
+
 export function createCopyFinder(
   { now, routes, groups, tapeJobs, isKnown }: KnownGroups,
   snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>,
@@ -81,122 +90,158 @@ export function createCopyFinder(
   const byKey = new Map(groups.map((group) => [groupKey(group), group]));
   const names = [...new Set(groups.map(groupName))];
   const jobs = [...routes.map(({ job }) => job), ...[...tapeJobs.values()].flat()];
-  const filtered = new Map(jobs.map((job) => [job, job.filters.length === 0 ? undefined : filterVerdicts(job.filters, names)]));
-  const selects = (job: SyncJob | TapeJob, group: ServerGroup): boolean | undefined =>
-    job.filters.length === 0 || filtered.get(job)?.get(groupName(group));
-  const groupAt = (end: RouteEnd, { type, id }: ServerGroup): ServerGroup | undefined =>
-    end.server === undefined ? undefined : byKey.get(groupKey({ ...end, server: end.server, type, id }));
-
-  function newestOf(group: ServerGroup, accepts: (snapshot: Snapshot) => boolean = () => true): number | undefined {
-    const own = snapshots.get(group);
-    return own === undefined ? group.lastFinished : own.find((snapshot) => isUsable(snapshot) && accepts(snapshot))?.time;
-  }
-
-  function obstacleOf({ encryptedOnly, verifiedOnly }: SyncJob, group: ServerGroup): SyncedCopy['obstacle'] {
-    const newest = snapshots.get(group)?.find(isUsable);
-    if (newest === undefined) return undefined;
-    if (encryptedOnly && newest.encryption !== 'encrypted') return 'unencrypted';
-    return verifiedOnly && newest.verification?.state !== 'ok' ? 'unverified' : undefined;
-  }
-
-  /** How long a backup can take to pass this job. If its source is a copy too, it has to get there first. */
-  function delayOf(job: SyncJob, group: ServerGroup): number {
-    const before = routes.filter(
-      (route) => (route.job.owner ?? group.owner) === group.owner && sourceOf(route, group) !== undefined,
-    );
-    return allowedAge(job) + Math.max(0, ...before.map((route) => allowedAge(route.job)));
-  }
-
-  /** Whether a long outdated copy has successors that never fall due: they are pruned first, or nothing verifies them. */
-  function isLeftBehind(job: SyncJob, original: ServerGroup, copied: number): boolean {
-    const own = snapshots.get(original) ?? [];
-    const isPruned = (own.at(-1)?.time ?? 0) > copied;
-    // One backup that waits may only be rarer than the verification.
-    const isPilingUp = job.verifiedOnly && own.filter((snapshot) => isUsable(snapshot) && snapshot.time > copied).length > 1;
-    const verifiedAt = job.verifiedOnly ? own.reduce((last, { verification }) => Math.max(last, verification?.time ?? 0), 0) : 0;
-    // The delay of a job without a schedule is long already.
-    const margin = isScheduled(job) ? UNKNOWN_SCHEDULE : UNKNOWN_SCHEDULE / 2;
-    return (isPruned || isPilingUp) && now - Math.max(copied, verifiedAt) > delayOf(job, original) + margin;
-  }
-
-  /** The time of the newest backup that the job should have copied by now. */
-  function dueOf(job: SyncJob, group: ServerGroup): number | undefined {
-    const { verifiedOnly, encryptedOnly } = job;
-    if (!snapshots.has(group) && (verifiedOnly || encryptedOnly)) return undefined;
-    const before = now - delayOf(job, group);
-    const isTaken = ({ time, verification, encryption }: Snapshot): boolean =>
-      time < before &&
-      !(verifiedOnly && verification?.state === 'failed-elsewhere') &&
-      // A backup gets as long to be verified as a weekly job would need.
-      (!verifiedOnly || (verification?.time ?? time + UNKNOWN_SCHEDULE) < before) &&
-      (!encryptedOnly || encryption === 'encrypted');
-    const newest = newestOf(group, isTaken);
-    return newest !== undefined && newest < before ? newest : undefined;
-  }
-
-  /** Whether the source alone shows that a copy is behind: the job takes neither the backup that is due nor any later one. */
-  function isStarved(job: SyncJob, original: ServerGroup, due: number | undefined): boolean {
-    if (!job.verifiedOnly || !isScheduled(job) || due === undefined) return false;
-    return due > (newestOf(original, ({ verification }) => verification?.state === 'ok') ?? 0);
-  }
-
-  /** Whether the group at a job's target may be another guest's: a second job brings that name there too, or a client writes it. */
-  function isOthers(route: CopyRoute, original: ServerGroup, there: ServerGroup): boolean {
-    const { owner = there.owner } = route.job;
-    if (owner !== there.owner && (there.lastFinished ?? 0) >= (dueOf(route.job, original) ?? 0)) return true;
-    return routes.some((other) => {
-      const source = other === route || selects(other.job, there) === false ? undefined : sourceOf(other, there);
-      const otherOriginal = source && groupAt(source, there);
-      return source !== undefined && otherOriginal !== original && (otherOriginal !== undefined || !isKnown(source));
-    });
-  }
-
-  function copyBy(route: CopyRoute, place: RouteEnd, original: ServerGroup): Omit<SyncedCopy, 'isOverdue'> {
-    const selected = selects(route.job, original);
-    const obstacle = selected === false ? undefined : obstacleOf(route.job, original);
-    const isFiltered = selected === false || obstacle === 'unencrypted';
-    const there = groupAt(place, original);
-    const group = there !== undefined && isOthers(route, original, there) ? undefined : there;
-    // A job skips whatever is older than its copy, so one that is dated in the future stops it for good.
-    const newest = group && newestOf(group, ({ time }) => time <= now + DAY);
-    const due = isFiltered ? newestOf(original) : dueOf(route.job, original);
-    const found = { route, place, isFiltered, obstacle, group, newest };
-    if (newest !== undefined) {
-      const isBehind = newest < (due ?? 0) || isLeftBehind(route.job, original, newest);
-      if (!isBehind) return { ...found, state: 'current' };
-      return { ...found, state: group?.mayHaveNewer === true && !snapshots.has(group) ? 'unseen' : 'behind' };
-    }
-    if (isFiltered) return { ...found, state: 'filtered' };
-    if (!isKnown(place) && isStarved(route.job, original, due)) return { ...found, state: 'behind' };
-    const isUnread = group !== undefined && group.count > 1 && !snapshots.has(group);
-    if (!isKnown(place) || group !== there || isUnread) return { ...found, state: 'unseen' };
-    return { ...found, state: due === undefined || selected === undefined ? 'waiting' : 'missing' };
-  }
-
-  function originOf(group: ServerGroup): Copies['origin'] {
-    const origins = routes.flatMap((route) => {
-      const place = sourceOf(route, group);
-      if (place === undefined || selects(route.job, group) === false) return [];
-      const original = groupAt(place, group);
-      if (original !== undefined && isOthers(route, original, group)) return [];
-      // Clients can back up into a job's target too. What a pull brought belongs to the job's owner.
-      return original !== undefined || (!isKnown(place) && route.job.owner === group.owner)
-        ? [{ route, place, group: original }]
-        : [];
-    });
-    return origins.find((origin) => origin.group !== undefined) ?? origins[0];
-  }
-
+  const verdictsByJob = new Map(
+    jobs.map((job) => [job, job.filters.length === 0 ? undefined : filterVerdicts(job.filters, names)]),
+  );
+  const facts: CopyFacts = {
+    now,
+    routes,
+    isKnown,
+    snapshots,
+    selects: (job, group) => job.filters.length === 0 || verdictsByJob.get(job)?.get(groupName(group)),
+    groupAt: (end, { type, id }) =>
+      end.server === undefined ? undefined : byKey.get(groupKey({ ...end, server: end.server, type, id })),
+  };
   return (group) => ({
     synced: routes.flatMap((route) => {
       const place = targetOf(route, group);
       if (place === undefined) return [];
-      const copy = copyBy(route, place, group);
+      const copy = judgeCopy(facts, route, place, group);
       return [{ ...copy, isOverdue: isOverdue(copy.state, route.job, now) }];
     }),
-    tapes: (tapeJobs.get(group.server) ?? []).filter((job) => covers(job, group) && selects(job, group) !== false),
-    origin: originOf(group),
+    tapes: (tapeJobs.get(group.server) ?? []).filter((job) => covers(job, group) && facts.selects(job, group) !== false),
+    origin: findOrigin(facts, group),
   });
+}
+
+/** Judges what one sync job has made of a group at its target `place`. */
+function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original: ServerGroup): Omit<SyncedCopy, 'isOverdue'> {
+  const { now, snapshots, isKnown } = facts;
+  const { job } = route;
+  const isSelected = facts.selects(job, original);
+  const obstacle = isSelected === false ? undefined : findObstacle(facts, job, original);
+  const isFiltered = isSelected === false || obstacle === 'unencrypted';
+  const targetGroup = facts.groupAt(place, original);
+  const isAmbiguous = targetGroup !== undefined && mayBeAnotherGuests(facts, route, original, targetGroup);
+  const group = isAmbiguous ? undefined : targetGroup;
+  // Snapshots dated in the future don't count. A job skips whatever is older than its copy, so one of those stops it for good.
+  const newest = group && newestUsableTime(facts, group, ({ time }) => time <= now + DAY);
+  const dueTime = isFiltered ? newestUsableTime(facts, original) : newestDueTime(facts, job, original);
+  const copy = { route, place, isFiltered, obstacle, group, newest };
+
+  if (newest !== undefined) {
+    const isBehind = newest < (dueTime ?? 0) || isLeftBehind(facts, job, original, newest);
+    if (!isBehind) return { ...copy, state: 'current' };
+    const mayHaveUnreadNewer = group?.mayHaveNewer === true && !snapshots.has(group);
+    return { ...copy, state: mayHaveUnreadNewer ? 'unseen' : 'behind' };
+  }
+  if (isFiltered) return { ...copy, state: 'filtered' };
+  if (!isKnown(place)) return { ...copy, state: lacksVerifiedBackup(facts, job, original, dueTime) ? 'behind' : 'unseen' };
+  const isUnread = group !== undefined && group.count > 1 && !snapshots.has(group);
+  if (isAmbiguous || isUnread) return { ...copy, state: 'unseen' };
+  return { ...copy, state: dueTime === undefined || isSelected === undefined ? 'waiting' : 'missing' };
+}
+
+/** If the group's snapshots weren't read, this is the time of its last finished one, whatever `accepts` would say. */
+function newestUsableTime(
+  { snapshots }: CopyFacts,
+  group: ServerGroup,
+  accepts: (snapshot: Snapshot) => boolean = () => true,
+): number | undefined {
+  const groupSnapshots = snapshots.get(group);
+  if (groupSnapshots === undefined) return group.lastFinished;
+  return groupSnapshots.find((snapshot) => isUsable(snapshot) && accepts(snapshot))?.time;
+}
+
+function findObstacle(
+  { snapshots }: CopyFacts,
+  { encryptedOnly, verifiedOnly }: SyncJob,
+  group: ServerGroup,
+): SyncedCopy['obstacle'] {
+  const newest = snapshots.get(group)?.find(isUsable);
+  if (newest === undefined) return undefined;
+  if (encryptedOnly && newest.encryption !== 'encrypted') return 'unencrypted';
+  return verifiedOnly && newest.verification?.state !== 'ok' ? 'unverified' : undefined;
+}
+
+/** How many seconds a backup can take to pass this job. If the job's source is a copy too, the backup has to get there first. */
+function allowedDelay({ routes }: CopyFacts, job: SyncJob, group: ServerGroup): number {
+  const incomingRoutes = routes.filter((route) => fitsOwner(route.job, group) && sourceOf(route, group) !== undefined);
+  return allowedAge(job) + Math.max(0, ...incomingRoutes.map((route) => allowedAge(route.job)));
+}
+
+function fitsOwner(job: SyncJob, group: ServerGroup): boolean {
+  return job.owner === undefined || job.owner === group.owner;
+}
+
+/**
+ * Whether a copy is long outdated because newer backups never fall due: they are pruned first, or nothing verifies them.
+ *
+ * @param copiedTime the time of the copy's newest snapshot
+ */
+function isLeftBehind(facts: CopyFacts, job: SyncJob, original: ServerGroup, copiedTime: number): boolean {
+  const snapshots = facts.snapshots.get(original) ?? [];
+  const isPruned = (snapshots.at(-1)?.time ?? 0) > copiedTime;
+  // One waiting backup isn't enough: backups may only be rarer than the verification.
+  const isPilingUp =
+    job.verifiedOnly && snapshots.filter((snapshot) => isUsable(snapshot) && snapshot.time > copiedTime).length > 1;
+  const verifiedAt = job.verifiedOnly
+    ? snapshots.reduce((last, { verification }) => Math.max(last, verification?.time ?? 0), 0)
+    : 0;
+  // The delay of a job without a schedule is long already.
+  const margin = isScheduled(job) ? UNKNOWN_SCHEDULE : UNKNOWN_SCHEDULE / 2;
+  return (isPruned || isPilingUp) && facts.now - Math.max(copiedTime, verifiedAt) > allowedDelay(facts, job, original) + margin;
+}
+
+/** The time of the newest backup that the job should have copied by now. */
+function newestDueTime(facts: CopyFacts, job: SyncJob, group: ServerGroup): number | undefined {
+  const { verifiedOnly, encryptedOnly } = job;
+  if (!facts.snapshots.has(group) && (verifiedOnly || encryptedOnly)) return undefined;
+  const cutOff = facts.now - allowedDelay(facts, job, group);
+  const isDue = ({ time, verification, encryption }: Snapshot): boolean => {
+    if (time >= cutOff) return false;
+    if (encryptedOnly && encryption !== 'encrypted') return false;
+    if (!verifiedOnly) return true;
+    // A backup gets as long to be verified as a weekly job would need.
+    const verifiedAt = verification?.time ?? time + UNKNOWN_SCHEDULE;
+    return verification?.state !== 'failed-elsewhere' && verifiedAt < cutOff;
+  };
+  const newest = newestUsableTime(facts, group, isDue);
+  return newest !== undefined && newest < cutOff ? newest : undefined;
+}
+
+/** Whether the source alone shows that a copy is behind: the job takes only verified backups, and none from `dueTime` on is. */
+function lacksVerifiedBackup(facts: CopyFacts, job: SyncJob, original: ServerGroup, dueTime: number | undefined): boolean {
+  if (!job.verifiedOnly || !isScheduled(job) || dueTime === undefined) return false;
+  return dueTime > (newestUsableTime(facts, original, ({ verification }) => verification?.state === 'ok') ?? 0);
+}
+
+/** Whether the group at a job's target may be another guest's: a client writes it, or a second job brings that name there too. */
+function mayBeAnotherGuests(facts: CopyFacts, route: CopyRoute, original: ServerGroup, targetGroup: ServerGroup): boolean {
+  const isWrittenByClient =
+    !fitsOwner(route.job, targetGroup) && (targetGroup.lastFinished ?? 0) >= (newestDueTime(facts, route.job, original) ?? 0);
+  if (isWrittenByClient) return true;
+  return facts.routes.some((other) => {
+    if (other === route || facts.selects(other.job, targetGroup) === false) return false;
+    const source = sourceOf(other, targetGroup);
+    if (source === undefined) return false;
+    const otherOriginal = facts.groupAt(source, targetGroup);
+    return otherOriginal === undefined ? !facts.isKnown(source) : otherOriginal !== original;
+  });
+}
+
+/** Finds the sync job that brought a group here, preferring one whose original can be seen. */
+function findOrigin(facts: CopyFacts, group: ServerGroup): Copies['origin'] {
+  const origins = facts.routes.flatMap((route) => {
+    const place = sourceOf(route, group);
+    if (place === undefined || facts.selects(route.job, group) === false) return [];
+    const original = facts.groupAt(place, group);
+    if (original !== undefined && mayBeAnotherGuests(facts, route, original, group)) return [];
+    // Clients can back up into a job's target too. What a pull brought belongs to the job's owner.
+    const isCopy = original !== undefined || (!facts.isKnown(place) && route.job.owner === group.owner);
+    return isCopy ? [{ route, place, group: original }] : [];
+  });
+  return origins.find((origin) => origin.group !== undefined) ?? origins[0];
 }
 
 function isOverdue(state: SyncedCopy['state'], job: SyncJob, now: number): boolean {

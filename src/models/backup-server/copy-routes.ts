@@ -35,11 +35,14 @@ export function copyRoutes(servers: readonly SyncSetup[]): readonly CopyRoute[] 
     const resolveServer = (end: SyncEnd, otherEnd: SyncEnd): RouteEnd => {
       if (end.remote === undefined) return { ...end, server };
       const remote = remotes.find(({ name }) => name === end.remote);
-      const [only, another] = (remote === undefined ? [] : serversMatching(remote, servers)).filter(
+      const matching = remote === undefined ? [] : serversMatching(remote, servers);
+      const candidates = matching.filter((candidate) => {
+        const mayHaveDatastore = candidate.datastores === undefined || candidate.datastores.includes(end.datastore);
         // No job copies a namespace onto itself, so in that case another server has the same certificate.
-        (one) => one.datastores?.includes(end.datastore) !== false && !(one.server === server && isSamePlace(end, otherEnd)),
-      );
-      return { ...end, server: another === undefined ? only?.server : undefined };
+        const wouldCopyOntoItself = candidate.server === server && isSamePlace(end, otherEnd);
+        return mayHaveDatastore && !wouldCopyOntoItself;
+      });
+      return { ...end, server: candidates.length === 1 ? candidates[0]?.server : undefined };
     };
     return syncJobs.map((job) => ({
       job,

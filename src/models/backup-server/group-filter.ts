@@ -10,7 +10,8 @@ export function filterVerdicts(filters: readonly string[], groups: readonly stri
     excludes: filter.startsWith('exclude:'),
     matches: evaluateFilter(filter.replace(/^(?:ex|in)clude:/, ''), groups),
   }));
-  const [includes, excludes] = [parsedFilters.filter((one) => !one.excludes), parsedFilters.filter((one) => one.excludes)];
+  const includes = parsedFilters.filter((filter) => !filter.excludes);
+  const excludes = parsedFilters.filter((filter) => filter.excludes);
   return new Map(
     groups.map((group, index) => {
       const included = includes.length === 0 || anyMatches(includes.map(({ matches }) => matches?.[index]));
@@ -22,7 +23,8 @@ export function filterVerdicts(filters: readonly string[], groups: readonly stri
 }
 
 function anyMatches(verdicts: readonly (boolean | undefined)[]): boolean | undefined {
-  return verdicts.includes(true) ? true : verdicts.includes(undefined) ? undefined : false;
+  if (verdicts.includes(true)) return true;
+  return verdicts.includes(undefined) ? undefined : false;
 }
 
 function evaluateFilter(filter: string, names: readonly string[]): readonly boolean[] | undefined {

@@ -19,7 +19,7 @@ import { type Location, type Verified, verifiedOf } from './verified.ts';
  * - `failed`: its newest finished snapshot failed verification; `older-failed`: only an older one did, or is damaged
  * - `damaged`: its newest snapshot's manifest is damaged
  * - `doubtful`: none has failed verification, but its newest may need a chunk that garbage collection misses
- * - `unfinished`: its newest snapshot broke off
+ * - `unfinished`: its newest snapshot was interrupted
  * - `stale`: its next backup is overdue; `dormant`: by so long that the guest may be gone; `kept`: and it is kept on purpose
  * - `unread`: its snapshots weren't read
  */
@@ -91,20 +91,17 @@ export function createGroupJudge(
   const { now } = survey;
   const serverIndexes = new Map([...survey.servers].map(([name, server]) => [name, indexServer(server, now)]));
   return (group, snapshots) => {
-    const around = serverIndexes.get(group.server);
-    if (around === undefined) throw new Error(`${group.server} was not surveyed`);
+    const index = serverIndexes.get(group.server);
+    if (index === undefined) throw new Error(`${group.server} was not surveyed`);
+    const { server } = index;
     const copies = copiesOf(group);
     const finished = snapshots?.filter((snapshot) => snapshot.finished);
-    const lastFinishedAt = finished === undefined ? group.lastFinished : finished[0]?.time;
-    const { interval, allowedAge } = rhythmOf(finished?.map(({ time }) => time) ?? [], around.server.utcOffset);
-    const syncPause = longestPause(copies.origin?.route.job.schedule ?? '') ?? 0;
-    const isLastKnown = lastFinishedAt !== undefined && (snapshots !== undefined || group.mayHaveNewer !== true);
-    const isOverdue = isLastKnown && now - lastFinishedAt > allowedAge + syncPause;
+    const { lastFinishedAt, interval, isOverdue } = judgeSchedule(group, finished, copies, server, now);
     const doubtful = doubtfulAmong(snapshots ?? []);
-    const tasks = around.backupTasks(group);
-    const owners = around.currentOwners.get(placeText(group));
-    const verifyJobs = around.server.verifyJobs?.filter((job) => covers(job, group)) ?? [];
-    const location = locationOf(survey, around.server, group, copies);
+    const tasks = index.backupTasks(group);
+    const owners = index.currentOwners.get(placeText(group));
+    const verifyJobs = server.verifyJobs?.filter((job) => covers(job, group)) ?? [];
+    const location = locationOf(survey, server, group, copies);
     const verdict = {
       group,
       name: finished?.find(({ comment }) => comment !== undefined)?.comment ?? group.comment,
@@ -115,22 +112,39 @@ export function createGroupJudge(
       failed: finished?.filter(({ verification }) => verification?.state === 'failed') ?? [],
       doubtful,
       verified: new Map(finished?.map((snapshot) => [snapshot, verifiedOf(snapshot, { location, verifyJobs, doubtful }, now)])),
-      writing: findSnapshotInProgress(survey, around.server, group, snapshots?.[0], tasks, now),
+      writing: findSnapshotInProgress(survey, server, group, snapshots?.[0], tasks, now),
       isOverdue,
       interval,
       hasOtherOwner: isOverdue && owners !== undefined && !owners.has(group.owner),
       failedTask: findFailedTask(tasks, lastFinishedAt, snapshots?.[0]),
-      // A task names no namespace, so only its snapshot tells that it is this group's.
+      // A task names no namespace, so only its snapshot shows that it is this group's.
       longTask: tasks.find(
-        (task) => runsLong(around.server.call, task) && snapshots?.some(({ time }) => Math.abs(task.start - time) < HOUR),
+        (task) => runsLong(server.call, task) && snapshots?.some(({ time }) => Math.abs(task.start - time) < HOUR),
       ),
       copies,
     };
-    const isReadOnly = around.server.stores.some(
-      ({ datastore, state }) => datastore === group.datastore && state === 'read-only',
-    );
+    const isReadOnly = server.stores.some(({ datastore, state }) => datastore === group.datastore && state === 'read-only');
     return { ...verdict, state: stateOf(verdict, isReadOnly, now) };
   };
+}
+
+/**
+ * Works out whether a group's next backup is overdue. A synced copy also gets the time between two runs of its sync job.
+ *
+ * @param finished its finished snapshots, newest first; undefined if they weren't read
+ */
+function judgeSchedule(
+  group: ServerGroup,
+  finished: readonly Snapshot[] | undefined,
+  { origin }: Copies,
+  { utcOffset }: ServerSurvey,
+  now: number,
+) {
+  const lastFinishedAt = finished === undefined ? group.lastFinished : finished[0]?.time;
+  const { interval, allowedAge } = rhythmOf(finished?.map(({ time }) => time) ?? [], utcOffset);
+  const syncPause = longestPause(origin?.route.job.schedule ?? '') ?? 0;
+  const isLastKnown = lastFinishedAt !== undefined && (finished !== undefined || group.mayHaveNewer !== true);
+  return { lastFinishedAt, interval, isOverdue: isLastKnown && now - lastFinishedAt > allowedAge + syncPause };
 }
 
 function locationOf(
@@ -139,12 +153,13 @@ function locationOf(
   { datastore }: ServerGroup,
   { origin }: Copies,
 ): Location {
-  const from = origin?.place;
-  const sourceNode = servers.get(from?.server ?? '')?.node ?? node;
+  const source = origin?.place;
+  const sourceNode = servers.get(source?.server ?? '')?.node;
+  const mayShareHostName = node === undefined || sourceNode === undefined || sourceNode === node;
   return {
     datastore,
     node,
-    hasSameNamedSource: from?.datastore === datastore && from.server !== server && sourceNode === (node ?? sourceNode),
+    hasSameNamedSource: source?.datastore === datastore && source.server !== server && mayShareHostName,
   };
 }
 
@@ -211,7 +226,8 @@ function indexServer(server: ServerSurvey, now: number) {
   for (const group of server.groups) {
     groupCounts.set(keyOf(group), (groupCounts.get(keyOf(group)) ?? 0) + 1);
     if (now - (group.lastFinished ?? 0) > CURRENT_FOR) continue;
-    currentOwners.set(placeText(group), (currentOwners.get(placeText(group)) ?? new Set<string | undefined>()).add(group.owner));
+    const owners = currentOwners.get(placeText(group)) ?? new Set<string | undefined>();
+    currentOwners.set(placeText(group), owners.add(group.owner));
   }
   const tasks = groupBy(
     server.problemTasks.filter(({ type }) => type === 'backup'),

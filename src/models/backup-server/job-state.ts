@@ -20,12 +20,14 @@ export interface JobSurroundings {
   readonly uptime?: number | undefined;
 }
 
-export function jobState(job: Job, { now, datastore, uptime = START_GRACE_SECONDS }: JobSurroundings): JobState {
+export function jobState(job: Job, { now, datastore, uptime }: JobSurroundings): JobState {
   const outcome = job.last && outcomeOf(job.last.status);
   if (outcome === 'running') return outcome;
   if (job.disabled) return 'disabled';
   if (isIdle(job)) return 'idle';
-  const isOverdue = now - (dueTimeOf(job) ?? now) > START_GRACE_SECONDS && uptime >= START_GRACE_SECONDS;
+  const dueTime = dueTimeOf(job);
+  const hasJustBooted = uptime !== undefined && uptime < START_GRACE_SECONDS;
+  const isOverdue = dueTime !== undefined && now - dueTime > START_GRACE_SECONDS && !hasJustBooted;
   if (isScheduled(job) && (isOverdue || isBlocked(job, datastore))) return 'cannot-start';
   return outcome ?? 'never-ran';
 }

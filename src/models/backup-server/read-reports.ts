@@ -96,7 +96,8 @@ export async function readReportsOn(
   selection: Selection = {},
 ): Promise<Reports> {
   const { now } = survey;
-  const servers = [...survey.servers.values()].filter(({ server }) => server === (selection.server ?? server));
+  const isSelectedServer = ({ server }: Identity): boolean => selection.server === undefined || server === selection.server;
+  const servers = [...survey.servers.values()].filter(isSelectedServer);
   // Snapshots come last, so that a slow disk costs only them.
   const parts = await Promise.all(servers.map((server) => readParts(server, selection, now)));
   const { data, ...snapshotGaps } = await readVerdicts(survey, survey.groups, groupsToRead);
@@ -105,7 +106,7 @@ export async function readReportsOn(
   const stoppedServers = await readStoppedServers(servers);
   return {
     survey,
-    unread: unreadServersOf(survey, stoppedServers).filter(({ server }) => server === (selection.server ?? server)),
+    unread: unreadServersOf(survey, stoppedServers).filter(isSelectedServer),
     reports: parts.map(({ server, datastores, jobs, host }): ServerReport => {
       const groups = verdicts.get(server.server) ?? [];
       return {
@@ -149,30 +150,40 @@ async function readParts(server: ServerSurvey, selection: Selection, now: number
   const { call, verifyJobs = [], pruneJobs = [], syncJobs, tapeJobs } = server;
   const stores = server.stores.filter(({ datastore }) => isSelected(selection, { server: server.server, datastore }));
   const hostRead = onServer(call, readHost);
-  const judge = async <J extends Job>(jobs: readonly J[]) => judgeJobs(server, jobs, now, (await hostRead).data?.status?.uptime);
-  const concerns = (job: Job): boolean =>
-    selection.datastore === undefined ||
-    [job, ...(job.kind === 'sync' ? [job.source, job.target] : [])].some(({ datastore }) => datastore === selection.datastore);
+  const judge: JobJudge = async (jobs) => judgeJobs(server, jobs, now, (await hostRead).data?.status?.uptime);
+  const isSelectedJob = (job: Job): boolean => selection.datastore === undefined || usesDatastore(job, selection.datastore);
   const [host, jobs, datastores] = await Promise.all([
     hostRead,
-    onServer(call, () => judge([...verifyJobs, ...pruneJobs, ...syncJobs, ...tapeJobs].filter(concerns))),
-    onServer(call, async (): Promise<Reading<readonly DatastoreReport[]>> => {
-      const { data, ...gaps } = await gather({ spaces: readSpace(call, stores), rows: readCollectionRows(call, stores) });
-      const collections = await judge(
-        stores.flatMap(
-          ({ datastore }) => collectionOf(datastore, data.rows, data.spaces.get(datastore), server.problemTasks) ?? [],
-        ),
-      );
-      const reports = stores.map((store) => ({
-        ...store,
-        space: data.spaces.get(store.datastore),
-        isS3: isOnS3(store.datastore, data.rows),
-        collection: collections.data.find(({ job }) => job.datastore === store.datastore),
-      }));
-      return withGaps(reports, gaps, collections);
-    }),
+    onServer(call, () => judge([...verifyJobs, ...pruneJobs, ...syncJobs, ...tapeJobs].filter(isSelectedJob))),
+    onServer(call, () => readDatastoreReports(server, stores, judge)),
   ]);
   return { server, host, jobs, datastores };
+}
+
+type JobJudge = <J extends Job>(jobs: readonly J[]) => Promise<Reading<readonly (JobVerdict & { readonly job: J })[]>>;
+
+function usesDatastore(job: Job, datastore: string): boolean {
+  const places = job.kind === 'sync' ? [job, job.source, job.target] : [job];
+  return places.some((place) => place.datastore === datastore);
+}
+
+/** Adds to each datastore its space and the state of its garbage collection. */
+async function readDatastoreReports(
+  { call, problemTasks }: ServerSurvey,
+  stores: readonly Datastore[],
+  judge: JobJudge,
+): Promise<Reading<readonly DatastoreReport[]>> {
+  const { data, ...gaps } = await gather({ spaces: readSpace(call, stores), rows: readCollectionRows(call, stores) });
+  const collections = await judge(
+    stores.flatMap(({ datastore }) => collectionOf(datastore, data.rows, data.spaces.get(datastore), problemTasks) ?? []),
+  );
+  const reports = stores.map((store) => ({
+    ...store,
+    space: data.spaces.get(store.datastore),
+    isS3: isOnS3(store.datastore, data.rows),
+    collection: collections.data.find(({ job }) => job.datastore === store.datastore),
+  }));
+  return withGaps(reports, gaps, collections);
 }
 
 async function judgeJobs<J extends Job>(

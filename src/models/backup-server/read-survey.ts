@@ -87,8 +87,11 @@ export async function readSurvey(calls: readonly ServerCall[], selection: Select
   };
 }
 
+/** Matches an id that a number represents exactly, such as a VMID. */
+const NUMERIC_ID = /^[1-9]\d{0,14}$/;
+
 export function groupSortKey(group: ServerGroup): SortKey {
-  return [group.server, placeText(group), group.type, /^[1-9]\d{0,14}$/.test(group.id) ? Number(group.id) : group.id];
+  return [group.server, placeText(group), group.type, NUMERIC_ID.test(group.id) ? Number(group.id) : group.id];
 }
 
 /** Unique across servers. */
@@ -100,7 +103,8 @@ export function isSelected(
   { server, datastore, namespace }: Selection,
   place: Omit<ServerPlace, 'namespace'> & { namespace?: string },
 ): boolean {
-  if (place.server !== (server ?? place.server) || place.datastore !== (datastore ?? place.datastore)) return false;
+  if (server !== undefined && place.server !== server) return false;
+  if (datastore !== undefined && place.datastore !== datastore) return false;
   if (namespace === undefined || place.namespace === undefined) return true;
   const scope = { datastore: place.datastore, namespace, maxDepth: namespace === '' ? 0 : undefined };
   return covers(scope, { datastore: place.datastore, namespace: place.namespace });
@@ -132,27 +136,42 @@ async function readActivity({ call, syncJobs }: ServerSetup): Promise<Reading<Ac
 /** Lists the selected groups, and those that they are synced with. */
 async function readSelected(setup: ServerSetup, selection: Selection, routes: readonly CopyRoute[]): Promise<ListedServer> {
   const { server } = setup;
-  const has = (end: RouteEnd): boolean =>
+  const isWholeServer = selection.datastore === undefined && (selection.server === undefined || selection.server === server);
+  const datastores = isWholeServer ? setup.datastores : listWantedDatastores(setup, selection, routes);
+  const listed = await readServerGroups(setup, datastores, (place) => isNearSelection(place, selection, routes));
+  const aclPaths = isWholeServer ? ['/datastore'] : datastores.map((datastore) => `/datastore/${datastore}`);
+  const privilegeGaps = aclPaths.map((path) =>
+    labelled(setup.rights.canSeeAll('other backups', 'Datastore.Audit', path), server),
+  );
+  return { ...listed, gaps: { ...listed.gaps, datastores: mergeGaps(listed.gaps.datastores, ...privilegeGaps) } };
+}
+
+/** Returns a server's datastores that are selected, or are linked to a selected one by sync jobs. */
+function listWantedDatastores(
+  { server, datastores }: ServerSetup,
+  selection: Selection,
+  routes: readonly CopyRoute[],
+): readonly string[] {
+  const isSelectedEnd = (end: RouteEnd): boolean =>
     end.server !== undefined && isSelected(selection, { server: end.server, datastore: end.datastore });
   const isSameStore = (a: RouteEnd, b: RouteEnd): boolean => a.server === b.server && a.datastore === b.datastore;
-  const direct = routes.filter(({ source, target }) => has(source) || has(target));
+  const selectedRoutes = routes.filter(({ source, target }) => isSelectedEnd(source) || isSelectedEnd(target));
   // A target's other sources show which of its groups are other guests'.
-  const linked = routes.flatMap(({ source, target }) =>
-    direct.some((one) => isSameStore(one.target, target)) ? [source, target] : [],
+  const linkedEnds = routes.flatMap(({ source, target }) =>
+    selectedRoutes.some((route) => isSameStore(route.target, target)) ? [source, target] : [],
   );
-  const isWantedStore = (datastore: string): boolean =>
-    isSelected(selection, { server, datastore }) || linked.some((end) => end.server === server && end.datastore === datastore);
-  const neighbours = (place: ServerPlace): readonly ServerPlace[] =>
+  const isLinked = (datastore: string): boolean => linkedEnds.some((end) => end.server === server && end.datastore === datastore);
+  return datastores.filter((datastore) => isSelected(selection, { server, datastore }) || isLinked(datastore));
+}
+
+/** Whether a place is selected, or is at most two sync jobs away from one that is, in either direction. */
+function isNearSelection(place: ServerPlace, selection: Selection, routes: readonly CopyRoute[]): boolean {
+  if (isSelected(selection, place)) return true;
+  const neighboursOf = (from: ServerPlace): readonly ServerPlace[] =>
     routes
-      .flatMap((route) => [sourceOf(route, place), targetOf(route, place)])
+      .flatMap((route) => [sourceOf(route, from), targetOf(route, from)])
       .flatMap((end) => (end?.server === undefined ? [] : [{ ...end, server: end.server }]));
-  const isWantedPlace = (place: ServerPlace): boolean =>
-    isSelected(selection, place) ||
-    neighbours(place).some((near) => [near, ...neighbours(near)].some((one) => isSelected(selection, one)));
-  const isWhole = selection.datastore === undefined && server === (selection.server ?? server);
-  const datastores = isWhole ? undefined : setup.datastores.filter(isWantedStore);
-  const listed = await readServerGroups(setup, datastores ?? setup.datastores, isWantedPlace);
-  const paths = datastores?.map((datastore) => `/datastore/${datastore}`) ?? ['/datastore'];
-  const unseen = paths.map((path) => labelled(setup.rights.canSeeAll('other backups', 'Datastore.Audit', path), server));
-  return { ...listed, gaps: { ...listed.gaps, datastores: mergeGaps(listed.gaps.datastores, ...unseen) } };
+  return neighboursOf(place).some((neighbour) =>
+    [neighbour, ...neighboursOf(neighbour)].some((nearby) => isSelected(selection, nearby)),
+  );
 }

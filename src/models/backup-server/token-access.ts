@@ -71,10 +71,13 @@ export interface ServerAccess {
   readonly remedies: readonly Remedy[];
 }
 
+/** Matches the roles that a token may keep, such as `RemoteAudit`. */
+const HARMLESS_ROLE = /Audit$|^NoAccess$/;
+
 export function judgeAccess(tokenId: string, rights: Rights): ServerAccess {
   const excess = findExcessPrivileges(rights);
   const canReplace = excess.length > 0 && userOf(tokenId) !== userOf(SUGGESTED_TOKEN);
-  const revoked = rights.ownAcl?.filter(({ holder, role }) => holder === tokenId && !/Audit$|^NoAccess$/.test(role));
+  const revoked = rights.ownAcl?.filter(({ holder, role }) => holder === tokenId && !HARMLESS_ROLE.test(role));
   const remedies: readonly Remedy[] = [
     // The token may be the one that a cluster backs up with, so a new one is the safe way.
     { kind: 'replace', lines: canReplace ? createTokenLines(SUGGESTED_TOKEN) : [] },

@@ -37,8 +37,9 @@ export function verifiedOf(snapshot: Snapshot, { location, verifyJobs: jobs, dou
   if (verification === undefined)
     return jobs.some((job) => isScheduled(job) && isStillToRun(job, time, now)) ? 'not-yet' : 'never';
   if (verification.state !== 'ok') return verification.state;
-  const { datastore, node = verification.node, hasSameNamedSource } = location;
-  if (verification.datastore !== datastore || verification.node !== node) return 'elsewhere';
+  const { datastore, node, hasSameNamedSource } = location;
+  const isFromOtherHost = node !== undefined && verification.node !== node;
+  if (verification.datastore !== datastore || isFromOtherHost) return 'elsewhere';
   if (doubtful.has(snapshot)) return 'doubtful';
   if (hasSameNamedSource) return 'unclear';
   return jobs.some((job) => now - (verification.time ?? now) > allowedAge(job)) ? 'outdated' : 'ok';
@@ -46,7 +47,11 @@ export function verifiedOf(snapshot: Snapshot, { location, verifyJobs: jobs, dou
 
 /** A backup that started shortly before the job's last run may not have been finished by then. */
 function isStillToRun({ last, nextRun = Number.POSITIVE_INFINITY }: VerifyJob, time: number, now: number): boolean {
-  return time > (last?.start ?? now - UNKNOWN_SCHEDULE) - DAY / 2 && nextRun > now - DAY;
+  const lastRunAt = last?.start ?? now - UNKNOWN_SCHEDULE;
+  // A backup that started shortly before the job's last run may not have been finished by then.
+  const isNewerThanLastRun = time > lastRunAt - DAY / 2;
+  const isOnSchedule = nextRun > now - DAY;
+  return isNewerThanLastRun && isOnSchedule;
 }
 
 /** The job counts whole days, and renews a mark only at its next run. */
