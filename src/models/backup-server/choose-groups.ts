@@ -1,4 +1,7 @@
-/** Decides whose snapshots an answer reads first. The server opens a file for each, so an answer may not reach them all. */
+/**
+ * Decides which groups' snapshots an answer reads first. The server opens a file per snapshot, so an answer may not reach
+ * them all.
+ */
 
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { countOf, requestsFor, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
@@ -8,16 +11,17 @@ import { DAY } from '../../util/time/durations.ts';
 import { sourceOf } from './copy-routes.ts';
 import { groupKey, type ServerGroup, type ServerSurvey, type Survey } from './read-survey.ts';
 
-/** What the overview spends on a large server. A group costs a request. */
+/** How much the overview reads of a large server. Each group costs a request. */
 const SAMPLE_LIMITS = { groups: 80, snapshots: 4_000 };
 const MAX_LOGS = 7;
+/** A group whose last backup is between these ages, in seconds, looks as if its backups stopped lately. */
 const STOPPED_MIN_AGE = 2 * DAY;
 const STOPPED_MAX_AGE = 30 * DAY;
 /** Captures the datastore and the group in a line such as `verify main:vm/100/2026-11-29T02:00:00Z`. */
 const VERIFY_LINE = /^verify ([^:\s]+):\S*?((?:vm|ct|host)\/[^/]+)\/\d{4}-/;
 
 /**
- * All groups, those first whose snapshots most likely show a trouble.
+ * Returns all groups, beginning with those whose snapshots most likely show a problem.
  *
  * @param preferred the keys of the groups with most to lose, in that order
  */
@@ -54,7 +58,10 @@ function fitsSample(groups: readonly ServerGroup[]): boolean {
   return countOf(groups) <= SAMPLE_LIMITS.snapshots && requestsFor(groups, groups).length <= SAMPLE_LIMITS.groups;
 }
 
-/** Returns names such as `pbs main vm/100`: a task names no namespace. A verify job names groups only in its log. */
+/**
+ * Returns the groups that failed tasks name, such as `pbs main vm/100`: a task names no namespace. A verify job names groups
+ * only in its log.
+ */
 async function readFailedGroupNames({ server, call, rights, problemTasks }: ServerSurvey): Promise<readonly string[]> {
   const failed = problemTasks.filter(({ status }) => outcomeOf(status) === 'failed');
   const verifications = seesAllTasks(rights) ? failed.filter(({ type }) => type.startsWith('verif')) : [];

@@ -4,7 +4,7 @@ import type { ServerGroup } from './read-survey.ts';
 /** A cluster that backs up into a group's namespace, with a user that owns the group. */
 export interface Claim {
   readonly cluster: string;
-  /** Whether the cluster has a guest of that type and id; `unseen` if its token may not be shown it. */
+  /** Whether the cluster has a guest of that type and id; `unseen` if the guest may be hidden from its token. */
   readonly guest: 'exists' | 'template' | 'gone' | 'unseen';
   readonly name: string | undefined;
 }

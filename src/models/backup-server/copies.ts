@@ -1,6 +1,6 @@
 /**
- * Finds a group's copies by following the sync jobs. Equal names and times alone prove nothing: two clusters can back up their VM
- * 100 in the same second.
+ * Finds the copies of a group (one guest's snapshots in one namespace) by following the sync jobs. Equal names and times
+ * alone prove nothing: two clusters can back up their VM 100 in the same second.
  */
 
 import { covers, placeText } from '../../pbs/datastores/place.ts';
@@ -26,10 +26,14 @@ export interface SyncedCopy {
    */
   readonly state: 'current' | 'behind' | 'missing' | 'waiting' | 'filtered' | 'unseen';
   readonly isFiltered: boolean;
-  /** Whether it is behind or missing although the job has had its chance. One that is new, or has only just begun, hasn't. */
+  /**
+   * Whether the copy is behind or missing although the job has had its chance. A job that is new, or has only just begun,
+   * hasn't.
+   */
   readonly isOverdue: boolean;
   /** Set if the job takes only verified or encrypted backups, and the newest isn't. */
   readonly obstacle: 'unverified' | 'unencrypted' | undefined;
+  /** The group at the job's target, if it is known to be this guest's. */
   readonly group: ServerGroup | undefined;
   /** The time of its newest usable snapshot. */
   readonly newest: number | undefined;
@@ -248,7 +252,7 @@ function isOverdue(state: SyncedCopy['state'], job: SyncJob, now: number): boole
   if (job.last === undefined || (state !== 'behind' && state !== 'missing')) return false;
   const { status, start = now } = job.last;
   if (status !== undefined) return true;
-  // A first run can take weeks to reach every group.
+  // Without a status, the job is still running. A first run can take weeks to reach every group.
   return state === 'behind' && now - start > allowedAge(job);
 }
 

@@ -15,6 +15,7 @@ export interface RouteEnd extends SyncEnd {
   readonly server: string | undefined;
 }
 
+/** A sync job, with its source and target matched to the configured servers. */
 export interface CopyRoute {
   readonly job: SyncJob;
   /** The server that runs the job. */
@@ -63,6 +64,7 @@ export function sourceOf({ job, source, target }: CopyRoute, place: ServerPlace)
   return translatePlace(target, source, job.maxDepth, place);
 }
 
+/** Moves a place from below `from` to below `to`: from `a` to `b`, the namespace `a/x` becomes `b/x`. */
 function translatePlace(from: RouteEnd, to: RouteEnd, maxDepth: number | undefined, place: ServerPlace): RouteEnd | undefined {
   const levels = from.server === place.server ? levelsBelow({ ...from, maxDepth }, place) : undefined;
   return levels && { ...to, ...descend(to, levels) };

@@ -1,9 +1,16 @@
-/** Which snapshots are known to be damaged, and which others of their group that puts in doubt. */
+/**
+ * Finds the snapshots that are known to be damaged, and the others of their group that this puts in doubt. Snapshots share
+ * their data in chunks, so one bad chunk can spoil several.
+ */
 import { isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 
 type SnapshotState = Pick<Snapshot, 'time' | 'finished' | 'verification' | 'datastore' | 'hasDamagedManifest' | 'missedChunkAt'>;
 
-/** `failed`: in verification. `chunk`: garbage collection missed one of its chunks, and it hasn't passed since. */
+/**
+ * - `failed`: it failed verification
+ * - `chunk`: garbage collection found one of its chunks missing, and it hasn't passed verification since
+ * - `manifest`: its manifest can't be read
+ */
 export type Damage = 'failed' | 'chunk' | 'manifest';
 
 export function damageOf({ hasDamagedManifest, verification, missedChunkAt, datastore }: SnapshotState): Damage | undefined {
@@ -34,7 +41,10 @@ function badChunksOf(snapshot: SnapshotState): readonly BadChunk[] {
   return [{ foundAt, datastore: verification?.datastore, before: foundAt }];
 }
 
-/** The snapshots of a group that may need a bad chunk, and haven't passed since it was found. A verify job skips any with a result. */
+/**
+ * Returns the snapshots of a group that may need a bad chunk, and haven't passed verification since it was found. A verify
+ * job skips snapshots that already have a result.
+ */
 export function doubtfulAmong<S extends SnapshotState>(snapshots: readonly S[]): ReadonlySet<S> {
   const chunks = snapshots.flatMap(badChunksOf);
   if (chunks.length === 0) return new Set();
@@ -42,7 +52,10 @@ export function doubtfulAmong<S extends SnapshotState>(snapshots: readonly S[]):
   return new Set(chunks.flatMap((chunk) => snapshotsInDoubt(chunk, oldestFirst)));
 }
 
-/** A new backup takes over the chunks of the one before it, unless that is marked as failed. So the doubt is handed on. */
+/**
+ * Returns the snapshots that may need one bad chunk. A new backup takes over the chunks of the one before it, unless that is
+ * marked as failed. So the doubt is handed on.
+ */
 function snapshotsInDoubt<S extends SnapshotState>(chunk: BadChunk, oldestFirst: readonly S[]): readonly S[] {
   const doubtful: S[] = [];
   let isHandedOn = false;
@@ -54,6 +67,7 @@ function snapshotsInDoubt<S extends SnapshotState>(chunk: BadChunk, oldestFirst:
   return doubtful;
 }
 
+/** Whether a verification has cleared the snapshot of needing this bad chunk. */
 function isCleared({ time, verification, datastore }: SnapshotState, chunk: BadChunk): boolean {
   if (verification?.state !== 'ok') return false;
   if (verification.datastore === chunk.datastore) return (verification.time ?? time) >= chunk.foundAt;

@@ -27,6 +27,7 @@ function anyMatches(verdicts: readonly (boolean | undefined)[]): boolean | undef
   return verdicts.includes(undefined) ? undefined : false;
 }
 
+/** Returns for each name whether the filter matches it, or undefined if the filter can't be evaluated. */
 function evaluateFilter(filter: string, names: readonly string[]): readonly boolean[] | undefined {
   const [, kind, value = ''] = /^(type|group|regex):(.*)$/s.exec(filter) ?? [];
   if (kind === 'type') return names.map((name) => name.startsWith(`${value}/`));

@@ -1,4 +1,7 @@
-/** Judges a group from what the backup server alone knows. It knows neither the guest nor the schedule of its backups. */
+/**
+ * Judges a group (one guest's snapshots in one namespace) from what the backup server alone knows. The server knows neither
+ * the guest nor the schedule of its backups.
+ */
 
 import { covers, placeText } from '../../pbs/datastores/place.ts';
 import { type Group, groupName } from '../../pbs/snapshots/read-groups.ts';
@@ -79,7 +82,7 @@ export function isCurrent({ isOverdue, group }: GroupVerdict): boolean {
   return !isOverdue && group.lastFinished !== undefined;
 }
 
-/** Whether a group may hold a finished backup. One that fails on an empty mount point still leaves a group there. */
+/** Whether a group may hold a finished backup. A backup that fails on an empty mount point still leaves a group there. */
 export function hasFinished({ lastFinished, mayHaveNewer }: Group): boolean {
   return lastFinished !== undefined || mayHaveNewer === true;
 }
@@ -179,6 +182,7 @@ function stateOf(
   isReadOnly: boolean,
   now: number,
 ): GroupState {
+  // A snapshot that is certainly being written doesn't count yet.
   const settled = snapshots?.filter((snapshot) => snapshot !== writing?.snapshot || writing.maybe) ?? [];
   const [newest] = settled;
   const newestFinished = settled.find(({ finished }) => finished);
@@ -199,7 +203,7 @@ function stateOf(
   return 'ok';
 }
 
-/** A running backup and a crashed one look the same; only a running task tells them apart. */
+/** A running backup and a crashed one look the same. Only a running task, which has no status yet, tells them apart. */
 function findSnapshotInProgress(
   survey: Survey,
   server: ServerSurvey,
@@ -218,6 +222,10 @@ function findSnapshotInProgress(
   return !seesTask && now - newest.time < DAY ? { snapshot: newest, maybe: true } : undefined;
 }
 
+/**
+ * Indexes what is needed to judge a server's groups: who has backed up to each namespace lately, and each group's backup
+ * tasks.
+ */
 function indexServer(server: ServerSurvey, now: number) {
   const currentOwners = new Map<string, Set<string | undefined>>();
   const groupCounts = new Map<string, number>();

@@ -1,4 +1,4 @@
-/** Tells a task that hangs from one that is only long. It never fails, so no list of failures would name it. */
+/** Tells a task that hangs from one that only takes long. A hung task never fails, so no list of failures would name it. */
 
 import { formatDuration } from '../../answer/units.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
@@ -18,7 +18,7 @@ type Run = Pick<Task, 'status' | 'start' | 'type'>;
 /** Why a task seems to hang. Its times are in seconds. */
 export interface Hang {
   readonly runningFor: number;
-  /** Undefined if its log wasn't read, so that only its duration speaks against it. */
+  /** For how long its log hasn't grown. Undefined if the log wasn't read, so that its duration is the only sign. */
   readonly silence: { readonly duration: number; readonly lastLine: string } | undefined;
 }
 
@@ -26,13 +26,17 @@ function isLongAgo(call: Clock, time: number): boolean {
   return call.now() / 1000 - time > thresholdOf(call.session.health.thresholds, 'task-hours') * HOUR;
 }
 
-/** A console runs for as long as it is open. */
+/**
+ * Whether a task is still running after the `task-hours` threshold. A console (`termproxy`) doesn't count: it runs for as
+ * long as it is open.
+ */
 export function runsLong(call: Clock, { status, start, type }: Run): boolean {
   return status === undefined && type !== 'termproxy' && isLongAgo(call, start);
 }
 
 /**
- * Undefined unless a task seems to hang: a verification or a sync can take days, but then its log grows.
+ * Returns why a task seems to hang, or undefined if it doesn't. A verification or a sync can take days, but then its log
+ * grows.
  *
  * @param log undefined if it wasn't read
  */

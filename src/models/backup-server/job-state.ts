@@ -7,7 +7,10 @@ import { HOUR, MINUTE } from '../../util/time/durations.ts';
 
 export type JobState = Outcome | 'cannot-start' | 'never-ran' | 'disabled' | 'idle';
 
-/** The scheduler looks for due jobs once a minute, and also catches up on those that fell due while the server was off. */
+/**
+ * How long a job may take to start, once it is due or the server has booted. The scheduler looks for due jobs once a minute,
+ * and also catches up on those that fell due while the server was off.
+ */
 const START_GRACE_SECONDS = 15 * MINUTE;
 const SCHEDULER_DELAY_SECONDS = 90;
 
@@ -39,6 +42,7 @@ export function jobState(job: Job, { now, datastore, uptime }: JobSurroundings):
 export function dueTimeOf({ kind, nextRun, last }: Job): number | undefined {
   if (kind !== 'gc' || nextRun === undefined) return nextRun;
   if (last?.start === undefined) return undefined;
+  // The seconds from the scheduled minute of the hour to the last start. The second `%` makes the remainder positive.
   const lateBy = (((last.start - nextRun) % HOUR) + HOUR) % HOUR;
   return lateBy <= SCHEDULER_DELAY_SECONDS ? nextRun : undefined;
 }

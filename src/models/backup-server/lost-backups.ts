@@ -17,16 +17,19 @@ export interface Loss {
   readonly counted: number;
   /** About how many there are now. */
   readonly left: number;
-  /** The namespaces that may have held the others. */
+  /** The empty namespaces, which may have held the missing backups. */
   readonly empty: readonly string[];
   /** True if the token can't read the ACL, so that a NoAccess entry would look the same. */
   readonly mayBeHidden: boolean;
 }
 
-/** Pruning between two garbage collections seldom leaves less. */
+/** Below this share of the counted files, backups count as lost. Pruning between two garbage collections seldom leaves less. */
 const MIN_SHARE_LEFT = 1 / 2;
 
-/** The namespaces without backups and without namespaces below them, as a mount point is. None unless the whole datastore was listed. */
+/**
+ * Returns the namespaces that look like an empty mount point: without backups, and without namespaces below them. Returns
+ * none unless the whole datastore was listed.
+ */
 function emptyNamespacesOf({ datastore, namespaces = [] }: Datastore, server: ListedServer): readonly string[] {
   const isListed = namespaces.every((namespace) => server.complete.has(placeText({ datastore, namespace })));
   const { hidden } = server.rights.canSeeAll('backups', 'Datastore.Audit', `/datastore/${datastore}`);
@@ -53,7 +56,6 @@ export function lossIn(store: DatastoreReport, { survey }: ServerReport): Loss |
   return detectLoss(store, survey, store.collection?.job.figures?.indexFiles);
 }
 
-/** `shows no backups` */
 export function lossText({ left, empty }: Loss): string {
   return left === 0 ? 'shows no backups' : `shows no backups in ${shortList(empty, 3)}`;
 }
@@ -62,7 +64,10 @@ export function lossQuestion({ mayBeHidden }: Loss): string {
   return `is it mounted${mayBeHidden ? ', or does a NoAccess entry hide them from this token' : ''}?`;
 }
 
-/** What was wrong with the lost backups may still be, so every verdict on their datastore is incomplete. */
+/**
+ * Adds a gap for each datastore that has lost backups. What was wrong with the lost backups may still be, so every verdict
+ * on their datastore is incomplete.
+ */
 export function withLosses(allReports: Reports): Reports {
   const { reports, gaps } = allReports;
   const lossGaps = reports.flatMap((report) =>
@@ -75,7 +80,10 @@ export function withLosses(allReports: Reports): Reports {
   };
 }
 
-/** The same gaps, for an answer that has no other use for garbage collection. Asks only about datastores with an empty namespace. */
+/**
+ * Reads the same gaps for an answer that has no other use for garbage collection. Asks only about datastores with an empty
+ * namespace.
+ */
 export async function readLossGaps(server: ListedServer): Promise<Gaps> {
   const stores = server.stores.filter((store) => emptyNamespacesOf(store, server).length > 0);
   if (stores.length === 0) return mergeGaps();

@@ -1,4 +1,7 @@
-/** Reads all that the briefing and the health checks judge. */
+/**
+ * Reads a report on each backup server, for the overview and the health checks. It adds space, job states, snapshots and the
+ * host to the survey, which only lists jobs, datastores and groups.
+ */
 
 import { counted } from '../../answer/units.ts';
 import { capFor } from '../../api/call.ts';
@@ -89,7 +92,11 @@ export function unopenedText({ groups }: Survey, groupsToRead: readonly ServerGr
   return `${snapshots} in ${groups.length - groupsToRead.length} of ${groups.length} backup groups`;
 }
 
-/** @param groupsToRead the groups whose snapshots are read, in this order; the caller says what it left out */
+/**
+ * Builds the reports from a survey that has been read already.
+ *
+ * @param groupsToRead the groups whose snapshots are read, in this order; the caller says what it left out
+ */
 export async function readReportsOn(
   survey: Survey,
   groupsToRead: readonly ServerGroup[],
@@ -146,6 +153,7 @@ function unreadServersOf({ identities, gaps, servers }: Survey, stoppedServers: 
   });
 }
 
+/** Reads a server's host, jobs and datastores side by side. */
 async function readParts(server: ServerSurvey, selection: Selection, now: number) {
   const { call, verifyJobs = [], pruneJobs = [], syncJobs, tapeJobs } = server;
   const stores = server.stores.filter(({ datastore }) => isSelected(selection, { server: server.server, datastore }));
@@ -208,6 +216,7 @@ async function judgeJobs<J extends Job>(
   return withGaps(verdicts, logs);
 }
 
+/** Adds its damaged groups to a verify job's verdict. Its OK stands only if all its snapshots were read, and none has failed. */
 function withDamage(verdict: JobVerdict, groups: readonly GroupVerdict[], server: ServerSurvey): JobVerdict {
   const { job, state } = verdict;
   if (job.kind !== 'verify') return verdict;

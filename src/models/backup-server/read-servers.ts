@@ -21,6 +21,7 @@ import { readRemotes, readSyncJobs, readTapeJobs } from '../../pbs/jobs/read-job
 import { type Group, type GroupListing, readAllGroups } from '../../pbs/snapshots/read-groups.ts';
 import { type CopyRoute, copyRoutes, type ServerPlace, type SyncSetup } from './copy-routes.ts';
 
+/** A group (one guest's or host's snapshots), with the server that holds it. */
 export interface ServerGroup extends Group, ServerPlace {}
 
 /** A server that responded. */
@@ -32,7 +33,10 @@ export interface ServerSetup extends SyncSetup {
 }
 
 export interface Servers {
-  /** Every configured server. One that is off is here too, so that a reference to it isn't taken for another with its certificate. */
+  /**
+   * Every configured server. A server that is off is included, so that a reference to it isn't matched to another with its
+   * certificate.
+   */
   readonly all: readonly SyncSetup[];
   readonly reached: readonly ServerSetup[];
   readonly routes: readonly CopyRoute[];
@@ -113,7 +117,10 @@ export async function readServerGroups(
   };
 }
 
-/** Whether all groups at a place are known. A sync job creates its target namespace only when it first runs. */
+/**
+ * Whether all groups at a place are known: it was listed in full, or it doesn't exist. A sync job creates its target
+ * namespace only when it first runs.
+ */
 export function isKnownAt({ stores, complete, rights }: ListedServer, place: Place): boolean {
   if (complete.has(placeText(place))) return true;
   return stores.some((store) => store.datastore === place.datastore && lacksNamespace(store, rights, place.namespace));

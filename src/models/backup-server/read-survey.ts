@@ -1,4 +1,7 @@
-/** Reads the jobs, datastores and groups of all backup servers. They are read together, because one holds another's copies. */
+/**
+ * Reads the survey: the jobs, datastores and groups of all backup servers. They are read together, because one holds
+ * another's copies.
+ */
 
 import { inOrder } from '../../answer/page.ts';
 import type { SortKey } from '../../answer/spec.ts';
@@ -28,7 +31,7 @@ export type { ServerGroup };
 interface Activity {
   /** Its host name, as task ids have it; undefined if none was seen. */
   readonly node: string | undefined;
-  /** Of its time zone, in seconds; 0 if it is unknown. */
+  /** The offset of its time zone, in seconds; 0 if it is unknown. */
   readonly utcOffset: number;
   /** Undefined if they couldn't be read. */
   readonly verifyJobs: readonly VerifyJob[] | undefined;

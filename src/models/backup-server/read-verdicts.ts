@@ -12,9 +12,7 @@ export interface Verdicts {
   readonly snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>;
 }
 
-/**
- * Judges groups, after reading the snapshots of those in `opened`.
- */
+/** Judges groups, after reading the snapshots of those in `groupsToRead`. */
 export async function readVerdicts(
   survey: Survey,
   groups: readonly ServerGroup[],

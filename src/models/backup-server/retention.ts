@@ -9,6 +9,7 @@ interface PrunableSnapshot {
   readonly protected: boolean;
 }
 
+/** The rule that keeps a snapshot, or its fate otherwise. `kept`: the job has no rules, or the snapshot may still be running. */
 export type Retention = KeepRule | 'protected' | 'kept' | 'removed';
 
 /**
@@ -49,6 +50,7 @@ export function retentionOf<S extends PrunableSnapshot>(
   return new Map(snapshots.map((snapshot) => [snapshot, outcomes.get(snapshot) ?? 'removed']));
 }
 
+/** For each rule, the period that a local time falls in: `2026-12-25 01:00:03` is in the hour `2026-12-25 01`. */
 const PERIODS: Readonly<Record<Exclude<KeepRule, 'last'>, (local: string) => string | number>> = {
   hourly: (local) => local.slice(0, 13),
   daily: (local) => local.slice(0, 10),

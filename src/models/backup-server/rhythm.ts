@@ -37,7 +37,10 @@ function longestInterval(times: readonly number[]): number {
   return times.slice(1).reduce((longest, time, index) => Math.max(longest, (times[index] ?? time) - time), 0);
 }
 
-/** A short retention keeps no weekend's pause. What is left is a run of weekdays that ends on a Friday. */
+/**
+ * Whether the backups may run on weekdays only. A short retention keeps no weekend's pause, so the sign is a series of
+ * weekdays that ends on a Friday.
+ */
 function maySkipWeekends(times: readonly number[], utcOffset: number): boolean {
   const days = times.map((time) => new Date((time + utcOffset) * 1000).getUTCDay());
   return days[0] === FRIDAY && !days.includes(SATURDAY) && !days.includes(SUNDAY);

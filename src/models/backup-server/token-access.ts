@@ -15,6 +15,7 @@ import {
   userOf,
 } from './token-commands.ts';
 
+/** The privilege that the tools need to read one area of a server, and the role that grants it. */
 interface AreaNeed {
   readonly area: string;
   readonly privilege: Privilege;
@@ -51,6 +52,7 @@ export interface Area {
   readonly lacks: readonly Requirement[];
 }
 
+/** A privilege that the token holds beyond auditing. */
 interface Excess {
   readonly privilege: string;
   /** The topmost paths on which it is held. */
@@ -119,13 +121,20 @@ function findExcessPrivileges({ granted }: Rights): readonly Excess[] {
     .sort((a, b) => byText(a.privilege, b.privilege));
 }
 
-/** Without the ACL, the privileges show where a role is granted but not which. */
+/**
+ * Returns commands with a placeholder for the role. Without the ACL, the privileges show where a role is granted but not
+ * which.
+ */
 function revokeUnknownRoles(tokenId: string, excess: readonly Excess[]): readonly string[] {
   const paths = new Set(excess.flatMap((entry) => entry.paths));
   return [`${LIST_ACL}  # shows the ROLE`, ...[...paths].map((path) => removeLine({ path, role: 'ROLE', holder: tokenId }))];
 }
 
-/** @param revoked entries whose removal also takes the audit privileges that they included */
+/**
+ * Returns the commands that give the token all that the tools need.
+ *
+ * @param revoked entries whose removal also takes the audit privileges that they included
+ */
 function grantCommands(tokenId: string, rights: Rights, revoked: readonly AclEntry[]): readonly string[] {
   const noAccessEntries = rights.ownAcl?.filter(({ role }) => role === 'NoAccess') ?? [];
   // An entry replaces the roles from above, so a role on / doesn't reach below a path that has entries of its own.

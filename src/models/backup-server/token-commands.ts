@@ -1,9 +1,9 @@
-/** Commands for a root shell on the backup server. */
+/** Builds the commands that set up a token, for the user to run in a root shell on the backup server. */
 
 import type { AclEntry } from '../../pbs/api/rights.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 
-/** Together they show all that the tools read, and allow nothing else. */
+/** Together these roles show all that the tools read, and allow nothing else. */
 export const AUDIT_ROLES = ['Audit', 'RemoteAudit', 'TapeAudit'] as const;
 export const SUGGESTED_TOKEN = 'mcp@pbs!assistant';
 
@@ -15,7 +15,7 @@ export function userOf(tokenId: string): string {
   return tokenId.slice(0, tokenId.lastIndexOf('!'));
 }
 
-/** The second line prints the secret. */
+/** Returns the commands that create a user and its token, with the audit roles. The second line prints the secret. */
 export function createTokenLines(tokenId: string): readonly string[] {
   const user = userOf(tokenId);
   return [
@@ -25,7 +25,7 @@ export function createTokenLines(tokenId: string): readonly string[] {
   ];
 }
 
-/** A token has only what both it and its user are granted. */
+/** Grants a role to the token and to its user, because a token has only what both are granted. */
 export function grantLines(tokenId: string, path: string, role: string): readonly string[] {
   return [userOf(tokenId), tokenId].map((holder) => updateLine({ path, role, holder }));
 }

@@ -27,7 +27,7 @@ export interface Location {
 
 interface GroupFacts {
   readonly location: Location;
-  /** Those that cover the group. */
+  /** The verify jobs that cover the group. */
   readonly verifyJobs: readonly VerifyJob[];
   readonly doubtful: ReadonlySet<Snapshot>;
 }
@@ -45,7 +45,7 @@ export function verifiedOf(snapshot: Snapshot, { location, verifyJobs: jobs, dou
   return jobs.some((job) => now - (verification.time ?? now) > allowedAge(job)) ? 'outdated' : 'ok';
 }
 
-/** A backup that started shortly before the job's last run may not have been finished by then. */
+/** Whether the job has yet to reach a backup from this time, and can be expected to. */
 function isStillToRun({ last, nextRun = Number.POSITIVE_INFINITY }: VerifyJob, time: number, now: number): boolean {
   const lastRunAt = last?.start ?? now - UNKNOWN_SCHEDULE;
   // A backup that started shortly before the job's last run may not have been finished by then.
@@ -54,7 +54,7 @@ function isStillToRun({ last, nextRun = Number.POSITIVE_INFINITY }: VerifyJob, t
   return isNewerThanLastRun && isOnSchedule;
 }
 
-/** The job counts whole days, and renews a mark only at its next run. */
+/** How old a verification can be, in seconds. The job counts whole days, and renews a mark only at its next run. */
 function allowedAge({ outdatedAfter = Number.POSITIVE_INFINITY, schedule = '' }: VerifyJob): number {
   return (outdatedAfter + 1) * DAY + (longestPause(schedule) ?? 0);
 }
