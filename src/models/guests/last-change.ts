@@ -56,16 +56,16 @@ export interface LastChange {
 }
 
 /** The uptime is as old as its node's last report, and a task's times are those of another clock. */
-const TOLERANCE = 2 * MINUTE;
+const CLOCK_TOLERANCE_SECONDS = 2 * MINUTE;
 /** A VM's reboot ends with its shutdown, and its start follows within this many seconds. */
-const HANDOVER = 10;
+const HANDOVER_SECONDS = 10;
 /** How long a guest may go on shutting down after the task gave up waiting. */
-const SLOW_SHUTDOWN = HOUR;
+const SLOW_SHUTDOWN_SECONDS = HOUR;
 /** The user as whom the node itself runs tasks. */
-const SYSTEM = 'root@pam';
+const SYSTEM_USER = 'root@pam';
 
 /** The tasks that start a guest on their way. Its start can be a task of its own within them. */
-const RESTARTS: readonly (readonly [Action, LastChange['event']])[] = [
+const RESTARTING_ACTIONS: readonly (readonly [Action, LastChange['event']])[] = [
   ['migrate', 'migrated'],
   ['reboot', 'rebooted'],
   ['rollback', 'rolled back'],
@@ -81,24 +81,24 @@ export function lastChangeOf(facts: PowerFacts): LastChange | undefined {
 
 function lastPause(facts: PowerFacts): LastChange | undefined {
   if (!HALTED.has(facts.guest.status)) return undefined;
-  const order = facts.tasks.find((task) => isTaskType(task, 'pause', 'suspend', 'resume', 'start') && hasSucceeded(task));
-  if (order === undefined || !isTaskType(order, 'pause', 'suspend')) return undefined;
-  return { event: 'paused', time: order.start, by: { kind: 'user', user: order.user }, task: order };
+  const lastTask = facts.tasks.find((task) => isTaskType(task, 'pause', 'suspend', 'resume', 'start') && hasSucceeded(task));
+  if (lastTask === undefined || !isTaskType(lastTask, 'pause', 'suspend')) return undefined;
+  return { event: 'paused', time: lastTask.start, by: { kind: 'user', user: lastTask.user }, task: lastTask };
 }
 
 function lastStart(facts: PowerFacts): LastChange | undefined {
   const { guest, tasks, now } = facts;
   if (guest.uptime === undefined || guest.uptime === 0) return undefined;
   const time = now - guest.uptime;
-  const done = tasks.filter((task) => task.state === 'running' || hasSucceeded(task));
+  const effectiveTasks = tasks.filter((task) => task.state === 'running' || hasSucceeded(task));
   // A reset keeps the VM's process, and with it the uptime.
-  const reset = done.find(({ type, start = 0 }) => isTaskType({ type }, 'reset') && start > time);
+  const reset = effectiveTasks.find(({ type, start = 0 }) => isTaskType({ type }, 'reset') && start > time);
   if (reset !== undefined) return { event: 'reset', time: reset.start, by: { kind: 'user', user: reset.user }, task: reset };
-  const start = done.find((task) => isTaskType(task, 'start') && spans(task, time, TOLERANCE));
-  const isAround = (task: Task): boolean =>
-    start === undefined ? spans(task, time, TOLERANCE) : spans(task, start.start, HANDOVER);
-  for (const [action, event] of RESTARTS) {
-    const task = done.find((one) => isTaskType(one, action) && isAround(one));
+  const start = effectiveTasks.find((task) => isTaskType(task, 'start') && spans(task, time, CLOCK_TOLERANCE_SECONDS));
+  const spansStart = (task: Task): boolean =>
+    start === undefined ? spans(task, time, CLOCK_TOLERANCE_SECONDS) : spans(task, start.start, HANDOVER_SECONDS);
+  for (const [action, event] of RESTARTING_ACTIONS) {
+    const task = effectiveTasks.find((candidate) => isTaskType(candidate, action) && spansStart(candidate));
     if (task !== undefined) return { event, time, by: actorOf(task, facts), task };
   }
   if (start !== undefined) {
@@ -112,16 +112,16 @@ function lastStart(facts: PowerFacts): LastChange | undefined {
   const backup = backupAt(time, facts);
   const isItsOwn =
     backup !== undefined &&
-    (backup.id !== undefined || done.some((t) => isTaskType(t, 'stop', 'shutdown') && spans(backup, t.start)));
+    (backup.id !== undefined || effectiveTasks.some((t) => isTaskType(t, 'stop', 'shutdown') && spans(backup, t.start)));
   if (isItsOwn) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
-  if (now - time >= RECENT || isCutAfter(time, facts)) return undefined;
+  if (now - time >= RECENT || isTaskListCutOff(time, facts)) return undefined;
   return { event: 'started', time, by: undefined, task: undefined, beside: backup && 'backup' };
 }
 
 /** Whether newer tasks, such as consoles, have pushed those of that time off its node's list. */
-function isCutAfter(time: number, { guest, tasks }: PowerFacts): boolean {
-  const own = tasks.filter(({ node }) => node === guest.node);
-  return own.length >= MAX_GUEST_TASKS && own.every(({ start = 0 }) => start > time);
+function isTaskListCutOff(time: number, { guest, tasks }: PowerFacts): boolean {
+  const tasksOnNode = tasks.filter(({ node }) => node === guest.node);
+  return tasksOnNode.length >= MAX_GUEST_TASKS && tasksOnNode.every(({ start = 0 }) => start > time);
 }
 
 /** The task that ended the run before this start or, without one, that began it. */
@@ -143,28 +143,30 @@ function lastStop(facts: PowerFacts): LastChange | undefined {
     .filter(hasSucceeded)
     .find((task) => isTaskType(task, 'start', 'stop', 'shutdown', 'suspend', 'rollback', 'restore') || task.type === 'qmreboot');
   if (last === undefined) return undefined;
-  const later = tasks.slice(0, tasks.indexOf(last));
-  if (mayHaveRunUnseen(last, later, facts)) return undefined;
+  const laterTasks = tasks.slice(0, tasks.indexOf(last));
+  if (mayHaveRunUnseen(last, laterTasks, facts)) return undefined;
   // The earlier tasks are those of another guest with this VMID.
-  if (later.some((task) => isTaskType(task, 'create', 'destroy') && hasSucceeded(task))) return undefined;
-  if (isTaskType(last, 'start')) return stopWithoutTask(last, later, facts);
+  if (laterTasks.some((task) => isTaskType(task, 'create', 'destroy') && hasSucceeded(task))) return undefined;
+  if (isTaskType(last, 'start')) return stopWithoutTask(last, laterTasks, facts);
   const stop = { time: last.end ?? last.start, task: last };
   if (isTaskType(last, 'reboot')) return { ...stop, event: 'stopped', by: actorOf(last, facts), beside: 'reboot' };
   if (isTaskType(last, 'restore')) return { ...stop, event: 'restored', by: actorOf(last, facts) };
   if (isTaskType(last, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(last, facts) };
   if (isTaskType(last, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(last, facts) };
-  const backup = last.type === 'qmshutdown' && last.user === SYSTEM ? backupAt(last.start, facts) : undefined;
+  const backup = last.type === 'qmshutdown' && last.user === SYSTEM_USER ? backupAt(last.start, facts) : undefined;
   if (backup === undefined) return { ...stop, event: 'stopped', by: actorOf(last, facts) };
   const isLeftOff = backup.state === 'running' ? guest.lock === 'backup' : backup.id !== undefined && !hasSucceeded(backup);
   // Otherwise the backup will have started it again, and it went down later.
-  return isLeftOff ? { ...stop, event: 'stopped', by: { kind: 'backup' } } : { ...UNEXPLAINED, task: last, beside: 'backup' };
+  return isLeftOff
+    ? { ...stop, event: 'stopped', by: { kind: 'backup' } }
+    : { ...UNEXPLAINED_STOP, task: last, beside: 'backup' };
 }
 
-const UNEXPLAINED = { event: 'stopped', time: undefined, by: undefined, task: undefined } as const;
+const UNEXPLAINED_STOP = { event: 'stopped', time: undefined, by: undefined, task: undefined } as const;
 
 /** Of the other nodes, only the recent tasks are known, and only if they answered. */
-function mayHaveRunUnseen(last: Task, later: readonly Task[], { guest, now }: PowerFacts): boolean {
-  const moves = later.filter((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
+function mayHaveRunUnseen(last: Task, laterTasks: readonly Task[], { guest, now }: PowerFacts): boolean {
+  const moves = laterTasks.filter((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
   const [newest] = moves;
   if (newest === undefined) return false;
   // A migration is listed on the node that the guest left.
@@ -172,14 +174,18 @@ function mayHaveRunUnseen(last: Task, later: readonly Task[], { guest, now }: Po
   return isTaskType(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT);
 }
 
-function stopWithoutTask(earlierStart: Task | undefined, later: readonly Task[], { guest, boot = 0 }: PowerFacts): LastChange {
-  const change = { ...UNEXPLAINED, earlierStart };
+function stopWithoutTask(
+  earlierStart: Task | undefined,
+  laterTasks: readonly Task[],
+  { guest, boot = 0 }: PowerFacts,
+): LastChange {
+  const change = { ...UNEXPLAINED_STOP, earlierStart };
   const stopsFirst = (task: Task): boolean => isTaskType(task, 'reboot', 'rollback') || task.type === 'vzmigrate';
-  const attempt = later.find((task) => isTaskType(task, 'stop', 'shutdown') || (stopsFirst(task) && !hasSucceeded(task)));
+  const attempt = laterTasks.find((task) => isTaskType(task, 'stop', 'shutdown') || (stopsFirst(task) && !hasSucceeded(task)));
   if (attempt !== undefined) return { ...change, task: attempt, beside: 'failed shutdown' };
-  const isInBackup = guest.lock === 'backup' && later.some((task) => isTaskType(task, 'backup') && task.state === 'running');
+  const isInBackup = guest.lock === 'backup' && laterTasks.some((task) => isTaskType(task, 'backup') && task.state === 'running');
   if (isInBackup) return { ...change, beside: 'running backup' };
-  const hasBooted = earlierStart?.node === guest.node && boot > (earlierStart.start ?? 0) + TOLERANCE;
+  const hasBooted = earlierStart?.node === guest.node && boot > (earlierStart.start ?? 0) + CLOCK_TOLERANCE_SECONDS;
   return { ...change, beside: hasBooted ? 'boot' : undefined };
 }
 
@@ -187,30 +193,33 @@ function stopWithoutTask(earlierStart: Task | undefined, later: readonly Task[],
 export function withStopTime(change: LastChange | undefined, time: number | undefined): LastChange | undefined {
   if (change === undefined || change.time !== undefined) return change;
   if (time === undefined || time <= (change.earlierStart?.start ?? 0)) return change;
-  const ranOn = change.beside === 'failed shutdown' && time > (change.task?.end ?? time) + SLOW_SHUTDOWN;
-  return ranOn ? { ...change, time, task: undefined, beside: undefined } : { ...change, time };
+  const outlivedShutdown = change.beside === 'failed shutdown' && time > (change.task?.end ?? time) + SLOW_SHUTDOWN_SECONDS;
+  return outlivedShutdown ? { ...change, time, task: undefined, beside: undefined } : { ...change, time };
 }
 
-function backupAt(time: number | undefined, { guest, tasks, nodeTasks: around }: PowerFacts): Task | undefined {
-  return [...tasks, ...around].find(
+function backupAt(time: number | undefined, { guest, tasks, nodeTasks }: PowerFacts): Task | undefined {
+  return [...tasks, ...nodeTasks].find(
     (task) => isTaskType(task, 'backup') && (task.id === undefined || taskVmid(task) === guest.vmid) && spans(task, time),
   );
 }
 
-function actorOf(task: Task, { guest, tasks, nodeTasks: around, boot = 0 }: PowerFacts): Actor {
+function actorOf(task: Task, { guest, tasks, nodeTasks, boot = 0 }: PowerFacts): Actor {
   const { user, node, start = 0 } = task;
-  const bulk = around.find(
-    (one) => isTaskType(one, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') && one.user === user && spans(one, start),
+  const bulkAction = nodeTasks.find(
+    (candidate) =>
+      isTaskType(candidate, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') &&
+      candidate.user === user &&
+      spans(candidate, start),
   );
-  if (user === SYSTEM && isTaskType(bulk, 'start-all') && start >= boot && (bulk?.start ?? 0) - boot < HOUR)
+  if (user === SYSTEM_USER && isTaskType(bulkAction, 'start-all') && start >= boot && (bulkAction?.start ?? 0) - boot < HOUR)
     return { kind: 'boot', node };
-  if (user === SYSTEM && isTaskType(bulk, 'stop-all') && boot > start) return { kind: 'shutdown', node };
-  if (bulk !== undefined) return { kind: 'bulk action', user };
-  if (user !== SYSTEM || isTaskType(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
+  if (user === SYSTEM_USER && isTaskType(bulkAction, 'stop-all') && boot > start) return { kind: 'shutdown', node };
+  if (bulkAction !== undefined) return { kind: 'bulk action', user };
+  if (user !== SYSTEM_USER || isTaskType(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
   const request = requestBehind(task, tasks);
   if (request !== undefined) return { kind: 'HA', user: request.user };
   if (!isManaged(guest.haState)) return { kind: 'user', user };
-  const wasManaged = tasks.some((one) => isHaRequest(one) && (one.start ?? 0) <= start);
+  const wasManaged = tasks.some((candidate) => isHaRequest(candidate) && (candidate.start ?? 0) <= start);
   return wasManaged ? { kind: 'HA', user: undefined } : { kind: 'HA or root' };
 }
 
@@ -237,26 +246,26 @@ export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
  * @param readTo up to when the journal was read
  */
 export function endedUnasked({ time, began, beganAgain }: GuestEnd, facts: PowerFacts, readTo = facts.now): boolean {
-  const { guest, tasks, nodeTasks: around, now } = facts;
+  const { guest, tasks, nodeTasks, now } = facts;
   const isStart = (task: Task): boolean => isTaskType(task, 'start') && hasSucceeded(task);
   const canEndRun = (task: Task): boolean => stopsGuest(task) || (isTaskType(task, 'start') && !isStart(task));
-  if (tasks.some((task) => canEndRun(task) && spans(task, time, HANDOVER))) return false;
-  if (around.some((task) => isTaskType(task, 'stop-all') && spans(task, time, HANDOVER))) return false;
+  if (tasks.some((task) => canEndRun(task) && spans(task, time, HANDOVER_SECONDS))) return false;
+  if (nodeTasks.some((task) => isTaskType(task, 'stop-all') && spans(task, time, HANDOVER_SECONDS))) return false;
   // A backup starts a stopped VM for as long as it reads its disks, and in stop mode it restarts a running guest.
   const backup = backupAt(time, facts);
-  if (backup !== undefined && (spans(backup, began) || spans(backup, beganAgain, HANDOVER))) return false;
+  if (backup !== undefined && (spans(backup, began) || spans(backup, beganAgain, HANDOVER_SECONDS))) return false;
   if (backup?.state === 'running' && guest.lock === 'backup') return false;
   // It stops a container without a task, and may have started it again after the last line that was read.
-  const outlastsJournal = backup !== undefined && (backup.end ?? now - TOLERANCE) > readTo;
+  const outlastsJournal = backup !== undefined && (backup.end ?? now - CLOCK_TOLERANCE_SECONDS) > readTo;
   if (outlastsJournal && guest.type === 'lxc' && beganAgain === undefined) return false;
   // A container that reboots from inside is started again at once, without a task.
-  const isBackAtOnce = beganAgain !== undefined && beganAgain - time <= TOLERANCE;
-  if (isBackAtOnce && !tasks.some((task) => isTaskType(task, 'start') && spans(task, beganAgain, HANDOVER))) return false;
+  const isBackAtOnce = beganAgain !== undefined && beganAgain - time <= CLOCK_TOLERANCE_SECONDS;
+  if (isBackAtOnce && !tasks.some((task) => isTaskType(task, 'start') && spans(task, beganAgain, HANDOVER_SECONDS))) return false;
 
-  const before = tasks.filter(({ start = 0 }) => start < Math.floor(time));
-  const start = before.find(isStart);
-  const later = start === undefined ? before : before.slice(0, before.indexOf(start));
-  return stoppedUnexpectedly(withStopTime(stopWithoutTask(start, later, facts), time));
+  const tasksBeforeEnd = tasks.filter(({ start = 0 }) => start < Math.floor(time));
+  const start = tasksBeforeEnd.find(isStart);
+  const laterTasks = start === undefined ? tasksBeforeEnd : tasksBeforeEnd.slice(0, tasksBeforeEnd.indexOf(start));
+  return stoppedUnexpectedly(withStopTime(stopWithoutTask(start, laterTasks, facts), time));
 }
 
 export function wentDownWithNode(change: LastChange | undefined): boolean {
@@ -272,7 +281,7 @@ export function actorText(actor: Actor): string {
     case 'HA':
       return actor.user === undefined ? 'HA' : `HA at the request of ${actor.user}`;
     case 'HA or root':
-      return `HA or ${SYSTEM}`;
+      return `HA or ${SYSTEM_USER}`;
     case 'backup':
       return 'a backup in stop mode';
     default:
@@ -282,7 +291,7 @@ export function actorText(actor: Actor): string {
 
 /** The node's own tasks of that time weren't read, so a stop by root can be anyone's. */
 function stopperText({ user = 'an unknown user' }: Task): string {
-  return user === SYSTEM ? `${SYSTEM} (or a backup, HA or the node's shutdown)` : user;
+  return user === SYSTEM_USER ? `${SYSTEM_USER} (or a backup, HA or the node's shutdown)` : user;
 }
 
 /** @param isExplained whether the answer says elsewhere why the guest went down */
@@ -307,7 +316,7 @@ export function describeLastChange(change: LastChange, guest: Guest, now: number
   if (beside === 'failed shutdown') return `it went down at some time after the ${task?.type} that began ${ago(task?.start)}`;
   if (beside === 'running backup') return 'a backup is at work on it, which in stop mode shuts it down without a task';
   if (beside === 'backup')
-    return `it was shut down ${ago(task?.start)} by ${SYSTEM}, or by a backup in stop mode, which would have started it again`;
+    return `it was shut down ${ago(task?.start)} by ${SYSTEM_USER}, or by a backup in stop mode, which would have started it again`;
   const fact = `no task has stopped it${earlierStart === undefined ? '' : ` since its start ${ago(earlierStart.start)}`}`;
   if (isExplained) return fact;
   const when = time === undefined ? '' : ` ${ago(time)}`;

@@ -40,17 +40,17 @@ export function withLiveStatus(guest: Guest, live: GuestStatus): Guest {
 
 /** Returns the inventory with these guests as they are now, and `reportedAgo` set on nodes whose cache they show to be stale. */
 export function withLiveGuests(inventory: Inventory, statuses: ReadonlyMap<number, GuestStatus>): Inventory {
-  const ages = new Map<string, number>();
+  const cacheAgeByNode = new Map<string, number>();
   const guests = inventory.guests.map((guest) => {
     const live = statuses.get(guest.vmid);
     if (live === undefined) return guest;
     const age = ageOfCache(inventory, guest, live);
     if (age === undefined) return withLiveStatus(guest, live);
-    ages.set(guest.node, age);
+    cacheAgeByNode.set(guest.node, age);
     return { ...withLiveStatus(guest, live), cpu: undefined };
   });
   const nodes = inventory.nodes.map((node) => {
-    const reportedAgo = ages.get(node.node);
+    const reportedAgo = cacheAgeByNode.get(node.node);
     return reportedAgo === undefined ? node : { ...node, reportedAgo };
   });
   return { ...inventory, guests, nodes };

@@ -53,33 +53,33 @@ export interface NodeParts {
 /** Each thing comes before what it rests on. */
 export function dependenciesOf(needs: Needs, parts: NodeParts): readonly Dependency[] {
   const storages = neededStorages(needs, parts);
-  const definitions = parts.definitions.filter(({ storage }) => storages.some((one) => one.storage === storage));
+  const definitions = parts.definitions.filter(({ storage }) => storages.some((entry) => entry.storage === storage));
   const onNode = [
-    ...storages.map((storage) => storageOf(storage, needs, parts)),
-    ...storagesElsewhere(needs, parts),
+    ...storages.map((storage) => describeStorage(storage, needs, parts)),
+    ...storagesOfOtherNodes(needs, parts),
     ...thinPoolsUnder(definitions, needs, parts),
     ...poolsUnder(definitions, needs, parts),
     ...interfacesFor(needs, serversToReach(needs, parts), parts.network),
-    ...(needs.withoutNode === true ? [] : [nodeOf(needs.node, parts.inventory)]),
+    ...(needs.withoutNode === true ? [] : [describeNode(needs.node, parts.inventory)]),
   ];
-  return [...onNode.map((one) => ({ ...one, node: needs.node })), ...cephUnder(definitions)];
+  return [...onNode.map((entry) => ({ ...entry, node: needs.node })), ...cephUnder(definitions)];
 }
 
-type OnNode = Omit<Dependency, 'node'>;
+type NodeDependency = Omit<Dependency, 'node'>;
 
 /** The needed storages that the node has, as that node sees them. */
 export function neededStorages({ node, storages }: Needs, { inventory, definitions }: NodeParts): readonly Storage[] {
   const rows = inventory.storages.filter((row) => row.node === node);
-  const here = storagesOf(node, mergeStorages({ ...inventory, storages: rows }, definitions));
-  if (storages === 'all') return here.filter(({ state }) => state !== 'disabled');
+  const nodeStorages = storagesOf(node, mergeStorages({ ...inventory, storages: rows }, definitions));
+  if (storages === 'all') return nodeStorages.filter(({ state }) => state !== 'disabled');
   const bases = definitions.filter(({ storage }) => storages.includes(storage)).map(({ base }) => base);
-  return here.filter(({ storage }) => storages.includes(storage) || bases.includes(storage));
+  return nodeStorages.filter(({ storage }) => storages.includes(storage) || bases.includes(storage));
 }
 
 /** The servers whose route is shown: those of the storages that are away, and of those that it was asked for. */
 export function serversToReach(needs: Needs, parts: NodeParts): readonly string[] {
-  const away = neededStorages(needs, parts).filter(({ state }) => state === 'inactive');
-  const names = [...away.map(({ storage }) => storage), ...(needs.withWayTo ?? [])];
+  const inactiveStorages = neededStorages(needs, parts).filter(({ state }) => state === 'inactive');
+  const names = [...inactiveStorages.map(({ storage }) => storage), ...(needs.withWayTo ?? [])];
   return [...new Set(parts.definitions.flatMap(({ storage, server }) => (names.includes(storage) ? (server ?? []) : [])))];
 }
 
@@ -92,7 +92,7 @@ function cephUnder(definitions: readonly StorageDefinition[]): readonly Dependen
   return places.length === 0 ? [] : [...places, { ...common, name: 'cluster' }];
 }
 
-function joined(...parts: readonly (string | undefined | false)[]): string | undefined {
+function joinParts(...parts: readonly (string | undefined | false)[]): string | undefined {
   return parts.filter(Boolean).join(', ') || undefined;
 }
 
@@ -101,28 +101,30 @@ function usedText(used: number | undefined, total: number | undefined, what = ''
   return share === undefined ? undefined : `${what}${wholePercent(share)} used`;
 }
 
-function nodeOf(name: string, { nodes }: Inventory): OnNode {
-  const node = nodes.find((one) => one.node === name);
-  return { kind: 'node', name, figures: joined(node?.status, usedText(node?.mem, node?.maxMem, 'memory ')) };
+function describeNode(name: string, { nodes }: Inventory): NodeDependency {
+  const node = nodes.find((entry) => entry.node === name);
+  return { kind: 'node', name, figures: joinParts(node?.status, usedText(node?.mem, node?.maxMem, 'memory ')) };
 }
 
-function storageOf(storage: Storage, { withWayTo = [] }: Needs, { inventory, definitions }: NodeParts): OnNode {
+function describeStorage(storage: Storage, { withWayTo = [] }: Needs, { inventory, definitions }: NodeParts): NodeDependency {
   const { storage: name, state, plugin, place, used, total } = storage;
-  const { options = [], server } = definitions.find((one) => one.storage === name) ?? {};
+  const { options = [], server } = definitions.find((entry) => entry.storage === name) ?? {};
   const location = place && `${plugin} at ${place}`;
-  const whileUp = withWayTo.includes(name) ? joined(server && location, notableOptions(options).join(' ')) : undefined;
+  const settingsIfActive = withWayTo.includes(name)
+    ? joinParts(server && location, notableOptions(options).join(' '))
+    : undefined;
   return {
     kind: 'storage',
     name,
-    figures: joined(state, usedText(used, total)),
-    settings: state === 'inactive' ? joined(location, options.join(' ')) : whileUp,
+    figures: joinParts(state, usedText(used, total)),
+    settings: state === 'inactive' ? joinParts(location, options.join(' ')) : settingsIfActive,
     isMissing: state === 'inactive' || state === 'disabled',
     isOnRoot: isOnRoot(storage, inventory.nodes),
   };
 }
 
 /** The target of a migration or a replication job can lack a storage of the guest. */
-function storagesElsewhere({ node, storages }: Needs, { definitions }: NodeParts): readonly OnNode[] {
+function storagesOfOtherNodes({ node, storages }: Needs, { definitions }: NodeParts): readonly NodeDependency[] {
   const needed = storages === 'all' ? [] : definitions.filter(({ storage }) => storages.includes(storage));
   return needed
     .filter(({ nodes }) => nodes.length > 0 && !nodes.includes(node))
@@ -131,21 +133,28 @@ function storagesElsewhere({ node, storages }: Needs, { definitions }: NodeParts
 
 const NOT_LISTED = { figures: 'not listed by the node', isMissing: true } as const;
 
-function thinPoolsUnder(definitions: readonly StorageDefinition[], needs: Needs, { thin }: NodeParts): readonly OnNode[] {
-  const named = definitions.flatMap(({ vgname, thinpool }) => (thinpool === undefined ? [] : `${vgname}/${thinpool}`));
-  const others = needs.storages === 'all' ? (thin ?? []).map(({ name }) => name) : [];
-  return [...new Set([...named, ...others])].map((name) => {
-    const pool = thin?.find((one) => one.name === name);
+function thinPoolsUnder(definitions: readonly StorageDefinition[], needs: Needs, { thin }: NodeParts): readonly NodeDependency[] {
+  const poolsOfStorages = definitions.flatMap(({ vgname, thinpool }) => (thinpool === undefined ? [] : `${vgname}/${thinpool}`));
+  const listedPools = needs.storages === 'all' ? (thin ?? []).map(({ name }) => name) : [];
+  return [...new Set([...poolsOfStorages, ...listedPools])].map((name) => {
+    const pool = thin?.find((entry) => entry.name === name);
     if (pool === undefined) return { kind: 'thin pool', name, ...(thin && NOT_LISTED) };
     // An active pool always has some metadata.
     if (!pool.used && !pool.metadataUsed)
       return { kind: 'thin pool', name, figures: 'reports no usage, as an inactive pool does' };
-    const figures = joined(usedText(pool.used, pool.size, 'data '), usedText(pool.metadataUsed, pool.metadataSize, 'metadata '));
+    const figures = joinParts(
+      usedText(pool.used, pool.size, 'data '),
+      usedText(pool.metadataUsed, pool.metadataSize, 'metadata '),
+    );
     return { kind: 'thin pool', name, figures };
   });
 }
 
-function poolsUnder(definitions: readonly StorageDefinition[], { node, storages }: Needs, parts: NodeParts): readonly OnNode[] {
+function poolsUnder(
+  definitions: readonly StorageDefinition[],
+  { node, storages }: Needs,
+  parts: NodeParts,
+): readonly NodeDependency[] {
   const { zfs, groups } = parts;
   const map: StorageMap = {
     ...parts,
@@ -153,11 +162,11 @@ function poolsUnder(definitions: readonly StorageDefinition[], { node, storages 
     zfsPools: zfs && new Map([[node, zfs]]),
     volumeGroups: groups && new Map([[node, groups]]),
   };
-  const all = [
+  const nodePools = [
     ...(groups ?? []).map(({ name }): DiskPool => ({ kind: 'volume group', name })),
     ...(zfs ?? []).map(({ name }): DiskPool => ({ kind: 'ZFS pool', name })),
   ];
-  const pools = [...definitions.flatMap((one) => poolUnder(map, node, one) ?? []), ...(storages === 'all' ? all : [])];
+  const pools = [...definitions.flatMap((entry) => poolUnder(map, node, entry) ?? []), ...(storages === 'all' ? nodePools : [])];
   return [...new Map(pools.map((pool) => [`${pool.kind} ${pool.name}`, pool])).values()].map((pool) => ({
     ...pool,
     ...(pool.kind === 'ZFS pool' ? zfsFigures(pool.name, zfs) : groupFigures(pool.name, groups)),
@@ -166,41 +175,51 @@ function poolsUnder(definitions: readonly StorageDefinition[], { node, storages 
 }
 
 function zfsFigures(name: string, pools: NodeParts['zfs']): Pick<Dependency, 'figures' | 'isBusy' | 'isMissing'> {
-  const pool = pools?.find((one) => one.name === name);
+  const pool = pools?.find((entry) => entry.name === name);
   if (pool === undefined) return { ...(pools && NOT_LISTED) };
   const scan = /^(?:scrub|resilver) in progress/.exec(pool.detail?.scan ?? '')?.[0];
-  return { figures: joined(pool.health, scan, usedText(pool.used, pool.size)), isBusy: scan !== undefined };
+  return { figures: joinParts(pool.health, scan, usedText(pool.used, pool.size)), isBusy: scan !== undefined };
 }
 
 function groupFigures(name: string, groups: NodeParts['groups']): Pick<Dependency, 'figures' | 'isMissing'> {
-  const group = groups?.find((one) => one.name === name);
+  const group = groups?.find((entry) => entry.name === name);
   if (group === undefined) return { ...(groups && NOT_LISTED) };
   return {
-    figures: joined(`on ${shortList(group.devices)}`, group.free !== undefined && `${formatBytes(group.free)} unallocated`),
+    figures: joinParts(`on ${shortList(group.devices)}`, group.free !== undefined && `${formatBytes(group.free)} unallocated`),
   };
 }
 
 /** A bridge that isn't listed is left out: it may be a VNet, or be hidden. */
-function interfacesFor({ bridges = [] }: Needs, servers: readonly string[], network: NodeNetwork | undefined): readonly OnNode[] {
-  const all = network?.interfaces ?? [];
-  return all.flatMap((iface): readonly OnNode[] => {
-    const reached = servers.filter((server) => routeTo(server, all) === iface);
-    if (!bridges.includes(iface.name) && reached.length === 0) return [];
-    const near = reached.filter((server) => isWithin(server, iface.addresses));
-    const far = reached.filter((server) => !near.includes(server));
-    const settings = joined(
+function interfacesFor(
+  { bridges = [] }: Needs,
+  servers: readonly string[],
+  network: NodeNetwork | undefined,
+): readonly NodeDependency[] {
+  const interfaces = network?.interfaces ?? [];
+  return interfaces.flatMap((iface): readonly NodeDependency[] => {
+    const reachedServers = servers.filter((server) => routeTo(server, interfaces) === iface);
+    if (!bridges.includes(iface.name) && reachedServers.length === 0) return [];
+    const serversInSubnet = reachedServers.filter((server) => isWithin(server, iface.addresses));
+    const routedServers = reachedServers.filter((server) => !serversInSubnet.includes(server));
+    const settings = joinParts(
       iface.mtu !== undefined && `MTU ${iface.mtu}`,
-      near.length > 0 && `in the subnet of ${inSentence(near)}`,
-      far.length > 0 && `reaches ${inSentence(far)} through its gateway`,
+      serversInSubnet.length > 0 && `in the subnet of ${inSentence(serversInSubnet)}`,
+      routedServers.length > 0 && `reaches ${inSentence(routedServers)} through its gateway`,
     );
     // The API lists the interfaces as they will be once the pending changes are applied.
-    const figures = joined(
+    const figures = joinParts(
       !iface.active && 'not active',
       iface.ports.length === 0 ? 'no ports' : `on ${shortList(iface.ports)}`,
       !iface.active && network?.pending !== undefined && "the node has network changes that aren't applied yet",
     );
     return [
-      { kind: 'interface', name: iface.name, figures, settings, devices: stackOf(iface.name, all).map(({ name }) => name) },
+      {
+        kind: 'interface',
+        name: iface.name,
+        figures,
+        settings,
+        devices: stackOf(iface.name, interfaces).map(({ name }) => name),
+      },
     ];
   });
 }

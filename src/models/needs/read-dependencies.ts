@@ -18,28 +18,29 @@ export interface Dependencies {
 /** A read that fails leaves its part out, and is among the gaps. */
 export async function readDependencies(call: Call, inventory: Inventory, needs: Needs): Promise<Reading<Dependencies>> {
   const { node, storages, bridges = [] } = needs;
-  const defined = storages.length === 0 ? NOT_ASKED : await attemptReading(() => readStorageDefinitions(call));
-  const known = { inventory, definitions: defined.data ?? [] };
-  if (!isOnline(inventory.nodes, node)) return withGaps({ list: dependenciesOf(needs, known), parts: known }, defined);
-  const usesNetwork = bridges.length > 0 || serversToReach(needs, known).length > 0;
+  const definitions = storages.length === 0 ? NOT_ASKED : await attemptReading(() => readStorageDefinitions(call));
+  const knownParts = { inventory, definitions: definitions.data ?? [] };
+  if (!isOnline(inventory.nodes, node))
+    return withGaps({ list: dependenciesOf(needs, knownParts), parts: knownParts }, definitions);
+  const usesNetwork = bridges.length > 0 || serversToReach(needs, knownParts).length > 0;
   const { data, ...gaps } = await gather({
-    pools: readPools(failingFast(call), needs, known),
+    pools: readPools(failingFast(call), needs, knownParts),
     network: usesNetwork ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
   });
-  const parts = { ...known, ...data.pools, network: data.network };
-  return withGaps({ list: dependenciesOf(needs, parts), parts }, defined, gaps);
+  const parts = { ...knownParts, ...data.pools, network: data.network };
+  return withGaps({ list: dependenciesOf(needs, parts), parts }, definitions, gaps);
 }
 
-async function readPools(call: Call, needs: Needs, known: NodeParts): Promise<Reading<Partial<NodeParts>>> {
+async function readPools(call: Call, needs: Needs, knownParts: NodeParts): Promise<Reading<Partial<NodeParts>>> {
   const { node } = needs;
-  const plugins = new Set(neededStorages(needs, known).map(({ plugin }) => plugin));
+  const plugins = new Set(neededStorages(needs, knownParts).map(({ plugin }) => plugin));
   const usesZfs = needs.storages === 'all' || plugins.has('zfspool') || plugins.has('dir');
-  const needed = (zfs: readonly ZfsPool[]): readonly ZfsPool[] => {
-    const pools = dependenciesOf(needs, { ...known, zfs }).filter(({ kind }) => kind === 'ZFS pool');
+  const selectNeededPools = (zfs: readonly ZfsPool[]): readonly ZfsPool[] => {
+    const pools = dependenciesOf(needs, { ...knownParts, zfs }).filter(({ kind }) => kind === 'ZFS pool');
     return zfs.filter(({ name }) => pools.some((pool) => pool.name === name));
   };
   const { data, ...gaps } = await gather({
-    zfs: usesZfs ? attemptReading(() => readZfsPools(call, node, needed), { node }) : NOT_ASKED,
+    zfs: usesZfs ? attemptReading(() => readZfsPools(call, node, selectNeededPools), { node }) : NOT_ASKED,
     thin: plugins.has('lvmthin') ? attempt({ node }, () => readThinPools(call, node)) : NOT_ASKED,
     groups: plugins.has('lvmthin') || plugins.has('lvm') ? attempt({ node }, () => readVolumeGroups(call, node)) : NOT_ASKED,
   });

@@ -60,7 +60,7 @@ export function networkFaults(network: NodeNetwork): readonly NetworkFault[] {
   };
   return interfaces.flatMap((iface): NetworkFault[] => {
     if (!iface.autostart && !iface.active) return [];
-    const uplinks = iface.ports.filter((port) => named(port, interfaces)?.type !== 'OVSIntPort');
+    const uplinks = iface.ports.filter((port) => findInterface(port, interfaces)?.type !== 'OVSIntPort');
     const lost = uplinks.flatMap((name) => {
       const problem = problemOf(name);
       return problem === undefined ? [] : [{ name, problem }];
@@ -85,14 +85,14 @@ function isSpareUplink({ type, exists, addresses }: NodeInterface, { interfaces,
   return hidesBridges === true || interfaces.some((other) => other.active && isWayOut(other));
 }
 
-function named(name: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {
-  return interfaces.find((i) => i.name === name) ?? interfaces.find((i) => i.altNames.includes(name));
+function findInterface(name: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {
+  return interfaces.find((entry) => entry.name === name) ?? interfaces.find((entry) => entry.altNames.includes(name));
 }
 
 /** Judges a NIC, or the NIC below a VLAN such as `eno1.50`. */
 function nicProblem(port: string, interfaces: readonly NodeInterface[]): NicProblem | undefined {
   const name = port.replace(/\.\d+$/, '');
-  const nic = named(name, interfaces);
+  const nic = findInterface(name, interfaces);
   if (nic === undefined) return NIC_NAME.test(name) ? 'missing' : undefined;
   if (nic.active || !NIC_TYPES.has(nic.type)) return undefined;
   if (nic.exists !== true) return 'missing';
@@ -109,22 +109,24 @@ export function faultText({ iface, kind, lost, isCutOff }: NetworkFault, shown: 
   const words = { missing: "doesn't exist", down: 'is down' };
   if (kind === 'missing' || kind === 'down') return words[kind];
   const part = kind === 'members' ? 'member' : 'port';
-  const left = iface.ports.filter((port) => !lost.some(({ name }) => name === port));
-  const gone = shortList(shown.map(({ name, problem }) => `${part} ${name} ${words[problem]}`));
-  return `${gone}; ${isCutOff ? `no ${part} is left` : `left: ${shortList(left)}`}`;
+  const remainingPorts = iface.ports.filter((port) => !lost.some(({ name }) => name === port));
+  const lostText = shortList(shown.map(({ name, problem }) => `${part} ${name} ${words[problem]}`));
+  return `${lostText}; ${isCutOff ? `no ${part} is left` : `left: ${shortList(remainingPorts)}`}`;
 }
 
 /** NICs that the node has but doesn't use. A missing NIC may be among them under a new name. */
 export function unusedNics({ interfaces }: NodeNetwork): readonly string[] {
-  const used = new Set(interfaces.flatMap((i) => i.ports));
-  return interfaces.flatMap((i) => (i.type === 'eth' && i.exists === true && !i.active && !used.has(i.name) ? [i.name] : []));
+  const used = new Set(interfaces.flatMap((entry) => entry.ports));
+  return interfaces.flatMap((entry) =>
+    entry.type === 'eth' && entry.exists === true && !entry.active && !used.has(entry.name) ? [entry.name] : [],
+  );
 }
 
 /** Returns an interface and all that lies below it, e.g. a bridge, its bond and the bond's NICs. */
 export function stackOf(name: string, interfaces: readonly NodeInterface[]): readonly NodeInterface[] {
   const stack = new Set<NodeInterface>();
-  const descend = (to: string): void => {
-    const iface = named(to, interfaces) ?? named(to.replace(/\.\d+$/, ''), interfaces);
+  const descend = (currentName: string): void => {
+    const iface = findInterface(currentName, interfaces) ?? findInterface(currentName.replace(/\.\d+$/, ''), interfaces);
     if (iface === undefined || stack.has(iface)) return;
     stack.add(iface);
     for (const lower of [...iface.ports, iface.vlanDevice, iface.bridge]) if (lower !== undefined) descend(lower);
@@ -141,7 +143,7 @@ export function leavesNode(name: string, interfaces: readonly NodeInterface[]): 
 /** Returns the interfaces that compete for the default route, if there are several for IPv4 or for IPv6. */
 export function rivalGateways({ interfaces }: NodeNetwork): readonly { readonly name: string; readonly gateway: string }[] {
   const routes = interfaces
-    .filter((i) => (i.active || i.autostart) && !i.options.some((line) => /^(?:vrf|metric)\b/.test(line)))
+    .filter((entry) => (entry.active || entry.autostart) && !entry.options.some((line) => /^(?:vrf|metric)\b/.test(line)))
     .flatMap(({ name, gateways, vrf }) => gateways.map((gateway) => ({ name, gateway, vrf, isV6: gateway.includes(':') })));
   return routes.filter(({ name, vrf, isV6 }) =>
     routes.some((other) => other.name !== name && other.vrf === vrf && other.isV6 === isV6),

@@ -22,15 +22,17 @@ function addressesOf(node: string, { interfaces }: NodeNetwork): readonly NodeAd
   return interfaces
     .filter(({ name, active, autostart }) => (active || autostart) && leavesNode(name, interfaces))
     .flatMap(({ name, addresses }) => {
-      const mtu = stackOf(name, interfaces).find((i) => i.mtu !== undefined)?.mtu ?? DEFAULT_MTU;
+      const mtu = stackOf(name, interfaces).find((entry) => entry.mtu !== undefined)?.mtu ?? DEFAULT_MTU;
       return addresses.flatMap((cidr) => {
         const subnet = parseIpRange(cidr);
-        return subnet === undefined || /^fe80:/i.test(cidr) ? [] : [{ node, iface: name, address: bare(cidr), subnet, mtu }];
+        return subnet === undefined || /^fe80:/i.test(cidr)
+          ? []
+          : [{ node, iface: name, address: withoutPrefixLength(cidr), subnet, mtu }];
       });
     });
 }
 
-function bare(cidr: string): string {
+function withoutPrefixLength(cidr: string): string {
   return cidr.replace(/\/.*/, '');
 }
 
@@ -38,9 +40,10 @@ function bare(cidr: string): string {
 export function hasAddress({ interfaces, pending, hidesBridges }: NodeNetwork, address: string): boolean | undefined {
   const wanted = parseIpRange(address);
   if (wanted === undefined) return undefined;
-  if (interfaces.some((i) => i.addresses.some((cidr) => parseIpRange(bare(cidr))?.low === wanted.low))) return true;
-  const isDynamic = interfaces.some((i) => /dhcp|auto/.test((wanted.family === 4 ? i.method : i.method6) ?? ''));
-  const isScripted = interfaces.some((i) => i.options.some((line) => line.includes(address)));
+  if (interfaces.some((entry) => entry.addresses.some((cidr) => parseIpRange(withoutPrefixLength(cidr))?.low === wanted.low)))
+    return true;
+  const isDynamic = interfaces.some((entry) => /dhcp|auto/.test((wanted.family === 4 ? entry.method : entry.method6) ?? ''));
+  const isScripted = interfaces.some((entry) => entry.options.some((line) => line.includes(address)));
   return pending !== undefined || hidesBridges === true || isDynamic || isScripted ? undefined : false;
 }
 
@@ -58,7 +61,7 @@ export function runningAddresses(networks: ReadonlyMap<string, NodeNetwork>, mem
 
 /** Returns the groups of nodes that have the same address. */
 export function duplicateAddresses(addresses: readonly NodeAddress[]) {
-  return [...groupBy(addresses, (a) => a.address).values()].filter((same) => same.some((a) => a.node !== same[0].node));
+  return [...groupBy(addresses, (a) => a.address).values()].filter((group) => group.some((a) => a.node !== group[0].node));
 }
 
 /** Returns the subnets in which the nodes have different MTUs. */
@@ -76,14 +79,14 @@ export function neighbourOf(address: string, node: string, addresses: readonly N
 
 /** Returns the groups of a node's interfaces that have addresses in one subnet. */
 export function sharedSubnets(node: string, network: NodeNetwork): readonly (readonly NodeAddress[])[] {
-  const own = addressesOf(node, network).filter(({ subnet }) => subnet.family === 4 && subnet.low !== subnet.high);
+  const ipv4Addresses = addressesOf(node, network).filter(({ subnet }) => subnet.family === 4 && subnet.low !== subnet.high);
   const vrfs = new Map(network.interfaces.map(({ name, vrf }) => [name, vrf]));
-  return [...groupBy(own, ({ iface, subnet }) => `${vrfs.get(iface)} ${subnet.low}-${subnet.high}`).values()].filter((same) =>
-    same.some(({ iface }) => iface !== same[0].iface),
+  return [...groupBy(ipv4Addresses, ({ iface, subnet }) => `${vrfs.get(iface)} ${subnet.low}-${subnet.high}`).values()].filter(
+    (group) => group.some(({ iface }) => iface !== group[0].iface),
   );
 }
 
-const PRIVATE = /^(?:10|192\.168|172\.(?:1[6-9]|2\d|3[01]))\./;
+const PRIVATE_IPV4 = /^(?:10|192\.168|172\.(?:1[6-9]|2\d|3[01]))\./;
 
 /**
  * Returns the gateways that are outside the subnets of their interface. Hosting providers do that on purpose, with a public gateway
@@ -94,9 +97,9 @@ export function strayGateways({ interfaces }: NodeNetwork) {
     const subnets = addresses.flatMap((cidr) => parseIpRange(cidr) ?? []).filter(({ family }) => family === 4);
     if (subnets.length === 0 || subnets.some(({ low, high }) => low === high)) return [];
     return gateways.flatMap((gateway) => {
-      const wanted = PRIVATE.test(gateway) ? parseIpRange(gateway) : undefined;
-      if (wanted === undefined || options.some((line) => line.includes(gateway))) return [];
-      return subnets.some((subnet) => relationOf(wanted, subnet) === 'inside') ? [] : [{ name, gateway, addresses }];
+      const gatewayIp = PRIVATE_IPV4.test(gateway) ? parseIpRange(gateway) : undefined;
+      if (gatewayIp === undefined || options.some((line) => line.includes(gateway))) return [];
+      return subnets.some((subnet) => relationOf(gatewayIp, subnet) === 'inside') ? [] : [{ name, gateway, addresses }];
     });
   });
 }

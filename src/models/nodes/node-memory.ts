@@ -15,7 +15,7 @@ export interface NodeMemory {
 }
 
 /** By default, ZFS never shrinks its cache below this share of the memory. */
-const KEPT_SHARE = 1 / 32;
+const MIN_CACHE_SHARE = 1 / 32;
 
 /** Returns undefined if the node reports no memory figures. */
 export function nodeMemory(
@@ -25,17 +25,17 @@ export function nodeMemory(
   if (mem === undefined || maxMem === undefined || maxMem <= 0) return undefined;
   const size = caches?.get(node);
   // The two figures are sampled at different times, so the cache can exceed what is in use now.
-  const cache = size === undefined ? undefined : Math.max(0, Math.min(size, mem) - maxMem * KEPT_SHARE);
+  const cache = size === undefined ? undefined : Math.max(0, Math.min(size, mem) - maxMem * MIN_CACHE_SHARE);
   const used = mem - (cache ?? 0);
   return { total: maxMem, used, free: Math.max(0, maxMem - used), cache };
 }
 
 /** If guests leave this share of a node's memory unexplained, a ZFS cache of unknown size is the likely reason. */
-const LIKELY_CACHE = 0.25;
+const LIKELY_CACHE_SHARE = 0.25;
 
 /** For a node with ZFS: whether its memory only looks short, because the size of the cache is unknown. */
 export function isLikelyCache(node: string, { used, total, cache }: NodeMemory, guests: readonly Guest[]): boolean {
-  return cache === undefined && guests.length > 0 && (used - claimedOn(node, guests)) / total >= LIKELY_CACHE;
+  return cache === undefined && guests.length > 0 && (used - claimedOn(node, guests)) / total >= LIKELY_CACHE_SHARE;
 }
 
 export function hasZfs(node: string, storages: Inventory['storages']): boolean {
@@ -44,10 +44,10 @@ export function hasZfs(node: string, storages: Inventory['storages']): boolean {
 
 /** A VM takes all its memory sooner or later. A container's is only a limit, so its use counts. */
 export function claimedOn(node: string, guests: readonly Guest[]): number {
-  return sumOn(node, guests, (g) => (g.type === 'qemu' ? g.maxMem : g.mem));
+  return sumOn(node, guests, (guest) => (guest.type === 'qemu' ? guest.maxMem : guest.mem));
 }
 
 /** Adds up a figure of the guests that run on a node. */
 export function sumOn(node: string, guests: readonly Guest[], bytesOf: (guest: Guest) => number | undefined): number {
-  return guests.reduce((sum, g) => sum + (g.node === node && isActive(g) ? (bytesOf(g) ?? 0) : 0), 0);
+  return guests.reduce((sum, guest) => sum + (guest.node === node && isActive(guest) ? (bytesOf(guest) ?? 0) : 0), 0);
 }

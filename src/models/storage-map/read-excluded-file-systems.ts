@@ -25,9 +25,9 @@ export async function readExcludedFileSystems(
     .filter(({ guest, config }) => canQueryAgent(guest, agentEnabled(config.values.get('agent'))))
     .map(({ guest }) => guest);
   const mayAsk = vms.length > 0 && !sparesAgents(call) && (await agentPrivilege(call)).held !== false;
-  const asked = mayAsk ? vms.slice(0, capFor(call, MAX_EXCLUDING_VMS)) : [];
-  const { results, gaps } = await eachGuest(call, asked, readFileSystems);
-  const why = `${asked.length} of ${vms.length} VMs were asked for their file systems`;
-  const cut = capGaps(asked.length < vms.length, 'the other VMs', why);
-  return withGaps(new Map(results.map(({ item, data }) => [item.vmid, data])), gaps, cut);
+  const vmsToAsk = mayAsk ? vms.slice(0, capFor(call, MAX_EXCLUDING_VMS)) : [];
+  const { results, gaps } = await eachGuest(call, vmsToAsk, readFileSystems);
+  const why = `${vmsToAsk.length} of ${vms.length} VMs were asked for their file systems`;
+  const skippedGaps = capGaps(vmsToAsk.length < vms.length, 'the other VMs', why);
+  return withGaps(new Map(results.map(({ item, data }) => [item.vmid, data])), gaps, skippedGaps);
 }

@@ -34,34 +34,38 @@ export async function readGuestAddresses(
 ): Promise<Reading<GuestAddresses>> {
   const guestAddresses = new Map<number, readonly string[]>();
   const definitions = map.definitions.filter(({ server = '' }) => parseIpRange(server) !== undefined);
-  const isSettled = (): boolean => unplacedStorages({ ...map, definitions, guestAddresses }).length === 0;
-  if (isSettled() || sparesAgents(call)) return withGaps(guestAddresses);
+  const areAllServersFound = (): boolean => unplacedStorages({ ...map, definitions, guestAddresses }).length === 0;
+  if (areAllServersFound() || sparesAgents(call)) return withGaps(guestAddresses);
 
-  const askable = await askableAmong(call, candidates);
+  const askable = await listAskableGuests(call, candidates);
   const failures: Gaps[] = [];
-  for (const [asked, { guest, config }] of askable.entries()) {
-    if (isSettled()) break;
-    if (asked === MAX_ASKED_GUESTS || failures.length === MAX_FAILURES) {
-      const cut = capGaps(true, 'the other guests', `${asked} of ${askable.length} guests were asked for their addresses`);
-      return withGaps(guestAddresses, ...failures, cut);
+  for (const [askedCount, { guest, config }] of askable.entries()) {
+    if (areAllServersFound()) break;
+    if (askedCount === MAX_ASKED_GUESTS || failures.length === MAX_FAILURES) {
+      const skippedGaps = capGaps(
+        true,
+        'the other guests',
+        `${askedCount} of ${askable.length} guests were asked for their addresses`,
+      );
+      return withGaps(guestAddresses, ...failures, skippedGaps);
     }
-    const live = guest.type === 'lxc' ? await readContainerAddresses(call, guest) : await readVmAddresses(call, guest, config);
-    const ips = live.data?.interfaces.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
-    if (ips === undefined) failures.push(live);
+    const reading = guest.type === 'lxc' ? await readContainerAddresses(call, guest) : await readVmAddresses(call, guest, config);
+    const ips = reading.data?.interfaces.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+    if (ips === undefined) failures.push(reading);
     else guestAddresses.set(guest.vmid, ips);
   }
   return withGaps(guestAddresses, ...failures);
 }
 
-async function askableAmong(call: Call, candidates: StorageMap['configs']): Promise<StorageMap['configs']> {
-  const { held } = await agentPrivilege(call);
+async function listAskableGuests(call: Call, candidates: StorageMap['configs']): Promise<StorageMap['configs']> {
+  const { held: hasAgentPrivilege } = await agentPrivilege(call);
   const hasAgent = (guest: Guest, { values }: GuestConfig): boolean =>
-    held !== false && canQueryAgent(guest, agentEnabled(values.get('agent')));
+    hasAgentPrivilege !== false && canQueryAgent(guest, agentEnabled(values.get('agent')));
   return candidates
     .filter(({ guest, config }) => mayHideAddress(guest, config) && (guest.type === 'lxc' || hasAgent(guest, config)))
-    .sort((a, b) => bytesOf(b.config) - bytesOf(a.config));
+    .sort((a, b) => totalDiskBytes(b.config) - totalDiskBytes(a.config));
 }
 
-function bytesOf({ disks }: GuestConfig): number {
+function totalDiskBytes({ disks }: GuestConfig): number {
   return disks.reduce((sum, { size = 0 }) => sum + size, 0);
 }

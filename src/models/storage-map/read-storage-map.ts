@@ -21,7 +21,7 @@ export async function readStorageMap(
   nodes: readonly NodeDisks[],
   guests: readonly Guest[],
 ): Promise<Reading<StorageMap>> {
-  const [definitions, pools, scan, seen] = await Promise.all([
+  const [definitions, pools, configs, guestGaps] = await Promise.all([
     attemptReading(() => readStorageDefinitions(call)),
     eachOnItsNode(call, nodes, readPools),
     readCurrentConfigs(call, guests),
@@ -31,16 +31,16 @@ export async function readStorageMap(
   const map = {
     inventory,
     definitions: definitions.data ?? [],
-    configs: scan.data,
+    configs: configs.data,
     zfsPools: new Map(readings.map(({ data }) => [data.node, data.zfs ?? []])),
     volumeGroups: new Map(readings.map(({ data }) => [data.node, data.groups ?? []])),
   };
-  return withGaps(map, definitions, pools.gaps, ...readings, scan, seen);
+  return withGaps(map, definitions, pools.gaps, ...readings, configs, guestGaps);
 }
 
 /** Adds the pools that haven't been asked for yet. */
-async function readPools(call: Call, known: NodeDisks): Promise<Reading<NodeDisks>> {
-  const missing = POOL_SECTIONS.filter((section) => !known.asked.has(section));
-  const { data, ...gaps } = await readNodeDisks(call, known.node, new Set(missing), false);
-  return withGaps({ ...known, zfs: known.zfs ?? data.zfs, groups: known.groups ?? data.groups }, gaps);
+async function readPools(call: Call, nodeDisks: NodeDisks): Promise<Reading<NodeDisks>> {
+  const missingSections = POOL_SECTIONS.filter((section) => !nodeDisks.asked.has(section));
+  const { data, ...gaps } = await readNodeDisks(call, nodeDisks.node, new Set(missingSections), false);
+  return withGaps({ ...nodeDisks, zfs: nodeDisks.zfs ?? data.zfs, groups: nodeDisks.groups ?? data.groups }, gaps);
 }

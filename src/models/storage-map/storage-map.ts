@@ -59,7 +59,7 @@ const SYSTEM_POOLS: readonly DiskPool[] = [
 ];
 const DEFAULT_DIRECTORY = '/var/lib/vz';
 /** Headings of a ZFS pool whose devices hold nothing of their own. */
-const WITHOUT_DATA: ReadonlySet<string> = new Set(['cache', 'spares']);
+const HEADINGS_WITHOUT_DATA: ReadonlySet<string> = new Set(['cache', 'spares']);
 
 export function loadOnDisk(map: StorageMap, node: string, disk: Disk): Load {
   const isThisDisk = (device: string) => diskNamed(device, [disk]) !== undefined;
@@ -82,10 +82,14 @@ export interface Directory {
 }
 
 export function directoriesOn(map: StorageMap, node: string): readonly Directory[] {
-  const local = map.definitions.filter((d) => isOnNode(d, node) && reportOf(map, node, d)?.shared !== true);
+  const local = map.definitions.filter((entry) => isOnNode(entry, node) && reportOf(map, node, entry)?.shared !== true);
   return local
     .filter(({ plugin }) => plugin === 'dir' || plugin === 'btrfs')
-    .map((d) => ({ storage: d.storage, pool: poolUnder(map, node, d), isOnSystemDisk: isOnSystemDisk(map, node, d) }));
+    .map((entry) => ({
+      storage: entry.storage,
+      pool: poolUnder(map, node, entry),
+      isOnSystemDisk: isOnSystemDisk(map, node, entry),
+    }));
 }
 
 export function loadOnPool(map: StorageMap, node: string, pool: DiskPool): Load {
@@ -93,12 +97,14 @@ export function loadOnPool(map: StorageMap, node: string, pool: DiskPool): Load 
 }
 
 function loadOn(map: StorageMap, node: string, pools: readonly DiskPool[], isPassedThrough: (disk: GuestDisk) => boolean): Load {
-  const isAmong = (pool: DiskPool | undefined) => pools.some((other) => isSamePool(other, pool));
-  const storages = map.definitions.filter((d) => isOnNode(d, node) && isAmong(poolUnder(map, node, d))).map((d) => d.storage);
+  const isAmongPools = (pool: DiskPool | undefined) => pools.some((otherPool) => isSamePool(otherPool, pool));
+  const storages = map.definitions
+    .filter((entry) => isOnNode(entry, node) && isAmongPools(poolUnder(map, node, entry)))
+    .map((entry) => entry.storage);
   const configs = map.configs.filter(({ guest }) => guest.node === node);
-  const rests = (disk: GuestDisk) => isPassedThrough(disk) || isAmong(footingOf(map, node, disk).pool);
+  const isAffected = (disk: GuestDisk) => isPassedThrough(disk) || isAmongPools(footingOf(map, node, disk).pool);
   const unreadGuests = map.inventory.guests.filter((guest) => guest.node === node).length - configs.length;
-  return { pools, storages, guests: usesOf(configs, rests, storages), unreadGuests };
+  return { pools, storages, guests: findGuestUses(configs, isAffected, storages), unreadGuests };
 }
 
 /** The guests that have a volume, a bind mount or a snippet on one of these storages. */
@@ -106,12 +112,16 @@ export function guestsOnStorages(
   { configs, definitions }: Pick<StorageMap, 'configs' | 'definitions'>,
   storages: readonly string[],
 ): readonly GuestUse[] {
-  return usesOf(configs, (disk) => storages.includes(storageUnder(disk, definitions) ?? ''), storages);
+  return findGuestUses(configs, (disk) => storages.includes(storageUnder(disk, definitions) ?? ''), storages);
 }
 
-function usesOf(configs: StorageMap['configs'], rests: (disk: GuestDisk) => boolean, storages: readonly string[]): GuestUse[] {
+function findGuestUses(
+  configs: StorageMap['configs'],
+  isAffected: (disk: GuestDisk) => boolean,
+  storages: readonly string[],
+): GuestUse[] {
   return configs.flatMap(({ guest, config }) => {
-    const disks = config.disks.filter(rests);
+    const disks = config.disks.filter(isAffected);
     const snippets = new Set(snippetsOf(config).flatMap(({ key, storage }) => (storages.includes(storage) ? [key] : [])));
     return disks.length === 0 && snippets.size === 0 ? [] : [{ guest, config, disks, snippets: [...snippets] }];
   });
@@ -137,7 +147,7 @@ export interface Footing {
 export function footingOf(map: StorageMap, node: string, disk: GuestDisk): Footing {
   if (isDevice(disk.volume)) return { storage: undefined, pool: undefined, devices: [disk.volume] };
   const storage = storageUnder(disk, map.definitions);
-  const definition = map.definitions.find((d) => d.storage === storage);
+  const definition = map.definitions.find((entry) => entry.storage === storage);
   const pool = definition === undefined ? poolAt(map, node, disk.volume) : poolUnder(map, node, definition);
   return { storage, pool, devices: pool === undefined ? [] : devicesOf(map, node, pool) };
 }
@@ -151,8 +161,8 @@ function storageUnder({ storage, volume }: GuestDisk, definitions: readonly Stor
 export function poolUnder(map: StorageMap, node: string, definition: StorageDefinition): DiskPool | undefined {
   const { plugin, path = '' } = definition;
   if (plugin !== 'dir') return namedPool(definition);
-  const mounted = poolAt(map, node, path);
-  if (mounted !== undefined || !isOnSystemDisk(map, node, definition)) return mounted;
+  const mountedPool = poolAt(map, node, path);
+  if (mountedPool !== undefined || !isOnSystemDisk(map, node, definition)) return mountedPool;
   const [system, another] = poolsOf(map, node).filter(isSystemPool);
   return another === undefined ? system : undefined;
 }
@@ -171,8 +181,8 @@ export function sharesDisk(map: StorageMap, node: string, a: string | undefined,
   if (first === second) return true;
   const pool = poolUnder(map, node, first);
   if (pool !== undefined) return isSamePool(pool, poolUnder(map, node, second));
-  const [one, other] = [first, second].map((definition) => reportOf(map, node, definition));
-  return one?.shared === false && other?.shared === false && isSameFileSystem(one, other);
+  const [firstRow, secondRow] = [first, second].map((definition) => reportOf(map, node, definition));
+  return firstRow?.shared === false && secondRow?.shared === false && isSameFileSystem(firstRow, secondRow);
 }
 
 export function isOnNode({ enabled, nodes }: StorageDefinition, node: string): boolean {
@@ -197,20 +207,20 @@ function poolAt(map: StorageMap, node: string, path: string): DiskPool | undefin
 
 /** The pools that a node lists, and those that its working storages name: a token may see the storages only. */
 function poolsOf(map: StorageMap, node: string): readonly DiskPool[] {
-  const working = map.definitions.filter((d) => isOnNode(d, node) && reportOf(map, node, d)?.status !== 'inactive');
-  const all = [
+  const working = map.definitions.filter((entry) => isOnNode(entry, node) && reportOf(map, node, entry)?.status !== 'inactive');
+  const pools = [
     ...(map.zfsPools?.get(node) ?? []).map(({ name }): DiskPool => ({ kind: 'ZFS pool', name })),
     ...(map.volumeGroups?.get(node) ?? []).map(({ name }): DiskPool => ({ kind: 'volume group', name })),
     ...working.flatMap((definition) => namedPool(definition) ?? []),
   ];
-  return all.filter((pool) => pool === all.find((other) => isSamePool(other, pool)));
+  return pools.filter((pool) => pool === pools.find((other) => isSamePool(other, pool)));
 }
 
 export function devicesOf({ zfsPools, volumeGroups }: StorageMap, node: string, pool: DiskPool): readonly string[] {
   if (pool.kind === 'volume group') return volumeGroups?.get(node)?.find(({ name }) => name === pool.name)?.devices ?? [];
   const tree = zfsPools?.get(node)?.find(({ name }) => name === pool.name)?.detail?.tree ?? [];
   // A pool can itself be called `cache`, but only a heading has no state.
-  const withData = tree.filter(({ name, state }) => state !== undefined || !WITHOUT_DATA.has(name));
+  const withData = tree.filter(({ name, state }) => state !== undefined || !HEADINGS_WITHOUT_DATA.has(name));
   return withData.flatMap(({ children }) => children.flatMap(leavesOf));
 }
 

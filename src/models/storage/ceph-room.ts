@@ -8,7 +8,7 @@ export const NEAR_FULL = 0.85;
 export const FULL = 0.95;
 
 /** By default, Ceph's balancer leaves an OSD with up to this many PGs of a pool too many. */
-const TOLERATED_GROUPS = 5;
+const MAX_EXTRA_PGS = 5;
 
 export interface Room {
   /** Of a guest's data. */
@@ -30,15 +30,16 @@ export function roomIn(map: CephMap, pool: CephPool, limit: number, spread: 'eve
   // The API doesn't show k. It is at least 2, and min_size is k or k + 1.
   const pieceSize = pool.type === 'erasure' ? 1 / Math.max(2, minSize - 1) : 1;
   const domains = byDomain(map, pool, osds);
-  const most = Math.ceil(pieces / domains.length);
+  const maxPiecesPerDomain = Math.ceil(pieces / domains.length);
   const rooms = domains.flatMap((domain) => {
     // With no domain to spare, each gets its pieces whatever its size.
-    const held = domains.length <= pieces ? most : Math.min(1, (pieces * weightOf(domain)) / weightOf(osds));
+    const piecesInDomain =
+      domains.length <= pieces ? maxPiecesPerDomain : Math.min(1, (pieces * weightOf(domain)) / weightOf(osds));
     return domain.flatMap((osd) => {
-      const due = (held * weightOf([osd])) / weightOf(domain);
-      const share = pieceSize * (spread === 'even' ? due : withChance(due, pool));
+      const evenShare = (piecesInDomain * weightOf([osd])) / weightOf(domain);
+      const osdBytesPerByte = pieceSize * (spread === 'even' ? evenShare : worstLikelyShare(evenShare, pool));
       if (osd.size === undefined || osd.used === undefined) return [];
-      return [{ osd: osd.id, bytes: Math.floor(Math.max(0, limit * osd.size - osd.used) / share) }];
+      return [{ osd: osd.id, bytes: Math.floor(Math.max(0, limit * osd.size - osd.used) / osdBytesPerByte) }];
     });
   });
   return rooms.sort((a, b) => a.bytes - b.bytes)[0];
@@ -48,10 +49,10 @@ export function roomIn(map: CephMap, pool: CephPool, limit: number, spread: 'eve
  * The share of a pool's PGs that chance can give an OSD: two standard deviations above its due. The API doesn't show where they
  * are, and with few PGs, an OSD can get half as many again.
  */
-function withChance(due: number, { groups }: CephPool): number {
-  if (!groups || due >= 1) return due;
-  const deviation = Math.sqrt(groups * due * (1 - due));
-  return Math.min(1, due + Math.min(2 * deviation, TOLERATED_GROUPS) / groups);
+function worstLikelyShare(evenShare: number, { groups }: CephPool): number {
+  if (!groups || evenShare >= 1) return evenShare;
+  const deviation = Math.sqrt(groups * evenShare * (1 - evenShare));
+  return Math.min(1, evenShare + Math.min(2 * deviation, MAX_EXTRA_PGS) / groups);
 }
 
 function weightOf(osds: readonly CephOsd[]): number {
@@ -70,9 +71,11 @@ export function tightestTakeover(map: CephMap): Takeover | undefined {
     const osds = osdsUnder(map, pool)?.filter((osd) => osd.in !== false && osd.size !== undefined) ?? [];
     const hosts = byDomain(map, pool, osds);
     if (ruleOf(map, pool)?.domain !== 'host' || hosts.length > (pool.size ?? 0)) return [];
-    return hosts.flatMap((own) => {
-      const sumOf = (key: 'size' | 'used'): number => own.reduce((sum, osd) => sum + (osd[key] ?? 0), 0);
-      return own.length < 2 ? [] : own.map((osd) => ({ osd, share: sumOf('used') / (sumOf('size') - (osd.size ?? 0)) }));
+    return hosts.flatMap((hostOsds) => {
+      const sumOf = (key: 'size' | 'used'): number => hostOsds.reduce((sum, osd) => sum + (osd[key] ?? 0), 0);
+      return hostOsds.length < 2
+        ? []
+        : hostOsds.map((osd) => ({ osd, share: sumOf('used') / (sumOf('size') - (osd.size ?? 0)) }));
     });
   });
   return takeovers.sort((a, b) => b.share - a.share)[0];

@@ -23,30 +23,32 @@ export interface CephStorages {
   readonly stoppages: Stoppages;
 }
 
-type Defined = Pick<StorageDefinition, 'storage'> &
+type CephDefinition = Pick<StorageDefinition, 'storage'> &
   Partial<Pick<StorageDefinition, 'ceph' | 'cephIfOwn' | 'externalMonitors' | 'enabled'>>;
 
-export function onOwnCeph(definitions: readonly Defined[]): readonly { readonly storage: string; readonly ceph: CephPlace }[] {
+export function onOwnCeph(
+  definitions: readonly CephDefinition[],
+): readonly { readonly storage: string; readonly ceph: CephPlace }[] {
   return definitions.flatMap(({ storage, ceph, enabled }) => (ceph === undefined || enabled === false ? [] : { storage, ceph }));
 }
 
 /** A storage that names its monitors counts as external, but they can be those of these nodes. */
-export function mayHideUsers(definitions: readonly Defined[]): boolean {
+export function mayHideUsers(definitions: readonly CephDefinition[]): boolean {
   return definitions.some(({ externalMonitors }) => externalMonitors !== undefined);
 }
 
 /** Places a storage on this Ceph if it names one of its monitors, as the storages of early releases all did. */
-export function withOwnMonitors(definition: Defined, { monitors, monitorAddresses = [] }: CephStatus): Defined {
-  const own = [...monitors, ...monitorAddresses].map(withoutPort);
-  const named = definition.externalMonitors?.split(/[\s,;]+/).map(withoutPort) ?? [];
-  return named.some((host) => own.includes(host)) ? { ...definition, ceph: definition.cephIfOwn } : definition;
+export function withOwnMonitors(definition: CephDefinition, { monitors, monitorAddresses = [] }: CephStatus): CephDefinition {
+  const ownMonitors = [...monitors, ...monitorAddresses].map(withoutPort);
+  const namedMonitors = definition.externalMonitors?.split(/[\s,;]+/).map(withoutPort) ?? [];
+  return namedMonitors.some((host) => ownMonitors.includes(host)) ? { ...definition, ceph: definition.cephIfOwn } : definition;
 }
 
 function withoutPort(address: string): string {
   return /^\[(.+)\]/.exec(address)?.[1] ?? /^([^:]+):[\d/]+$/.exec(address)?.[1] ?? address;
 }
 
-export function storagesOnPools(definitions: readonly Defined[], pools: readonly CephPool[]): readonly string[] {
+export function storagesOnPools(definitions: readonly CephDefinition[], pools: readonly CephPool[]): readonly string[] {
   return onOwnCeph(definitions).flatMap(({ storage, ceph }) => (pools.some((pool) => isOnPool(ceph, pool)) ? storage : []));
 }
 
@@ -58,25 +60,25 @@ export function storagesOnPools(definitions: readonly Defined[], pools: readonly
 export async function readCephStorages(
   call: Call,
   inventory: Inventory,
-  definitions: readonly Defined[],
+  definitions: readonly CephDefinition[],
   withOsds = false,
 ): Promise<Reading<CephStorages>> {
-  const own = onOwnCeph(definitions);
-  const unread = { map: undefined, isAbsent: false, stoppages: new Map() };
-  const { data = unread, ...gaps } = await attemptReading<CephStorages>(async () => {
-    const isNeeded = own.length > 0 || (withOsds && mayHideUsers(definitions));
+  const ownStorages = onOwnCeph(definitions);
+  const noResult = { map: undefined, isAbsent: false, stoppages: new Map() };
+  const { data = noResult, ...gaps } = await attemptReading<CephStorages>(async () => {
+    const isNeeded = ownStorages.length > 0 || (withOsds && mayHideUsers(definitions));
     const status = isNeeded ? await readCephStatus(call, onlineNodes(inventory)).catch(keepSilence) : undefined;
     if (status instanceof CephSilent)
-      return withGaps({ ...unread, stoppages: new Map(own.map(({ storage }) => [storage, NO_QUORUM])) });
-    if (status?.state !== 'present') return withGaps({ ...unread, isAbsent: true });
+      return withGaps({ ...noResult, stoppages: new Map(ownStorages.map(({ storage }) => [storage, NO_QUORUM])) });
+    if (status?.state !== 'present') return withGaps({ ...noResult, isAbsent: true });
     const { data: map, ...mapGaps } = await readCephMap(call, inventory, status.data, withOsds || isAmiss(status.data));
-    const placed = onOwnCeph(definitions.map((one) => withOwnMonitors(one, status.data)));
-    const worst = placed.flatMap(({ storage, ceph }) =>
+    const placedStorages = onOwnCeph(definitions.map((definition) => withOwnMonitors(definition, status.data)));
+    const worstStoppages = placedStorages.flatMap(({ storage, ceph }) =>
       stoppagesOf(map, ceph)
         .slice(0, 1)
-        .map((one) => [storage, one] as const),
+        .map((stoppage) => [storage, stoppage] as const),
     );
-    return withGaps({ map, isAbsent: false, stoppages: new Map(worst) }, mapGaps);
+    return withGaps({ map, isAbsent: false, stoppages: new Map(worstStoppages) }, mapGaps);
   });
   return withGaps(data, deniedAsHidden(gaps, 'Ceph'));
 }
@@ -91,10 +93,10 @@ export function keepSilence(thrown: unknown): CephSilent {
 export async function readGuestsForCeph(call: Call, inventory: Inventory): Promise<Reading<ConfigScan['configs']>> {
   const guests = readableGuests(inventory);
   const { configs, gaps } = await scanGuestConfigs(call, guests.slice(0, MAX_GUESTS), { current: true });
-  const unread = inventory.guests.length - configs.length;
+  const unreadCount = inventory.guests.length - configs.length;
   return withGaps(
     configs,
     gaps,
-    capGaps(unread > 0, "some guests' disks", `the pools of ${unread} of the guests were not checked`),
+    capGaps(unreadCount > 0, "some guests' disks", `the pools of ${unreadCount} of the guests were not checked`),
   );
 }

@@ -7,7 +7,7 @@ import { liesOnRoot } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 
 /** Below this share of writable space, a storage is full in practice, even if its reserve makes it look emptier. */
-const NO_ROOM = 0.001;
+const MIN_FREE_SHARE = 0.001;
 
 /** Whether a storage hands out its space when a disk is created, so that being full stops new disks but no guest. */
 export function isThick({ plugin }: Storage): boolean {
@@ -25,10 +25,10 @@ export function fullnessOf(
   free: number | undefined,
   threshold: (name: ThresholdName) => number,
 ): 'critical' | 'warning' | undefined {
-  const used = shareOf(storage.used, storage.total);
-  if (storage.state !== 'available' || used === undefined) return undefined;
-  if (used * 100 < threshold('storage-warning')) return undefined;
-  const isFull = used * 100 >= threshold('storage-critical') || (shareOf(free, storage.total) ?? 1) < NO_ROOM;
+  const usedShare = shareOf(storage.used, storage.total);
+  if (storage.state !== 'available' || usedShare === undefined) return undefined;
+  if (usedShare * 100 < threshold('storage-warning')) return undefined;
+  const isFull = usedShare * 100 >= threshold('storage-critical') || (shareOf(free, storage.total) ?? 1) < MIN_FREE_SHARE;
   return isFull && !isThick(storage) ? 'critical' : 'warning';
 }
 
@@ -38,15 +38,15 @@ export function zfsPoolOf({ plugin, place }: Pick<Storage, 'plugin' | 'place'>):
 }
 
 /** A ZFS pool's own slack makes its storage look a little fuller than the pool. */
-const MIN_UNWRITTEN = 0.1;
+const MIN_SHARE_DIFFERENCE = 0.1;
 
 /** Reservations and quotas count against a storage, but not against its pool. */
 export function isFullerThanPool(
   storage: Pick<Storage, 'used' | 'total'>,
   pool: Readonly<Record<'used' | 'size', number | undefined>> | undefined,
 ): boolean {
-  const written = shareOf(pool?.used, pool?.size);
-  return written !== undefined && (shareOf(storage.used, storage.total) ?? 0) - written >= MIN_UNWRITTEN;
+  const poolShare = shareOf(pool?.used, pool?.size);
+  return poolShare !== undefined && (shareOf(storage.used, storage.total) ?? 0) - poolShare >= MIN_SHARE_DIFFERENCE;
 }
 
 /** The nodes on which a directory storage has the figures of the root file system, although nothing says that it should. */
@@ -61,21 +61,21 @@ export function nodesWithItOnRoot(storage: Storage, nodes: readonly Node[]): rea
  * @param pools the names of the ZFS pools that are known
  */
 export function nodesWithoutMount(storage: Storage, pools: readonly string[], nodes: readonly Node[]): readonly string[] {
-  const [, top = ''] = storage.place?.split('/') ?? [];
-  return ['mnt', 'media', ...pools].includes(top) ? nodesWithItOnRoot(storage, nodes) : [];
+  const [, topDirectory = ''] = storage.place?.split('/') ?? [];
+  return ['mnt', 'media', ...pools].includes(topDirectory) ? nodesWithItOnRoot(storage, nodes) : [];
 }
 
 /** Types that are shared only because the administrator says so. */
 const DECLARED_SHARED: ReadonlySet<string> = new Set(['dir', 'btrfs', 'lvm', 'lvmthin', 'zfspool']);
 /** Nodes measure at different moments, so their figures for one storage may differ by this share of its size. */
-const DISAGREEMENT = 0.05;
+const TOLERATED_DIFFERENCE = 0.05;
 
 /** Two nodes whose figures show that a storage marked as shared isn't the same on both; undefined if there are none. */
 export function sharedInNameOnly(storage: Storage, nodes: readonly Node[]): readonly [StorageRow, StorageRow] | undefined {
   const [first, ...others] = (storage.reports ?? []).filter(({ total = 0 }) => total > 0);
   if (!storage.shared || !DECLARED_SHARED.has(storage.plugin) || first === undefined) return undefined;
   const onRoot = nodesWithItOnRoot(storage, nodes);
-  const differs = (a = 0, b = 0): boolean => Math.abs(a - b) > (first.total ?? 0) * DISAGREEMENT;
+  const differs = (a = 0, b = 0): boolean => Math.abs(a - b) > (first.total ?? 0) * TOLERATED_DIFFERENCE;
   const other = others.find(
     (row) =>
       differs(row.total, first.total) ||

@@ -22,19 +22,19 @@ export function stopOf(
   { storage, nodes }: Pick<Storage, 'storage' | 'nodes'>,
   stops: readonly WriteStop[] = [],
 ): WriteStop | undefined {
-  const own = stops.filter((stop) => stop.storage === storage && nodes.includes(stop.node));
-  return own.sort((a, b) => EXTENTS.indexOf(a.extent) - EXTENTS.indexOf(b.extent))[0];
+  const storageStops = stops.filter((stop) => stop.storage === storage && nodes.includes(stop.node));
+  return storageStops.sort((a, b) => EXTENTS.indexOf(a.extent) - EXTENTS.indexOf(b.extent))[0];
 }
 
-const ON_FILE_SYSTEM: readonly (string | undefined)[] = ['dir', 'nfs', 'cifs'];
+const FILE_SYSTEM_PLUGINS: readonly (string | undefined)[] = ['dir', 'nfs', 'cifs'];
 /** By default, ext4 reserves the last 5%. */
-const RESERVE_FROM = 0.95;
+const RESERVE_FROM_SHARE = 0.95;
 
 /** Only its free space tells whether such a storage still takes writes. */
 function mayHaveOnlyReserve({ state, plugin, used, total, unreachableFrom }: Storage): boolean {
   // Beside the nodes that can't reach it, the state has to say that the others can.
   if (unreachableFrom.length > 0) return false;
-  return state === 'available' && ON_FILE_SYSTEM.includes(plugin) && (shareOf(used, total) ?? 0) >= RESERVE_FROM;
+  return state === 'available' && FILE_SYSTEM_PLUGINS.includes(plugin) && (shareOf(used, total) ?? 0) >= RESERVE_FROM_SHARE;
 }
 
 /** The state and the free bytes that a table shows for a storage. */
@@ -44,13 +44,13 @@ export function stateAndRoom(
   free: number | undefined,
 ): { state: string; free: number | undefined } {
   const stop = stopOf(storage, stops);
-  const stopped = stop && STOPPED_STATES[stop.extent];
-  if (stopped === undefined && free === undefined && mayHaveOnlyReserve(storage)) return { state: 'unknown', free };
-  return { state: stopped ?? storage.state, free: stopped === 'unwritable' ? 0 : free };
+  const stoppedState = stop && STOPPED_STATES[stop.extent];
+  if (stoppedState === undefined && free === undefined && mayHaveOnlyReserve(storage)) return { state: 'unknown', free };
+  return { state: stoppedState ?? storage.state, free: stoppedState === 'unwritable' ? 0 : free };
 }
 
 /** Follows the storage's name in a sentence. */
 export function stopText({ storage, extent, cause }: WriteStop): string {
-  const beneath = cause.on.storage === storage ? '' : `${cause.on.name}: `;
-  return `${STOP_WORDS[extent]} (${beneath}${cause.evidence})`;
+  const causePrefix = cause.on.storage === storage ? '' : `${cause.on.name}: `;
+  return `${STOP_WORDS[extent]} (${causePrefix}${cause.evidence})`;
 }
