@@ -40,7 +40,8 @@ export function balloonOf({ balloon, maxMem = 0 }: Partial<Memory> = {}): number
 /** Linux takes the balloon's pages off its total. Windows keeps them in it, and counts them as used. */
 export function memoryUsed(memory: Memory): number | undefined {
   const { mem, memSeen = 0 } = memory;
-  const inBalloon = Math.max(0, memSeen - (balloonOf(memory) ?? memSeen));
+  const leftByBalloon = balloonOf(memory);
+  const inBalloon = leftByBalloon === undefined ? 0 : Math.max(0, memSeen - leftByBalloon);
   return mem && Math.max(0, mem - inBalloon);
 }
 

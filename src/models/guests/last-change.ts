@@ -101,20 +101,27 @@ function lastStart(facts: PowerFacts): LastChange | undefined {
     const task = effectiveTasks.find((candidate) => isTaskType(candidate, action) && spansStart(candidate));
     if (task !== undefined) return { event, time, by: actorOf(task, facts), task };
   }
-  if (start !== undefined) {
-    const by = actorOf(start, facts);
-    const before = now - time < RECENT ? changeBeforeStart(start, tasks) : undefined;
-    const earlierStart = before !== undefined && isTaskType(before, 'start') ? before : undefined;
-    const earlierStop = by.kind === 'user' && isStopByAnother(before, by.user) ? before : undefined;
-    return { event: 'started', time, by, task: start, earlierStart, earlierStop };
-  }
+  return start === undefined ? startWithoutTask(time, effectiveTasks, facts) : startByTask(time, start, facts);
+}
+
+function startByTask(time: number, start: Task, facts: PowerFacts): LastChange {
+  const actor = actorOf(start, facts);
+  const previous = facts.now - time < RECENT ? changeBeforeStart(start, facts.tasks) : undefined;
+  const earlierStart = previous !== undefined && isTaskType(previous, 'start') ? previous : undefined;
+  const earlierStop = actor.kind === 'user' && isStopByAnother(previous, actor.user) ? previous : undefined;
+  return { event: 'started', time, by: actor, task: start, earlierStart, earlierStop };
+}
+
+/** @param effectiveTasks the guest's tasks that are running or have succeeded */
+function startWithoutTask(time: number, effectiveTasks: readonly Task[], facts: PowerFacts): LastChange | undefined {
   // A backup in stop mode starts the guest again without a task.
   const backup = backupAt(time, facts);
-  const isItsOwn =
-    backup !== undefined &&
-    (backup.id !== undefined || effectiveTasks.some((t) => isTaskType(t, 'stop', 'shutdown') && spans(backup, t.start)));
-  if (isItsOwn) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
-  if (now - time >= RECENT || isTaskListCutOff(time, facts)) return undefined;
+  if (backup !== undefined) {
+    const isStopDuringBackup = (task: Task): boolean => isTaskType(task, 'stop', 'shutdown') && spans(backup, task.start);
+    const includedGuest = backup.id !== undefined || effectiveTasks.some(isStopDuringBackup);
+    if (includedGuest) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
+  }
+  if (facts.now - time >= RECENT || isTaskListCutOff(time, facts)) return undefined;
   return { event: 'started', time, by: undefined, task: undefined, beside: backup && 'backup' };
 }
 
@@ -211,9 +218,11 @@ function actorOf(task: Task, { guest, tasks, nodeTasks, boot = 0 }: PowerFacts):
       candidate.user === user &&
       spans(candidate, start),
   );
-  if (user === SYSTEM_USER && isTaskType(bulkAction, 'start-all') && start >= boot && (bulkAction?.start ?? 0) - boot < HOUR)
-    return { kind: 'boot', node };
-  if (user === SYSTEM_USER && isTaskType(bulkAction, 'stop-all') && boot > start) return { kind: 'shutdown', node };
+  if (bulkAction !== undefined && user === SYSTEM_USER) {
+    const followsBoot = start >= boot && (bulkAction.start ?? 0) - boot < HOUR;
+    if (isTaskType(bulkAction, 'start-all') && followsBoot) return { kind: 'boot', node };
+    if (isTaskType(bulkAction, 'stop-all') && boot > start) return { kind: 'shutdown', node };
+  }
   if (bulkAction !== undefined) return { kind: 'bulk action', user };
   if (user !== SYSTEM_USER || isTaskType(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
   const request = requestBehind(task, tasks);
@@ -296,23 +305,36 @@ function stopperText({ user = 'an unknown user' }: Task): string {
 
 /** @param isExplained whether the answer says elsewhere why the guest went down */
 export function describeLastChange(change: LastChange, guest: Guest, now: number, isExplained: boolean): string {
-  const { event, time, by, task, earlierStart, earlierStop, beside } = change;
-  const ago = (at = now): string => `${formatDuration(Math.max(0, now - at))} ago`;
-  if (by !== undefined) {
-    if (beside === 'reboot') return `it was shut down ${ago(time)} for a reboot by ${actorText(by)}, and didn't start again`;
-    const done = `it was ${event} ${ago(time)} by ${actorText(by)}`;
-    const isHaAlone = by.kind === 'HA' && by.user === undefined;
-    if (isHaAlone && event === 'migrated')
-      return `${done} with no request on record, as happens for failback, a rule or maintenance`;
-    if (earlierStop !== undefined) return `${done}, after ${stopperText(earlierStop)} had stopped it ${ago(earlierStop.start)}`;
-    if (earlierStart === undefined) return done;
-    const isHaRestart = isHaAlone && !isExplained;
-    return `${done}, after it had gone down without a task${isHaRestart ? ' (HA restarts a guest even after a shutdown from inside)' : ''}`;
-  }
-  if (event === 'started') {
-    if (beside === 'backup') return `it was started ${ago(time)} during a backup, as happens in stop mode`;
-    return `it was started ${ago(time)}, and no task shows by whom${guest.type === 'lxc' ? ' (a reboot from inside leaves none)' : ''}`;
-  }
+  const ago: AgeFormatter = (at = now) => `${formatDuration(Math.max(0, now - at))} ago`;
+  if (change.by !== undefined) return describeChangeByActor(change, change.by, ago, isExplained);
+  if (change.event === 'started') return describeStartWithoutTask(change, guest, ago);
+  return describeStopWithoutTask(change, guest, ago, isExplained);
+}
+
+/** Formats a time as, for example, `3 h ago`. */
+type AgeFormatter = (time: number | undefined) => string;
+
+function describeChangeByActor(change: LastChange, actor: Actor, ago: AgeFormatter, isExplained: boolean): string {
+  const { event, time, earlierStart, earlierStop, beside } = change;
+  if (beside === 'reboot') return `it was shut down ${ago(time)} for a reboot by ${actorText(actor)}, and didn't start again`;
+  const fact = `it was ${event} ${ago(time)} by ${actorText(actor)}`;
+  const isHaAlone = actor.kind === 'HA' && actor.user === undefined;
+  if (isHaAlone && event === 'migrated')
+    return `${fact} with no request on record, as happens for failback, a rule or maintenance`;
+  if (earlierStop !== undefined) return `${fact}, after ${stopperText(earlierStop)} had stopped it ${ago(earlierStop.start)}`;
+  if (earlierStart === undefined) return fact;
+  const haNote = isHaAlone && !isExplained ? ' (HA restarts a guest even after a shutdown from inside)' : '';
+  return `${fact}, after it had gone down without a task${haNote}`;
+}
+
+function describeStartWithoutTask({ time, beside }: LastChange, guest: Guest, ago: AgeFormatter): string {
+  if (beside === 'backup') return `it was started ${ago(time)} during a backup, as happens in stop mode`;
+  const containerNote = guest.type === 'lxc' ? ' (a reboot from inside leaves none)' : '';
+  return `it was started ${ago(time)}, and no task shows by whom${containerNote}`;
+}
+
+function describeStopWithoutTask(change: LastChange, guest: Guest, ago: AgeFormatter, isExplained: boolean): string {
+  const { time, task, earlierStart, beside } = change;
   if (beside === 'failed shutdown') return `it went down at some time after the ${task?.type} that began ${ago(task?.start)}`;
   if (beside === 'running backup') return 'a backup is at work on it, which in stop mode shuts it down without a task';
   if (beside === 'backup')

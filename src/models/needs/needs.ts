@@ -24,6 +24,6 @@ export function needsOfGuest({ node }: Pick<Guest, 'node'>, config: GuestConfig 
     node,
     storages: [...new Set(volumes.flatMap(({ storage }) => storage ?? []))],
     bridges: [...new Set(config.nics.flatMap(({ bridge }) => bridge ?? []))],
-    hasVlan: config.nics.some(({ vlan, trunks }) => (vlan ?? trunks) !== undefined),
+    hasVlan: config.nics.some(({ vlan, trunks }) => vlan !== undefined || trunks !== undefined),
   } satisfies Needs;
 }

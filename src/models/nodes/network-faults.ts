@@ -50,30 +50,46 @@ function isBond({ type }: NodeInterface): boolean {
 
 /** Returns at most one fault per interface. A lost NIC is reported at the bond or bridge that uses it. */
 export function networkFaults(network: NodeNetwork): readonly NetworkFault[] {
-  const { interfaces, pending } = network;
-  // The list shows the edited configuration, in which a new interface is inactive until the changes are applied.
-  const unapplied = new Set([...(pending?.diff ?? '').matchAll(/^\+\s*(?:auto|iface) (\S+)/gm)].map(([, name]) => name));
-  const edited = new Set((pending?.diff.match(/^\+.*/gm) ?? []).flatMap((line) => line.slice(1).split(/\s+/)));
+  const pendingNames = parsePendingNames(network.pending?.diff ?? '');
+  return network.interfaces.flatMap((iface) => findFault(iface, network, pendingNames) ?? []);
+}
+
+/** The API lists the edited configuration, in which a new interface is inactive until the changes are applied. */
+interface PendingNames {
+  /** The interfaces that added lines declare, as `+iface vmbr1 inet manual` does. */
+  readonly declared: ReadonlySet<string | undefined>;
+  /** All the words on added lines, which include the names of new ports. */
+  readonly mentioned: ReadonlySet<string>;
+}
+
+function parsePendingNames(diff: string): PendingNames {
+  return {
+    declared: new Set([...diff.matchAll(/^\+\s*(?:auto|iface) (\S+)/gm)].map(([, name]) => name)),
+    mentioned: new Set((diff.match(/^\+.*/gm) ?? []).flatMap((line) => line.slice(1).split(/\s+/))),
+  };
+}
+
+function findFault(iface: NodeInterface, network: NodeNetwork, pendingNames: PendingNames): NetworkFault | undefined {
+  if (!iface.autostart && !iface.active) return undefined;
+  const { interfaces } = network;
   const problemOf = (name: string): NicProblem | undefined => {
     const problem = nicProblem(name, interfaces);
-    return problem === 'down' && edited.has(name) ? undefined : problem;
+    return problem === 'down' && pendingNames.mentioned.has(name) ? undefined : problem;
   };
-  return interfaces.flatMap((iface): NetworkFault[] => {
-    if (!iface.autostart && !iface.active) return [];
-    const uplinks = iface.ports.filter((port) => findInterface(port, interfaces)?.type !== 'OVSIntPort');
-    const lost = uplinks.flatMap((name) => {
-      const problem = problemOf(name);
-      return problem === undefined ? [] : [{ name, problem }];
-    });
-    if (lost.length > 0)
-      return [{ iface, kind: isBond(iface) ? 'members' : 'ports', lost, isCutOff: lost.length === uplinks.length }];
-    if (iface.active || unapplied.has(iface.name)) return [];
-    // A bond of Open vSwitch has no device in the kernel, so it is never active.
-    if (isBridge(iface) || iface.type === 'bond') return [{ iface, kind: 'down', lost, isCutOff: true }];
-    if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, network)) return [];
-    const kind = NIC_TYPES.has(iface.type) ? problemOf(iface.name) : 'down';
-    return kind === undefined ? [] : [{ iface, kind, lost, isCutOff: true }];
+  const uplinks = iface.ports.filter((port) => findInterface(port, interfaces)?.type !== 'OVSIntPort');
+  const lostNics = uplinks.flatMap((name) => {
+    const problem = problemOf(name);
+    return problem === undefined ? [] : [{ name, problem }];
   });
+  if (lostNics.length > 0)
+    return { iface, kind: isBond(iface) ? 'members' : 'ports', lost: lostNics, isCutOff: lostNics.length === uplinks.length };
+
+  if (iface.active || pendingNames.declared.has(iface.name)) return undefined;
+  // Only Linux bonds count here. A bond of Open vSwitch has no device in the kernel, so it is never active.
+  if (isBridge(iface) || iface.type === 'bond') return { iface, kind: 'down', lost: [], isCutOff: true };
+  if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, network)) return undefined;
+  const kind = NIC_TYPES.has(iface.type) ? problemOf(iface.name) : 'down';
+  return kind === undefined ? undefined : { iface, kind, lost: [], isCutOff: true };
 }
 
 /** Wi-Fi or a second NIC that would take an address by DHCP, while the node has another way out. A renamed NIC is not one. */

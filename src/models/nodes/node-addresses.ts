@@ -25,7 +25,8 @@ function addressesOf(node: string, { interfaces }: NodeNetwork): readonly NodeAd
       const mtu = stackOf(name, interfaces).find((entry) => entry.mtu !== undefined)?.mtu ?? DEFAULT_MTU;
       return addresses.flatMap((cidr) => {
         const subnet = parseIpRange(cidr);
-        return subnet === undefined || /^fe80:/i.test(cidr)
+        const isLinkLocal = /^fe80:/i.test(cidr);
+        return subnet === undefined || isLinkLocal
           ? []
           : [{ node, iface: name, address: withoutPrefixLength(cidr), subnet, mtu }];
       });
@@ -44,7 +45,8 @@ export function hasAddress({ interfaces, pending, hidesBridges }: NodeNetwork, a
     return true;
   const isDynamic = interfaces.some((entry) => /dhcp|auto/.test((wanted.family === 4 ? entry.method : entry.method6) ?? ''));
   const isScripted = interfaces.some((entry) => entry.options.some((line) => line.includes(address)));
-  return pending !== undefined || hidesBridges === true || isDynamic || isScripted ? undefined : false;
+  const mayBeUnlisted = pending !== undefined || hidesBridges === true || isDynamic || isScripted;
+  return mayBeUnlisted ? undefined : false;
 }
 
 /**

@@ -127,13 +127,14 @@ function findGuestUses(
   });
 }
 
+/** Captures each storage in a value such as `local:snippets/hook.sh` or `user=nas:snippets/user.yaml,network=…`. */
+const SNIPPET_STORAGE = /(?:^|[=,])([A-Za-z][\w.-]*):/g;
+
 /** The storages that hold a guest's hook script and cloud-init snippets. */
 export function snippetsOf({ values }: GuestConfig): readonly { readonly key: string; readonly storage: string }[] {
   return ['hookscript', 'cicustom']
     .filter((key) => values.has(key))
-    .flatMap((key) =>
-      [...(values.get(key) ?? '').matchAll(/(?:^|[=,])([A-Za-z][\w.-]*):/g)].map(([, storage = '']) => ({ key, storage })),
-    );
+    .flatMap((key) => [...(values.get(key) ?? '').matchAll(SNIPPET_STORAGE)].map(([, storage = '']) => ({ key, storage })));
 }
 
 /** What a guest's volume rests on. */
@@ -163,8 +164,8 @@ export function poolUnder(map: StorageMap, node: string, definition: StorageDefi
   if (plugin !== 'dir') return namedPool(definition);
   const mountedPool = poolAt(map, node, path);
   if (mountedPool !== undefined || !isOnSystemDisk(map, node, definition)) return mountedPool;
-  const [system, another] = poolsOf(map, node).filter(isSystemPool);
-  return another === undefined ? system : undefined;
+  const systemPools = poolsOf(map, node).filter(isSystemPool);
+  return systemPools.length === 1 ? systemPools[0] : undefined;
 }
 
 /** The pool that a storage's definition names. */

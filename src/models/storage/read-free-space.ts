@@ -19,10 +19,11 @@ export async function readFreeSpace(
     ceph: readCephStorages(call, inventory, enabled),
   });
   const { map } = data.ceph;
-  const limitOf = (storage: Storage): number | undefined => {
+  const capByCeph = (storage: Storage, reportedBytes: number): number => {
     const pool = map && dataPoolOf(map, storage.ceph);
-    return map && pool && roomIn(map, pool, FULL)?.bytes;
+    const room = map && pool && roomIn(map, pool, FULL);
+    return room === undefined ? reportedBytes : Math.min(reportedBytes, room.bytes);
   };
-  const free = new Map([...data.live.free].map(([storage, bytes]) => [storage, Math.min(bytes, limitOf(storage) ?? bytes)]));
+  const free = new Map([...data.live.free].map(([storage, bytes]) => [storage, capByCeph(storage, bytes)]));
   return withGaps({ ...data.live, free, map }, gaps);
 }
