@@ -1,3 +1,8 @@
+/**
+ * Interprets a guest's memory figures. A VM's balloon driver reports its usage from inside, and can hand memory back to the
+ * host.
+ */
+
 import { formatBytes, formatPercent, shareOf, shortList } from '../../answer/units.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { HealthSettings } from '../../config/settings.ts';
@@ -16,7 +21,7 @@ export function showsHostMemory({ type, mem, maxMem, memHost, memSeen, isGuessed
   return mem === memHost || (maxMem !== undefined && mem > maxMem);
 }
 
-/** The inventory has only the first two figures, so there a VM that the balloon starves seems to have plenty. */
+/** The inventory has only `mem` and `maxMem`, so there a VM that the balloon has left little memory seems to have plenty. */
 type Memory = Pick<Guest, 'mem' | 'maxMem' | 'balloon' | 'memSeen'>;
 
 export function reportsOwnMemory(guest: Guest): boolean {
@@ -37,7 +42,10 @@ export function balloonOf({ balloon, maxMem = 0 }: Partial<Memory> = {}): number
   return balloon !== undefined && balloon < maxMem ? balloon : undefined;
 }
 
-/** Linux takes the balloon's pages off its total. Windows keeps them in it, and counts them as used. */
+/**
+ * The bytes that a guest uses, without the balloon's. Linux takes the balloon's pages off its total. Windows keeps them in
+ * it, and counts them as used.
+ */
 export function memoryUsed(memory: Memory): number | undefined {
   const { mem, memSeen = 0 } = memory;
   const leftByBalloon = balloonOf(memory);
@@ -45,7 +53,10 @@ export function memoryUsed(memory: Memory): number | undefined {
   return mem && Math.max(0, mem - inBalloon);
 }
 
-/** What a kernel keeps for itself doesn't shrink with the balloon, so a VM runs out well before it has used the balloon's size. */
+/**
+ * The bytes that a guest can use now. What a kernel keeps for itself doesn't shrink with the balloon, so a VM runs out well
+ * before it has used the balloon's size.
+ */
 export function usableMemory(memory: Memory): number | undefined {
   const balloon = balloonOf(memory);
   return balloon === undefined ? memory.maxMem : Math.min(balloon, memory.memSeen ?? balloon);
@@ -57,7 +68,10 @@ export function memoryShare(memory: Memory): number | undefined {
   return share && Math.min(1, share);
 }
 
-/** Idle pages end up in swap anyway. A VM that lacks memory swaps out all that it has, day after day. */
+/**
+ * Whether a VM has swapped out all its memory's worth per day of uptime. Less proves nothing: idle pages end up in swap
+ * anyway.
+ */
 export function swapsHeavily(live: Guest | GuestStatus): boolean {
   const { swappedOut = 0, uptime = 0, maxMem = Number.POSITIVE_INFINITY } = live;
   return swappedOut >= (balloonOf(live) ?? maxMem) * Math.max(1, uptime / DAY);

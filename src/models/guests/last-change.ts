@@ -55,7 +55,10 @@ export interface LastChange {
   readonly beside?: 'backup' | 'running backup' | 'boot' | 'failed shutdown' | 'reboot' | undefined;
 }
 
-/** The uptime is as old as its node's last report, and a task's times are those of another clock. */
+/**
+ * How far a task's time may be from the start that the uptime gives. The uptime is as old as its node's last report, and a
+ * task's times are those of another clock.
+ */
 const CLOCK_TOLERANCE_SECONDS = 2 * MINUTE;
 /** A VM's reboot ends with its shutdown, and its start follows within this many seconds. */
 const HANDOVER_SECONDS = 10;
@@ -64,7 +67,10 @@ const SLOW_SHUTDOWN_SECONDS = HOUR;
 /** The user as whom the node itself runs tasks. */
 const SYSTEM_USER = 'root@pam';
 
-/** The tasks that start a guest on their way. Its start can be a task of its own within them. */
+/**
+ * The actions that start a guest as one of their steps, each with its event. That start can be a task of its own within
+ * them.
+ */
 const RESTARTING_ACTIONS: readonly (readonly [Action, LastChange['event']])[] = [
   ['migrate', 'migrated'],
   ['reboot', 'rebooted'],
@@ -131,7 +137,7 @@ function isTaskListCutOff(time: number, { guest, tasks }: PowerFacts): boolean {
   return tasksOnNode.length >= MAX_GUEST_TASKS && tasksOnNode.every(({ start = 0 }) => start > time);
 }
 
-/** The task that ended the run before this start or, without one, that began it. */
+/** Returns the task that last stopped the guest before this start or, if none did, its previous start. */
 function changeBeforeStart(start: Task, tasks: readonly Task[]): Task | undefined {
   const earlier = tasks.slice(tasks.indexOf(start) + 1);
   return earlier.find(
@@ -145,7 +151,7 @@ function isStopByAnother(task: Task | undefined, user: string | undefined): bool
 
 function lastStop(facts: PowerFacts): LastChange | undefined {
   const { guest, tasks } = facts;
-  // A container's reboot starts it again without a task.
+  // Only a VM's reboot counts as a stop, because a container's starts it again without a task.
   const last = tasks
     .filter(hasSucceeded)
     .find((task) => isTaskType(task, 'start', 'stop', 'shutdown', 'suspend', 'rollback', 'restore') || task.type === 'qmreboot');
@@ -160,6 +166,7 @@ function lastStop(facts: PowerFacts): LastChange | undefined {
   if (isTaskType(last, 'restore')) return { ...stop, event: 'restored', by: actorOf(last, facts) };
   if (isTaskType(last, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(last, facts) };
   if (isTaskType(last, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(last, facts) };
+  // A VM's shutdown by root can be the work of a backup in stop mode.
   const backup = last.type === 'qmshutdown' && last.user === SYSTEM_USER ? backupAt(last.start, facts) : undefined;
   if (backup === undefined) return { ...stop, event: 'stopped', by: actorOf(last, facts) };
   const isLeftOff = backup.state === 'running' ? guest.lock === 'backup' : backup.id !== undefined && !hasSucceeded(backup);
@@ -171,7 +178,10 @@ function lastStop(facts: PowerFacts): LastChange | undefined {
 
 const UNEXPLAINED_STOP = { event: 'stopped', time: undefined, by: undefined, task: undefined } as const;
 
-/** Of the other nodes, only the recent tasks are known, and only if they answered. */
+/**
+ * Whether the guest may have been started or stopped on another node since the task `last`. Of the other nodes, only the
+ * recent tasks are known, and only if they answered.
+ */
 function mayHaveRunUnseen(last: Task, laterTasks: readonly Task[], { guest, now }: PowerFacts): boolean {
   const moves = laterTasks.filter((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
   const [newest] = moves;
@@ -181,6 +191,7 @@ function mayHaveRunUnseen(last: Task, laterTasks: readonly Task[], { guest, now 
   return isTaskType(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT);
 }
 
+/** Describes a guest that went down without a successful stop task, with anything since its start that may explain it. */
 function stopWithoutTask(
   earlierStart: Task | undefined,
   laterTasks: readonly Task[],
@@ -196,7 +207,10 @@ function stopWithoutTask(
   return { ...change, beside: hasBooted ? 'boot' : undefined };
 }
 
-/** No task tells when a guest went down by itself, but the journal does. */
+/**
+ * Adds the journal's time to a stop that no task dates. A failed shutdown long before that time no longer counts as its
+ * cause.
+ */
 export function withStopTime(change: LastChange | undefined, time: number | undefined): LastChange | undefined {
   if (change === undefined || change.time !== undefined) return change;
   if (time === undefined || time <= (change.earlierStart?.start ?? 0)) return change;
@@ -210,6 +224,7 @@ function backupAt(time: number | undefined, { guest, tasks, nodeTasks }: PowerFa
   );
 }
 
+/** Works out who was behind a task. The node's boot and shutdown and HA all act as root, so the tasks around it decide. */
 function actorOf(task: Task, { guest, tasks, nodeTasks, boot = 0 }: PowerFacts): Actor {
   const { user, node, start = 0 } = task;
   const bulkAction = nodeTasks.find(
@@ -232,6 +247,7 @@ function actorOf(task: Task, { guest, tasks, nodeTasks, boot = 0 }: PowerFacts):
   return wasManaged ? { kind: 'HA', user: undefined } : { kind: 'HA or root' };
 }
 
+/** Whether a task was running at this time, give or take `tolerance` seconds. */
 function spans({ start, end = Number.POSITIVE_INFINITY }: Task, time: number | undefined, tolerance = 0): boolean {
   return start !== undefined && time !== undefined && start - tolerance <= time && time <= end + tolerance;
 }
@@ -264,7 +280,7 @@ export function endedUnasked({ time, began, beganAgain }: GuestEnd, facts: Power
   const backup = backupAt(time, facts);
   if (backup !== undefined && (spans(backup, began) || spans(backup, beganAgain, HANDOVER_SECONDS))) return false;
   if (backup?.state === 'running' && guest.lock === 'backup') return false;
-  // It stops a container without a task, and may have started it again after the last line that was read.
+  // A backup stops a container without a task, and may have started it again after the last line that was read.
   const outlastsJournal = backup !== undefined && (backup.end ?? now - CLOCK_TOLERANCE_SECONDS) > readTo;
   if (outlastsJournal && guest.type === 'lxc' && beganAgain === undefined) return false;
   // A container that reboots from inside is started again at once, without a task.

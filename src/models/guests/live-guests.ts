@@ -1,4 +1,7 @@
-/** Lays guests' live status over the inventory, which is only pvestatd's cache of it. */
+/**
+ * Updates the inventory with guests' live status. The inventory is only a cache, which the daemon pvestatd fills on each
+ * node.
+ */
 
 import { isOverdue } from '../../pve/api/metrics-age.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
@@ -62,7 +65,7 @@ function stateOf(guest: Guest, live: GuestStatus): string {
   return live.qmpStatus ?? live.status;
 }
 
-/** In seconds; undefined unless the cache is stale. */
+/** Returns the cache's age in seconds, from how far the cached uptime lags behind the live one; undefined unless it is stale. */
 export function ageOfCache({ readAt, clockAhead }: Inventory, guest: Guest, live: GuestStatus): number | undefined {
   if (guest.uptime === undefined || live.uptime === undefined) return undefined;
   const betweenReads = live.readAt - (readAt - clockAhead);

@@ -1,4 +1,7 @@
-/** What something rests on, with the figures that the API gives for each part. Whether a part is in trouble, the health checks say. */
+/**
+ * Lists what a guest, task, storage or node depends on, such as pools and interfaces, with the figures that the API gives
+ * for each. The health checks decide whether any has a problem.
+ */
 
 import { formatBytes, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import { placeName } from '../../pve/ceph-map/ceph-map.ts';
@@ -50,7 +53,7 @@ export interface NodeParts {
   readonly network?: NodeNetwork | undefined;
 }
 
-/** Each thing comes before what it rests on. */
+/** Lists the dependencies from the top down: a storage comes before its pool, and that before the node. */
 export function dependenciesOf(needs: Needs, parts: NodeParts): readonly Dependency[] {
   const storages = neededStorages(needs, parts);
   const definitions = parts.definitions.filter(({ storage }) => storages.some((entry) => entry.storage === storage));
@@ -76,14 +79,17 @@ export function neededStorages({ node, storages }: Needs, { inventory, definitio
   return nodeStorages.filter(({ storage }) => storages.includes(storage) || bases.includes(storage));
 }
 
-/** The servers whose route is shown: those of the storages that are away, and of those that it was asked for. */
+/** Returns the servers whose route is shown: those of the inactive storages, and of the storages in `withWayTo`. */
 export function serversToReach(needs: Needs, parts: NodeParts): readonly string[] {
   const inactiveStorages = neededStorages(needs, parts).filter(({ state }) => state === 'inactive');
   const names = [...inactiveStorages.map(({ storage }) => storage), ...(needs.withWayTo ?? [])];
   return [...new Set(parts.definitions.flatMap(({ storage, server }) => (names.includes(storage) ? (server ?? []) : [])))];
 }
 
-/** Which OSDs and nodes lie under a pool, Ceph's map says. The monitors are under all of it. */
+/**
+ * Returns each storage's Ceph pool or file system, and then Ceph as a whole, whose monitors they all need. The OSDs and
+ * nodes under a pool are in Ceph's map.
+ */
 function cephUnder(definitions: readonly StorageDefinition[]): readonly Dependency[] {
   const common = { kind: 'Ceph', node: undefined } as const;
   const places = definitions.flatMap(({ storage, ceph }) =>
@@ -123,7 +129,10 @@ function describeStorage(storage: Storage, { withWayTo = [] }: Needs, { inventor
   };
 }
 
-/** The target of a migration or a replication job can lack a storage of the guest. */
+/**
+ * Returns the needed storages that are restricted to other nodes. The target of a migration or a replication job can lack a
+ * storage of the guest.
+ */
 function storagesOfOtherNodes({ node, storages }: Needs, { definitions }: NodeParts): readonly NodeDependency[] {
   const needed = storages === 'all' ? [] : definitions.filter(({ storage }) => storages.includes(storage));
   return needed
@@ -131,6 +140,7 @@ function storagesOfOtherNodes({ node, storages }: Needs, { definitions }: NodePa
     .map(({ storage }) => ({ kind: 'storage', name: storage, figures: 'restricted to other nodes', isMissing: true }));
 }
 
+/** The figures of a pool that isn't in its node's list. If that list wasn't read, the pool gets no figures. */
 const NOT_LISTED = { figures: 'not listed by the node', isMissing: true } as const;
 
 function thinPoolsUnder(definitions: readonly StorageDefinition[], needs: Needs, { thin }: NodeParts): readonly NodeDependency[] {
@@ -189,7 +199,10 @@ function groupFigures(name: string, groups: NodeParts['groups']): Pick<Dependenc
   };
 }
 
-/** A bridge that isn't listed is left out: it may be a VNet, or be hidden. */
+/**
+ * Returns the needed bridges, and the interfaces that lead to these servers. A bridge that isn't listed is left out: it may
+ * be a VNet, or be hidden.
+ */
 function interfacesFor(
   { bridges = [] }: Needs,
   servers: readonly string[],
@@ -224,7 +237,10 @@ function interfacesFor(
   });
 }
 
-/** Names aren't resolved, and only the default route is known besides the node's own subnets. */
+/**
+ * Returns the interface through which a server is reached. Names aren't resolved, and only the default route is known
+ * besides the node's own subnets.
+ */
 function routeTo(server: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {
   const direct = interfaces.find(({ addresses }) => isWithin(server, addresses));
   return direct ?? (parseIpRange(server)?.family === 4 ? interfaces.find(isWayOut) : undefined);

@@ -1,4 +1,4 @@
-/** What something needs in order to work. */
+/** What a guest, task, storage or node needs in order to work. `dependencies.ts` follows that down to pools and interfaces. */
 
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';

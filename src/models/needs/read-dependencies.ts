@@ -12,6 +12,7 @@ import type { Needs } from './needs.ts';
 
 export interface Dependencies {
   readonly list: readonly Dependency[];
+  /** The data that the list was derived from. */
   readonly parts: NodeParts;
 }
 
@@ -31,6 +32,7 @@ export async function readDependencies(call: Call, inventory: Inventory, needs: 
   return withGaps({ list: dependenciesOf(needs, parts), parts }, definitions, gaps);
 }
 
+/** Reads only those kinds of pool that the needed storages can be on. */
 async function readPools(call: Call, needs: Needs, knownParts: NodeParts): Promise<Reading<Partial<NodeParts>>> {
   const { node } = needs;
   const plugins = new Set(neededStorages(needs, knownParts).map(({ plugin }) => plugin));

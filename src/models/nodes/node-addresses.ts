@@ -88,6 +88,7 @@ export function sharedSubnets(node: string, network: NodeNetwork): readonly (rea
   );
 }
 
+/** Matches 10.0.0.0/8, 192.168.0.0/16 and 172.16.0.0/12. */
 const PRIVATE_IPV4 = /^(?:10|192\.168|172\.(?:1[6-9]|2\d|3[01]))\./;
 
 /**

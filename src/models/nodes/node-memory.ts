@@ -42,7 +42,10 @@ export function hasZfs(node: string, storages: Inventory['storages']): boolean {
   return storages.some((row) => row.node === node && row.plugin === 'zfspool');
 }
 
-/** A VM takes all its memory sooner or later. A container's is only a limit, so its use counts. */
+/**
+ * The bytes of memory that a node's running guests need. A VM takes all its memory sooner or later. A container's is only a
+ * limit, so its use counts.
+ */
 export function claimedOn(node: string, guests: readonly Guest[]): number {
   return sumOn(node, guests, (guest) => (guest.type === 'qemu' ? guest.maxMem : guest.mem));
 }

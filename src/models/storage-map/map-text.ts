@@ -6,7 +6,10 @@ import type { ServedStorage } from './storage-servers.ts';
 
 const MAX_GUESTS = 8;
 
-/** For example `storage tank; guests 100, 101`. Undefined if nothing is known to rest there. */
+/**
+ * Names what is stored on a disk or pool, for example `storage tank; guests 100, 101`. Undefined if nothing is known to be
+ * there.
+ */
 export function describeLoad({ storages, guests, unreadGuests }: Load): string | undefined {
   const vmids = guests.map(({ guest }) => guest.vmid);
   const parts: string[] = [];

@@ -12,12 +12,16 @@ import { unplacedStorages } from './storage-servers.ts';
 
 /** Maximum number of guests asked in one call. */
 export const MAX_ASKED_GUESTS = 20;
-/** A silent agent holds one of the node's three workers for seconds. */
+/**
+ * The search ends after this many guests have failed to answer. A silent agent holds one of the node's three workers for
+ * seconds.
+ */
 const MAX_FAILURES = 2;
 
 /** Whether a guest runs, and may have an address that its configuration doesn't show. */
 export function mayHideAddress(guest: Guest, { nics }: GuestConfig): boolean {
   if (guest.status !== 'running') return false;
+  // A container's static address has a prefix length, such as `/24`, which `dhcp` and `manual` lack.
   return guest.type === 'qemu' || nics.some(({ ip = '' }) => !ip.includes('/'));
 }
 

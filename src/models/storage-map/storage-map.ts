@@ -69,6 +69,7 @@ export function loadOnDisk(map: StorageMap, node: string, disk: Disk): Load {
 
 /** For a device that isn't listed as a disk, such as the array `md0`. */
 export function loadOnDevice(map: StorageMap, node: string, name: string): Load {
+  // A partition such as `/dev/md0p1` counts as its device.
   const isThisDevice = (device: string) => device.replace(/^\/dev\/|p\d+$/g, '') === name;
   const pools = poolsOf(map, node).filter((pool) => devicesOf(map, node, pool).some(isThisDevice));
   return loadOn(map, node, pools, ({ volume }) => isDevice(volume) && isThisDevice(volume));
@@ -201,7 +202,7 @@ function reportOf({ inventory }: StorageMap, node: string, { storage }: StorageD
   return inventory.storages.find((row) => row.node === node && row.storage === storage);
 }
 
-/** A ZFS pool is mounted under its name. */
+/** Returns the ZFS pool that holds a path. A pool is mounted under its name, as `tank` is at `/tank`. */
 function poolAt(map: StorageMap, node: string, path: string): DiskPool | undefined {
   return poolsOf(map, node).find(({ kind, name }) => kind === 'ZFS pool' && `${path}/`.startsWith(`/${name}/`));
 }

@@ -1,4 +1,9 @@
-/** How much a pool can still take. Ceph's own figure counts the weight of OSDs that are out, and can be twice too high. */
+/**
+ * How much a Ceph pool can still take. Ceph's own figure counts the weight of OSDs that are out, and can be twice too high.
+ *
+ * A pool stores each object as several pieces (copies, or erasure-coded chunks), and spreads them over failure domains, such
+ * as hosts. Objects are placed in batches, called placement groups (PGs).
+ */
 
 import { byDomain, type CephMap, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
 import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
@@ -11,23 +16,23 @@ export const FULL = 0.95;
 const MAX_EXTRA_PGS = 5;
 
 export interface Room {
-  /** Of a guest's data. */
+  /** In bytes of guests' data, before Ceph's redundancy. */
   readonly bytes: number;
   /** The OSD that reaches the limit first. */
   readonly osd: number;
 }
 
 /**
- * Undefined if the pool's rule or OSDs weren't read.
+ * Returns how much can be written before the first OSD reaches the limit; undefined if the pool's rule or OSDs weren't read.
  *
  * @param limit the share to which an OSD may fill
- * @param spread `uneven` for a promise: each OSD may then hold more of the pool than its weight says
+ * @param spread `uneven` for a safe estimate: each OSD may then hold more of the pool than its weight says
  */
 export function roomIn(map: CephMap, pool: CephPool, limit: number, spread: 'even' | 'uneven' = 'even'): Room | undefined {
   const osds = osdsUnder(map, pool)?.filter((osd) => osd.in !== false && weightOf([osd]) > 0);
   const { size: pieces, minSize = 0 } = pool;
   if (ruleOf(map, pool) === undefined || osds === undefined || pieces === undefined) return undefined;
-  // The API doesn't show k. It is at least 2, and min_size is k or k + 1.
+  // An erasure-coded piece is 1/k of the object. The API doesn't show k, but it is at least 2, and min_size is k or k + 1.
   const pieceSize = pool.type === 'erasure' ? 1 / Math.max(2, minSize - 1) : 1;
   const domains = byDomain(map, pool, osds);
   const maxPiecesPerDomain = Math.ceil(pieces / domains.length);
@@ -46,8 +51,8 @@ export function roomIn(map: CephMap, pool: CephPool, limit: number, spread: 'eve
 }
 
 /**
- * The share of a pool's PGs that chance can give an OSD: two standard deviations above its due. The API doesn't show where they
- * are, and with few PGs, an OSD can get half as many again.
+ * The share of a pool's PGs that chance can give an OSD: two standard deviations above its even share. The API doesn't show
+ * where the PGs are, and with few of them, an OSD can get half as many again.
  */
 function worstLikelyShare(evenShare: number, { groups }: CephPool): number {
   if (!groups || evenShare >= 1) return evenShare;
@@ -65,7 +70,10 @@ export interface Takeover {
   readonly share: number;
 }
 
-/** The worst one. With as many copies as nodes, Ceph restores a lost copy on the node that lost it. */
+/**
+ * Finds the OSD whose failure would fill its node's other OSDs most. With as many copies as nodes, Ceph restores a lost copy
+ * on the node that lost it.
+ */
 export function tightestTakeover(map: CephMap): Takeover | undefined {
   const takeovers = (map.pools ?? []).flatMap((pool) => {
     const osds = osdsUnder(map, pool)?.filter((osd) => osd.in !== false && osd.size !== undefined) ?? [];

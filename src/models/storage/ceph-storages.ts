@@ -13,7 +13,7 @@ import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 
 const MAX_GUESTS = 60;
 
-/** By storage. */
+/** By storage, the worst reason why Ceph stops its I/O. */
 export type Stoppages = ReadonlyMap<string, Stoppage>;
 
 export interface CephStorages {
@@ -26,13 +26,14 @@ export interface CephStorages {
 type CephDefinition = Pick<StorageDefinition, 'storage'> &
   Partial<Pick<StorageDefinition, 'ceph' | 'cephIfOwn' | 'externalMonitors' | 'enabled'>>;
 
+/** Returns the enabled storages on the cluster's own Ceph, as opposed to an external one. */
 export function onOwnCeph(
   definitions: readonly CephDefinition[],
 ): readonly { readonly storage: string; readonly ceph: CephPlace }[] {
   return definitions.flatMap(({ storage, ceph, enabled }) => (ceph === undefined || enabled === false ? [] : { storage, ceph }));
 }
 
-/** A storage that names its monitors counts as external, but they can be those of these nodes. */
+/** Whether any storage names its monitors. It then counts as external, although they can be those of these nodes. */
 export function mayHideUsers(definitions: readonly CephDefinition[]): boolean {
   return definitions.some(({ externalMonitors }) => externalMonitors !== undefined);
 }
@@ -44,6 +45,7 @@ export function withOwnMonitors(definition: CephDefinition, { monitors, monitorA
   return namedMonitors.some((host) => ownMonitors.includes(host)) ? { ...definition, ceph: definition.cephIfOwn } : definition;
 }
 
+/** Returns the host in `[fd00::1]:6789` or `10.0.0.1:6789/0`. */
 function withoutPort(address: string): string {
   return /^\[(.+)\]/.exec(address)?.[1] ?? /^([^:]+):[\d/]+$/.exec(address)?.[1] ?? address;
 }
@@ -53,9 +55,10 @@ export function storagesOnPools(definitions: readonly CephDefinition[], pools: r
 }
 
 /**
- * Asks Ceph only if one of these storages is on it.
+ * Reads Ceph's state, and which storages it stops. Asks Ceph only if one of these storages is on it.
  *
- * @param withOsds whether to read the OSDs and rules even while Ceph reports nothing, and for a storage that only may be on it
+ * @param withOsds whether to read the OSDs and rules even while Ceph reports no problem, and for a storage that only may be
+ * on it
  */
 export async function readCephStorages(
   call: Call,
@@ -83,13 +86,16 @@ export async function readCephStorages(
   return withGaps(data, deniedAsHidden(gaps, 'Ceph'));
 }
 
-/** For `catch`: that Ceph doesn't answer is a result. */
+/** For `catch`: returns the error as a result if Ceph didn't answer, and rethrows any other. */
 export function keepSilence(thrown: unknown): CephSilent {
   if (thrown instanceof CephSilent) return thrown;
   throw thrown;
 }
 
-/** Only guests' configurations say which storages they use. Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/config. */
+/**
+ * Reads guests' configurations, since only these say which storages they use. Source: GET
+ * /nodes/{node}/{qemu,lxc}/{vmid}/config.
+ */
 export async function readGuestsForCeph(call: Call, inventory: Inventory): Promise<Reading<ConfigScan['configs']>> {
   const guests = readableGuests(inventory);
   const { configs, gaps } = await scanGuestConfigs(call, guests.slice(0, MAX_GUESTS), { current: true });

@@ -14,12 +14,16 @@ export function isThick({ plugin }: Storage): boolean {
   return plugin === 'lvm';
 }
 
-/** Whether a storage can be away without harm to its node. A share that is gone makes its node hang. */
+/** Whether a storage can be offline without harm to its node. A network share that is gone makes its node hang. */
 export function isDetachable({ plugin, mountPoint }: Storage): boolean {
   return mountPoint !== undefined || plugin === 'pbs';
 }
 
-/** @param free the bytes that can still be written, if known */
+/**
+ * Returns the severity of a storage's usage, or undefined if it is below the thresholds or unknown.
+ *
+ * @param free the bytes that can still be written, if known
+ */
 export function fullnessOf(
   storage: Storage,
   free: number | undefined,
@@ -37,7 +41,7 @@ export function zfsPoolOf({ plugin, place }: Pick<Storage, 'plugin' | 'place'>):
   return plugin === 'zfspool' ? place?.split('/')[0] : undefined;
 }
 
-/** A ZFS pool's own slack makes its storage look a little fuller than the pool. */
+/** How much fuller than its ZFS pool a storage must be to count. The pool's own slack always makes it look a little fuller. */
 const MIN_SHARE_DIFFERENCE = 0.1;
 
 /** Reservations and quotas count against a storage, but not against its pool. */

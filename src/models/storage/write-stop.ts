@@ -1,12 +1,12 @@
-/** The checks' verdict that a storage's writes fail, as models and tools get it. */
+/** A write stop is the health checks' verdict that a storage's writes fail on a node, in the form that models and tools use. */
 
 import { shareOf } from '../../answer/units.ts';
 import type { Finding } from '../../findings/finding.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 
-/** The worst first. */
+/** Whether all writes fail, some do, or that is only suspected. The worst comes first. */
 const EXTENTS = ['all', 'some', 'maybe'] as const;
-/** What such a storage is called. A suspicion doesn't change its state. */
+/** The state that such a storage is shown with. A suspicion doesn't change its state. */
 export const STOPPED_STATES = { all: 'unwritable', some: 'impaired', maybe: undefined } as const;
 export const STOP_WORDS = { all: 'takes no writes', some: 'fails some writes', maybe: 'may take no writes' } as const;
 
@@ -17,7 +17,7 @@ export interface WriteStop {
   readonly cause: Finding;
 }
 
-/** A shared storage gets the worst that any of its nodes has. */
+/** Returns a storage's worst write stop on any of its nodes. */
 export function stopOf(
   { storage, nodes }: Pick<Storage, 'storage' | 'nodes'>,
   stops: readonly WriteStop[] = [],
@@ -30,9 +30,9 @@ const FILE_SYSTEM_PLUGINS: readonly (string | undefined)[] = ['dir', 'nfs', 'cif
 /** By default, ext4 reserves the last 5%. */
 const RESERVE_FROM_SHARE = 0.95;
 
-/** Only its free space tells whether such a storage still takes writes. */
+/** Whether all that is left of a storage may be its file system's reserve. Only its free space then shows if it takes writes. */
 function mayHaveOnlyReserve({ state, plugin, used, total, unreachableFrom }: Storage): boolean {
-  // Beside the nodes that can't reach it, the state has to say that the others can.
+  // If some nodes can't reach the storage, its state has to show that the others can.
   if (unreachableFrom.length > 0) return false;
   return state === 'available' && FILE_SYSTEM_PLUGINS.includes(plugin) && (shareOf(used, total) ?? 0) >= RESERVE_FROM_SHARE;
 }
