@@ -45,10 +45,10 @@ export function outlooksOf(model: Model): readonly NodeOutlook[] {
       status,
       cores: maxCpu,
       memory: maxMem,
-      vcpus: sum(active.map((g) => g.maxCpu)),
-      allocated: sum(active.map((g) => g.maxMem)),
+      vcpus: sum(active.map((guest) => guest.maxCpu)),
+      allocated: sum(active.map((guest) => guest.maxMem)),
       active: active.length,
-      withoutHa: active.filter((g) => g.status === 'running' && !isManaged(g.haState)).length,
+      withoutHa: active.filter((guest) => guest.status === 'running' && !isManaged(guest.haState)).length,
       blind: !model.facts.allGuests && active.length === 0,
     };
     if (status !== 'online') return { ...outlook, cpu: undefined, memUsed: undefined };
@@ -80,25 +80,25 @@ export interface Failover {
 
 export function failoverOf(model: Model, node: string, moves: readonly Move[] = [...spread(model, node).values()]): Failover {
   const unknownRules = moves.flatMap(({ guest }) => constraintsOf(model.ha, guest.vmid)?.unknownRule ?? []);
-  const byHa = moves.filter(({ options }) => options !== undefined);
-  const isComplete = model.facts.allGuests && byHa.every(({ guest }) => isPredictable(constraintsOf(model.ha, guest.vmid)));
-  const others = otherHosts(model, node);
+  const haMoves = moves.filter(({ options }) => options !== undefined);
+  const isComplete = model.facts.allGuests && haMoves.every(({ guest }) => isPredictable(constraintsOf(model.ha, guest.vmid)));
+  const otherNodes = otherHosts(model, node);
   const leftOut = moves.flatMap(({ guest, onlyFree }) => (onlyFree === undefined ? [] : [guest]));
-  const pinned = others.length === 0 ? [] : moves.flatMap(({ guest, options }) => (options?.length === 0 ? [guest] : []));
-  const result = (verdict: FailoverVerdict, without: readonly Guest[] = []): Failover => ({
+  const pinned = otherNodes.length === 0 ? [] : moves.flatMap(({ guest, options }) => (options?.length === 0 ? [guest] : []));
+  const result = (verdict: FailoverVerdict, guestsLeftOut: readonly Guest[] = []): Failover => ({
     node,
     verdict,
-    leftOut: without,
+    leftOut: guestsLeftOut,
     pinned,
     unknownRules,
   });
-  if (others.length === 0) return result('no-other-node');
-  const isSilent = model.hosts.get(node)?.guests.some(({ status }) => status === 'unknown') === true;
-  if (isSilent || others.some(({ freeMemory }) => freeMemory === undefined)) return result('unknown');
+  if (otherNodes.length === 0) return result('no-other-node');
+  const hasUnknownGuest = model.hosts.get(node)?.guests.some(({ status }) => status === 'unknown') === true;
+  if (hasUnknownGuest || otherNodes.some(({ freeMemory }) => freeMemory === undefined)) return result('unknown');
   if (moves.some(({ guest }) => guest.maxMem === undefined)) return result('unknown');
   // Guests that are hidden or can't be placed would need memory too, so only "does not fit" is certain without them.
   if (leftOut.length === 0) return result(!isComplete ? 'unknown' : moves.length === 0 ? 'nothing-runs' : 'fits');
-  const byUse = [...spread(model, node, (guest) => guest.mem ?? assignedMemory(guest)).values()];
-  if (byUse.some(({ onlyFree }) => onlyFree !== undefined)) return result('does-not-fit', leftOut);
+  const movesByUsage = [...spread(model, node, (guest) => guest.mem ?? assignedMemory(guest)).values()];
+  if (movesByUsage.some(({ onlyFree }) => onlyFree !== undefined)) return result('does-not-fit', leftOut);
   return isComplete ? result('fits-by-use', leftOut) : result('unknown');
 }

@@ -20,18 +20,20 @@ export interface CephStall {
 /** Returns undefined if Ceph isn't used, or keeps working. */
 export function cephWithout(
   ceph: CephMap | 'absent' | undefined,
-  all: readonly CephStorage[],
+  allStorages: readonly CephStorage[],
   node: string,
   stoppages: Stoppages = new Map(),
 ): CephStall | undefined {
   if (ceph === 'absent') return undefined;
-  const defined = all.map(withPlace);
-  const own = onOwnCeph(ceph === undefined ? defined : defined.map((one) => withOwnMonitors(one, ceph.status)));
-  if (own.length === 0) return undefined;
-  const stall = (isCertain: boolean, why: string, on = own): CephStall => ({
+  const definitions = allStorages.map(withPlace);
+  const cephStorages = onOwnCeph(
+    ceph === undefined ? definitions : definitions.map((definition) => withOwnMonitors(definition, ceph.status)),
+  );
+  if (cephStorages.length === 0) return undefined;
+  const stall = (isCertain: boolean, why: string, affected = cephStorages): CephStall => ({
     isCertain,
     why,
-    storages: on.map((s) => s.storage),
+    storages: affected.map((entry) => entry.storage),
   });
   if (ceph === undefined) return stall(false, [...stoppages.values()][0]?.why ?? "Ceph's state wasn't read");
   const { status, pools } = ceph;
@@ -44,11 +46,11 @@ export function cephWithout(
   const hasData = mayServeData(ceph, node);
   if (hasData && pools === undefined) return stall(false, "Ceph's pools weren't read");
   const stalls = (hasData ? (pools ?? []) : []).flatMap((pool) => {
-    const storages = storagesOnPools(own, [pool]);
-    const found = storages.length === 0 ? undefined : poolWithout(ceph, pool, node);
+    const storages = storagesOnPools(cephStorages, [pool]);
+    const found = storages.length === 0 ? undefined : predictPoolStall(ceph, pool, node);
     return found === undefined ? [] : [{ ...found, storages }];
   });
-  const onCephfs = own.filter(({ ceph: { kind } }) => kind === 'cephfs');
+  const onCephfs = cephStorages.filter(({ ceph: { kind } }) => kind === 'cephfs');
   if (onCephfs.length > 0 && status.mdsStandby === 0 && status.mdsActive?.includes(node) === true)
     stalls.push(stall(true, 'CephFS has no standby metadata server', onCephfs));
   const certain = stalls.filter(({ isCertain }) => isCertain);
@@ -75,7 +77,7 @@ function withPlace(storage: CephStorage): CephStorage {
   return isHidden ? { ...storage, ceph: cephPlaceOf({ type: storage.plugin, pool: storage.storage }) } : storage;
 }
 
-function poolWithout(ceph: CephMap, pool: CephPool, node: string): Omit<CephStall, 'storages'> | undefined {
+function predictPoolStall(ceph: CephMap, pool: CephPool, node: string): Omit<CephStall, 'storages'> | undefined {
   const osds = osdsUnder(ceph, pool);
   if (osds?.some((osd) => osd.host === node && holdsData(osd)) === false) return undefined;
   const { name, minSize = 1 } = pool;
@@ -86,9 +88,9 @@ function poolWithout(ceph: CephMap, pool: CephPool, node: string): Omit<CephStal
     const pieces = pool.type === 'erasure' ? counted(fewest, 'chunk') : counted(fewest, 'copy', 'copies');
     return { isCertain: osds !== undefined, why: `Ceph pool ${name} would have ${pieces} left, with min_size ${minSize}` };
   }
-  const own = byDomain(ceph, pool, osds ?? []).filter((domain) => domain.some(({ host }) => host === node));
-  const isElsewhere = !own.flat().some(isDown);
-  const isRestoring = copies === minSize && isElsewhere && mayHaveState(ceph, pool, 'degraded');
+  const nodeDomains = byDomain(ceph, pool, osds ?? []).filter((domain) => domain.some(({ host }) => host === node));
+  const areOwnOsdsUp = !nodeDomains.flat().some(isDown);
+  const isRestoring = copies === minSize && areOwnOsdsUp && mayHaveState(ceph, pool, 'degraded');
   return isRestoring ? { isCertain: false, why: 'Ceph is still restoring copies' } : undefined;
 }
 
@@ -100,11 +102,11 @@ function copiesLeft(ceph: CephMap, pool: CephPool, node: string): number | undef
   if (size === undefined) return undefined;
   if (osds === undefined) return isUndersized ? undefined : size - 1;
   const members = osds.filter((osd) => osd.in !== false || holdsData(osd));
-  const lost = members.filter((osd) => osd.host === node || isDown(osd));
-  const domains = byDomain(ceph, pool, members).length;
+  const lostOsds = members.filter((osd) => osd.host === node || isDown(osd));
+  const domainCount = byDomain(ceph, pool, members).length;
   // If there are more copies than domains and none is missing, a custom rule puts several in each.
-  const perDomain = isUndersized ? 1 : Math.ceil(size / domains);
-  return Math.max(0, Math.min(size, domains * perDomain) - byDomain(ceph, pool, lost).length * perDomain);
+  const perDomain = isUndersized ? 1 : Math.ceil(size / domainCount);
+  return Math.max(0, Math.min(size, domainCount * perDomain) - byDomain(ceph, pool, lostOsds).length * perDomain);
 }
 
 /** Ceph names the OSDs that serve each degraded PG now, as in `acting [1,0]`. A missing chunk is `NONE` or a number of no OSD. */
@@ -113,8 +115,8 @@ function degradedCopiesLeft(ceph: CephMap, pool: CephPool, node: string): readon
   return lines.flatMap((line) => {
     const ids = /acting \[(.*?)\]/.exec(line)?.[1]?.split(',') ?? [];
     const acting = (ceph.osds ?? []).filter(({ id }) => ids.includes(String(id)));
-    const others = acting.filter(({ host }) => host !== node);
-    return others.length < acting.length ? [others.length] : [];
+    const remainingOsds = acting.filter(({ host }) => host !== node);
+    return remainingOsds.length < acting.length ? [remainingOsds.length] : [];
   });
 }
 

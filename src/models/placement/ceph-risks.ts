@@ -26,11 +26,11 @@ export function copiesOf({ type, size = 0 }: CephPool): string {
 }
 
 /** A majority of the monitors must be up, so it takes three to survive the loss of one. */
-const SAFE_MONITORS = 3;
+const MIN_SAFE_MONITORS = 3;
 
 /** Whether Ceph stops with any one monitor, although the cluster has enough nodes to avoid that. */
-export function hasTooFewMonitors({ monitors }: CephStatus, nodes: number): boolean {
-  return monitors.length > 0 && monitors.length < SAFE_MONITORS && nodes >= SAFE_MONITORS;
+export function hasTooFewMonitors({ monitors }: CephStatus, nodeCount: number): boolean {
+  return monitors.length > 0 && monitors.length < MIN_SAFE_MONITORS && nodeCount >= MIN_SAFE_MONITORS;
 }
 
 /** The monitors go on serving the last figures of a manager that has gone, and don't mark them. */

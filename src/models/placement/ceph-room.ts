@@ -27,8 +27,8 @@ export function cephRoom({ facts, storages }: Model, { storage, plugin, used = 0
     return { bytes: total && Math.max(0, (total * NEAR_FULL) / FULL - used), why: 'its external Ceph would be near full' };
   const map = facts.ceph === 'absent' ? undefined : facts.ceph;
   const pool = map && dataPoolOf(map, place);
-  const unread = { bytes: undefined, why: "the OSDs under it couldn't be read" };
-  if (map === undefined || pool === undefined || place === undefined) return unread;
+  const unknownRoom = { bytes: undefined, why: "the OSDs under it couldn't be read" };
+  if (map === undefined || pool === undefined || place === undefined) return unknownRoom;
   const own = (map.pools ?? []).filter((one) => isOnPool(place, one));
   // Ceph's word counts too, because a cluster can have lower ratios or a quota.
   const warnings = map.status.checks.filter(({ check }) => /^POOL_\w*FULL$/.test(check)).flatMap((check) => partsOf(check).parts);
@@ -36,6 +36,6 @@ export function cephRoom({ facts, storages }: Model, { storage, plugin, used = 0
   if (warning !== undefined) return { bytes: 0, why: `Ceph says that ${warning}` };
   const room = roomIn(map, pool, NEAR_FULL, 'uneven');
   return room === undefined
-    ? unread
+    ? unknownRoom
     : { bytes: room.bytes, why: `osd.${room.osd} could become near full`, risk: poolRisks([pool])[0]?.text };
 }

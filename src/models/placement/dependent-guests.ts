@@ -19,33 +19,38 @@ import type { ImpactFacts } from './read-impact-facts.ts';
  */
 export function dependentGuest(facts: ImpactFacts, guest: Guest, config: GuestConfig | undefined): Dependent | undefined {
   const { target, loss } = facts;
-  if (guest.node === loss?.node) return onNode(facts, guest);
+  if (guest.node === loss?.node) return dependenceOnNode(facts, guest);
   if (config === undefined) return undefined;
   if (loss !== undefined)
-    return onStorages(
+    return dependenceOnStorages(
       facts,
       loss.lostStorages.map(({ storage }) => storage),
       guest,
       config,
     );
-  if (target.kind === 'storage') return onStorages(facts, [target.id], guest, config);
-  if (target.kind === 'mapping') return onMapping(target.id, guest, config);
-  return onNetwork(facts, guest, config);
+  if (target.kind === 'storage') return dependenceOnStorages(facts, [target.id], guest, config);
+  if (target.kind === 'mapping') return dependenceOnMapping(target.id, guest, config);
+  return dependenceOnNetwork(facts, guest, config);
 }
 
-function row(guest: Guest, why: readonly string[], effect: string): Dependent {
+function toDependent(guest: Guest, why: readonly string[], effect: string): Dependent {
   const { vmid, name, node } = guest;
   return { kind: 'guest', id: String(vmid), name, node, status: statusOf(guest), why, effect };
 }
 
-function onStorages(facts: ImpactFacts, storages: readonly string[], guest: Guest, config: GuestConfig): Dependent | undefined {
+function dependenceOnStorages(
+  facts: ImpactFacts,
+  storages: readonly string[],
+  guest: Guest,
+  config: GuestConfig,
+): Dependent | undefined {
   const map = { configs: [{ guest, config }], definitions: facts.storages ?? [] };
   const [use] = guestsOnStorages(map, storages);
   if (use === undefined) return undefined;
   const why = [...use.disks.map(describeDisk), ...use.snippets.map((key) => `${key} (snippet)`)];
   if (facts.target.kind === 'node')
     why.unshift(`uses ${storages.filter((storage) => guestsOnStorages(map, [storage]).length > 0).join(', ')}`);
-  return row(guest, why, effectWithoutStorage(guest, config, use.disks, use.snippets));
+  return toDependent(guest, why, effectWithoutStorage(guest, config, use.disks, use.snippets));
 }
 
 function describeDisk(disk: GuestDisk): string {
@@ -59,21 +64,28 @@ function describeDisk(disk: GuestDisk): string {
   return `${disk.key}${disk.kind === 'mount' && disk.mount !== undefined ? ` at ${disk.mount}` : ''}${part}${size}`;
 }
 
-function effectWithoutStorage(guest: Guest, config: GuestConfig, disks: readonly GuestDisk[], files: readonly string[]): string {
-  const needed = disks.filter((d) => isNeeded(d) || d.kind === 'bind');
+function effectWithoutStorage(
+  guest: Guest,
+  config: GuestConfig,
+  disks: readonly GuestDisk[],
+  snippets: readonly string[],
+): string {
+  const needed = disks.filter((disk) => isNeeded(disk) || disk.kind === 'bind');
   const boot = bootDisk(config);
   if (guest.template && needed.length > 0) return 'the template and its linked clones would be lost';
   if (needed.length > 0 && isActive(guest)) {
-    if (needed.some((d) => d.key === boot))
+    if (needed.some((disk) => disk.key === boot))
       return config.type === 'lxc' ? 'would stop working: no root file system' : 'would stop working: no boot disk';
-    return `would get I/O errors on ${needed.map((d) => d.key).join(', ')}`;
+    return `would get I/O errors on ${needed.map((disk) => disk.key).join(', ')}`;
   }
   if (needed.length > 0) return 'would fail to start';
-  if (disks.some((d) => d.kind === 'state')) return 'would lose its hibernation state and boot from scratch';
-  const drive = disks.find((d) => d.kind === 'cdrom' || d.kind === 'cloud-init');
-  if (drive !== undefined || files.length > 0) {
+  if (disks.some((disk) => disk.kind === 'state')) return 'would lose its hibernation state and boot from scratch';
+  const drive = disks.find((disk) => disk.kind === 'cdrom' || disk.kind === 'cloud-init');
+  if (drive !== undefined || snippets.length > 0) {
     const what =
-      drive === undefined ? `its ${inSentence(files)} ${files.length === 1 ? 'file' : 'files'}` : `the image in ${drive.key}`;
+      drive === undefined
+        ? `its ${inSentence(snippets)} ${snippets.length === 1 ? 'file' : 'files'}`
+        : `the image in ${drive.key}`;
     return isActive(guest)
       ? `would keep running, but would fail to restart without ${what}`
       : `would fail to start without ${what}`;
@@ -83,27 +95,27 @@ function effectWithoutStorage(guest: Guest, config: GuestConfig, disks: readonly
 
 /** Finds a guest's boot disk from its boot order, falling back to the first disk. */
 function bootDisk(config: GuestConfig): string | undefined {
-  const disks = config.disks.filter((d) => d.kind === 'disk' || d.kind === 'root').map((d) => d.key);
+  const disks = config.disks.filter((disk) => disk.kind === 'disk' || disk.kind === 'root').map((disk) => disk.key);
   const order = /(?:^|,)order=([^,]+)/.exec(config.values.get('boot') ?? '')?.[1]?.split(';') ?? [];
   return order.find((key) => disks.includes(key)) ?? config.values.get('bootdisk') ?? disks[0];
 }
 
-function onMapping(mapping: string, guest: Guest, config: GuestConfig): Dependent | undefined {
+function dependenceOnMapping(mapping: string, guest: Guest, config: GuestConfig): Dependent | undefined {
   const claims = claimedDevices(config).filter((dependency) => dependency.mapping === mapping);
   if (claims.length === 0) return undefined;
   const keys = claims.map((dependency) => dependency.key);
   const effect = isActive(guest) ? `would lose ${keys.join(', ')} and fail to restart` : 'would fail to start';
-  return row(guest, keys, effect);
+  return toDependent(guest, keys, effect);
 }
 
-function onNetwork(facts: ImpactFacts, guest: Guest, config: GuestConfig): Dependent | undefined {
+function dependenceOnNetwork(facts: ImpactFacts, guest: Guest, config: GuestConfig): Dependent | undefined {
   const hits = config.nics.flatMap((nic) => {
-    const route = routeOf(facts, nic);
+    const route = describeRoute(facts, nic);
     return route === undefined ? [] : [{ nic, way: route }];
   });
   if (hits.length === 0) return undefined;
   const why = hits.map(({ nic, way }) => `${nic.key}${way === '' ? '' : ` ${way}`}${nic.linkDown ? ' (link down)' : ''}`);
-  return row(
+  return toDependent(
     guest,
     why,
     effectWithoutNetwork(
@@ -116,9 +128,9 @@ function onNetwork(facts: ImpactFacts, guest: Guest, config: GuestConfig): Depen
 }
 
 /** Describes how an interface connects to the target (`VLAN 20`, `via VNet office`), or returns undefined if it doesn't. */
-function routeOf({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string | undefined {
-  const vnet = vnets?.find((v) => v.id === nic.bridge);
-  const zone = vnet === undefined ? undefined : zones?.find((z) => z.id === vnet.settings.get('zone'));
+function describeRoute({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string | undefined {
+  const vnet = vnets?.find((entry) => entry.id === nic.bridge);
+  const zone = vnet === undefined ? undefined : zones?.find((entry) => entry.id === vnet.settings.get('zone'));
   if (target.kind === 'vlan') {
     const vlan = Number(target.id);
     if (nic.vlan === vlan) return `on ${nic.bridge ?? 'no bridge'}`;
@@ -135,15 +147,15 @@ function effectWithoutNetwork({ target }: ImpactFacts, guest: Guest, config: Gue
   if (guest.template) return 'no immediate effect, but new clones would be affected';
   // A guest can't start without its bridge, whereas a missing VLAN only stops its traffic.
   if (!isActive(guest)) return target.kind === 'vlan' ? 'no immediate effect' : 'would fail to start';
-  const up = nics.filter((nic) => !nic.linkDown);
-  if (up.length === 0) return 'no effect: link down';
-  const rest = config.nics.filter((nic) => !nic.linkDown && !nics.includes(nic));
-  if (rest.length === 0) return 'would lose network access';
-  return `would lose ${up.map((nic) => nic.key).join(', ')} but keep ${rest.map((nic) => nic.key).join(', ')}`;
+  const lostNics = nics.filter((nic) => !nic.linkDown);
+  if (lostNics.length === 0) return 'no effect: link down';
+  const remainingNics = config.nics.filter((nic) => !nic.linkDown && !nics.includes(nic));
+  if (remainingNics.length === 0) return 'would lose network access';
+  return `would lose ${lostNics.map((nic) => nic.key).join(', ')} but keep ${remainingNics.map((nic) => nic.key).join(', ')}`;
 }
 
-function onNode({ loss }: ImpactFacts, guest: Guest): Dependent | undefined {
-  const recovery = loss?.recoveries.find((one) => one.guest === guest);
+function dependenceOnNode({ loss }: ImpactFacts, guest: Guest): Dependent | undefined {
+  const recovery = loss?.recoveries.find((entry) => entry.guest === guest);
   if (loss === undefined || recovery === undefined) return undefined;
   const relation = guest.status === 'unknown' ? 'belongs to' : guest.status === 'running' ? 'runs on' : 'hosted on';
   const why = [
@@ -151,7 +163,7 @@ function onNode({ loss }: ImpactFacts, guest: Guest): Dependent | undefined {
     ...(guest.haState === undefined ? [] : [`HA: ${guest.haState}`]),
     ...(loss.model.replicas.get(guest.vmid) ?? []).map(describeReplica),
   ];
-  return row(guest, why, describeRecovery(recovery));
+  return toDependent(guest, why, describeRecovery(recovery));
 }
 
 function describeReplica({ job: { target = '?' }, state }: Replica): string {

@@ -25,15 +25,17 @@ export function quorumWithout(model: Model, node: string): QuorumOutcome {
  */
 export function fencedWith(model: Model, node: string, receiving: readonly string[] = []): readonly string[] {
   if (quorumWithout(model, node) !== 'lost') return [];
-  const arming = isArmed(model.ha?.status) ? receiving : [];
-  return otherHosts(model, node).flatMap((host) => (hasWatchdog(model, host) || arming.includes(host.node) ? [host.node] : []));
+  const newlyArmedNodes = isArmed(model.ha?.status) ? receiving : [];
+  return otherHosts(model, node).flatMap((host) =>
+    hasArmedWatchdog(model, host) || newlyArmedNodes.includes(host.node) ? [host.node] : [],
+  );
 }
 
 /**
  * The LRM's state decides, not the guests: it keeps its watchdog for about ten minutes after its last HA guest has stopped. The
  * master lets go of its own when it loses quorum.
  */
-function hasWatchdog({ ha }: Model, { node, guests }: Host): boolean {
+function hasArmedWatchdog({ ha }: Model, { node, guests }: Host): boolean {
   const lrm = ha?.status.managers.find((manager) => manager.role === 'lrm' && manager.node === node);
   if (ha === undefined || lrm === undefined) return isArmed(ha?.status) && isFencedWithoutQuorum(node, guests);
   // If a dead LRM had left its watchdog running, the node would have been reset already.

@@ -6,10 +6,10 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 
 /** Volumes that a guest can't run without. */
-const NEEDED: ReadonlySet<DiskKind> = new Set(['root', 'disk', 'mount', 'efi', 'tpm']);
+const ESSENTIAL_KINDS: ReadonlySet<DiskKind> = new Set(['root', 'disk', 'mount', 'efi', 'tpm']);
 
 export function isNeeded(disk: GuestDisk): boolean {
-  return NEEDED.has(disk.kind);
+  return ESSENTIAL_KINDS.has(disk.kind);
 }
 
 /** The disks that it needs, on storages that are known not to be shared. */

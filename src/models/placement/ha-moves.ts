@@ -26,7 +26,7 @@ interface RecentMoves {
 }
 
 /** Maintenance takes a guest off a node once or twice, however many nodes are updated in turn. */
-const MANY_DEPARTURES = 3;
+const MIN_SUSPICIOUS_DEPARTURES = 3;
 const DEFAULT_SCHEDULER = 'basic, without automatic rebalancing (default)';
 
 /**
@@ -56,16 +56,18 @@ export function movesIn(tasks: readonly Task[], since: number): readonly Move[] 
 }
 
 export function isRestless(moves: readonly Move[] = []): boolean {
-  return [...groupBy(moves, ({ task }) => task.node).values()].some((same) => same.length >= MANY_DEPARTURES);
+  return [...groupBy(moves, ({ task }) => task.node).values()].some(
+    (departures) => departures.length >= MIN_SUSPICIOUS_DEPARTURES,
+  );
 }
 
 /** Such as `3 migrations, the last 5 min ago: 2 from pve1 asked for by anna@pve; 1 from pve2 by HA itself or ha-manager`. */
 export function movesText(moves: readonly Move[], nowMs: number): string {
-  const failed = moves.filter(({ task }) => FAILURES.includes(task.state)).length;
-  const count = `${counted(moves.length, 'migration')}${failed === 0 ? '' : ` (${failed} failed)`}`;
-  const byWhom = [...groupBy(moves, ({ askedBy }) => askedBy)].map(([user, same]) => {
-    const sources = inSentence([...new Set(same.map(({ task }) => task.node))], 'or');
-    return `${same.length} from ${sources} ${user === undefined ? 'by HA itself or ha-manager' : `asked for by ${user}`}`;
+  const failedCount = moves.filter(({ task }) => FAILURES.includes(task.state)).length;
+  const count = `${counted(moves.length, 'migration')}${failedCount === 0 ? '' : ` (${failedCount} failed)`}`;
+  const byWhom = [...groupBy(moves, ({ askedBy }) => askedBy)].map(([user, userMoves]) => {
+    const sources = inSentence([...new Set(userMoves.map(({ task }) => task.node))], 'or');
+    return `${userMoves.length} from ${sources} ${user === undefined ? 'by HA itself or ha-manager' : `asked for by ${user}`}`;
   });
   return `${count}, the last ${formatAge(moves[0]?.task.start ?? 0, nowMs)}: ${byWhom.join('; ')}`;
 }

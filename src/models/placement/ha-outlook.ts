@@ -13,7 +13,7 @@ export interface HaOutlook {
   readonly hindrances: ReadonlyMap<number | undefined, string>;
 }
 
-const PHRASES: readonly (readonly [RecoveryOutcome, (guests: string) => string])[] = [
+const OUTCOME_PHRASES: readonly (readonly [RecoveryOutcome, (guests: string) => string])[] = [
   ['stale replica', (guests) => `${guests} would start from a stale replica`],
   ['stays down', (guests) => `HA would fail to recover ${guests}`],
   ['may fail', (guests) => `HA may fail to start ${guests}`],
@@ -23,32 +23,34 @@ const PHRASES: readonly (readonly [RecoveryOutcome, (guests: string) => string])
 export function haOutlookOf(review: HaReview): HaOutlook {
   const { model, losses, recoveries } = review;
   if (model.hosts.size < 2) return { clauses: ['there is no other node to recover on'], hindrances: new Map() };
-  const ifFails = (nodes: readonly { readonly node: string }[], effect: string): readonly string[] => {
+  const failureClause = (nodes: readonly { readonly node: string }[], effect: string): readonly string[] => {
     const names = nodes.map(({ node }) => node);
     return names.length === 0 ? [] : [`if ${inSentence(names, 'or', 3)} fails, ${effect}`];
   };
   const byOutcome = groupBy(recoveries.map(ownRecovery), outcomeOf);
-  const strays = straysOf(review).map(({ guest }) => guest.vmid);
+  const strayVmids = straysOf(review).map(({ guest }) => guest.vmid);
   const clauses = [
-    ...ifFails(
+    ...failureClause(
       losses.filter(({ quorum }) => quorum === 'lost'),
       'quorum is lost and HA recovers nothing',
     ),
-    ...ifFails(
+    ...failureClause(
       losses.filter(({ ceph }) => ceph?.isCertain === true),
       'Ceph stops',
     ),
-    ...PHRASES.flatMap(([outcome, phrase]) => {
+    ...OUTCOME_PHRASES.flatMap(([outcome, phrase]) => {
       const vmids = byOutcome.get(outcome)?.map(({ guest }) => guest.vmid);
       return vmids === undefined ? [] : [phrase(shortList(vmids))];
     }),
-    ...ifFails(shortagesOf(review), 'memory is short for its HA guests'),
-    ...(strays.length === 0 ? [] : [`${shortList(strays)} ${strays.length === 1 ? 'is' : 'are'} off the preferred node`]),
+    ...failureClause(shortagesOf(review), 'memory is short for its HA guests'),
+    ...(strayVmids.length === 0
+      ? []
+      : [`${shortList(strayVmids)} ${strayVmids.length === 1 ? 'is' : 'are'} off the preferred node`]),
   ];
   // The headline has said what a lost quorum means for all of them.
   const hindrances = recoveries.flatMap(({ guest, obstacles }) => {
-    const own = obstacles.filter(({ what }) => what !== 'quorum');
-    return own.length === 0 ? [] : [[guest.vmid, detailsOf(decisive(own, 'recovery'))] as const];
+    const guestObstacles = obstacles.filter(({ what }) => what !== 'quorum');
+    return guestObstacles.length === 0 ? [] : [[guest.vmid, detailsOf(decisive(guestObstacles, 'recovery'))] as const];
   });
   return { clauses, hindrances: new Map(hindrances) };
 }

@@ -34,15 +34,20 @@ export async function readHaReview(
   inventory: Inventory,
   guests: readonly Guest[],
   judgeReplicas: ReplicaJudge | undefined,
-  most = MAX_HA_GUESTS,
+  maxGuests = MAX_HA_GUESTS,
 ): Promise<Reading<HaReview>> {
   const managed = guests.filter(({ haState }) => isManaged(haState));
-  const query = inventory.nodes.length > 1 ? { guests: managed.slice(0, most) } : {};
+  const query = inventory.nodes.length > 1 ? { guests: managed.slice(0, maxGuests) } : {};
   const { data: model, ...gaps } = await readPlacement(call, inventory, query);
-  const judged = (await judgeReplicas?.(call, model, managed)) ?? withGaps(model);
+  const judgedModel = (await judgeReplicas?.(call, model, managed)) ?? withGaps(model);
   const advice = onlyWith('search_inventory', '; search_inventory depends_on=node:NAME checks those of one node');
-  const why = `only ${most} of ${managed.length} HA guests were checked${textFor(call.missing, advice)}`;
-  return withGaps(reviewHa(judged.data, managed), gaps, judged, capGaps(managed.length > most, 'the other HA guests', why));
+  const why = `only ${maxGuests} of ${managed.length} HA guests were checked${textFor(call.missing, advice)}`;
+  return withGaps(
+    reviewHa(judgedModel.data, managed),
+    gaps,
+    judgedModel,
+    capGaps(managed.length > maxGuests, 'the other HA guests', why),
+  );
 }
 
 export function reviewHa(model: Model, guests: readonly Guest[]): HaReview {
@@ -87,9 +92,9 @@ export interface Shortage {
 
 export function shortagesOf({ model, losses }: HaReview): readonly Shortage[] {
   return losses.flatMap(({ node, moves }) => {
-    const sent = [...moves.values()].filter(({ options }) => options !== undefined);
-    const targets = [...new Set(sent.flatMap((move) => (move.onlyFree === undefined ? [] : (move.node ?? []))))];
-    const guests = sent.flatMap((move) => (targets.includes(move.node ?? '') ? [move.guest] : []));
+    const haMoves = [...moves.values()].filter(({ options }) => options !== undefined);
+    const targets = [...new Set(haMoves.flatMap((move) => (move.onlyFree === undefined ? [] : (move.node ?? []))))];
+    const guests = haMoves.flatMap((move) => (targets.includes(move.node ?? '') ? [move.guest] : []));
     const assigned = guests.reduce((sum, guest) => sum + assignedMemory(guest), 0);
     const free = targets.reduce((sum, target) => sum + (model.hosts.get(target)?.freeMemory ?? 0), 0);
     return targets.length === 0 ? [] : [{ node, guests, targets, assigned, free }];

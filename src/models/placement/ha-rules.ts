@@ -52,39 +52,43 @@ export interface HaModel {
 }
 
 /** In these states of the manager, a resource doesn't keep others away from its node. */
-const INACTIVE: ReadonlySet<string> = new Set(['stopped', 'disabled', 'request_start', 'queued']);
+const INACTIVE_STATES: ReadonlySet<string> = new Set(['stopped', 'disabled', 'request_start', 'queued']);
 /** The priority of the nodes that a rule doesn't list, unless it is strict. Listed nodes have 0 or more. */
-const UNLISTED = -1;
+const UNLISTED_PRIORITY = -1;
 
 export function compileHa(ha: HaOverview | undefined, { nodes, readAt, clockAhead }: Inventory): HaModel | undefined {
   const status = ha?.status;
   if (ha === undefined || status === undefined) return undefined;
   const managed = status.resources.filter(({ state, requested }) => state !== 'ignored' && requested !== 'ignored');
-  const dead = status.managers.filter((manager) => silentFor(manager, status, (readAt - clockAhead) * 1000) !== undefined);
-  const resting = new Set([
+  const silentManagers = status.managers.filter(
+    (manager) => silentFor(manager, status, (readAt - clockAhead) * 1000) !== undefined,
+  );
+  const nodesInMaintenance = new Set([
     ...inMaintenance(nodes),
     ...status.managers.flatMap(({ role, node, status: text }) =>
       role === 'lrm' && text.startsWith('maintenance') ? [node] : [],
     ),
   ]);
-  const isKnown = ha.placement !== 'unknown' && (ha.placement === 'groups' || ha.rules !== undefined);
+  const areRulesKnown = ha.placement !== 'unknown' && (ha.placement === 'groups' || ha.rules !== undefined);
   return {
     status,
     resources: new Map(managed.flatMap((resource) => (resource.vmid === undefined ? [] : [[resource.vmid, resource]]))),
-    constraints: isKnown ? bondsOf(ha, managed, nodes) : undefined,
+    constraints: areRulesKnown ? compileConstraints(ha, managed, nodes) : undefined,
     active: new Map(
       managed.flatMap(({ sid, node, state, managerState = state }) =>
-        node === undefined || INACTIVE.has(managerState) ? [] : [[sid, node]],
+        node === undefined || INACTIVE_STATES.has(managerState) ? [] : [[sid, node]],
       ),
     ),
-    usable: nodes.flatMap((n) => (n.status === 'online' && n.haState !== 'fence' && !resting.has(n.node) ? [n.node] : [])),
-    resting,
-    deadManagers: new Set(dead.flatMap(({ role, node }) => (role === 'lrm' ? [node] : []))),
-    hasMaster: status.managers.some((manager) => manager.role === 'master' && !dead.includes(manager)),
+    usable: nodes.flatMap((entry) =>
+      entry.status === 'online' && entry.haState !== 'fence' && !nodesInMaintenance.has(entry.node) ? [entry.node] : [],
+    ),
+    resting: nodesInMaintenance,
+    deadManagers: new Set(silentManagers.flatMap(({ role, node }) => (role === 'lrm' ? [node] : []))),
+    hasMaster: status.managers.some((manager) => manager.role === 'master' && !silentManagers.includes(manager)),
   };
 }
 
-function bondsOf(
+function compileConstraints(
   { rules = [], groups = [] }: HaOverview,
   resources: readonly HaResource[],
   nodes: readonly Node[],
@@ -93,14 +97,14 @@ function bondsOf(
   const unknown = rules.filter(isUnknownRule);
   const nodeRules = new Map<string, NodeRule>();
   const ofGroups = new Map(
-    groups.map((g) => [g.group, { ...nodeRule(`group ${g.group}`, g.nodes, g.restricted), failback: !g.noFailback }]),
+    groups.map((g) => [g.group, { ...createNodeRule(`group ${g.group}`, g.nodes, g.restricted), failback: !g.noFailback }]),
   );
   for (const { sid, group = '' } of resources) {
     const rule = ofGroups.get(group);
     if (rule !== undefined) nodeRules.set(sid, rule);
   }
   for (const rule of inForce.filter((one) => one.type === 'node-affinity')) {
-    const compiled = nodeRule(`rule ${rule.rule}`, hostsOf(rule, nodes), rule.strict);
+    const compiled = createNodeRule(`rule ${rule.rule}`, hostsOf(rule, nodes), rule.strict);
     for (const sid of rule.resources) nodeRules.set(sid, compiled);
   }
   const resourceRules = inForce.filter((rule) => rule.type === 'resource-affinity');
@@ -130,10 +134,10 @@ function bondsOf(
 }
 
 /** The nodes on which a rule wants its resources, with priority where given. */
-export function hostsOf({ nodes, isNegative }: NodeAffinityRule, all: readonly Node[]): readonly string[] {
+export function hostsOf({ nodes, isNegative }: NodeAffinityRule, allNodes: readonly Node[]): readonly string[] {
   if (!isNegative) return nodes;
   const avoided = nodes.map(plainNode);
-  return all.map(({ node }) => node).filter((node) => !avoided.includes(node));
+  return allNodes.map(({ node }) => node).filter((node) => !avoided.includes(node));
 }
 
 /** A rule that names no resources must select them in a way that we don't know. */
@@ -160,7 +164,7 @@ function bundlesOf(rules: readonly HaRule[]): ReadonlyMap<string, readonly strin
   return bundles;
 }
 
-function nodeRule(name: string, nodes: readonly string[], strict: boolean): NodeRule {
+function createNodeRule(name: string, nodes: readonly string[], strict: boolean): NodeRule {
   return { name, strict, priorities: new Map(nodes.map((entry) => [plainNode(entry), Number(entry.split(':')[1] ?? 0)])) };
 }
 
@@ -173,7 +177,7 @@ export function plainNode(entry: string): string {
 export function preferredNodes(rule: NodeRule | undefined, nodes: readonly string[]): readonly string[] {
   if (rule === undefined) return nodes;
   const allowed = rule.strict ? nodes.filter((node) => rule.priorities.has(node)) : nodes;
-  const priority = (node: string): number => rule.priorities.get(node) ?? UNLISTED;
+  const priority = (node: string): number => rule.priorities.get(node) ?? UNLISTED_PRIORITY;
   const highest = Math.max(...allowed.map(priority));
   return allowed.filter((node) => priority(node) === highest);
 }
@@ -189,8 +193,8 @@ export function allowedNodes(
 ): readonly string[] {
   const preferred = preferredNodes(constraints?.nodeRule, nodes);
   if (constraints === undefined || constraints.apart.size === 0) return preferred;
-  const taken = new Set([...constraints.apart.keys()].map(nodeOf));
-  return preferred.filter((node) => !taken.has(node));
+  const occupiedNodes = new Set([...constraints.apart.keys()].map(nodeOf));
+  return preferred.filter((node) => !occupiedNodes.has(node));
 }
 
 /** Narrows the nodes to the one that runs most of the resource's bundle, if any does. */
@@ -200,8 +204,8 @@ export function withBundle(
   nodeOf: ActiveNode,
 ): readonly string[] {
   if (constraints === undefined || constraints.together.length < 2) return nodes;
-  const members = (node: string): number => constraints.together.filter((sid) => nodeOf(sid) === node).length;
-  const [fullest] = nodes.filter((node) => members(node) > 0).sort((a, b) => members(b) - members(a));
+  const memberCount = (node: string): number => constraints.together.filter((sid) => nodeOf(sid) === node).length;
+  const [fullest] = nodes.filter((node) => memberCount(node) > 0).sort((a, b) => memberCount(b) - memberCount(a));
   return fullest === undefined ? nodes : [fullest];
 }
 
@@ -223,8 +227,10 @@ export function failsBack(rule: NodeRule, resource: HaResource): boolean {
 
 /** The nodes that HA prefers for a resource and could use now, unless it runs on one of them. */
 export function betterNodes({ constraints, usable, active }: HaModel, { sid, node }: HaResource): readonly string[] {
-  const own = constraints?.get(sid);
-  if (own?.nodeRule === undefined || node === undefined || !usable.includes(node)) return [];
-  if (own.unknownRule !== undefined) return [];
-  return preferredNodes(own.nodeRule, usable).includes(node) ? [] : allowedNodes(own, usable, (other) => active.get(other));
+  const resourceConstraints = constraints?.get(sid);
+  if (resourceConstraints?.nodeRule === undefined || node === undefined || !usable.includes(node)) return [];
+  if (resourceConstraints.unknownRule !== undefined) return [];
+  return preferredNodes(resourceConstraints.nodeRule, usable).includes(node)
+    ? []
+    : allowedNodes(resourceConstraints, usable, (other) => active.get(other));
 }

@@ -43,31 +43,37 @@ export function isVlanZone(zone: SdnObject | undefined): boolean {
   return zone?.type === 'vlan' || zone?.type === 'qinq';
 }
 
-function onlyNode(nodes: readonly string[], node: string): boolean {
-  return nodes.length > 0 && nodes.every((n) => plainNode(n) === node);
+function namesOnlyNode(nodes: readonly string[], node: string): boolean {
+  return nodes.length > 0 && nodes.every((entry) => plainNode(entry) === node);
 }
 
-const bare = { name: undefined, node: undefined, status: undefined };
+const NO_DETAILS = { name: undefined, node: undefined, status: undefined };
 
 /** Returns the target's dependents other than guests, sorted by kind and name. */
 export function dependentObjects(facts: ImpactFacts): readonly Dependent[] {
-  return objectsOf(facts).sort((a, b) => byText(a.kind, b.kind) || byText(a.id, b.id));
+  return collectDependents(facts).sort((a, b) => byText(a.kind, b.kind) || byText(a.id, b.id));
 }
 
-function objectsOf(facts: ImpactFacts): Dependent[] {
+function collectDependents(facts: ImpactFacts): Dependent[] {
   const { kind } = facts.target;
   if (kind === 'mapping') return [];
-  if (kind === 'storage') return jobsOf(facts);
+  if (kind === 'storage') return dependentJobs(facts);
   if (kind !== 'node') return networkObjects(facts);
-  return [...jobsOf(facts), ...rulesOf(facts), ...replicationOf(facts), ...servedFromNode(facts), ...onlyOnNode(facts)];
+  return [
+    ...dependentJobs(facts),
+    ...dependentHaRules(facts),
+    ...dependentReplication(facts),
+    ...servedFromNode(facts),
+    ...onlyOnNode(facts),
+  ];
 }
 
-function jobsOf({ jobs = [], target, loss }: ImpactFacts): Dependent[] {
+function dependentJobs({ jobs = [], target, loss }: ImpactFacts): Dependent[] {
   return jobs.flatMap((job): Dependent[] => {
     const title = backupJobTitle(job);
     const row = (why: string, effect: string): Dependent[] => [
       {
-        ...bare,
+        ...NO_DETAILS,
         kind: 'backup job',
         id: job.id,
         name: title === job.id ? undefined : title,
@@ -76,40 +82,40 @@ function jobsOf({ jobs = [], target, loss }: ImpactFacts): Dependent[] {
         effect: job.enabled ? effect : 'no effect: the job is disabled',
       },
     ];
-    const written = targetsOf(job);
+    const jobStorages = targetsOf(job);
     if (target.kind === 'storage')
-      return written.includes(target.id) ? row('writes backups to this storage', 'the job would fail') : [];
+      return jobStorages.includes(target.id) ? row('writes backups to this storage', 'the job would fail') : [];
     if (job.node === target.id) return row('restricted to this node', 'the job would not run');
-    const lost = loss?.lostStorages.find(({ storage }) => written.includes(storage));
-    return lost === undefined ? [] : row(`writes backups to ${lost.storage}`, 'the job would fail');
+    const lostStorage = loss?.lostStorages.find(({ storage }) => jobStorages.includes(storage));
+    return lostStorage === undefined ? [] : row(`writes backups to ${lostStorage.storage}`, 'the job would fail');
   });
 }
 
 function servedFromNode({ loss, storages }: ImpactFacts): Dependent[] {
-  return (loss?.lostStorages ?? []).map((lost) => {
-    const holdsBackups = storages?.find(({ storage }) => storage === lost.storage)?.content.includes('backup') === true;
+  return (loss?.lostStorages ?? []).map((served) => {
+    const holdsBackups = storages?.find(({ storage }) => storage === served.storage)?.content.includes('backup') === true;
     const effect = `would be unavailable on every node${holdsBackups ? ', and so would its backups' : ''}`;
-    return { ...bare, kind: 'storage', id: lost.storage, why: [describeServer(lost)], effect };
+    return { ...NO_DETAILS, kind: 'storage', id: served.storage, why: [describeServer(served)], effect };
   });
 }
 
-function rulesOf({ ha, target, inventory }: ImpactFacts): Dependent[] {
-  const hits = (nodes: readonly string[]): boolean => nodes.some((n) => plainNode(n) === target.id);
+function dependentHaRules({ ha, target, inventory }: ImpactFacts): Dependent[] {
+  const includesTarget = (nodes: readonly string[]): boolean => nodes.some((entry) => plainNode(entry) === target.id);
   const effectOn = (nodes: readonly string[], strict: boolean): string => {
-    if (onlyNode(nodes, target.id))
+    if (namesOnlyNode(nodes, target.id))
       return strict ? 'its resources would have no node to run on' : 'would lose its preferred node';
-    const left = nodes.map(plainNode).filter((n) => n !== target.id);
-    return `would lose one of its nodes, leaving ${inSentence(left)}`;
+    const remainingNodes = nodes.map(plainNode).filter((entry) => entry !== target.id);
+    return `would lose one of its nodes, leaving ${inSentence(remainingNodes)}`;
   };
   return [
     ...(ha?.rules ?? []).flatMap((rule): Dependent | [] => {
       if (rule.type !== 'node-affinity') return [];
       const hosts = hostsOf(rule, inventory.nodes);
-      if (!hits(hosts)) return [];
+      if (!includesTarget(hosts)) return [];
       const effect = isUnknownRule(rule) ? `can't tell: ${unknownRuleText(rule)}` : effectOn(hosts, rule.strict);
       const status = ruleStatus(rule);
       return {
-        ...bare,
+        ...NO_DETAILS,
         kind: 'HA rule',
         id: rule.rule,
         status,
@@ -118,10 +124,10 @@ function rulesOf({ ha, target, inventory }: ImpactFacts): Dependent[] {
       };
     }),
     ...(ha?.groups ?? [])
-      .filter(({ nodes }) => hits(nodes))
+      .filter(({ nodes }) => includesTarget(nodes))
       .map(
         (group): Dependent => ({
-          ...bare,
+          ...NO_DETAILS,
           kind: 'HA group',
           id: group.group,
           why: ['includes this node'],
@@ -131,40 +137,47 @@ function rulesOf({ ha, target, inventory }: ImpactFacts): Dependent[] {
   ];
 }
 
-function replicationOf({ replication, target }: ImpactFacts): Dependent[] {
+function dependentReplication({ replication, target }: ImpactFacts): Dependent[] {
   return (replication ?? []).flatMap(({ job, state }): Dependent[] => {
     if (job.target !== target.id) return [];
-    const now = neverSynced(state)
+    const effectIfEnabled = neverSynced(state)
       ? 'no effect: the job has never succeeded'
       : 'replication would stop, and the replica would be unavailable';
-    const effect = job.disabled ? 'no effect: the job is disabled' : now;
+    const effect = job.disabled ? 'no effect: the job is disabled' : effectIfEnabled;
     const status = job.disabled ? 'disabled' : 'enabled';
     return [
-      { ...bare, kind: 'replication', id: job.id, status, why: [`replicates guest ${job.vmid ?? '?'} to this node`], effect },
+      {
+        ...NO_DETAILS,
+        kind: 'replication',
+        id: job.id,
+        status,
+        why: [`replicates guest ${job.vmid ?? '?'} to this node`],
+        effect,
+      },
     ];
   });
 }
 
 /** Returns the storages, mapped devices and zones that exist only on this node. */
 function onlyOnNode({ storages, mappings, zones, target, inventory, loss }: ImpactFacts): Dependent[] {
-  const alone = inventory.nodes.length === 1;
-  const only = (nodes: readonly string[]) => onlyNode(nodes, target.id) && !alone;
-  const found: Dependent[] = [];
-  for (const s of storages ?? []) {
-    if (only(s.nodes) && !loss?.lostStorages.some(({ storage }) => storage === s.storage))
-      found.push({
-        ...bare,
+  const isSingleNode = inventory.nodes.length === 1;
+  const isOnlyOnTarget = (nodes: readonly string[]) => namesOnlyNode(nodes, target.id) && !isSingleNode;
+  const dependents: Dependent[] = [];
+  for (const entry of storages ?? []) {
+    if (isOnlyOnTarget(entry.nodes) && !loss?.lostStorages.some(({ storage }) => storage === entry.storage))
+      dependents.push({
+        ...NO_DETAILS,
         kind: 'storage',
-        id: s.storage,
-        status: s.enabled ? undefined : 'disabled',
+        id: entry.storage,
+        status: entry.enabled ? undefined : 'disabled',
         why: ['exists only on this node'],
         effect: 'its contents would be unavailable',
       });
   }
-  for (const id of new Set((mappings ?? []).map((m) => m.id))) {
-    if (only((mappings ?? []).filter((m) => m.id === id).map((m) => m.node)))
-      found.push({
-        ...bare,
+  for (const id of new Set((mappings ?? []).map((mapping) => mapping.id))) {
+    if (isOnlyOnTarget((mappings ?? []).filter((mapping) => mapping.id === id).map((mapping) => mapping.node)))
+      dependents.push({
+        ...NO_DETAILS,
         kind: 'mapping',
         id,
         why: ['exists only on this node'],
@@ -172,10 +185,16 @@ function onlyOnNode({ storages, mappings, zones, target, inventory, loss }: Impa
       });
   }
   for (const zone of zones ?? []) {
-    if (only(zoneNodes(zone)))
-      found.push({ ...bare, kind: 'zone', id: zone.id, why: ['limited to this node'], effect: 'its VNets exist only here' });
+    if (isOnlyOnTarget(zoneNodes(zone)))
+      dependents.push({
+        ...NO_DETAILS,
+        kind: 'zone',
+        id: zone.id,
+        why: ['limited to this node'],
+        effect: 'its VNets exist only here',
+      });
   }
-  return found;
+  return dependents;
 }
 
 /** Zones, VNets and nodes that use a bridge or VLAN. */
@@ -187,7 +206,7 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
     if (target.kind === 'bridge' && zone.settings.get('bridge') === target.id) {
       const names = vnetsOf(zone).map((v) => v.id);
       found.push({
-        ...bare,
+        ...NO_DETAILS,
         kind: 'zone',
         id: zone.id,
         why: ['uses this bridge'],
@@ -201,7 +220,7 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
     for (const vnet of vnetsOf(zone)) {
       if (Number(vnet.settings.get('tag')) === Number(target.id))
         found.push({
-          ...bare,
+          ...NO_DETAILS,
           kind: 'vnet',
           id: vnet.id,
           why: [`uses this VLAN in zone ${zone.id}`],
@@ -210,20 +229,20 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
     }
   }
   for (const { node, interfaces } of networks ?? []) {
-    const own = interfaces.filter((i) =>
-      target.kind === 'vlan' ? i.vlanId === Number(target.id) : i.name === target.id || i.vlanDevice === target.id,
+    const own = interfaces.filter((iface) =>
+      target.kind === 'vlan' ? iface.vlanId === Number(target.id) : iface.name === target.id || iface.vlanDevice === target.id,
     );
-    const addressed = own.filter((i) => i.addresses.length > 0);
+    const addressed = own.filter((iface) => iface.addresses.length > 0);
     if (addressed.length === 0) continue;
     const ip = memberIps?.get(node);
-    const cluster = ip !== undefined && addressed.some((i) => i.addresses.some((a) => a.split('/')[0] === ip));
+    const cluster = ip !== undefined && addressed.some((iface) => iface.addresses.some((a) => a.split('/')[0] === ip));
     found.push({
       kind: 'node',
       id: node,
       name: undefined,
       node,
       status: 'online',
-      why: addressed.map((i) => `${i.name}: ${i.addresses.join(', ')}`),
+      why: addressed.map((iface) => `${iface.name}: ${iface.addresses.join(', ')}`),
       effect: cluster ? 'would lose its cluster address' : 'would lose this address',
     });
   }
@@ -236,7 +255,9 @@ export function impactNotes(facts: ImpactFacts, configs: ConfigScan['configs']):
   if (target.kind === 'node') return nodeNotes(facts);
   if (target.kind === 'storage') return [...serverNotes(facts, configs), ...storageNotes(facts)];
   if (target.kind === 'mapping') {
-    const nodes = [...new Set((facts.mappings ?? []).filter((m) => m.id === target.id).map((m) => m.node))].sort(byText);
+    const nodes = [
+      ...new Set((facts.mappings ?? []).filter((mapping) => mapping.id === target.id).map((mapping) => mapping.node)),
+    ].sort(byText);
     return nodes.length === 0 ? [] : [`Mapping ${target.id} is defined on ${inSentence(nodes)}.`];
   }
   return target.kind === 'bridge' ? bridgeNotes(facts) : [];
@@ -248,7 +269,9 @@ export function impactNext({ target, inventory, storages }: ImpactFacts): readon
   if (kind === 'node' && isOnline(inventory.nodes, id))
     return [suggestCall('get_node_status', `node=${id} sections=reboot plans a reboot`)];
   const content =
-    storages?.find((s) => s.storage === id)?.content ?? inventory.storages.find((s) => s.storage === id)?.content ?? [];
+    storages?.find((entry) => entry.storage === id)?.content ??
+    inventory.storages.find((entry) => entry.storage === id)?.content ??
+    [];
   return kind === 'storage' && content.includes('backup')
     ? [suggestCall('list_storage_content', `storage=${id} content=backup lists the backups on it`)]
     : [];
@@ -286,14 +309,14 @@ function serverNotes({ target, inventory, storages = [], networks = [] }: Impact
 }
 
 function storageNotes({ target, inventory, storages }: ImpactFacts): readonly string[] {
-  const definition = storages?.find((s) => s.storage === target.id);
-  const rows = inventory.storages.filter((s) => s.storage === target.id);
-  const dead = rows.filter((r) => r.status === 'inactive').map((r) => r.node);
+  const definition = storages?.find((entry) => entry.storage === target.id);
+  const rows = inventory.storages.filter((entry) => entry.storage === target.id);
+  const inactiveNodes = rows.filter((row) => row.status === 'inactive').map((row) => row.node);
   const notes: string[] = [];
   if (definition?.enabled === false) notes.push(`Storage ${target.id} is already disabled.`);
-  else if (dead.length > 0)
+  else if (inactiveNodes.length > 0)
     notes.push(
-      `Storage ${target.id} can't be reached from ${dead.join(', ')} now: guests there that use it are already affected.`,
+      `Storage ${target.id} can't be reached from ${inactiveNodes.join(', ')} now: guests there that use it are already affected.`,
     );
   const shared = definition?.shared ?? rows[0]?.shared;
   if (shared === false && rows.length > 1)
@@ -303,12 +326,12 @@ function storageNotes({ target, inventory, storages }: ImpactFacts): readonly st
 
 function bridgeNotes({ target, networks, allBridgesVisible }: ImpactFacts): readonly string[] {
   const nodesWithBridge = (networks ?? [])
-    .filter(({ interfaces }) => interfaces.some((i) => i.name === target.id))
+    .filter(({ interfaces }) => interfaces.some((iface) => iface.name === target.id))
     .map(({ node }) => node);
   if (networks === undefined || networks.length === 0) return [];
   if (nodesWithBridge.length === 0 && allBridgesVisible !== true) return [];
   return nodesWithBridge.length === 0
-    ? [`No bridge ${target.id} on ${networks.map((n) => n.node).join(', ')}.`]
+    ? [`No bridge ${target.id} on ${networks.map((entry) => entry.node).join(', ')}.`]
     : [
         `${target.id} is a bridge on ${inSentence(nodesWithBridge)}${nodesWithBridge.length > 1 ? '; a failure on one node affects only the guests there' : ''}.`,
       ];

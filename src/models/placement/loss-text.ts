@@ -19,24 +19,25 @@ function goesDown({ guest, options }: Recovery): boolean {
 export function describeRecovery(withQuorumLoss: Recovery): string {
   // A lost quorum hinders every guest alike, so the sentence goes on to what holds once it is back.
   const recovery = disregarding(withQuorumLoss, (obstacle) => obstacle.what === 'quorum' && obstacle.recovery === 'no');
-  const once = recovery.obstacles.length < withQuorumLoss.obstacles.length ? 'once quorum is restored, ' : '';
+  const quorumClause = recovery.obstacles.length < withQuorumLoss.obstacles.length ? 'once quorum is restored, ' : '';
   const { guest, isHa, replica } = recovery;
-  const stops = describeStop(recovery);
-  const deciding = decisive(recovery.obstacles, 'recovery');
-  const why = `(${detailsOf(deciding)})`;
+  const stopClause = describeStop(recovery);
+  const decisiveObstacles = decisive(recovery.obstacles, 'recovery');
+  const why = `(${detailsOf(decisiveObstacles)})`;
   switch (outcomeOf(recovery)) {
     case 'stays down':
-      if (deciding.every(({ what }) => what === 'VLAN')) return `${stops}; elsewhere it would have no network ${why}`;
-      return isHa ? `${stops}; HA can't start it elsewhere ${why}` : `${stops} until the node is back ${why}`;
+      if (decisiveObstacles.every(({ what }) => what === 'VLAN'))
+        return `${stopClause}; elsewhere it would have no network ${why}`;
+      return isHa ? `${stopClause}; HA can't start it elsewhere ${why}` : `${stopClause} until the node is back ${why}`;
     case 'unknown':
-      return `${stops}; can't tell whether ${isHa ? 'HA can start it' : 'it can start'} elsewhere ${why}`;
+      return `${stopClause}; can't tell whether ${isHa ? 'HA can start it' : 'it can start'} elsewhere ${why}`;
     case 'no memory':
     case 'may fail':
-      return `${stops}; ${once}it may fail to start elsewhere ${why}`;
+      return `${stopClause}; ${quorumClause}it may fail to start elsewhere ${why}`;
     case 'stale replica':
     case 'restarts':
-      if (guest.template && replica === undefined) return `${stops}; its disks are on shared storage`;
-      return `${stops}; ${once}${describeRestart(recovery)}`;
+      if (guest.template && replica === undefined) return `${stopClause}; its disks are on shared storage`;
+      return `${stopClause}; ${quorumClause}${describeRestart(recovery)}`;
   }
 }
 
@@ -51,21 +52,21 @@ function describeRestart({ isHa, options, replica, obstacles }: Recovery): strin
   const age = formatDuration(replica.age);
   const risks = new Set(obstacles.map(({ what }) => what));
   if (!risks.has('replica')) return `${start} from its replica, which is ${age} old`;
-  const others = [...risks].filter((what) => what !== 'replica');
-  const further = others.length === 0 ? '' : `; also at risk: ${others.join(', ')}`;
-  return `${start} from its replica, LOSING ${age} of changes (replication is ${replica.status})${further}`;
+  const otherRisks = [...risks].filter((what) => what !== 'replica');
+  const riskClause = otherRisks.length === 0 ? '' : `; also at risk: ${otherRisks.join(', ')}`;
+  return `${start} from its replica, LOSING ${age} of changes (replication is ${replica.status})${riskClause}`;
 }
 
 const HA_PHRASES: readonly (readonly [RecoveryOutcome, (recoveries: readonly Recovery[]) => string])[] = [
   ['restarts', (recoveries) => `HA would restart ${counted(recoveries.length, 'guest')}`],
-  ['stale replica', (recoveries) => `${vmids(recoveries)} would restart from a stale replica`],
+  ['stale replica', (recoveries) => `${listVmids(recoveries)} would restart from a stale replica`],
   ['no memory', (recoveries) => `no memory for ${counted(recoveries.length, 'HA guest')}`],
-  ['may fail', (recoveries) => `HA may fail to start ${vmids(recoveries)}`],
-  ['stays down', (recoveries) => `HA can't recover ${vmids(recoveries)}`],
+  ['may fail', (recoveries) => `HA may fail to start ${listVmids(recoveries)}`],
+  ['stays down', (recoveries) => `HA can't recover ${listVmids(recoveries)}`],
   ['unknown', (recoveries) => `can't tell for ${counted(recoveries.length, 'HA guest')}`],
 ];
 
-function vmids(recoveries: readonly Recovery[]): string {
+function listVmids(recoveries: readonly Recovery[]): string {
   return shortList(
     recoveries.map(({ guest }) => guest.vmid),
     3,
@@ -79,10 +80,10 @@ function vmids(recoveries: readonly Recovery[]): string {
  */
 export function describeLoss(loss: NodeLoss, running: readonly Task[] = []): string | undefined {
   const { node, quorum, fenced, ceph, lostStorages, recoveries, model } = loss;
-  const unknown = recoveries.filter((recovery) => recovery.guest.status === 'unknown' && !goesDown(recovery)).length;
+  const unknownCount = recoveries.filter((recovery) => recovery.guest.status === 'unknown' && !goesDown(recovery)).length;
   const parts = [
     ...describeGuests(loss),
-    ...(unknown === 0 ? [] : [`${counted(unknown, 'guest')} in an unknown state`]),
+    ...(unknownCount === 0 ? [] : [`${counted(unknownCount, 'guest')} in an unknown state`]),
     ...(quorum === 'lost' ? [describeQuorumLoss(fenced)] : []),
     ...(quorum === 'unknown' ? ["can't tell whether quorum holds"] : []),
     ...(ceph === undefined ? [] : [describeStall(ceph)]),
@@ -96,17 +97,17 @@ export function describeLoss(loss: NodeLoss, running: readonly Task[] = []): str
 }
 
 function describeGuests({ quorum, recoveries }: NodeLoss): readonly string[] {
-  const down = recoveries.filter(goesDown);
+  const goingDown = recoveries.filter(goesDown);
   const canHaAct = quorum !== 'lost' && quorum !== 'not needed';
-  const managed = down.filter(({ isHa }) => canHaAct && isHa);
-  const byOutcome = groupBy(managed, outcomeOf);
-  const rest = down.filter(({ isHa }) => !(canHaAct && isHa));
-  const running = rest.filter(({ guest }) => guest.status === 'running').length;
-  const halted = rest.length - running;
+  const recoveredByHa = goingDown.filter(({ isHa }) => canHaAct && isHa);
+  const byOutcome = groupBy(recoveredByHa, outcomeOf);
+  const notRecovered = goingDown.filter(({ isHa }) => !(canHaAct && isHa));
+  const runningCount = notRecovered.filter(({ guest }) => guest.status === 'running').length;
+  const haltedCount = notRecovered.length - runningCount;
   return [
     ...HA_PHRASES.flatMap(([outcome, phrase]) => (byOutcome.has(outcome) ? [phrase(byOutcome.get(outcome) ?? [])] : [])),
-    ...(running === 0 ? [] : [`${counted(running, managed.length === 0 ? 'guest' : 'other')} would stop`]),
-    ...(halted === 0 ? [] : [`${counted(halted, 'paused or waiting guest')} would be down`]),
+    ...(runningCount === 0 ? [] : [`${counted(runningCount, recoveredByHa.length === 0 ? 'guest' : 'other')} would stop`]),
+    ...(haltedCount === 0 ? [] : [`${counted(haltedCount, 'paused or waiting guest')} would be down`]),
   ];
 }
 
@@ -119,7 +120,7 @@ export function describeStall({ isCertain, why, storages }: CephStall): string {
   return `all guests on ${storages.join(', ')} ${isCertain ? 'would' : 'may'} hang (${why})`;
 }
 
-export function describeLostStorages(lost: readonly ServedStorage[]): string {
-  const names = `${lost.length === 1 ? 'storage' : 'storages'} ${lost.map(({ storage }) => storage).join(', ')}`;
-  return `${names} ${lost.every(({ isCertain }) => isCertain) ? 'would' : 'may'} go down with it`;
+export function describeLostStorages(lostStorages: readonly ServedStorage[]): string {
+  const names = `${lostStorages.length === 1 ? 'storage' : 'storages'} ${lostStorages.map(({ storage }) => storage).join(', ')}`;
+  return `${names} ${lostStorages.every(({ isCertain }) => isCertain) ? 'would' : 'may'} go down with it`;
 }

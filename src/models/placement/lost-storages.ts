@@ -12,28 +12,30 @@ export function storagesServedFrom({ served }: Model, node: string): readonly Se
 }
 
 /** The guests of other nodes that could have something on these storages. A backup server holds only backups. */
-export function possibleUsers(model: Model, node: string, lost: readonly ServedStorage[]): readonly Guest[] {
+export function possibleUsers(model: Model, node: string, lostStorages: readonly ServedStorage[]): readonly Guest[] {
   const definitions = model.facts.storages ?? [];
-  const mounted = definitions.filter(({ storage, plugin }) => plugin !== 'pbs' && lost.some((one) => one.storage === storage));
+  const mounted = definitions.filter(
+    ({ storage, plugin }) => plugin !== 'pbs' && lostStorages.some((served) => served.storage === storage),
+  );
   const hosts = otherHosts(model, node).filter((host) => mounted.some((definition) => isOnNode(definition, host.node)));
   return hosts.flatMap(({ guests }) => guests).sort((a, b) => a.vmid - b.vmid);
 }
 
-export function usersAmong(model: Model, guests: readonly Guest[], lost: readonly ServedStorage[]): readonly GuestUse[] {
+export function usersAmong(model: Model, guests: readonly Guest[], lostStorages: readonly ServedStorage[]): readonly GuestUse[] {
   const map = { configs: configuredGuests(model, guests), definitions: model.facts.storages ?? [] };
   return guestsOnStorages(
     map,
-    lost.map(({ storage }) => storage),
+    lostStorages.map(({ storage }) => storage),
   );
 }
 
 /** Names the storages that a guest of the node might serve unseen. Undefined if there are none. */
 export function unseenServersNote(model: Model, node: string): string | undefined {
-  const unplaced = unplacedStorages(storageMapOf(model.facts));
-  const unasked = configuredGuests(model, model.hosts.get(node)?.guests ?? [])
+  const withUnknownServer = unplacedStorages(storageMapOf(model.facts));
+  const uncheckedVmids = configuredGuests(model, model.hosts.get(node)?.guests ?? [])
     .filter(({ guest, config }) => mayHideAddress(guest, config) && model.facts.guestAddresses?.has(guest.vmid) !== true)
     .map(({ guest }) => guest.vmid);
-  if (unasked.length === 0 || unplaced.length === 0) return undefined;
-  const names = unplaced.map(({ storage, server }) => `${storage} (${server})`).join(', ');
-  return `Assumed to stay up: ${names}. A guest here could be the server, as the addresses inside ${shortList(unasked)} weren't checked.`;
+  if (uncheckedVmids.length === 0 || withUnknownServer.length === 0) return undefined;
+  const names = withUnknownServer.map(({ storage, server }) => `${storage} (${server})`).join(', ');
+  return `Assumed to stay up: ${names}. A guest here could be the server, as the addresses inside ${shortList(uncheckedVmids)} weren't checked.`;
 }

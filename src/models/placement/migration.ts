@@ -53,25 +53,27 @@ export function migrationOf(model: Model, guest: Guest): Migration {
   const targets = [...model.hosts.values()]
     .filter(({ node }) => node !== guest.node)
     .map((host): TargetNode => {
-      const obstacles = host.status === 'online' ? options.at(host).toSorted((a, b) => weight(b) - weight(a)) : [offline(host)];
-      const all = [...general, ...obstacles];
+      const obstacles =
+        host.status === 'online' ? options.at(host).toSorted((a, b) => severity(b) - severity(a)) : [offlineNodeObstacle(host)];
+      const allObstacles = [...general, ...obstacles];
       return {
         host,
         obstacles,
-        live: verdictOf(all, 'live'),
-        offline: verdictOf(all, 'offline'),
-        recovery: verdictOf(all, 'recovery'),
+        live: verdictOf(allObstacles, 'live'),
+        offline: verdictOf(allObstacles, 'offline'),
+        recovery: verdictOf(allObstacles, 'recovery'),
       };
     })
-    .sort((a, b) => RANK[a.live] - RANK[b.live] || RANK[a.offline] - RANK[b.offline] || freeOn(b) - freeOn(a));
-  const best = (way: Way) => targets.reduce<MoveVerdict>((found, t) => (RANK[t[way]] < RANK[found] ? t[way] : found), 'no');
-  const order = (obstacle: Obstacle) => EFFECTS.indexOf(effectOf(obstacle));
+    .sort((a, b) => RANK[a.live] - RANK[b.live] || RANK[a.offline] - RANK[b.offline] || freeMemoryOf(b) - freeMemoryOf(a));
+  const bestVerdict = (way: Way) =>
+    targets.reduce<MoveVerdict>((best, target) => (RANK[target[way]] < RANK[best] ? target[way] : best), 'no');
+  const effectRank = (obstacle: Obstacle) => EFFECTS.indexOf(effectOf(obstacle));
   const ifNodeFails = predictRecovery(options);
   return {
-    live: best('live'),
-    offline: best('offline'),
+    live: bestVerdict('live'),
+    offline: bestVerdict('offline'),
     recovery: ifNodeFails.verdict,
-    obstacles: general.toSorted((a, b) => order(a) - order(b) || byText(a.what, b.what)),
+    obstacles: general.toSorted((a, b) => effectRank(a) - effectRank(b) || byText(a.what, b.what)),
     targets,
     copies: parsed === undefined ? 0 : totalSize(copiedVolumes(parsed)),
     ifNodeFails,
@@ -79,15 +81,15 @@ export function migrationOf(model: Model, guest: Guest): Migration {
   };
 }
 
-function offline({ status }: Host): Obstacle {
+function offlineNodeObstacle({ status }: Host): Obstacle {
   return { what: 'node', live: 'no', offline: 'no', recovery: 'no', detail: `node status: ${status}` };
 }
 
-function weight({ live, offline, recovery }: Obstacle): number {
+function severity({ live, offline, recovery }: Obstacle): number {
   return RANK[live] + RANK[offline] + RANK[recovery];
 }
 
-function freeOn({ host }: TargetNode): number {
+function freeMemoryOf({ host }: TargetNode): number {
   return host.freeMemory ?? -1;
 }
 
@@ -104,25 +106,26 @@ export function describeMigration({
   offline,
   ifNodeFails: { guest },
 }: Migration): string {
-  const [nearest] = targets;
-  if (nearest === undefined) return "it can't migrate: there is no other node";
+  const [bestTarget] = targets;
+  if (bestTarget === undefined) return "it can't migrate: there is no other node";
   const live = isStopped(guest) ? 'no' : liveIfRunning;
-  const nodes = (way: Way, verdict: MoveVerdict) =>
+  const nodesWith = (way: Way, verdict: MoveVerdict) =>
     shortList(targets.filter((target) => target[way] === verdict).map(({ host }) => host.node));
   const mode = offlineMode(guest);
-  const riskyLive = `live migration to ${nodes('live', 'risky')} is risky`;
-  const further = live === 'risky' ? `; ${riskyLive}` : '';
+  const riskyLive = `live migration to ${nodesWith('live', 'risky')} is risky`;
+  const liveRiskClause = live === 'risky' ? `; ${riskyLive}` : '';
 
-  if (live === 'yes') return `it can be live-migrated to ${nodes('live', 'yes')}`;
-  if (offline === 'yes' && mode === ' offline') return `it can migrate offline to ${nodes('offline', 'yes')}${further}`;
-  if (offline === 'yes') return `it can migrate to ${nodes('offline', 'yes')}${mode}${further}`;
-  if (live === 'risky' && nodes('offline', 'risky') === nodes('live', 'risky'))
-    return `migrating to ${nodes('live', 'risky')} is risky, live or offline`;
-  if (offline === 'risky') return `migrating to ${nodes('offline', 'risky')}${mode} is risky${further}`;
+  if (live === 'yes') return `it can be live-migrated to ${nodesWith('live', 'yes')}`;
+  if (offline === 'yes' && mode === ' offline')
+    return `it can migrate offline to ${nodesWith('offline', 'yes')}${liveRiskClause}`;
+  if (offline === 'yes') return `it can migrate to ${nodesWith('offline', 'yes')}${mode}${liveRiskClause}`;
+  if (live === 'risky' && nodesWith('offline', 'risky') === nodesWith('live', 'risky'))
+    return `migrating to ${nodesWith('live', 'risky')} is risky, live or offline`;
+  if (offline === 'risky') return `migrating to ${nodesWith('offline', 'risky')}${mode} is risky${liveRiskClause}`;
   if (live === 'risky') return riskyLive;
-  const all = [...obstacles, ...nearest.obstacles];
-  if (offline === 'unknown') return `can't tell whether it can migrate (${topicsOf(all, 'offline', 'unknown')})`;
-  if (live === 'unknown') return `can't tell whether it can migrate live (${topicsOf(all, 'live', 'unknown')})`;
+  const allObstacles = [...obstacles, ...bestTarget.obstacles];
+  if (offline === 'unknown') return `can't tell whether it can migrate (${topicsOf(allObstacles, 'offline', 'unknown')})`;
+  if (live === 'unknown') return `can't tell whether it can migrate live (${topicsOf(allObstacles, 'live', 'unknown')})`;
   const blockers = topicsOf(obstacles, 'offline', 'no');
   // The details of these begin with their topic.
   if (blockers === 'HA') return `it can't migrate: ${detailsOf(decisive(obstacles, 'offline'))}`;

@@ -13,15 +13,15 @@ export function missingVlansOf(
   model: Model,
   guests: readonly { readonly guest: Guest; readonly config?: GuestConfig | undefined }[],
 ): readonly { readonly guest: Guest; readonly obstacles: readonly Obstacle[] }[] {
-  return [...groupBy(guests, ({ guest }) => guest.node)].flatMap(([node, here]) => {
+  return [...groupBy(guests, ({ guest }) => guest.node)].flatMap(([node, nodeGuests]) => {
     const cluster = clusterWithout(model, node);
-    return here.flatMap(({ guest, config }) => {
-      const { general, at } = moveOptions(cluster, guest, 'recovery', config);
-      const blocks = ({ what, recovery }: Obstacle) => recovery === 'no' && what !== 'quorum' && what !== 'Ceph';
-      if (general.some(blocks)) return [];
+    return nodeGuests.flatMap(({ guest, config }) => {
+      const { general, at: obstaclesOn } = moveOptions(cluster, guest, 'recovery', config);
+      const isBlocker = ({ what, recovery }: Obstacle) => recovery === 'no' && what !== 'quorum' && what !== 'Ceph';
+      if (general.some(isBlocker)) return [];
       const obstacles = otherHosts(model, node).flatMap((host) => {
-        const found = at(host).filter(blocks);
-        return found.every(({ what }) => what === 'VLAN') ? found : [];
+        const blockers = obstaclesOn(host).filter(isBlocker);
+        return blockers.every(({ what }) => what === 'VLAN') ? blockers : [];
       });
       return obstacles.length === 0 ? [] : [{ guest, obstacles }];
     });

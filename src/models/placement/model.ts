@@ -102,23 +102,23 @@ export type StorageFacts = Pick<StorageDefinition, 'storage' | 'shared' | 'conte
 
 export function modelOf(facts: PlacementFacts): Model {
   const { inventory } = facts;
-  const guests = groupBy(inventory.guests, (guest) => guest.node);
-  const rows = groupBy(inventory.storages, (row) => row.node);
+  const guestsByNode = groupBy(inventory.guests, (guest) => guest.node);
+  const storageRowsByNode = groupBy(inventory.storages, (row) => row.node);
   const ha = compileHa(facts.ha, inventory);
   const hosts = inventory.nodes.map((node): Host => {
-    const here = guests.get(node.node) ?? [];
+    const nodeGuests = guestsByNode.get(node.node) ?? [];
     const interfaces = facts.interfaces?.get(node.node);
     return {
-      guests: here,
-      load: ha === undefined ? 0 : here.filter((guest) => countsAsLoad(ha, guest)).length,
+      guests: nodeGuests,
+      load: ha === undefined ? 0 : nodeGuests.filter((guest) => countsAsLoad(ha, guest)).length,
       freeMemory: node.status === 'online' ? nodeMemory(node, facts.zfsCaches)?.free : undefined,
-      storages: new Map(rows.get(node.node)?.map((row) => [row.storage, row])),
+      storages: new Map(storageRowsByNode.get(node.node)?.map((row) => [row.storage, row])),
       interfaces: interfaces && new Map(interfaces.map((entry) => [entry.name, entry])),
       zones: new Map(inventory.networks.flatMap((zone) => (zone.node === node.node ? [[zone.id, zone.status]] : []))),
       ...node,
     };
   });
-  const listed = inventory.storages.map(
+  const inventoryStorages = inventory.storages.map(
     ({ storage, shared, content, plugin }): StorageFacts => ({ storage, shared, content, plugin: plugin ?? 'unknown' }),
   );
   return {
@@ -126,7 +126,7 @@ export function modelOf(facts: PlacementFacts): Model {
     hosts: new Map(hosts.map((host) => [host.node, host])),
     online: hosts.filter((host) => host.status === 'online'),
     ha,
-    storages: new Map([...listed, ...(facts.storages ?? [])].map((storage) => [storage.storage, storage])),
+    storages: new Map([...inventoryStorages, ...(facts.storages ?? [])].map((storage) => [storage.storage, storage])),
     replicas: groupBy(facts.replicas ?? [], ({ job }) => job.vmid),
     served: servedStorages(storageMapOf(facts)),
   };

@@ -67,14 +67,17 @@ export interface MoveOptions extends Situation {
   at(host: Host): readonly Obstacle[];
 }
 
-const STATE = tableOf(STATE_RULES);
-const NODE_STATE = tableOf(NODE_STATE_RULES);
-const STORAGE_SERVERS = tableOf(STORAGE_SERVER_RULES);
-const GUEST = tableOf([...VOLUME_RULES, ...SETTING_RULES]);
+const STATE_TABLE = tableOf(STATE_RULES);
+const NODE_STATE_TABLE = tableOf(NODE_STATE_RULES);
+const STORAGE_SERVER_TABLE = tableOf(STORAGE_SERVER_RULES);
+const GUEST_TABLE = tableOf([...VOLUME_RULES, ...SETTING_RULES]);
 /** The tables for a target, each with the guests that it concerns. Skipping the others keeps thousands of guests cheap. */
 const TARGET_TABLES: readonly (readonly [Table<GuestOnTarget>, (parsed: ParsedGuest) => boolean])[] = [
   [tableOf(SHARED_STORAGE_RULES), () => true],
-  [tableOf(LOCAL_STORAGE_RULES), ({ volumes, localStorages }) => localStorages.length > 0 || volumes.some((v) => v.isLocal)],
+  [
+    tableOf(LOCAL_STORAGE_RULES),
+    ({ volumes, localStorages }) => localStorages.length > 0 || volumes.some((volume) => volume.isLocal),
+  ],
   [tableOf(REPLICA_RULES), ({ replicas }) => replicas.length > 0],
   [tableOf(MAPPING_RULES), ({ devices }) => devices.length > 0],
   [tableOf(BRIDGE_RULES), ({ links }) => links.length > 0],
@@ -83,7 +86,7 @@ const TARGET_TABLES: readonly (readonly [Table<GuestOnTarget>, (parsed: ParsedGu
   [tableOf(CPU_TYPE_RULES), ({ config }) => dependsOnCpu(config, false)],
   [tableOf(VERSION_RULES), needsUidSupport],
 ];
-const UNREAD: Obstacle = {
+const UNREAD_CONFIG: Obstacle = {
   what: 'configuration',
   live: 'unknown',
   offline: 'unknown',
@@ -108,10 +111,10 @@ export function moveOptions(
   const parsed = config && parseGuest(model, guest, config);
   const general = generalObstacles(cluster, situation, parsed, purpose);
   // Sharing pays only for HA's guests, which are judged on many nodes.
-  const judgeTarget = parsed === undefined ? () => [] : targetJudge(parsed, purpose, move?.options && judged);
+  const judgeTarget = parsed === undefined ? () => [] : createTargetJudge(parsed, purpose, move?.options && judged);
   const at = (host: Host): readonly Obstacle[] => {
-    const found = applyRows(NODE_STATE[purpose], { model, guest, resource, constraints, quorum, move, host }, []);
-    return found.length === 0 ? judgeTarget(host) : [...found, ...judgeTarget(host)];
+    const obstacles = applyRows(NODE_STATE_TABLE[purpose], { model, guest, resource, constraints, quorum, move, host }, []);
+    return obstacles.length === 0 ? judgeTarget(host) : [...obstacles, ...judgeTarget(host)];
   };
   return { model, guest, resource, constraints, quorum, move, parsed, general, at };
 }
@@ -123,14 +126,14 @@ function generalObstacles(
   purpose: Purpose,
 ): readonly Obstacle[] {
   if (model.hosts.size === 1) return [ONLY_NODE];
-  const found = applyRows(STATE[purpose], situation, []);
-  if (parsed === undefined) return [...found, UNREAD];
-  applyRows(GUEST[purpose], parsed, found);
-  if (lostStorages.length > 0) applyRows(STORAGE_SERVERS[purpose], { parsed, lostStorages }, found);
-  return [...found, ...stalledBy(ceph, parsed), ...stoppedNow(parsed)];
+  const obstacles = applyRows(STATE_TABLE[purpose], situation, []);
+  if (parsed === undefined) return [...obstacles, UNREAD_CONFIG];
+  applyRows(GUEST_TABLE[purpose], parsed, obstacles);
+  if (lostStorages.length > 0) applyRows(STORAGE_SERVER_TABLE[purpose], { parsed, lostStorages }, obstacles);
+  return [...obstacles, ...cephStallObstacles(ceph, parsed), ...cephStoppageObstacles(parsed)];
 }
 
-function targetJudge(
+function createTargetJudge(
   parsed: ParsedGuest,
   purpose: Purpose,
   judged?: ClusterWithoutNode['judged'],
@@ -140,24 +143,24 @@ function targetJudge(
   if (key !== undefined) judged?.set(key, known);
   let tables: readonly Rows<GuestOnTarget>[] | undefined;
   return (host) => {
-    let found = known.get(host);
-    if (found === undefined) {
+    let obstacles = known.get(host);
+    if (obstacles === undefined) {
       tables ??= TARGET_TABLES.filter(([, concerns]) => concerns(parsed)).map(([table]) => table[purpose]);
       const onTarget = { parsed, host };
-      found = tables.reduce<Obstacle[]>((all, rows) => applyRows(rows, onTarget, all), []);
-      known.set(host, found);
+      obstacles = tables.reduce<Obstacle[]>((all, rows) => applyRows(rows, onTarget, all), []);
+      known.set(host, obstacles);
     }
-    return found;
+    return obstacles;
   };
 }
 
-function stalledBy(ceph: CephStall | undefined, { sharedStorages }: ParsedGuest): readonly Obstacle[] {
+function cephStallObstacles(ceph: CephStall | undefined, { sharedStorages }: ParsedGuest): readonly Obstacle[] {
   if (ceph === undefined || !sharedStorages.some((storage) => ceph.storages.includes(storage))) return [];
   return [{ what: 'Ceph', live: 'yes', offline: 'yes', recovery: ceph.isCertain ? 'no' : 'unknown', detail: ceph.why }];
 }
 
 /** A live migration flushes the guest's disks, and a start opens them. */
-function stoppedNow({ model, sharedStorages }: ParsedGuest): readonly Obstacle[] {
+function cephStoppageObstacles({ model, sharedStorages }: ParsedGuest): readonly Obstacle[] {
   return sharedStorages.flatMap((storage): readonly Obstacle[] => {
     const { why, isCertain, stopsReads } = model.facts.stoppages?.get(storage) ?? {};
     if (why === undefined) return [];
@@ -190,7 +193,7 @@ export function bestDestination(options: MoveOptions, hosts: readonly Host[], wa
 }
 
 /** If a start fails for one of these, HA can still move the guest on to the next node. */
-const RELOCATABLE: ReadonlySet<Topic> = new Set(['bridge', 'mapped devices', 'CPUs', 'CPU type']);
+const RELOCATABLE_TOPICS: ReadonlySet<Topic> = new Set(['bridge', 'mapped devices', 'CPUs', 'CPU type']);
 
 /**
  * What HA's choice leads to. HA doesn't look at disks, devices or networks, and the load decides among the nodes that its rules
@@ -220,7 +223,7 @@ export function haDestination(options: MoveOptions, way: Way): Destination {
   const movesOn =
     way === 'recovery' &&
     failing.length <= (resource?.maxRelocate ?? 1) &&
-    failing.every(({ obstacles }) => decisive(obstacles, way).every(({ what }) => RELOCATABLE.has(what)));
+    failing.every(({ obstacles }) => decisive(obstacles, way).every(({ what }) => RELOCATABLE_TOPICS.has(what)));
   if (trap === undefined || movesOn) return worst;
   const detail = `HA may choose ${trap.host.node}, but ${detailsOf(decisive(trap.obstacles, way))}`;
   const reasons = failing.flatMap(({ obstacles }) => decisive(obstacles, way));

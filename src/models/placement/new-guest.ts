@@ -36,7 +36,7 @@ export interface Candidate {
 }
 
 /** Best first. */
-const FAILOVERS: readonly (FailoverVerdict | undefined)[] = [
+const FAILOVER_ORDER: readonly (FailoverVerdict | undefined)[] = [
   'nothing-runs',
   'fits',
   'fits-by-use',
@@ -45,7 +45,7 @@ const FAILOVERS: readonly (FailoverVerdict | undefined)[] = [
   'no-other-node',
   undefined,
 ];
-const FITS: readonly Candidate['fits'][] = ['yes', 'unknown', 'no'];
+const FIT_ORDER: readonly Candidate['fits'][] = ['yes', 'unknown', 'no'];
 
 /**
  * Ranks the storages that take guest disks by the room that is left. In a cluster, those come first that outlast a node.
@@ -69,26 +69,26 @@ export function spacesFor(
         return { storage, fits: undefined, isTight, freeAfter: undefined, ceph };
       return { storage, fits: bytes >= disk, isTight, freeAfter: bytes - disk, ceph };
     })
-    .sort((a, b) => Number(isSafe(model, b)) - Number(isSafe(model, a)) || roomIn(b) - roomIn(a));
+    .sort((a, b) => Number(survivesNodeLoss(model, b)) - Number(survivesNodeLoss(model, a)) || roomRank(b) - roomRank(a));
 }
 
-function isSafe({ hosts }: Model, { fits, storage, ceph }: Space): boolean {
+function survivesNodeLoss({ hosts }: Model, { fits, storage, ceph }: Space): boolean {
   return hosts.size > 1 && fits === true && storage.shared && ceph?.risk === undefined;
 }
 
 /** A storage of unknown size ranks between those that fit and those that don't. */
-function roomIn({ freeAfter = -0.5 }: Space): number {
+function roomRank({ freeAfter = -0.5 }: Space): number {
   return freeAfter;
 }
 
 /** Ranks the nodes: those that fit first, then by what becomes of failover, then by the memory that is left. */
-export function candidatesFor(model: Model, hosts: readonly Host[], wish: Wish, spaces: readonly Space[]): readonly Candidate[] {
+export function candidatesFor(model: Model, hosts: readonly Host[], size: Wish, spaces: readonly Space[]): readonly Candidate[] {
   return hosts
-    .map((host) => candidateOf(model, host, wish, spaces))
+    .map((host) => candidateOf(model, host, size, spaces))
     .sort(
       (a, b) =>
-        FITS.indexOf(a.fits) - FITS.indexOf(b.fits) ||
-        FAILOVERS.indexOf(a.failover) - FAILOVERS.indexOf(b.failover) ||
+        FIT_ORDER.indexOf(a.fits) - FIT_ORDER.indexOf(b.fits) ||
+        FAILOVER_ORDER.indexOf(a.failover) - FAILOVER_ORDER.indexOf(b.failover) ||
         (b.memoryAfter ?? 0) - (a.memoryAfter ?? 0),
     );
 }
@@ -110,15 +110,17 @@ function candidateOf(model: Model, host: Host, { memory = 0, disk }: Wish, space
 }
 
 export function worstFailover(model: Model): FailoverVerdict | undefined {
-  const ranks = model.online.map(({ node }) => FAILOVERS.indexOf(failoverOf(model, node).verdict));
-  return FAILOVERS[Math.max(...ranks)];
+  const ranks = model.online.map(({ node }) => FAILOVER_ORDER.indexOf(failoverOf(model, node).verdict));
+  return FAILOVER_ORDER[Math.max(...ranks)];
 }
 
 /** The model as it would be with a guest that uses all of this memory. */
 function withGuest({ facts }: Model, { node }: Host, memory: number): Model {
   const { inventory } = facts;
   const guest: Guest = { ...NEW_GUEST, node, mem: memory, maxMem: memory };
-  const nodes = inventory.nodes.map((n) => (n.node === node && n.mem !== undefined ? { ...n, mem: n.mem + memory } : n));
+  const nodes = inventory.nodes.map((entry) =>
+    entry.node === node && entry.mem !== undefined ? { ...entry, mem: entry.mem + memory } : entry,
+  );
   return modelOf({ ...facts, inventory: { ...inventory, nodes, guests: [...inventory.guests, guest] } });
 }
 

@@ -33,14 +33,14 @@ export function whyStaysOff({ model, guest, parsed, resource }: MoveOptions, fac
   if (parsed === undefined) return undefined;
   const { config } = parsed;
   const { inventory, storages } = model.facts;
-  const isDefined = parsed.needed.every(({ storage, on }) => storage === undefined || on !== undefined);
+  const areStoragesKnown = parsed.needed.every(({ storage, on }) => storage === undefined || on !== undefined);
   const reasons = startObstacles({
     // At boot, a node removes the locks that backups have left behind.
     guest: guest.lock === 'backup' ? { ...guest, lock: undefined } : guest,
     config,
     lost: facts.lostImages.get(guest.vmid),
     node: model.hosts.get(guest.node),
-    definitions: isDefined ? storages : undefined,
+    definitions: areStoragesKnown ? storages : undefined,
     storages: mergeStorages(inventory, storages ?? []),
   }).map(({ text }) => text);
   const blocking = facts.findings.filter(
@@ -56,11 +56,11 @@ export function whyStaysOff({ model, guest, parsed, resource }: MoveOptions, fac
 export function byCheckAndObject(
   findings: readonly CheckFinding[],
 ): readonly (ObjectEvidence & Pick<CheckFinding['check'], 'id' | 'what'>)[] {
-  return [...groupBy(findings, ({ check }) => check)].flatMap(([check, same]) =>
-    evidenceByObject(same.map(({ finding }) => finding)).map((one) => ({
-      ...one,
+  return [...groupBy(findings, ({ check }) => check)].flatMap(([check, checkFindings]) =>
+    evidenceByObject(checkFindings.map(({ finding }) => finding)).map((evidence) => ({
+      ...evidence,
       id: check.id,
-      what: whatHappenedTo(same.filter(({ finding }) => finding.on.name === one.on.name)),
+      what: whatHappenedTo(checkFindings.filter(({ finding }) => finding.on.name === evidence.on.name)),
     })),
   );
 }
@@ -76,21 +76,21 @@ export interface BootFinding extends CheckFinding {
  * @param starting the guests that the node would start
  */
 export function bootFindings(model: Model, node: string, starting: readonly Guest[], facts: BootFacts): readonly BootFinding[] {
-  const elsewhere = model.facts.inventory.guests.filter((guest) => guest.node !== node && isActive(guest));
-  return facts.findings.flatMap((found) => {
-    const vmids = vmidsOf(found.finding.on);
-    const among = (guests: readonly Guest[]) => guests.filter(({ vmid }) => vmids.includes(vmid));
-    const isAlarm = found.severity !== 'info';
-    switch (found.check.atBoot) {
+  const runningElsewhere = model.facts.inventory.guests.filter((guest) => guest.node !== node && isActive(guest));
+  return facts.findings.flatMap((checkFinding) => {
+    const vmids = vmidsOf(checkFinding.finding.on);
+    const affectedAmong = (guests: readonly Guest[]) => guests.filter(({ vmid }) => vmids.includes(vmid));
+    const isAlarm = checkFinding.severity !== 'info';
+    switch (checkFinding.check.atBoot) {
       case 'clashes': {
-        const startsAnew = among(starting).some((guest) => !isActive(guest));
-        const hasRival = vmids.length === 1 || among(starting).length + among(elsewhere).length > 1;
-        return startsAnew && hasRival ? [{ ...found, isHarmful: isAlarm }] : [];
+        const startsAnew = affectedAmong(starting).some((guest) => !isActive(guest));
+        const hasConflict = vmids.length === 1 || affectedAmong(starting).length + affectedAmong(runningElsewhere).length > 1;
+        return startsAnew && hasConflict ? [{ ...checkFinding, isHarmful: isAlarm }] : [];
       }
       case 'endangers the node':
-        return [{ ...found, isHarmful: isAlarm }];
+        return [{ ...checkFinding, isHarmful: isAlarm }];
       case 'may matter':
-        return vmids.length === 0 || among(starting).length > 0 ? [{ ...found, isHarmful: false }] : [];
+        return vmids.length === 0 || affectedAmong(starting).length > 0 ? [{ ...checkFinding, isHarmful: false }] : [];
       default:
         return [];
     }

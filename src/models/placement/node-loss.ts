@@ -40,17 +40,17 @@ export function lossOf(model: Model, node: string): NodeLoss {
   return {
     ...cluster,
     fenced: fencedWith(model, node),
-    recoveries: guests.map((g) => predictRecovery(moveOptions(cluster, g, 'recovery'))),
+    recoveries: guests.map((guest) => predictRecovery(moveOptions(cluster, guest, 'recovery'))),
   };
 }
 
 export function predictRecovery(options: MoveOptions): Recovery {
   const { model, guest, move, parsed, general } = options;
-  const { host, obstacles: there } =
+  const { host, obstacles: targetObstacles } =
     move?.options === undefined
       ? bestDestination(options, otherHosts(model, guest.node), 'recovery')
       : haDestination(options, 'recovery');
-  const obstacles = [...general, ...there].filter(({ recovery }) => recovery !== 'yes');
+  const obstacles = [...general, ...targetObstacles].filter(({ recovery }) => recovery !== 'yes');
   return {
     guest,
     isHa: model.ha === undefined ? isManaged(guest.haState) : options.resource !== undefined,
@@ -62,8 +62,8 @@ export function predictRecovery(options: MoveOptions): Recovery {
 }
 
 /** The recovery that a guest would have without some of its obstacles. */
-export function disregarding(recovery: Recovery, isSetAside: (obstacle: Obstacle) => boolean): Recovery {
-  const obstacles = recovery.obstacles.filter((obstacle) => !isSetAside(obstacle));
+export function disregarding(recovery: Recovery, isIgnored: (obstacle: Obstacle) => boolean): Recovery {
+  const obstacles = recovery.obstacles.filter((obstacle) => !isIgnored(obstacle));
   return { ...recovery, obstacles, verdict: verdictOf(obstacles, 'recovery') };
 }
 

@@ -37,21 +37,21 @@ export interface DependencyTarget {
 }
 
 const HINT = `Use kind:id, e.g. storage:local-lvm; kinds: ${TARGET_KINDS.join(', ')}.`;
-const NAME = /^[A-Za-z][\w.-]{0,99}$/;
+const VALID_NAME = /^[A-Za-z][\w.-]{0,99}$/;
 
 /**
  * Parses a target such as `storage:nas-media`, `node:pve2`, `bridge:vmbr1`, `vnet:lan1`, `vlan:20` or `mapping:gpu-a`. Throws
  * `bad-argument` if it is invalid.
  */
 export function parseTarget(text: string): DependencyTarget {
-  const [, word = '', id = ''] = /^\s*(\w+)\s*[:=]\s*(\S+)\s*$/.exec(text) ?? [];
-  const kind = TARGET_KINDS.find((k) => k === word.toLowerCase());
+  const [, kindText = '', id = ''] = /^\s*(\w+)\s*[:=]\s*(\S+)\s*$/.exec(text) ?? [];
+  const kind = TARGET_KINDS.find((candidate) => candidate === kindText.toLowerCase());
   if (kind === undefined) {
     const quoted = JSON.stringify(text.slice(0, 60));
     throw new ApiError('bad-argument', `depends_on: ${quoted} does not specify a kind.`, { hint: HINT });
   }
   if (kind === 'node') checkSegment('node', id);
-  const valid = kind === 'vlan' ? /^\d{1,4}$/.test(id) && Number(id) >= 1 && Number(id) <= 4094 : NAME.test(id);
+  const valid = kind === 'vlan' ? /^\d{1,4}$/.test(id) && Number(id) >= 1 && Number(id) <= 4094 : VALID_NAME.test(id);
   if (!valid && kind !== 'node')
     throw new ApiError('bad-argument', `depends_on: ${JSON.stringify(id.slice(0, 60))} is not a ${kind}.`, { hint: HINT });
   return { kind, id: kind === 'vlan' ? String(Number(id)) : id };
@@ -114,7 +114,9 @@ async function readStorageFacts(call: Call, target: DependencyTarget, inventory:
   const definitions = attemptReading(() => readStorageDefinitions(call));
   const { data, ...gaps } = await gather({ guests: guestCoverage(call), jobs: readJobs(call, inventory), definitions });
   const storages = await definitions;
-  const names = [...new Set([...(storages.data ?? []).map((s) => s.storage), ...inventory.storages.map((s) => s.storage)])];
+  const names = [
+    ...new Set([...(storages.data ?? []).map((entry) => entry.storage), ...inventory.storages.map((entry) => entry.storage)]),
+  ];
   requireKnown(target, names, storages);
   const hasServer = storages.data?.some(({ storage, server }) => storage === target.id && server !== undefined) === true;
   // The nodes' addresses only add a note on who serves the storage, so what is missing from them leaves no dependent out.
@@ -122,14 +124,14 @@ async function readStorageFacts(call: Call, target: DependencyTarget, inventory:
   return withGaps(
     { target, inventory, jobs: data.jobs, storages: storages.data, networks: networks?.data },
     gaps,
-    othersOffline(inventory),
+    offlineHostGaps(inventory),
   );
 }
 
 async function readMappingFacts(call: Call, target: DependencyTarget, inventory: Inventory): Promise<Reading<ImpactFacts>> {
   const [guests, mappings] = await Promise.all([guestCoverage(call), attemptReading(() => readMappings(call))]);
-  requireKnown(target, [...new Set((mappings.data ?? []).map((m) => m.id))], mappings);
-  return withGaps({ target, inventory, mappings: mappings.data }, guests, mappings, othersOffline(inventory));
+  requireKnown(target, [...new Set((mappings.data ?? []).map((mapping) => mapping.id))], mappings);
+  return withGaps({ target, inventory, mappings: mappings.data }, guests, mappings, offlineHostGaps(inventory));
 }
 
 /** Bridges, VNets and VLANs are read together, because a VNet in a VLAN zone is a VLAN on a bridge. */
@@ -164,15 +166,15 @@ async function readNetworkFacts(call: Call, target: DependencyTarget, inventory:
     deniedAsHidden(status ?? NO_GAPS, "the nodes' cluster addresses"),
     // If node networks were read, report every offline node, because its interfaces are unknown. Otherwise report only those that
     // host guests.
-    networks === undefined ? othersOffline(inventory) : offlineGaps(inventory),
+    networks === undefined ? offlineHostGaps(inventory) : offlineGaps(inventory),
   );
 }
 
 /** Reports the offline nodes that host guests, because those guests can't be checked. */
-function othersOffline(inventory: Inventory): Gaps {
-  const down = new Set(inventory.nodes.filter((n) => n.status !== 'online').map((n) => n.node));
-  const holding = new Set(inventory.guests.filter((g) => down.has(g.node)).map((g) => g.node));
-  return holding.size === 0 ? NO_GAPS : offlineGaps(inventory, holding);
+function offlineHostGaps(inventory: Inventory): Gaps {
+  const offlineNodes = new Set(inventory.nodes.filter((entry) => entry.status !== 'online').map((entry) => entry.node));
+  const nodesWithGuests = new Set(inventory.guests.filter((guest) => offlineNodes.has(guest.node)).map((guest) => guest.node));
+  return nodesWithGuests.size === 0 ? NO_GAPS : offlineGaps(inventory, nodesWithGuests);
 }
 
 /** Throws if the target isn't in `names`, but only if that list is known to be complete. */
@@ -187,10 +189,10 @@ export function candidateGuests(facts: ImpactFacts): readonly Guest[] {
     const users = new Set(loss && possibleUsers(loss.model, loss.node, loss.lostStorages));
     return inventory.guests.filter((guest) => guest.node === target.id || users.has(guest));
   }
-  if (target.kind === 'mapping') return inventory.guests.filter((g) => g.type === 'qemu');
+  if (target.kind === 'mapping') return inventory.guests.filter((guest) => guest.type === 'qemu');
   if (target.kind !== 'storage') return inventory.guests;
-  const limited = storages?.find((s) => s.storage === target.id)?.nodes ?? [];
-  return limited.length === 0 ? inventory.guests : inventory.guests.filter((g) => limited.includes(g.node));
+  const storageNodes = storages?.find((entry) => entry.storage === target.id)?.nodes ?? [];
+  return storageNodes.length === 0 ? inventory.guests : inventory.guests.filter((guest) => storageNodes.includes(guest.node));
 }
 
 async function readJobs(call: Call, inventory: Inventory): Promise<Reading<ImpactFacts['jobs']>> {

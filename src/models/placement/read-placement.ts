@@ -40,7 +40,7 @@ export interface PlacementQuery {
   readonly moving?: readonly Guest[] | undefined;
 }
 
-type SomeFacts = Reading<Partial<PlacementFacts>>;
+type PartialFacts = Reading<Partial<PlacementFacts>>;
 
 /**
  * Reads what the model needs: about ten requests for the cluster and, with `guests`, up to six per node and one per guest. A read
@@ -49,7 +49,7 @@ type SomeFacts = Reading<Partial<PlacementFacts>>;
 export async function readPlacement(call: Call, inventory: Inventory, query: PlacementQuery = {}): Promise<Reading<Model>> {
   const readable = (guests: readonly Guest[]) => guests.filter(({ node }) => isOnline(inventory.nodes, node));
   const { guests, moving = [] } = query;
-  const [release, seen, ...parts] = await Promise.all([
+  const [release, guestGaps, ...parts] = await Promise.all([
     call.release(),
     guestCoverage(call),
     readCluster(call, inventory),
@@ -63,8 +63,8 @@ export async function readPlacement(call: Call, inventory: Inventory, query: Pla
           readSnapshotVolumes(call, readable(moving)),
         ]),
   ]);
-  const base: PlacementFacts = { inventory, release, allGuests: seen.coverage === 'complete' };
-  const facts = parts.reduce((all, { data }) => Object.assign(all, data), base);
+  const base: PlacementFacts = { inventory, release, allGuests: guestGaps.coverage === 'complete' };
+  const facts = parts.reduce((merged, { data }) => Object.assign(merged, data), base);
   const versions = await readVersions(call, facts, moving);
   return withGaps(modelOf({ ...facts, ...versions.data }), ...parts, versions);
 }
@@ -77,20 +77,20 @@ export async function readPlacementOf(
   moving?: readonly Guest[],
 ): Promise<Reading<Model>> {
   const guests = inventory.guests.filter((guest) => guest.node === node);
-  const placed = await readPlacement(call, inventory, { guests, moving });
-  const map = storageMapOf(placed.data.facts);
+  const placement = await readPlacement(call, inventory, { guests, moving });
+  const map = storageMapOf(placement.data.facts);
   // `unseenServersNote` names the guests whose addresses stay unknown, so they are no gap in the answer.
   const { data: guestAddresses } = await readGuestAddresses(call, map, map.configs);
-  const own = withGaps(modelOf({ ...placed.data.facts, guestAddresses }), placed);
-  const users = possibleUsers(own.data, node, storagesServedFrom(own.data, node));
-  if (users.length === 0) return own;
+  const withAddresses = withGaps(modelOf({ ...placement.data.facts, guestAddresses }), placement);
+  const users = possibleUsers(withAddresses.data, node, storagesServedFrom(withAddresses.data, node));
+  if (users.length === 0) return withAddresses;
   const scan = await readCurrentConfigs(call, users);
-  const configs = new Map(own.data.facts.configs);
+  const configs = new Map(withAddresses.data.facts.configs);
   for (const { guest, config } of scan.data) configs.set(guest.vmid, config);
-  return withGaps(modelOf({ ...own.data.facts, configs }), own, scan);
+  return withGaps(modelOf({ ...withAddresses.data.facts, configs }), withAddresses, scan);
 }
 
-async function readCluster(call: Call, inventory: Inventory): Promise<SomeFacts> {
+async function readCluster(call: Call, inventory: Inventory): Promise<PartialFacts> {
   const withZfs = inventory.nodes.filter(
     ({ node, status, hasMetrics }) => status === 'online' && hasMetrics && hasZfs(node, inventory.storages),
   );
@@ -108,9 +108,9 @@ async function readCluster(call: Call, inventory: Inventory): Promise<SomeFacts>
   });
 }
 
-async function readCeph(call: Call, inventory: Inventory): Promise<SomeFacts> {
-  const listed = inventory.storages.filter(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
-  if (listed.length === 0) return withGaps({ ceph: 'absent' });
+async function readCeph(call: Call, inventory: Inventory): Promise<PartialFacts> {
+  const cephStorages = inventory.storages.filter(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
+  if (cephStorages.length === 0) return withGaps({ ceph: 'absent' });
   // `readCluster` reports it if the definitions can't be read. Nothing is then known of Ceph.
   const { data: definitions } = await attemptReading(() => readStorageDefinitions(call));
   if (definitions === undefined) return withGaps({});
@@ -118,56 +118,56 @@ async function readCeph(call: Call, inventory: Inventory): Promise<SomeFacts> {
   return withGaps({ ceph: data.isAbsent ? 'absent' : data.map, stoppages: data.stoppages }, gaps);
 }
 
-async function readNetworks(call: Call, inventory: Inventory): Promise<SomeFacts> {
+async function readNetworks(call: Call, inventory: Inventory): Promise<PartialFacts> {
   const [sdn, { results, gaps }] = await Promise.all([
     attemptReading(() => readSdn(call, new Set(['zones', 'vnets']))),
     eachNode(call, onlineNodes(inventory), readNodeNetwork),
   ]);
-  const seen: readonly Gaps[] = [sdn, ...results.map(({ data }) => data)];
+  const networkReadings: readonly Gaps[] = [sdn, ...results.map(({ data }) => data)];
   const data = {
     interfaces: new Map(results.map(({ item, data }) => [item, data.data.interfaces])),
     zones: sdn.data?.zones,
     vnets: sdn.data?.vnets,
-    allBridges: seen.every(({ coverage }) => coverage === 'complete'),
+    allBridges: networkReadings.every(({ coverage }) => coverage === 'complete'),
   };
-  return withGaps(data, gaps, ...seen);
+  return withGaps(data, gaps, ...networkReadings);
 }
 
-async function readReplicas(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<SomeFacts> {
+async function readReplicas(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<PartialFacts> {
   const [node, another] = new Set(guests.map((guest) => guest.node));
   const { data, ...gaps } = await attemptReading(() =>
     readReplication(call, inventory, another === undefined ? node : undefined),
   );
   const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
   // The cluster and the nodes both list the jobs, so they are unknown only if both reads failed.
-  const failed = new Set(gaps.problems.map(({ where }) => (where.node === undefined ? 'cluster' : 'node')));
+  const failedSources = new Set(gaps.problems.map(({ where }) => (where.node === undefined ? 'cluster' : 'node')));
   const replicas = data?.jobs.map((job) => ({
     ...job,
     status: replicationStatus(job, inventory.readAt, intervals),
     hasJustFailed: hasJustFailed(job, inventory.readAt, intervals),
   }));
-  return withGaps({ replicas: failed.size === 2 ? undefined : replicas }, gaps);
+  return withGaps({ replicas: failedSources.size === 2 ? undefined : replicas }, gaps);
 }
 
 /** Reads the configurations, and then what only some of them call for. */
-async function readConfigs(call: Call, inventory: Inventory, guests: readonly Guest[], isMoving: boolean): Promise<SomeFacts> {
+async function readConfigs(call: Call, inventory: Inventory, guests: readonly Guest[], isMoving: boolean): Promise<PartialFacts> {
   const scan = await readCurrentConfigs(call, guests);
   const configs = scan.data.map(({ config }) => config);
   const online = onlineNodes(inventory);
-  const local = new Set(inventory.storages.flatMap(({ storage, shared }) => (shared ? [] : [storage])));
-  const copies = isMoving && configs.some(({ disks }) => disks.some(({ storage = '' }) => local.has(storage)));
-  const isMapped = configs.some((config) => claimedDevices(config).some(({ mapping }) => mapping !== undefined));
+  const localStorages = new Set(inventory.storages.flatMap(({ storage, shared }) => (shared ? [] : [storage])));
+  const copiesDisks = isMoving && configs.some(({ disks }) => disks.some(({ storage = '' }) => localStorages.has(storage)));
+  const usesMappings = configs.some((config) => claimedDevices(config).some(({ mapping }) => mapping !== undefined));
   const needsCpus = configs.some((config) => dependsOnCpu(config, isMoving));
   const { data, ...gaps } = await gather({
-    mappings: isMapped ? attemptReading(() => readMappings(call)) : NOT_ASKED,
+    mappings: usesMappings ? attemptReading(() => readMappings(call)) : NOT_ASKED,
     cpus: hiddenAs('node CPU models', readByNode(call, needsCpus ? online : [], readNodeCpu)),
-    freeSpace: readByNode(call, copies ? online : [], readFreeOn),
+    freeSpace: readByNode(call, copiesDisks ? online : [], readFreeOn),
   });
   const byGuest = new Map(scan.data.map(({ guest, config }) => [guest.vmid, config]));
   return withGaps({ configs: byGuest, ...data }, scan, gaps);
 }
 
-async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<SomeFacts> {
+async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<PartialFacts> {
   const configured = configuredGuests({ facts }, moving);
   const withoutUid = configured.filter(({ config }) => !hasUid(config)).map(({ guest }) => guest);
   const pending = await eachGuest(
@@ -176,29 +176,29 @@ async function readVersions(call: Call, facts: PlacementFacts, moving: readonly 
     readPending,
   );
   const changedContainers = new Set(pending.results.filter(({ data }) => data.changes.length > 0).map(({ item }) => item.vmid));
-  const isNeeded = withoutUid.length < configured.length || changedContainers.size > 0;
-  const { byItem: releases, gaps } = await eachNode(call, isNeeded ? onlineNodes(facts.inventory) : [], readNodeRelease);
+  const needsReleases = withoutUid.length < configured.length || changedContainers.size > 0;
+  const { byItem: releases, gaps } = await eachNode(call, needsReleases ? onlineNodes(facts.inventory) : [], readNodeRelease);
   return withGaps({ releases, changedContainers }, pending.gaps, gaps);
 }
 
 /** Only a snapshot's own configuration lists its volumes. */
-async function readSnapshotVolumes(call: Call, guests: readonly Guest[]): Promise<SomeFacts> {
+async function readSnapshotVolumes(call: Call, guests: readonly Guest[]): Promise<PartialFacts> {
   const place = ({ node, vmid }: Guest) => ({ node, vmid });
   const lists = await fanOut(call, guests, place, (guest) => readSnapshots(call, guest));
-  const all = lists.results.flatMap(({ item: guest, data }) => data.snapshots.map(({ name }) => ({ guest, name })));
-  const read = await fanOut(
+  const allSnapshots = lists.results.flatMap(({ item: guest, data }) => data.snapshots.map(({ name }) => ({ guest, name })));
+  const snapshotConfigs = await fanOut(
     call,
-    all.slice(0, capFor(call, MAX_SNAPSHOT_READS)),
+    allSnapshots.slice(0, capFor(call, MAX_SNAPSHOT_READS)),
     ({ guest }) => place(guest),
     ({ guest, name }) => readGuestConfig(call, guest, { snapshot: name }),
   );
-  const disks = new Map(read.results.map(({ item, data }) => [item, data.disks]));
+  const disks = new Map(snapshotConfigs.results.map(({ item, data }) => [item, data.disks]));
   const snapshots = new Map(lists.results.map(({ item }): [number, SnapshotVolumes[]] => [item.vmid, []]));
-  for (const entry of all) snapshots.get(entry.guest.vmid)?.push({ name: entry.name, disks: disks.get(entry) });
-  const cut = capGaps(
-    all.length > capFor(call, MAX_SNAPSHOT_READS),
+  for (const entry of allSnapshots) snapshots.get(entry.guest.vmid)?.push({ name: entry.name, disks: disks.get(entry) });
+  const skippedGaps = capGaps(
+    allSnapshots.length > capFor(call, MAX_SNAPSHOT_READS),
     'the other snapshots',
-    `only ${MAX_SNAPSHOT_READS} of ${all.length} snapshots were read`,
+    `only ${MAX_SNAPSHOT_READS} of ${allSnapshots.length} snapshots were read`,
   );
-  return withGaps({ snapshots }, lists.gaps, read.gaps, cut);
+  return withGaps({ snapshots }, lists.gaps, snapshotConfigs.gaps, skippedGaps);
 }

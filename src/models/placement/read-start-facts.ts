@@ -24,7 +24,7 @@ import { type StartFacts, shortMemory, type TakenDevice, volumesToStart } from '
 
 /** Maximum number of running VMs to check for a PCI device conflict with this guest. */
 const MAX_OTHER_VMS = 40;
-type Configured = ConfigScan['configs'][number];
+type ConfiguredGuest = ConfigScan['configs'][number];
 
 /**
  * Reads the data that could explain why a stopped guest can't start: the storages, the guest's disks and images, and the log of its
@@ -40,9 +40,9 @@ export async function readStartFacts(
   config: GuestConfig,
   tasks: readonly Task[],
 ): Promise<Reading<StartFacts>> {
-  const node = inventory.nodes.find((n) => n.node === guest.node);
-  const last = withoutRefusedRequests(guest, tasks).find((task) => isTaskType(task, 'start', 'resume', 'ha-start'));
-  const failed = last?.state === 'failed' ? last : undefined;
+  const node = inventory.nodes.find((entry) => entry.node === guest.node);
+  const lastStart = withoutRefusedRequests(guest, tasks).find((task) => isTaskType(task, 'start', 'resume', 'ha-start'));
+  const failedStart = lastStart?.state === 'failed' ? lastStart : undefined;
   const definitions = attemptReading(() => readStorageDefinitions(call));
   const { data, ...gaps } = await gather({
     defined: definitions,
@@ -50,7 +50,7 @@ export async function readStartFacts(
     images: readMissingImages(call, inventory, [{ guest, config }]),
     taken: readOwnDevicesInUse(call, guest, inventory, config),
     caches: readZfsCaches(call, shortMemory({ guest, node }) === undefined ? [] : [guest.node]),
-    causes: failed === undefined ? NOT_ASKED : readCauses(call, [failed], inventory.guests),
+    causes: failedStart === undefined ? NOT_ASKED : readCauses(call, [failedStart], inventory.guests),
   });
   const { defined, disks, images, taken, caches, causes } = data;
   return withGaps(
@@ -63,7 +63,10 @@ export async function readStartFacts(
       definitions: (await definitions).coverage === 'complete' ? defined : undefined,
       storages: mergeStorages(inventory, defined ?? []),
       taken,
-      failure: failed === undefined ? undefined : { start: failed.start, why: causes?.get(failed.upid) ?? failed.status },
+      failure:
+        failedStart === undefined
+          ? undefined
+          : { start: failedStart.start, why: causes?.get(failedStart.upid) ?? failedStart.status },
     },
     gaps,
   );
@@ -77,8 +80,8 @@ async function readMissingDisks(call: Call, guest: Guest, inventory: Inventory, 
     const hidden = { what: "whether the guest's disks exist", privilege: 'VM.Config.Disk', path: `/vms/${vmid}` };
     return withGaps([], { ...NO_GAPS, hidden: [hidden] });
   }
-  const own = needed.filter((disk) => volumeName(disk.volume).includes(`-${vmid}-`)).map((disk) => ({ guest, disk }));
-  const { data, ...gaps } = await readMissing(call, inventory, own, {
+  const ownDisks = needed.filter((disk) => volumeName(disk.volume).includes(`-${vmid}-`)).map((disk) => ({ guest, disk }));
+  const { data, ...gaps } = await readMissingVolumes(call, inventory, ownDisks, {
     content: guest.type === 'qemu' ? 'images' : 'rootdir',
     vmid,
   });
@@ -92,7 +95,7 @@ async function readMissingDisks(call: Call, guest: Guest, inventory: Inventory, 
 export async function readMissingImages(
   call: Call,
   inventory: Inventory,
-  guests: readonly Configured[],
+  guests: readonly ConfiguredGuest[],
 ): Promise<Reading<ReadonlyMap<number, readonly GuestDisk[]>>> {
   // A storage doesn't list images in subdirectories, although a VM can use them.
   const inserted = guests.flatMap(({ guest, config }) =>
@@ -100,9 +103,9 @@ export async function readMissingImages(
       disk.kind === 'cdrom' && /:iso\/[^/]+$/.test(disk.volume) ? [{ guest, disk }] : [],
     ),
   );
-  const { data, ...gaps } = await readMissing(call, inventory, inserted, { content: 'iso' });
+  const { data, ...gaps } = await readMissingVolumes(call, inventory, inserted, { content: 'iso' });
   const byGuest = [...groupBy(data, ({ guest }) => guest.vmid)];
-  return withGaps(new Map(byGuest.map(([vmid, lost]) => [vmid, lost.map(({ disk }) => disk)])), gaps);
+  return withGaps(new Map(byGuest.map(([vmid, missingImages]) => [vmid, missingImages.map(({ disk }) => disk)])), gaps);
 }
 
 interface UsedVolume {
@@ -111,40 +114,44 @@ interface UsedVolume {
 }
 
 /** Returns the volumes that their storage doesn't list. Storages that aren't available or can't be read are skipped. */
-async function readMissing(
+async function readMissingVolumes(
   call: Call,
   inventory: Inventory,
   volumes: readonly UsedVolume[],
   query: { readonly content: string; readonly vmid?: number },
 ): Promise<Reading<readonly UsedVolume[]>> {
-  const available = new Map(inventory.storages.flatMap((s) => (s.status === 'available' ? [[`${s.node}/${s.storage}`, s]] : [])));
-  const placed = volumes.flatMap((volume) => {
+  const available = new Map(
+    inventory.storages.flatMap((row) => (row.status === 'available' ? [[`${row.node}/${row.storage}`, row]] : [])),
+  );
+  const checkableVolumes = volumes.flatMap((volume) => {
     const row = available.get(`${volume.guest.node}/${volume.disk.storage}`);
     return row === undefined ? [] : [{ ...volume, row }];
   });
-  const out = await fanOut(
+  const listings = await fanOut(
     call,
-    [...groupBy(placed, ({ row }) => (row.shared ? row.storage : row)).values()],
+    [...groupBy(checkableVolumes, ({ row }) => (row.shared ? row.storage : row)).values()],
     ([{ row }]) => ({ node: row.node, storage: row.storage }),
-    async (wanted) => {
-      const { node, storage } = wanted[0].row;
+    async (storageVolumes) => {
+      const { node, storage } = storageVolumes[0].row;
       const { data } = await call.get('/nodes/{node}/storage/{storage}/content', { node, storage }, query);
-      const listed = new Set(parseVolumes(data).map(({ volid }) => volumeName(volid)));
-      return wanted.filter(({ disk }) => !listed.has(volumeName(disk.volume)));
+      const listedNames = new Set(parseVolumes(data).map(({ volid }) => volumeName(volid)));
+      return storageVolumes.filter(({ disk }) => !listedNames.has(volumeName(disk.volume)));
     },
   );
-  const unread = out.left.map(([{ row }]) => row.storage);
-  const late = unreadGaps(unread.length > 0, `storage ${shortList(unread)} could not be read in time`);
+  const unreadStorages = listings.left.map(([{ row }]) => row.storage);
+  const timeoutGaps = unreadGaps(unreadStorages.length > 0, `storage ${shortList(unreadStorages)} could not be read in time`);
   return withGaps(
-    out.results.flatMap(({ data }) => data),
-    out.gaps,
-    late,
+    listings.results.flatMap(({ data }) => data),
+    listings.gaps,
+    timeoutGaps,
   );
 }
 
 async function readOwnDevicesInUse(call: Call, guest: Guest, inventory: Inventory, config: GuestConfig) {
   if (!claimedDevices(config).some(isExclusive)) return withGaps([]);
-  const otherVms = inventory.guests.filter((g) => g.node === guest.node && g.type === 'qemu' && g !== guest && isActive(g));
+  const otherVms = inventory.guests.filter(
+    (other) => other.node === guest.node && other.type === 'qemu' && other !== guest && isActive(other),
+  );
   const { data: configs, ...gaps } = await readCurrentConfigs(call, otherVms.slice(0, MAX_OTHER_VMS));
   const taken = await readDevicesInUse(call, { guest, config }, configs);
   const why = `only ${MAX_OTHER_VMS} of ${otherVms.length} running VMs were checked for its PCI devices`;
@@ -157,26 +164,26 @@ async function readOwnDevicesInUse(call: Call, guest: Guest, inventory: Inventor
  */
 export async function readDevicesInUse(
   call: Call,
-  { guest, config }: Configured,
-  others: readonly Configured[],
+  { guest, config }: ConfiguredGuest,
+  others: readonly ConfiguredGuest[],
 ): Promise<Reading<readonly TakenDevice[]>> {
-  const wanted = claimedDevices(config).filter(isExclusive);
-  if (wanted.length === 0) return withGaps([]);
-  const held = others
+  const neededDevices = claimedDevices(config).filter(isExclusive);
+  if (neededDevices.length === 0) return withGaps([]);
+  const heldDevices = others
     .filter((other) => other.guest.node === guest.node && other.guest.vmid !== guest.vmid && isActive(other.guest))
     .flatMap((other) =>
       claimedDevices(other.config).flatMap((device) => (isExclusive(device) ? [{ device, by: other.guest }] : [])),
     );
-  if (held.length === 0) return withGaps([]);
+  if (heldDevices.length === 0) return withGaps([]);
   const { data, ...gaps } = await gather({
     pci: attemptReading(async () => withGaps(await readPciDevices(call, guest.node))),
     mappings: attemptReading(() => readMappings(call)),
   });
-  const entries = (data.mappings ?? []).filter((m) => m.node === guest.node);
+  const entries = (data.mappings ?? []).filter((entry) => entry.node === guest.node);
   const addresses = (claim: ClaimedDevice) => addressesOf(claim, entries, data.pci ?? []);
-  const taken = wanted.flatMap((device) => {
-    const own = addresses(device);
-    const holder = held.find((other) => addresses(other.device).some((address) => own.includes(address)));
+  const taken = neededDevices.flatMap((device) => {
+    const neededAddresses = addresses(device);
+    const holder = heldDevices.find((other) => addresses(other.device).some((address) => neededAddresses.includes(address)));
     return holder === undefined ? [] : [{ device, by: holder.by }];
   });
   return withGaps(taken, gaps);
@@ -192,7 +199,11 @@ function addressesOf(
   pci: Parameters<typeof pciDevicesAt>[1],
 ): readonly string[] {
   const paths =
-    mapping === undefined ? [device.split(',')[0] ?? ''] : entries.flatMap((m) => (m.id === mapping ? (m.path ?? []) : []));
+    mapping === undefined
+      ? [device.split(',')[0] ?? '']
+      : entries.flatMap((entry) => (entry.id === mapping ? (entry.path ?? []) : []));
   // If a mapping lists several devices, the guest can use any free one, so no conflict is reported.
-  return paths.length > 1 ? [] : paths.flatMap((path) => pciDevicesAt(path, pci).flatMap((found) => found.map((d) => d.address)));
+  return paths.length > 1
+    ? []
+    : paths.flatMap((path) => pciDevicesAt(path, pci).flatMap((matches) => matches.map((pciDevice) => pciDevice.address)));
 }

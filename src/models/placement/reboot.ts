@@ -100,11 +100,11 @@ export function rebootOf(facts: RebootFacts): Reboot {
   const policy = model.ha?.resting.has(node) === true ? 'migrate' : facts.policy;
   const cluster = clusterWithout(model, node);
   const steps = planSteps(cluster, policy, facts);
-  const lostStorages = lostUnless(cluster, steps.filter(isMovedLiveByHa));
-  const others = possibleUsers(model, node, lostStorages).filter(isActive);
-  const starting = steps.filter((step) => !step.isHaActing && step.staysOff === undefined).map(({ guest }) => guest);
-  const running = [...steps.map(({ guest }) => guest).filter(isActive), ...others];
-  const receiving = steps.filter(({ guest }) => model.ha?.resources.has(guest.vmid)).flatMap(({ to }) => to ?? []);
+  const lostStorages = storagesStillLost(cluster, steps.filter(isMovedLiveByHa));
+  const possibleUsersElsewhere = possibleUsers(model, node, lostStorages).filter(isActive);
+  const startingGuests = steps.filter((step) => !step.isHaActing && step.staysOff === undefined).map(({ guest }) => guest);
+  const runningGuests = [...steps.map(({ guest }) => guest).filter(isActive), ...possibleUsersElsewhere];
+  const receivingNodes = steps.filter(({ guest }) => model.ha?.resources.has(guest.vmid)).flatMap(({ to }) => to ?? []);
   const { ceph = 'absent' } = model.facts;
   const hasOsds = ceph !== 'absent' && mayServeData(ceph, node);
   const reboot = {
@@ -112,21 +112,21 @@ export function rebootOf(facts: RebootFacts): Reboot {
     lostStorages,
     policy,
     steps,
-    fenced: fencedWith(model, node, receiving),
+    fenced: fencedWith(model, node, receivingNodes),
     hasOsds,
     cephDamage: hasOsds ? damageIn(ceph) : undefined,
     poolFaults: facts.poolFaults ?? [],
-    stalled: guestsWithDisksOn(model, others, lostStorages),
-    unread: running.filter(({ vmid }) => model.facts.configs?.has(vmid) !== true),
-    findings: bootFindings(model, node, starting, facts),
+    stalled: guestsWithDisksOn(model, possibleUsersElsewhere, lostStorages),
+    unread: runningGuests.filter(({ vmid }) => model.facts.configs?.has(vmid) !== true),
+    findings: bootFindings(model, node, startingGuests, facts),
     writeStops: facts.writeStops ?? [],
     isCutShort: facts.isCutShort === true,
   };
-  return { ...reboot, verdict: verdictFor(reboot) };
+  return { ...reboot, verdict: judgeReboot(reboot) };
 }
 
 /** The first case that applies. With `yes`, only this node's guests stop, and all of them come back. */
-function verdictFor(reboot: Omit<Reboot, 'verdict'>): Reboot['verdict'] {
+function judgeReboot(reboot: Omit<Reboot, 'verdict'>): Reboot['verdict'] {
   const { model, quorum, ceph, steps, stalled, unread, findings } = reboot;
   const surelyLost = reboot.lostStorages.filter(({ isCertain }) => isCertain);
   if (quorum === 'lost') return 'no';
@@ -142,8 +142,12 @@ function verdictFor(reboot: Omit<Reboot, 'verdict'>): Reboot['verdict'] {
   return 'yes';
 }
 
-export function guestsWithDisksOn(model: Model, guests: readonly Guest[], lost: readonly ServedStorage[]): readonly Guest[] {
-  const uses = usersAmong(model, guests, lost);
+export function guestsWithDisksOn(
+  model: Model,
+  guests: readonly Guest[],
+  lostStorages: readonly ServedStorage[],
+): readonly Guest[] {
+  const uses = usersAmong(model, guests, lostStorages);
   return uses.filter(({ disks }) => disks.some((disk) => isNeeded(disk) || disk.kind === 'bind')).map(({ guest }) => guest);
 }
 
@@ -152,44 +156,45 @@ function isMovedLiveByHa({ action, guest }: Pick<Step, 'action' | 'guest'>): boo
 }
 
 /** The storages that go down with the node although these guests leave it. */
-function lostUnless({ lostStorages }: ClusterWithoutNode, leaving: readonly Step[]): readonly ServedStorage[] {
-  return lostStorages.filter((lost) => !leaving.some(({ guest }) => guest.vmid === lost.guest?.vmid));
+function storagesStillLost({ lostStorages }: ClusterWithoutNode, leaving: readonly Step[]): readonly ServedStorage[] {
+  return lostStorages.filter((served) => !leaving.some(({ guest }) => guest.vmid === served.guest?.vmid));
 }
 
 /** Moving a guest helps only if the server of its storage stays up, so the plan for the servers is made first. */
 function planSteps(cluster: ClusterWithoutNode, policy: ShutdownPolicy | undefined, facts: RebootFacts): readonly Step[] {
   const servedByNode = cluster.lostStorages.filter(({ guest }) => guest === undefined);
-  const hopeful = planGuests({ ...cluster, lostStorages: servedByNode }, policy, facts);
-  const lostStorages = lostUnless(
+  const optimisticSteps = planGuests({ ...cluster, lostStorages: servedByNode }, policy, facts);
+  const lostStorages = storagesStillLost(
     cluster,
-    hopeful.filter((step) => step.action === 'migrate live' || isMovedLiveByHa(step)),
+    optimisticSteps.filter((step) => step.action === 'migrate live' || isMovedLiveByHa(step)),
   );
-  return lostStorages.length === servedByNode.length ? hopeful : planGuests({ ...cluster, lostStorages }, policy, facts);
+  return lostStorages.length === servedByNode.length ? optimisticSteps : planGuests({ ...cluster, lostStorages }, policy, facts);
 }
 
 /** HA's guests take their memory on the other nodes first. The others follow, largest first. */
 function planGuests(cluster: ClusterWithoutNode, policy: ShutdownPolicy | undefined, facts: RebootFacts): readonly Step[] {
   const { model, node } = cluster;
   const guests = (model.hosts.get(node)?.guests ?? []).filter(({ template }) => !template);
-  const room = new Map(otherHosts(model, node).map((host) => [host, host.freeMemory ?? 0]));
+  const freeByHost = new Map(otherHosts(model, node).map((host) => [host, host.freeMemory ?? 0]));
   const steps: Step[] = [];
-  const add = (guest: Guest, plan: Plan, staysOff?: string): void => {
+  const addStep = (guest: Guest, plan: Plan, staysOff?: string): void => {
     const host = model.hosts.get(plan.to ?? '');
-    if (host !== undefined) room.set(host, (room.get(host) ?? 0) - assignedMemory(guest));
+    if (host !== undefined) freeByHost.set(host, (freeByHost.get(host) ?? 0) - assignedMemory(guest));
     const changes = isMovedLiveByHa({ guest, ...plan }) ? [] : (facts.pending.get(guest.vmid) ?? []);
     steps.push({ guest, ...plan, staysOff, changes });
   };
-  const rest: Guest[] = [];
+  const guestsWithoutHaPlan: Guest[] = [];
   for (const guest of guests) {
     const plan = planOfHa(cluster, guest, policy);
-    if (plan === undefined) rest.push(guest);
-    else add(guest, plan);
+    if (plan === undefined) guestsWithoutHaPlan.push(guest);
+    else addStep(guest, plan);
   }
-  for (const guest of rest.sort((a, b) => assignedMemory(b) - assignedMemory(a))) {
+  for (const guest of guestsWithoutHaPlan.sort((a, b) => assignedMemory(b) - assignedMemory(a))) {
     const options = moveOptions(cluster, guest, 'evacuation');
     const staysOff = whyStaysOff(options, facts);
-    if (guest.status !== 'stopped') add(guest, planByHand(options, room), staysOff);
-    else if (options.parsed !== undefined && options.resource === undefined && staysOff === undefined) add(guest, STARTS_AT_BOOT);
+    if (guest.status !== 'stopped') addStep(guest, planByHand(options, freeByHost), staysOff);
+    else if (options.parsed !== undefined && options.resource === undefined && staysOff === undefined)
+      addStep(guest, STARTS_AT_BOOT);
   }
   return steps.sort((a, b) => ACTIONS.indexOf(a.action) - ACTIONS.indexOf(b.action) || a.guest.vmid - b.guest.vmid);
 }
@@ -201,8 +206,8 @@ function planOfHa(cluster: ClusterWithoutNode, guest: Guest, policy: ShutdownPol
   const isUnread = model.ha === undefined ? isManaged(guest.haState) && isActive(guest) : move?.options !== undefined && !policy;
   if (isUnread)
     return { action: "can't tell", to: undefined, obstacles: general.filter(({ what }) => what === 'HA'), isHaActing: true };
-  const isIdle = resource?.state === 'freeze' || resource?.state === 'ignore';
-  if (move?.options === undefined || isIdle) return undefined;
+  const isLeftAloneByHa = resource?.state === 'freeze' || resource?.state === 'ignore';
+  if (move?.options === undefined || isLeftAloneByHa) return undefined;
   if (policy === 'migrate') return migrationByHa(options);
   // Without quorum or without a node to go to, the guest waits for its own node.
   if (policy !== 'failover' || quorum === 'lost' || move.options.length === 0) return undefined;
@@ -227,16 +232,16 @@ function actionOfHa(verdict: MoveVerdict, action: Action, to: string | undefined
   return { action: verdict === 'unknown' ? "can't tell" : 'stop it first', to: undefined };
 }
 
-/** @param room the memory that is left on each node after the moves so far */
-function planByHand(options: MoveOptions, room: ReadonlyMap<Host, number>): Plan {
-  const hosts = [...room]
+/** @param freeByHost the memory that is left on each node after the moves so far */
+function planByHand(options: MoveOptions, freeByHost: ReadonlyMap<Host, number>): Plan {
+  const hosts = [...freeByHost]
     .sort(([, a], [, b]) => b - a)
     .map(([host, free]): Host => ({ ...host, freeMemory: host.freeMemory === undefined ? undefined : Math.max(0, free) }));
   const attempt = (way: Way) => {
     const { host, obstacles } = bestDestination(options, hosts, way);
-    const found = decisive([...options.general, ...obstacles], way);
+    const decisiveObstacles = decisive([...options.general, ...obstacles], way);
     const storageChoice = obstacles.filter(({ what }) => what === 'target storage');
-    return { to: host?.node, obstacles: found, storageChoice, verdict: verdictOf(found, way) };
+    return { to: host?.node, obstacles: decisiveObstacles, storageChoice, verdict: verdictOf(decisiveObstacles, way) };
   };
   const live = attempt('live');
   if (live.verdict === 'yes') return { action: 'migrate live', to: live.to, obstacles: live.storageChoice, isHaActing: false };

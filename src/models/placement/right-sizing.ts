@@ -38,11 +38,11 @@ const HEADROOM = 1.5;
  * 99th as the peak, to ignore brief spikes. A guest is oversized if half its allocation would be enough, including headroom.
  */
 export function sizingOf(guest: SizedGuest, points: readonly Point[]): Sizing {
-  const cpu = points.flatMap((p) => p.values.get('cpu') ?? []);
+  const cpu = points.flatMap((point) => point.values.get('cpu') ?? []);
   const mem = inOneMemoryView(points).flatMap(
     ({ values }) => memoryShare({ mem: values.get('mem'), maxMem: values.get('maxmem') ?? guest.memory }) ?? [],
   );
-  const measured = points.filter((p) => p.values.has('cpu'));
+  const measured = points.filter((point) => point.values.has('cpu'));
   const days = ((measured.at(-1)?.time ?? 0) - (measured[0]?.time ?? 0)) / DAY;
   const sizing = {
     cpuTypical: cpu.length === 0 ? undefined : quantile(cpu, 0.95),
@@ -58,30 +58,30 @@ function cpuAdvice(guest: SizedGuest, { cpuTypical, cpuMost }: Pick<Sizing, 'cpu
   const { cores } = guest;
   if (cores === undefined || cpuTypical === undefined || cpuMost === undefined) return [];
   if (cpuTypical >= 0.85) return ['needs more cores'];
-  const enough = Math.max(1, Math.ceil(cpuMost * cores * HEADROOM));
-  return cores >= MIN_CORES && enough <= cores / 2 ? [`needs only ${enough} of its ${cores} cores`] : [];
+  const neededCores = Math.max(1, Math.ceil(cpuMost * cores * HEADROOM));
+  return cores >= MIN_CORES && neededCores <= cores / 2 ? [`needs only ${neededCores} of its ${cores} cores`] : [];
 }
 
-function memoryAdvice(guest: SizedGuest, most: number | undefined): readonly string[] {
+function memoryAdvice(guest: SizedGuest, peakShare: number | undefined): readonly string[] {
   const { memory, type, live } = guest;
-  if (memory === undefined || most === undefined) return [];
+  if (memory === undefined || peakShare === undefined) return [];
   const balloon = live && swapsHeavily(live) ? describeBalloon(live) : undefined;
   if (balloon !== undefined) return [`needs more memory: ${balloon}`];
   // A VM that doesn't report its cache usage always appears to be out of memory, so this advice is for containers only.
-  if (most >= 0.95) return type === 'lxc' ? ['needs more memory'] : [];
-  const enough = smallerMemory(memory, most);
-  if (enough === undefined || (live !== undefined && !showsNeed(most * memory, live))) return [];
-  return [`needs only ${enough / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB of memory`];
+  if (peakShare >= 0.95) return type === 'lxc' ? ['needs more memory'] : [];
+  const neededBytes = smallerMemory(memory, peakShare);
+  if (neededBytes === undefined || (live !== undefined && !isPeakReliable(peakShare * memory, live))) return [];
+  return [`needs only ${neededBytes / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB of memory`];
 }
 
 /** The bytes that would do for a guest by its history, if that is at most half of what it has. */
-function smallerMemory(memory: number, most: number): number | undefined {
-  const enough = Math.ceil((most * memory * HEADROOM) / (GIB / 2)) * (GIB / 2);
-  return memory >= 2 * GIB && most > 0 && enough <= memory / 2 ? enough : undefined;
+function smallerMemory(memory: number, peakShare: number): number | undefined {
+  const neededBytes = Math.ceil((peakShare * memory * HEADROOM) / (GIB / 2)) * (GIB / 2);
+  return memory >= 2 * GIB && peakShare > 0 && neededBytes <= memory / 2 ? neededBytes : undefined;
 }
 
 /** Whether a VM's peak, in bytes, is what it needed and not just what it was allowed. The balloon may have let go since. */
-function showsNeed(peak: number, live: GuestStatus): boolean {
+function isPeakReliable(peak: number, live: GuestStatus): boolean {
   const isCapped = peak * HEADROOM > (balloonOf(live) ?? Number.POSITIVE_INFINITY);
   const isBalloonUnknown = live.isGuessed && live.balloonMin !== undefined;
   return !isCapped && !isBalloonUnknown && (live.swappedOut ?? 0) < peak;

@@ -27,44 +27,44 @@ interface ReceivingNode {
  * HA's guests go first, in HA's order and to the node that HA picks, even if that node is full. The others follow, largest first,
  * to the node with the most free memory.
  *
- * @param need the memory that a guest takes, in bytes
+ * @param memoryOf the memory that a guest takes, in bytes
  * @returns the moves by vmid
  */
-export function spread(model: Model, lost: string, need = assignedMemory): ReadonlyMap<number, Move> {
+export function spread(model: Model, lostNode: string, memoryOf = assignedMemory): ReadonlyMap<number, Move> {
   const { ha } = model;
-  const guests = model.hosts.get(lost)?.guests ?? [];
+  const guests = model.hosts.get(lostNode)?.guests ?? [];
   const receivers = new Map(
-    otherHosts(model, lost).map((host): [string, ReceivingNode] => [
+    otherHosts(model, lostNode).map((host): [string, ReceivingNode] => [
       host.node,
       { host, free: host.freeMemory ?? Number.POSITIVE_INFINITY, guests: host.load },
     ]),
   );
   const moves = new Map<number, Move>();
   const send = (guest: Guest, receiver: ReceivingNode | undefined, options?: readonly string[]): void => {
-    const fits = receiver === undefined || need(guest) <= receiver.free;
+    const fits = receiver === undefined || memoryOf(guest) <= receiver.free;
     moves.set(guest.vmid, { guest, options, node: receiver?.host.node, onlyFree: fits ? undefined : receiver.free });
     if (receiver === undefined) return;
     receiver.guests += 1;
-    if (fits) receiver.free -= need(guest);
+    if (fits) receiver.free -= memoryOf(guest);
   };
   if (ha !== undefined) {
-    const usable = ha.usable.filter((node) => node !== lost);
+    const usable = ha.usable.filter((node) => node !== lostNode);
     const recovered = new Map<string, string>();
     const nodeOf = (sid: string) => recovered.get(sid) ?? ha.active.get(sid);
     const order = weighsMemory(ha) ? byFreeShare : (a: ReceivingNode, b: ReceivingNode) => a.guests - b.guests;
-    for (const { guest, resource } of wantedOf(ha, guests)) {
+    for (const { guest, resource } of listGuestsToRecover(ha, guests)) {
       const constraints = ha.constraints?.get(resource.sid);
       const options = withBundle(constraints, allowedNodes(constraints, usable, nodeOf), (sid) => ha.active.get(sid));
       const choices = withBundle(constraints, options, nodeOf).map((node) => receivers.get(node));
       // Under an unread or unknown rule it could go anywhere, so no node is charged with its memory.
-      const receiver = isPredictable(constraints) ? first(choices, order) : undefined;
+      const receiver = isPredictable(constraints) ? pickBest(choices, order) : undefined;
       if (receiver !== undefined) recovered.set(resource.sid, receiver.host.node);
       send(guest, receiver, options);
     }
   }
-  const all = [...receivers.values()];
-  const rest = guests.filter((guest) => isActive(guest) && !moves.has(guest.vmid));
-  for (const guest of rest.sort((a, b) => need(b) - need(a))) send(guest, first(all, byFreeMemory));
+  const allReceivers = [...receivers.values()];
+  const otherGuests = guests.filter((guest) => isActive(guest) && !moves.has(guest.vmid));
+  for (const guest of otherGuests.sort((a, b) => memoryOf(b) - memoryOf(a))) send(guest, pickBest(allReceivers, byFreeMemory));
   return moves;
 }
 
@@ -72,7 +72,7 @@ export function assignedMemory(guest: Guest): number {
   return guest.maxMem ?? 0;
 }
 
-function wantedOf(ha: HaModel, guests: readonly Guest[]): readonly { guest: Guest; resource: HaResource }[] {
+function listGuestsToRecover(ha: HaModel, guests: readonly Guest[]): readonly { guest: Guest; resource: HaResource }[] {
   return guests
     .flatMap((guest) => {
       const resource = ha.resources.get(guest.vmid);
@@ -95,7 +95,7 @@ function byFreeShare(a: ReceivingNode, b: ReceivingNode): number {
 }
 
 /** On a tie the earlier one wins; nodes are sorted by name, as HA sorts them. */
-function first(
+function pickBest(
   receivers: readonly (ReceivingNode | undefined)[],
   order: (a: ReceivingNode, b: ReceivingNode) => number,
 ): ReceivingNode | undefined {

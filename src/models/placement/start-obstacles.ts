@@ -50,7 +50,7 @@ export interface StartObstacle {
 const HARMLESS_LOCKS: ReadonlySet<string> = new Set(['suspended']);
 
 /** Whether the reason of a failed start says that a file or volume is missing. */
-function saysIsGone(reason: string): boolean {
+function reportsMissingFile(reason: string): boolean {
   return /no such (?:file|logical volume)|does not exist|not found/i.test(reason);
 }
 
@@ -61,7 +61,7 @@ export function volumesToStart({ disks }: GuestConfig): readonly GuestDisk[] {
 
 /** Lists the known reasons why a guest can't start right now. */
 export function startObstacles(facts: StartFacts): readonly StartObstacle[] {
-  const { guest, config, lost = [], definitions, storages = [], taken = [] } = facts;
+  const { guest, config, lost: missingVolumes = [], definitions, storages = [], taken: takenDevices = [] } = facts;
   // Skip templates, which can never be started.
   if (guest.template) return [];
   const obstacles: StartObstacle[] = [];
@@ -73,13 +73,13 @@ export function startObstacles(facts: StartFacts): readonly StartObstacle[] {
     const why = disk.storage && definitions && unusableStorage(disk.storage, guest.node, definitions, storages);
     if (why) obstacles.push({ kind: 'storage', key: disk.key, disk, text: `${disk.key} is on ${disk.storage}, which is ${why}` });
   }
-  for (const disk of lost)
+  for (const disk of missingVolumes)
     obstacles.push({ kind: 'volume', key: disk.key, disk, text: `${disk.key} ${disk.volume} does not exist` });
-  for (const { device, by } of taken)
+  for (const { device, by: holder } of takenDevices)
     obstacles.push({
       kind: 'device',
       key: device.key,
-      text: `${device.key} (${device.mapping ?? device.device.split(',')[0]}) is in use by ${by.vmid}`,
+      text: `${device.key} (${device.mapping ?? device.device.split(',')[0]}) is in use by ${holder.vmid}`,
     });
   return [...obstacles, ...sizeObstacles(facts)];
 }
@@ -110,20 +110,22 @@ export function shortMemory({ guest, node, zfsCaches }: Pick<StartFacts, 'guest'
  */
 export function describeStartObstacles(facts: StartFacts, nowMs: number): string | undefined {
   const obstacles = startObstacles(facts);
-  const listed = obstacles.map(({ text }) => text).join(', ');
+  const reasons = obstacles.map(({ text }) => text).join(', ');
   const mayBeFreed = hasHookScript(facts.config) && obstacles.every(({ kind }) => kind === 'device');
   const { failure, guest } = facts;
   // HA's error state is the result of a failure, not its cause.
   if (failure !== undefined && obstacles.length > 0 && obstacles.every(({ kind }) => kind === 'ha-error'))
-    return `it can't start: ${listed}; ${failedStartText(failure, nowMs)}`;
+    return `it can't start: ${reasons}; ${failedStartText(failure, nowMs)}`;
   if (obstacles.length > 0)
     return mayBeFreed
-      ? `it may not start: ${listed}, but its hook script runs first and may free it`
-      : `it can't start: ${listed}`;
+      ? `it may not start: ${reasons}, but its hook script runs first and may free it`
+      : `it can't start: ${reasons}`;
   if (failure !== undefined) {
     const why = reasonOf(failure);
     // If the last start failed because a file or volume was missing, assume that the next one will fail too.
-    return saysIsGone(why) ? `it can't start: ${why} (last attempt${agoText(failure, nowMs)})` : failedStartText(failure, nowMs);
+    return reportsMissingFile(why)
+      ? `it can't start: ${why} (last attempt${agoText(failure, nowMs)})`
+      : failedStartText(failure, nowMs);
   }
   const free = shortMemory(facts);
   return free === undefined

@@ -3,18 +3,18 @@ import type { Storage, StorageDefinition } from '../../pve/storage/read-storage.
 /**
  * Returns why a node can't use a storage referenced by a guest's configuration, or undefined if there is no known problem.
  *
- * @param all all storage definitions; a storage missing from this list is treated as not defined
+ * @param definitions all storage definitions; a storage missing from this list is treated as not defined
  */
 export function unusableStorage(
   storage: string,
   node: string,
-  all: readonly StorageDefinition[],
+  definitions: readonly StorageDefinition[],
   storages: readonly Storage[],
 ): string | undefined {
-  const definition = all.find((d) => d.storage === storage);
+  const definition = definitions.find((entry) => entry.storage === storage);
   if (definition === undefined) return 'not defined';
   if (!definition.enabled) return 'disabled';
   if (definition.nodes.length > 0 && !definition.nodes.includes(node)) return `not on ${node}`;
-  const here = storages.find((s) => s.storage === storage && s.nodes.includes(node));
-  return here?.state === 'inactive' || here?.unreachableFrom.includes(node) === true ? 'not reachable' : undefined;
+  const nodeStorage = storages.find((entry) => entry.storage === storage && entry.nodes.includes(node));
+  return nodeStorage?.state === 'inactive' || nodeStorage?.unreachableFrom.includes(node) === true ? 'not reachable' : undefined;
 }

@@ -111,14 +111,14 @@ export function tableOf<S>(rules: readonly Rule<S>[]): Table<S> {
 }
 
 /** Adds the rows that apply to `found`, and returns it. */
-export function applyRows<S>(rows: Rows<S>, input: S, found: Obstacle[]): Obstacle[] {
+export function applyRows<S>(rows: Rows<S>, input: S, obstacles: Obstacle[]): Obstacle[] {
   for (const row of rows) {
-    const given = row.find(input);
-    if (given === undefined) continue;
-    const evidence = typeof given === 'string' ? { detail: given } : given;
-    found.push({ what: row.what, live: row.live, offline: row.offline, recovery: row.recovery, ...evidence });
+    const result = row.find(input);
+    if (result === undefined) continue;
+    const evidence = typeof result === 'string' ? { detail: result } : result;
+    obstacles.push({ what: row.what, live: row.live, offline: row.offline, recovery: row.recovery, ...evidence });
   }
-  return found;
+  return obstacles;
 }
 
 /** Higher is worse. */

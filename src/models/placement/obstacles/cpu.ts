@@ -6,7 +6,7 @@ import type { Rule } from '../verdict.ts';
 import { cpuTypeOf, type GuestOnTarget } from './parsed-guest.ts';
 
 /** Types that every processor of the last fifteen years runs. */
-const BASELINE = /^(?:(?:kvm|qemu)(?:32|64)|x86-64-v2(?:-AES)?)$/;
+const BASELINE_TYPE = /^(?:(?:kvm|qemu)(?:32|64)|x86-64-v2(?:-AES)?)$/;
 /** The flag that tells whether a processor reaches a level. */
 const LEVEL_FLAGS: Readonly<Record<string, string>> = { 'x86-64-v3': 'avx2', 'x86-64-v4': 'avx512f' };
 const AMD_TYPE = /^(?:EPYC|Opteron|athlon|phenom)/;
@@ -18,7 +18,7 @@ export function passesHostCpu(type: string): boolean {
 /** Whether judging this guest takes the nodes' processors. Most VMs start on any, but can't move live between all. */
 export function dependsOnCpu(config: GuestConfig, isMoving: boolean): boolean {
   const type = cpuTypeOf(config);
-  return config.type === 'qemu' && (isMoving || !(passesHostCpu(type) || BASELINE.test(type)));
+  return config.type === 'qemu' && (isMoving || !(passesHostCpu(type) || BASELINE_TYPE.test(type)));
 }
 
 // Columns: topic, live, offline, recovery, test.
@@ -29,21 +29,27 @@ export const CPU_RULES: readonly Rule<GuestOnTarget>[] = [
     'risky',
     'yes',
     'yes',
-    (onTarget) => (hostCpuFit(onTarget) === false ? `different CPU (${modelOn(onTarget)})` : undefined),
+    (onTarget) => (fitsHostCpu(onTarget) === false ? `different CPU (${targetModel(onTarget)})` : undefined),
   ],
-  ['CPU type', 'unknown', 'yes', 'yes', (onTarget) => (hostCpuFit(onTarget) === undefined ? unread(onTarget) : undefined)],
+  [
+    'CPU type',
+    'unknown',
+    'yes',
+    'yes',
+    (onTarget) => (fitsHostCpu(onTarget) === undefined ? unknownFitText(onTarget) : undefined),
+  ],
   ['CPU type', 'yes', 'yes', 'yes', otherVendor],
 ];
 
 /** For VMs with the type of a certain processor. */
 export const CPU_TYPE_RULES: readonly Rule<GuestOnTarget>[] = [
-  ['CPU type', 'no', 'no', 'no', (onTarget) => (namedTypeFit(onTarget) === false ? cannotRun(onTarget) : undefined)],
+  ['CPU type', 'no', 'no', 'no', (onTarget) => (fitsNamedType(onTarget) === false ? cannotRunText(onTarget) : undefined)],
   [
     'CPU type',
     'unknown',
     'unknown',
     'unknown',
-    (onTarget) => (namedTypeFit(onTarget) === undefined ? unread(onTarget) : undefined),
+    (onTarget) => (fitsNamedType(onTarget) === undefined ? unknownFitText(onTarget) : undefined),
   ],
 ];
 
@@ -55,7 +61,7 @@ function cpusOf({ parsed: { model, guest }, host }: GuestOnTarget) {
   return { own: model.facts.cpus?.get(guest.node), other: model.facts.cpus?.get(host.node) };
 }
 
-function hostCpuFit(onTarget: GuestOnTarget): boolean | undefined {
+function fitsHostCpu(onTarget: GuestOnTarget): boolean | undefined {
   if (!passesHostCpu(onTarget.parsed.cpuType)) return true;
   const { own, other } = cpusOf(onTarget);
   return own?.model === undefined || other?.model === undefined ? undefined : own.model === other.model;
@@ -71,7 +77,7 @@ function changesVendor({ own, other }: CpuPair): boolean {
 }
 
 /** A type that runs on the guest's node also runs on any processor with all of that node's features. */
-function namedTypeFit(onTarget: GuestOnTarget): boolean | undefined {
+function fitsNamedType(onTarget: GuestOnTarget): boolean | undefined {
   const type = onTarget.parsed.cpuType;
   const { own, other } = cpusOf(onTarget);
   if (other?.model === undefined) return undefined;
@@ -88,17 +94,17 @@ function otherVendor(onTarget: GuestOnTarget): string | undefined {
   return applies ? "Proxmox VE doesn't guarantee live migration between Intel and AMD" : undefined;
 }
 
-function unread({ parsed, host }: GuestOnTarget): string {
+function unknownFitText({ parsed, host }: GuestOnTarget): string {
   const what = passesHostCpu(parsed.cpuType) ? 'has the same CPU' : `can run CPU type ${parsed.cpuType}`;
   return `not known whether ${host.node} ${what}`;
 }
 
-function cannotRun(onTarget: GuestOnTarget): string {
-  return `the ${modelOn(onTarget)} of ${onTarget.host.node} can't run CPU type ${onTarget.parsed.cpuType}`;
+function cannotRunText(onTarget: GuestOnTarget): string {
+  return `the ${targetModel(onTarget)} of ${onTarget.host.node} can't run CPU type ${onTarget.parsed.cpuType}`;
 }
 
 /** The target's processor without trademarks and clock speed, such as `Intel Xeon E-2288G`. */
-function modelOn(onTarget: GuestOnTarget): string {
+function targetModel(onTarget: GuestOnTarget): string {
   return (cpusOf(onTarget).other?.model ?? '')
     .replace(/\((?:R|TM)\)|\bCPU\b|@.*$|\b\d+-Core Processor\b/gi, '')
     .replace(/\s+/g, ' ')

@@ -8,15 +8,15 @@ import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
 const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 
 /** `N` stands for a number. */
-const anyOf = (keys: readonly string[]): RegExp => new RegExp(`^(?:${keys.join('|').replaceAll('N', '\\d+')})$`);
+const toKeyPattern = (keys: readonly string[]): RegExp => new RegExp(`^(?:${keys.join('|').replaceAll('N', '\\d+')})$`);
 
-const COMMON = words(`
+const COMMON_KEYS = words(`
   arch cores cpulimit cpuunits description hookscript lock memory meta nameserver netN onboot ostype parent protection
   searchdomain snapstate snaptime startup tags template unusedN`);
 
 const KEYS = {
   qemu: [
-    ...COMMON,
+    ...COMMON_KEYS,
     ...words(`
       acpi affinity agent allow-ksm amd-sev args audioN autostart balloon bios boot bootdisk cdrom cicustom cipassword citype
       ciupgrade ciuser cloudinit cpu efidiskN freeze hostpciN hotplug hugepages ideN intel-tdx ipconfigN ivshmem keephugepages
@@ -25,18 +25,21 @@ const KEYS = {
       sshkeys startdate tablet tdf tpmstateN usbN vcpus vga virtioN virtiofsN vmgenid vmstate vmstatestorage watchdog`),
   ],
   lxc: [
-    ...COMMON,
+    ...COMMON_KEYS,
     ...words('cmode console debug devN entrypoint env features hostname lxc mpN rootfs swap timezone tty unprivileged'),
   ],
 };
 
-const KNOWN: Readonly<Record<GuestConfig['type'], RegExp>> = { qemu: anyOf(KEYS.qemu), lxc: anyOf(KEYS.lxc) };
+const KEY_PATTERNS: Readonly<Record<GuestConfig['type'], RegExp>> = {
+  qemu: toKeyPattern(KEYS.qemu),
+  lxc: toKeyPattern(KEYS.lxc),
+};
 
 /** A numbered key stands here with the number 0. */
 export const SETTING_NAMES: readonly string[] = [...KEYS.qemu, ...KEYS.lxc].map((key) => key.replace('N', '0'));
 
 export function isSetting(type: GuestConfig['type'], key: string): boolean {
-  return KNOWN[type].test(key);
+  return KEY_PATTERNS[type].test(key);
 }
 
 /** Raw `lxc.*` keys that name nothing on the node. `lxc.mount.entry` is judged by its source. */
@@ -44,6 +47,6 @@ const PORTABLE_RAW_KEY =
   /^lxc\.(?:apparmor|arch|autodev|cap|cgroup2?|environment|group|idmap|init|kmsg|log|mount\.auto|mount\.entry|no_new_privs|prlimit|proc|pty|signal|start|sysctl|tty|uts)(?:\.|$)/;
 
 export function unknownSettings({ type, values, rawLines }: GuestConfig): readonly string[] {
-  const keys = [...values.keys()].filter((key) => !KNOWN[type].test(key));
+  const keys = [...values.keys()].filter((key) => !KEY_PATTERNS[type].test(key));
   return [...new Set([...keys, ...rawLines.map(({ key }) => key).filter((key) => !PORTABLE_RAW_KEY.test(key))])];
 }

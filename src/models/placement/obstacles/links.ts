@@ -19,7 +19,7 @@ export interface Link {
   readonly isUp: boolean;
 }
 
-const VLANS = Array.from({ length: 4094 }, (_, index) => index + 1);
+const ALL_VLAN_IDS = Array.from({ length: 4094 }, (_, index) => index + 1);
 
 export function linksOf({ facts, hosts }: Model, node: string, nics: readonly GuestNic[]): readonly Link[] {
   const interfaces = hosts.get(node)?.interfaces;
@@ -27,11 +27,11 @@ export function linksOf({ facts, hosts }: Model, node: string, nics: readonly Gu
     if (name === undefined) return [];
     const vnet = facts.vnets?.find(({ id, pending }) => id === name && pending !== 'new');
     const zone = vnet && facts.zones?.find(({ id }) => id === vnet.settings.get('zone'));
-    const own = [
+    const nicVlans = [
       ...(vlan === undefined ? [] : [vlan]),
-      ...(trunks === undefined ? [] : VLANS.filter((id) => holdsVlan(trunks, id))),
+      ...(trunks === undefined ? [] : ALL_VLAN_IDS.filter((id) => holdsVlan(trunks, id))),
     ];
-    if (zone === undefined) return [{ name, zone, bridge: name, here: interfaces?.get(name), vlans: own, isUp: !linkDown }];
+    if (zone === undefined) return [{ name, zone, bridge: name, here: interfaces?.get(name), vlans: nicVlans, isUp: !linkDown }];
     // The outer tag is the VNet's in a VLAN zone, and the zone's own in a QinQ zone.
     const tag = intOf((zone.type === 'vlan' ? vnet : zone)?.settings.get('tag'));
     const bridge = zone.settings.get('bridge');

@@ -82,9 +82,11 @@ function bridgeOn({ bridge, isUp }: Link, { host }: GuestOnTarget): NodeInterfac
 }
 
 function bridgeDown(link: Link, onTarget: GuestOnTarget): string | undefined {
-  const { here } = link;
-  const there = bridgeOn(link, onTarget);
-  return here?.active === true && there?.active === false ? `bridge ${there.name} is down on ${onTarget.host.node}` : undefined;
+  const { here: sourceBridge } = link;
+  const targetBridge = bridgeOn(link, onTarget);
+  return sourceBridge?.active === true && targetBridge?.active === false
+    ? `bridge ${targetBridge.name} is down on ${onTarget.host.node}`
+    : undefined;
 }
 
 const vlansByBridge = new WeakMap<NodeInterface, Map<number, boolean>>();
@@ -92,22 +94,24 @@ const vlansByBridge = new WeakMap<NodeInterface, Map<number, boolean>>();
 /** Only a VLAN-aware bridge filters. VLAN 1 is its untagged one. Thousands of guests ask about the same few VLANs. */
 export function carries(bridge: NodeInterface | undefined, vlan: number): boolean {
   if (bridge?.vlanAware !== true || bridge.vids === undefined || vlan === 1) return true;
-  const known = vlansByBridge.get(bridge) ?? new Map<number, boolean>();
-  if (!known.has(vlan)) vlansByBridge.set(bridge, known.set(vlan, holdsVlan(bridge.vids, vlan)));
-  return known.get(vlan) === true;
+  const cache = vlansByBridge.get(bridge) ?? new Map<number, boolean>();
+  if (!cache.has(vlan)) vlansByBridge.set(bridge, cache.set(vlan, holdsVlan(bridge.vids, vlan)));
+  return cache.get(vlan) === true;
 }
 
 function missingVlans(link: Link, onTarget: GuestOnTarget): string | undefined {
-  const { here } = link;
-  const there = bridgeOn(link, onTarget);
-  if (there?.vids === here?.vids || link.vlans.every((vlan) => carries(there, vlan))) return undefined;
-  const lost = link.vlans.filter((vlan) => !carries(there, vlan) && carries(here, vlan));
-  return lost.length === 0 ? undefined : `${link.bridge} on ${onTarget.host.node} doesn't carry VLAN ${shortList(lost)}`;
+  const { here: sourceBridge } = link;
+  const targetBridge = bridgeOn(link, onTarget);
+  if (targetBridge?.vids === sourceBridge?.vids || link.vlans.every((vlan) => carries(targetBridge, vlan))) return undefined;
+  const lostVlans = link.vlans.filter((vlan) => !carries(targetBridge, vlan) && carries(sourceBridge, vlan));
+  return lostVlans.length === 0
+    ? undefined
+    : `${link.bridge} on ${onTarget.host.node} doesn't carry VLAN ${shortList(lostVlans)}`;
 }
 
 function missingUplink(link: Link, onTarget: GuestOnTarget): string | undefined {
-  const { here } = link;
-  const there = bridgeOn(link, onTarget);
-  const isCutOff = here !== undefined && here.ports.length > 0 && there?.ports.length === 0;
+  const { here: sourceBridge } = link;
+  const targetBridge = bridgeOn(link, onTarget);
+  const isCutOff = sourceBridge !== undefined && sourceBridge.ports.length > 0 && targetBridge?.ports.length === 0;
   return isCutOff ? `${link.bridge} on ${onTarget.host.node} has no port` : undefined;
 }

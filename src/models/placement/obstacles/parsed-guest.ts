@@ -32,18 +32,27 @@ export interface GuestOnTarget {
 
 export function parseGuest(model: Model, guest: Guest, config: GuestConfig) {
   const snapshots = model.facts.snapshots?.get(guest.vmid);
-  const held = new Map(snapshots?.flatMap(({ name, disks = [] }) => disks.map((disk) => [disk.volume, { disk, name }] as const)));
+  const snapshotDisks = new Map(
+    snapshots?.flatMap(({ name, disks = [] }) => disks.map((disk) => [disk.volume, { disk, name }] as const)),
+  );
   const volumeOf = (disk: GuestDisk, isCurrent: boolean): Volume => {
-    const on = disk.storage === undefined ? undefined : model.storages.get(disk.storage);
-    return { on, isLocal: on?.shared === false, isCurrent, snapshot: held.get(disk.volume)?.name, ...disk };
+    const storageFacts = disk.storage === undefined ? undefined : model.storages.get(disk.storage);
+    return {
+      on: storageFacts,
+      isLocal: storageFacts?.shared === false,
+      isCurrent,
+      snapshot: snapshotDisks.get(disk.volume)?.name,
+      ...disk,
+    };
   };
   // A container's snapshots don't hold its bind mounts.
-  const older = [...held.values()].filter(
-    ({ disk }) => disk.kind !== 'bind' && !config.disks.some((d) => d.volume === disk.volume),
+  const onlyInSnapshots = [...snapshotDisks.values()].filter(
+    ({ disk }) => disk.kind !== 'bind' && !config.disks.some((current) => current.volume === disk.volume),
   );
-  const volumes = [...config.disks.map((disk) => volumeOf(disk, true)), ...older.map(({ disk }) => volumeOf(disk, false))].filter(
-    ({ volume }) => volume !== 'none',
-  );
+  const volumes = [
+    ...config.disks.map((disk) => volumeOf(disk, true)),
+    ...onlyInSnapshots.map(({ disk }) => volumeOf(disk, false)),
+  ].filter(({ volume }) => volume !== 'none');
   const needed = volumes.filter(isInUse);
   const storages = [...new Set([...needed, ...snippetsOf(config)].map(({ storage = '' }) => storage))];
   const replicas = model.replicas.get(guest.vmid) ?? [];

@@ -13,11 +13,11 @@ import { unknownSettings } from './known-settings.ts';
 import { keysOf, type ParsedGuest } from './parsed-guest.ts';
 
 /** Device files and file systems that every node has. */
-const EVERYWHERE =
+const ON_EVERY_NODE =
   /^(?:path=)?(?:\/dev\/(?:net(?:\/tun)?|fuse|kvm|kmsg|null|zero|u?random)|proc|sysfs|tmpfs|cgroup2?|none)(?:[,\s]|$)/;
 
 /** A row's test: applies if the guest has one of these keys, with a value that matches. */
-function setting(key: RegExp, reason: string, value = /^/): Rule<ParsedGuest>[4] {
+function hasSetting(key: RegExp, reason: string, value = /^/): Rule<ParsedGuest>[4] {
   return ({ config }) => {
     const keys: string[] = [];
     for (const [name, text] of config.values) if (key.test(name) && value.test(text)) keys.push(name);
@@ -32,20 +32,26 @@ export const SETTING_RULES: readonly Rule<ParsedGuest>[] = [
   ['devices', 'yes', 'risky', 'no', containerDevices],
   ['devices', 'yes', 'unknown', 'unknown', rawMounts],
   ['mapped devices', 'no', 'yes', 'yes', offlineMappings],
-  ['encrypted memory', 'no', 'yes', 'yes', setting(/^(?:amd-sev|intel-tdx)$/, 'the guest can only migrate offline')],
-  ['display', 'no', 'yes', 'yes', setting(/^vga$/, "the state of a VirGL GPU can't be migrated", /\bvirtio-gl\b/)],
+  ['encrypted memory', 'no', 'yes', 'yes', hasSetting(/^(?:amd-sev|intel-tdx)$/, 'the guest can only migrate offline')],
+  ['display', 'no', 'yes', 'yes', hasSetting(/^vga$/, "the state of a VirGL GPU can't be migrated", /\bvirtio-gl\b/)],
   ['clipboard', 'no', 'yes', 'yes', (s) => vncClipboard(s, false)],
   ['clipboard', 'unknown', 'yes', 'yes', (s) => vncClipboard(s, undefined)],
-  ['args', 'unknown', 'unknown', 'unknown', setting(/^args$/, 'raw QEMU arguments may refer to files or devices of this node')],
-  ['settings', 'unknown', 'unknown', 'unknown', setting(/^numa\d+$/, "bound to this node's NUMA layout", /\bhostnodes=/)],
-  ['settings', 'unknown', 'unknown', 'unknown', setting(/^rng\d+$/, 'needs a hardware random generator', /\/dev\/hwrng/)],
-  ['settings', 'unknown', 'unknown', 'unknown', ({ config }) => ifAny(unknownSettings(config), notKnown)],
+  [
+    'args',
+    'unknown',
+    'unknown',
+    'unknown',
+    hasSetting(/^args$/, 'raw QEMU arguments may refer to files or devices of this node'),
+  ],
+  ['settings', 'unknown', 'unknown', 'unknown', hasSetting(/^numa\d+$/, "bound to this node's NUMA layout", /\bhostnodes=/)],
+  ['settings', 'unknown', 'unknown', 'unknown', hasSetting(/^rng\d+$/, 'needs a hardware random generator', /\/dev\/hwrng/)],
+  ['settings', 'unknown', 'unknown', 'unknown', ({ config }) => ifAny(unknownSettings(config), unknownSettingsText)],
   ['snippets', 'unknown', 'unknown', 'unknown', localSnippets],
-  ['hugepages', 'yes', 'yes', 'yes', setting(/^hugepages$/, 'the target needs enough free hugepages')],
+  ['hugepages', 'yes', 'yes', 'yes', hasSetting(/^hugepages$/, 'the target needs enough free hugepages')],
   ['CPU type', 'yes', 'yes', 'yes', hostCpu],
 ];
 
-function notKnown(keys: readonly string[]): string {
+function unknownSettingsText(keys: readonly string[]): string {
   return `${keys.join(', ')}: effect on other nodes not known`;
 }
 
@@ -56,22 +62,22 @@ function container({ config, guest }: ParsedGuest): string | undefined {
 
 function hostDevices({ config, devices }: ParsedGuest): Evidence | undefined {
   if (config.type !== 'qemu') return undefined;
-  const own = [
+  const unmappedDevices = [
     ...devices.filter(({ mapping }) => mapping === undefined),
     ...(config.values.has('ivshmem') ? [{ key: 'ivshmem' }] : []),
   ];
-  return forEachOf(own, (some) => `${keysOf(some)}: passed through without a mapping`);
+  return forEachOf(unmappedDevices, (items) => `${keysOf(items)}: passed through without a mapping`);
 }
 
 /** Proxmox VE migrates such a container without looking, and then can't start it unless the target has the same device. */
 function containerDevices({ config, devices }: ParsedGuest): Evidence | undefined {
-  const own = config.type === 'lxc' ? devices.filter(({ device }) => !EVERYWHERE.test(device)) : [];
-  return forEachOf(own, (some) => `${keysOf(some)}: a device of this node`);
+  const nodeDevices = config.type === 'lxc' ? devices.filter(({ device }) => !ON_EVERY_NODE.test(device)) : [];
+  return forEachOf(nodeDevices, (items) => `${keysOf(items)}: a device of this node`);
 }
 
 function rawMounts({ config, model }: ParsedGuest): string | undefined {
   const sources = config.rawLines
-    .filter(({ key, value }) => key === 'lxc.mount.entry' && !EVERYWHERE.test(value))
+    .filter(({ key, value }) => key === 'lxc.mount.entry' && !ON_EVERY_NODE.test(value))
     .map(({ value }) => value.split(/\s/)[0] ?? '')
     .filter((source) => storageAt(`${source}/`, model.facts.storages ?? [])?.shared !== true);
   return ifAny(sources, () => `lxc.mount.entry needs ${sources.join(', ')} on the target`);
@@ -84,12 +90,12 @@ export function entriesOf({ model }: ParsedGuest, { key, mapping }: ClaimedDevic
 }
 
 function offlineMappings(parsed: ParsedGuest): string | undefined {
-  const fixed = parsed.devices.filter((device) => {
+  const offlineOnlyDevices = parsed.devices.filter((device) => {
     if (device.mapping === undefined) return false;
     const [entry] = entriesOf(parsed, device);
     return !device.key.startsWith('hostpci') || (entry !== undefined && entry.liveMigration !== true);
   });
-  const names = fixed.map(({ key, mapping }) => `${key} (${mapping})`);
+  const names = offlineOnlyDevices.map(({ key, mapping }) => `${key} (${mapping})`);
   return ifAny(names, () => `${names.join(', ')}: passed through, so the guest can only migrate offline`);
 }
 

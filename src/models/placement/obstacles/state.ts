@@ -53,7 +53,7 @@ export const STATE_RULES: readonly Rule<Situation>[] = [
   ['quorum', 'yes', 'yes', 'unknown', (s) => when(s.quorum === 'unknown', "the cluster's votes are unknown")],
   ['lock', 'no', 'no', 'yes', migrationLock],
   ['lock', 'yes', 'yes', 'no', lastingLock],
-  ['HA', 'unknown', 'unknown', 'unknown', (s) => when(isUnread(s), "HA's rules and states weren't read")],
+  ['HA', 'unknown', 'unknown', 'unknown', (s) => when(isHaUnread(s), "HA's rules and states weren't read")],
   [
     'HA',
     'no',
@@ -70,24 +70,30 @@ export const STATE_RULES: readonly Rule<Situation>[] = [
   ['node', 'yes', 'yes', 'no', noOtherNode],
   ['node', 'no', 'no', 'yes', noOtherNode, ['HA evacuation']],
   ['HA rule', 'unknown', 'unknown', 'unknown', (s) => s.constraints?.unknownRule && unknownRuleText(s.constraints.unknownRule)],
-  ['HA rule', 'yes', 'yes', 'no', noNodeLeft],
-  ['HA rule', 'no', 'no', 'yes', noNodeLeft, ['HA evacuation']],
+  ['HA rule', 'yes', 'yes', 'no', rulesLeaveNoNode],
+  ['HA rule', 'no', 'no', 'yes', rulesLeaveNoNode, ['HA evacuation']],
 ];
 
 export const NODE_STATE_RULES: readonly Rule<SituationOnTarget>[] = [
-  ['maintenance', 'no', 'no', 'no', (a) => a.resource && inMaintenance(a)],
-  ['maintenance', 'yes', 'yes', 'yes', (a) => (a.resource === undefined ? inMaintenance(a) : undefined)],
-  ['HA', 'no', 'no', 'no', (a) => a.resource && deadManager(a)],
-  ['HA rule', 'no', 'no', 'no', (a) => (isOutsideRule(a) ? onlyAllowed(a) : undefined)],
+  ['maintenance', 'no', 'no', 'no', (onTarget) => onTarget.resource && inMaintenance(onTarget)],
+  ['maintenance', 'yes', 'yes', 'yes', (onTarget) => (onTarget.resource === undefined ? inMaintenance(onTarget) : undefined)],
+  ['HA', 'no', 'no', 'no', (onTarget) => onTarget.resource && deadManager(onTarget)],
+  ['HA rule', 'no', 'no', 'no', (onTarget) => (isOutsideRule(onTarget) ? allowedNodesText(onTarget) : undefined)],
   // A stopped guest doesn't keep HA from recovering next to it, but does keep it from migrating there.
   ['HA rule', 'no', 'no', 'yes', keptApart],
   ['HA rule', 'yes', 'yes', 'yes', movesBack],
-  ['HA rule', 'yes', 'yes', 'yes', bundle],
+  ['HA rule', 'yes', 'yes', 'yes', movesPartners],
   ['memory', 'risky', 'yes', 'yes', tooLittleMemory, ['migration']],
   // An evacuated guest is to run again on the target, so it needs the memory there even if it moves offline.
   ['memory', 'risky', 'risky', 'yes', tooLittleMemory, ['evacuation']],
   ['memory', 'risky', 'risky', 'yes', crowdedOut, ['HA evacuation']],
-  ['memory', 'yes', 'yes', 'risky', (a) => (a.move?.options === undefined ? tooLittleMemory(a) : crowdedOut(a))],
+  [
+    'memory',
+    'yes',
+    'yes',
+    'risky',
+    (onTarget) => (onTarget.move?.options === undefined ? tooLittleMemory(onTarget) : crowdedOut(onTarget)),
+  ],
   ['memory', 'unknown', 'yes', 'unknown', unknownMemory],
   ['memory', 'yes', 'unknown', 'yes', unknownMemory, EVACUATIONS],
   // For a node that someone asks about. HA itself looks only at the nodes that its rules leave.
@@ -107,7 +113,7 @@ function lastingLock({ guest: { lock }, resource }: Situation): string | undefin
   return when(resource !== undefined && lock !== undefined && !CLEARED_LOCKS.has(lock), `HA doesn't remove its lock "${lock}"`);
 }
 
-function isUnread({ model: { ha }, guest, resource }: Situation): boolean {
+function isHaUnread({ model: { ha }, guest, resource }: Situation): boolean {
   return ha === undefined ? isManaged(guest.haState) : resource !== undefined && ha.constraints === undefined;
 }
 
@@ -131,41 +137,44 @@ function isOutsideRule({ constraints, host }: SituationOnTarget): boolean {
   return constraints?.nodeRule?.strict === true && !constraints.nodeRule.priorities.has(host.node);
 }
 
-function onlyAllowed({ constraints }: Situation): string {
+function allowedNodesText({ constraints }: Situation): string {
   return `HA ${constraints?.nodeRule?.name} allows only ${shortList([...(constraints?.nodeRule?.priorities.keys() ?? [])])}`;
 }
 
-function preferredWithout({ model, guest, constraints }: Situation): readonly string[] {
+function otherPreferredNodes({ model, guest, constraints }: Situation): readonly string[] {
   return preferredNodes(constraints?.nodeRule, model.ha?.usable.filter((node) => node !== guest.node) ?? []);
 }
 
-function apartFrom(partners: readonly (readonly [sid: string, rule: string])[]): string | undefined {
+function keptApartText(partners: readonly (readonly [sid: string, rule: string])[]): string | undefined {
   return ifAny(partners, () => `HA rule ${partners[0]?.[1]} keeps it apart from ${shortList(partners.map(([sid]) => sid))}`);
 }
 
-function isAlone({ model, guest }: Situation): boolean {
+function hasNoOtherNode({ model, guest }: Situation): boolean {
   return model.ha?.usable.every((node) => node === guest.node) === true;
 }
 
 function noOtherNode(situation: Situation): string | undefined {
-  return when(situation.move?.options !== undefined && isAlone(situation), 'no other node is online and out of maintenance');
+  return when(
+    situation.move?.options !== undefined && hasNoOtherNode(situation),
+    'no other node is online and out of maintenance',
+  );
 }
 
-function noNodeLeft(situation: Situation): string | undefined {
+function rulesLeaveNoNode(situation: Situation): string | undefined {
   const { model, guest, constraints, move } = situation;
-  if (move?.options?.length !== 0 || isAlone(situation)) return undefined;
-  const preferred = preferredWithout(situation);
-  if (preferred.length === 0) return onlyAllowed(situation);
-  const near = [...(constraints?.apart ?? [])].filter(([sid]) =>
+  if (move?.options?.length !== 0 || hasNoOtherNode(situation)) return undefined;
+  const preferred = otherPreferredNodes(situation);
+  if (preferred.length === 0) return allowedNodesText(situation);
+  const blockingPartners = [...(constraints?.apart ?? [])].filter(([sid]) =>
     [guest.node, ...preferred].includes(model.ha?.active.get(sid) ?? ''),
   );
-  return `${apartFrom(near) ?? 'a guest that it is kept apart from comes first'}, and it may only go to ${shortList(preferred)}`;
+  return `${keptApartText(blockingPartners) ?? 'a guest that it is kept apart from comes first'}, and it may only go to ${shortList(preferred)}`;
 }
 
 function keptApart({ model, constraints, host }: SituationOnTarget): string | undefined {
   if (constraints === undefined || constraints.apart.size === 0) return undefined;
-  const there = new Set(host.guests.map(({ vmid }) => model.ha?.resources.get(vmid)?.sid));
-  return apartFrom([...constraints.apart].filter(([sid]) => there.has(sid)));
+  const sidsOnTarget = new Set(host.guests.map(({ vmid }) => model.ha?.resources.get(vmid)?.sid));
+  return keptApartText([...constraints.apart].filter(([sid]) => sidsOnTarget.has(sid)));
 }
 
 function notChosen(situation: SituationOnTarget): string | undefined {
@@ -186,7 +195,7 @@ function movesBack(situation: SituationOnTarget): string | undefined {
   );
 }
 
-function bundle({ constraints, resource }: SituationOnTarget): string | undefined {
+function movesPartners({ constraints, resource }: SituationOnTarget): string | undefined {
   const partners = constraints?.together.filter((sid) => sid !== resource?.sid) ?? [];
   return ifAny(partners, () => `HA would also move ${shortList(partners)}`);
 }

@@ -13,10 +13,10 @@ interface GuestAndLosses {
 
 // Columns: topic, live, offline, recovery, test, and the purposes that the row is limited to.
 export const STORAGE_SERVER_RULES: readonly Rule<GuestAndLosses>[] = [
-  ['storage server', 'yes', 'yes', 'no', needs(staysDown)],
-  ['storage server', 'yes', 'yes', 'unknown', needs((lost) => !staysDown(lost))],
-  ['storage server', 'no', 'no', 'yes', needs(({ isCertain }) => isCertain), EVACUATIONS],
-  ['storage server', 'unknown', 'unknown', 'yes', needs(({ isCertain }) => !isCertain), EVACUATIONS],
+  ['storage server', 'yes', 'yes', 'no', needsLostStorage(staysDown)],
+  ['storage server', 'yes', 'yes', 'unknown', needsLostStorage((served) => !staysDown(served))],
+  ['storage server', 'no', 'no', 'yes', needsLostStorage(({ isCertain }) => isCertain), EVACUATIONS],
+  ['storage server', 'unknown', 'unknown', 'yes', needsLostStorage(({ isCertain }) => !isCertain), EVACUATIONS],
 ];
 
 /** HA may bring a server back, but doesn't wait for it before it starts the other guests. */
@@ -24,11 +24,11 @@ function staysDown({ isCertain, guest }: ServedStorage): boolean {
   return isCertain && !isManaged(guest?.haState);
 }
 
-function needs(applies: (lost: ServedStorage) => boolean): Rule<GuestAndLosses>[4] {
+function needsLostStorage(applies: (served: ServedStorage) => boolean): Rule<GuestAndLosses>[4] {
   return ({ parsed, lostStorages }) => {
     const needed = lostStorages.filter(
-      (lost) => parsed.sharedStorages.includes(lost.storage) && lost.guest?.vmid !== parsed.guest.vmid && applies(lost),
+      (served) => parsed.sharedStorages.includes(served.storage) && served.guest?.vmid !== parsed.guest.vmid && applies(served),
     );
-    return ifAny(needed, () => needed.map((lost) => `storage ${lost.storage} is ${describeServer(lost)}`).join('; '));
+    return ifAny(needed, () => needed.map((served) => `storage ${served.storage} is ${describeServer(served)}`).join('; '));
   };
 }

@@ -14,16 +14,16 @@ import { contentOf, hasSnapshots, isMirrored } from './volumes.ts';
 type Stream = 'zfs' | 'btrfs' | 'image file' | 'tar' | 'raw';
 
 /** A share holds no container's subvolume, so it takes no `tar`. */
-const INTO_SHARE: readonly Stream[] = ['image file', 'raw'];
+const SHARE_STREAMS: readonly Stream[] = ['image file', 'raw'];
 
 /** The streams that each type of storage receives. A type that isn't listed comes from a third party. */
-const RECEIVES: Readonly<Record<string, readonly Stream[]>> = {
+const STREAMS_BY_PLUGIN: Readonly<Record<string, readonly Stream[]>> = {
   zfspool: ['zfs'],
   btrfs: ['btrfs', 'tar', 'raw'],
   dir: ['image file', 'tar', 'raw'],
-  nfs: INTO_SHARE,
-  cifs: INTO_SHARE,
-  glusterfs: INTO_SHARE,
+  nfs: SHARE_STREAMS,
+  cifs: SHARE_STREAMS,
+  glusterfs: SHARE_STREAMS,
   lvm: ['raw'],
   lvmthin: ['raw'],
   rbd: ['raw'],
@@ -31,7 +31,7 @@ const RECEIVES: Readonly<Record<string, readonly Stream[]>> = {
   zfs: [],
 };
 /** RBD learnt to receive with an update of the storage library during 8.3, which the release doesn't show. */
-const RBD_RECEIVES = { maybe: '8.3', surely: '8.4' } as const;
+const RBD_RECEIVES_SINCE = { maybe: '8.3', surely: '8.4' } as const;
 
 export interface Transfer {
   readonly verdict: MoveVerdict;
@@ -50,26 +50,27 @@ export function transferOf({ parsed, host }: GuestOnTarget, volumes: readonly Vo
   const writable = [...host.storages.values()]
     .filter(({ storage }) => stoppages?.has(storage) !== true)
     .filter(({ storage }) => stopOf({ storage, nodes: [host.node] }, writeStops) === undefined);
-  const chosen = new Set<string>();
-  let unknown: Transfer | undefined;
-  for (const together of groupBy(volumes, ({ storage }) => storage).values()) {
-    const rows = writable.filter((row) => isOffered(row, contentOf(together[0], parsed)));
-    if (rows.length === 0) return { verdict: 'no', detail: `${volumeNames(together)}: ${host.node} has no storage for it` };
-    const streamed = together.filter((volume) => way === 'offline' || !isMirrored(volume, parsed));
-    const fitting = rows.filter((row) => receivesAll(row, streamed, parsed) === 'yes');
-    for (const { storage } of fitting) chosen.add(storage);
+  const possibleStorages = new Set<string>();
+  let unknownTransfer: Transfer | undefined;
+  for (const storageVolumes of groupBy(volumes, ({ storage }) => storage).values()) {
+    const candidates = writable.filter((row) => isOffered(row, contentOf(storageVolumes[0], parsed)));
+    if (candidates.length === 0)
+      return { verdict: 'no', detail: `${volumeNames(storageVolumes)}: ${host.node} has no storage for it` };
+    const streamedVolumes = storageVolumes.filter((volume) => way === 'offline' || !isMirrored(volume, parsed));
+    const fitting = candidates.filter((row) => receivesAll(row, streamedVolumes, parsed) === 'yes');
+    for (const { storage } of fitting) possibleStorages.add(storage);
     if (fitting.length > 0) continue;
-    const types = inSentence([...new Set(rows.map(({ plugin = 'unknown' }) => plugin))], 'or');
-    const route = `from ${together[0].on?.plugin} to ${types} on ${host.node}`;
-    if (rows.every((row) => receivesAll(row, streamed, parsed) === 'no'))
-      return { verdict: 'no', detail: `${volumeNames(streamed)} can't be copied ${route}; backup and restore works` };
-    unknown = { verdict: 'unknown', detail: `can't tell whether ${volumeNames(streamed)} can be copied ${route}` };
+    const types = inSentence([...new Set(candidates.map(({ plugin = 'unknown' }) => plugin))], 'or');
+    const route = `from ${storageVolumes[0].on?.plugin} to ${types} on ${host.node}`;
+    if (candidates.every((row) => receivesAll(row, streamedVolumes, parsed) === 'no'))
+      return { verdict: 'no', detail: `${volumeNames(streamedVolumes)} can't be copied ${route}; backup and restore works` };
+    unknownTransfer = { verdict: 'unknown', detail: `can't tell whether ${volumeNames(streamedVolumes)} can be copied ${route}` };
   }
-  return unknown ?? { verdict: 'yes', detail: `choose a target storage: ${[...chosen].join(', ')}` };
+  return unknownTransfer ?? { verdict: 'yes', detail: `choose a target storage: ${[...possibleStorages].join(', ')}` };
 }
 
-function isOffered({ status, content, plugin }: StorageRow, wanted: string): boolean {
-  return status === 'available' && content.includes(wanted) && !LUN_PLUGINS.has(plugin);
+function isOffered({ status, content, plugin }: StorageRow, neededContent: string): boolean {
+  return status === 'available' && content.includes(neededContent) && !LUN_PLUGINS.has(plugin);
 }
 
 function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: ParsedGuest): MoveVerdict {
@@ -78,11 +79,11 @@ function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: Parsed
 }
 
 function receives({ plugin = 'unknown' }: StorageRow, volume: Volume, { model }: ParsedGuest): MoveVerdict {
-  if (!Object.hasOwn(RECEIVES, plugin) || volume.on?.plugin === 'unknown') return 'unknown';
-  if (RECEIVES[plugin]?.includes(streamOf(volume)) !== true) return 'no';
+  if (!Object.hasOwn(STREAMS_BY_PLUGIN, plugin) || volume.on?.plugin === 'unknown') return 'unknown';
+  if (STREAMS_BY_PLUGIN[plugin]?.includes(streamOf(volume)) !== true) return 'no';
   const { release } = model.facts;
-  if (plugin !== 'rbd' || atLeast(release, RBD_RECEIVES.surely)) return 'yes';
-  return atLeast(release, RBD_RECEIVES.maybe) ? 'unknown' : 'no';
+  if (plugin !== 'rbd' || atLeast(release, RBD_RECEIVES_SINCE.surely)) return 'yes';
+  return atLeast(release, RBD_RECEIVES_SINCE.maybe) ? 'unknown' : 'no';
 }
 
 function streamOf(volume: Volume): Stream {

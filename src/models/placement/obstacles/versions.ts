@@ -22,24 +22,24 @@ export function hasUid({ values }: GuestConfig): boolean {
 /** A container's restart applies its pending changes, which gives it a uid on the way. */
 export function needsUidSupport(parsed: ParsedGuest): boolean {
   const { config, guest, model } = parsed;
-  if (knowsUids(parsed, guest.node) === false) return false;
+  if (supportsUids(parsed, guest.node) === false) return false;
   return hasUid(config) || model.facts.changedContainers?.has(guest.vmid) === true;
 }
 
-function knowsUids({ model }: ParsedGuest, node: string): boolean | undefined {
+function supportsUids({ model }: ParsedGuest, node: string): boolean | undefined {
   const release = model.facts.releases?.get(node);
   return release && atLeast(release, UID_SINCE);
 }
 
 function olderTarget({ parsed, host: { node } }: GuestOnTarget): string | undefined {
-  if (knowsUids(parsed, parsed.guest.node) !== true || knowsUids(parsed, node) !== false) return undefined;
+  if (supportsUids(parsed, parsed.guest.node) !== true || supportsUids(parsed, node) !== false) return undefined;
   return `${requirementOf(parsed)}, but ${node} runs ${parsed.model.facts.releases?.get(node)?.text}: update it first`;
 }
 
 function unknownVersion({ parsed, host }: GuestOnTarget): string | undefined {
-  if (knowsUids(parsed, host.node) === true) return undefined;
-  const unread = [host.node, parsed.guest.node].find((node) => knowsUids(parsed, node) === undefined);
-  return unread && `${requirementOf(parsed)}, and the version of ${unread} is unknown`;
+  if (supportsUids(parsed, host.node) === true) return undefined;
+  const unreadNode = [host.node, parsed.guest.node].find((node) => supportsUids(parsed, node) === undefined);
+  return unreadNode && `${requirementOf(parsed)}, and the version of ${unreadNode} is unknown`;
 }
 
 function requirementOf({ config }: ParsedGuest): string {

@@ -10,7 +10,7 @@ import { volumeKeys } from '../volume-use.ts';
 import { copiedVolumes, isInUse, isReplicable, localDisks, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
 
 /** The types of local storage whose volumes Proxmox VE copies to another node. */
-const COPYABLE: ReadonlySet<string | undefined> = new Set(['dir', 'btrfs', 'zfspool', 'lvmthin', 'lvm', 'unknown']);
+const COPYABLE_PLUGINS: ReadonlySet<string | undefined> = new Set(['dir', 'btrfs', 'zfspool', 'lvmthin', 'lvm', 'unknown']);
 
 /** A row's test: names the volumes for which `applies` holds, followed by the reason. */
 function where(applies: (volume: Volume, parsed: ParsedGuest) => boolean, reason: string): Rule<ParsedGuest>[4] {
@@ -23,17 +23,29 @@ function where(applies: (volume: Volume, parsed: ParsedGuest) => boolean, reason
 
 // Columns: topic, live, offline, recovery, test.
 export const VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
-  ['host paths', 'no', 'no', 'no', where((v, s) => isOwnPath(v) && isInUse(v) && !isOnShare(v, s), 'only on this node')],
-  ['host paths', 'no', 'no', 'yes', where((v, s) => isOwnPath(v) && (!isInUse(v) || isOnShare(v, s)), 'not marked shared=1')],
+  ['host paths', 'no', 'no', 'no', where((v, s) => isHostPath(v) && isInUse(v) && !isOnShare(v, s), 'only on this node')],
+  ['host paths', 'no', 'no', 'yes', where((v, s) => isHostPath(v) && (!isInUse(v) || isOnShare(v, s)), 'not marked shared=1')],
   ['host drive', 'no', 'no', 'no', where((v) => isHostDrive(v) && v.isCurrent, "uses the node's own drive or file")],
   ['host drive', 'no', 'no', 'yes', where((v) => isHostDrive(v) && !v.isCurrent, "uses the node's own drive or file")],
   ['local ISO', 'no', 'no', 'no', localIsos],
   ['local ISO', 'no', 'no', 'yes', where((v) => v.kind === 'cdrom' && v.isLocal && !v.isCurrent, 'a local ISO image')],
-  ['storages', 'unknown', 'unknown', 'unknown', where((v) => isUnseen(v) && isInUse(v), 'storage hidden or not defined')],
-  ['storages', 'unknown', 'unknown', 'yes', where((v) => isUnseen(v) && !isInUse(v), 'storage hidden or not defined')],
+  [
+    'storages',
+    'unknown',
+    'unknown',
+    'unknown',
+    where((v) => hasUnknownStorage(v) && isInUse(v), 'storage hidden or not defined'),
+  ],
+  ['storages', 'unknown', 'unknown', 'yes', where((v) => hasUnknownStorage(v) && !isInUse(v), 'storage hidden or not defined')],
   ['storages', 'no', 'no', 'no', where((v, s) => isInUse(v) && lacksContent(v, s), "the storage doesn't allow this content")],
   ['storages', 'no', 'no', 'yes', where((v, s) => !isInUse(v) && lacksContent(v, s), "the storage doesn't allow this content")],
-  ['storages', 'no', 'no', 'yes', where((v) => v.isLocal && !COPYABLE.has(v.on?.plugin), "this storage type can't be copied")],
+  [
+    'storages',
+    'no',
+    'no',
+    'yes',
+    where((v) => v.isLocal && !COPYABLE_PLUGINS.has(v.on?.plugin), "this storage type can't be copied"),
+  ],
   ['storages', 'yes', 'no', 'yes', where((v, s) => isImageOnLvm(v) && isMirrored(v, s), 'qcow2 on LVM migrates only live')],
   ['storages', 'no', 'no', 'yes', where((v, s) => isImageOnLvm(v) && !isMirrored(v, s), "qcow2 on LVM can't be copied")],
   ['linked clone', 'no', 'no', 'no', where((v) => v.isLocal && v.cloneOf !== undefined, 'its base disk would stay behind')],
@@ -56,16 +68,16 @@ export const VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
   ['replication', 'unknown', 'yes', 'unknown', (s) => (isReplicationUnread(s) ? "its replication jobs weren't read" : undefined)],
 ];
 
-function isPath(volume: Volume): boolean {
+function isUnsharedPath(volume: Volume): boolean {
   return volume.storage === undefined && !volume.options.includes('shared=1');
 }
 
-function isOwnPath(volume: Volume): boolean {
-  return isPath(volume) && volume.kind !== 'cdrom';
+function isHostPath(volume: Volume): boolean {
+  return isUnsharedPath(volume) && volume.kind !== 'cdrom';
 }
 
 function isHostDrive(volume: Volume): boolean {
-  return isPath(volume) && volume.kind === 'cdrom';
+  return isUnsharedPath(volume) && volume.kind === 'cdrom';
 }
 
 /** A path inside a shared storage exists on other nodes, though a migration doesn't look that far. */
@@ -73,7 +85,7 @@ function isOnShare({ volume }: Volume, { model }: ParsedGuest): boolean {
   return storageAt(`${volume}/`, model.facts.storages ?? [])?.shared === true;
 }
 
-function isUnseen({ storage, on }: Volume): boolean {
+function hasUnknownStorage({ storage, on }: Volume): boolean {
   return storage !== undefined && on === undefined;
 }
 
@@ -105,10 +117,14 @@ function localIsos({ needed }: ParsedGuest): string | undefined {
 
 /** Clones on LVM-thin don't depend on their base, and containers aren't checked for clones. */
 function mayHaveClones({ guest, volumes }: ParsedGuest): boolean {
-  return guest.template && guest.type === 'qemu' && volumes.some((v) => v.isLocal && isNeeded(v) && v.on?.plugin !== 'lvmthin');
+  return (
+    guest.template &&
+    guest.type === 'qemu' &&
+    volumes.some((volume) => volume.isLocal && isNeeded(volume) && volume.on?.plugin !== 'lvmthin')
+  );
 }
 
-function neighbours({ model, guest }: ParsedGuest) {
+function vmsOnSameNode({ model, guest }: ParsedGuest) {
   const vms = model.hosts.get(guest.node)?.guests.filter(({ type }) => type === 'qemu') ?? [];
   return vms.map(({ vmid }) => ({ vmid, config: model.facts.configs?.get(vmid) }));
 }
@@ -116,7 +132,7 @@ function neighbours({ model, guest }: ParsedGuest) {
 function clonesOfTemplate(parsed: ParsedGuest): string | undefined {
   if (!mayHaveClones(parsed)) return undefined;
   const local = new Set(parsed.volumes.flatMap(({ isLocal, storage }) => (isLocal ? [storage] : [])));
-  const clones = neighbours(parsed).filter(({ config }) =>
+  const clones = vmsOnSameNode(parsed).filter(({ config }) =>
     config?.disks.some(({ cloneOf, storage }) => cloneOf === parsed.guest.vmid && local.has(storage)),
   );
   return ifAny(clones, () => `its local disks are the base of ${shortList(clones.map(({ vmid }) => vmid))}`);
@@ -124,15 +140,15 @@ function clonesOfTemplate(parsed: ParsedGuest): string | undefined {
 
 function unreadClones(parsed: ParsedGuest): string | undefined {
   if (!mayHaveClones(parsed) || clonesOfTemplate(parsed) !== undefined) return undefined;
-  const isRead = parsed.model.facts.allGuests && neighbours(parsed).every(({ config }) => config !== undefined);
+  const isRead = parsed.model.facts.allGuests && vmsOnSameNode(parsed).every(({ config }) => config !== undefined);
   return isRead ? undefined : 'not every VM on its node was checked for linked clones';
 }
 
 function isForeign({ isLocal, kind, volume }: Volume, { guest }: ParsedGuest): boolean {
   if (!isLocal || kind === 'cdrom' || kind === 'cloud-init') return false;
   // On a directory storage the folder names the owner, elsewhere the volume does.
-  const [, folder, named] = /(?:[:/](\d+)\/[^/]+|[:/](?:vm|base|subvol|basevol)-(\d+)-[^/]*)$/.exec(volume) ?? [];
-  const owner = folder ?? named;
+  const [, vmidInFolder, vmidInName] = /(?:[:/](\d+)\/[^/]+|[:/](?:vm|base|subvol|basevol)-(\d+)-[^/]*)$/.exec(volume) ?? [];
+  const owner = vmidInFolder ?? vmidInName;
   return owner !== undefined && Number(owner) !== guest.vmid;
 }
 
@@ -142,8 +158,8 @@ function aliases({ volumes, model }: ParsedGuest): string | undefined {
   if (local.length < 2) return undefined;
   const keyOf = volumeKeys(model.facts.storages ?? []);
   const byPlace = groupBy(local, ({ volume }) => keyOf(volume));
-  const twice = [...byPlace.values()].find((same) => new Set(same.map(({ storage }) => storage)).size > 1);
-  return twice && `${volumeNames(twice)}: the same volume`;
+  const duplicates = [...byPlace.values()].find((group) => new Set(group.map(({ storage }) => storage)).size > 1);
+  return duplicates && `${volumeNames(duplicates)}: the same volume`;
 }
 
 /** Saved memory is copied whole, and a cloud-init drive is made anew. */
@@ -177,9 +193,9 @@ function isReplicationUnread({ model, volumes }: ParsedGuest): boolean {
 
 function unreplicated(parsed: ParsedGuest): Evidence | undefined {
   const hasJob = parsed.replicas.length > 0 || isReplicationUnread(parsed);
-  const tied = localDisks(parsed.needed).filter((volume) => !hasJob || !isReplicable(volume));
+  const unreplicatedDisks = localDisks(parsed.needed).filter((volume) => !hasJob || !isReplicable(volume));
   const state = parsed.replicas.length > 0 ? 'not replicated' : 'only on this node';
-  return forEachOf(tied, (some) => `disks ${state}: ${volumeNames(some)}`);
+  return forEachOf(unreplicatedDisks, (volumes) => `disks ${state}: ${volumeNames(volumes)}`);
 }
 
 function toCopy(parsed: ParsedGuest): string | undefined {
