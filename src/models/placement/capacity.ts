@@ -97,7 +97,8 @@ export function failoverOf(model: Model, node: string, moves: readonly Move[] = 
   if (hasUnknownGuest || otherNodes.some(({ freeMemory }) => freeMemory === undefined)) return result('unknown');
   if (moves.some(({ guest }) => guest.maxMem === undefined)) return result('unknown');
   // Guests that are hidden or can't be placed would need memory too, so only "does not fit" is certain without them.
-  if (leftOut.length === 0) return result(!isComplete ? 'unknown' : moves.length === 0 ? 'nothing-runs' : 'fits');
+  if (leftOut.length === 0 && !isComplete) return result('unknown');
+  if (leftOut.length === 0) return result(moves.length === 0 ? 'nothing-runs' : 'fits');
   const movesByUsage = [...spread(model, node, (guest) => guest.mem ?? assignedMemory(guest)).values()];
   if (movesByUsage.some(({ onlyFree }) => onlyFree !== undefined)) return result('does-not-fit', leftOut);
   return isComplete ? result('fits-by-use', leftOut) : result('unknown');

@@ -37,18 +37,14 @@ export function cephWithout(
   });
   if (ceph === undefined) return stall(false, [...stoppages.values()][0]?.why ?? "Ceph's state wasn't read");
   const { status, pools } = ceph;
-  const left = status.inQuorum.filter((monitor) => monitor !== node).length;
-  if (status.monitors.length > 0 && left * 2 <= status.monitors.length) {
-    const out = status.monitors.filter((name) => !status.inQuorum.includes(name)).map((name) => `mon.${name}`);
-    const already = out.length === 0 ? '' : `, with ${out.join(', ')} down`;
-    return stall(true, `${left} of ${counted(status.monitors.length, 'Ceph monitor')} would be left${already}`);
-  }
-  const hasData = mayServeData(ceph, node);
-  if (hasData && pools === undefined) return stall(false, "Ceph's pools weren't read");
-  const stalls = (hasData ? (pools ?? []) : []).flatMap((pool) => {
+  const monitorLoss = whyMonitorsLoseQuorum(ceph, node);
+  if (monitorLoss !== undefined) return stall(true, monitorLoss);
+  const poolsAtRisk = mayServeData(ceph, node) ? pools : [];
+  if (poolsAtRisk === undefined) return stall(false, "Ceph's pools weren't read");
+  const stalls = poolsAtRisk.flatMap((pool) => {
     const storages = storagesOnPools(cephStorages, [pool]);
-    const found = storages.length === 0 ? undefined : predictPoolStall(ceph, pool, node);
-    return found === undefined ? [] : [{ ...found, storages }];
+    const poolStall = storages.length === 0 ? undefined : predictPoolStall(ceph, pool, node);
+    return poolStall === undefined ? [] : [{ ...poolStall, storages }];
   });
   const onCephfs = cephStorages.filter(({ ceph: { kind } }) => kind === 'cephfs');
   if (onCephfs.length > 0 && status.mdsStandby === 0 && status.mdsActive?.includes(node) === true)
@@ -58,10 +54,21 @@ export function cephWithout(
   return worst[0] && { ...worst[0], storages: unique(worst.flatMap(({ storages }) => storages)) };
 }
 
-export function mayServeData({ osds }: CephMap, node: string): boolean {
-  return osds?.some((osd) => osd.host === node && holdsData(osd)) !== false;
+/** Returns undefined if a majority of the monitors is left without the node. */
+function whyMonitorsLoseQuorum({ status: { monitors, inQuorum } }: CephMap, node: string): string | undefined {
+  const remaining = inQuorum.filter((monitor) => monitor !== node).length;
+  if (monitors.length === 0 || remaining * 2 > monitors.length) return undefined;
+  const downMonitors = monitors.filter((name) => !inQuorum.includes(name)).map((name) => `mon.${name}`);
+  const alreadyDown = downMonitors.length === 0 ? '' : `, with ${downMonitors.join(', ')} down`;
+  return `${remaining} of ${counted(monitors.length, 'Ceph monitor')} would be left${alreadyDown}`;
 }
 
+/** Whether the node has an OSD with data, or the OSDs weren't read. */
+export function mayServeData({ osds }: CephMap, node: string): boolean {
+  return osds === undefined || osds.some((osd) => osd.host === node && holdsData(osd));
+}
+
+/** The codes of Ceph's own health checks that report damaged data. */
 const DAMAGE_CODES = ['PG_DAMAGED', 'OBJECT_UNFOUND', 'OSD_SCRUB_ERRORS'];
 
 /** What Ceph says of copies that are bad or can't be found, even if muted. It doesn't say which OSDs have the good ones. */
@@ -79,7 +86,7 @@ function withPlace(storage: CephStorage): CephStorage {
 
 function predictPoolStall(ceph: CephMap, pool: CephPool, node: string): Omit<CephStall, 'storages'> | undefined {
   const osds = osdsUnder(ceph, pool);
-  if (osds?.some((osd) => osd.host === node && holdsData(osd)) === false) return undefined;
+  if (osds !== undefined && !osds.some((osd) => osd.host === node && holdsData(osd))) return undefined;
   const { name, minSize = 1 } = pool;
   const copies = copiesLeft(ceph, pool, node);
   if (copies === undefined) return { isCertain: false, why: `the copies of Ceph pool ${name} can't be counted` };

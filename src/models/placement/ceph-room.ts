@@ -1,5 +1,6 @@
 /** How large a new disk on Ceph can be. It must leave every OSD of its pool below near-full. */
 
+import type { CephMap, CephPlace } from '../../pve/ceph-map/ceph-map.ts';
 import { dataPoolOf, isOnPool } from '../../pve/ceph-map/ceph-map.ts';
 import { partsOf } from '../../pve/ceph-map/check-parts.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
@@ -29,13 +30,17 @@ export function cephRoom({ facts, storages }: Model, { storage, plugin, used = 0
   const pool = map && dataPoolOf(map, place);
   const unknownRoom = { bytes: undefined, why: "the OSDs under it couldn't be read" };
   if (map === undefined || pool === undefined || place === undefined) return unknownRoom;
-  const own = (map.pools ?? []).filter((one) => isOnPool(place, one));
-  // Ceph's word counts too, because a cluster can have lower ratios or a quota.
-  const warnings = map.status.checks.filter(({ check }) => /^POOL_\w*FULL$/.test(check)).flatMap((check) => partsOf(check).parts);
-  const [warning] = warnings.find(({ name }) => own.some((one) => one.name === name))?.lines ?? [];
+  const warning = findFullWarning(map, place);
   if (warning !== undefined) return { bytes: 0, why: `Ceph says that ${warning}` };
   const room = roomIn(map, pool, NEAR_FULL, 'uneven');
   return room === undefined
     ? unknownRoom
     : { bytes: room.bytes, why: `osd.${room.osd} could become near full`, risk: poolRisks([pool])[0]?.text };
+}
+
+/** Returns Ceph's own warning that a storage's pool is full, or nearly. A cluster can have lower ratios than the defaults, or a quota. */
+function findFullWarning({ pools = [], status }: CephMap, place: CephPlace): string | undefined {
+  const storagePools = pools.filter((pool) => isOnPool(place, pool));
+  const warnings = status.checks.filter(({ check }) => /^POOL_\w*FULL$/.test(check)).flatMap((check) => partsOf(check).parts);
+  return warnings.find(({ name }) => storagePools.some((pool) => pool.name === name))?.lines[0];
 }

@@ -21,13 +21,10 @@ export function dependentGuest(facts: ImpactFacts, guest: Guest, config: GuestCo
   const { target, loss } = facts;
   if (guest.node === loss?.node) return dependenceOnNode(facts, guest);
   if (config === undefined) return undefined;
-  if (loss !== undefined)
-    return dependenceOnStorages(
-      facts,
-      loss.lostStorages.map(({ storage }) => storage),
-      guest,
-      config,
-    );
+  if (loss !== undefined) {
+    const lostStorages = loss.lostStorages.map(({ storage }) => storage);
+    return dependenceOnStorages(facts, lostStorages, guest, config);
+  }
   if (target.kind === 'storage') return dependenceOnStorages(facts, [target.id], guest, config);
   if (target.kind === 'mapping') return dependenceOnMapping(target.id, guest, config);
   return dependenceOnNetwork(facts, guest, config);
@@ -60,8 +57,10 @@ function describeDisk(disk: GuestDisk): string {
   if (disk.kind === 'cloud-init') return `${disk.key}, cloud-init drive`;
   if (disk.kind === 'state') return 'saved memory';
   if (disk.kind === 'bind') return `${disk.key}: bind mount of ${disk.volume}`;
-  const part = disk.kind === 'efi' ? ', EFI variables' : disk.kind === 'tpm' ? ', TPM state' : '';
-  return `${disk.key}${disk.kind === 'mount' && disk.mount !== undefined ? ` at ${disk.mount}` : ''}${part}${size}`;
+  if (disk.kind === 'efi') return `${disk.key}, EFI variables${size}`;
+  if (disk.kind === 'tpm') return `${disk.key}, TPM state${size}`;
+  if (disk.kind === 'mount' && disk.mount !== undefined) return `${disk.key} at ${disk.mount}${size}`;
+  return `${disk.key}${size}`;
 }
 
 function effectWithoutStorage(
@@ -81,16 +80,12 @@ function effectWithoutStorage(
   if (needed.length > 0) return 'would fail to start';
   if (disks.some((disk) => disk.kind === 'state')) return 'would lose its hibernation state and boot from scratch';
   const drive = disks.find((disk) => disk.kind === 'cdrom' || disk.kind === 'cloud-init');
-  if (drive !== undefined || snippets.length > 0) {
-    const what =
-      drive === undefined
-        ? `its ${inSentence(snippets)} ${snippets.length === 1 ? 'file' : 'files'}`
-        : `the image in ${drive.key}`;
-    return isActive(guest)
-      ? `would keep running, but would fail to restart without ${what}`
-      : `would fail to start without ${what}`;
-  }
-  return 'would only lose an unused volume';
+  if (drive === undefined && snippets.length === 0) return 'would only lose an unused volume';
+  const fileWord = snippets.length === 1 ? 'file' : 'files';
+  const lostItem = drive === undefined ? `its ${inSentence(snippets)} ${fileWord}` : `the image in ${drive.key}`;
+  return isActive(guest)
+    ? `would keep running, but would fail to restart without ${lostItem}`
+    : `would fail to start without ${lostItem}`;
 }
 
 /** Finds a guest's boot disk from its boot order, falling back to the first disk. */
@@ -109,22 +104,16 @@ function dependenceOnMapping(mapping: string, guest: Guest, config: GuestConfig)
 }
 
 function dependenceOnNetwork(facts: ImpactFacts, guest: Guest, config: GuestConfig): Dependent | undefined {
-  const hits = config.nics.flatMap((nic) => {
+  const connections = config.nics.flatMap((nic) => {
     const route = describeRoute(facts, nic);
-    return route === undefined ? [] : [{ nic, way: route }];
+    return route === undefined ? [] : [{ nic, route }];
   });
-  if (hits.length === 0) return undefined;
-  const why = hits.map(({ nic, way }) => `${nic.key}${way === '' ? '' : ` ${way}`}${nic.linkDown ? ' (link down)' : ''}`);
-  return toDependent(
-    guest,
-    why,
-    effectWithoutNetwork(
-      facts,
-      guest,
-      config,
-      hits.map(({ nic }) => nic),
-    ),
+  if (connections.length === 0) return undefined;
+  const why = connections.map(
+    ({ nic, route }) => `${nic.key}${route === '' ? '' : ` ${route}`}${nic.linkDown ? ' (link down)' : ''}`,
   );
+  const nics = connections.map(({ nic }) => nic);
+  return toDependent(guest, why, effectWithoutNetwork(facts, guest, config, nics));
 }
 
 /** Describes how an interface connects to the target (`VLAN 20`, `via VNet office`), or returns undefined if it doesn't. */
@@ -157,13 +146,17 @@ function effectWithoutNetwork({ target }: ImpactFacts, guest: Guest, config: Gue
 function dependenceOnNode({ loss }: ImpactFacts, guest: Guest): Dependent | undefined {
   const recovery = loss?.recoveries.find((entry) => entry.guest === guest);
   if (loss === undefined || recovery === undefined) return undefined;
-  const relation = guest.status === 'unknown' ? 'belongs to' : guest.status === 'running' ? 'runs on' : 'hosted on';
   const why = [
-    `${relation} this node`,
+    `${relationToNode(guest)} this node`,
     ...(guest.haState === undefined ? [] : [`HA: ${guest.haState}`]),
     ...(loss.model.replicas.get(guest.vmid) ?? []).map(describeReplica),
   ];
   return toDependent(guest, why, describeRecovery(recovery));
+}
+
+function relationToNode({ status }: Guest): string {
+  if (status === 'unknown') return 'belongs to';
+  return status === 'running' ? 'runs on' : 'hosted on';
 }
 
 function describeReplica({ job: { target = '?' }, state }: Replica): string {

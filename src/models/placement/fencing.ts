@@ -14,8 +14,9 @@ export function quorumWithout(model: Model, node: string): QuorumOutcome {
   if (status?.quorate === false) return 'lost';
   // The votes of a node that is down are already missing.
   if (model.hosts.get(node)?.status !== 'online') return status?.quorate === true ? 'kept' : 'unknown';
-  const keeps = quorum === undefined ? undefined : keepsQuorum(quorum, node);
-  return keeps === undefined ? 'unknown' : keeps ? 'kept' : 'lost';
+  const isKept = quorum === undefined ? undefined : keepsQuorum(quorum, node);
+  if (isKept === undefined) return 'unknown';
+  return isKept ? 'kept' : 'lost';
 }
 
 /**

@@ -23,5 +23,8 @@ export function localDisksOf(config: GuestConfig | undefined, { storages }: Inve
 
 /** A VM doesn't start with more CPUs than its node has, counting those that aren't plugged in. A container only gets a limit. */
 export function cpusToStart({ type, values }: GuestConfig): number {
-  return type === 'qemu' ? (intOf(values.get('sockets') ?? values.get('smp')) ?? 1) * (intOf(values.get('cores')) ?? 1) : 0;
+  if (type !== 'qemu') return 0;
+  const sockets = intOf(values.get('sockets') ?? values.get('smp')) ?? 1;
+  const cores = intOf(values.get('cores')) ?? 1;
+  return sockets * cores;
 }

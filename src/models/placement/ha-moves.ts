@@ -36,7 +36,7 @@ const DEFAULT_SCHEDULER = 'basic, without automatic rebalancing (default)';
  */
 export async function readRecentMoves(call: Call, review: HaReview): Promise<Reading<RecentMoves | undefined>> {
   const managed = review.model.facts.inventory.guests.filter(({ haState }) => isManaged(haState));
-  const mayHaveMoved = managed.some(({ uptime = DAY }) => uptime < DAY) || straysOf(review).length > 0;
+  const mayHaveMoved = managed.some(({ uptime }) => uptime !== undefined && uptime < DAY) || straysOf(review).length > 0;
   if (!mayHaveMoved || review.model.hosts.size < 2) return NOT_ASKED;
   const tasks = await attempt({}, () => readClusterTasks(call));
   const moves = movesIn(tasks.data ?? [], call.now() / 1000 - DAY).filter(({ task }) =>

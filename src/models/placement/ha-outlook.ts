@@ -29,23 +29,18 @@ export function haOutlookOf(review: HaReview): HaOutlook {
   };
   const byOutcome = groupBy(recoveries.map(ownRecovery), outcomeOf);
   const strayVmids = straysOf(review).map(({ guest }) => guest.vmid);
+  const quorumLosses = losses.filter(({ quorum }) => quorum === 'lost');
+  const cephStalls = losses.filter(({ ceph }) => ceph?.isCertain === true);
+  const strayVerb = strayVmids.length === 1 ? 'is' : 'are';
   const clauses = [
-    ...failureClause(
-      losses.filter(({ quorum }) => quorum === 'lost'),
-      'quorum is lost and HA recovers nothing',
-    ),
-    ...failureClause(
-      losses.filter(({ ceph }) => ceph?.isCertain === true),
-      'Ceph stops',
-    ),
+    ...failureClause(quorumLosses, 'quorum is lost and HA recovers nothing'),
+    ...failureClause(cephStalls, 'Ceph stops'),
     ...OUTCOME_PHRASES.flatMap(([outcome, phrase]) => {
       const vmids = byOutcome.get(outcome)?.map(({ guest }) => guest.vmid);
       return vmids === undefined ? [] : [phrase(shortList(vmids))];
     }),
     ...failureClause(shortagesOf(review), 'memory is short for its HA guests'),
-    ...(strayVmids.length === 0
-      ? []
-      : [`${shortList(strayVmids)} ${strayVmids.length === 1 ? 'is' : 'are'} off the preferred node`]),
+    ...(strayVmids.length === 0 ? [] : [`${shortList(strayVmids)} ${strayVerb} off the preferred node`]),
   ];
   // The headline has said what a lost quorum means for all of them.
   const hindrances = recoveries.flatMap(({ guest, obstacles }) => {

@@ -93,7 +93,8 @@ export interface Shortage {
 export function shortagesOf({ model, losses }: HaReview): readonly Shortage[] {
   return losses.flatMap(({ node, moves }) => {
     const haMoves = [...moves.values()].filter(({ options }) => options !== undefined);
-    const targets = [...new Set(haMoves.flatMap((move) => (move.onlyFree === undefined ? [] : (move.node ?? []))))];
+    const unfittingMoves = haMoves.filter(({ onlyFree }) => onlyFree !== undefined);
+    const targets = [...new Set(unfittingMoves.flatMap((move) => move.node ?? []))];
     const guests = haMoves.flatMap((move) => (targets.includes(move.node ?? '') ? [move.guest] : []));
     const assigned = guests.reduce((sum, guest) => sum + assignedMemory(guest), 0);
     const free = targets.reduce((sum, target) => sum + (model.hosts.get(target)?.freeMemory ?? 0), 0);

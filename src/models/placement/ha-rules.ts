@@ -93,44 +93,67 @@ function compileConstraints(
   resources: readonly HaResource[],
   nodes: readonly Node[],
 ): ReadonlyMap<string, HaConstraints> {
-  const inForce = rules.filter((rule) => ruleStatus(rule) === 'enabled' && !isUnknownRule(rule));
-  const unknown = rules.filter(isUnknownRule);
-  const nodeRules = new Map<string, NodeRule>();
-  const ofGroups = new Map(
-    groups.map((g) => [g.group, { ...createNodeRule(`group ${g.group}`, g.nodes, g.restricted), failback: !g.noFailback }]),
-  );
-  for (const { sid, group = '' } of resources) {
-    const rule = ofGroups.get(group);
-    if (rule !== undefined) nodeRules.set(sid, rule);
-  }
-  for (const rule of inForce.filter((one) => one.type === 'node-affinity')) {
-    const compiled = createNodeRule(`rule ${rule.rule}`, hostsOf(rule, nodes), rule.strict);
-    for (const sid of rule.resources) nodeRules.set(sid, compiled);
-  }
-  const resourceRules = inForce.filter((rule) => rule.type === 'resource-affinity');
+  const rulesInForce = rules.filter((rule) => ruleStatus(rule) === 'enabled' && !isUnknownRule(rule));
+  const unknownRules = rules.filter(isUnknownRule);
+  const nodeRules = nodeRulesBySid(rulesInForce, groups, resources, nodes);
+  const resourceRules = rulesInForce.filter((rule) => rule.type === 'resource-affinity');
   const bundles = bundlesOf(resourceRules.filter(({ affinity }) => affinity === 'together'));
   const bundleOf = (sid: string): readonly string[] => bundles.get(sid) ?? [sid];
-  const apart = new Map<string, Map<string, string>>();
-  for (const { rule, resources: named } of resourceRules.filter(({ affinity }) => affinity === 'apart')) {
-    for (const [one, other] of named.flatMap((a) => named.flatMap((b) => (a === b ? [] : [[a, b] as const])))) {
-      for (const sid of bundleOf(one)) {
-        const avoided = apart.get(sid) ?? new Map<string, string>();
-        for (const partner of bundleOf(other)) avoided.set(partner, rule);
-        apart.set(sid, avoided);
-      }
-    }
-  }
+  const apartRules = resourceRules.filter(({ affinity }) => affinity === 'apart');
+  const separations = separationsBySid(apartRules, bundleOf);
   return new Map(
     resources.map(({ sid }) => [
       sid,
       {
         nodeRule: bundleOf(sid).flatMap((member) => nodeRules.get(member) ?? [])[0],
         together: bundleOf(sid),
-        apart: apart.get(sid) ?? new Map(),
-        unknownRule: unknown.find((rule) => mayBind(rule, bundleOf(sid))),
+        apart: separations.get(sid) ?? new Map(),
+        unknownRule: unknownRules.find((rule) => mayBind(rule, bundleOf(sid))),
       },
     ]),
   );
+}
+
+/** Returns each resource's node affinity rule or, failing that, its group. */
+function nodeRulesBySid(
+  rules: readonly HaRule[],
+  groups: NonNullable<HaOverview['groups']>,
+  resources: readonly HaResource[],
+  nodes: readonly Node[],
+): ReadonlyMap<string, NodeRule> {
+  const nodeRules = new Map<string, NodeRule>();
+  const rulesByGroup = new Map<string, NodeRule>();
+  for (const { group, nodes: members, restricted, noFailback } of groups)
+    rulesByGroup.set(group, { ...createNodeRule(`group ${group}`, members, restricted), failback: !noFailback });
+  for (const { sid, group = '' } of resources) {
+    const rule = rulesByGroup.get(group);
+    if (rule !== undefined) nodeRules.set(sid, rule);
+  }
+  for (const rule of rules) {
+    if (rule.type !== 'node-affinity') continue;
+    const compiled = createNodeRule(`rule ${rule.rule}`, hostsOf(rule, nodes), rule.strict);
+    for (const sid of rule.resources) nodeRules.set(sid, compiled);
+  }
+  return nodeRules;
+}
+
+/** Returns, for each resource, those that it must keep away from. Keeping two resources apart keeps their whole bundles apart. */
+function separationsBySid(
+  rules: readonly HaRule[],
+  bundleOf: (sid: string) => readonly string[],
+): ReadonlyMap<string, HaConstraints['apart']> {
+  const separations = new Map<string, Map<string, string>>();
+  for (const { rule, resources } of rules) {
+    const pairs = resources.flatMap((first) => resources.filter((sid) => sid !== first).map((second) => ({ first, second })));
+    for (const { first, second } of pairs) {
+      for (const sid of bundleOf(first)) {
+        const avoided = separations.get(sid) ?? new Map<string, string>();
+        for (const partner of bundleOf(second)) avoided.set(partner, rule);
+        separations.set(sid, avoided);
+      }
+    }
+  }
+  return separations;
 }
 
 /** The nodes on which a rule wants its resources, with priority where given. */

@@ -13,6 +13,7 @@ import { hostsOf, plainNode } from './ha-rules.ts';
 import { describeStall } from './loss-text.ts';
 import { unseenServersNote } from './lost-storages.ts';
 import { memoryNote } from './model.ts';
+import type { NodeLoss } from './node-loss.ts';
 import type { ImpactFacts } from './read-impact-facts.ts';
 import { isUnknownRule, ruleStatus, unknownRuleText } from './rule-status.ts';
 
@@ -199,54 +200,63 @@ function onlyOnNode({ storages, mappings, zones, target, inventory, loss }: Impa
 
 /** Zones, VNets and nodes that use a bridge or VLAN. */
 function networkObjects(facts: ImpactFacts): Dependent[] {
-  const { target, zones, vnets, networks, memberIps } = facts;
-  const found: Dependent[] = [];
-  const vnetsOf = (zone: SdnObject): readonly SdnObject[] => (vnets ?? []).filter((v) => v.settings.get('zone') === zone.id);
-  for (const zone of zones ?? []) {
-    if (target.kind === 'bridge' && zone.settings.get('bridge') === target.id) {
-      const names = vnetsOf(zone).map((v) => v.id);
-      found.push({
-        ...NO_DETAILS,
-        kind: 'zone',
-        id: zone.id,
-        why: ['uses this bridge'],
-        effect:
-          names.length === 0
-            ? 'no effect: no VNets'
-            : `would cut off ${names.length === 1 ? 'VNet' : 'VNets'} ${inSentence(names.map((name) => `"${name}"`))}`,
-      });
-    }
-    if (target.kind !== 'vlan' || !isVlanZone(zone)) continue;
-    for (const vnet of vnetsOf(zone)) {
-      if (Number(vnet.settings.get('tag')) === Number(target.id))
-        found.push({
+  return [...zonesOnBridge(facts), ...vnetsOnVlan(facts), ...nodesWithAddress(facts)];
+}
+
+function vnetsInZone(zone: SdnObject, vnets: readonly SdnObject[]): readonly SdnObject[] {
+  return vnets.filter((vnet) => vnet.settings.get('zone') === zone.id);
+}
+
+function zonesOnBridge({ target, zones = [], vnets = [] }: ImpactFacts): Dependent[] {
+  if (target.kind !== 'bridge') return [];
+  return zones
+    .filter((zone) => zone.settings.get('bridge') === target.id)
+    .map((zone) => {
+      const names = vnetsInZone(zone, vnets).map(({ id }) => `"${id}"`);
+      const noun = names.length === 1 ? 'VNet' : 'VNets';
+      const effect = names.length === 0 ? 'no effect: no VNets' : `would cut off ${noun} ${inSentence(names)}`;
+      return { ...NO_DETAILS, kind: 'zone', id: zone.id, why: ['uses this bridge'], effect };
+    });
+}
+
+function vnetsOnVlan({ target, zones = [], vnets = [] }: ImpactFacts): Dependent[] {
+  if (target.kind !== 'vlan') return [];
+  return zones.filter(isVlanZone).flatMap((zone) =>
+    vnetsInZone(zone, vnets)
+      .filter((vnet) => Number(vnet.settings.get('tag')) === Number(target.id))
+      .map(
+        (vnet): Dependent => ({
           ...NO_DETAILS,
           kind: 'vnet',
           id: vnet.id,
           why: [`uses this VLAN in zone ${zone.id}`],
           effect: 'would stop carrying traffic',
-        });
-    }
-  }
-  for (const { node, interfaces } of networks ?? []) {
-    const own = interfaces.filter((iface) =>
-      target.kind === 'vlan' ? iface.vlanId === Number(target.id) : iface.name === target.id || iface.vlanDevice === target.id,
+        }),
+      ),
+  );
+}
+
+/** Returns the nodes that have an address of their own on the bridge or VLAN. */
+function nodesWithAddress({ target, networks = [], memberIps }: ImpactFacts): Dependent[] {
+  return networks.flatMap(({ node, interfaces }): Dependent | [] => {
+    const onTarget = interfaces.filter(({ name, vlanId, vlanDevice }) =>
+      target.kind === 'vlan' ? vlanId === Number(target.id) : name === target.id || vlanDevice === target.id,
     );
-    const addressed = own.filter((iface) => iface.addresses.length > 0);
-    if (addressed.length === 0) continue;
-    const ip = memberIps?.get(node);
-    const cluster = ip !== undefined && addressed.some((iface) => iface.addresses.some((a) => a.split('/')[0] === ip));
-    found.push({
+    const withAddress = onTarget.filter(({ addresses }) => addresses.length > 0);
+    if (withAddress.length === 0) return [];
+    const clusterIp = memberIps?.get(node);
+    const hasClusterIp =
+      clusterIp !== undefined && withAddress.some(({ addresses }) => addresses.some((cidr) => cidr.split('/')[0] === clusterIp));
+    return {
       kind: 'node',
       id: node,
       name: undefined,
       node,
       status: 'online',
-      why: addressed.map((iface) => `${iface.name}: ${iface.addresses.join(', ')}`),
-      effect: cluster ? 'would lose its cluster address' : 'would lose this address',
-    });
-  }
-  return found;
+      why: withAddress.map(({ name, addresses }) => `${name}: ${addresses.join(', ')}`),
+      effect: hasClusterIp ? 'would lose its cluster address' : 'would lose this address',
+    };
+  });
 }
 
 /** Describes the target's current state and how losing it would affect the cluster. */
@@ -282,22 +292,25 @@ function nodeNotes({ loss }: ImpactFacts): readonly string[] {
   const { model, node, fenced, ceph, recoveries } = loss;
   const status = model.hosts.get(node)?.status ?? 'unknown';
   if (status !== 'online') return [`${node} is currently ${status}, so its guests are already affected.`];
-  const quorum = model.facts.membership?.quorum;
-  const left = quorum && votesWithout(quorum, node);
-  const unseen = unseenServersNote(model, node);
-  const end =
-    loss.quorum === 'kept' ? 'it would keep quorum' : 'it would lose quorum, and no guest could be started, not even by HA';
-  return [
-    ...(quorum?.votes === undefined || left === undefined
-      ? []
-      : [
-          `Without ${node} the cluster would have ${left} of ${quorum.votes.expected} votes (${quorum.votes.needed} needed): ${end}.`,
-        ]),
-    ...(fenced.length === 0 ? [] : [`HA would then also fence ${fenced.join(', ')}, stopping all guests there.`]),
-    ...(ceph === undefined ? [] : [`Without ${node}, ${describeStall(ceph)}.`]),
-    ...(unseen === undefined ? [] : [unseen]),
-    ...(recoveries.some(({ obstacles }) => obstacles.some(({ what }) => what === 'memory')) ? [memoryNote(model)] : []),
+  const lacksMemory = recoveries.some(({ obstacles }) => obstacles.some(({ what }) => what === 'memory'));
+  const notes = [
+    quorumNote(loss),
+    fenced.length === 0 ? undefined : `HA would then also fence ${fenced.join(', ')}, stopping all guests there.`,
+    ceph === undefined ? undefined : `Without ${node}, ${describeStall(ceph)}.`,
+    unseenServersNote(model, node),
+    lacksMemory ? memoryNote(model) : undefined,
   ];
+  return notes.filter((note) => note !== undefined);
+}
+
+function quorumNote({ model, node, quorum: outcome }: NodeLoss): string | undefined {
+  const quorum = model.facts.membership?.quorum;
+  const votesLeft = quorum && votesWithout(quorum, node);
+  if (quorum?.votes === undefined || votesLeft === undefined) return undefined;
+  const { expected, needed } = quorum.votes;
+  const effect =
+    outcome === 'kept' ? 'it would keep quorum' : 'it would lose quorum, and no guest could be started, not even by HA';
+  return `Without ${node} the cluster would have ${votesLeft} of ${expected} votes (${needed} needed): ${effect}.`;
 }
 
 function serverNotes({ target, inventory, storages = [], networks = [] }: ImpactFacts, configs: ConfigScan['configs']): string[] {
@@ -325,14 +338,12 @@ function storageNotes({ target, inventory, storages }: ImpactFacts): readonly st
 }
 
 function bridgeNotes({ target, networks, allBridgesVisible }: ImpactFacts): readonly string[] {
-  const nodesWithBridge = (networks ?? [])
-    .filter(({ interfaces }) => interfaces.some((iface) => iface.name === target.id))
-    .map(({ node }) => node);
   if (networks === undefined || networks.length === 0) return [];
-  if (nodesWithBridge.length === 0 && allBridgesVisible !== true) return [];
-  return nodesWithBridge.length === 0
-    ? [`No bridge ${target.id} on ${networks.map((entry) => entry.node).join(', ')}.`]
-    : [
-        `${target.id} is a bridge on ${inSentence(nodesWithBridge)}${nodesWithBridge.length > 1 ? '; a failure on one node affects only the guests there' : ''}.`,
-      ];
+  const nodesWithBridge = networks
+    .filter(({ interfaces }) => interfaces.some(({ name }) => name === target.id))
+    .map(({ node }) => node);
+  if (nodesWithBridge.length === 0)
+    return allBridgesVisible === true ? [`No bridge ${target.id} on ${networks.map(({ node }) => node).join(', ')}.`] : [];
+  const scopeNote = nodesWithBridge.length > 1 ? '; a failure on one node affects only the guests there' : '';
+  return [`${target.id} is a bridge on ${inSentence(nodesWithBridge)}${scopeNote}.`];
 }

@@ -10,6 +10,9 @@ import type { CephStall } from './ceph-loss.ts';
 import { disregarding, type NodeLoss, outcomeOf, type Recovery, type RecoveryOutcome } from './node-loss.ts';
 import { decisive, detailsOf } from './verdict.ts';
 
+/** How many guests or nodes a clause names. */
+const MAX_NAMES = 3;
+
 /** Whether the loss takes a running guest away, or one that HA keeps running. */
 function goesDown({ guest, options }: Recovery): boolean {
   return isActive(guest) || options.length > 0;
@@ -67,10 +70,8 @@ const HA_PHRASES: readonly (readonly [RecoveryOutcome, (recoveries: readonly Rec
 ];
 
 function listVmids(recoveries: readonly Recovery[]): string {
-  return shortList(
-    recoveries.map(({ guest }) => guest.vmid),
-    3,
-  );
+  const vmids = recoveries.map(({ guest }) => guest.vmid);
+  return shortList(vmids, MAX_NAMES);
 }
 
 /**
@@ -104,16 +105,18 @@ function describeGuests({ quorum, recoveries }: NodeLoss): readonly string[] {
   const notRecovered = goingDown.filter(({ isHa }) => !(canHaAct && isHa));
   const runningCount = notRecovered.filter(({ guest }) => guest.status === 'running').length;
   const haltedCount = notRecovered.length - runningCount;
+  const noun = recoveredByHa.length === 0 ? 'guest' : 'other';
   return [
     ...HA_PHRASES.flatMap(([outcome, phrase]) => (byOutcome.has(outcome) ? [phrase(byOutcome.get(outcome) ?? [])] : [])),
-    ...(runningCount === 0 ? [] : [`${counted(runningCount, recoveredByHa.length === 0 ? 'guest' : 'other')} would stop`]),
+    ...(runningCount === 0 ? [] : [`${counted(runningCount, noun)} would stop`]),
     ...(haltedCount === 0 ? [] : [`${counted(haltedCount, 'paused or waiting guest')} would be down`]),
   ];
 }
 
 export function describeQuorumLoss(fenced: readonly string[]): string {
   if (fenced.length === 0) return 'quorum would be lost';
-  return `quorum would be lost, so HA would also fence ${fenced.length > 3 ? `${fenced.length} other nodes` : fenced.join(' and ')}`;
+  const nodes = fenced.length > MAX_NAMES ? `${fenced.length} other nodes` : fenced.join(' and ');
+  return `quorum would be lost, so HA would also fence ${nodes}`;
 }
 
 export function describeStall({ isCertain, why, storages }: CephStall): string {

@@ -110,8 +110,9 @@ export function moveOptions(
   const situation = { model, guest, resource, constraints, quorum, move };
   const parsed = config && parseGuest(model, guest, config);
   const general = generalObstacles(cluster, situation, parsed, purpose);
-  // Sharing pays only for HA's guests, which are judged on many nodes.
-  const judgeTarget = parsed === undefined ? () => [] : createTargetJudge(parsed, purpose, move?.options && judged);
+  // The shared cache pays only for HA's guests, which are judged on many nodes.
+  const sharedCache = move?.options === undefined ? undefined : judged;
+  const judgeTarget = parsed === undefined ? () => [] : createTargetJudge(parsed, purpose, sharedCache);
   const at = (host: Host): readonly Obstacle[] => {
     const obstacles = applyRows(NODE_STATE_TABLE[purpose], { model, guest, resource, constraints, quorum, move, host }, []);
     return obstacles.length === 0 ? judgeTarget(host) : [...obstacles, ...judgeTarget(host)];
@@ -133,25 +134,38 @@ function generalObstacles(
   return [...obstacles, ...cephStallObstacles(ceph, parsed), ...cephStoppageObstacles(parsed)];
 }
 
+/** Returns a function that gives the guest's obstacles on a node. Each node is judged once, and only if asked about. */
 function createTargetJudge(
   parsed: ParsedGuest,
   purpose: Purpose,
-  judged?: ClusterWithoutNode['judged'],
+  sharedCache?: ClusterWithoutNode['judged'],
 ): (host: Host) => readonly Obstacle[] {
-  const key = purpose === 'recovery' && judged !== undefined ? needsKey(parsed) : undefined;
-  const known = (key === undefined ? undefined : judged?.get(key)) ?? new Map<Host, readonly Obstacle[]>();
-  if (key !== undefined) judged?.set(key, known);
+  const cache = obstacleCacheFor(parsed, purpose, sharedCache);
   let tables: readonly Rows<GuestOnTarget>[] | undefined;
   return (host) => {
-    let obstacles = known.get(host);
-    if (obstacles === undefined) {
-      tables ??= TARGET_TABLES.filter(([, concerns]) => concerns(parsed)).map(([table]) => table[purpose]);
-      const onTarget = { parsed, host };
-      obstacles = tables.reduce<Obstacle[]>((all, rows) => applyRows(rows, onTarget, all), []);
-      known.set(host, obstacles);
-    }
+    const cached = cache.get(host);
+    if (cached !== undefined) return cached;
+    tables ??= TARGET_TABLES.filter(([, concerns]) => concerns(parsed)).map(([table]) => table[purpose]);
+    const onTarget = { parsed, host };
+    const obstacles: Obstacle[] = [];
+    for (const rows of tables) applyRows(rows, onTarget, obstacles);
+    cache.set(host, obstacles);
     return obstacles;
   };
+}
+
+/** For a recovery, guests with the same needs share one cache. Otherwise the guest gets its own. */
+function obstacleCacheFor(
+  parsed: ParsedGuest,
+  purpose: Purpose,
+  sharedCache: ClusterWithoutNode['judged'] | undefined,
+): Map<Host, readonly Obstacle[]> {
+  if (purpose !== 'recovery' || sharedCache === undefined) return new Map();
+  const key = needsKey(parsed);
+  if (key === undefined) return new Map();
+  const cache = sharedCache.get(key) ?? new Map<Host, readonly Obstacle[]>();
+  sharedCache.set(key, cache);
+  return cache;
 }
 
 function cephStallObstacles(ceph: CephStall | undefined, { sharedStorages }: ParsedGuest): readonly Obstacle[] {
@@ -200,34 +214,44 @@ const RELOCATABLE_TOPICS: ReadonlySet<Topic> = new Set(['bridge', 'mapped device
  * leave, so the guest must work on all of them.
  */
 export function haDestination(options: MoveOptions, way: Way): Destination {
-  const { model, move, resource, constraints, at } = options;
+  const { model, move, resource, constraints } = options;
   if (constraints?.unknownRule !== undefined) {
     // The rule may exclude any of these nodes, so only what hinders the guest on the best one is certain.
     const hosts = model.online.filter(({ node }) => move?.options?.includes(node));
     return { host: undefined, obstacles: hosts.length === 0 ? [] : bestDestination(options, hosts, way).obstacles };
   }
-  const failing: { readonly host: Host; readonly obstacles: readonly Obstacle[] }[] = [];
-  let worst: Destination | undefined;
-  // Today's choice comes first, so that it wins a tie.
-  for (const node of [move?.node ?? ''].concat(move?.options?.filter((option) => option !== move.node) ?? [])) {
-    const host = model.hosts.get(node);
-    if (host === undefined) continue;
-    const obstacles = at(host);
-    if (obstacles.length === 0 && worst !== undefined) continue;
-    const verdict = verdictOf(obstacles, way);
-    if (verdict === 'no') failing.push({ host, obstacles });
-    else if (worst === undefined || RANK[verdict] > RANK[verdictOf(worst.obstacles, way)]) worst = { host, obstacles };
-  }
-  const [trap] = failing;
-  if (worst === undefined) return trap ?? { host: undefined, obstacles: [] };
-  const movesOn =
+  const { failing, worstViable } = judgeHaChoices(options, way);
+  const [firstFailing] = failing;
+  if (worstViable === undefined) return firstFailing ?? { host: undefined, obstacles: [] };
+  const canRelocate =
     way === 'recovery' &&
     failing.length <= (resource?.maxRelocate ?? 1) &&
     failing.every(({ obstacles }) => decisive(obstacles, way).every(({ what }) => RELOCATABLE_TOPICS.has(what)));
-  if (trap === undefined || movesOn) return worst;
-  const detail = `HA may choose ${trap.host.node}, but ${detailsOf(decisive(trap.obstacles, way))}`;
+  if (firstFailing === undefined || canRelocate) return worstViable;
+
+  // Some of HA's choices work and some don't, which is a risk of its own.
+  const detail = `HA may choose ${firstFailing.host.node}, but ${detailsOf(decisive(firstFailing.obstacles, way))}`;
   const reasons = failing.flatMap(({ obstacles }) => decisive(obstacles, way));
-  const deadManager = reasons.every((reason) => reason.deadManager) ? trap.host.node : undefined;
+  const deadManager = reasons.every((reason) => reason.deadManager) ? firstFailing.host.node : undefined;
   const risk: Obstacle = { what: 'HA choice', live: 'yes', offline: 'yes', recovery: 'yes', [way]: 'risky', detail, deadManager };
-  return { host: worst.host, obstacles: [risk, ...worst.obstacles] };
+  return { host: worstViable.host, obstacles: [risk, ...worstViable.obstacles] };
+}
+
+/** Of the nodes that HA chooses from, returns those on which the guest would fail, and the worst of the others. */
+function judgeHaChoices({ model, move, at: obstaclesOn }: MoveOptions, way: Way) {
+  const failing: { readonly host: Host; readonly obstacles: readonly Obstacle[] }[] = [];
+  let worstViable: Destination | undefined;
+  const otherChoices = move?.options?.filter((option) => option !== move.node) ?? [];
+  // Today's choice comes first, so that it wins a tie.
+  for (const node of [move?.node ?? ''].concat(otherChoices)) {
+    const host = model.hosts.get(node);
+    if (host === undefined) continue;
+    const obstacles = obstaclesOn(host);
+    if (obstacles.length === 0 && worstViable !== undefined) continue;
+    const verdict = verdictOf(obstacles, way);
+    if (verdict === 'no') failing.push({ host, obstacles });
+    else if (worstViable === undefined || RANK[verdict] > RANK[verdictOf(worstViable.obstacles, way)])
+      worstViable = { host, obstacles };
+  }
+  return { failing, worstViable };
 }

@@ -69,16 +69,19 @@ export function spacesFor(
         return { storage, fits: undefined, isTight, freeAfter: undefined, ceph };
       return { storage, fits: bytes >= disk, isTight, freeAfter: bytes - disk, ceph };
     })
-    .sort((a, b) => Number(survivesNodeLoss(model, b)) - Number(survivesNodeLoss(model, a)) || roomRank(b) - roomRank(a));
+    .sort((a, b) => safetyRank(model, b) - safetyRank(model, a) || roomRank(b) - roomRank(a));
 }
 
-function survivesNodeLoss({ hosts }: Model, { fits, storage, ceph }: Space): boolean {
-  return hosts.size > 1 && fits === true && storage.shared && ceph?.risk === undefined;
+/** 1 if the disk fits on the storage and would survive the loss of a node there, or else 0. */
+function safetyRank({ hosts }: Model, { fits, storage, ceph }: Space): number {
+  return hosts.size > 1 && fits === true && storage.shared && ceph?.risk === undefined ? 1 : 0;
 }
 
-/** A storage of unknown size ranks between those that fit and those that don't. */
-function roomRank({ freeAfter = -0.5 }: Space): number {
-  return freeAfter;
+/** Ranks a storage of unknown size between those that fit (0 bytes left, or more) and those that don't. */
+const UNKNOWN_ROOM_RANK = -0.5;
+
+function roomRank({ freeAfter }: Space): number {
+  return freeAfter ?? UNKNOWN_ROOM_RANK;
 }
 
 /** Ranks the nodes: those that fit first, then by what becomes of failover, then by the memory that is left. */
@@ -96,17 +99,28 @@ export function candidatesFor(model: Model, hosts: readonly Host[], size: Wish, 
 function candidateOf(model: Model, host: Host, { memory = 0, disk }: Wish, spaces: readonly Space[]): Candidate {
   const memoryAfter = host.freeMemory === undefined ? undefined : host.freeMemory - memory;
   const space = spaces.find(({ storage }) => storage.nodes.includes(host.node) && !storage.unreachableFrom.includes(host.node));
-  // A node that lists no storage at all has them hidden, or isn't reporting.
-  const hasSpace = space === undefined ? (host.storages.size === 0 || !host.reports ? undefined : false) : space.fits;
-  const checks = [
-    ['memory', memory === 0 || (memoryAfter === undefined ? undefined : memoryAfter >= 0)],
-    ['disk space', disk === undefined || hasSpace],
-    ['in maintenance', model.ha?.resting.has(host.node) !== true],
+  const hasMemory = memoryAfter === undefined ? undefined : memoryAfter >= 0;
+  // Each requirement is met (true), isn't (false), or is unknown (undefined).
+  const requirements = [
+    ['memory', memory === 0 || hasMemory],
+    ['disk space', disk === undefined || hasDiskSpace(host, space)],
+    ['in maintenance', !model.ha?.resting.has(host.node)],
   ] as const;
-  const lacking = (result: false | undefined) => checks.flatMap(([what, holds]) => (holds === result ? [what] : []));
-  const fits = lacking(false).length > 0 ? 'no' : lacking(undefined).length > 0 ? 'unknown' : 'yes';
+  const lacks = requirements.filter(([, isMet]) => isMet === false).map(([what]) => what);
+  const fits = overallFit(requirements.map(([, isMet]) => isMet));
   const failover = fits === 'yes' && memory > 0 ? worstFailover(withGuest(model, host, memory)) : undefined;
-  return { host, fits, lacks: lacking(false), memoryAfter, space, failover };
+  return { host, fits, lacks, memoryAfter, space, failover };
+}
+
+function hasDiskSpace(host: Host, bestSpace: Space | undefined): boolean | undefined {
+  if (bestSpace !== undefined) return bestSpace.fits;
+  // A node that lists no storage at all has them hidden, or isn't reporting.
+  return host.storages.size === 0 || !host.reports ? undefined : false;
+}
+
+function overallFit(results: readonly (boolean | undefined)[]): Candidate['fits'] {
+  if (results.includes(false)) return 'no';
+  return results.includes(undefined) ? 'unknown' : 'yes';
 }
 
 export function worstFailover(model: Model): FailoverVerdict | undefined {

@@ -38,6 +38,8 @@ export interface DependencyTarget {
 
 const HINT = `Use kind:id, e.g. storage:local-lvm; kinds: ${TARGET_KINDS.join(', ')}.`;
 const VALID_NAME = /^[A-Za-z][\w.-]{0,99}$/;
+const MAX_VLAN_ID = 4094;
+const MAX_QUOTED_CHARS = 60;
 
 /**
  * Parses a target such as `storage:nas-media`, `node:pve2`, `bridge:vmbr1`, `vnet:lan1`, `vlan:20` or `mapping:gpu-a`. Throws
@@ -47,14 +49,23 @@ export function parseTarget(text: string): DependencyTarget {
   const [, kindText = '', id = ''] = /^\s*(\w+)\s*[:=]\s*(\S+)\s*$/.exec(text) ?? [];
   const kind = TARGET_KINDS.find((candidate) => candidate === kindText.toLowerCase());
   if (kind === undefined) {
-    const quoted = JSON.stringify(text.slice(0, 60));
+    const quoted = JSON.stringify(text.slice(0, MAX_QUOTED_CHARS));
     throw new ApiError('bad-argument', `depends_on: ${quoted} does not specify a kind.`, { hint: HINT });
   }
-  if (kind === 'node') checkSegment('node', id);
-  const valid = kind === 'vlan' ? /^\d{1,4}$/.test(id) && Number(id) >= 1 && Number(id) <= 4094 : VALID_NAME.test(id);
-  if (!valid && kind !== 'node')
-    throw new ApiError('bad-argument', `depends_on: ${JSON.stringify(id.slice(0, 60))} is not a ${kind}.`, { hint: HINT });
+  if (kind === 'node') {
+    checkSegment('node', id);
+    return { kind, id };
+  }
+  const isValid = kind === 'vlan' ? isVlanId(id) : VALID_NAME.test(id);
+  if (!isValid)
+    throw new ApiError('bad-argument', `depends_on: ${JSON.stringify(id.slice(0, MAX_QUOTED_CHARS))} is not a ${kind}.`, {
+      hint: HINT,
+    });
   return { kind, id: kind === 'vlan' ? String(Number(id)) : id };
+}
+
+function isVlanId(id: string): boolean {
+  return /^\d{1,4}$/.test(id) && Number(id) >= 1 && Number(id) <= MAX_VLAN_ID;
 }
 
 /**
@@ -143,12 +154,7 @@ async function readNetworkFacts(call: Call, target: DependencyTarget, inventory:
     target.kind === 'bridge' ? attempt({}, () => readClusterStatus(call)) : undefined,
   ]);
   const vnets = sdn.data?.vnets;
-  if (target.kind === 'vnet')
-    requireKnown(
-      target,
-      (vnets ?? []).map((v) => v.id),
-      sdn,
-    );
+  if (target.kind === 'vnet') requireKnown(target, vnets?.map(({ id }) => id) ?? [], sdn);
   const ips = status?.data?.members.flatMap(({ node, ip }) => (ip === undefined ? [] : [[node, ip] as const]));
   return withGaps(
     {

@@ -134,10 +134,9 @@ async function readNetworks(call: Call, inventory: Inventory): Promise<PartialFa
 }
 
 async function readReplicas(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<PartialFacts> {
-  const [node, another] = new Set(guests.map((guest) => guest.node));
-  const { data, ...gaps } = await attemptReading(() =>
-    readReplication(call, inventory, another === undefined ? node : undefined),
-  );
+  const nodes = [...new Set(guests.map((guest) => guest.node))];
+  const onlyNode = nodes.length === 1 ? nodes[0] : undefined;
+  const { data, ...gaps } = await attemptReading(() => readReplication(call, inventory, onlyNode));
   const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
   // The cluster and the nodes both list the jobs, so they are unknown only if both reads failed.
   const failedSources = new Set(gaps.problems.map(({ where }) => (where.node === undefined ? 'cluster' : 'node')));
@@ -146,7 +145,8 @@ async function readReplicas(call: Call, inventory: Inventory, guests: readonly G
     status: replicationStatus(job, inventory.readAt, intervals),
     hasJustFailed: hasJustFailed(job, inventory.readAt, intervals),
   }));
-  return withGaps({ replicas: failedSources.size === 2 ? undefined : replicas }, gaps);
+  const areJobsUnknown = failedSources.has('cluster') && failedSources.has('node');
+  return withGaps({ replicas: areJobsUnknown ? undefined : replicas }, gaps);
 }
 
 /** Reads the configurations, and then what only some of them call for. */

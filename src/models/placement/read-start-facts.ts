@@ -201,7 +201,7 @@ function addressesOf(
   const paths =
     mapping === undefined
       ? [device.split(',')[0] ?? '']
-      : entries.flatMap((entry) => (entry.id === mapping ? (entry.path ?? []) : []));
+      : entries.filter(({ id }) => id === mapping).flatMap(({ path }) => path ?? []);
   // If a mapping lists several devices, the guest can use any free one, so no conflict is reported.
   return paths.length > 1
     ? []

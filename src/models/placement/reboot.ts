@@ -192,9 +192,9 @@ function planGuests(cluster: ClusterWithoutNode, policy: ShutdownPolicy | undefi
   for (const guest of guestsWithoutHaPlan.sort((a, b) => assignedMemory(b) - assignedMemory(a))) {
     const options = moveOptions(cluster, guest, 'evacuation');
     const staysOff = whyStaysOff(options, facts);
+    const startsAtBoot = options.parsed !== undefined && options.resource === undefined && staysOff === undefined;
     if (guest.status !== 'stopped') addStep(guest, planByHand(options, freeByHost), staysOff);
-    else if (options.parsed !== undefined && options.resource === undefined && staysOff === undefined)
-      addStep(guest, STARTS_AT_BOOT);
+    else if (startsAtBoot) addStep(guest, STARTS_AT_BOOT);
   }
   return steps.sort((a, b) => ACTIONS.indexOf(a.action) - ACTIONS.indexOf(b.action) || a.guest.vmid - b.guest.vmid);
 }
@@ -203,8 +203,9 @@ function planGuests(cluster: ClusterWithoutNode, policy: ShutdownPolicy | undefi
 function planOfHa(cluster: ClusterWithoutNode, guest: Guest, policy: ShutdownPolicy | undefined): Plan | undefined {
   const options = moveOptions(cluster, guest, 'HA evacuation');
   const { model, move, resource, general, quorum } = options;
-  const isUnread = model.ha === undefined ? isManaged(guest.haState) && isActive(guest) : move?.options !== undefined && !policy;
-  if (isUnread)
+  const isHaUnread = model.ha === undefined && isManaged(guest.haState) && isActive(guest);
+  const isPolicyUnread = model.ha !== undefined && move?.options !== undefined && !policy;
+  if (isHaUnread || isPolicyUnread)
     return { action: "can't tell", to: undefined, obstacles: general.filter(({ what }) => what === 'HA'), isHaActing: true };
   const isLeftAloneByHa = resource?.state === 'freeze' || resource?.state === 'ignore';
   if (move?.options === undefined || isLeftAloneByHa) return undefined;

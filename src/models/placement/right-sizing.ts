@@ -32,6 +32,16 @@ const MIN_DAYS = 3;
 const MIN_CORES = 4;
 /** The recommended size, as a multiple of peak usage. */
 const HEADROOM = 1.5;
+const TYPICAL_QUANTILE = 0.95;
+const PEAK_QUANTILE = 0.99;
+/** From this typical CPU usage on, a guest needs more cores. */
+const BUSY_CPU_SHARE = 0.85;
+/** From this peak memory usage on, a container needs more memory. */
+const FULL_MEMORY_SHARE = 0.95;
+/** Only suggest less memory if the guest has at least this much. */
+const MIN_MEMORY_BYTES = 2 * GIB;
+/** Suggested memory is rounded up to a multiple of this. */
+const MEMORY_STEP_BYTES = GIB / 2;
 
 /**
  * Works out from a guest's metrics whether it is oversized or undersized. The 95th percentile is taken as typical usage and the
@@ -45,9 +55,9 @@ export function sizingOf(guest: SizedGuest, points: readonly Point[]): Sizing {
   const measured = points.filter((point) => point.values.has('cpu'));
   const days = ((measured.at(-1)?.time ?? 0) - (measured[0]?.time ?? 0)) / DAY;
   const sizing = {
-    cpuTypical: cpu.length === 0 ? undefined : quantile(cpu, 0.95),
-    cpuMost: cpu.length === 0 ? undefined : quantile(cpu, 0.99),
-    memMost: mem.length === 0 ? undefined : quantile(mem, 0.99),
+    cpuTypical: cpu.length === 0 ? undefined : quantile(cpu, TYPICAL_QUANTILE),
+    cpuMost: cpu.length === 0 ? undefined : quantile(cpu, PEAK_QUANTILE),
+    memMost: mem.length === 0 ? undefined : quantile(mem, PEAK_QUANTILE),
     days,
   };
   if (days < MIN_DAYS) return { ...sizing, advice: [] };
@@ -57,7 +67,7 @@ export function sizingOf(guest: SizedGuest, points: readonly Point[]): Sizing {
 function cpuAdvice(guest: SizedGuest, { cpuTypical, cpuMost }: Pick<Sizing, 'cpuTypical' | 'cpuMost'>): readonly string[] {
   const { cores } = guest;
   if (cores === undefined || cpuTypical === undefined || cpuMost === undefined) return [];
-  if (cpuTypical >= 0.85) return ['needs more cores'];
+  if (cpuTypical >= BUSY_CPU_SHARE) return ['needs more cores'];
   const neededCores = Math.max(1, Math.ceil(cpuMost * cores * HEADROOM));
   return cores >= MIN_CORES && neededCores <= cores / 2 ? [`needs only ${neededCores} of its ${cores} cores`] : [];
 }
@@ -68,7 +78,7 @@ function memoryAdvice(guest: SizedGuest, peakShare: number | undefined): readonl
   const balloon = live && swapsHeavily(live) ? describeBalloon(live) : undefined;
   if (balloon !== undefined) return [`needs more memory: ${balloon}`];
   // A VM that doesn't report its cache usage always appears to be out of memory, so this advice is for containers only.
-  if (peakShare >= 0.95) return type === 'lxc' ? ['needs more memory'] : [];
+  if (peakShare >= FULL_MEMORY_SHARE) return type === 'lxc' ? ['needs more memory'] : [];
   const neededBytes = smallerMemory(memory, peakShare);
   if (neededBytes === undefined || (live !== undefined && !isPeakReliable(peakShare * memory, live))) return [];
   return [`needs only ${neededBytes / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB of memory`];
@@ -76,8 +86,8 @@ function memoryAdvice(guest: SizedGuest, peakShare: number | undefined): readonl
 
 /** The bytes that would do for a guest by its history, if that is at most half of what it has. */
 function smallerMemory(memory: number, peakShare: number): number | undefined {
-  const neededBytes = Math.ceil((peakShare * memory * HEADROOM) / (GIB / 2)) * (GIB / 2);
-  return memory >= 2 * GIB && peakShare > 0 && neededBytes <= memory / 2 ? neededBytes : undefined;
+  const neededBytes = Math.ceil((peakShare * memory * HEADROOM) / MEMORY_STEP_BYTES) * MEMORY_STEP_BYTES;
+  return memory >= MIN_MEMORY_BYTES && peakShare > 0 && neededBytes <= memory / 2 ? neededBytes : undefined;
 }
 
 /** Whether a VM's peak, in bytes, is what it needed and not just what it was allowed. The balloon may have let go since. */

@@ -51,7 +51,7 @@ export function spread(model: Model, lostNode: string, memoryOf = assignedMemory
     const usable = ha.usable.filter((node) => node !== lostNode);
     const recovered = new Map<string, string>();
     const nodeOf = (sid: string) => recovered.get(sid) ?? ha.active.get(sid);
-    const order = weighsMemory(ha) ? byFreeShare : (a: ReceivingNode, b: ReceivingNode) => a.guests - b.guests;
+    const order = weighsMemory(ha) ? byFreeShare : byGuestCount;
     for (const { guest, resource } of listGuestsToRecover(ha, guests)) {
       const constraints = ha.constraints?.get(resource.sid);
       const options = withBundle(constraints, allowedNodes(constraints, usable, nodeOf), (sid) => ha.active.get(sid));
@@ -84,6 +84,10 @@ function listGuestsToRecover(ha: HaModel, guests: readonly Guest[]): readonly { 
 /** The static and dynamic schedulers weigh memory far above CPU, so the model lets memory alone decide. */
 function weighsMemory({ status }: HaModel): boolean {
   return status.managers.some((manager) => manager.role === 'master' && manager.status.includes('load CRS'));
+}
+
+function byGuestCount(a: ReceivingNode, b: ReceivingNode): number {
+  return a.guests - b.guests;
 }
 
 function byFreeMemory(a: ReceivingNode, b: ReceivingNode): number {

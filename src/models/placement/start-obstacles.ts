@@ -48,6 +48,7 @@ export interface StartObstacle {
 
 /** Locks that don't prevent a start. Starting a hibernated guest simply resumes it. */
 const HARMLESS_LOCKS: ReadonlySet<string> = new Set(['suspended']);
+const MAX_REASON_CHARS = 160;
 
 /** Whether the reason of a failed start says that a file or volume is missing. */
 function reportsMissingFile(reason: string): boolean {
@@ -142,5 +143,5 @@ function agoText({ start }: FailedStart, nowMs: number): string {
 }
 
 function reasonOf({ why = 'no reason given' }: FailedStart): string {
-  return shortenError(why.replace(/^kvm: -drive file=/, ''), 160);
+  return shortenError(why.replace(/^kvm: -drive file=/, ''), MAX_REASON_CHARS);
 }

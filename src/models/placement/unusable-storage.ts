@@ -3,7 +3,7 @@ import type { Storage, StorageDefinition } from '../../pve/storage/read-storage.
 /**
  * Returns why a node can't use a storage referenced by a guest's configuration, or undefined if there is no known problem.
  *
- * @param definitions all storage definitions; a storage missing from this list is treated as not defined
+ * @param definitions all of them; a storage missing from this list is treated as not defined
  */
 export function unusableStorage(
   storage: string,

@@ -83,25 +83,28 @@ export interface Obstacle extends MoveVerdicts, Evidence {
 export type Purpose = 'migration' | 'recovery' | 'evacuation' | 'HA evacuation';
 export const EVACUATIONS: readonly Purpose[] = ['evacuation', 'HA evacuation'];
 
+/** Returns the evidence if its obstacle applies, or else undefined. */
+export type RuleTest<S> = (input: S) => string | Evidence | undefined;
+
 /** A row of a table: its topic, its verdicts if it applies, and a test that returns the evidence if it does. */
 export type Rule<S> = readonly [
   what: Topic,
   live: MoveVerdict,
   offline: MoveVerdict,
   recovery: MoveVerdict,
-  find: (input: S) => string | Evidence | undefined,
+  find: RuleTest<S>,
   onlyFor?: readonly Purpose[],
 ];
 
-export type Rows<S> = readonly (Omit<Obstacle, 'detail'> & { readonly find: Rule<S>[4] })[];
+export type Rows<S> = readonly (Omit<Obstacle, 'detail'> & { readonly find: RuleTest<S> })[];
 /** A table in the form in which it is applied. */
 export type Table<S> = Readonly<Record<Purpose, Rows<S>>>;
 
 export function tableOf<S>(rules: readonly Rule<S>[]): Table<S> {
   const rowsFor = (purpose: Purpose) =>
-    rules
-      .filter(([, , , , , onlyFor]) => onlyFor?.includes(purpose) ?? true)
-      .map(([what, live, offline, recovery, find]) => ({ what, live, offline, recovery, find }));
+    rules.flatMap(([what, live, offline, recovery, find, onlyFor]) =>
+      onlyFor === undefined || onlyFor.includes(purpose) ? [{ what, live, offline, recovery, find }] : [],
+    );
   return {
     migration: rowsFor('migration'),
     recovery: rowsFor('recovery').filter(({ recovery }) => recovery !== 'yes'),

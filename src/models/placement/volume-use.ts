@@ -51,33 +51,41 @@ export function volumeJudge({
 }: VolumeFacts): (volume: PlacedDisk) => VolumeUse {
   const byVmid = new Map(guests.map((guest) => [guest.vmid, guest]));
   const keyOf = volumeKeys(definitions);
-  const listed = guests.flatMap((by) => (disks.get(by.vmid) ?? []).map((disk) => ({ by, disk })));
-  const users = groupBy(listed, ({ disk }) => keyOf(disk.volume));
-  // A template lists only its own base volumes.
-  const unread = guests.filter((guest) => !guest.template && !disks.has(guest.vmid));
+  const configuredDisks = guests.flatMap((guest) => (disks.get(guest.vmid) ?? []).map((disk) => ({ guest, disk })));
+  const users = groupBy(configuredDisks, ({ disk }) => keyOf(disk.volume));
+  // Unread templates don't matter, because a template lists only its own base volumes.
+  const unreadGuests = guests.filter((guest) => !guest.template && !disks.has(guest.vmid));
   return ({ volid, vmid, node }) => {
     const canReach = (guest: Guest): boolean => node === undefined || guest.node === node;
-    const user = users.get(keyOf(volid))?.find(({ by }) => canReach(by));
-    if (user !== undefined) return { kind: user.disk.kind === 'unused' ? 'detached' : 'attached', by: user.by };
-    const by = vmid === undefined ? undefined : byVmid.get(vmid);
-    const isAway = by !== undefined && !canReach(by);
-    // After a migration, a job names the guest's new node as its target until it has run again.
-    if (isAway && replication?.some((job) => job.vmid === vmid && (job.target === node || job.target === by.node)) === true)
-      return { kind: 'replica', by };
+    const user = users.get(keyOf(volid))?.find(({ guest }) => canReach(guest));
+    if (user !== undefined) return { kind: user.disk.kind === 'unused' ? 'detached' : 'attached', by: user.guest };
+
+    const mayHaveUnknownUser = (): boolean => !seesAll || !DRIVE_NAME.test(volumeName(volid)) || unreadGuests.some(canReach);
+    const owner = vmid === undefined ? undefined : byVmid.get(vmid);
+    if (owner === undefined) return { kind: mayHaveUnknownUser() ? 'unknown' : 'no-guest' };
     // A locked guest may be in the middle of creating, moving or migrating the volume.
-    const mayBeItsOwn =
-      by !== undefined && (by.lock !== undefined || (by.template && !isAway) || (isAway && replication === undefined));
-    if (!seesAll || mayBeItsOwn || !DRIVE_NAME.test(volumeName(volid)) || unread.some(canReach))
-      return isAway ? { kind: 'elsewhere', by } : { kind: 'unknown' };
-    if (by === undefined) return { kind: 'no-guest' };
-    return { kind: isAway ? 'left-behind' : 'unlisted', by };
+    const isLocked = owner.lock !== undefined;
+    if (canReach(owner))
+      return isLocked || owner.template || mayHaveUnknownUser() ? { kind: 'unknown' } : { kind: 'unlisted', by: owner };
+
+    if (replication?.some((job) => keepsReplica(job, owner, node))) return { kind: 'replica', by: owner };
+    const isUncertain = isLocked || replication === undefined || mayHaveUnknownUser();
+    return { kind: isUncertain ? 'elsewhere' : 'left-behind', by: owner };
   };
+}
+
+function keepsReplica(job: ReplicationJob, guest: Guest, node: string | undefined): boolean {
+  // After a migration, a job names the guest's new node as its target until it has run again.
+  return job.vmid === guest.vmid && (job.target === node || job.target === guest.node);
 }
 
 /** Two storages can be defined on the same pool or directory. A volume then has two ids, but one key. */
 export function volumeKeys(definitions: readonly StorageDefinition[]): (volid: string) => string {
   const places = new Map(
-    definitions.map((d) => [d.storage, d.place === undefined ? d.storage : [d.plugin, d.vgname, d.place, d.namespace].join()]),
+    definitions.map(({ storage, plugin, vgname, place, namespace }) => [
+      storage,
+      place === undefined ? storage : [plugin, vgname, place, namespace].join(),
+    ]),
   );
   return (volid) => {
     const storage = storageOf(volid) ?? '';

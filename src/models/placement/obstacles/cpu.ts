@@ -54,38 +54,46 @@ export const CPU_TYPE_RULES: readonly Rule<GuestOnTarget>[] = [
 ];
 
 function tooFewCpus({ parsed: { cpus }, host }: GuestOnTarget): string | undefined {
-  return cpus > (host.maxCpu ?? cpus) ? `it has ${cpus} CPUs, but ${host.node} only ${host.maxCpu}` : undefined;
+  return host.maxCpu !== undefined && cpus > host.maxCpu
+    ? `it has ${cpus} CPUs, but ${host.node} only ${host.maxCpu}`
+    : undefined;
 }
 
-function cpusOf({ parsed: { model, guest }, host }: GuestOnTarget) {
-  return { own: model.facts.cpus?.get(guest.node), other: model.facts.cpus?.get(host.node) };
+/** The processors of the guest's node and of the target; undefined if they weren't read. */
+interface CpuPair {
+  readonly source: NodeCpu | undefined;
+  readonly target: NodeCpu | undefined;
 }
 
+function cpusOf({ parsed: { model, guest }, host }: GuestOnTarget): CpuPair {
+  return { source: model.facts.cpus?.get(guest.node), target: model.facts.cpus?.get(host.node) };
+}
+
+/** Whether a VM that uses its host's CPU finds the same model on the target; undefined if unknown. Any other VM fits. */
 function fitsHostCpu(onTarget: GuestOnTarget): boolean | undefined {
   if (!passesHostCpu(onTarget.parsed.cpuType)) return true;
-  const { own, other } = cpusOf(onTarget);
-  return own?.model === undefined || other?.model === undefined ? undefined : own.model === other.model;
+  const { source, target } = cpusOf(onTarget);
+  if (source?.model === undefined || target?.model === undefined) return undefined;
+  return source.model === target.model;
 }
 
-interface CpuPair {
-  readonly own: NodeCpu | undefined;
-  readonly other: NodeCpu | undefined;
+function changesVendor({ source, target }: CpuPair): boolean {
+  const vendors = [source, target].flatMap((cpu) => /Intel|AMD/.exec(cpu?.model ?? '')?.[0] ?? []);
+  return new Set(vendors).size > 1;
 }
 
-function changesVendor({ own, other }: CpuPair): boolean {
-  return new Set([own, other].flatMap((cpu) => /Intel|AMD/.exec(cpu?.model ?? '')?.[0] ?? [])).size > 1;
-}
-
-/** A type that runs on the guest's node also runs on any processor with all of that node's features. */
+/** Whether the target can run the VM's CPU type; undefined if unknown. */
 function fitsNamedType(onTarget: GuestOnTarget): boolean | undefined {
   const type = onTarget.parsed.cpuType;
-  const { own, other } = cpusOf(onTarget);
-  if (other?.model === undefined) return undefined;
-  if (own?.model === other.model) return true;
-  const level = LEVEL_FLAGS[type];
-  if (level !== undefined) return other.flags.size === 0 ? undefined : other.flags.has(level);
-  if (AMD_TYPE.test(type) && /Intel/.test(other.model)) return false;
-  return own !== undefined && own.flags.size > 0 && [...own.flags].every((flag) => other.flags.has(flag)) ? true : undefined;
+  const { source, target } = cpusOf(onTarget);
+  if (target?.model === undefined) return undefined;
+  if (source?.model === target.model) return true;
+  const levelFlag = LEVEL_FLAGS[type];
+  if (levelFlag !== undefined) return target.flags.size === 0 ? undefined : target.flags.has(levelFlag);
+  if (AMD_TYPE.test(type) && /Intel/.test(target.model)) return false;
+  if (source === undefined || source.flags.size === 0) return undefined;
+  // A type that runs on the guest's node also runs on any processor with all of that node's features.
+  return [...source.flags].every((flag) => target.flags.has(flag)) ? true : undefined;
 }
 
 function otherVendor(onTarget: GuestOnTarget): string | undefined {
@@ -105,7 +113,7 @@ function cannotRunText(onTarget: GuestOnTarget): string {
 
 /** The target's processor without trademarks and clock speed, such as `Intel Xeon E-2288G`. */
 function targetModel(onTarget: GuestOnTarget): string {
-  return (cpusOf(onTarget).other?.model ?? '')
+  return (cpusOf(onTarget).target?.model ?? '')
     .replace(/\((?:R|TM)\)|\bCPU\b|@.*$|\b\d+-Core Processor\b/gi, '')
     .replace(/\s+/g, ' ')
     .trim();

@@ -4,12 +4,12 @@ import { shortList } from '../../../answer/units.ts';
 import { holdsVlan } from '../../../pve/guests/guest-nics.ts';
 import type { NodeInterface } from '../../../pve/nodes/read-node-network.ts';
 import { type SdnObject, zoneNodes } from '../../../pve/sdn/read-sdn.ts';
-import type { ObstaclePart, Rule } from '../verdict.ts';
+import type { ObstaclePart, Rule, RuleTest } from '../verdict.ts';
 import type { Link } from './links.ts';
 import type { GuestOnTarget } from './parsed-guest.ts';
 
 /** A row's test: applies if `find` returns evidence for a link. The first such link stands for them. */
-function anyLink(find: (link: Link, onTarget: GuestOnTarget) => string | undefined): Rule<GuestOnTarget>[4] {
+function anyLink(find: (link: Link, onTarget: GuestOnTarget) => string | undefined): RuleTest<GuestOnTarget> {
   return (onTarget) => {
     const parts: ObstaclePart[] = [];
     for (const link of onTarget.parsed.links) {
@@ -95,7 +95,10 @@ const vlansByBridge = new WeakMap<NodeInterface, Map<number, boolean>>();
 export function carries(bridge: NodeInterface | undefined, vlan: number): boolean {
   if (bridge?.vlanAware !== true || bridge.vids === undefined || vlan === 1) return true;
   const cache = vlansByBridge.get(bridge) ?? new Map<number, boolean>();
-  if (!cache.has(vlan)) vlansByBridge.set(bridge, cache.set(vlan, holdsVlan(bridge.vids, vlan)));
+  if (!cache.has(vlan)) {
+    cache.set(vlan, holdsVlan(bridge.vids, vlan));
+    vlansByBridge.set(bridge, cache);
+  }
   return cache.get(vlan) === true;
 }
 

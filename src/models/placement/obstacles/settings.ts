@@ -7,6 +7,7 @@ import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { MappingEntry } from '../../../pve/nodes/read-mappings.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
 import { snippetsOf } from '../../storage-map/storage-map.ts';
+import type { RuleTest } from '../verdict.ts';
 import { type Evidence, forEachOf, ifAny, type Rule } from '../verdict.ts';
 import { passesHostCpu } from './cpu.ts';
 import { unknownSettings } from './known-settings.ts';
@@ -17,7 +18,7 @@ const ON_EVERY_NODE =
   /^(?:path=)?(?:\/dev\/(?:net(?:\/tun)?|fuse|kvm|kmsg|null|zero|u?random)|proc|sysfs|tmpfs|cgroup2?|none)(?:[,\s]|$)/;
 
 /** A row's test: applies if the guest has one of these keys, with a value that matches. */
-function hasSetting(key: RegExp, reason: string, value = /^/): Rule<ParsedGuest>[4] {
+function hasSetting(key: RegExp, reason: string, value = /^/): RuleTest<ParsedGuest> {
   return ({ config }) => {
     const keys: string[] = [];
     for (const [name, text] of config.values) if (key.test(name) && value.test(text)) keys.push(name);
@@ -34,8 +35,8 @@ export const SETTING_RULES: readonly Rule<ParsedGuest>[] = [
   ['mapped devices', 'no', 'yes', 'yes', offlineMappings],
   ['encrypted memory', 'no', 'yes', 'yes', hasSetting(/^(?:amd-sev|intel-tdx)$/, 'the guest can only migrate offline')],
   ['display', 'no', 'yes', 'yes', hasSetting(/^vga$/, "the state of a VirGL GPU can't be migrated", /\bvirtio-gl\b/)],
-  ['clipboard', 'no', 'yes', 'yes', (s) => vncClipboard(s, false)],
-  ['clipboard', 'unknown', 'yes', 'yes', (s) => vncClipboard(s, undefined)],
+  ['clipboard', 'no', 'yes', 'yes', vncClipboard('no')],
+  ['clipboard', 'unknown', 'yes', 'yes', vncClipboard('unknown')],
   [
     'args',
     'unknown',
@@ -85,8 +86,13 @@ function rawMounts({ config, model }: ParsedGuest): string | undefined {
 
 /** The entries of a device's mapping, one or more for each node; none if the mapping is hidden or wasn't read. */
 export function entriesOf({ model }: ParsedGuest, { key, mapping }: ClaimedDevice): readonly MappingEntry[] {
-  const kind = key.startsWith('hostpci') ? 'pci' : key.startsWith('usb') ? 'usb' : 'dir';
+  const kind = mappingKind(key);
   return model.facts.mappings?.filter((entry) => entry.id === mapping && entry.kind === kind) ?? [];
+}
+
+function mappingKind(key: string): MappingEntry['kind'] {
+  if (key.startsWith('hostpci')) return 'pci';
+  return key.startsWith('usb') ? 'usb' : 'dir';
 }
 
 function offlineMappings(parsed: ParsedGuest): string | undefined {
@@ -99,16 +105,21 @@ function offlineMappings(parsed: ParsedGuest): string | undefined {
   return ifAny(names, () => `${names.join(', ')}: passed through, so the guest can only migrate offline`);
 }
 
-/**
- * The VNC clipboard migrates from machine version 10.1 on. Without a pinned version, a VM runs the one of its last start.
- *
- * @param isNewEnough the case that the row is about
- */
-function vncClipboard({ config, model }: ParsedGuest, isNewEnough: false | undefined): string | undefined {
-  if (propertiesOf(config.values.get('vga'), 'type').get('clipboard') !== 'vnc') return undefined;
-  const pinned = parseRelease(config.values.get('machine') ?? '');
-  const actual = pinned === undefined ? (atLeast(model.facts.release, '9.1') ? undefined : false) : atLeast(pinned, '10.1');
-  return actual === isNewEnough ? 'the VNC clipboard needs machine version 10.1 for live migration' : undefined;
+/** Builds a row's test that applies if the VM has a VNC clipboard, and migrating that live has this verdict. */
+function vncClipboard(verdict: 'no' | 'unknown'): RuleTest<ParsedGuest> {
+  return (parsed) => {
+    if (propertiesOf(parsed.config.values.get('vga'), 'type').get('clipboard') !== 'vnc') return undefined;
+    return canMigrateClipboard(parsed) === verdict
+      ? 'the VNC clipboard needs machine version 10.1 for live migration'
+      : undefined;
+  };
+}
+
+/** The VNC clipboard migrates from machine version 10.1 on. Without a pinned version, a VM runs the one of its last start. */
+function canMigrateClipboard({ config, model }: ParsedGuest): 'yes' | 'no' | 'unknown' {
+  const pinnedVersion = parseRelease(config.values.get('machine') ?? '');
+  if (pinnedVersion !== undefined) return atLeast(pinnedVersion, '10.1') ? 'yes' : 'no';
+  return atLeast(model.facts.release, '9.1') ? 'unknown' : 'no';
 }
 
 function localSnippets(parsed: ParsedGuest): string | undefined {

@@ -42,34 +42,22 @@ const CLEARED_LOCKS: ReadonlySet<string> = new Set([
 
 // Columns: topic, live, offline, recovery, test, and the purposes that the row is limited to.
 export const STATE_RULES: readonly Rule<Situation>[] = [
-  [
-    'quorum',
-    'no',
-    'no',
-    'yes',
-    ({ model }) => when(model.facts.membership?.status?.quorate === false, 'the cluster has no quorum'),
-  ],
-  ['quorum', 'yes', 'yes', 'no', (s) => when(s.quorum === 'lost', `without ${s.guest.node} the cluster has no quorum`)],
-  ['quorum', 'yes', 'yes', 'unknown', (s) => when(s.quorum === 'unknown', "the cluster's votes are unknown")],
+  ['quorum', 'no', 'no', 'yes', noQuorumNow],
+  ['quorum', 'yes', 'yes', 'no', quorumWouldBeLost],
+  ['quorum', 'yes', 'yes', 'unknown', ({ quorum }) => when(quorum === 'unknown', "the cluster's votes are unknown")],
   ['lock', 'no', 'no', 'yes', migrationLock],
   ['lock', 'yes', 'yes', 'no', lastingLock],
-  ['HA', 'unknown', 'unknown', 'unknown', (s) => when(isHaUnread(s), "HA's rules and states weren't read")],
-  [
-    'HA',
-    'no',
-    'no',
-    'no',
-    (s) => when(s.resource?.state === 'error', "HA won't move the guest until its error state is cleared"),
-  ],
-  ['HA', 'no', 'no', 'no', (s) => when(isDisarmed(s) && s.resource?.state !== 'ignore', 'HA is disarmed')],
+  ['HA', 'unknown', 'unknown', 'unknown', (situation) => when(isHaUnread(situation), "HA's rules and states weren't read")],
+  ['HA', 'no', 'no', 'no', errorState],
+  ['HA', 'no', 'no', 'no', (situation) => when(isDisarmed(situation) && !isIgnored(situation), 'HA is disarmed')],
   // In the mode "ignore", guests can be migrated as if HA didn't manage them.
-  ['HA', 'yes', 'yes', 'no', (s) => when(isDisarmed(s) && s.resource?.state === 'ignore', 'HA is disarmed')],
-  ['HA', 'no', 'no', 'no', (s) => when(!isDisarmed(s) && s.resource?.state === 'freeze', 'HA has frozen it')],
-  ['HA', 'no', 'no', 'no', (s) => when(s.resource !== undefined && s.model.ha?.hasMaster === false, 'HA has no working master')],
-  ['HA', 'yes', 'yes', 'no', ({ resource: r }) => r && when(!isWanted(r), `its requested state is ${r.requested ?? r.state}`)],
+  ['HA', 'yes', 'yes', 'no', (situation) => when(isDisarmed(situation) && isIgnored(situation), 'HA is disarmed')],
+  ['HA', 'no', 'no', 'no', frozen],
+  ['HA', 'no', 'no', 'no', noMaster],
+  ['HA', 'yes', 'yes', 'no', requestedOff],
   ['node', 'yes', 'yes', 'no', noOtherNode],
   ['node', 'no', 'no', 'yes', noOtherNode, ['HA evacuation']],
-  ['HA rule', 'unknown', 'unknown', 'unknown', (s) => s.constraints?.unknownRule && unknownRuleText(s.constraints.unknownRule)],
+  ['HA rule', 'unknown', 'unknown', 'unknown', unknownRule],
   ['HA rule', 'yes', 'yes', 'no', rulesLeaveNoNode],
   ['HA rule', 'no', 'no', 'yes', rulesLeaveNoNode, ['HA evacuation']],
 ];
@@ -87,13 +75,7 @@ export const NODE_STATE_RULES: readonly Rule<SituationOnTarget>[] = [
   // An evacuated guest is to run again on the target, so it needs the memory there even if it moves offline.
   ['memory', 'risky', 'risky', 'yes', tooLittleMemory, ['evacuation']],
   ['memory', 'risky', 'risky', 'yes', crowdedOut, ['HA evacuation']],
-  [
-    'memory',
-    'yes',
-    'yes',
-    'risky',
-    (onTarget) => (onTarget.move?.options === undefined ? tooLittleMemory(onTarget) : crowdedOut(onTarget)),
-  ],
+  ['memory', 'yes', 'yes', 'risky', noMemoryForRecovery],
   ['memory', 'unknown', 'yes', 'unknown', unknownMemory],
   ['memory', 'yes', 'unknown', 'yes', unknownMemory, EVACUATIONS],
   // For a node that someone asks about. HA itself looks only at the nodes that its rules leave.
@@ -102,6 +84,38 @@ export const NODE_STATE_RULES: readonly Rule<SituationOnTarget>[] = [
 
 function when(applies: boolean, detail: string): string | undefined {
   return applies ? detail : undefined;
+}
+
+function noQuorumNow({ model }: Situation): string | undefined {
+  return when(model.facts.membership?.status?.quorate === false, 'the cluster has no quorum');
+}
+
+function quorumWouldBeLost({ quorum, guest }: Situation): string | undefined {
+  return when(quorum === 'lost', `without ${guest.node} the cluster has no quorum`);
+}
+
+function errorState({ resource }: Situation): string | undefined {
+  return when(resource?.state === 'error', "HA won't move the guest until its error state is cleared");
+}
+
+function isIgnored({ resource }: Situation): boolean {
+  return resource?.state === 'ignore';
+}
+
+function frozen(situation: Situation): string | undefined {
+  return when(!isDisarmed(situation) && situation.resource?.state === 'freeze', 'HA has frozen it');
+}
+
+function noMaster({ resource, model }: Situation): string | undefined {
+  return when(resource !== undefined && model.ha?.hasMaster === false, 'HA has no working master');
+}
+
+function requestedOff({ resource }: Situation): string | undefined {
+  return resource && when(!isWanted(resource), `its requested state is ${resource.requested ?? resource.state}`);
+}
+
+function unknownRule({ constraints }: Situation): string | undefined {
+  return constraints?.unknownRule && unknownRuleText(constraints.unknownRule);
 }
 
 function migrationLock({ guest: { lock } }: Situation): string | undefined {
@@ -198,6 +212,11 @@ function movesBack(situation: SituationOnTarget): string | undefined {
 function movesPartners({ constraints, resource }: SituationOnTarget): string | undefined {
   const partners = constraints?.together.filter((sid) => sid !== resource?.sid) ?? [];
   return ifAny(partners, () => `HA would also move ${shortList(partners)}`);
+}
+
+function noMemoryForRecovery(situation: SituationOnTarget): string | undefined {
+  const isRecoveredByHa = situation.move?.options !== undefined;
+  return isRecoveredByHa ? crowdedOut(situation) : tooLittleMemory(situation);
 }
 
 function tooLittleMemory({ model, guest: { maxMem }, host: { freeMemory, node } }: SituationOnTarget): string | undefined {

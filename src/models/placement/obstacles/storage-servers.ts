@@ -3,6 +3,7 @@
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import { describeServer } from '../../storage-map/map-text.ts';
 import type { ServedStorage } from '../../storage-map/storage-servers.ts';
+import type { RuleTest } from '../verdict.ts';
 import { EVACUATIONS, ifAny, type Rule } from '../verdict.ts';
 import type { ParsedGuest } from './parsed-guest.ts';
 
@@ -24,7 +25,8 @@ function staysDown({ isCertain, guest }: ServedStorage): boolean {
   return isCertain && !isManaged(guest?.haState);
 }
 
-function needsLostStorage(applies: (served: ServedStorage) => boolean): Rule<GuestAndLosses>[4] {
+/** Builds a row's test that applies if the guest needs such a storage, and doesn't serve it itself. */
+function needsLostStorage(applies: (served: ServedStorage) => boolean): RuleTest<GuestAndLosses> {
   return ({ parsed, lostStorages }) => {
     const needed = lostStorages.filter(
       (served) => parsed.sharedStorages.includes(served.storage) && served.guest?.vmid !== parsed.guest.vmid && applies(served),

@@ -8,7 +8,7 @@ import { stopOf, stopText } from '../../storage/write-stop.ts';
 import type { Replica } from '../model.ts';
 import { ifAny, type MoveVerdict, type Rule } from '../verdict.ts';
 import { withZfsMargin } from '../zfs-margin.ts';
-import { copiedVolumes, type GuestOnTarget, isReplicable, type Volume } from './parsed-guest.ts';
+import { copiedVolumes, type GuestOnTarget, isReplicable } from './parsed-guest.ts';
 import { entriesOf } from './settings.ts';
 import { transferOf } from './transfer.ts';
 import { hasSnapshots } from './volumes.ts';
@@ -23,18 +23,7 @@ export const SHARED_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
     'unknown',
     (onTarget) => storageInState('unknown', onTarget, onTarget.parsed.sharedStorages),
   ],
-  [
-    'storages',
-    'no',
-    'no',
-    'yes',
-    (onTarget) =>
-      storageInState(
-        'missing',
-        onTarget,
-        storagesOf(onTarget, (v) => !v.isLocal && !onTarget.parsed.needed.includes(v)),
-      ),
-  ],
+  ['storages', 'no', 'no', 'yes', missingForUnusedVolume],
 ];
 
 export const LOCAL_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
@@ -44,15 +33,9 @@ export const LOCAL_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['storages', 'unknown', 'unknown', 'yes', (onTarget) => transferWithVerdict(onTarget, 'live', 'unknown')],
   ['storages', 'yes', 'no', 'yes', (onTarget) => offlineOnlyTransfer(onTarget, 'no')],
   ['storages', 'yes', 'unknown', 'yes', (onTarget) => offlineOnlyTransfer(onTarget, 'unknown')],
-  ['storages', 'no', 'no', 'no', (onTarget) => failingWrites(onTarget, true)],
-  ['storages', 'unknown', 'unknown', 'unknown', (onTarget) => failingWrites(onTarget, false)],
-  [
-    'target storage',
-    'yes',
-    'yes',
-    'yes',
-    (onTarget) => transferWithVerdict(onTarget, 'offline', 'yes') ?? transferWithVerdict(onTarget, 'live', 'yes'),
-  ],
+  ['storages', 'no', 'no', 'no', (onTarget) => failingWrites(onTarget, 'all')],
+  ['storages', 'unknown', 'unknown', 'unknown', (onTarget) => failingWrites(onTarget, 'some or maybe')],
+  ['target storage', 'yes', 'yes', 'yes', otherStorageWorks],
   // Thin volumes may need less than their full size.
   ['space', 'risky', 'risky', 'yes', tooLittleSpace],
 ];
@@ -61,15 +44,9 @@ export const REPLICA_RULES: readonly Rule<GuestOnTarget>[] = [
   // HA forces its migrations.
   ['replication target', 'no', 'yes', 'yes', notReplicationTarget, ['migration', 'evacuation']],
   ['snapshots', 'no', 'yes', 'yes', snapshotsNeedReplica],
-  ['replication', 'no', 'no', 'yes', (onTarget) => failingJob(onTarget, true)],
-  ['replication', 'risky', 'risky', 'yes', (onTarget) => failingJob(onTarget, false) ?? noRoomForSnapshot(onTarget)],
-  [
-    'replication',
-    'yes',
-    'yes',
-    'yes',
-    (onTarget) => (isInSync(replicaOnTarget(onTarget)) ? 'replicated there: only changes are copied' : undefined),
-  ],
+  ['replication', 'no', 'no', 'yes', (onTarget) => failingJob(onTarget, 'lasting')],
+  ['replication', 'risky', 'risky', 'yes', (onTarget) => failingJob(onTarget, 'new') ?? noRoomForSnapshot(onTarget)],
+  ['replication', 'yes', 'yes', 'yes', replicaInSync],
   ['local disks', 'yes', 'yes', 'no', noReplica],
   ['replica', 'yes', 'yes', 'unknown', unknownReplica],
   ['replica', 'yes', 'yes', 'risky', staleReplica],
@@ -88,14 +65,18 @@ function storageState({ parsed, host }: GuestOnTarget, storage: string): 'availa
   return status === 'inactive' ? 'missing' : status;
 }
 
-function storagesOf({ parsed }: GuestOnTarget, applies: (volume: Volume) => boolean): readonly string[] {
-  return [...new Set(parsed.volumes.filter(applies).flatMap(({ on }) => on?.storage ?? []))];
+/** Applies if the target lacks the shared storage of a volume that a start doesn't need, such as an unused disk. */
+function missingForUnusedVolume(onTarget: GuestOnTarget): string | undefined {
+  const { volumes, needed } = onTarget.parsed;
+  const unusedVolumes = volumes.filter((volume) => !volume.isLocal && !needed.includes(volume));
+  return storageInState('missing', onTarget, [...new Set(unusedVolumes.flatMap(({ on }) => on?.storage ?? []))]);
 }
 
-function failingWrites({ parsed, host }: GuestOnTarget, isCertain: boolean): string | undefined {
+/** Applies if a volume would be copied to a storage whose writes fail to this extent. */
+function failingWrites({ parsed, host }: GuestOnTarget, wantedExtent: 'all' | 'some or maybe'): string | undefined {
   const stop = copiedVolumes(parsed)
     .flatMap(({ storage = '' }) => stopOf({ storage, nodes: [host.node] }, parsed.model.facts.writeStops) ?? [])
-    .find(({ extent }) => (extent === 'all') === isCertain);
+    .find(({ extent }) => (wantedExtent === 'all' ? extent === 'all' : extent !== 'all'));
   return stop && `storage ${stop.storage} on ${host.node} ${stopText(stop)}`;
 }
 
@@ -111,6 +92,10 @@ function transferWithVerdict(onTarget: GuestOnTarget, way: 'live' | 'offline', v
   );
   const transfer = volumesWithoutStorage.length === 0 ? undefined : transferOf(onTarget, volumesWithoutStorage, way);
   return transfer?.verdict === verdict ? transfer.detail : undefined;
+}
+
+function otherStorageWorks(onTarget: GuestOnTarget): string | undefined {
+  return transferWithVerdict(onTarget, 'offline', 'yes') ?? transferWithVerdict(onTarget, 'live', 'yes');
 }
 
 /** The same for an offline migration, unless a live one fares no better. */
@@ -165,10 +150,16 @@ function snapshotsNeedReplica(onTarget: GuestOnTarget): string | undefined {
 }
 
 /** A migration to a replication target runs the job first, and ends if it fails. */
-function failingJob(onTarget: GuestOnTarget, isLasting: boolean): string | undefined {
+function failingJob(onTarget: GuestOnTarget, wantedFailure: 'lasting' | 'new'): string | undefined {
   const { job, state, status } = replicaOnTarget(onTarget) ?? {};
-  if (status !== 'failing' || state === undefined || state.failCount >= LASTING_FAILURES !== isLasting) return undefined;
+  if (status !== 'failing' || state === undefined) return undefined;
+  const failure = state.failCount >= LASTING_FAILURES ? 'lasting' : 'new';
+  if (failure !== wantedFailure) return undefined;
   return `a migration first runs replication job ${job?.id}, which fails: ${shortenError(state.error ?? 'no reason given', 80)}`;
+}
+
+function replicaInSync(onTarget: GuestOnTarget): string | undefined {
+  return isInSync(replicaOnTarget(onTarget)) ? 'replicated there: only changes are copied' : undefined;
 }
 
 function isInSync(replica: Replica | undefined): boolean {

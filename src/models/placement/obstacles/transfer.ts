@@ -48,7 +48,7 @@ export function transferOf({ parsed, host }: GuestOnTarget, volumes: readonly Vo
     return { verdict: 'no', detail: `${volumeNames(volumes)}: ${host.node} lacks that storage, and HA can't choose another` };
   const { stoppages, writeStops } = parsed.model.facts;
   const writable = [...host.storages.values()]
-    .filter(({ storage }) => stoppages?.has(storage) !== true)
+    .filter(({ storage }) => !stoppages?.has(storage))
     .filter(({ storage }) => stopOf({ storage, nodes: [host.node] }, writeStops) === undefined);
   const possibleStorages = new Set<string>();
   let unknownTransfer: Transfer | undefined;
@@ -80,7 +80,7 @@ function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: Parsed
 
 function receives({ plugin = 'unknown' }: StorageRow, volume: Volume, { model }: ParsedGuest): MoveVerdict {
   if (!Object.hasOwn(STREAMS_BY_PLUGIN, plugin) || volume.on?.plugin === 'unknown') return 'unknown';
-  if (STREAMS_BY_PLUGIN[plugin]?.includes(streamOf(volume)) !== true) return 'no';
+  if (!STREAMS_BY_PLUGIN[plugin]?.includes(streamOf(volume))) return 'no';
   const { release } = model.facts;
   if (plugin !== 'rbd' || atLeast(release, RBD_RECEIVES_SINCE.surely)) return 'yes';
   return atLeast(release, RBD_RECEIVES_SINCE.maybe) ? 'unknown' : 'no';

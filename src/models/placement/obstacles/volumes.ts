@@ -5,6 +5,7 @@ import { volumeName } from '../../../pve/storage/read-guest-volumes.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { isNeeded } from '../guest-dependencies.ts';
+import type { RuleTest } from '../verdict.ts';
 import { type Evidence, forEachOf, ifAny, type Rule } from '../verdict.ts';
 import { volumeKeys } from '../volume-use.ts';
 import { copiedVolumes, isInUse, isReplicable, localDisks, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
@@ -12,60 +13,56 @@ import { copiedVolumes, isInUse, isReplicable, localDisks, type ParsedGuest, typ
 /** The types of local storage whose volumes Proxmox VE copies to another node. */
 const COPYABLE_PLUGINS: ReadonlySet<string | undefined> = new Set(['dir', 'btrfs', 'zfspool', 'lvmthin', 'lvm', 'unknown']);
 
-/** A row's test: names the volumes for which `applies` holds, followed by the reason. */
-function where(applies: (volume: Volume, parsed: ParsedGuest) => boolean, reason: string): Rule<ParsedGuest>[4] {
+type VolumeTest = (volume: Volume, parsed: ParsedGuest) => boolean;
+
+/** Builds a row's test that names the volumes which pass all the conditions, followed by the reason. */
+function where(conditions: readonly VolumeTest[], reason: string): RuleTest<ParsedGuest> {
   return (parsed) =>
     forEachOf(
-      parsed.volumes.filter((volume) => applies(volume, parsed)),
-      (found) => `${volumeNames(found)}: ${reason}`,
+      parsed.volumes.filter((volume) => conditions.every((applies) => applies(volume, parsed))),
+      (volumes) => `${volumeNames(volumes)}: ${reason}`,
     );
 }
 
-// Columns: topic, live, offline, recovery, test.
+function not(applies: VolumeTest): VolumeTest {
+  return (volume, parsed) => !applies(volume, parsed);
+}
+
+const isOnlyInSnapshot: VolumeTest = ({ isCurrent }) => !isCurrent;
+const isLocalIso: VolumeTest = ({ kind, isLocal }) => kind === 'cdrom' && isLocal;
+const isLocalClone: VolumeTest = ({ isLocal, cloneOf }) => isLocal && cloneOf !== undefined;
+const isSavedMemory: VolumeTest = ({ kind }) => kind === 'state';
+const isUncopyable: VolumeTest = ({ isLocal, on }) => isLocal && !COPYABLE_PLUGINS.has(on?.plugin);
+const isNeededFromNode: VolumeTest = (volume, parsed) => isInUse(volume) && !isOnShare(volume, parsed);
+
+// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
+// A row with three times 'yes' only adds a note.
 export const VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
-  ['host paths', 'no', 'no', 'no', where((v, s) => isHostPath(v) && isInUse(v) && !isOnShare(v, s), 'only on this node')],
-  ['host paths', 'no', 'no', 'yes', where((v, s) => isHostPath(v) && (!isInUse(v) || isOnShare(v, s)), 'not marked shared=1')],
-  ['host drive', 'no', 'no', 'no', where((v) => isHostDrive(v) && v.isCurrent, "uses the node's own drive or file")],
-  ['host drive', 'no', 'no', 'yes', where((v) => isHostDrive(v) && !v.isCurrent, "uses the node's own drive or file")],
+  ['host paths', 'no', 'no', 'no', where([isHostPath, isNeededFromNode], 'only on this node')],
+  ['host paths', 'no', 'no', 'yes', where([isHostPath, not(isNeededFromNode)], 'not marked shared=1')],
+  ['host drive', 'no', 'no', 'no', where([isHostDrive, not(isOnlyInSnapshot)], "uses the node's own drive or file")],
+  ['host drive', 'no', 'no', 'yes', where([isHostDrive, isOnlyInSnapshot], "uses the node's own drive or file")],
   ['local ISO', 'no', 'no', 'no', localIsos],
-  ['local ISO', 'no', 'no', 'yes', where((v) => v.kind === 'cdrom' && v.isLocal && !v.isCurrent, 'a local ISO image')],
-  [
-    'storages',
-    'unknown',
-    'unknown',
-    'unknown',
-    where((v) => hasUnknownStorage(v) && isInUse(v), 'storage hidden or not defined'),
-  ],
-  ['storages', 'unknown', 'unknown', 'yes', where((v) => hasUnknownStorage(v) && !isInUse(v), 'storage hidden or not defined')],
-  ['storages', 'no', 'no', 'no', where((v, s) => isInUse(v) && lacksContent(v, s), "the storage doesn't allow this content")],
-  ['storages', 'no', 'no', 'yes', where((v, s) => !isInUse(v) && lacksContent(v, s), "the storage doesn't allow this content")],
-  [
-    'storages',
-    'no',
-    'no',
-    'yes',
-    where((v) => v.isLocal && !COPYABLE_PLUGINS.has(v.on?.plugin), "this storage type can't be copied"),
-  ],
-  ['storages', 'yes', 'no', 'yes', where((v, s) => isImageOnLvm(v) && isMirrored(v, s), 'qcow2 on LVM migrates only live')],
-  ['storages', 'no', 'no', 'yes', where((v, s) => isImageOnLvm(v) && !isMirrored(v, s), "qcow2 on LVM can't be copied")],
-  ['linked clone', 'no', 'no', 'no', where((v) => v.isLocal && v.cloneOf !== undefined, 'its base disk would stay behind')],
+  ['local ISO', 'no', 'no', 'yes', where([isLocalIso, isOnlyInSnapshot], 'a local ISO image')],
+  ['storages', 'unknown', 'unknown', 'unknown', where([hasUnknownStorage, isInUse], 'storage hidden or not defined')],
+  ['storages', 'unknown', 'unknown', 'yes', where([hasUnknownStorage, not(isInUse)], 'storage hidden or not defined')],
+  ['storages', 'no', 'no', 'no', where([isInUse, lacksContent], "the storage doesn't allow this content")],
+  ['storages', 'no', 'no', 'yes', where([not(isInUse), lacksContent], "the storage doesn't allow this content")],
+  ['storages', 'no', 'no', 'yes', where([isUncopyable], "this storage type can't be copied")],
+  ['storages', 'yes', 'no', 'yes', where([isImageOnLvm, isMirrored], 'qcow2 on LVM migrates only live')],
+  ['storages', 'no', 'no', 'yes', where([isImageOnLvm, not(isMirrored)], "qcow2 on LVM can't be copied")],
+  ['linked clone', 'no', 'no', 'no', where([isLocalClone], 'its base disk would stay behind')],
   ['linked clone', 'no', 'no', 'yes', clonesOfTemplate],
   ['linked clone', 'unknown', 'unknown', 'yes', unreadClones],
-  ['foreign volume', 'no', 'no', 'yes', where(isForeign, 'belongs to another guest')],
+  ['foreign volume', 'no', 'no', 'yes', where([isForeign], 'belongs to another guest')],
   ['foreign volume', 'no', 'no', 'yes', aliases],
-  [
-    'snapshots',
-    'no',
-    'no',
-    'yes',
-    where((v, s) => hasSnapshots(v) && !sendsSnapshots(v, s), "snapshots can't be copied from there"),
-  ],
-  ['snapshots', 'no', 'yes', 'yes', where(isOfflineOnly, 'snapshots can only be migrated offline')],
+  ['snapshots', 'no', 'no', 'yes', where([hasSnapshots, not(sendsSnapshots)], "snapshots can't be copied from there")],
+  ['snapshots', 'no', 'yes', 'yes', where([isOfflineOnly], 'snapshots can only be migrated offline')],
   ['snapshots', 'unknown', 'unknown', 'yes', unreadSnapshots],
-  ['RAM state', 'yes', 'yes', 'yes', where((v) => v.kind === 'state' && !v.isCurrent, 'a rollback needs the same CPU features')],
+  ['RAM state', 'yes', 'yes', 'yes', where([isSavedMemory, isOnlyInSnapshot], 'a rollback needs the same CPU features')],
   ['local disks', 'yes', 'yes', 'no', unreplicated],
   ['local disks', 'yes', 'yes', 'yes', toCopy],
-  ['replication', 'unknown', 'yes', 'unknown', (s) => (isReplicationUnread(s) ? "its replication jobs weren't read" : undefined)],
+  ['replication', 'unknown', 'yes', 'unknown', unreadReplication],
 ];
 
 function isUnsharedPath(volume: Volume): boolean {
@@ -90,7 +87,8 @@ function hasUnknownStorage({ storage, on }: Volume): boolean {
 }
 
 export function contentOf({ kind }: Volume, { config }: ParsedGuest): string {
-  return kind === 'cdrom' ? 'iso' : config.type === 'lxc' ? 'rootdir' : 'images';
+  if (kind === 'cdrom') return 'iso';
+  return config.type === 'lxc' ? 'rootdir' : 'images';
 }
 
 /** QEMU copies the disks that a running VM uses, to any type of storage. Its TPM state and cloud-init drive aren't among them. */
@@ -189,6 +187,10 @@ function unreadSnapshots({ snapshots, config, volumes }: ParsedGuest): string | 
 
 function isReplicationUnread({ model, volumes }: ParsedGuest): boolean {
   return model.facts.replicas === undefined && volumes.some(isReplicable);
+}
+
+function unreadReplication(parsed: ParsedGuest): string | undefined {
+  return isReplicationUnread(parsed) ? "its replication jobs weren't read" : undefined;
 }
 
 function unreplicated(parsed: ParsedGuest): Evidence | undefined {
