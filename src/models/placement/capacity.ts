@@ -1,3 +1,5 @@
+/** Sums up each node's resources, and judges failover: whether the other nodes have the memory for its guests. */
+
 import { sum } from '../../answer/units.ts';
 import type { HaRule } from '../../pve/ha/read-ha.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
@@ -23,6 +25,7 @@ export interface NodeCapacity {
   readonly memUsed: number | undefined;
   /** Bytes of memory assigned to active guests. */
   readonly allocated: number;
+  /** The number of active guests. */
   readonly active: number;
 }
 
@@ -32,6 +35,7 @@ export interface NodeOutlook extends NodeCapacity {
   readonly blind: boolean;
   /** How many of its running guests HA doesn't manage. */
   readonly withoutHa: number;
+  /** Whether its guests fit on the other nodes if it goes down. */
   readonly down?: Failover | undefined;
   readonly quorum?: QuorumOutcome | undefined;
   readonly ceph?: CephStall | undefined;

@@ -17,7 +17,7 @@ export interface CephStall {
   readonly storages: readonly string[];
 }
 
-/** Returns undefined if Ceph isn't used, or keeps working. */
+/** Returns what would stall if the node were lost; undefined if Ceph isn't used, or keeps working. */
 export function cephWithout(
   ceph: CephMap | 'absent' | undefined,
   allStorages: readonly CephStorage[],
@@ -78,7 +78,7 @@ export function damageIn({ status }: CephMap): string | undefined {
   return status.checks.find(({ check }) => DAMAGE_CODES.includes(check))?.summary;
 }
 
-/** Of a storage whose definition is hidden, only the type is known. */
+/** If a storage's definition is hidden, only its type is known, so its pool is assumed to have the storage's name. */
 function withPlace(storage: CephStorage): CephStorage {
   const isHidden = storage.enabled === undefined;
   return isHidden ? { ...storage, ceph: cephPlaceOf({ type: storage.plugin, pool: storage.storage }) } : storage;
@@ -95,6 +95,7 @@ function predictPoolStall(ceph: CephMap, pool: CephPool, node: string): Omit<Cep
     const pieces = pool.type === 'erasure' ? counted(fewest, 'chunk') : counted(fewest, 'copy', 'copies');
     return { isCertain: osds !== undefined, why: `Ceph pool ${name} would have ${pieces} left, with min_size ${minSize}` };
   }
+  // With no copy to spare, a degraded pool is at risk unless the OSDs that are down are in this node's failure domain.
   const nodeDomains = byDomain(ceph, pool, osds ?? []).filter((domain) => domain.some(({ host }) => host === node));
   const areOwnOsdsUp = !nodeDomains.flat().some(isDown);
   const isRestoring = copies === minSize && areOwnOsdsUp && mayHaveState(ceph, pool, 'degraded');
@@ -116,7 +117,10 @@ function copiesLeft(ceph: CephMap, pool: CephPool, node: string): number | undef
   return Math.max(0, Math.min(size, domainCount * perDomain) - byDomain(ceph, pool, lostOsds).length * perDomain);
 }
 
-/** Ceph names the OSDs that serve each degraded PG now, as in `acting [1,0]`. A missing chunk is `NONE` or a number of no OSD. */
+/**
+ * Returns the copies left of each degraded placement group (PG) that the node serves. Ceph names the OSDs that serve each
+ * degraded PG now, as in `acting [1,0]`. A missing chunk is `NONE` or a number of no OSD.
+ */
 function degradedCopiesLeft(ceph: CephMap, pool: CephPool, node: string): readonly number[] {
   const lines = degradedParts(ceph)?.parts.find(({ name }) => name === pool.name)?.lines ?? [];
   return lines.flatMap((line) => {
@@ -127,6 +131,7 @@ function degradedCopiesLeft(ceph: CephMap, pool: CephPool, node: string): readon
   });
 }
 
+/** Splits the details of Ceph's PG_DEGRADED check by pool. */
 function degradedParts({ status, pools }: CephMap) {
   const check = status.checks.find(({ check }) => check === 'PG_DEGRADED');
   return check && partsOf(check, pools);
@@ -137,6 +142,7 @@ function isDown(osd: CephOsd): boolean {
   return osd.in !== false && osd.up === false;
 }
 
+/** Whether some PG is in this state, and Ceph's details don't rule out that it is this pool's. */
 function mayHaveState(ceph: CephMap, pool: CephPool, state: string): boolean {
   if (!ceph.status.groupStates.some((group) => group.state.includes(state))) return false;
   const { parts, isCut } = degradedParts(ceph) ?? { parts: [], isCut: true };

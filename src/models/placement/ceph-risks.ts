@@ -28,7 +28,7 @@ export function copiesOf({ type, size = 0 }: CephPool): string {
 /** A majority of the monitors must be up, so it takes three to survive the loss of one. */
 const MIN_SAFE_MONITORS = 3;
 
-/** Whether Ceph stops with any one monitor, although the cluster has enough nodes to avoid that. */
+/** Whether the loss of any one monitor stops Ceph, although the cluster has enough nodes to avoid that. */
 export function hasTooFewMonitors({ monitors }: CephStatus, nodeCount: number): boolean {
   return monitors.length > 0 && monitors.length < MIN_SAFE_MONITORS && nodeCount >= MIN_SAFE_MONITORS;
 }

@@ -9,7 +9,7 @@ import { poolRisks } from './ceph-risks.ts';
 import type { Model } from './model.ts';
 
 export interface CephRoom {
-  /** Undefined if that can't be told. */
+  /** Undefined if it is unknown. */
   readonly bytes: number | undefined;
   /** What limits it. */
   readonly why: string;
@@ -23,7 +23,8 @@ export function cephRoom({ facts, storages }: Model, { storage, plugin, used = 0
   const stoppage = facts.stoppages?.get(storage);
   if (stoppage !== undefined) return { bytes: stoppage.isCertain ? 0 : undefined, why: stoppage.why };
   const { ceph: place, externalMonitors } = storages.get(storage) ?? {};
-  // Its total ends where the fullest OSD is full.
+  // An external Ceph's OSDs can't be read. Its reported total ends where the fullest OSD is full, so that is scaled to
+  // near-full.
   if (externalMonitors !== undefined)
     return { bytes: total && Math.max(0, (total * NEAR_FULL) / FULL - used), why: 'its external Ceph would be near full' };
   const map = facts.ceph === 'absent' ? undefined : facts.ceph;

@@ -1,3 +1,8 @@
+/**
+ * Works out how a guest depends on a target (a node, storage, network or device mapping), and what losing that would do to
+ * it.
+ */
+
 import { formatBytes, inSentence } from '../../answer/units.ts';
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
@@ -116,7 +121,10 @@ function dependenceOnNetwork(facts: ImpactFacts, guest: Guest, config: GuestConf
   return toDependent(guest, why, effectWithoutNetwork(facts, guest, config, nics));
 }
 
-/** Describes how an interface connects to the target (`VLAN 20`, `via VNet office`), or returns undefined if it doesn't. */
+/**
+ * Describes how an interface connects to the target: `VLAN 20`, `via VNet office`, or an empty string if directly and
+ * untagged. Returns undefined if it doesn't connect.
+ */
 function describeRoute({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string | undefined {
   const vnet = vnets?.find((entry) => entry.id === nic.bridge);
   const zone = vnet === undefined ? undefined : zones?.find((entry) => entry.id === vnet.settings.get('zone'));

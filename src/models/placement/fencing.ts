@@ -1,4 +1,7 @@
-/** What losing a node does to corosync's quorum, and which nodes then reset themselves. */
+/**
+ * What losing a node does to corosync's quorum, and which nodes are then fenced. A node whose local HA service (the LRM) has
+ * armed its watchdog resets itself without quorum.
+ */
 
 import { isArmed } from '../../pve/ha/read-ha.ts';
 import { isFencedWithoutQuorum } from '../../pve/inventory/guest-state.ts';

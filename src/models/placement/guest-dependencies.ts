@@ -12,7 +12,7 @@ export function isNeeded(disk: GuestDisk): boolean {
   return ESSENTIAL_KINDS.has(disk.kind);
 }
 
-/** The disks that it needs, on storages that are known not to be shared. */
+/** Returns a guest's essential disks on storages that are known not to be shared. */
 export function localDisksOf(config: GuestConfig | undefined, { storages }: Inventory): readonly GuestDisk[] {
   return (
     config?.disks.filter(
@@ -21,7 +21,10 @@ export function localDisksOf(config: GuestConfig | undefined, { storages }: Inve
   );
 }
 
-/** A VM doesn't start with more CPUs than its node has, counting those that aren't plugged in. A container only gets a limit. */
+/**
+ * How many CPUs a node must have for the guest to start. A VM doesn't start with more CPUs than its node has, counting those
+ * that aren't plugged in. A container only gets a limit.
+ */
 export function cpusToStart({ type, values }: GuestConfig): number {
   if (type !== 'qemu') return 0;
   const sockets = intOf(values.get('sockets') ?? values.get('smp')) ?? 1;

@@ -25,12 +25,16 @@ interface RecentMoves {
   readonly scheduler: string | undefined;
 }
 
-/** Maintenance takes a guest off a node once or twice, however many nodes are updated in turn. */
+/**
+ * A guest that leaves the same node this often in a day migrates too often. Maintenance takes a guest off a node once or
+ * twice, however many nodes are updated in turn.
+ */
 const MIN_SUSPICIOUS_DEPARTURES = 3;
 const DEFAULT_SCHEDULER = 'basic, without automatic rebalancing (default)';
 
 /**
- * A migration resets a guest's uptime, so nothing is read while all have run for a day, on the nodes where they belong.
+ * Reads the migrations. Nothing is read while all HA guests have run for a day on the nodes where they belong, because a
+ * migration resets the uptime.
  *
  * Source: GET /cluster/tasks, /cluster/options.
  */

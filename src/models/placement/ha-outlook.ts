@@ -42,7 +42,7 @@ export function haOutlookOf(review: HaReview): HaOutlook {
     ...failureClause(shortagesOf(review), 'memory is short for its HA guests'),
     ...(strayVmids.length === 0 ? [] : [`${shortList(strayVmids)} ${strayVerb} off the preferred node`]),
   ];
-  // The headline has said what a lost quorum means for all of them.
+  // Quorum is left out here, because the headline says what its loss means for all guests.
   const hindrances = recoveries.flatMap(({ guest, obstacles }) => {
     const guestObstacles = obstacles.filter(({ what }) => what !== 'quorum');
     return guestObstacles.length === 0 ? [] : [[guest.vmid, detailsOf(decisive(guestObstacles, 'recovery'))] as const];

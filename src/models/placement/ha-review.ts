@@ -20,12 +20,15 @@ const MAX_HA_GUESTS = 200;
 
 export interface HaReview {
   readonly model: Model;
-  /** One for each online node that has guests under HA. */
+  /** The cluster without each online node that has guests under HA. */
   readonly losses: readonly ClusterWithoutNode[];
   readonly recoveries: readonly Recovery[];
 }
 
-/** Adds the checks' verdicts on the storages of these guests' replicas. The checks lie above the model, so it is passed in. */
+/**
+ * Adds the checks' verdicts on the storages of these guests' replicas. It is passed in because models can't import the
+ * checks.
+ */
 export type ReplicaJudge = (call: Call, model: Model, guests: readonly Guest[]) => Promise<Reading<Model>>;
 
 /** @param guests those to review; the ones that HA doesn't manage are skipped */
@@ -55,13 +58,14 @@ export function reviewHa(model: Model, guests: readonly Guest[]): HaReview {
   const losses = model.online.flatMap(({ node }) => (byNode.has(node) ? [clusterWithout(model, node)] : []));
   const recoveries = losses.flatMap((cluster) =>
     (byNode.get(cluster.node) ?? [])
+      // Only a guest that HA keeps running has `options`.
       .filter(({ vmid }) => cluster.moves.get(vmid)?.options !== undefined)
       .map((guest) => predictRecovery(moveOptions(cluster, guest, 'recovery'))),
   );
   return { model, losses, recoveries };
 }
 
-/** These hinder all guests of a node alike, and are reported once, for the node or the cluster. */
+/** The topics that hinder all guests of a node alike. They are reported once, for the node or the cluster. */
 const SHARED_TOPICS: ReadonlySet<Topic> = new Set(['quorum', 'Ceph', 'HA', 'memory', 'node']);
 
 /** The recovery that a guest would have if the rest of the cluster were in order. */
@@ -78,14 +82,14 @@ export function isPinned({ ha, facts }: Model, { vmid, node }: Guest): boolean {
   return rule?.strict === true && [...rule.priorities.keys()].every((allowed) => allowed === node);
 }
 
-/** HA would send more to some nodes than they have free. */
+/** If a node fails, HA would send guests to nodes that lack the memory for them. */
 export interface Shortage {
   /** The node that fails. */
   readonly node: string;
   /** The guests that HA would send to those nodes. */
   readonly guests: readonly Guest[];
   readonly targets: readonly string[];
-  /** In bytes. */
+  /** The guests' memory, and what the targets have free, in bytes. */
   readonly assigned: number;
   readonly free: number;
 }

@@ -1,4 +1,9 @@
-/** How HA's manager chooses nodes. Groups (before 9.0) and node affinity rules mean the same, so both become a `NodeRule`. */
+/**
+ * How HA's manager chooses nodes. Groups (before 9.0) and node affinity rules mean the same, so both become a `NodeRule`.
+ *
+ * A resource is a guest under HA, and its `sid` is an id such as `vm:100`. A bundle is a set of resources that are kept
+ * together.
+ */
 
 import { byText } from '../../api/lenient.ts';
 import {
@@ -38,7 +43,7 @@ export interface HaModel {
   readonly status: HaStatus;
   /** The resources that HA manages, by vmid, in the order in which it recovers them. */
   readonly resources: ReadonlyMap<number, HaResource>;
-  /** Undefined if the rules or groups weren't read. */
+  /** By `sid`; undefined if the rules or groups weren't read. */
   readonly constraints: ReadonlyMap<string, HaConstraints> | undefined;
   /** The node of each resource that HA counts as active. */
   readonly active: ReadonlyMap<string, string>;
@@ -163,7 +168,7 @@ export function hostsOf({ nodes, isNegative }: NodeAffinityRule, allNodes: reado
   return allNodes.map(({ node }) => node).filter((node) => !avoided.includes(node));
 }
 
-/** A rule that names no resources must select them in a way that we don't know. */
+/** Whether a rule may apply to a bundle. A rule that names no resources must select them in a way that we don't know. */
 function mayBind({ resources }: HaRule, bundle: readonly string[]): boolean {
   return resources.length === 0 || resources.some((sid) => bundle.includes(sid));
 }

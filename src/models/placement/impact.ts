@@ -1,3 +1,8 @@
+/**
+ * Works out what depends on a target (a node, storage, network or device mapping), and what its loss would do. Guests are
+ * in `dependent-guests.ts`.
+ */
+
 import { inSentence } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { backupJobTitle, targetsOf } from '../../pve/backups/read-jobs.ts';

@@ -11,7 +11,10 @@ export function storagesServedFrom({ served }: Model, node: string): readonly Se
   return served.filter((storage) => storage.node === node);
 }
 
-/** The guests of other nodes that could have something on these storages. A backup server holds only backups. */
+/**
+ * Returns the guests of other nodes that could have something on these storages. A backup server doesn't count: it holds
+ * only backups.
+ */
 export function possibleUsers(model: Model, node: string, lostStorages: readonly ServedStorage[]): readonly Guest[] {
   const definitions = model.facts.storages ?? [];
   const mounted = definitions.filter(
@@ -29,7 +32,10 @@ export function usersAmong(model: Model, guests: readonly Guest[], lostStorages:
   );
 }
 
-/** Names the storages that a guest of the node might serve unseen. Undefined if there are none. */
+/**
+ * Warns that a storage whose server is unknown could be served by one of the node's guests whose addresses weren't read.
+ * Undefined if there is no such storage or guest.
+ */
 export function unseenServersNote(model: Model, node: string): string | undefined {
   const withUnknownServer = unplacedStorages(storageMapOf(model.facts));
   const uncheckedVmids = configuredGuests(model, model.hosts.get(node)?.guests ?? [])

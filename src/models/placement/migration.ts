@@ -28,6 +28,7 @@ export interface Migration extends MoveVerdicts {
   readonly model: Model;
 }
 
+/** What an obstacle does, as answers word it. The most severe comes first. */
 const EFFECTS = [
   'blocks migration',
   'blocks live migration',
@@ -89,6 +90,7 @@ function severity({ live, offline, recovery }: Obstacle): number {
   return RANK[live] + RANK[offline] + RANK[recovery];
 }
 
+/** A node whose free memory is unknown sorts last. */
 function freeMemoryOf({ host }: TargetNode): number {
   return host.freeMemory ?? -1;
 }
@@ -127,7 +129,7 @@ export function describeMigration({
   if (offline === 'unknown') return `can't tell whether it can migrate (${topicsOf(allObstacles, 'offline', 'unknown')})`;
   if (live === 'unknown') return `can't tell whether it can migrate live (${topicsOf(allObstacles, 'live', 'unknown')})`;
   const blockers = topicsOf(obstacles, 'offline', 'no');
-  // The details of these begin with their topic.
+  // The details of HA's obstacles name HA themselves, so they are shown instead of the topic.
   if (blockers === 'HA') return `it can't migrate: ${detailsOf(decisive(obstacles, 'offline'))}`;
   if (blockers !== '') return `it can't migrate (blocked by ${blockers})`;
   return "it can't migrate: no other node can run it";

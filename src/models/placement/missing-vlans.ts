@@ -21,6 +21,7 @@ export function missingVlansOf(
       if (general.some(isBlocker)) return [];
       const obstacles = otherHosts(model, node).flatMap((host) => {
         const blockers = obstaclesOn(host).filter(isBlocker);
+        // A missing VLAN matters only on a node where nothing else keeps the guest from starting.
         return blockers.every(({ what }) => what === 'VLAN') ? blockers : [];
       });
       return obstacles.length === 0 ? [] : [{ guest, obstacles }];

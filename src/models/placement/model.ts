@@ -1,4 +1,7 @@
-/** The facts that predictions rest on, indexed once so that every question about them is cheap. */
+/**
+ * The placement model: the facts from which we predict whether guests can migrate or be recovered on another node. They are
+ * indexed once, so that every question about them is cheap.
+ */
 
 import type { Release } from '../../api/release.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
@@ -64,7 +67,7 @@ export interface PlacementFacts {
   readonly allBridges?: boolean | undefined;
   readonly mappings?: readonly MappingEntry[] | undefined;
   readonly cpus?: ReadonlyMap<string, NodeCpu> | undefined;
-  /** By node. Only read if a guest that is to migrate has a uid, or would get one. */
+  /** By node. Only read if a guest that is to migrate has a uid, or would get one: see `obstacles/versions.ts`. */
   readonly releases?: ReadonlyMap<string, Release | undefined> | undefined;
   /** The running containers that are to migrate and have pending changes. */
   readonly changedContainers?: ReadonlySet<number> | undefined;
@@ -155,7 +158,7 @@ export function configuredGuests({ facts }: Pick<Model, 'facts'>, guests: readon
   });
 }
 
-/** Names the one measure of memory, for answers that use it. */
+/** Returns the note that explains how free memory is measured. */
 export function memoryNote({ online, facts }: Model): string {
   const hasUnknownCache = online.some(
     (host) => facts.zfsCaches?.has(host.node) !== true && [...host.storages.values()].some(({ plugin }) => plugin === 'zfspool'),

@@ -1,4 +1,4 @@
-/** Applies the tables of obstacles to a guest. Every prediction about a guest starts here. */
+/** Applies the tables of obstacles to a guest: `verdict.ts` explains their form. Every prediction about a guest starts here. */
 
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
@@ -40,8 +40,9 @@ export interface ClusterWithoutNode {
   readonly ceph: CephStall | undefined;
   /** The storages that go down with the node. */
   readonly lostStorages: readonly ServedStorage[];
+  /** Where the node's guests would go, by vmid. */
   readonly moves: ReadonlyMap<number, Move>;
-  /** The obstacles to recovery that were found on each node, by what a guest needs there. Most guests need the same. */
+  /** Caches the obstacles to recovery on each node, by a key of what a guest needs there. Most guests need the same. */
   readonly judged: Map<string, Map<Host, readonly Obstacle[]>>;
 }
 
@@ -96,7 +97,11 @@ const UNREAD_CONFIG: Obstacle = {
 
 const ONLY_NODE: Obstacle = { what: 'node', live: 'no', offline: 'no', recovery: 'no', detail: 'there is no other node' };
 
-/** @param cluster without the guest's node */
+/**
+ * Finds what hinders a guest from leaving its node, in general and on each target.
+ *
+ * @param cluster the cluster without the guest's node
+ */
 export function moveOptions(
   cluster: ClusterWithoutNode,
   guest: Guest,
@@ -173,7 +178,10 @@ function cephStallObstacles(ceph: CephStall | undefined, { sharedStorages }: Par
   return [{ what: 'Ceph', live: 'yes', offline: 'yes', recovery: ceph.isCertain ? 'no' : 'unknown', detail: ceph.why }];
 }
 
-/** A live migration flushes the guest's disks, and a start opens them. */
+/**
+ * Returns an obstacle for each of the guest's storages that Ceph has stopped already. A live migration flushes the guest's
+ * disks, and a start opens them.
+ */
 function cephStoppageObstacles({ model, sharedStorages }: ParsedGuest): readonly Obstacle[] {
   return sharedStorages.flatMap((storage): readonly Obstacle[] => {
     const { why, isCertain, stopsReads } = model.facts.stoppages?.get(storage) ?? {};

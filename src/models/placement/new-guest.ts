@@ -7,7 +7,7 @@ import { type CephRoom, cephRoom } from './ceph-room.ts';
 import { type Host, type Model, modelOf } from './model.ts';
 import { withZfsMargin } from './zfs-margin.ts';
 
-/** In bytes. At least one is given. */
+/** The size of the new guest, in bytes. At least one is given. */
 export interface Wish {
   readonly memory: number | undefined;
   readonly disk: number | undefined;
@@ -16,6 +16,7 @@ export interface Wish {
 /** A storage that takes guest disks. */
 export interface Space {
   readonly storage: Storage;
+  /** Undefined if the free space is unknown, or tight. */
   readonly fits: boolean | undefined;
   /** True if there is room for the disk, but perhaps not for what ZFS adds to it. */
   readonly isTight: boolean;
@@ -24,6 +25,7 @@ export interface Space {
   readonly ceph: CephRoom | undefined;
 }
 
+/** A node that the new guest could go to. */
 export interface Candidate {
   readonly host: Host;
   readonly fits: 'yes' | 'no' | 'unknown';

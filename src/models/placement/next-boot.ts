@@ -1,4 +1,7 @@
-/** What goes wrong when a node starts again. Apart from the guests' start obstacles, the health checks are the judges. */
+/**
+ * Predicts what goes wrong when a node boots again, from its guests' start obstacles and the findings of the checks that set
+ * `atBoot`.
+ */
 
 import type { CheckFinding } from '../../findings/check.ts';
 import { evidenceByObject, type ObjectEvidence } from '../../findings/evidence.ts';
@@ -52,7 +55,7 @@ export function whyStaysOff({ model, guest, parsed, resource }: MoveOptions, fac
   return reasons.join(', ') || undefined;
 }
 
-/** Words the faults that one check finds on one object together. */
+/** Merges the findings of one check on one object into one entry. */
 export function byCheckAndObject(
   findings: readonly CheckFinding[],
 ): readonly (ObjectEvidence & Pick<CheckFinding['check'], 'id' | 'what'>)[] {
@@ -71,7 +74,7 @@ export interface BootFinding extends CheckFinding {
 }
 
 /**
- * The findings that bite at boot, apart from those that keep a guest off.
+ * Returns the findings that matter at boot, apart from those that keep a guest off.
  *
  * @param starting the guests that the node would start
  */
@@ -83,6 +86,7 @@ export function bootFindings(model: Model, node: string, starting: readonly Gues
     const isAlarm = checkFinding.severity !== 'info';
     switch (checkFinding.check.atBoot) {
       case 'clashes': {
+        // A clash matters only if the boot starts one of its guests that is off now.
         const startsAnew = affectedAmong(starting).some((guest) => !isActive(guest));
         const hasConflict = vmids.length === 1 || affectedAmong(starting).length + affectedAmong(runningElsewhere).length > 1;
         return startsAnew && hasConflict ? [{ ...checkFinding, isHarmful: isAlarm }] : [];

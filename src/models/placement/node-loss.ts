@@ -46,6 +46,7 @@ export function lossOf(model: Model, node: string): NodeLoss {
 
 export function predictRecovery(options: MoveOptions): Recovery {
   const { model, guest, move, parsed, general } = options;
+  // A guest that HA keeps running goes where HA sends it. Any other goes to the node that suits it best.
   const { host, obstacles: targetObstacles } =
     move?.options === undefined
       ? bestDestination(options, otherHosts(model, guest.node), 'recovery')

@@ -1,3 +1,5 @@
+/** Parses the argument `depends_on`, and reads what `impact.ts` needs to find the dependents of that target. */
+
 import { ApiError } from '../../api/errors.ts';
 import {
   attempt,
@@ -92,8 +94,9 @@ export interface ImpactFacts {
 }
 
 /**
- * Reads everything that can depend on the target, except guest configurations (a node's are read here). Takes a few cluster-wide requests, plus one per
- * online node if network or replication data is needed. Throws if the target doesn't exist, unless it is a bridge or VLAN.
+ * Reads everything that can depend on the target. Guests' configurations are read only if it is a node. Takes a few
+ * cluster-wide requests, plus one per online node if network or replication data is needed. Throws if the target doesn't
+ * exist, unless it is a bridge or VLAN.
  */
 export async function readImpactFacts(call: Call, target: DependencyTarget, inventory: Inventory): Promise<Reading<ImpactFacts>> {
   if (target.kind === 'node') return readNodeFacts(call, target, inventory);

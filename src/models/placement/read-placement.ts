@@ -1,3 +1,5 @@
+/** Reads the facts for the placement model (`model.ts`), which predicts whether guests can migrate or be recovered. */
+
 import { capFor } from '../../api/call.ts';
 import { eachGuest, eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
 import { attemptReading, capGaps, type Gaps, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
@@ -69,7 +71,10 @@ export async function readPlacement(call: Call, inventory: Inventory, query: Pla
   return withGaps(modelOf({ ...facts, ...versions.data }), ...parts, versions);
 }
 
-/** The same for all guests of a node. If the node serves a storage, it also reads the other nodes' guests that could use it. */
+/**
+ * Reads the model for all guests of a node. If the node serves a storage, it also reads the other nodes' guests that could
+ * use it.
+ */
 export async function readPlacementOf(
   call: Call,
   inventory: Inventory,
@@ -149,7 +154,7 @@ async function readReplicas(call: Call, inventory: Inventory, guests: readonly G
   return withGaps({ replicas: areJobsUnknown ? undefined : replicas }, gaps);
 }
 
-/** Reads the configurations, and then what only some of them call for. */
+/** Reads the configurations, and then the mappings, CPUs and free space if any guest needs them. */
 async function readConfigs(call: Call, inventory: Inventory, guests: readonly Guest[], isMoving: boolean): Promise<PartialFacts> {
   const scan = await readCurrentConfigs(call, guests);
   const configs = scan.data.map(({ config }) => config);
@@ -167,6 +172,7 @@ async function readConfigs(call: Call, inventory: Inventory, guests: readonly Gu
   return withGaps({ configs: byGuest, ...data }, scan, gaps);
 }
 
+/** Reads the nodes' releases if a moving guest has a uid, or would get one: see `obstacles/versions.ts`. */
 async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<PartialFacts> {
   const configured = configuredGuests({ facts }, moving);
   const withoutUid = configured.filter(({ config }) => !hasUid(config)).map(({ guest }) => guest);

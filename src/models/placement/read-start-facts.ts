@@ -129,6 +129,7 @@ async function readMissingVolumes(
   });
   const listings = await fanOut(
     call,
+    /** A shared storage is listed once, and a local one once per node. */
     [...groupBy(checkableVolumes, ({ row }) => (row.shared ? row.storage : row)).values()],
     ([{ row }]) => ({ node: row.node, storage: row.storage }),
     async (storageVolumes) => {
@@ -189,10 +190,12 @@ export async function readDevicesInUse(
   return withGaps(taken, gaps);
 }
 
+/** Whether only one guest can use the device at a time: a PCI device that isn't mediated. */
 function isExclusive({ key, device }: ClaimedDevice): boolean {
   return key.startsWith('hostpci') && !/(?:^|,)mdev=/.test(device);
 }
 
+/** Returns the PCI addresses that a guest's device takes, directly or through a mapping. */
 function addressesOf(
   { device, mapping }: ClaimedDevice,
   entries: readonly MappingEntry[],

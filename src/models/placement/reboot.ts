@@ -45,11 +45,13 @@ export const ACTIONS = [
 ] as const;
 export type Action = (typeof ACTIONS)[number];
 
+/** The plan for one guest. */
 export interface Step {
   readonly guest: Guest;
   readonly action: Action;
+  /** The node that it moves to. */
   readonly to: string | undefined;
-  /** Why it can't do better, or what the risk is. */
+  /** What rules out a better action, or what the risk is. */
   readonly obstacles: readonly Obstacle[];
   /** Whether HA acts on it during the reboot. */
   readonly isHaActing: boolean;
@@ -70,9 +72,10 @@ export interface RebootFacts extends BootFacts {
 }
 
 export interface Reboot extends ClusterWithoutNode {
+  /** Whether the reboot is safe. */
   readonly verdict: Exclude<MoveVerdict, 'risky'>;
   readonly policy: ShutdownPolicy | undefined;
-  /** Once the guests have moved as planned. */
+  /** The other nodes that would reset themselves, once the guests have moved as planned. */
   readonly fenced: readonly string[];
   /** Also true if Ceph's OSDs weren't read. */
   readonly hasOsds: boolean;
@@ -85,6 +88,7 @@ export interface Reboot extends ClusterWithoutNode {
   /** The running guests whose configuration would matter, but wasn't read. */
   readonly unread: readonly Guest[];
   readonly findings: readonly BootFinding[];
+  /** True if the checks didn't all finish. */
   readonly isCutShort: boolean;
   readonly writeStops: readonly WriteStop[];
 }
@@ -160,7 +164,10 @@ function storagesStillLost({ lostStorages }: ClusterWithoutNode, leaving: readon
   return lostStorages.filter((served) => !leaving.some(({ guest }) => guest.vmid === served.guest?.vmid));
 }
 
-/** Moving a guest helps only if the server of its storage stays up, so the plan for the servers is made first. */
+/**
+ * Plans each guest's step. Moving a guest helps only if the server of its storage stays up. The first plan assumes that all
+ * guests which serve a storage migrate live; if some can't, a second plan counts their storages as lost.
+ */
 function planSteps(cluster: ClusterWithoutNode, policy: ShutdownPolicy | undefined, facts: RebootFacts): readonly Step[] {
   const servedByNode = cluster.lostStorages.filter(({ guest }) => guest === undefined);
   const optimisticSteps = planGuests({ ...cluster, lostStorages: servedByNode }, policy, facts);
@@ -233,7 +240,11 @@ function actionOfHa(verdict: MoveVerdict, action: Action, to: string | undefined
   return { action: verdict === 'unknown' ? "can't tell" : 'stop it first', to: undefined };
 }
 
-/** @param freeByHost the memory that is left on each node after the moves so far */
+/**
+ * Plans what an administrator should do: migrate the guest live if possible, else offline, else shut it down.
+ *
+ * @param freeByHost the memory that is left on each node after the moves so far
+ */
 function planByHand(options: MoveOptions, freeByHost: ReadonlyMap<Host, number>): Plan {
   const hosts = [...freeByHost]
     .sort(([, a], [, b]) => b - a)

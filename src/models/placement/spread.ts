@@ -24,8 +24,8 @@ interface ReceivingNode {
 }
 
 /**
- * HA's guests go first, in HA's order and to the node that HA picks, even if that node is full. The others follow, largest first,
- * to the node with the most free memory.
+ * Assigns a lost node's guests to the other nodes. HA's guests go first, in HA's order and to the node that HA picks, even
+ * if that node is full. The others follow, largest first, to the node with the most free memory.
  *
  * @param memoryOf the memory that a guest takes, in bytes
  * @returns the moves by vmid
@@ -55,6 +55,7 @@ export function spread(model: Model, lostNode: string, memoryOf = assignedMemory
     for (const { guest, resource } of listGuestsToRecover(ha, guests)) {
       const constraints = ha.constraints?.get(resource.sid);
       const options = withBundle(constraints, allowedNodes(constraints, usable, nodeOf), (sid) => ha.active.get(sid));
+      // A guest also follows those that it is kept together with, and that have just been recovered.
       const choices = withBundle(constraints, options, nodeOf).map((node) => receivers.get(node));
       // Under an unread or unknown rule it could go anywhere, so no node is charged with its memory.
       const receiver = isPredictable(constraints) ? pickBest(choices, order) : undefined;
@@ -72,6 +73,7 @@ export function assignedMemory(guest: Guest): number {
   return guest.maxMem ?? 0;
 }
 
+/** Returns the guests that HA would recover, in its order: by their ids as text, such as `ct:200` before `vm:100`. */
 function listGuestsToRecover(ha: HaModel, guests: readonly Guest[]): readonly { guest: Guest; resource: HaResource }[] {
   return guests
     .flatMap((guest) => {
@@ -81,7 +83,10 @@ function listGuestsToRecover(ha: HaModel, guests: readonly Guest[]): readonly { 
     .sort((a, b) => (a.resource.sid < b.resource.sid ? -1 : 1));
 }
 
-/** The static and dynamic schedulers weigh memory far above CPU, so the model lets memory alone decide. */
+/**
+ * Whether HA chooses nodes by their load, not by their number of guests. The static and dynamic schedulers weigh memory far
+ * above CPU, so the model lets memory alone decide.
+ */
 function weighsMemory({ status }: HaModel): boolean {
   return status.managers.some((manager) => manager.role === 'master' && manager.status.includes('load CRS'));
 }

@@ -1,3 +1,5 @@
+/** Finds and words the reasons why a stopped guest can't start on its own node. */
+
 import { formatBytes, formatDuration } from '../../answer/units.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import type { ClaimedDevice } from '../../pve/guests/claimed-devices.ts';
@@ -85,7 +87,10 @@ export function startObstacles(facts: StartFacts): readonly StartObstacle[] {
   return [...obstacles, ...sizeObstacles(facts)];
 }
 
-/** A container only gets limits, so it can be larger than its node. */
+/**
+ * Checks that a VM has no more memory and CPUs than its node. A container only gets limits, so it can be larger than its
+ * node.
+ */
 function sizeObstacles({ guest, config, node }: StartFacts): readonly StartObstacle[] {
   if (guest.type !== 'qemu' || node === undefined) return [];
   const obstacles: StartObstacle[] = [];

@@ -1,4 +1,10 @@
-/** What the placement model answers with, and the form of its tables of obstacles. */
+/**
+ * The verdicts of the placement model, and the form of its tables of obstacles.
+ *
+ * An obstacle is anything that bears on moving a guest to another node. Each row of a table in `obstacles/` tests for one,
+ * and gives a verdict for each way to move. For example, `['container', 'no', 'yes', 'yes', test]` says that a guest for
+ * which the test applies can't migrate live, but can migrate offline and be recovered. The worst verdict of all rows counts.
+ */
 
 /** `risky`: Proxmox VE would try, but it may fail or harm the guest. */
 export type MoveVerdict = 'yes' | 'risky' | 'unknown' | 'no';
@@ -66,7 +72,7 @@ export interface ObstaclePart {
 export interface Evidence {
   readonly detail: string;
   readonly parts?: readonly ObstaclePart[];
-  /** The node whose dead LRM is all that is in the way. */
+  /** Set if the only obstacle is that HA's local service (the LRM) has died on this node. */
   readonly deadManager?: string | undefined;
 }
 
@@ -97,7 +103,7 @@ export type Rule<S> = readonly [
 ];
 
 export type Rows<S> = readonly (Omit<Obstacle, 'detail'> & { readonly find: RuleTest<S> })[];
-/** A table in the form in which it is applied. */
+/** The rows to apply for each purpose. */
 export type Table<S> = Readonly<Record<Purpose, Rows<S>>>;
 
 export function tableOf<S>(rules: readonly Rule<S>[]): Table<S> {
@@ -113,7 +119,7 @@ export function tableOf<S>(rules: readonly Rule<S>[]): Table<S> {
   };
 }
 
-/** Adds the rows that apply to `found`, and returns it. */
+/** Appends an obstacle for each row that applies, and returns the same array. */
 export function applyRows<S>(rows: Rows<S>, input: S, obstacles: Obstacle[]): Obstacle[] {
   for (const row of rows) {
     const result = row.find(input);
@@ -137,7 +143,7 @@ export function decisive(obstacles: readonly Obstacle[], way: Way): readonly Obs
   return verdict === 'yes' ? [] : obstacles.filter((obstacle) => obstacle[way] === verdict);
 }
 
-/** Several rows can have the same evidence, each for another way to move. */
+/** Joins the details without repeats: several rows can have the same evidence, each for another way to move. */
 export function detailsOf(obstacles: readonly Obstacle[]): string {
   return [...new Set(obstacles.map(({ detail }) => detail))].join('; ');
 }
@@ -147,7 +153,10 @@ export function ifAny<T>(items: readonly T[], describe: (items: readonly T[]) =>
   return items.length === 0 ? undefined : describe(items);
 }
 
-/** Like `ifAny`, where each item is a fault of its own. */
+/**
+ * Builds a row's evidence with one part per item, so that each is a fault of its own. Returns undefined if there are no
+ * items.
+ */
 export function forEachOf<T extends { readonly key: string }>(
   items: readonly T[],
   describe: (items: readonly T[]) => string,

@@ -79,7 +79,10 @@ function keepsReplica(job: ReplicationJob, guest: Guest, node: string | undefine
   return job.vmid === guest.vmid && (job.target === node || job.target === guest.node);
 }
 
-/** Two storages can be defined on the same pool or directory. A volume then has two ids, but one key. */
+/**
+ * Returns a function that identifies a volume by its location. Two storages can be defined on the same pool or directory. A
+ * volume then has two ids, but one key.
+ */
 export function volumeKeys(definitions: readonly StorageDefinition[]): (volid: string) => string {
   const places = new Map(
     definitions.map(({ storage, plugin, vgname, place, namespace }) => [

@@ -15,13 +15,13 @@ export function passesHostCpu(type: string): boolean {
   return type === 'host' || type === 'max';
 }
 
-/** Whether judging this guest takes the nodes' processors. Most VMs start on any, but can't move live between all. */
+/** Whether the nodes' processors must be read to judge this guest. Most VMs start on any, but can't move live between all. */
 export function dependsOnCpu(config: GuestConfig, isMoving: boolean): boolean {
   const type = cpuTypeOf(config);
   return config.type === 'qemu' && (isMoving || !(passesHostCpu(type) || BASELINE_TYPE.test(type)));
 }
 
-// Columns: topic, live, offline, recovery, test.
+// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
 export const CPU_RULES: readonly Rule<GuestOnTarget>[] = [
   ['CPUs', 'no', 'no', 'no', tooFewCpus],
   [
@@ -41,7 +41,7 @@ export const CPU_RULES: readonly Rule<GuestOnTarget>[] = [
   ['CPU type', 'yes', 'yes', 'yes', otherVendor],
 ];
 
-/** For VMs with the type of a certain processor. */
+/** For VMs whose CPU type names a model or a level, such as `EPYC` or `x86-64-v3`. */
 export const CPU_TYPE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['CPU type', 'no', 'no', 'no', (onTarget) => (fitsNamedType(onTarget) === false ? cannotRunText(onTarget) : undefined)],
   [

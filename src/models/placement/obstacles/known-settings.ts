@@ -7,7 +7,7 @@ import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 
-/** `N` stands for a number. */
+/** Builds a pattern that matches any of the keys. `N` stands for a number, so `netN` matches `net0`. */
 const toKeyPattern = (keys: readonly string[]): RegExp => new RegExp(`^(?:${keys.join('|').replaceAll('N', '\\d+')})$`);
 
 const COMMON_KEYS = words(`
@@ -35,7 +35,7 @@ const KEY_PATTERNS: Readonly<Record<GuestConfig['type'], RegExp>> = {
   lxc: toKeyPattern(KEYS.lxc),
 };
 
-/** A numbered key stands here with the number 0. */
+/** All the keys, with `net0` for `netN`. */
 export const SETTING_NAMES: readonly string[] = [...KEYS.qemu, ...KEYS.lxc].map((key) => key.replace('N', '0'));
 
 export function isSetting(type: GuestConfig['type'], key: string): boolean {

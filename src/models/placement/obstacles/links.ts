@@ -12,7 +12,7 @@ export interface Link {
   readonly zone: SdnObject | undefined;
   /** The bridge of the node that carries the traffic, if one does. */
   readonly bridge: string | undefined;
-  /** That bridge on the guest's own node. Only what the guest has there can be lost. */
+  /** That bridge on the guest's own node. A move can only lose what the guest has there. */
   readonly here: NodeInterface | undefined;
   /** The VLANs that this bridge must carry. */
   readonly vlans: readonly number[];

@@ -1,4 +1,7 @@
-/** Whether a guest would have its networks on another node. Switches are out of sight: only the nodes' settings are compared. */
+/**
+ * Whether a guest would have its networks on another node. Only the nodes' settings are compared, since the API shows no
+ * switches.
+ */
 
 import { shortList } from '../../../answer/units.ts';
 import { holdsVlan } from '../../../pve/guests/guest-nics.ts';
@@ -8,7 +11,7 @@ import type { ObstaclePart, Rule, RuleTest } from '../verdict.ts';
 import type { Link } from './links.ts';
 import type { GuestOnTarget } from './parsed-guest.ts';
 
-/** A row's test: applies if `find` returns evidence for a link. The first such link stands for them. */
+/** Builds a row's test that runs `find` on each of the guest's network links. The first match gives the row's detail. */
 function anyLink(find: (link: Link, onTarget: GuestOnTarget) => string | undefined): RuleTest<GuestOnTarget> {
   return (onTarget) => {
     const parts: ObstaclePart[] = [];
@@ -25,7 +28,8 @@ function nameOf({ name, vlans }: Link): string {
   return vlans.length === 1 ? `${name}.${vlans[0]}` : name;
 }
 
-// Columns: topic, live, offline, recovery, test. Without its bridge a guest doesn't start; without its VLAN it starts, cut off.
+// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
+// Without its bridge a guest doesn't start. Without its VLAN it starts, but is cut off.
 export const BRIDGE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['bridge', 'no', 'no', 'no', anyLink(missingBridge)],
   ['bridge', 'unknown', 'unknown', 'unknown', anyLink(unseenBridge)],
@@ -70,7 +74,7 @@ function outsideZone({ name, zone }: Link, { host }: GuestOnTarget): string | un
 function brokenZone({ name, zone }: Link, { host }: GuestOnTarget): string | undefined {
   if (zone === undefined || !isInZone(zone, host.node)) return undefined;
   const status = host.zones.get(zone.id) ?? 'unknown';
-  // "pending" is about changes that aren't applied yet, and this VNet is.
+  // "pending" is fine: it is about changes that aren't applied yet, and this VNet has been applied.
   return ['available', 'ok', 'pending'].includes(status)
     ? undefined
     : `VNet ${name}: zone ${zone.id} has status "${status}" on ${host.node}`;
@@ -89,9 +93,10 @@ function bridgeDown(link: Link, onTarget: GuestOnTarget): string | undefined {
     : undefined;
 }
 
+/** Caches which VLANs a bridge carries, because thousands of guests ask about the same few. */
 const vlansByBridge = new WeakMap<NodeInterface, Map<number, boolean>>();
 
-/** Only a VLAN-aware bridge filters. VLAN 1 is its untagged one. Thousands of guests ask about the same few VLANs. */
+/** Whether a bridge passes a VLAN. Only a VLAN-aware bridge filters, and VLAN 1 is its untagged one. */
 export function carries(bridge: NodeInterface | undefined, vlan: number): boolean {
   if (bridge?.vlanAware !== true || bridge.vids === undefined || vlan === 1) return true;
   const cache = vlansByBridge.get(bridge) ?? new Map<number, boolean>();

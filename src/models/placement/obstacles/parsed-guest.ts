@@ -13,7 +13,7 @@ import type { Host, Model, StorageFacts } from '../model.ts';
 import { linksOf } from './links.ts';
 
 export interface Volume extends GuestDisk {
-  /** Undefined for a path on the node, and for a storage that is hidden or not defined. */
+  /** Its storage. Undefined for a path on the node, and for a storage that is hidden or not defined. */
   readonly on: StorageFacts | undefined;
   readonly isLocal: boolean;
   /** Whether the guest's present configuration has it. If not, only a snapshot does. */
@@ -82,8 +82,8 @@ export function parseGuest(model: Model, guest: Guest, config: GuestConfig) {
 }
 
 /**
- * All that the tables of a target read when they judge a recovery, so guests of one node with the same key meet the same obstacles.
- * Undefined for a guest with replicas or devices, which are its own.
+ * Returns a cache key of all that the tables of a target read when they judge a recovery. Guests of one node with the same
+ * key meet the same obstacles. Undefined for a guest with replicas or devices, which no other guest shares.
  */
 export function needsKey({
   sharedStorages,
@@ -108,7 +108,7 @@ export function localDisks(needed: readonly Volume[]): readonly Volume[] {
   return needed.filter((volume) => volume.isLocal && isNeeded(volume) && volume.cloneOf === undefined);
 }
 
-/** A container has none. */
+/** Returns a VM's CPU type, or `none` for a container. */
 export function cpuTypeOf(config: GuestConfig): string {
   return propertiesOf(config.values.get('cpu'), 'cputype').get('cputype') ?? defaultCpuType(config) ?? 'none';
 }

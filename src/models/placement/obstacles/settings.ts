@@ -17,7 +17,7 @@ import { keysOf, type ParsedGuest } from './parsed-guest.ts';
 const ON_EVERY_NODE =
   /^(?:path=)?(?:\/dev\/(?:net(?:\/tun)?|fuse|kvm|kmsg|null|zero|u?random)|proc|sysfs|tmpfs|cgroup2?|none)(?:[,\s]|$)/;
 
-/** A row's test: applies if the guest has one of these keys, with a value that matches. */
+/** Builds a row's test that applies if the guest has a matching key. By default, any value matches. */
 function hasSetting(key: RegExp, reason: string, value = /^/): RuleTest<ParsedGuest> {
   return ({ config }) => {
     const keys: string[] = [];
@@ -26,7 +26,7 @@ function hasSetting(key: RegExp, reason: string, value = /^/): RuleTest<ParsedGu
   };
 }
 
-// Columns: topic, live, offline, recovery, test.
+// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
 export const SETTING_RULES: readonly Rule<ParsedGuest>[] = [
   ['container', 'no', 'yes', 'yes', container],
   ['host devices', 'no', 'no', 'no', hostDevices],
@@ -70,7 +70,10 @@ function hostDevices({ config, devices }: ParsedGuest): Evidence | undefined {
   return forEachOf(unmappedDevices, (items) => `${keysOf(items)}: passed through without a mapping`);
 }
 
-/** Proxmox VE migrates such a container without looking, and then can't start it unless the target has the same device. */
+/**
+ * Finds the devices that a container takes from its node. Proxmox VE migrates it without checking them, and then can't start
+ * it unless the target has the same.
+ */
 function containerDevices({ config, devices }: ParsedGuest): Evidence | undefined {
   const nodeDevices = config.type === 'lxc' ? devices.filter(({ device }) => !ON_EVERY_NODE.test(device)) : [];
   return forEachOf(nodeDevices, (items) => `${keysOf(items)}: a device of this node`);
@@ -95,6 +98,7 @@ function mappingKind(key: string): MappingEntry['kind'] {
   return key.startsWith('usb') ? 'usb' : 'dir';
 }
 
+/** Finds the mapped devices that prevent a live migration. Only a PCI mapping can allow one. */
 function offlineMappings(parsed: ParsedGuest): string | undefined {
   const offlineOnlyDevices = parsed.devices.filter((device) => {
     if (device.mapping === undefined) return false;

@@ -40,7 +40,8 @@ const CLEARED_LOCKS: ReadonlySet<string> = new Set([
   'suspending',
 ]);
 
-// Columns: topic, live, offline, recovery, test, and the purposes that the row is limited to.
+// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test; and the purposes
+// that the row is limited to. See `Rule`. A row with three times 'yes' only adds a note.
 export const STATE_RULES: readonly Rule<Situation>[] = [
   ['quorum', 'no', 'no', 'yes', noQuorumNow],
   ['quorum', 'yes', 'yes', 'no', quorumWouldBeLost],
@@ -62,6 +63,7 @@ export const STATE_RULES: readonly Rule<Situation>[] = [
   ['HA rule', 'no', 'no', 'yes', rulesLeaveNoNode, ['HA evacuation']],
 ];
 
+/** The rows that depend on the target node. */
 export const NODE_STATE_RULES: readonly Rule<SituationOnTarget>[] = [
   ['maintenance', 'no', 'no', 'no', (onTarget) => onTarget.resource && inMaintenance(onTarget)],
   ['maintenance', 'yes', 'yes', 'yes', (onTarget) => (onTarget.resource === undefined ? inMaintenance(onTarget) : undefined)],
@@ -226,7 +228,7 @@ function tooLittleMemory({ model, guest: { maxMem }, host: { freeMemory, node } 
   return `it has ${formatBytes(maxMem)} of memory, but ${node} ${isAfterMoves ? `would have ${free} after the other moves` : `has ${free}`}`;
 }
 
-/** HA starts a guest whether or not it fits, after the guests that come before it. */
+/** Applies if the guests that HA moves first leave too little memory. HA starts a guest whether or not it fits. */
 function crowdedOut({ guest, host, move }: SituationOnTarget): string | undefined {
   if (move?.onlyFree === undefined || move.node !== host.node) return undefined;
   return `it has ${formatBytes(guest.maxMem ?? 0)} of memory, but only ${formatBytes(move.onlyFree)} would be free on ${host.node}`;

@@ -1,4 +1,4 @@
-/** What a storage that goes down with a guest's node means for the guest. */
+/** The obstacles for a guest that uses a shared storage which its own node, or another guest there, serves. */
 
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import { describeServer } from '../../storage-map/map-text.ts';
@@ -12,7 +12,8 @@ interface GuestAndLosses {
   readonly lostStorages: readonly ServedStorage[];
 }
 
-// Columns: topic, live, offline, recovery, test, and the purposes that the row is limited to.
+// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test; and the purposes
+// that the row is limited to. See `Rule`.
 export const STORAGE_SERVER_RULES: readonly Rule<GuestAndLosses>[] = [
   ['storage server', 'yes', 'yes', 'no', needsLostStorage(staysDown)],
   ['storage server', 'yes', 'yes', 'unknown', needsLostStorage((served) => !staysDown(served))],
@@ -20,7 +21,10 @@ export const STORAGE_SERVER_RULES: readonly Rule<GuestAndLosses>[] = [
   ['storage server', 'unknown', 'unknown', 'yes', needsLostStorage(({ isCertain }) => !isCertain), EVACUATIONS],
 ];
 
-/** HA may bring a server back, but doesn't wait for it before it starts the other guests. */
+/**
+ * Whether the storage certainly stays down without the node. HA may bring a server back, but doesn't wait for it before it
+ * starts the other guests.
+ */
 function staysDown({ isCertain, guest }: ServedStorage): boolean {
   return isCertain && !isManaged(guest?.haState);
 }

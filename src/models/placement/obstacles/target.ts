@@ -13,7 +13,8 @@ import { entriesOf } from './settings.ts';
 import { transferOf } from './transfer.ts';
 import { hasSnapshots } from './volumes.ts';
 
-// Columns: topic, live, offline, recovery, test, and the purposes that the row is limited to.
+// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test; and the purposes
+// that the row is limited to. See `Rule`. A row with three times 'yes' only adds a note.
 export const SHARED_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['storages', 'no', 'no', 'no', (onTarget) => storageInState('missing', onTarget, onTarget.parsed.sharedStorages)],
   [
@@ -41,7 +42,7 @@ export const LOCAL_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
 ];
 
 export const REPLICA_RULES: readonly Rule<GuestOnTarget>[] = [
-  // HA forces its migrations.
+  // This row doesn't apply to HA, which forces its migrations.
   ['replication target', 'no', 'yes', 'yes', notReplicationTarget, ['migration', 'evacuation']],
   ['snapshots', 'no', 'yes', 'yes', snapshotsNeedReplica],
   ['replication', 'no', 'no', 'yes', (onTarget) => failingJob(onTarget, 'lasting')],
@@ -85,7 +86,7 @@ function storageInState(state: 'missing' | 'unknown', onTarget: GuestOnTarget, s
   return match && `storage ${match} ${state === 'missing' ? 'is not' : 'may not be'} available on ${onTarget.host.node}`;
 }
 
-/** The evidence, if the node lacks a storage of the guest and going to another has this verdict. */
+/** Applies if the target lacks a storage of the guest, and copying its volumes to another has this verdict. */
 function transferWithVerdict(onTarget: GuestOnTarget, way: 'live' | 'offline', verdict: MoveVerdict): string | undefined {
   const volumesWithoutStorage = copiedVolumes(onTarget.parsed).filter(
     ({ storage = '' }) => storageState(onTarget, storage) === 'missing',
@@ -98,7 +99,7 @@ function otherStorageWorks(onTarget: GuestOnTarget): string | undefined {
   return transferWithVerdict(onTarget, 'offline', 'yes') ?? transferWithVerdict(onTarget, 'live', 'yes');
 }
 
-/** The same for an offline migration, unless a live one fares no better. */
+/** Applies if copying to another storage has this verdict offline, but a different one live. */
 function offlineOnlyTransfer(onTarget: GuestOnTarget, verdict: MoveVerdict): string | undefined {
   const detail = transferWithVerdict(onTarget, 'offline', verdict);
   return detail === undefined || transferWithVerdict(onTarget, 'live', verdict) !== undefined ? undefined : `offline, ${detail}`;
@@ -137,7 +138,7 @@ function replicaOnTarget({ parsed, host }: GuestOnTarget): Replica | undefined {
   return parsed.replicas.find(({ job }) => job.target === host.node);
 }
 
-/** A disabled job counts too. */
+/** Applies if a VM has replication jobs, even disabled ones, but none to the target. */
 function notReplicationTarget(onTarget: GuestOnTarget): string | undefined {
   const { config, replicas } = onTarget.parsed;
   const isRefused = config.type === 'qemu' && replicas.length > 0 && replicaOnTarget(onTarget) === undefined;

@@ -13,7 +13,7 @@ import { contentOf, hasSnapshots, isMirrored } from './volumes.ts';
 /** The form in which a storage sends a volume that isn't in use. Nothing converts one into another. */
 type Stream = 'zfs' | 'btrfs' | 'image file' | 'tar' | 'raw';
 
-/** A share holds no container's subvolume, so it takes no `tar`. */
+/** What a network share receives. It can't hold a container's subvolume, so it takes no `tar`. */
 const SHARE_STREAMS: readonly Stream[] = ['image file', 'raw'];
 
 /** The streams that each type of storage receives. A type that isn't listed comes from a third party. */
@@ -39,9 +39,10 @@ export interface Transfer {
 }
 
 /**
- * A migration maps each storage to one target storage, so that one must take all its volumes.
+ * Judges whether other storages of the target can take these volumes. A migration maps each storage to one target storage,
+ * which must take all its volumes.
  *
- * @param volumes those whose storage the node lacks; at least one
+ * @param volumes those whose storage the target lacks; at least one
  */
 export function transferOf({ parsed, host }: GuestOnTarget, volumes: readonly Volume[], way: 'live' | 'offline'): Transfer {
   if (parsed.model.ha?.resources.has(parsed.guest.vmid) === true)
@@ -56,6 +57,7 @@ export function transferOf({ parsed, host }: GuestOnTarget, volumes: readonly Vo
     const candidates = writable.filter((row) => isOffered(row, contentOf(storageVolumes[0], parsed)));
     if (candidates.length === 0)
       return { verdict: 'no', detail: `${volumeNames(storageVolumes)}: ${host.node} has no storage for it` };
+    // In a live migration, QEMU mirrors a VM's disks to any type of storage. Only the other volumes are sent as streams.
     const streamedVolumes = storageVolumes.filter((volume) => way === 'offline' || !isMirrored(volume, parsed));
     const fitting = candidates.filter((row) => receivesAll(row, streamedVolumes, parsed) === 'yes');
     for (const { storage } of fitting) possibleStorages.add(storage);

@@ -6,10 +6,13 @@ import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
 import type { Rule } from '../verdict.ts';
 import type { GuestOnTarget, ParsedGuest } from './parsed-guest.ts';
 
-/** From this version on, a node gives a guest a uid when it writes its configuration, and refuses to send it to an older node. */
+/**
+ * From this version on, a node adds a `uid` to a guest's `meta` setting when it writes the configuration, and refuses to
+ * migrate such a guest to an older node.
+ */
 const UID_SINCE = '9.2.33';
 
-// Columns: topic, live, offline, recovery, test.
+// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
 export const VERSION_RULES: readonly Rule<GuestOnTarget>[] = [
   ['version', 'no', 'no', 'yes', olderTarget],
   ['version', 'unknown', 'unknown', 'yes', unknownVersion],
@@ -19,13 +22,17 @@ export function hasUid({ values }: GuestConfig): boolean {
   return propertiesOf(values.get('meta')).has('uid');
 }
 
-/** A container's restart applies its pending changes, which gives it a uid on the way. */
+/**
+ * Whether the guest would arrive with a uid. A container's restart applies its pending changes, which gives it a uid on the
+ * way.
+ */
 export function needsUidSupport(parsed: ParsedGuest): boolean {
   const { config, guest, model } = parsed;
   if (supportsUids(parsed, guest.node) === false) return false;
   return hasUid(config) || model.facts.changedContainers?.has(guest.vmid) === true;
 }
 
+/** Undefined if the node's version wasn't read. */
 function supportsUids({ model }: ParsedGuest, node: string): boolean | undefined {
   const release = model.facts.releases?.get(node);
   return release && atLeast(release, UID_SINCE);

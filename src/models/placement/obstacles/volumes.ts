@@ -77,7 +77,7 @@ function isHostDrive(volume: Volume): boolean {
   return isUnsharedPath(volume) && volume.kind === 'cdrom';
 }
 
-/** A path inside a shared storage exists on other nodes, though a migration doesn't look that far. */
+/** Whether a host path lies inside a shared storage. It then exists on other nodes, though a migration doesn't check that. */
 function isOnShare({ volume }: Volume, { model }: ParsedGuest): boolean {
   return storageAt(`${volume}/`, model.facts.storages ?? [])?.shared === true;
 }
@@ -86,12 +86,16 @@ function hasUnknownStorage({ storage, on }: Volume): boolean {
   return storage !== undefined && on === undefined;
 }
 
+/** The content type that a storage must allow to hold the volume. */
 export function contentOf({ kind }: Volume, { config }: ParsedGuest): string {
   if (kind === 'cdrom') return 'iso';
   return config.type === 'lxc' ? 'rootdir' : 'images';
 }
 
-/** QEMU copies the disks that a running VM uses, to any type of storage. Its TPM state and cloud-init drive aren't among them. */
+/**
+ * Whether a live migration mirrors the volume. QEMU copies the disks that a running VM uses, to any type of storage. Its TPM
+ * state and cloud-init drive aren't among them.
+ */
 export function isMirrored({ isCurrent, kind }: Volume, { config }: ParsedGuest): boolean {
   return config.type === 'qemu' && isCurrent && (kind === 'disk' || kind === 'efi');
 }
@@ -113,7 +117,10 @@ function localIsos({ needed }: ParsedGuest): string | undefined {
   return ifAny(names, () => `${names.join(', ')} (on local storage) must be ejected first`);
 }
 
-/** Clones on LVM-thin don't depend on their base, and containers aren't checked for clones. */
+/**
+ * Whether linked clones may tie a template to its node. Clones on LVM-thin don't depend on their base, and containers aren't
+ * checked for clones.
+ */
 function mayHaveClones({ guest, volumes }: ParsedGuest): boolean {
   return (
     guest.template &&
@@ -144,7 +151,8 @@ function unreadClones(parsed: ParsedGuest): string | undefined {
 
 function isForeign({ isLocal, kind, volume }: Volume, { guest }: ParsedGuest): boolean {
   if (!isLocal || kind === 'cdrom' || kind === 'cloud-init') return false;
-  // On a directory storage the folder names the owner, elsewhere the volume does.
+  // On a directory storage the folder names the owner (`local:100/disk.raw`), elsewhere the volume does
+  // (`tank:vm-100-disk-0`).
   const [, vmidInFolder, vmidInName] = /(?:[:/](\d+)\/[^/]+|[:/](?:vm|base|subvol|basevol)-(\d+)-[^/]*)$/.exec(volume) ?? [];
   const owner = vmidInFolder ?? vmidInName;
   return owner !== undefined && Number(owner) !== guest.vmid;
@@ -160,11 +168,12 @@ function aliases({ volumes, model }: ParsedGuest): string | undefined {
   return duplicates && `${volumeNames(duplicates)}: the same volume`;
 }
 
-/** Saved memory is copied whole, and a cloud-init drive is made anew. */
+/** Whether a migration must copy snapshots of this volume. Saved memory is copied whole, and a cloud-init drive is made anew. */
 export function hasSnapshots({ isLocal, snapshot, kind }: Volume): boolean {
   return isLocal && snapshot !== undefined && kind !== 'state' && kind !== 'cdrom' && kind !== 'cloud-init';
 }
 
+/** Whether the volume's storage can send its snapshots to another node. */
 function sendsSnapshots({ on, volume }: Volume, { config }: ParsedGuest): boolean {
   const isQcow2 = volume.endsWith('.qcow2');
   if (on?.plugin === 'zfspool' || (on?.plugin === 'btrfs' && !volume.endsWith('.vmdk'))) return true;
