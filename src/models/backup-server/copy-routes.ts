@@ -59,7 +59,7 @@ export function targetOf({ job, source, target }: CopyRoute, place: ServerPlace)
   return translatePlace(source, target, job.maxDepth, place);
 }
 
-/** The reverse of {@link targetOf}. */
+/** Where the route copies a place's backups from; undefined if the place is outside its target. */
 export function sourceOf({ job, source, target }: CopyRoute, place: ServerPlace): RouteEnd | undefined {
   return translatePlace(target, source, job.maxDepth, place);
 }

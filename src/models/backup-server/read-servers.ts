@@ -73,7 +73,7 @@ const readSetup = oncePerCall(async (call: ServerCall): Promise<Reading<Omit<Ser
     attemptReading(() => readTapeJobs(call)),
   ]);
   const { data: syncJobs = [] } = sync;
-  const hasRemote = syncJobs.some(({ source, target }) => (source.remote ?? target.remote) !== undefined);
+  const hasRemote = syncJobs.some(({ source, target }) => source.remote !== undefined || target.remote !== undefined);
   const remotes = hasRemote ? await attempt({}, () => readRemotes(call)) : withGaps([]);
   const setup = { ...identity, rights, datastores, syncJobs, tapeJobs: tape.data ?? [], remotes: remotes.data ?? [] };
   return withGaps(setup, sync, tape, remotes);

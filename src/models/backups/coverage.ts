@@ -14,8 +14,15 @@ import { MINUTE } from '../../util/time/durations.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
 import { flawOf, flawsOf, runningBackup } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
-import type { GuestCopies } from './copy.ts';
-import { type BackupCopy, type BackupSource, type CreationTimes, copiesByGuest, otherNameOn, sourceOf } from './copy.ts';
+import {
+  type BackupCopy,
+  type BackupSource,
+  type CreationTimes,
+  copiesByGuest,
+  type GuestCopies,
+  otherNameOn,
+  sourceOf,
+} from './copy.ts';
 import { formerMaxAge, recentDump } from './former-schedule.ts';
 import { awaitsFirstRun } from './history/first-run.ts';
 import { type BackupHistory, errorsThatStand, type GuestRun, lacksWholeLog, ownRunsOf, runsOn } from './history/history.ts';

@@ -84,7 +84,7 @@ export function targetOfJob(job: BackupJob, guest: Guest, facts: BackupSearch): 
   if (facts.server.failed.get(guest.vmid)?.includes(storage) === true) return { job, storage, state: 'unreachable' };
   const place = facts.everywhere.places.find((candidate) => isStorageOfNode(candidate, storage, guest.node));
   if (place === undefined) return targetWithoutPlace(job, storage, facts);
-  // The list was refused, but `unlistedPlace` found this guest's backups listed all the same.
+  // The list was refused, but this guest's backups were listed all the same.
   if (place.state === 'logs') return { job, storage, state: 'read' };
   if (place.state === 'guests') return { job, storage, state: facts.server.asked.has(guest.vmid) ? 'read' : 'unasked' };
   return { job, storage, state: place.state, needs: place.needs };

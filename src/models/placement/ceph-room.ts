@@ -1,7 +1,6 @@
 /** How large a new disk on Ceph can be. It must leave every OSD of its pool below near-full. */
 
-import type { CephMap, CephPlace } from '../../pve/ceph-map/ceph-map.ts';
-import { dataPoolOf, isOnPool } from '../../pve/ceph-map/ceph-map.ts';
+import { type CephMap, type CephPlace, dataPoolOf, isOnPool } from '../../pve/ceph-map/ceph-map.ts';
 import { partsOf } from '../../pve/ceph-map/check-parts.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { FULL, NEAR_FULL, roomIn } from '../storage/ceph-room.ts';

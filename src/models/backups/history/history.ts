@@ -116,7 +116,8 @@ export function recentRunsOf({ byGuest, now }: BackupHistory, vmid: number): rea
 
 /** Returns a guest's results, without those of earlier guests that had its VMID. */
 export function ownRunsOf(history: BackupHistory | undefined, { vmid, type }: Guest, created = 0): readonly GuestRun[] {
-  return history?.byGuest.get(vmid)?.filter(({ time, part }) => time >= created && (part?.type ?? type) === type) ?? [];
+  const isOwnRun = ({ time, part }: GuestRun): boolean => time >= created && (part?.type === undefined || part.type === type);
+  return history?.byGuest.get(vmid)?.filter(isOwnRun) ?? [];
 }
 
 /** The nodes on which a guest is, or has had a task. */

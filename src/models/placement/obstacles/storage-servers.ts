@@ -3,8 +3,7 @@
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import { describeServer } from '../../storage-map/map-text.ts';
 import type { ServedStorage } from '../../storage-map/storage-servers.ts';
-import type { RuleTest } from '../verdict.ts';
-import { EVACUATIONS, ifAny, type Rule } from '../verdict.ts';
+import { EVACUATIONS, ifAny, type Rule, type RuleTest } from '../verdict.ts';
 import type { ParsedGuest } from './parsed-guest.ts';
 
 interface GuestAndLosses {

@@ -5,8 +5,7 @@ import { volumeName } from '../../../pve/storage/read-guest-volumes.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { isNeeded } from '../guest-dependencies.ts';
-import type { RuleTest } from '../verdict.ts';
-import { type Evidence, forEachOf, ifAny, type Rule } from '../verdict.ts';
+import { type Evidence, forEachOf, ifAny, type Rule, type RuleTest } from '../verdict.ts';
 import { volumeKeys } from '../volume-use.ts';
 import { copiedVolumes, isInUse, isReplicable, localDisks, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
 
