@@ -2,10 +2,10 @@ import type { TextKind } from './fields/endpoint-rules.ts';
 import type { Scrubbed } from './marker.ts';
 
 /** QEMU's longest command lines fit into a log's limit, and the longest notes several times into the others. Files have none. */
-const MAX_LENGTH: Readonly<Partial<Record<TextKind, number>>> = { log: 32_000, free: 300_000, value: 300_000 };
+const MAX_CHARS_BY_KIND: Readonly<Partial<Record<TextKind, number>>> = { log: 32_000, free: 300_000, value: 300_000 };
 
 /** Dropped next to a cut, after scrubbing: no pattern recognises half a secret, or one that has lost its label. */
-const MARGIN = 1_000;
+const MARGIN_CHARS = 1_000;
 
 export const MIDDLE = ' [middle left out] ';
 
@@ -14,7 +14,7 @@ export const MIDDLE = ' [middle left out] ';
  * and every caller would wait. The end is kept because it holds an error's reason.
  */
 export function scrubWithinLimit(text: string, kind: TextKind, scrub: (part: string) => Scrubbed): Scrubbed {
-  return scrubEnds(text, MAX_LENGTH[kind] ?? Number.POSITIVE_INFINITY, scrub);
+  return scrubEnds(text, MAX_CHARS_BY_KIND[kind] ?? Number.POSITIVE_INFINITY, scrub);
 }
 
 /** @param limit how much of the text is read, the margins included */
@@ -23,7 +23,7 @@ export function scrubEnds(text: string, limit: number, scrub: (part: string) => 
   const start = scrub(text.slice(0, limit / 2));
   const end = scrub(text.slice(-limit / 2));
   return {
-    text: start.text.slice(0, -MARGIN) + MIDDLE + end.text.slice(MARGIN),
+    text: start.text.slice(0, -MARGIN_CHARS) + MIDDLE + end.text.slice(MARGIN_CHARS),
     redacted: start.redacted + end.redacted,
   };
 }

@@ -2,8 +2,8 @@ import { scrubEnds } from './long-text.ts';
 import { REDACTED } from './marker.ts';
 
 const PRINTABLE_ASCII = /^[\x20-\x7e]*$/;
-const MAX_RECENT = 5_000;
-const MAX_RECENT_CHARS = 500;
+const MAX_CACHED_TEXTS = 5_000;
+const MAX_CACHED_CHARS = 500;
 /** Looking for cuts in a longer line could take a second. */
 const MAX_WHOLE_CHARS = 10_000;
 /** Without the margins, this leaves 600 characters of each end. */
@@ -48,17 +48,17 @@ export class SealedText {
    * @param shapeOf sees raw text, so it must be pure
    */
   static sorter(shapeOf: (text: string) => string): (text: SealedText) => number {
-    const numbers = new Map<string, number>();
+    const numberByShape = new Map<string, number>();
     // Many lines repeat word for word.
-    const recent = new Map<string, number>();
+    const numberByText = new Map<string, number>();
     return (text) => {
-      const known = recent.get(text.#raw);
-      if (known !== undefined) return known;
+      const cached = numberByText.get(text.#raw);
+      if (cached !== undefined) return cached;
       const shape = shapeOf(text.#raw);
-      const number = numbers.get(shape) ?? numbers.size;
-      numbers.set(shape, number);
-      if (recent.size >= MAX_RECENT) recent.clear();
-      if (text.#raw.length <= MAX_RECENT_CHARS) recent.set(text.#raw, number);
+      const number = numberByShape.get(shape) ?? numberByShape.size;
+      numberByShape.set(shape, number);
+      if (numberByText.size >= MAX_CACHED_TEXTS) numberByText.clear();
+      if (text.#raw.length <= MAX_CACHED_CHARS) numberByText.set(text.#raw, number);
       return number;
     };
   }
@@ -70,8 +70,8 @@ export class SealedText {
    * @param word in lower case
    */
   includes(word: string): boolean {
-    const mayBeAdded = /[[\]]/.test(word) || REDACTED.includes(word) || !PRINTABLE_ASCII.test(this.#raw);
-    if (!mayBeAdded && !this.#raw.toLowerCase().includes(word)) return false;
+    const redactionMayAddWord = /[[\]]/.test(word) || REDACTED.includes(word) || !PRINTABLE_ASCII.test(this.#raw);
+    if (!redactionMayAddWord && !this.#raw.toLowerCase().includes(word)) return false;
     return this.text.toLowerCase().includes(word);
   }
 }

@@ -30,9 +30,9 @@ const ROUTER_SECRET =
 function scrubConfigLine(line: string): Scrubbed {
   const lead = LINE_LEAD.exec(line)?.[0] ?? '';
   const content = line.slice(lead.length);
-  const named = /^([\w./-]+)(\s*=\s*|\s+)(\S.*)$/.exec(content);
-  if (named !== null) {
-    const [, name = '', separator = '', value = ''] = named;
+  const option = /^([\w./-]+)(\s*=\s*|\s+)(\S.*)$/.exec(content);
+  if (option !== null) {
+    const [, name = '', separator = '', value = ''] = option;
     const isSecret = STANZA_SECRET.test(name) || isSecretName(name);
     const isPath = (/key|secret|cred/i.test(name) && /^\/\S[^\s/]*\/\S*$/.test(value)) || isWorkingDirectory(line, lead.length);
     if (isSecret && !isPath && !/^(?:\[redacted\]|0|1|true|false|yes|no|on|off)$/i.test(value.trim())) {
@@ -52,7 +52,8 @@ export function scrubConfigText(text: string): Scrubbed {
 }
 
 /** Matches `bob:password` in a `chpasswd:` block, with or without `list:`, but not settings such as `expire: false`. */
-const LISTED = /^([ \t]*(?:-[ \t]+)?(?:list:[ \t]*)?["']?(?!(?:list|expire|users|name|type)["']?:)[^\s:"']{1,64}:[ \t]*)(\S.*)$/g;
+const CHPASSWD_ENTRY =
+  /^([ \t]*(?:-[ \t]+)?(?:list:[ \t]*)?["']?(?!(?:list|expire|users|name|type)["']?:)[^\s:"']{1,64}:[ \t]*)(\S.*)$/g;
 
 /** Hides the users' passwords in the `chpasswd:` block. */
 function scrubChpasswd(text: string): Scrubbed {
@@ -61,7 +62,7 @@ function scrubChpasswd(text: string): Scrubbed {
     const indent = line.search(/\S/);
     if (/^\s*chpasswd:\s*$/.test(line)) block = indent;
     else if (indent >= 0 && indent <= block && !line.startsWith('-', indent)) block = -1;
-    return block < 0 ? { text: line, redacted: 0 } : hideAfterPrefix(line, LISTED, () => true);
+    return block < 0 ? { text: line, redacted: 0 } : hideAfterPrefix(line, CHPASSWD_ENTRY, () => true);
   });
 }
 
@@ -95,18 +96,18 @@ function scrubGuestLine(line: string): Scrubbed {
     return result.redacted === 0 ? { text: line, redacted: 0 } : result;
   }
   const [, start = '', name = '', value = ''] = /^(\s*([\w.-]+)\s*[:=]\s*)(\S.*)$/.exec(line) ?? [];
-  const shown = (rest: string, redacted: number): Scrubbed => ({ text: start + rest, redacted });
+  const withValue = (shownValue: string, redacted: number): Scrubbed => ({ text: start + shownValue, redacted });
   if (value === '' || value.startsWith(REDACTED)) return { text: line, redacted: 0 };
   if (name === 'sshkeys') {
     const { keys, privateKeys, scrubbed } = summarizeSshKeys(value, scrubFreeText);
     const rows = keys.map((key) => `${key.type} ${key.fingerprint ?? '-'} ${key.comment}`.trim());
-    return shown(rows.join(', '), privateKeys + scrubbed);
+    return withValue(rows.join(', '), privateKeys + scrubbed);
   }
   if (name === 'smbios1' || name === 'args') {
     const result = name === 'args' ? redactArgs(value) : scrubSmbios(value);
-    return shown(result.text, result.redacted);
+    return withValue(result.text, result.redacted);
   }
-  if (/^(?:cipassword|env|lxc\.environment.*)$/.test(name)) return shown(REDACTED, 1);
+  if (/^(?:cipassword|env|lxc\.environment.*)$/.test(name)) return withValue(REDACTED, 1);
   const command = scrubLxcCommand(name, value);
-  return command.redacted === 0 ? { text: line, redacted: 0 } : shown(command.text, command.redacted);
+  return command.redacted === 0 ? { text: line, redacted: 0 } : withValue(command.text, command.redacted);
 }

@@ -43,7 +43,7 @@ export function hideAll(value: unknown, hide: Hide, depth = 0): unknown {
 export const secret: FieldRule = (value, hide) => hideAll(value, hide);
 
 /** Like `map`, but returns the original array if no item changed. */
-function mapped(list: readonly unknown[], change: (item: unknown) => unknown): unknown {
+function mapItems(list: readonly unknown[], change: (item: unknown) => unknown): unknown {
   const items = list.map(change);
   return items.every((item, i) => item === list[i]) ? list : items;
 }
@@ -52,7 +52,7 @@ function mapped(list: readonly unknown[], change: (item: unknown) => unknown): u
 function perString(rule: (text: string, hide: Hide) => unknown): FieldRule {
   const apply: FieldRule = (value, hide) => {
     if (typeof value === 'string') return value === '' || value === REDACTED ? value : rule(value, hide);
-    return Array.isArray(value) ? mapped(value, (item) => apply(item, hide)) : hideAll(value, hide);
+    return Array.isArray(value) ? mapItems(value, (item) => apply(item, hide)) : hideAll(value, hide);
   };
   return apply;
 }
@@ -93,9 +93,9 @@ export const environment: FieldRule = perString((text, hide) =>
  * Raw `lxc.*` lines as `[[key, value], ...]`: shows only the variable names for `lxc.environment*`, and scrubs all other values.
  */
 export const lxcPairs: FieldRule = (value, hide) =>
-  Array.isArray(value) ? mapped(value, (pair) => lxcPair(pair, hide)) : configText(value, hide);
+  Array.isArray(value) ? mapItems(value, (pair) => redactLxcPair(pair, hide)) : configText(value, hide);
 
-function lxcPair(pair: unknown, hide: Hide): unknown {
+function redactLxcPair(pair: unknown, hide: Hide): unknown {
   if (typeof pair === 'string') {
     // `lxc.environment = A=b` as one string
     const line = /^(lxc\.environment[\w.]*\s*=\s*)(.*)$/s.exec(pair);
@@ -104,11 +104,11 @@ function lxcPair(pair: unknown, hide: Hide): unknown {
   if (!Array.isArray(pair)) return pair;
   const [key, text, ...rest]: unknown[] = pair;
   if (typeof key !== 'string' || typeof text !== 'string') return pair;
-  const next = lxcValue(key, text, hide);
+  const next = redactLxcValue(key, text, hide);
   return next === text ? pair : [key, next, ...rest];
 }
 
-function lxcValue(key: string, text: string, hide: Hide): unknown {
+function redactLxcValue(key: string, text: string, hide: Hide): unknown {
   if (/^lxc\.environment/i.test(key)) return hideAssignment(text, hide);
   if (isSecretName(key)) return hideAll(text, hide);
   return containerSetting(key)(text, hide);
@@ -184,7 +184,7 @@ function nameOfHeader(text: string): string | undefined {
 
 /** Webhook headers, `name=Authorization,value=<base64>` or `{name, value}`: shows only the names. */
 export const webhookHeader: FieldRule = (value, hide) => {
-  if (Array.isArray(value)) return mapped(value, (item) => webhookHeader(item, hide));
+  if (Array.isArray(value)) return mapItems(value, (item) => webhookHeader(item, hide));
   if (typeof value === 'string') {
     const name = nameOfHeader(value);
     if (value === `name=${name}`) return value; // A name without a value, as returned in the `secret` field.
@@ -204,13 +204,13 @@ export const webhookUrl: FieldRule = perString((text, hide) => {
     hide();
     return REDACTED;
   }
-  const [, scheme = '', authority = '', rest = ''] = match;
+  const [, scheme = '', authority = '', pathAndQuery = ''] = match;
   const host = authority.slice(authority.lastIndexOf('@') + 1);
   // In `http://user:pass/word@host`, what looks like the host actually includes part of the password.
-  const odd = rest.includes('@') || !/^(?:\[[0-9a-f:.%]+\]|[\w.-]+)(?::\d{1,5})?$/i.test(host);
-  if (host === authority && !odd && (rest === '' || rest === '/')) return text;
+  const isHostDoubtful = pathAndQuery.includes('@') || !/^(?:\[[0-9a-f:.%]+\]|[\w.-]+)(?::\d{1,5})?$/i.test(host);
+  if (host === authority && !isHostDoubtful && (pathAndQuery === '' || pathAndQuery === '/')) return text;
   hide();
-  return odd ? `${scheme}${REDACTED}` : `${scheme}${host}/${REDACTED}`;
+  return isHostDoubtful ? `${scheme}${REDACTED}` : `${scheme}${host}/${REDACTED}`;
 });
 
 /** ACME DNS plugin data, `KEY=VALUE` lines, plain or base64: shows only the names. */
@@ -225,10 +225,10 @@ export const acmeData: FieldRule = perString((text, hide) => {
 /** A proxy's URL has no path, so all before its last `@` is the login, whatever characters the password has. */
 export const proxyUrl: FieldRule = perString((text, hide) => {
   const loginEnd = text.lastIndexOf('@');
-  const rest = scrubbedBy(scrubFreeText);
-  if (loginEnd === -1) return rest(text, hide);
+  const scrubAsFreeText = scrubbedBy(scrubFreeText);
+  if (loginEnd === -1) return scrubAsFreeText(text, hide);
   hide();
-  return rest(`${/^\w+:\/\//.exec(text)?.[0] ?? ''}${REDACTED}${text.slice(loginEnd)}`, hide);
+  return scrubAsFreeText(`${/^\w+:\/\//.exec(text)?.[0] ?? ''}${REDACTED}${text.slice(loginEnd)}`, hide);
 });
 
 /** A subscription key: shows only the product prefix (`pve2c-`). */

@@ -3,20 +3,20 @@
 import { hideWords } from '../hide.ts';
 import { REDACTED, type Scrubbed } from '../marker.ts';
 
-const RUNS_COMMAND = /^entrypoint$|^lxc\.(?:hook\.|(?:init|execute)\.cmd$|net\.\d+\.script\.)/;
+const COMMAND_SETTING = /^entrypoint$|^lxc\.(?:hook\.|(?:init|execute)\.cmd$|net\.\d+\.script\.)/;
 
 const WORD = /[^\s;&|<>()`"']+/g;
-const BEGINS_COMMAND = /[;&|(`]/;
+const COMMAND_SEPARATOR = /[;&|(`]/;
 
 /** Interpreters and the shell's own words, which another program follows. */
 const LAUNCHERS: ReadonlySet<string> = new Set(
   'sh bash dash zsh python python3 perl env exec sudo nohup timeout if then else fi while until do done ! .'.split(' '),
 );
 /** Their options and time limits. */
-const OF_LAUNCHER = /^(?:--?[a-z]{1,8}|\d{1,3}s?)$/;
+const LAUNCHER_ARGUMENT = /^(?:--?[a-z]{1,8}|\d{1,3}s?)$/;
 
 /** The tools of usual hooks. They take no password, or only under a name that gives it away. */
-const TOOLS: ReadonlySet<string> = new Set(
+const KNOWN_TOOLS: ReadonlySet<string> = new Set(
   [
     '[ test true for exit sleep cd grep mkdir rmdir mknod chmod chown chgrp setfacl ln cp mv rm touch stat readlink',
     'mount umount mountpoint modprobe modinfo lsmod insmod rmmod sysctl udevadm systemctl ip nvidia-smi nvidia-modprobe',
@@ -27,9 +27,9 @@ const LXC_OWN_HOOK = /^\/usr\/share\/lxc(?:fs)?\//;
 /** A path, a variable, an option's name, a letter, a small number or an owner. A key in base64 can have slashes, but has capitals too. */
 const HARMLESS = /^(?:\/[a-z\d_.-]+\/[\w./-]*|\$\{?[A-Z_]+\}?(?:\/[\w./-]*)?|-?[A-Za-z]|--[a-z-]+|\d{1,3}|\d{1,7}:\d{1,7})$/;
 /** LXC passes these to every hook. */
-const OCCASION = /^(?:lxc|pre-start|pre-mount|autodev|start|start-host|stop|post-stop)$/;
+const HOOK_ARGUMENT = /^(?:lxc|pre-start|pre-mount|autodev|start|start-host|stop|post-stop)$/;
 
-function nameOf(program: string): string {
+function withoutBinPath(program: string): string {
   return program.replace(/^(?:\/usr)?\/s?bin\//, '');
 }
 
@@ -38,45 +38,45 @@ function endOfKnownPart(command: string): number | undefined {
   let expectsProgram = true;
   let end = 0;
   for (const { 0: word, index } of command.matchAll(WORD)) {
-    if (BEGINS_COMMAND.test(command.slice(end, index))) expectsProgram = true;
+    if (COMMAND_SEPARATOR.test(command.slice(end, index))) expectsProgram = true;
     end = index + word.length;
-    if (!expectsProgram || LAUNCHERS.has(nameOf(word)) || OF_LAUNCHER.test(word)) continue;
+    if (!expectsProgram || LAUNCHERS.has(withoutBinPath(word)) || LAUNCHER_ARGUMENT.test(word)) continue;
     const valueAt = word.indexOf('=') + 1;
     if (valueAt > 0 && HARMLESS.test(word.slice(valueAt))) continue;
     if (valueAt > 0) return index + valueAt;
-    if (!TOOLS.has(nameOf(word)) && !LXC_OWN_HOOK.test(word)) return end;
+    if (!KNOWN_TOOLS.has(withoutBinPath(word)) && !LXC_OWN_HOOK.test(word)) return end;
     expectsProgram = false;
   }
   return undefined;
 }
 
 function isHarmlessWord(word: string): boolean {
-  const name = nameOf(word);
-  return word === REDACTED || HARMLESS.test(word) || OCCASION.test(word) || TOOLS.has(name) || LAUNCHERS.has(name);
+  const name = withoutBinPath(word);
+  return word === REDACTED || HARMLESS.test(word) || HOOK_ARGUMENT.test(word) || KNOWN_TOOLS.has(name) || LAUNCHERS.has(name);
 }
 
 /** Goes on to the end of the line, because a password can hold a semicolon. */
 function scrubCommand(command: string): Scrubbed {
   const end = endOfKnownPart(command) ?? command.length;
-  const rest = hideWords(command.slice(end), WORD, (word) => !isHarmlessWord(word));
-  return { ...rest, text: command.slice(0, end) + rest.text };
+  const unknownPart = hideWords(command.slice(end), WORD, (word) => !isHarmlessWord(word));
+  return { ...unknownPart, text: command.slice(0, end) + unknownPart.text };
 }
 
 /** Of what follows an unknown program, shows only the words that can hold no secret. */
 export function scrubLxcCommand(key: string, command: string): Scrubbed {
-  return RUNS_COMMAND.test(key) ? scrubCommand(command) : { text: command, redacted: 0 };
+  return COMMAND_SETTING.test(key) ? scrubCommand(command) : { text: command, redacted: 0 };
 }
 
 /** What stands before and after a hook in the log of a start in debug mode. */
-const LOGGED_BETWEEN = [
+const HOOK_DELIMITERS = [
   ['Executing script "', '" for container '],
   ['Script exec ', ' produced output:'],
 ] as const;
 
 export function scrubLoggedHook(line: string): Scrubbed {
-  const marks = LOGGED_BETWEEN.find(([before]) => line.includes(before));
-  if (marks === undefined) return { text: line, redacted: 0 };
-  const [before, after] = marks;
+  const delimiters = HOOK_DELIMITERS.find(([before]) => line.includes(before));
+  if (delimiters === undefined) return { text: line, redacted: 0 };
+  const [before, after] = delimiters;
   const start = line.indexOf(before) + before.length;
   const end = line.includes(after, start) ? line.indexOf(after, start) : line.length;
   const hook = scrubCommand(line.slice(start, end));

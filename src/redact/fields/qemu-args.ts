@@ -33,13 +33,13 @@ export function redactArgs(args: string): Scrubbed {
 
 /** Like {@link redactArgs}, but also shows the kinds of options that Proxmox generates. */
 export function redactCommandLine(options: string): Scrubbed {
-  const isShown: PartJudge = (...part) => isHarmlessPart(...part) || isGeneratedPart(...part);
+  const isShown: IsPartShown = (...part) => isHarmlessPart(...part) || isGeneratedPart(...part);
   return redactOptions(options, (option, word) =>
     /^'?\{"/.test(word) ? redactJson(option, word) : redactValue(option, word, isShown),
   );
 }
 
-type PartJudge = (option: string, part: string, isFirst: boolean) => boolean;
+type IsPartShown = (option: string, part: string, isFirst: boolean) => boolean;
 
 function redactOptions(args: string, redact: (option: string, word: string) => string): Scrubbed {
   const shown: string[] = [];
@@ -51,7 +51,7 @@ function redactOptions(args: string, redact: (option: string, word: string) => s
     else shown.push(option === undefined ? REDACTED : redact(option, word));
     option = isOption && !SWITCHES.has(name) ? name : undefined;
   }
-  const text = withoutRepeats(shown).join(' ');
+  const text = mergeMarkers(shown).join(' ');
   return { text, redacted: text.split(REDACTED).length - 1 };
 }
 
@@ -65,7 +65,7 @@ function redactJson(option: string, word: string): string {
   });
 }
 
-function redactValue(option: string, word: string, isShown: PartJudge): string {
+function redactValue(option: string, word: string, isShown: IsPartShown): string {
   // A doubled comma belongs to a value, so the parts can't be told apart by splitting.
   if (word.includes(',,')) return REDACTED;
   const [, quote = '', value = word] = /^(["'])([^"']*)\1$/.exec(word) ?? [];
@@ -75,11 +75,11 @@ function redactValue(option: string, word: string, isShown: PartJudge): string {
     // What follows a quote may still be inside it.
     if (/["'\\]/.test(part)) break;
   }
-  const text = withoutRepeats(shown).join();
+  const text = mergeMarkers(shown).join();
   return text === REDACTED ? text : quote + text + quote;
 }
 
 /** One marker stands for any number of hidden pieces in a row. */
-function withoutRepeats(pieces: readonly string[]): readonly string[] {
+function mergeMarkers(pieces: readonly string[]): readonly string[] {
   return pieces.filter((piece, index) => piece !== REDACTED || pieces[index - 1] !== REDACTED);
 }

@@ -3,7 +3,7 @@
 import { isSecretName } from './secret-names.ts';
 
 /** Options whose values are arbitrary data for the guest. */
-const FOR_THE_GUEST = /^(?:append|fw_cfg|prom-env|semihosting-config|set)$/;
+const GUEST_DATA_OPTION = /^(?:append|fw_cfg|prom-env|semihosting-config|set)$/;
 
 /** Keys whose values name a device, a file, a mode or an address. */
 const NAMING_KEY = new RegExp(
@@ -14,11 +14,11 @@ const NAMING_KEY = new RegExp(
 );
 
 /** A switch, a number, or a CPU's flag. */
-const SIMPLE = /^(?:on|off|true|false|auto|0x[\da-f]{1,16}|-?\d{1,12}[kmgt]?)$/i;
+const FLAG_OR_NUMBER = /^(?:on|off|true|false|auto|0x[\da-f]{1,16}|-?\d{1,12}[kmgt]?)$/i;
 const WORD = /^[\w./:@+[\]-]{1,200}$/;
 
 export function isGeneratedValue(option: string, key: string, value: string): boolean {
-  if (SIMPLE.test(value)) return /^o(?:n|ff)$/.test(value) || !(isSecretName(key) || /^(?:data|string|value)$/.test(key));
+  if (FLAG_OR_NUMBER.test(value)) return /^o(?:n|ff)$/.test(value) || !(isSecretName(key) || /^(?:data|string|value)$/.test(key));
   // A disk has a serial number, but the one in SMBIOS is a common way to pass cloud-init an address.
   if (key === 'serial') return option !== 'smbios';
   return NAMING_KEY.test(key);
@@ -26,7 +26,7 @@ export function isGeneratedValue(option: string, key: string, value: string): bo
 
 /** @param part one of the value's comma-separated parts */
 export function isGeneratedPart(option: string, part: string, isFirst: boolean): boolean {
-  if (FOR_THE_GUEST.test(option)) return option === 'fw_cfg' && part.startsWith('name=');
+  if (GUEST_DATA_OPTION.test(option)) return option === 'fw_cfg' && part.startsWith('name=');
   const [, key, value = ''] = /^([A-Za-z][\w.-]{0,79})=(.*)$/s.exec(part) ?? [];
   if (key !== undefined) return isGeneratedValue(option, key, value);
   return (isFirst && WORD.test(part)) || /^(?:server|nowait|x509|password)$/.test(part);

@@ -35,7 +35,7 @@ const CHARACTER_DEVICE: ValueRule = {
   bare: oneOf('server nowait'),
 };
 
-const RULES: ReadonlyMap<string, ValueRule> = new Map(
+const RULES_BY_OPTION: ReadonlyMap<string, ValueRule> = new Map(
   Object.entries<ValueRule>({
     acpitable: { keys: [['file', PATH]] },
     audiodev: {
@@ -135,7 +135,7 @@ const RULES: ReadonlyMap<string, ValueRule> = new Map(
 
 /** @param part one of the value's comma-separated parts, such as `host` or `kvm=off` */
 export function isHarmlessPart(option: string, part: string, isFirst: boolean): boolean {
-  const rule = RULES.get(option);
+  const rule = RULES_BY_OPTION.get(option);
   if (rule === undefined) return false;
   const [, key, value = ''] = /^([A-Za-z][\w.-]{0,79})=(.*)$/s.exec(part) ?? [];
   if (key === undefined) return (isFirst ? rule.first : rule.bare)?.test(part) === true;

@@ -4,19 +4,19 @@
  * don't match.
  */
 
-const words = (text: string): ReadonlySet<string> => new Set(text.split(' '));
+const wordSet = (text: string): ReadonlySet<string> => new Set(text.split(' '));
 
 /** Suffixes that mark a compound name as a secret, as in `cipassword`, `truenas_adminpassword`, `clientsecret` or `apitoken`. */
 const SECRET_ENDING = /(?:passwords?|passwd|passphrase|passwort|kennwort|secrets?|token|credentials?|apikeys?|pass|pw)$/;
 
 /** Harmless words that happen to end in one of the secret suffixes. */
-const HARMLESS_ENDINGS = words('bypass compass encompass trespass overpass underpass');
+const HARMLESS_ENDINGS = wordSet('bypass compass encompass trespass overpass underpass');
 
 /** Other words that indicate a secret on their own. */
-const SECRET_WORDS = words('passcode pwd psk creds keyring authorization cookie bearer jwt');
+const SECRET_WORDS = wordSet('passcode pwd psk creds keyring authorization cookie bearer jwt');
 
 /** Words that make `<word> key` a secret: `api_key`, `client-key`, `secretKey`, `preshared-key`. */
-const KEY_QUALIFIERS = words(
+const KEY_QUALIFIERS = wordSet(
   'api private priv client secret access auth authentication encryption enc shared preshared master signing ssl tls wep wpa wireless crypt account session service',
 );
 
@@ -26,7 +26,7 @@ const KEY_ENDING = /^(?:api|private|client|secret|access|auth|encryption|preshar
  * A name that ends in one of these words refers to a secret's metadata, not to the secret itself (`token-id`, `password-reset`,
  * `secret_expire`, `keystone_password_path`).
  */
-const ABOUT_WORDS = words(
+const METADATA_WORDS = wordSet(
   'id ids name type kind expire expires expiry expiration expired ttl count length locked enable enabled disabled required policy reset change changed age bits size format fingerprint file path script command algorithm method hint present set auth',
 );
 
@@ -59,7 +59,7 @@ export function isSecretName(name: string): boolean {
   const last = words.at(-1);
   if (last === undefined) return false;
   // `secret_id` (AppRole) and `access_key_id` (AWS) are the only names ending in `id` that count as secret.
-  if (ABOUT_WORDS.has(last) && !(last === 'id' && words.at(-2) === 'secret')) {
+  if (METADATA_WORDS.has(last) && !(last === 'id' && words.at(-2) === 'secret')) {
     return last === 'id' && words.at(-2) === 'key' && words.at(-3) === 'access';
   }
   return words.some((word, index) => {

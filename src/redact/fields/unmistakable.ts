@@ -24,19 +24,19 @@ export function closesPrivateKey(text: string): boolean {
 
 function scrubPem(text: string): Scrubbed {
   if (!text.includes('PRIVATE KEY')) return { text, redacted: 0 };
-  const found: Span[] = [];
+  const keys: Span[] = [];
   // Find the END lines up front, to avoid rescanning the text for every BEGIN line.
   const ends = [...text.matchAll(PEM_END)].map((end) => end.index + end[0].length);
   for (const { index: start, 0: begin } of text.matchAll(PEM_BEGIN)) {
-    if (start < (found.at(-1)?.end ?? 0)) continue;
+    if (start < (keys.at(-1)?.end ?? 0)) continue;
     while (ends[0] !== undefined && ends[0] < start) ends.shift();
     const [end = Number.POSITIVE_INFINITY] = ends;
     // If the END line is missing, hide the lines that look like key data but keep the text after them.
     PEM_BODY_WITHOUT_END.lastIndex = start + begin.length;
     const body = PEM_BODY_WITHOUT_END.exec(text)?.[0].length ?? 0;
-    found.push({ start, end: end - start <= MAX_PEM_LENGTH ? end : start + begin.length + body });
+    keys.push({ start, end: end - start <= MAX_PEM_LENGTH ? end : start + begin.length + body });
   }
-  return hideSpans(text, found);
+  return hideSpans(text, keys);
 }
 
 const CRYPT_HASH = /\$(?:1|5|6|7|2[abxy]?|y|gy|apr1|argon2(?:id|i|d)|scrypt)\$[^\s,"'`<>|]{4,}/g;

@@ -83,15 +83,15 @@ function isSecretOption({ value, rest, before }: Candidate): boolean {
 
 export function scrubCommandLines(text: string): Scrubbed {
   const isPassword = ({ value }: Candidate): boolean => !isHarmless(value);
-  const anywhere = applyScrubbers(text, [
+  const generalResult = applyScrubbers(text, [
     (all) => hideAfterPrefix(all, LONG_OPTION, isSecretOption),
     (all) => hideAfterPrefix(all, POSITIONAL, isPassword),
     (all) => (all.includes('|') ? hideAfterPrefix(all, PIPED, isPassword) : { text: all, redacted: 0 }),
     (all) => (all.includes('<<<') ? hideAfterPrefix(all, HERE_STRING, isPassword) : { text: all, redacted: 0 }),
   ]);
-  if (!ANY_PROGRAM.test(anywhere.text)) return anywhere;
-  let { redacted } = anywhere;
-  let out = anywhere.text;
+  if (!ANY_PROGRAM.test(generalResult.text)) return generalResult;
+  let { redacted } = generalResult;
+  let out = generalResult.text;
   for (const { command, password } of COMMANDS) {
     out = out.replace(command, (line) => {
       const result = hideAfterPrefix(line, password, isPassword);

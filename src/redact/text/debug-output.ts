@@ -4,30 +4,30 @@ import { applyScrubbers, type Candidate, hideAfterPrefix } from '../hide.ts';
 import { REDACTED, type Scrubbed } from '../marker.ts';
 import { isHarmless, looksLikePassword } from './harmless.ts';
 
-const NAMES = 'pass(?:word|phrase)|secret|credentials?|creds|community|psk|_pass|_token|(?:authentication|digest)-key';
+const CREDENTIAL_WORDS = 'pass(?:word|phrase)|secret|credentials?|creds|community|psk|_pass|_token|(?:authentication|digest)-key';
 /** Not as a part of a path, a unit or another compound. */
-const CREDENTIAL = String.raw`(?:${NAMES})(?:_in|\d)?(?=[ :=,'"])(?<!/[\w.-]{1,60})`;
+const CREDENTIAL = String.raw`(?:${CREDENTIAL_WORDS})(?:_in|\d)?(?=[ :=,'"])(?<!/[\w.-]{1,60})`;
 const DEBUG_MARK = /\[D\d\]|\b(?:DEBUG|TRACE|DBG)\b|\b[Dd]ebug\d?[:\]]|^(?:kernel: )?CIFS: fs\//;
-const LAST_WORD = String.raw`(?:'[^']{1,200}'|"[^"]{1,200}"|\S{4,200})(?=\.?$| \(| for )`;
+const FINAL_VALUE = String.raw`(?:'[^']{1,200}'|"[^"]{1,200}"|\S{4,200})(?=\.?$| \(| for )`;
 const ALGORITHM = String.raw`(?:clear|plain|md5|sha\d{1,3}|\d{1,5})`;
 
 /** Debugging output has no fixed form, so all that follows the word is hidden. */
 const AFTER_MENTION = new RegExp(String.raw`((?:${CREDENTIAL}|[._]key\b|\bauth (?:plain|login))[ :=,'">-]{1,8})(.+)`, 'gi');
 
 /** Without a mark of debugging, only a value that ends the sentence, or its main part, is. */
-const AT_END: readonly RegExp[] = [
+const AT_SENTENCE_END: readonly RegExp[] = [
   String.raw`(?: [^\s:;,]{1,60}){0,6}?(?::| =>?| ->) `,
   '(?: (?:for|of)(?: \\S{1,80}){1,2})? (?:is|are|was|(?:set |changed )?to|read as) ',
   `(?: ${ALGORITHM}){0,2} `,
-].map((between) => new RegExp(`(${CREDENTIAL}${between})(${LAST_WORD})`, 'gi'));
+].map((between) => new RegExp(`(${CREDENTIAL}${between})(${FINAL_VALUE})`, 'gi'));
 
 const PAIR_LABEL = String.raw`\b(?:credentials?|creds|login|user(?:name)?(?:/| and )password)(?: for \S{1,80}?)?`;
 const ACCOUNT = String.raw`(?:\[redacted\]|["']?[\w.@\\-]{1,64}["']?),? `;
 /** An account, perhaps with its domain, and then its password. The rules for free text take the first word for the secret. */
-const AFTER_ACCOUNT = new RegExp(String.raw`(${PAIR_LABEL}(?::| =>?| are)? \(?(?:${ACCOUNT}){1,2})(${LAST_WORD})`, 'gi');
+const AFTER_ACCOUNT = new RegExp(String.raw`(${PAIR_LABEL}(?::| =>?| are)? \(?(?:${ACCOUNT}){1,2})(${FINAL_VALUE})`, 'gi');
 
 /** Lines in which only its place marks the secret: those of mount.cifs, mount.ceph, iSCSI, NUT, apcupsd, NTP and SMTP. */
-const BY_PLACE: readonly RegExp[] = [
+const FIXED_FORMATS: readonly RegExp[] = [
   /(\bCredential formatted incorrectly: )(.+)/g,
   /(\bname=[\w.-]{1,64},key=|\bCHAP_R=)([^\s,"]+)/g,
   /(\bMONITOR \S{1,200} \d{1,3} \S{1,64} )("[^"]*"|\S+)/g,
@@ -41,27 +41,27 @@ const BY_PLACE: readonly RegExp[] = [
 const REMARK =
   /^(?:[a-z]+(?:ed|ing|[ai]ble|ly|tion)|Encryption\S*|[Ff]iles?|found|given|read|sent|error|timeout|prompt|policy|format|length|change|check|cache|store|short|long|weak|correct|again|E[A-Z]{2,12}|-?\d{1,5}|['"]?(?:\/[\w.@-]+){2,}|--[a-z-]+)[.!?:'")]*$/;
 
-function isValue({ value, rest }: Candidate): boolean {
+function mayBeSecret({ value, rest }: Candidate): boolean {
   return !value.includes(REDACTED) && !isHarmless(value, rest) && !REMARK.test(value);
 }
 
 /** Two words can also be prose, as in `checking credentials against realm`, or the system's reason for a failure. */
 function isPasswordOfAccount(candidate: Candidate): boolean {
   const { value, before, lead } = candidate;
-  if (!isValue(candidate)) return false;
+  if (!mayBeSecret(candidate)) return false;
   if (looksLikePassword(value)) return true;
   if (/^login/i.test(before)) return false;
   return before.includes(REDACTED) || /^['"]/.test(value) || /\b(?:using|with) $/i.test(lead) || / are \S+ $/.test(before);
 }
 
-const MENTION = new RegExp(NAMES, 'i');
+const MENTION = new RegExp(CREDENTIAL_WORDS, 'i');
 
 export function scrubDebugOutput(line: string): Scrubbed {
-  const certain = DEBUG_MARK.test(line) ? [...BY_PLACE, AFTER_MENTION] : BY_PLACE;
-  const likely = MENTION.test(line) ? AT_END : [];
+  const certainPatterns = DEBUG_MARK.test(line) ? [...FIXED_FORMATS, AFTER_MENTION] : FIXED_FORMATS;
+  const likelyPatterns = MENTION.test(line) ? AT_SENTENCE_END : [];
   return applyScrubbers(line, [
-    ...certain.map((pattern) => (text: string) => hideAfterPrefix(text, pattern, () => true)),
-    ...likely.map((pattern) => (text: string) => hideAfterPrefix(text, pattern, isValue)),
+    ...certainPatterns.map((pattern) => (text: string) => hideAfterPrefix(text, pattern, () => true)),
+    ...likelyPatterns.map((pattern) => (text: string) => hideAfterPrefix(text, pattern, mayBeSecret)),
     (text) => hideAfterPrefix(text, AFTER_ACCOUNT, isPasswordOfAccount),
   ]);
 }

@@ -6,42 +6,42 @@ import { looksLikePassword } from './harmless.ts';
 
 const ADDRESS = String.raw`[\da-f]{0,4}[.:][\da-f.:]{2,45}`;
 /** Whatever was typed, spaces included. */
-const TYPED = '(.{1,256}?)';
+const NAME = '(.{1,256}?)';
 /** The realm was picked from a list, and a wrong one is a common cause. */
 const REALM = String.raw`(?:@[\w.-]{1,32})?`;
 
 /** In these lines, the name belongs to no account. */
 const UNKNOWN_USER: readonly RegExp[] = [
-  String.raw`(\b(?:[Ii]nvalid|[Ii]llegal) user )${TYPED}(?= from \S+(?: port \d+.*)?$| ${ADDRESS} port \d| \[preauth\]|$)`,
-  String.raw`(\b(?:error retrieving information about user|User unknown:|[Uu]nknown user:?) )${TYPED}$`,
-  String.raw`(\b(?:received for user |FAILED LOGIN .{0,40}? FOR '?))${TYPED}(?='?[:,] (?:10 \()?User not known)`,
-  String.raw`(\b(?:nonexistent user|No passwd entry for user) ')${TYPED}(?='(?: from |$))`,
-  String.raw`(\bsu(?:\[\d+\])?: user )${TYPED}(?= does not exist)`,
-  String.raw`(\bcould not obtain user info \()${TYPED}(?=\)$)`,
-  String.raw`(\bauthentication failure; rhost=\S* user=)${TYPED}(?=${REALM} msg=(?:no such user|value '|user name '|user account ))`,
-  String.raw`(\bmsg=(?:no such user \(|value |user name )')${TYPED}(?=${REALM}'(?:\)$| does not look| is too))`,
+  String.raw`(\b(?:[Ii]nvalid|[Ii]llegal) user )${NAME}(?= from \S+(?: port \d+.*)?$| ${ADDRESS} port \d| \[preauth\]|$)`,
+  String.raw`(\b(?:error retrieving information about user|User unknown:|[Uu]nknown user:?) )${NAME}$`,
+  String.raw`(\b(?:received for user |FAILED LOGIN .{0,40}? FOR '?))${NAME}(?='?[:,] (?:10 \()?User not known)`,
+  String.raw`(\b(?:nonexistent user|No passwd entry for user) ')${NAME}(?='(?: from |$))`,
+  String.raw`(\bsu(?:\[\d+\])?: user )${NAME}(?= does not exist)`,
+  String.raw`(\bcould not obtain user info \()${NAME}(?=\)$)`,
+  String.raw`(\bauthentication failure; rhost=\S* user=)${NAME}(?=${REALM} msg=(?:no such user|value '|user name '|user account ))`,
+  String.raw`(\bmsg=(?:no such user \(|value |user name )')${NAME}(?=${REALM}'(?:\)$| does not look| is too))`,
 ].map((source) => new RegExp(source, 'g'));
 
 /** These lines are the same for a wrong password and for a wrong name. */
 const ANY_USER: readonly RegExp[] = [
-  String.raw`(\bauthentication failure;.{0,200}? user=)${TYPED}(?=${REALM}(?: msg=|$))`,
-  String.raw`(\bFAILED LOGIN .{0,80}? FOR '?)${TYPED}(?='?, [A-Z])`,
-  String.raw`(\bacct=")${TYPED}(?=" .{0,200}res=failed)`,
+  String.raw`(\bauthentication failure;.{0,200}? user=)${NAME}(?=${REALM}(?: msg=|$))`,
+  String.raw`(\bFAILED LOGIN .{0,80}? FOR '?)${NAME}(?='?, [A-Z])`,
+  String.raw`(\bacct=")${NAME}(?=" .{0,200}res=failed)`,
 ].map((source) => new RegExp(source, 'g'));
 
 /** The names that scanners try, and those that show a wrong realm or a missing account. */
-const USUAL_NAME =
+const COMMON_NAME =
   /^(?:root|admin|administrator|user|test|guest|unknown|ubuntu|debian|pi|git|oracle|postgres|ftp|backup|monitor|monitoring|sync|api)$/i;
 
 const ABOUT_LOGIN = /sshd|dropbear|\bpam_|\blog-?in|\bauth|password|\bsu(?:do)?\b/i;
 
-function isTypedName({ value, rest }: Candidate, isAboutLogin: boolean): boolean {
+function shouldHideUnknownName({ value, rest }: Candidate, isAboutLogin: boolean): boolean {
   // Other programs end a line like this, too, and it is their reason: `unknown user 'ceph' in statoverride file`.
   if (value === rest && !isAboutLogin) return false;
-  return !USUAL_NAME.test(value);
+  return !COMMON_NAME.test(value);
 }
 
-function isNoAccountName({ value }: Candidate): boolean {
+function looksLikeMisplacedPassword({ value }: Candidate): boolean {
   const isName = /^[a-z_][a-z\d._-]*\$?(?:@[\w.-]+)*(?:![\w.-]+)?$/.test(value) && !/\d[a-z]+\d/.test(value);
   return !isName && (looksLikePassword(value) || /\s|[A-Z][^A-Z\d]*\d/.test(value));
 }
@@ -51,8 +51,9 @@ export function scrubFailedLogins(line: string): Scrubbed {
   const isAboutLogin = ABOUT_LOGIN.test(line);
   return applyScrubbers(line, [
     ...UNKNOWN_USER.map(
-      (pattern) => (text: string) => hideAfterPrefix(text, pattern, (found) => isTypedName(found, isAboutLogin)),
+      (pattern) => (text: string) =>
+        hideAfterPrefix(text, pattern, (candidate) => shouldHideUnknownName(candidate, isAboutLogin)),
     ),
-    ...ANY_USER.map((pattern) => (text: string) => hideAfterPrefix(text, pattern, isNoAccountName)),
+    ...ANY_USER.map((pattern) => (text: string) => hideAfterPrefix(text, pattern, looksLikeMisplacedPassword)),
   ]);
 }

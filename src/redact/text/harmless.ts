@@ -27,7 +27,7 @@ const SENTENCE_WORDS = words(
 );
 
 /** Prefixes of the API's error messages. */
-const MESSAGE =
+const ERROR_MESSAGE =
   /^(?:property is (?:missing|not)|type check\b|value (?:must|may|does|is|can|'[^']*' )|invalid[ _]\w|(?:access|unauthorized|unsupported|expired)_[a-z]+\b|unable to|authentication (?:failed|failure|required|error)|could not|failed to|got timeout|(?:[a-z]{3,16}[ts]ion|access|checksum|command|file|input\/output|log-?in|request) (?:failed|failure|error|denied|refused|mismatch|timed out|not)\b)/i;
 
 /** Dashes, table header separators, ellipses and template variables. */
@@ -35,12 +35,12 @@ const PLACEHOLDER =
   /^(?::?-+:?|\.\.|…|\[redacted\]|<[\w .-]{1,24}>|\*{3,}|•{3,}|x{3,}|\{\{[^{}]{0,80}\}\}|\$\{?[A-Z_][A-Z0-9_]*\}?|%\w+%)[.,;:!?)\]"'`]*$/i;
 
 /** The file in which a key is kept. Not every path counts: a password or a key in base64 can start with a slash, too. */
-const FILE = /^\/(?:etc|var|run|root|home|tmp|usr|opt|srv|mnt)\/[\w./-]*(?:keyring|\.(?:key|pem|pw|enc|secret|conf))[,;:)]?$/;
+const KEY_FILE = /^\/(?:etc|var|run|root|home|tmp|usr|opt|srv|mnt)\/[\w./-]*(?:keyring|\.(?:key|pem|pw|enc|secret|conf))[,;:)]?$/;
 
 /** Values longer than this are never considered harmless. */
 const MAX_LENGTH = 256;
 /** So much of a remark is searched for a password. A long line can hold a remark every few words. */
-const MAX_REMARK = 500;
+const MAX_REMARK_CHARS = 500;
 
 /**
  * Whether a value is safe to show.
@@ -50,9 +50,9 @@ export function isHarmless(value: string, rest: string = value): boolean {
   if (value === '' || value.startsWith(REDACTED)) return true;
   if (value.length > MAX_LENGTH) return false;
   if (STATES.has(value.replace(/[.,;:!?)\]]{1,8}$/, '').toLowerCase())) return true;
-  if (FILE.test(value) || PLACEHOLDER.test(value) || PLACEHOLDER.test(rest) || MESSAGE.test(rest)) return true;
-  const [first = ''] = /^[\p{L}']+(?=[\s.,;)]|$)/u.exec(rest) ?? [];
-  return SENTENCE_WORDS.has(first.toLowerCase()) && !rest.slice(0, MAX_REMARK).split(/\s+/).some(looksLikePassword);
+  if (KEY_FILE.test(value) || PLACEHOLDER.test(value) || PLACEHOLDER.test(rest) || ERROR_MESSAGE.test(rest)) return true;
+  const [firstWord = ''] = /^[\p{L}']+(?=[\s.,;)]|$)/u.exec(rest) ?? [];
+  return SENTENCE_WORDS.has(firstWord.toLowerCase()) && !rest.slice(0, MAX_REMARK_CHARS).split(/\s+/).some(looksLikePassword);
 }
 
 /**

@@ -40,24 +40,24 @@ const TEXT_HEAD = /^([A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d) \S* (.{0,256}?)(?:\[(
 /** Drops all else, such as the host's name. */
 export function sealJournal(items: readonly unknown[], redact: (text: string) => string): (JournalLine | JournalMark)[] {
   const rows = items
-    .map((item) => (typeof item === 'string' ? fromText(item) : fromRecord(item)))
+    .map((item) => (typeof item === 'string' ? parseTextLine(item) : parseRecord(item)))
     .filter((row) => row !== undefined);
   const keyLines = keyLinesIn(rows.map((row) => ('mark' in row ? undefined : row.message)));
-  const programs = new Map<string, string>();
-  function shownProgram(name: string): string {
-    const shown = programs.get(name) ?? oneLine(redact(name), MAX_PROGRAM_CHARS);
-    programs.set(name, shown);
+  const redactedPrograms = new Map<string, string>();
+  function redactProgram(name: string): string {
+    const shown = redactedPrograms.get(name) ?? oneLine(redact(name), MAX_PROGRAM_CHARS);
+    redactedPrograms.set(name, shown);
     return shown;
   }
-  return rows.map((row, at) => {
+  return rows.map((row, index) => {
     if ('mark' in row) return row;
-    const message = keyLines.has(at) ? withoutKeyPart(row.message) : row.message;
-    return new JournalLine(row, shownProgram(row.program ?? 'unknown'), sealed(message, row, redact));
+    const message = keyLines.has(index) ? withoutKeyPart(row.message) : row.message;
+    return new JournalLine(row, redactProgram(row.program ?? 'unknown'), sealMessage(message, row, redact));
   });
 }
 
 /** Some rules go by who logged a line, so a message is redacted together with its head. */
-function sealed(message: string, { program, pid }: RawLine, redact: (text: string) => string): SealedText {
+function sealMessage(message: string, { program, pid }: RawLine, redact: (text: string) => string): SealedText {
   return new SealedText(message, (raw) => {
     const head = program === undefined ? '' : `${program}${pid === undefined ? '' : `[${pid}]`}: `;
     const line = redact(head + raw);
@@ -65,7 +65,7 @@ function sealed(message: string, { program, pid }: RawLine, redact: (text: strin
   });
 }
 
-function fromText(line: string): RawLine | JournalMark {
+function parseTextLine(line: string): RawLine | JournalMark {
   const head = TEXT_HEAD.exec(line);
   if (head === null) {
     if (CURSOR.test(line)) return { mark: 'cursor', cursor: line };
@@ -75,18 +75,18 @@ function fromText(line: string): RawLine | JournalMark {
   return { time: head[1], program: head[2], pid: wholeNumber(head[3]), priority: undefined, message: line.slice(head[0].length) };
 }
 
-function fromRecord(item: unknown): RawLine | JournalMark | undefined {
+function parseRecord(item: unknown): RawLine | JournalMark | undefined {
   if (typeof item !== 'object' || item === null) return undefined;
-  const { ty, c, t, id, pid, p, msg }: Partial<Record<string, unknown>> = item;
-  if (ty === 'reboot') return { mark: 'reboot' };
-  if (ty === 'cursor') return typeof c === 'string' && CURSOR.test(c) ? { mark: 'cursor', cursor: c } : undefined;
-  if (ty !== undefined) return undefined;
+  const { ty: type, c: cursor, t: time, id: program, pid, p: priority, msg }: Partial<Record<string, unknown>> = item;
+  if (type === 'reboot') return { mark: 'reboot' };
+  if (type === 'cursor') return typeof cursor === 'string' && CURSOR.test(cursor) ? { mark: 'cursor', cursor } : undefined;
+  if (type !== undefined) return undefined;
   return {
-    time: wholeNumber(t),
-    program: typeof id === 'string' ? id : undefined,
+    time: wholeNumber(time),
+    program: typeof program === 'string' ? program : undefined,
     // No process has the PID 0.
     pid: wholeNumber(pid) || undefined,
-    priority: wholeNumber(p),
+    priority: wholeNumber(priority),
     message: typeof msg === 'string' ? msg : '',
   };
 }

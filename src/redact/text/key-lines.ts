@@ -24,9 +24,9 @@ const MAX_KEY_LINES = 200;
 
 /** One word after the line's prefix, such as a time, `INFO:` or `sshd[1]:`. */
 const ONLY_WORD = /(^\s*["']?|[:\]>|+\d] {1,8}["']?|\becho ["']?)([\w+/=-]+)(?=(?:\\[rn]|["',+\s]){0,8}$)/;
-const LAST_LINE = /^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/;
+const PADDED_BASE64 = /^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/;
 const END_LINE = /(?<![\w+/=])[\w+/=]*-----END [A-Z0-9 ]{1,60}-----/;
-const LONG = 12;
+const MIN_KEY_PART_CHARS = 12;
 
 /** Spares most lines the patterns. In a full line, base64 fills all of the last 60 characters but for the marks after it. */
 function mayShowKey(line: string): boolean {
@@ -54,17 +54,17 @@ export function keyLinesIn(lines: readonly (string | undefined)[]): ReadonlySet<
     if (closesPrivateKey(line) && !line.includes('-----BEGIN')) {
       for (let back = Math.max(from, at - MAX_KEY_LINES); back < at; back += 1) {
         const word = wordAt(back);
-        if (looksLikeToken(word, LONG) || (back === at - 1 && word !== '')) found.add(back);
+        if (looksLikeToken(word, MIN_KEY_PART_CHARS) || (back === at - 1 && word !== '')) found.add(back);
       }
       found.add(at);
       from = at;
       openUntil = -1;
     }
-    if (at <= openUntil && wordAt(at).length >= LONG) found.add(at);
+    if (at <= openUntil && wordAt(at).length >= MIN_KEY_PART_CHARS) found.add(at);
     if (opensPrivateKey(line)) openUntil = at + MAX_KEY_LINES;
     if (scrubKeyLine(line).redacted === 0) continue;
     const next = [at + 1, at + 2, at + 3].find((later) => wordAt(later) !== '');
-    if (next !== undefined && LAST_LINE.test(wordAt(next))) found.add(next);
+    if (next !== undefined && PADDED_BASE64.test(wordAt(next))) found.add(next);
   }
   return found;
 }

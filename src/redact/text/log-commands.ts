@@ -8,16 +8,17 @@ import { isHarmless } from './harmless.ts';
 import { looksChosen, UUID } from './looks.ts';
 
 /** How `set -x`, sudo, cron, Proxmox and other programs announce a command. */
-const ANNOUNCED = /(?:^|[:\]] )\+{1,8} |\bCOMMAND=|\bCMD \(|\bcommand '|\b(?:run|running(?: command)?|exec|executing|cmd): /i;
+const COMMAND_PREFIX =
+  /(?:^|[:\]] )\+{1,8} |\bCOMMAND=|\bCMD \(|\bcommand '|\b(?:run|running(?: command)?|exec|executing|cmd): /i;
 
 /** Where a line quotes a command, if it does. */
 export function commandIn(line: string): Span | undefined {
-  const found = ANNOUNCED.exec(line);
-  if (found === null) return undefined;
-  const start = found.index + found[0].length;
-  const failed = line.lastIndexOf("' failed");
-  if (failed > start) return { start, end: failed };
-  return { start, end: found[0].endsWith('(') && line.endsWith(')') ? line.length - 1 : line.length };
+  const prefix = COMMAND_PREFIX.exec(line);
+  if (prefix === null) return undefined;
+  const start = prefix.index + prefix[0].length;
+  const failureAt = line.lastIndexOf("' failed");
+  if (failureAt > start) return { start, end: failureAt };
+  return { start, end: prefix[0].endsWith('(') && line.endsWith(')') ? line.length - 1 : line.length };
 }
 
 /** Their arguments are sentences or names. */
@@ -61,14 +62,14 @@ export function scrubLoggedCommand(line: string): Scrubbed {
   if (command === undefined) return { text: line, redacted: 0 };
   const words = [...line.slice(command.start, command.end).matchAll(SHELL_WORD)];
   const wordAt = (at: number): string => words[at]?.[0] ?? '';
-  const found: Span[] = [];
+  const passwords: Span[] = [];
   for (const [at, { 0: word, index }] of words.entries()) {
     const [, opening = '', value = ''] = /^((?:[\w-]{1,64}=)?["']?)(.*?)["']?$/s.exec(word) ?? [];
     const writtenTo = /^>{1,2}$/.test(wordAt(at + 1)) ? wordAt(at + 2) : undefined;
     // The program's name is judged again for each argument, so only its end is passed on.
     const argument = { value, program: wordAt(0).slice(-64), previous: wordAt(at - 1), writtenTo };
     const start = command.start + index + opening.length;
-    if (isPassword(argument)) found.push({ start, end: start + value.length });
+    if (isPassword(argument)) passwords.push({ start, end: start + value.length });
   }
-  return hideSpans(line, found);
+  return hideSpans(line, passwords);
 }

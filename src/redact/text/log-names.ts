@@ -13,7 +13,7 @@ const SUSPECT_ENDING =
   /(?:keys?|auth|^pin|priv|seed|sig|signature|hmac|ticket|csrf|topic|otp|chap|session|sess(?:ion)?id|^sid|passcommand)$/;
 
 /** The id of a monitor or a webhook is its only credential. */
-const CALLED_BY_ID = /^(?:hc|healthchecks?|check|ping|push|(?:web)?hook|heartbeat|kuma|snitch|cronitor)$/;
+const MONITOR_OR_WEBHOOK = /^(?:hc|healthchecks?|check|ping|push|(?:web)?hook|heartbeat|kuma|snitch|cronitor)$/;
 
 const IDENTIFIER_ENDING = new RegExp(
   '(?:ids?|digest|sums?|hash|fingerprint|serial|nqn|iqn|etag|nonce|^(?:sha|md|fp|fpr|sn|wwn|pv|vg|lv|commit|rev|revision|version|' +
@@ -21,7 +21,7 @@ const IDENTIFIER_ENDING = new RegExp(
 );
 
 /** A key after one of these words is public, only named, or no secret at all. */
-const PUBLIC = /^(?:public|pub|host|gpg|pgp|kernel|missing|ssh|sort|cache|primary|config)$/;
+const HARMLESS_KEY_QUALIFIER = /^(?:public|pub|host|gpg|pgp|kernel|missing|ssh|sort|cache|primary|config)$/;
 
 export function mayNameSecret(name: string): boolean {
   return ['secret', 'suspect'].includes(meaningOf(name));
@@ -29,11 +29,11 @@ export function mayNameSecret(name: string): boolean {
 
 export function meaningOf(name: string): Meaning {
   const words = wordsOf(name);
-  const last = words.at(-1) ?? '';
+  const lastWord = words.at(-1) ?? '';
   if (isSecretName(name)) return 'secret';
-  if (last.startsWith('key') && PUBLIC.test(words.at(-2) ?? '')) return 'identifier';
-  if (last.endsWith('pubkey')) return 'identifier';
-  if (SUSPECT_ENDING.test(last)) return 'suspect';
-  if (/^(?:uu)?id$/.test(last) && words.some((word) => CALLED_BY_ID.test(word))) return 'suspect';
-  return IDENTIFIER_ENDING.test(last) ? 'identifier' : 'unknown';
+  if (lastWord.startsWith('key') && HARMLESS_KEY_QUALIFIER.test(words.at(-2) ?? '')) return 'identifier';
+  if (lastWord.endsWith('pubkey')) return 'identifier';
+  if (SUSPECT_ENDING.test(lastWord)) return 'suspect';
+  if (/^(?:uu)?id$/.test(lastWord) && words.some((word) => MONITOR_OR_WEBHOOK.test(word))) return 'suspect';
+  return IDENTIFIER_ENDING.test(lastWord) ? 'identifier' : 'unknown';
 }

@@ -12,8 +12,15 @@ import { scrubQemuCommands } from './qemu-lines.ts';
 import { scrubFreeText } from './scrub-text.ts';
 
 /** Where a value's place says that all of it is secret. The rules for free text might hide a part, and so blur that place. */
-const BY_PLACE = [scrubKeyLine, scrubFailedLogins, scrubQemuCommands, scrubQuotedSmbios, scrubQuotedAssignments, scrubLoggedHook];
-const BY_LOOK = [scrubLoggedUrls, scrubLoggedValues, scrubLoggedCommand, scrubDebugOutput];
+const SCRUB_BY_POSITION = [
+  scrubKeyLine,
+  scrubFailedLogins,
+  scrubQemuCommands,
+  scrubQuotedSmbios,
+  scrubQuotedAssignments,
+  scrubLoggedHook,
+];
+const SCRUB_BY_APPEARANCE = [scrubLoggedUrls, scrubLoggedValues, scrubLoggedCommand, scrubDebugOutput];
 
 /**
  * Scrubs what programs have logged: a line of a log, or a task's status. Beyond the rules for free text, it hides values by where
@@ -22,8 +29,8 @@ const BY_LOOK = [scrubLoggedUrls, scrubLoggedValues, scrubLoggedCommand, scrubDe
 export function scrubLogText(text: string): Scrubbed {
   if (text.length < 10) return scrubFreeText(text);
   return applyScrubbers(text, [
-    (all) => scrubLines(all, (line) => applyScrubbers(line, BY_PLACE)),
+    (all) => scrubLines(all, (line) => applyScrubbers(line, SCRUB_BY_POSITION)),
     scrubFreeText,
-    (all) => scrubLines(all, (line) => applyScrubbers(line, BY_LOOK)),
+    (all) => scrubLines(all, (line) => applyScrubbers(line, SCRUB_BY_APPEARANCE)),
   ]);
 }

@@ -25,15 +25,15 @@ const NETWORK_SCHEME = /^(?:http|ws|s?ftp|ldap|tcp|udp|tls|smtp)/i;
 /** After one of these, a short key is likely enough. */
 const TAKES_KEY = /^(?:(?:web)?hooks?|push|ping|heartbeat|check[-_]?in|keys?|tokens?)$/i;
 const TAKES_DIGEST = /^(?:sha\d+|md5(?:sum)?|by-\w+|commits?|blobs?|tree|raw|archive|\.chunks|repodata)$/i;
-const NAMES_ITSELF = /^UPID:|(?:^|@)sha\d+:/i;
+const UPID_OR_LABELLED_DIGEST = /^UPID:|(?:^|@)sha\d+:/i;
 const FILE_NAME = /\.[a-z][a-z\d]{1,6}$/i;
 const MANY_CAPITALS = /^(?=[\w-]{10,64}$)(?=.*[a-z])(?:[^A-Z]*[A-Z]){3}/;
 const DIGEST = /^(?:[\da-f]{40}|[\da-f]{64})$/;
 
-function isSecretSegment(segments: readonly string[], at: number): boolean {
-  const segment = decodePercent(segments[at] ?? '');
-  const before = segments.slice(Math.max(0, at - 3), at);
-  if (NAMES_ITSELF.test(segment)) return false;
+function isSecretSegment(segments: readonly string[], index: number): boolean {
+  const segment = decodePercent(segments[index] ?? '');
+  const before = segments.slice(Math.max(0, index - 3), index);
+  if (UPID_OR_LABELLED_DIGEST.test(segment)) return false;
   if (FILE_NAME.test(segment)) return segment.split('.').some((part) => looksLikeToken(part, 10));
   if (/^[\da-f-]+$/i.test(segment) && before.some((name) => TAKES_DIGEST.test(name))) return false;
   if (DIGEST.test(segment) && FILE_NAME.test(segments.at(-1) ?? '')) return false;
@@ -41,7 +41,7 @@ function isSecretSegment(segments: readonly string[], at: number): boolean {
   if (before.at(-1) === 'webhook' && segment.length >= 12) return true;
   if (TAKES_KEY.test(before.at(-1) ?? '') && MANY_CAPITALS.test(segment)) return true;
   // A short abbreviation has as many odd pairs of letters as a key.
-  const isLikelyPlace = (at === 1 && /[A-Z\d]/.test(segment)) || before.some((name) => TAKES_KEY.test(name));
+  const isLikelyPlace = (index === 1 && /[A-Z\d]/.test(segment)) || before.some((name) => TAKES_KEY.test(name));
   return looksRandom(segment, isLikelyPlace ? 6 : 8) || looksLikeToken(segment, 10);
 }
 
@@ -51,15 +51,15 @@ function scrubPaths(line: string): Scrubbed {
     redacted += 1;
     return REDACTED;
   };
-  const text = line.replace(URL_PATH, (url, origin: string, scheme = 'https', host = '', rest: string) => {
+  const text = line.replace(URL_PATH, (url, origin: string, scheme = 'https', host = '', afterOrigin: string) => {
     // The paths of Proxmox's API hold only names and ids.
-    if (STORAGE_SCHEME.test(scheme) || rest.startsWith('/api2/')) return url;
+    if (STORAGE_SCHEME.test(scheme) || afterOrigin.startsWith('/api2/')) return url;
     const hasToken = !NETWORK_SCHEME.test(scheme) && looksRandom(host, host.includes('.') ? 16 : 8);
-    const [, path = '', punctuation = ''] = /^(.*?)([)\].,;:]{0,4})$/.exec(rest) ?? [];
+    const [, path = '', punctuation = ''] = /^(.*?)([)\].,;:]{0,4})$/.exec(afterOrigin) ?? [];
     const separator = path.includes('\\/') ? '\\/' : '/';
     const segments = path.split(separator);
-    const shown = segments.map((segment, at) =>
-      !segment.includes('[redacted') && isSecretSegment(segments, at) ? hide() : segment,
+    const shown = segments.map((segment, index) =>
+      !segment.includes('[redacted') && isSecretSegment(segments, index) ? hide() : segment,
     );
     return (hasToken ? origin.replace(host, hide) : origin) + shown.join(separator) + punctuation;
   });
@@ -75,9 +75,9 @@ const HARMLESS_PARAMETER =
 function isSecretValue({ value, before }: Candidate): boolean {
   const name = /([\w.%-]{1,64})=$/.exec(before)?.[1] ?? '';
   if (isSecretParameter(name)) return true;
-  const plain = decodePercent(value);
-  if (HARMLESS_PARAMETER.test(name) || NAMES_ITSELF.test(plain)) return false;
-  return looksLikeToken(plain, 10) || (looksRandom(plain) && !FILE_NAME.test(plain));
+  const decoded = decodePercent(value);
+  if (HARMLESS_PARAMETER.test(name) || UPID_OR_LABELLED_DIGEST.test(decoded)) return false;
+  return looksLikeToken(decoded, 10) || (looksRandom(decoded) && !FILE_NAME.test(decoded));
 }
 
 export function scrubLoggedUrls(line: string): Scrubbed {

@@ -30,30 +30,30 @@ const NAME_THEN_VALUE = new RegExp(
 /** A path, an address or a number names a secret or counts something. */
 const REFERENCE = /^(?:[~.]{0,2}\/[\w.@/-]*$|[a-z]+:\/\/|\d{1,5}$|[^\s@!]+@[\w.-]+(?:![\w.-]+)?$)/;
 
-function isValue({ value, rest }: Candidate): boolean {
+function mayBeSecret({ value, rest }: Candidate): boolean {
   if (/^cat \//.test(rest)) return false;
   return !isHarmless(value, rest) && !(REFERENCE.test(value) && !looksLikeToken(value, 20));
 }
 
-function nameIn(before: string): string {
+function leadingName(before: string): string {
   return /^[\w./-]+/.exec(before)?.[0] ?? '';
 }
 
 function isSecretAssignment(candidate: Candidate): boolean {
   const { before, rest, value } = candidate;
-  const name = nameIn(before);
+  const name = leadingName(before);
   const meaning = meaningOf(name);
-  if (meaning === 'secret') return isValue(candidate) && !isWorkingDirectory(before + rest, 0);
+  if (meaning === 'secret') return mayBeSecret(candidate) && !isWorkingDirectory(before + rest, 0);
   // In lower case, `key=` and `auth=` often name a setting or a method.
   const isVariable = /^[A-Z]/.test(name);
-  return meaning === 'suspect' && isValue(candidate) && (isVariable || /^[\w.@-]+:[^:]+$/.test(value));
+  return meaning === 'suspect' && mayBeSecret(candidate) && (isVariable || /^[\w.@-]+:[^:]+$/.test(value));
 }
 
 function isSecretHeader(candidate: Candidate): boolean {
   const name = /([\w-]{1,64}): ?$/.exec(candidate.before)?.[1] ?? '';
   // Their schemes and attributes are known to the rules for free text.
   if (/authorization|cookie/i.test(name)) return false;
-  return /[A-Z-]/.test(name) && mayNameSecret(name) && isValue(candidate);
+  return /[A-Z-]/.test(name) && mayNameSecret(name) && mayBeSecret(candidate);
 }
 
 /** A word that is long enough to be a token. */
@@ -63,7 +63,7 @@ const LONG_WORD = /(?<![\w+/.~-])[\w+/.~-]{9,}[\w+/~-]={0,2}/g;
 const LABEL = /(?:([A-Za-z]{1,20}) )?([\w.-]{1,64})(?: is| value)?(\\?["']? ?(?:=>|[=:│|])? {0,20}(?:│ )?\\?["']?)$/;
 
 /** A variable in capitals, or a header, as the end of the text before a value. */
-const HOLDS_SETTING = /(?:(?<![\w-])[A-Z]\w{0,63}=["']?|(?:(?:-H|--header)[ =]?["']?|> )[\w-]{1,64}: ?)$/;
+const ENDS_IN_SETTING_NAME = /(?:(?<![\w-])[A-Z]\w{0,63}=["']?|(?:(?:-H|--header)[ =]?["']?|> )[\w-]{1,64}: ?)$/;
 
 const PUBLIC_KEY_TYPE = /(?:ssh|ecdsa)-[\w@.-]{1,40} $/;
 const ROOT_FOLDER = /^\/(?:dev|etc|home|media|mnt|opt|proc|root|run|srv|sys|tmp|usr|var)\//;
@@ -88,7 +88,7 @@ function isSecretWord(value: string, lead: string, isCommand: boolean): boolean 
   if (meaning === 'suspect') return !KEY_ID.test(word);
   // Proxmox prints a new API token's secret under this name.
   if (name === 'value' && UUID.test(word)) return true;
-  const isSetting = HOLDS_SETTING.test(lead) || (isCommand && separator.startsWith('=') && !name.startsWith('-'));
+  const isSetting = ENDS_IN_SETTING_NAME.test(lead) || (isCommand && separator.startsWith('=') && !name.startsWith('-'));
   return isSetting && !KEY_ID.test(word) && (UUID.test(word) || /^(?:[a-z]{2,8}[-_.])?[A-Za-z\d]{20,}$/.test(word));
 }
 
@@ -101,7 +101,12 @@ export function scrubLoggedValues(line: string): Scrubbed {
   return applyScrubbers(line, [
     (text) => hideAfterPrefix(text, HEADER, isSecretHeader),
     (text) => hideAfterPrefix(text, ASSIGNMENT, isSecretAssignment),
-    (text) => hideAfterPrefix(text, NAME_THEN_VALUE, (found) => isSecretName(nameIn(found.before)) && isValue(found)),
+    (text) =>
+      hideAfterPrefix(
+        text,
+        NAME_THEN_VALUE,
+        (candidate) => isSecretName(leadingName(candidate.before)) && mayBeSecret(candidate),
+      ),
     (text) => hideWords(text, LONG_WORD, (word, lead) => isSecretWord(word, lead, isCommand)),
   ]);
 }

@@ -22,12 +22,12 @@ const KNOWN_ACCOUNT =
   /^(?:root|admin|administrator|adm|sysadmin|ubnt|ubuntu|debian|pi|vagrant|oracle|postgres|sa)(?:@[\w.-]+)?\W*$/i;
 
 const LOGIN = new RegExp(LOGIN_LABEL, 'i');
-const NAMES = new RegExp(`${SECRET_LABEL}|${LOGIN_LABEL}`, 'i');
+const ANY_LABEL = new RegExp(`${SECRET_LABEL}|${LOGIN_LABEL}`, 'i');
 /** Matches a login label that precedes an account name, allowing a few extra words before the `:` or `=`. */
 const LOGIN_BEFORE = new RegExp(`${LOGIN_LABEL}[\\w .()-]{0,40}[:=][\\s"'\`*_(]*$`, 'i');
 
 /** Default passwords of devices and images. */
-const FACTORY =
+const DEFAULT_PASSWORD =
   /^(?:calvin|toor|changeme|changeit|default|password|passw0rd|admin|letmein|secret|raspberry|vagrant|ubnt|1234\d*)$/i;
 
 /**
@@ -36,11 +36,15 @@ const FACTORY =
  */
 const NO_PASSWORD = new RegExp(`^(?:${SECRET_LABEL}[:=]|[-/:]|\\d{1,3}$)|/`, 'i');
 
-function isPassword({ value, rest, before, lead }: Candidate): boolean {
+function isPasswordInPair({ value, rest, before, lead }: Candidate): boolean {
   if (isHarmless(value, rest) || NO_PASSWORD.test(value)) return false;
-  const known = KNOWN_ACCOUNT.test(before);
-  if (LOGIN_BEFORE.test(lead) || (known && LOGIN.test(lead))) return looksLikePassword(value) || standsAlone(value, rest);
-  return known && (looksLikePassword(value) || FACTORY.test(value) || (lead.endsWith('(') && rest.startsWith(')', value.length)));
+  const isKnownAccount = KNOWN_ACCOUNT.test(before);
+  if (LOGIN_BEFORE.test(lead) || (isKnownAccount && LOGIN.test(lead)))
+    return looksLikePassword(value) || standsAlone(value, rest);
+  return (
+    isKnownAccount &&
+    (looksLikePassword(value) || DEFAULT_PASSWORD.test(value) || (lead.endsWith('(') && rest.startsWith(')', value.length)))
+  );
 }
 
 /** Whether the value ends its line, apart from closing punctuation or a trailing comment. */
@@ -72,17 +76,17 @@ function isProsePassword({ value, rest, before }: Candidate): boolean {
   const followsVerb = / (?:is|ist|lautet|was|war|est|es|to):?\s+\W*$/i.test(before);
   return (
     !isHarmless(value, rest) &&
-    (looksLikePassword(value) || (followsVerb && (/\d.{3}|.{3}\d|^(?:root|test)$/i.test(value) || FACTORY.test(value))))
+    (looksLikePassword(value) || (followsVerb && (/\d.{3}|.{3}\d|^(?:root|test)$/i.test(value) || DEFAULT_PASSWORD.test(value))))
   );
 }
 
 export function scrubLogins(text: string): Scrubbed {
-  const pairs = hideAfterPrefix(text, PAIR, isPassword);
-  if (!NAMES.test(text)) return pairs;
-  const spoken = applyScrubbers(pairs.text, [
+  const pairs = hideAfterPrefix(text, PAIR, isPasswordInPair);
+  if (!ANY_LABEL.test(text)) return pairs;
+  const prose = applyScrubbers(pairs.text, [
     (part) => hideAfterPrefix(part, QUOTED, ({ value }) => !isHarmless(value)),
     (part) => hideAfterPrefix(part, WITH_USER, ({ value, rest }) => !isHarmless(value, rest) && standsAlone(value, rest)),
     (part) => hideAfterPrefix(part, PROSE_PASSWORD, isProsePassword),
   ]);
-  return { text: spoken.text, redacted: pairs.redacted + spoken.redacted };
+  return { text: prose.text, redacted: pairs.redacted + prose.redacted };
 }

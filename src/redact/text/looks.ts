@@ -3,7 +3,7 @@
 export const UUID = /^[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}$/i;
 
 /** The pairs of consonants that are common in words. */
-const CLUSTERS: ReadonlySet<string> = new Set(
+const COMMON_CONSONANT_PAIRS: ReadonlySet<string> = new Set(
   (
     'bl br bs ch ck cl cr cs ct dd dg dr ds ff fl fr fs ft gg gh gl gn gr gs ht kn ks ld lf ll lp ls lt lv mb mm mp ms nc nd nf ng ' +
     'nk nl nn ns nt nv ph pl pp pr ps pt rb rc rd rf rg rk rl rm rn rp rr rs rt rv sc sh sk sl sm sn sp ss st sw tc th tl tr ts tt ' +
@@ -17,14 +17,14 @@ const CONSONANTS = /[b-df-hj-np-tv-xz]{2}/;
 
 function isOddPair(pair: string): boolean {
   const lower = pair.toLowerCase();
-  return CHANGE.test(pair) || (CONSONANTS.test(lower) && !CLUSTERS.has(lower));
+  return CHANGE.test(pair) || (CONSONANTS.test(lower) && !COMMON_CONSONANT_PAIRS.has(lower));
 }
 
 /** Judging this much of a word is enough. */
-const SAMPLE = 128;
+const SAMPLE_CHARS = 128;
 
-function runsOf(word: string): readonly string[] {
-  return word.slice(0, SAMPLE).match(/[A-Za-z0-9]+/g) ?? [];
+function alphanumericRuns(word: string): readonly string[] {
+  return word.slice(0, SAMPLE_CHARS).match(/[A-Za-z0-9]+/g) ?? [];
 }
 
 /** The share of neighbouring characters that are rare in words: about 0.7 in a token, and under 0.2 in prose. */
@@ -47,11 +47,11 @@ const TECHNICAL = /^(?:(?:en|wl)[opsx]\w+|(?:nvme|tap|veth|fwbr|fwln|fwpr|mmcblk
 
 /**
  * Whether a word, or a part of it, looks generated. Digests, UUIDs and serial numbers do, too.
- * @param shortest the fewest letters and digits in a row that count
+ * @param minChars the fewest letters and digits in a row that count
  */
-export function looksRandom(word: string, shortest = 8): boolean {
+export function looksRandom(word: string, minChars = 8): boolean {
   const isRandom = (run: string): boolean => HEX.test(run) || (oddShare([run]) >= 0.4 && !TECHNICAL.test(run));
-  return UUID.test(word) || runsOf(word).some((run) => run.length >= shortest && isRandom(run));
+  return UUID.test(word) || alphanumericRuns(word).some((run) => run.length >= minChars && isRandom(run));
 }
 
 /** A guest's disk, which may be followed by a snapshot's name. */
@@ -68,12 +68,12 @@ function shareOf(characters: RegExp, word: string): number {
  * Whether the whole word looks like a token in base64 or a similar alphabet. Digests, UUIDs and serial numbers don't: they have
  * letters of one case only.
  */
-export function looksLikeToken(word: string, shortest: number): boolean {
-  if (word.length < shortest || IDENTIFIER.test(word)) return false;
-  const sample = word.slice(0, SAMPLE);
+export function looksLikeToken(word: string, minChars: number): boolean {
+  if (word.length < minChars || IDENTIFIER.test(word)) return false;
+  const sample = word.slice(0, SAMPLE_CHARS);
   const hasBothCases = shareOf(/[a-z]/g, sample) >= 0.12 && shareOf(/[A-Z]/g, sample) >= 0.12;
   const isBase36 = /^[a-z\d]{24,}$/.test(sample) && shareOf(/[g-z]/g, sample) >= 0.25;
-  return (hasBothCases || isBase36) && oddShare(runsOf(sample)) >= (sample.length >= 32 ? 0.42 : 0.48);
+  return (hasBothCases || isBase36) && oddShare(alphanumericRuns(sample)) >= (sample.length >= 32 ? 0.42 : 0.48);
 }
 
 /** Paths, variables, redirections, formats of dates, globs and token ids have symbols and digits, too. */

@@ -20,7 +20,7 @@ const OWNER = '(?:(?<!token)[ \\t]\\(?(?:(?:for|of|für|vom?|pour|de|del|do|da|d
 const SEPARATOR =
   '(?:\\\\?["\'`*_\\]]){0,4}[ \\t]{0,8}(?:<\\/(?:b|i|em|strong|code|span)>[ \\t]{0,4}){0,3}(?::=|=>|->|→|=(?!=)|:(?!:)|：|\\|(?!\\|)|<\\/t[hd]>[ \\t\\r\\n]{0,8}<td[^<>]{0,80}>)';
 
-const NAMED = new RegExp(
+const LABEL_AND_SEPARATOR = new RegExp(
   // UPIDs contain colons and token names, and `pam_unix(passwd:auth)` contains a colon. Both are matched whole so that no part is
   // mistaken for a label.
   `UPID:[A-Za-z0-9-]+:[0-9A-F]{8}:[0-9A-F]{8,9}:[0-9A-F]{8}:[^:\\s]*:[^:\\s]*:[^:\\s]+:|pam_\\w+\\([^()\\s]*\\)|(?<name>${SECRET_LABEL}${WORD_SUFFIX})${OWNER}${SEPARATOR}`,
@@ -38,7 +38,7 @@ const OPENING = /[ \t\u00a0]*(?:(?:\*\*|__|&nbsp;|<\/?(?:b|i|em|strong|code|span
 /** Quoted text. If the opening quote is escaped with a backslash, the closing quote must be, too. */
 const QUOTED = /(\\?["'`])(.{0,4096}?)(?<!\\)\1/sy;
 
-const CLOSING = /(?<=[^)\]}])(?<!\[redacted)[)\]}]+$/;
+const TRAILING_BRACKETS = /(?<=[^)\]}])(?<!\[redacted)[)\]}]+$/;
 
 /** Where a value ends in `a=x,b=y`, `a=x&b=y`, `a=x; b=y` or `a=x, more text`. */
 const VALUE_END = /\s|%00|[,;&](?=\s|$|[\w.-]{1,64}=)|,(?=["'\\])|<(?:\/|br)|["'`](?=[\s,;)}\]]|$)/g;
@@ -116,7 +116,7 @@ function valueSpan(text: string, name: string, nameAt: number, valueAt: number):
   if (isHarmlessFor(name, value, restOfLine)) return undefined;
   const isWholeLine = (/[:：]/.test(separator) && STARTS_LINE.test(lineBefore(text, nameAt))) || /phrase/i.test(name);
   // Exclude trailing brackets from the secret, on the assumption that they were opened before the value.
-  const secret = isWholeLine ? line.replace(/(?:<(?:\/|br)| \|).*/, '').trimEnd() : value.replace(CLOSING, '');
+  const secret = isWholeLine ? line.replace(/(?:<(?:\/|br)| \|).*/, '').trimEnd() : value.replace(TRAILING_BRACKETS, '');
   return { start, end: start + secret.length };
 }
 
@@ -126,17 +126,17 @@ function valueSpan(text: string, name: string, nameAt: number, valueAt: number):
  */
 export function scrubNamedValues(text: string): Scrubbed {
   const spans: Span[] = [];
-  let counted = 0;
-  NAMED.lastIndex = 0;
-  for (let match = NAMED.exec(text); match !== null; match = NAMED.exec(text)) {
+  let redacted = 0;
+  LABEL_AND_SEPARATOR.lastIndex = 0;
+  for (let match = LABEL_AND_SEPARATOR.exec(text); match !== null; match = LABEL_AND_SEPARATOR.exec(text)) {
     const name = match.groups?.name;
     if (name === undefined || isTokenName(text, match.index)) continue;
-    const span = valueSpan(text, name, match.index, NAMED.lastIndex);
+    const span = valueSpan(text, name, match.index, LABEL_AND_SEPARATOR.lastIndex);
     if (span === undefined) continue;
     // Don't count a value again if part of it was already redacted.
-    if (!text.slice(span.start, span.end).includes(REDACTED)) counted += 1;
+    if (!text.slice(span.start, span.end).includes(REDACTED)) redacted += 1;
     spans.push(span);
-    NAMED.lastIndex = Math.max(span.end, NAMED.lastIndex);
+    LABEL_AND_SEPARATOR.lastIndex = Math.max(span.end, LABEL_AND_SEPARATOR.lastIndex);
   }
-  return { text: hideSpans(text, spans).text, redacted: counted };
+  return { text: hideSpans(text, spans).text, redacted };
 }

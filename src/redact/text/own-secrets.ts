@@ -45,8 +45,8 @@ function base64Patterns(text: string): string[] {
   return [0, 1, 2].map((offset) => {
     const encoded = Buffer.concat([Buffer.alloc(offset), bytes]).toString('base64');
     const first = offset === 0 ? 0 : offset + 1;
-    const whole = Math.floor(((offset + bytes.length) * 8) / 6);
-    return [...encoded.slice(first, whole)]
+    const end = Math.floor(((offset + bytes.length) * 8) / 6);
+    return [...encoded.slice(first, end)]
       .map((c) => (c === '+' ? '(?:\\+|-|%2[Bb])' : c === '/' ? '(?:\\/|_|%2[Ff])' : c))
       .join('(?:\\\\[rn]|[\\r\\n]){0,4}'); // wrapped base64 has line breaks in it
   });
@@ -71,8 +71,8 @@ export function ownSecretPatterns(secrets: readonly string[]): OwnSecretPatterns
   const caseless: string[] = [];
   const exact: string[] = [];
   // Longest first, so that a secret that contains a shorter one is redacted in full.
-  const wanted = [...new Set(secrets)].filter((s) => s.length >= MIN_PLAIN_LENGTH).sort((a, b) => b.length - a.length);
-  for (const secret of wanted) {
+  const searchable = [...new Set(secrets)].filter((s) => s.length >= MIN_PLAIN_LENGTH).sort((a, b) => b.length - a.length);
+  for (const secret of searchable) {
     if (secret.length > MAX_ENCODED_LENGTH) {
       caseless.push(escapeRegExp(secret));
       continue;
@@ -91,6 +91,6 @@ export function ownSecretPatterns(secrets: readonly string[]): OwnSecretPatterns
   return {
     caseless: new RegExp(caseless.join('|'), 'gi'),
     exact: exact.length === 0 ? undefined : new RegExp(exact.join('|'), 'g'),
-    shortest: Math.min(...wanted.map((secret) => (UUID.test(secret) ? secret.replaceAll('-', '') : secret).length)),
+    shortest: Math.min(...searchable.map((secret) => (UUID.test(secret) ? secret.replaceAll('-', '') : secret).length)),
   };
 }

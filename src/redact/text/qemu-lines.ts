@@ -10,9 +10,9 @@ function redactAfter(text: string, lead: RegExp, spanAt: (start: number) => Span
   let out = '';
   let position = 0;
   let redacted = 0;
-  for (const { index, 0: found } of text.matchAll(lead)) {
+  for (const { index, 0: leadText } of text.matchAll(lead)) {
     if (index < position) continue;
-    const { start, end } = spanAt(index + found.length);
+    const { start, end } = spanAt(index + leadText.length);
     const part = text.slice(start, end);
     const result = redact(part);
     const isChanged = result.redacted > 0 && result.text !== part;
@@ -40,28 +40,29 @@ const NEXT_SETTING = new RegExp(
 );
 
 /** Up to the end of the line, or to the reason why the command failed. */
-function commandAt(text: string, start: number): Span {
+function commandSpan(text: string, start: number): Span {
   const [line = ''] = text.slice(start).split('\n', 1);
-  const failed = line.lastIndexOf("' failed");
-  return { start, end: start + (failed > 0 ? failed : line.length) };
+  const failureAt = line.lastIndexOf("' failed");
+  return { start, end: start + (failureAt > 0 ? failureAt : line.length) };
 }
 
-function argsAt(text: string, start: number): Span {
-  const { end } = commandAt(text, start);
+function argsSpan(text: string, start: number): Span {
+  const { end } = commandSpan(text, start);
   const quote = /^\\?["']/.exec(text.slice(start, start + 2))?.[0];
-  const inside = start + (quote?.length ?? 0);
-  if (quote === '"') return { start: inside, end: inside + (/^(?:[^"\\]|\\.)*/.exec(text.slice(inside, end))?.[0].length ?? 0) };
+  const valueStart = start + (quote?.length ?? 0);
+  if (quote === '"')
+    return { start: valueStart, end: valueStart + (/^(?:[^"\\]|\\.)*/.exec(text.slice(valueStart, end))?.[0].length ?? 0) };
   for (const { index, 0: word } of text.slice(start, end).matchAll(SHELL_WORD)) {
-    if (quote === "'") return { start: inside, end: start + index + word.replace(/'[,;)}]{0,4}$/, '').length };
-    if (NEXT_SETTING.test(word)) return { start: inside, end: start + index - 1 };
+    if (quote === "'") return { start: valueStart, end: start + index + word.replace(/'[,;)}]{0,4}$/, '').length };
+    if (NEXT_SETTING.test(word)) return { start: valueStart, end: start + index - 1 };
   }
-  return { start: inside, end };
+  return { start: valueStart, end };
 }
 
 /** Shows of a quoted `args` setting what its own field would show. */
 export function scrubQuotedArgs(text: string): Scrubbed {
   if (!text.includes('args')) return { text, redacted: 0 };
-  return redactAfter(text, ARGS, (start) => argsAt(text, start), redactArgs);
+  return redactAfter(text, ARGS, (start) => argsSpan(text, start), redactArgs);
 }
 
 const PROGRAM = String.raw`(?:\bkvm|\bqemu-system-\w{1,16})`;
@@ -73,23 +74,23 @@ const LONE_OPTION =
   /(?<![\w-])(?=--?(?:object ["']?(?:secret,|\{)|(?:fw_cfg|smbios|spice) ["']?[\w-]+=|device ["']?isa-applesmc))/g;
 
 /** The reason follows the first colon and space. */
-function blamedAt(line: string, start: number): Span {
-  const reason = line.indexOf(': ', start);
-  return { start, end: reason < 0 ? line.length : reason };
+function rejectedOptionSpan(line: string, start: number): Span {
+  const reasonAt = line.indexOf(': ', start);
+  return { start, end: reasonAt < 0 ? line.length : reasonAt };
 }
 
-function optionAt(line: string, start: number): Span {
+function optionSpan(line: string, start: number): Span {
   const [, value] = line.slice(start).matchAll(SHELL_WORD);
   const length = value === undefined ? 0 : value.index + value[0].replace(/(?:''|:)$/, (end) => end.slice(1)).length;
-  return { start, end: Math.min(start + length, commandAt(line, start).end) };
+  return { start, end: Math.min(start + length, commandSpan(line, start).end) };
 }
 
 /** Proxmox puts a VM's `args` among the options that it generates, so all of them are judged alike. */
 export function scrubQemuCommands(line: string): Scrubbed {
   if (!line.includes(' -') && !line.startsWith('-')) return { text: line, redacted: 0 };
   return applyScrubbers(line, [
-    (text) => redactAfter(text, COMMAND, (start) => commandAt(text, start), redactCommandLine),
-    (text) => redactAfter(text, ERROR, (start) => blamedAt(text, start), redactCommandLine),
-    (text) => redactAfter(text, LONE_OPTION, (start) => optionAt(text, start), redactCommandLine),
+    (text) => redactAfter(text, COMMAND, (start) => commandSpan(text, start), redactCommandLine),
+    (text) => redactAfter(text, ERROR, (start) => rejectedOptionSpan(text, start), redactCommandLine),
+    (text) => redactAfter(text, LONE_OPTION, (start) => optionSpan(text, start), redactCommandLine),
   ]);
 }

@@ -30,18 +30,18 @@ const MAX_DEPTH = 100;
  * @param secrets the process's own secrets (token secrets, bearer tokens); those under 4 characters are ignored
  */
 export function createScrubber(secrets: readonly string[]): Scrubber {
-  const own = ownSecretPatterns(secrets);
+  const ownSecrets = ownSecretPatterns(secrets);
 
-  function text(input: string): Scrubbed {
+  function scrubText(input: string): Scrubbed {
     let redacted = 0;
     let out = input;
-    if (own !== undefined && input.length >= own.shortest) {
+    if (ownSecrets !== undefined && input.length >= ownSecrets.shortest) {
       const hide = () => {
         redacted += 1;
         return REDACTED;
       };
-      out = out.replace(own.caseless, hide);
-      if (own.exact !== undefined) out = out.replace(own.exact, hide);
+      out = out.replace(ownSecrets.caseless, hide);
+      if (ownSecrets.exact !== undefined) out = out.replace(ownSecrets.exact, hide);
     }
     const scrubbed = scrubUnmistakable(out);
     return { text: scrubbed.text, redacted: redacted + scrubbed.redacted };
@@ -50,7 +50,7 @@ export function createScrubber(secrets: readonly string[]): Scrubber {
   function value(input: unknown): { value: unknown; redacted: number } {
     let redacted = 0;
     const scrub = (s: string): string => {
-      const result = text(s);
+      const result = scrubText(s);
       redacted += result.redacted;
       return result.text;
     };
@@ -82,7 +82,7 @@ export function createScrubber(secrets: readonly string[]): Scrubber {
     return { value: walk(input, 0), redacted };
   }
 
-  return { text, value };
+  return { text: scrubText, value };
 }
 
 /**
@@ -171,21 +171,21 @@ export function scrubVisible(text: string, scrub: (visible: string) => Scrubbed)
  * placeholders. Returns the same string if nothing was found.
  */
 export function scrubFreeText(text: string): Scrubbed {
-  if (text.length < 4 || clean.has(text)) return { text, redacted: 0 };
-  const result = scrubVisible(text, (visible) => applyScrubbers(visible, FREE_TEXT));
+  if (text.length < 4 || cleanTexts.has(text)) return { text, redacted: 0 };
+  const result = scrubVisible(text, (visible) => applyScrubbers(visible, FREE_TEXT_SCRUBBERS));
   if (result.text === text && result.redacted === 0 && text.length <= MAX_CLEAN_CHARS) {
-    if (clean.size >= MAX_CLEAN_TEXTS) clean.clear();
-    clean.add(text);
+    if (cleanTexts.size >= MAX_CLEAN_TEXTS) cleanTexts.clear();
+    cleanTexts.add(text);
   }
   return result;
 }
 
 /** Short texts in which the patterns found nothing. A cluster repeats the same values for guest after guest. */
-const clean = new Set<string>();
+const cleanTexts = new Set<string>();
 const MAX_CLEAN_CHARS = 100;
 const MAX_CLEAN_TEXTS = 5_000;
 
-const FREE_TEXT = [
+const FREE_TEXT_SCRUBBERS = [
   scrubUnmistakable,
   scrubEncoded,
   scrubQuotedArgs,

@@ -7,7 +7,7 @@ import { isPasswordLabel, PASSWORD_NAME } from './labels.ts';
 const SEPARATORS = [/<\/?t[hd]\b[^<>]*>/gi, /\|/g, /\t/g, /;/g, /,/g, / {2,}/g] as const;
 
 /** The delimiter row under a Markdown table's header. */
-const RULE = /^[\s|:]*-[\s|:-]*$/;
+const DELIMITER_ROW = /^[\s|:]*-[\s|:-]*$/;
 
 /** Matches a column heading: short, with no digits or sentence punctuation. */
 const HEADING = /^[^\d.:!?]{0,30}$/;
@@ -20,19 +20,19 @@ interface Columns {
 }
 
 /** The text between separators. Empty pieces are kept, so that columns keep their position. */
-function piecesOf(text: string, { start, end }: Span, separator: RegExp): readonly Span[] {
+function splitSpan(text: string, { start, end }: Span, separator: RegExp): readonly Span[] {
   const pieces: Span[] = [];
   let from = start;
-  for (const { index, 0: found } of text.slice(start, end).matchAll(separator)) {
+  for (const { index, 0: separatorText } of text.slice(start, end).matchAll(separator)) {
     pieces.push({ start: from, end: start + index });
-    from = start + index + found.length;
+    from = start + index + separatorText.length;
   }
   return [...pieces, { start: from, end }];
 }
 
 /** Splits a row into cells, trimming whitespace, quotes, backticks and asterisks. */
-function cellsOf(text: string, row: Span, separator: RegExp): readonly Span[] {
-  return piecesOf(text, row, separator).map((piece) => {
+function splitCells(text: string, row: Span, separator: RegExp): readonly Span[] {
+  return splitSpan(text, row, separator).map((piece) => {
     const cell = text.slice(piece.start, piece.end);
     const content = cell.replace(/^[\s"'`*]+/, '');
     const start = piece.end - content.length;
@@ -41,15 +41,16 @@ function cellsOf(text: string, row: Span, separator: RegExp): readonly Span[] {
 }
 
 /** If this row is a table header with password columns, returns those columns. */
-function columnsBelow(text: string, row: Span, next: Span): Columns | undefined {
+function parseHeader(text: string, row: Span, next: Span): Columns | undefined {
   const below = text.slice(next.start, next.end);
   for (const separator of SEPARATORS) {
-    const cells = cellsOf(text, row, separator);
+    const cells = splitCells(text, row, separator);
     const names = cells.map(({ start, end }) => text.slice(start, end));
     const secret = names.flatMap((name, i) => (isPasswordLabel(name) ? [i] : []));
     if (cells.length < 2 || secret.length === 0) continue;
     const isHeading =
-      RULE.test(below) || (names.every((name) => HEADING.test(name)) && cellsOf(text, next, separator).length === cells.length);
+      DELIMITER_ROW.test(below) ||
+      (names.every((name) => HEADING.test(name)) && splitCells(text, next, separator).length === cells.length);
     if (isHeading) return { separator, count: cells.length, secret };
   }
   return undefined;
@@ -58,19 +59,19 @@ function columnsBelow(text: string, row: Span, next: Span): Columns | undefined 
 /** Redacts password columns in Markdown, HTML, CSV and space-aligned tables. */
 export function scrubTables(text: string): Scrubbed {
   if (!PASSWORD_NAME.test(text)) return { text, redacted: 0 };
-  const rows = piecesOf(text, { start: 0, end: text.length }, /<tr\b/i.test(text) ? /<tr\b/gi : /\n/g);
-  const found: Span[] = [];
+  const rows = splitSpan(text, { start: 0, end: text.length }, /<tr\b/i.test(text) ? /<tr\b/gi : /\n/g);
+  const passwords: Span[] = [];
   let columns: Columns | undefined;
   for (const [i, row] of rows.entries()) {
     const next = rows[i + 1];
-    const cells = columns === undefined ? [] : cellsOf(text, row, columns.separator);
+    const cells = columns === undefined ? [] : splitCells(text, row, columns.separator);
     if (columns === undefined || cells.length !== columns.count) {
-      columns = next === undefined ? undefined : columnsBelow(text, row, next);
+      columns = next === undefined ? undefined : parseHeader(text, row, next);
       continue;
     }
-    found.push(
+    passwords.push(
       ...columns.secret.flatMap((column) => cells[column] ?? []).filter(({ start, end }) => !isHarmless(text.slice(start, end))),
     );
   }
-  return hideSpans(text, found);
+  return hideSpans(text, passwords);
 }
