@@ -25,6 +25,10 @@ const STRAY_SELECTOR = /(?<!\p{Extended_Pictographic})[\ufe0e\ufe0f]/gu;
 
 const LONE_SURROGATE = /\p{Surrogate}/gu;
 
+const LINE_BREAK = /\r\n?|[\0\u0085\u2028\u2029\v\f]/g;
+const CONTROL_EXCEPT_WHITESPACE = /[\x01-\x08\x0e-\x1f\x7f-\x9f]/g;
+const CONTROL = /[\x01-\x1f\x7f-\x9f]/g;
+
 /**
  * Makes upstream text safe to print by removing terminal sequences, control characters and invisible characters. By default, line
  * breaks and tabs become spaces. With `multiline`, tabs are kept, and all line breaks (and the NULs between environment variables)
@@ -39,10 +43,10 @@ export function cleanText(text: string, options: { multiline?: boolean } = {}): 
     .replace(INVISIBLE, '')
     .replace(STRAY_SELECTOR, '')
     .replace(LONE_SURROGATE, '\ufffd')
-    .replace(/\r\n?|[\0\u0085\u2028\u2029\v\f]/g, '\n');
+    .replace(LINE_BREAK, '\n');
   return options.multiline === true
-    ? visible.replace(/[\x01-\x08\x0e-\x1f\x7f-\x9f]/g, '')
-    : visible.replace(/[\n\t]/g, ' ').replace(/[\x01-\x1f\x7f-\x9f]/g, '');
+    ? visible.replace(CONTROL_EXCEPT_WHITESPACE, '')
+    : visible.replace(/[\n\t]/g, ' ').replace(CONTROL, '');
 }
 
 /**
@@ -55,7 +59,8 @@ export function oneLine(text: string, max: number): string {
   if (max < 1) return '';
   let end = max - 1;
   const last = line.charCodeAt(end - 1);
-  if (last >= 0xd800 && last <= 0xdbff) end -= 1;
+  const splitsSurrogatePair = last >= 0xd800 && last <= 0xdbff;
+  if (splitsSurrogatePair) end -= 1;
   return `${line.slice(0, end).trimEnd()}…`;
 }
 

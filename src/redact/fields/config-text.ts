@@ -27,15 +27,22 @@ const STANZA_SECRET =
 const ROUTER_SECRET =
   /(\b(?:password|secret|key-string|md5|passphrase|snmp-server community|pre-?shared-key|psk)[ \t]+(?:(?:encrypted|clear|level|\d)[ \t]+)?)([^\s"'=:][^\s"']*|"[^"]*")/gi;
 
+/** Matches `name value` or `name = value`. */
+const OPTION_LINE = /^([\w./-]+)(\s*=\s*|\s+)(\S.*)$/;
+/** Options whose value can be the path of the file that holds the secret. */
+const MAY_NAME_FILE = /key|secret|cred/i;
+const ABSOLUTE_PATH = /^\/\S[^\s/]*\/\S*$/;
+const FLAG_OR_REDACTED = /^(?:\[redacted\]|0|1|true|false|yes|no|on|off)$/i;
+
 function scrubConfigLine(line: string): Scrubbed {
   const lead = LINE_LEAD.exec(line)?.[0] ?? '';
   const content = line.slice(lead.length);
-  const option = /^([\w./-]+)(\s*=\s*|\s+)(\S.*)$/.exec(content);
+  const option = OPTION_LINE.exec(content);
   if (option !== null) {
     const [, name = '', separator = '', value = ''] = option;
     const isSecret = STANZA_SECRET.test(name) || isSecretName(name);
-    const isPath = (/key|secret|cred/i.test(name) && /^\/\S[^\s/]*\/\S*$/.test(value)) || isWorkingDirectory(line, lead.length);
-    if (isSecret && !isPath && !/^(?:\[redacted\]|0|1|true|false|yes|no|on|off)$/i.test(value.trim())) {
+    const isPath = (MAY_NAME_FILE.test(name) && ABSOLUTE_PATH.test(value)) || isWorkingDirectory(line, lead.length);
+    if (isSecret && !isPath && !FLAG_OR_REDACTED.test(value.trim())) {
       return { text: `${lead}${name}${separator}${REDACTED}`, redacted: 1 };
     }
   }
@@ -57,17 +64,22 @@ const CHPASSWD_ENTRY =
 
 /** Hides the users' passwords in the `chpasswd:` block. */
 function scrubChpasswd(text: string): Scrubbed {
-  let block = -1;
+  // Undefined outside the block.
+  let blockIndent: number | undefined;
   return scrubLines(text, (line) => {
     const indent = line.search(/\S/);
-    if (/^\s*chpasswd:\s*$/.test(line)) block = indent;
-    else if (indent >= 0 && indent <= block && !line.startsWith('-', indent)) block = -1;
-    return block < 0 ? { text: line, redacted: 0 } : hideAfterPrefix(line, CHPASSWD_ENTRY, () => true);
+    const endsBlock = blockIndent !== undefined && indent >= 0 && indent <= blockIndent && !line.startsWith('-', indent);
+    if (/^\s*chpasswd:\s*$/.test(line)) blockIndent = indent;
+    else if (endsBlock) blockIndent = undefined;
+    return blockIndent === undefined ? { text: line, redacted: 0 } : hideAfterPrefix(line, CHPASSWD_ENTRY, () => true);
   });
 }
 
 const CLOUD_SECRET =
   /^([ \t]*(?:-[ \t]+)?["']?(?:hashed_|plain_text_)?(?:password|passwd|admin_pass|CRYPTED_PASSWORD_BASE64)["']?[ \t]*[:=][ \t]*)(?![|>][+-]?\d?\s*$)(\S.*)$/gim;
+
+const INSTANCE_ID = /^([ \t]*instance-id:[ \t]*)(\S+)[ \t]*$/gm;
+const YAML_BOOLEAN_OR_NULL = /^(?:true|false|null|~)\s*$/i;
 
 /**
  * Scrubs passwords, hashes, `chpasswd` lists and private host keys from generated cloud-init data. Public keys keep only their
@@ -76,9 +88,9 @@ const CLOUD_SECRET =
  */
 export function scrubCloudConfig(text: string): Scrubbed {
   const result = applyScrubbers(text, [
-    (all) => hideAfterPrefix(all, /^([ \t]*instance-id:[ \t]*)(\S+)[ \t]*$/gm, () => true),
+    (all) => hideAfterPrefix(all, INSTANCE_ID, () => true),
     scrubChpasswd,
-    (all) => hideAfterPrefix(all, CLOUD_SECRET, ({ value }) => !/^(?:true|false|null|~)\s*$/i.test(value)),
+    (all) => hideAfterPrefix(all, CLOUD_SECRET, ({ value }) => !YAML_BOOLEAN_OR_NULL.test(value)),
     scrubFreeText,
   ]);
   return { text: shortenSshKeys(result.text), redacted: result.redacted };
@@ -89,13 +101,16 @@ export function scrubGuestConfigText(text: string): Scrubbed {
   return applyScrubbers(text, [(all) => scrubLines(all, scrubGuestLine), scrubConfigText]);
 }
 
+/** Matches `name: value` or `name = value`, and captures everything before the value, the name, and the value. */
+const GUEST_SETTING = /^(\s*([\w.-]+)\s*[:=]\s*)(\S.*)$/;
+
 function scrubGuestLine(line: string): Scrubbed {
   // Lines that begin with `#` hold the guest's description, in which even colons are percent-encoded.
   if (line.startsWith('#')) {
     const result = scrubFreeText(decodePercent(line));
     return result.redacted === 0 ? { text: line, redacted: 0 } : result;
   }
-  const [, start = '', name = '', value = ''] = /^(\s*([\w.-]+)\s*[:=]\s*)(\S.*)$/.exec(line) ?? [];
+  const [, start = '', name = '', value = ''] = GUEST_SETTING.exec(line) ?? [];
   const withValue = (shownValue: string, redacted: number): Scrubbed => ({ text: start + shownValue, redacted });
   if (value === '' || value.startsWith(REDACTED)) return { text: line, redacted: 0 };
   if (name === 'sshkeys') {

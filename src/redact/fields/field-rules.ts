@@ -26,10 +26,13 @@ function isUnset(value: unknown): boolean {
   return typeof value === 'object' ? value === null : isFlag(String(value ?? ''));
 }
 
+/** Anything nested deeper is replaced by a single marker. */
+const MAX_DEPTH = 32;
+
 /** Hides a whole value at any depth; keeps its structure, empty values and boolean flags. */
 export function hideAll(value: unknown, hide: Hide, depth = 0): unknown {
   if (value === REDACTED || isUnset(value)) return value;
-  if (depth < 32) {
+  if (depth < MAX_DEPTH) {
     if (Array.isArray(value)) return value.map((item: unknown) => hideAll(item, hide, depth + 1));
     if (typeof value === 'object' && value !== null) {
       return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, hideAll(item, hide, depth + 1)]));
@@ -152,11 +155,14 @@ export const userKeys: FieldRule = perString((text, hide) => {
   return REDACTED;
 });
 
+const FINGERPRINT = /^(?:[0-9a-f]{2}:)+[0-9a-f]{2}$/i;
+/** The length of a SHA-256 fingerprint with its colons. */
+const MAX_FINGERPRINT_CHARS = 95;
+
 /** A PBS storage's `encryption-key`: keeps a fingerprint, `1` or `autogen`, but hides an actual key. */
 export const encryptionKey: FieldRule = (value, hide) => {
-  if (typeof value === 'string' && (value === 'autogen' || (value.length <= 95 && /^(?:[0-9a-f]{2}:)+[0-9a-f]{2}$/i.test(value))))
-    return value;
-  return hideAll(value, hide);
+  const isFingerprint = typeof value === 'string' && value.length <= MAX_FINGERPRINT_CHARS && FINGERPRINT.test(value);
+  return isFingerprint || value === 'autogen' ? value : hideAll(value, hide);
 };
 
 /** Ceph's `keyring`: keeps a path but hides a key. */
@@ -197,9 +203,13 @@ export const webhookHeader: FieldRule = (value, hide) => {
   return hideAll(value, hide);
 };
 
+/** Captures a URL's scheme, its authority (`user@host:port`) and what follows. */
+const URL_PARTS = /^([A-Za-z][\w+.-]*:\/\/)([^\s/?#]*)(.*)$/s;
+const HOST_AND_PORT = /^(?:\[[0-9a-f:.%]+\]|[\w.-]+)(?::\d{1,5})?$/i;
+
 /** A webhook's URL: shows only the scheme and host, because the path or query string may contain a credential. */
 export const webhookUrl: FieldRule = perString((text, hide) => {
-  const match = /^([A-Za-z][\w+.-]*:\/\/)([^\s/?#]*)(.*)$/s.exec(text);
+  const match = URL_PARTS.exec(text);
   if (match === null) {
     hide();
     return REDACTED;
@@ -207,7 +217,7 @@ export const webhookUrl: FieldRule = perString((text, hide) => {
   const [, scheme = '', authority = '', pathAndQuery = ''] = match;
   const host = authority.slice(authority.lastIndexOf('@') + 1);
   // In `http://user:pass/word@host`, what looks like the host actually includes part of the password.
-  const isHostDoubtful = pathAndQuery.includes('@') || !/^(?:\[[0-9a-f:.%]+\]|[\w.-]+)(?::\d{1,5})?$/i.test(host);
+  const isHostDoubtful = pathAndQuery.includes('@') || !HOST_AND_PORT.test(host);
   if (host === authority && !isHostDoubtful && (pathAndQuery === '' || pathAndQuery === '/')) return text;
   hide();
   return isHostDoubtful ? `${scheme}${REDACTED}` : `${scheme}${host}/${REDACTED}`;
@@ -228,7 +238,8 @@ export const proxyUrl: FieldRule = perString((text, hide) => {
   const scrubAsFreeText = scrubbedBy(scrubFreeText);
   if (loginEnd === -1) return scrubAsFreeText(text, hide);
   hide();
-  return scrubAsFreeText(`${/^\w+:\/\//.exec(text)?.[0] ?? ''}${REDACTED}${text.slice(loginEnd)}`, hide);
+  const scheme = /^\w+:\/\//.exec(text)?.[0] ?? '';
+  return scrubAsFreeText(`${scheme}${REDACTED}${text.slice(loginEnd)}`, hide);
 });
 
 /** A subscription key: shows only the product prefix (`pve2c-`). */

@@ -14,6 +14,10 @@ export function isFlag(value: string): boolean {
   return /^(?:|0|1|true|false|yes|no|on|off|none)$/i.test(value.trim());
 }
 
+/** Matches what may still belong to a value: text after a quote, or a separator and a word without `=`, which is captured. */
+const VALUE_CONTINUATION = /^(?:["'][^,;&\s\0]*|[,;&]([^,;&\s\0=]+))(?=[,;&\s\0]|$)/;
+const MAX_LOOKAHEAD_CHARS = 1024;
+
 /**
  * Redacts the secret values in a property string (`a=b,c=d`, also separated by `;`, spaces or NULs): `vers=3,password=x,soft`
  * becomes `vers=3,password=[redacted],soft`.
@@ -33,14 +37,18 @@ export function redactPropertyString(
     const nameAt = match.index + separator.length + quote.length;
     if (isWorkingDirectory(text, nameAt)) continue;
     out += text.slice(position, nameAt + name.length + 1) + REDACTED;
-    position = match.index + whole.length;
-    // The secret may contain a comma or quote, so also hide what follows, up to the next `name=` or known flag.
-    for (;;) {
-      const more = /^(?:["'][^,;&\s\0]*|[,;&]([^,;&\s\0=]+))(?=[,;&\s\0]|$)/.exec(text.slice(position, position + 1024));
-      if (more === null || MOUNT_FLAGS.test(more[1] ?? '')) break;
-      position += more[0].length;
-    }
+    position = findEndOfSecret(text, match.index + whole.length);
     redacted += 1;
   }
   return { text: out + text.slice(position), redacted };
+}
+
+/** Extends a secret value up to the next `name=` or known flag, because the secret may contain a comma or a quote. */
+function findEndOfSecret(text: string, valueEnd: number): number {
+  let end = valueEnd;
+  for (;;) {
+    const continuation = VALUE_CONTINUATION.exec(text.slice(end, end + MAX_LOOKAHEAD_CHARS));
+    if (continuation === null || MOUNT_FLAGS.test(continuation[1] ?? '')) return end;
+    end += continuation[0].length;
+  }
 }

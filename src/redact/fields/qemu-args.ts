@@ -31,11 +31,13 @@ export function redactArgs(args: string): Scrubbed {
   return redactOptions(args, (option, word) => redactValue(option, word, isHarmlessPart));
 }
 
+const STARTS_JSON_OBJECT = /^'?\{"/;
+
 /** Like {@link redactArgs}, but also shows the kinds of options that Proxmox generates. */
 export function redactCommandLine(options: string): Scrubbed {
   const isShown: IsPartShown = (...part) => isHarmlessPart(...part) || isGeneratedPart(...part);
   return redactOptions(options, (option, word) =>
-    /^'?\{"/.test(word) ? redactJson(option, word) : redactValue(option, word, isShown),
+    STARTS_JSON_OBJECT.test(word) ? redactJson(option, word) : redactValue(option, word, isShown),
   );
 }
 
@@ -58,17 +60,21 @@ function redactOptions(args: string, redact: (option: string, word: string) => s
 /** A string in JSON, with its key if it has one. */
 const JSON_STRING = /(?:"([\w.-]{1,80})": ?)?"((?:[^"\\]|\\.)*)(?:"(?=(:?))|\\?$)/gs;
 
+const CEPH_AUTH_MODE = /^(?:cephx|none)$/;
+
 function redactJson(option: string, word: string): string {
   return word.replace(JSON_STRING, (whole, key: string | undefined, value: string, colon: string | undefined) => {
-    if (key === undefined) return colon === ':' || /^(?:cephx|none)$/.test(value) ? whole : `"${REDACTED}"`;
+    if (key === undefined) return colon === ':' || CEPH_AUTH_MODE.test(value) ? whole : `"${REDACTED}"`;
     return isGeneratedValue(option, key, value) ? whole : `"${key}":"${REDACTED}"`;
   });
 }
 
+const QUOTED_WORD = /^(["'])([^"']*)\1$/;
+
 function redactValue(option: string, word: string, isShown: IsPartShown): string {
   // A doubled comma belongs to a value, so the parts can't be told apart by splitting.
   if (word.includes(',,')) return REDACTED;
-  const [, quote = '', value = word] = /^(["'])([^"']*)\1$/.exec(word) ?? [];
+  const [, quote = '', value = word] = QUOTED_WORD.exec(word) ?? [];
   const shown: string[] = [];
   for (const [index, part] of value.split(',').entries()) {
     shown.push(isShown(option, part, index === 0) ? part : (NAMED_KEY.exec(part)?.[0] ?? '') + REDACTED);

@@ -17,17 +17,26 @@ const NAMING_KEY = new RegExp(
 const FLAG_OR_NUMBER = /^(?:on|off|true|false|auto|0x[\da-f]{1,16}|-?\d{1,12}[kmgt]?)$/i;
 const WORD = /^[\w./:@+[\]-]{1,200}$/;
 
+const ON_OR_OFF = /^o(?:n|ff)$/;
+/** Keys that take arbitrary data, so that even a number may be a secret. */
+const DATA_KEY = /^(?:data|string|value)$/;
+
 export function isGeneratedValue(option: string, key: string, value: string): boolean {
-  if (FLAG_OR_NUMBER.test(value)) return /^o(?:n|ff)$/.test(value) || !(isSecretName(key) || /^(?:data|string|value)$/.test(key));
+  if (ON_OR_OFF.test(value)) return true;
+  if (FLAG_OR_NUMBER.test(value)) return !isSecretName(key) && !DATA_KEY.test(key);
   // A disk has a serial number, but the one in SMBIOS is a common way to pass cloud-init an address.
   if (key === 'serial') return option !== 'smbios';
   return NAMING_KEY.test(key);
 }
 
+const KEY_AND_VALUE = /^([A-Za-z][\w.-]{0,79})=(.*)$/s;
+/** Flags without a value, as in `-vnc unix:/path,password`. */
+const BARE_FLAG = /^(?:server|nowait|x509|password)$/;
+
 /** @param part one of the value's comma-separated parts */
 export function isGeneratedPart(option: string, part: string, isFirst: boolean): boolean {
   if (GUEST_DATA_OPTION.test(option)) return option === 'fw_cfg' && part.startsWith('name=');
-  const [, key, value = ''] = /^([A-Za-z][\w.-]{0,79})=(.*)$/s.exec(part) ?? [];
+  const [, key, value = ''] = KEY_AND_VALUE.exec(part) ?? [];
   if (key !== undefined) return isGeneratedValue(option, key, value);
-  return (isFirst && WORD.test(part)) || /^(?:server|nowait|x509|password)$/.test(part);
+  return (isFirst && WORD.test(part)) || BARE_FLAG.test(part);
 }

@@ -133,12 +133,17 @@ const RULES_BY_OPTION: ReadonlyMap<string, ValueRule> = new Map(
   }),
 );
 
+const KEY_AND_VALUE = /^([A-Za-z][\w.-]{0,79})=(.*)$/s;
+
 /** @param part one of the value's comma-separated parts, such as `host` or `kvm=off` */
 export function isHarmlessPart(option: string, part: string, isFirst: boolean): boolean {
   const rule = RULES_BY_OPTION.get(option);
   if (rule === undefined) return false;
-  const [, key, value = ''] = /^([A-Za-z][\w.-]{0,79})=(.*)$/s.exec(part) ?? [];
-  if (key === undefined) return (isFirst ? rule.first : rule.bare)?.test(part) === true;
+  const [, key, value = ''] = KEY_AND_VALUE.exec(part) ?? [];
+  if (key === undefined) {
+    const pattern = isFirst ? rule.first : rule.bare;
+    return pattern?.test(part) === true;
+  }
   if (FLAG.test(value)) return true;
   if (rule.hasProperties === true && NUMBER.test(value)) return !isSecretName(key.split('.').at(-1) ?? key);
   return rule.keys?.some(([keys, pattern]) => keys.split(' ').includes(key) && pattern.test(value)) === true;

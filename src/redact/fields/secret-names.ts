@@ -59,9 +59,10 @@ export function isSecretName(name: string): boolean {
   const last = words.at(-1);
   if (last === undefined) return false;
   // `secret_id` (AppRole) and `access_key_id` (AWS) are the only names ending in `id` that count as secret.
-  if (METADATA_WORDS.has(last) && !(last === 'id' && words.at(-2) === 'secret')) {
-    return last === 'id' && words.at(-2) === 'key' && words.at(-3) === 'access';
-  }
+  const isSecretId = last === 'id' && words.at(-2) === 'secret';
+  const isAccessKeyId = last === 'id' && words.at(-2) === 'key' && words.at(-3) === 'access';
+  if (isAccessKeyId) return true;
+  if (METADATA_WORDS.has(last) && !isSecretId) return false;
   return words.some((word, index) => {
     if (isSecretWord(word)) return true;
     if (word !== 'key' && word !== 'keys') return false;

@@ -30,11 +30,12 @@ function scrubPem(text: string): Scrubbed {
   for (const { index: start, 0: begin } of text.matchAll(PEM_BEGIN)) {
     if (start < (keys.at(-1)?.end ?? 0)) continue;
     while (ends[0] !== undefined && ends[0] < start) ends.shift();
-    const [end = Number.POSITIVE_INFINITY] = ends;
+    const end = ends[0];
+    const hasEndLine = end !== undefined && end - start <= MAX_PEM_LENGTH;
     // If the END line is missing, hide the lines that look like key data but keep the text after them.
     PEM_BODY_WITHOUT_END.lastIndex = start + begin.length;
-    const body = PEM_BODY_WITHOUT_END.exec(text)?.[0].length ?? 0;
-    keys.push({ start, end: end - start <= MAX_PEM_LENGTH ? end : start + begin.length + body });
+    const bodyLength = PEM_BODY_WITHOUT_END.exec(text)?.[0].length ?? 0;
+    keys.push({ start, end: hasEndLine ? end : start + begin.length + bodyLength });
   }
   return hideSpans(text, keys);
 }

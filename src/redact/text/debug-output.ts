@@ -51,7 +51,11 @@ function isPasswordOfAccount(candidate: Candidate): boolean {
   if (!mayBeSecret(candidate)) return false;
   if (looksLikePassword(value)) return true;
   if (/^login/i.test(before)) return false;
-  return before.includes(REDACTED) || /^['"]/.test(value) || /\b(?:using|with) $/i.test(lead) || / are \S+ $/.test(before);
+  const isAccountHidden = before.includes(REDACTED);
+  const isQuoted = /^['"]/.test(value);
+  if (isAccountHidden || isQuoted) return true;
+  // As in `using credentials bob x` and `credentials are bob x`.
+  return /\b(?:using|with) $/i.test(lead) || / are \S+ $/.test(before);
 }
 
 const MENTION = new RegExp(CREDENTIAL_WORDS, 'i');

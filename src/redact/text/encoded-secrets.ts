@@ -22,9 +22,11 @@ function isEscapedSecret(word: string): boolean {
   return word.includes('%') && holdsSecret(decodePercent(decodePercent(word.replaceAll('+', ' '))));
 }
 
+const MIN_ENCODED_CHARS = 40;
+
 /** Hides tickets, API tokens, password hashes and private keys that are written in base64, in hex or with percent signs. */
 export function scrubEncoded(text: string): Scrubbed {
-  if (text.length < 40) return { text, redacted: 0 };
+  if (text.length < MIN_ENCODED_CHARS) return { text, redacted: 0 };
   return applyScrubbers(text, [
     (all) => hideWords(all, BASE64_OR_HEX, isEncodedSecret),
     (all) => (all.includes('%') ? hideWords(all, PERCENT_ENCODED, isEscapedSecret) : { text: all, redacted: 0 }),

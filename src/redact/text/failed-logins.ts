@@ -37,13 +37,20 @@ const ABOUT_LOGIN = /sshd|dropbear|\bpam_|\blog-?in|\bauth|password|\bsu(?:do)?\
 
 function shouldHideUnknownName({ value, rest }: Candidate, isAboutLogin: boolean): boolean {
   // Other programs end a line like this, too, and it is their reason: `unknown user 'ceph' in statoverride file`.
-  if (value === rest && !isAboutLogin) return false;
+  const endsLine = value === rest;
+  if (endsLine && !isAboutLogin) return false;
   return !COMMON_NAME.test(value);
 }
 
+/** Matches `bob`, `bob@pve` and `bob@pve!token`. */
+const ACCOUNT_NAME = /^[a-z_][a-z\d._-]*\$?(?:@[\w.-]+)*(?:![\w.-]+)?$/;
+const LETTERS_BETWEEN_DIGITS = /\d[a-z]+\d/;
+/** Matches `two words` and `Summer24`. */
+const SPACE_OR_CAPITAL_THEN_DIGIT = /\s|[A-Z][^A-Z\d]*\d/;
+
 function looksLikeMisplacedPassword({ value }: Candidate): boolean {
-  const isName = /^[a-z_][a-z\d._-]*\$?(?:@[\w.-]+)*(?:![\w.-]+)?$/.test(value) && !/\d[a-z]+\d/.test(value);
-  return !isName && (looksLikePassword(value) || /\s|[A-Z][^A-Z\d]*\d/.test(value));
+  const isName = ACCOUNT_NAME.test(value) && !LETTERS_BETWEEN_DIGITS.test(value);
+  return !isName && (looksLikePassword(value) || SPACE_OR_CAPITAL_THEN_DIGIT.test(value));
 }
 
 export function scrubFailedLogins(line: string): Scrubbed {

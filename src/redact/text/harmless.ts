@@ -42,6 +42,9 @@ const MAX_LENGTH = 256;
 /** So much of a remark is searched for a password. A long line can hold a remark every few words. */
 const MAX_REMARK_CHARS = 500;
 
+const TRAILING_PUNCTUATION = /[.,;:!?)\]]{1,8}$/;
+const FIRST_WORD = /^[\p{L}']+(?=[\s.,;)]|$)/u;
+
 /**
  * Whether a value is safe to show.
  * @param rest the text from the value to the end of its line
@@ -49,9 +52,9 @@ const MAX_REMARK_CHARS = 500;
 export function isHarmless(value: string, rest: string = value): boolean {
   if (value === '' || value.startsWith(REDACTED)) return true;
   if (value.length > MAX_LENGTH) return false;
-  if (STATES.has(value.replace(/[.,;:!?)\]]{1,8}$/, '').toLowerCase())) return true;
+  if (STATES.has(value.replace(TRAILING_PUNCTUATION, '').toLowerCase())) return true;
   if (KEY_FILE.test(value) || PLACEHOLDER.test(value) || PLACEHOLDER.test(rest) || ERROR_MESSAGE.test(rest)) return true;
-  const [firstWord = ''] = /^[\p{L}']+(?=[\s.,;)]|$)/u.exec(rest) ?? [];
+  const [firstWord = ''] = FIRST_WORD.exec(rest) ?? [];
   return SENTENCE_WORDS.has(firstWord.toLowerCase()) && !rest.slice(0, MAX_REMARK_CHARS).split(/\s+/).some(looksLikePassword);
 }
 
@@ -62,9 +65,13 @@ export function isHarmless(value: string, rest: string = value): boolean {
 const ORDINARY =
   /^(?:[\d.,:/-]+[a-z%°]{0,4}|v?\d+(?:\.\d+)+\S*|\p{L}+[-_/.]?\d+|(?:[\p{L}\d_-]+[.@])+[\p{L}\d-]+|~?\.{0,2}\/\S*|-\S*|\S*:\/\/\S*|[0-9a-f]{2}(?::[0-9a-f]{2}){3,})$/iu;
 
+const SURROUNDING_PUNCTUATION = /^["'`*([«„“]+|["'`*)\].,;:»”“]{1,8}$/g;
+const MIN_PASSWORD_CHARS = 5;
+const LETTER_AFTER_DIGIT_OR_SYMBOL = /\d[\p{L}_-]*\p{L}|[#$%&+?@^!§]/u;
+
 /** Whether a word looks like a password rather than prose: `kx82ja`, `Winter#2023`; not `pve1`, `2024-05-01`, `DL380`. */
 export function looksLikePassword(word: string): boolean {
-  const bare = word.replace(/^["'`*([«„“]+|["'`*)\].,;:»”“]{1,8}$/g, '');
-  if (bare.length < 5 || ORDINARY.test(bare)) return false;
-  return /\d[\p{L}_-]*\p{L}|[#$%&+?@^!§]/u.test(bare) && /\p{L}/u.test(bare);
+  const bare = word.replace(SURROUNDING_PUNCTUATION, '');
+  if (bare.length < MIN_PASSWORD_CHARS || ORDINARY.test(bare)) return false;
+  return LETTER_AFTER_DIGIT_OR_SYMBOL.test(bare) && /\p{L}/u.test(bare);
 }

@@ -59,7 +59,8 @@ export function sealJournal(items: readonly unknown[], redact: (text: string) =>
 /** Some rules go by who logged a line, so a message is redacted together with its head. */
 function sealMessage(message: string, { program, pid }: RawLine, redact: (text: string) => string): SealedText {
   return new SealedText(message, (raw) => {
-    const head = program === undefined ? '' : `${program}${pid === undefined ? '' : `[${pid}]`}: `;
+    const pidSuffix = pid === undefined ? '' : `[${pid}]`;
+    const head = program === undefined ? '' : `${program}${pidSuffix}: `;
     const line = redact(head + raw);
     return line.startsWith(head) ? line.slice(head.length) : line;
   });

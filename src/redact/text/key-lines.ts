@@ -13,10 +13,14 @@ function isKeyMaterial(word: string): boolean {
   return looksLikeToken(word, 0) || (/AAAA/.test(word) && /[g-z]/.test(word));
 }
 
+const MIN_FULL_WIDTH_CHARS = 60;
+/** The word before a public key, such as `ssh-ed25519`. */
+const PUBLIC_KEY_TYPE = /(?:ssh|ecdsa)-\S+$/;
+
 /** Hides a full line of a key, which can be told without the lines around it. A certificate's lines look the same, and go too. */
 export function scrubKeyLine(line: string): Scrubbed {
-  if (line.length < 60) return { text: line, redacted: 0 };
-  return hideAfterPrefix(line, FULL_WIDTH, ({ value, lead }) => isKeyMaterial(value) && !/(?:ssh|ecdsa)-\S+$/.test(lead));
+  if (line.length < MIN_FULL_WIDTH_CHARS) return { text: line, redacted: 0 };
+  return hideAfterPrefix(line, FULL_WIDTH, ({ value, lead }) => isKeyMaterial(value) && !PUBLIC_KEY_TYPE.test(lead));
 }
 
 /** How many lines of a log one key can span, with other programs' lines in between. */
@@ -27,6 +31,9 @@ const ONLY_WORD = /(^\s*["']?|[:\]>|+\d] {1,8}["']?|\becho ["']?)([\w+/=-]+)(?=(
 const PADDED_BASE64 = /^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/;
 const END_LINE = /(?<![\w+/=])[\w+/=]*-----END [A-Z0-9 ]{1,60}-----/;
 const MIN_KEY_PART_CHARS = 12;
+
+/** The lines of a log. An item that isn't a line is undefined. */
+type Lines = readonly (string | undefined)[];
 
 /** Spares most lines the patterns. In a full line, base64 fills all of the last 60 characters but for the marks after it. */
 function mayShowKey(line: string): boolean {
@@ -44,27 +51,48 @@ export function withoutKeyPart(line: string): string {
  *
  * @param lines undefined for an item that is no line
  */
-export function keyLinesIn(lines: readonly (string | undefined)[]): ReadonlySet<number> {
-  const found = new Set<number>();
-  const wordAt = (at: number): string => ONLY_WORD.exec(lines[at]?.slice(-200) ?? '')?.[2] ?? '';
-  let from = 0;
+export function keyLinesIn(lines: Lines): ReadonlySet<number> {
+  const keyLines = new Set<number>();
+  let previousEnd = 0;
+  // The last index that the latest BEGIN line can reach, or -1 if no key is open.
   let openUntil = -1;
-  for (const [at, line] of lines.entries()) {
-    if (line === undefined || (at > openUntil && !mayShowKey(line))) continue;
+  for (const [index, line] of lines.entries()) {
+    if (line === undefined || (index > openUntil && !mayShowKey(line))) continue;
     if (closesPrivateKey(line) && !line.includes('-----BEGIN')) {
-      for (let back = Math.max(from, at - MAX_KEY_LINES); back < at; back += 1) {
-        const word = wordAt(back);
-        if (looksLikeToken(word, MIN_KEY_PART_CHARS) || (back === at - 1 && word !== '')) found.add(back);
-      }
-      found.add(at);
-      from = at;
+      for (const part of findPartsBeforeEnd(lines, previousEnd, index)) keyLines.add(part);
+      keyLines.add(index);
+      previousEnd = index;
       openUntil = -1;
     }
-    if (at <= openUntil && wordAt(at).length >= MIN_KEY_PART_CHARS) found.add(at);
-    if (opensPrivateKey(line)) openUntil = at + MAX_KEY_LINES;
-    if (scrubKeyLine(line).redacted === 0) continue;
-    const next = [at + 1, at + 2, at + 3].find((later) => wordAt(later) !== '');
-    if (next !== undefined && PADDED_BASE64.test(wordAt(next))) found.add(next);
+    if (index <= openUntil && onlyWordAt(lines, index).length >= MIN_KEY_PART_CHARS) keyLines.add(index);
+    if (opensPrivateKey(line)) openUntil = index + MAX_KEY_LINES;
+    const isFullWidth = scrubKeyLine(line).redacted > 0;
+    const lastPart = isFullWidth ? findLastPartAfter(lines, index) : undefined;
+    if (lastPart !== undefined) keyLines.add(lastPart);
   }
-  return found;
+  return keyLines;
+}
+
+/** Returns the indexes of the lines above an END line that look like parts of its key. Any single word directly above it counts. */
+function findPartsBeforeEnd(lines: Lines, previousEnd: number, end: number): readonly number[] {
+  const parts: number[] = [];
+  for (let index = Math.max(previousEnd, end - MAX_KEY_LINES); index < end; index += 1) {
+    const word = onlyWordAt(lines, index);
+    if (looksLikeToken(word, MIN_KEY_PART_CHARS) || (index === end - 1 && word !== '')) parts.push(index);
+  }
+  return parts;
+}
+
+/** Returns the index of what may be the key's last line, among the three that follow a full-width line. */
+function findLastPartAfter(lines: Lines, index: number): number | undefined {
+  const next = [index + 1, index + 2, index + 3].find((later) => onlyWordAt(lines, later) !== '');
+  return next !== undefined && PADDED_BASE64.test(onlyWordAt(lines, next)) ? next : undefined;
+}
+
+/** How much of the end of a line is searched for its word. */
+const MAX_SEARCHED_CHARS = 200;
+
+/** Returns the single word after a line's prefix, or `''` if the line has another form. */
+function onlyWordAt(lines: Lines, index: number): string {
+  return ONLY_WORD.exec(lines[index]?.slice(-MAX_SEARCHED_CHARS) ?? '')?.[2] ?? '';
 }

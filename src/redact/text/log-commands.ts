@@ -43,19 +43,32 @@ interface Argument {
   readonly writtenTo: string | undefined;
 }
 
+/** Matches `--password-command`, whose value is a command that prints the password. */
+const PASSWORD_COMMAND_OPTION = /pass(?:word|phrase)?-?command$/;
+const SMALL_NUMBER = /^\d{1,3}$/;
+const MIXED_CASE_WITH_DIGIT = /^(?=.*[a-z])(?=.*[A-Z])(?=.*\d)[^/=]{8,64}$/;
+const LOGIN_OPTION = /^--?(?:u|user|auth|login)$/;
+/** Matches `bob:hunter22`, but not a user and a group, such as `backup:backup`. */
+const ACCOUNT_AND_PASSWORD = /^([\w.@-]{1,64}):(?!\1$|\d{1,5}$|\/)\S{6,}$/;
+const HEX_ID = /^[\da-f]{20,48}$/;
+
 function isPassword({ value, program, previous, writtenTo }: Argument): boolean {
   if (value.includes(REDACTED) || isHarmless(value)) return false;
   if (looksChosen(value)) return true;
   if (writtenTo !== undefined && /^(?:echo|printf)$/.test(program)) return SECRET_FILE.test(writtenTo);
-  if (/pass(?:word|phrase)?-?command$/.test(previous)) return /^(?:echo|printf) /.test(value);
+  if (PASSWORD_COMMAND_OPTION.test(previous)) return /^(?:echo|printf) /.test(value);
   if (TAKES_TEXT.test(program) || /^[/-]/.test(value)) return false;
-  if (takesPassword(previous)) return !/^\d{1,3}$/.test(value);
-  if (/^-[pP]$/.test(previous)) return /^(?=.*[a-z])(?=.*[A-Z])(?=.*\d)[^/=]{8,64}$/.test(value);
+  if (takesPassword(previous)) return !SMALL_NUMBER.test(value);
+  if (/^-[pP]$/.test(previous)) return MIXED_CASE_WITH_DIGIT.test(value);
   // An account and its password, but not a user and a group.
-  if (/^--?(?:u|user|auth|login)$/.test(previous)) return /^([\w.@-]{1,64}):(?!\1$|\d{1,5}$|\/)\S{6,}$/.test(value);
-  const isId = UUID.test(value) || /^[\da-f]{20,48}$/.test(value);
+  if (LOGIN_OPTION.test(previous)) return ACCOUNT_AND_PASSWORD.test(value);
+  const isId = UUID.test(value) || HEX_ID.test(value);
   return isId && (HANDLES_TOKENS.test(program) || HANDLES_TOKENS.test(previous));
 }
+
+/** Splits `--name="value"` into its opening (`--name="`) and its value. The name and the quotes are optional. */
+const ARGUMENT_PARTS = /^((?:[\w-]{1,64}=)?["']?)(.*?)["']?$/s;
+const MAX_PROGRAM_CHARS = 64;
 
 export function scrubLoggedCommand(line: string): Scrubbed {
   const command = commandIn(line);
@@ -64,10 +77,10 @@ export function scrubLoggedCommand(line: string): Scrubbed {
   const wordAt = (at: number): string => words[at]?.[0] ?? '';
   const passwords: Span[] = [];
   for (const [at, { 0: word, index }] of words.entries()) {
-    const [, opening = '', value = ''] = /^((?:[\w-]{1,64}=)?["']?)(.*?)["']?$/s.exec(word) ?? [];
+    const [, opening = '', value = ''] = ARGUMENT_PARTS.exec(word) ?? [];
     const writtenTo = /^>{1,2}$/.test(wordAt(at + 1)) ? wordAt(at + 2) : undefined;
     // The program's name is judged again for each argument, so only its end is passed on.
-    const argument = { value, program: wordAt(0).slice(-64), previous: wordAt(at - 1), writtenTo };
+    const argument = { value, program: wordAt(0).slice(-MAX_PROGRAM_CHARS), previous: wordAt(at - 1), writtenTo };
     const start = command.start + index + opening.length;
     if (isPassword(argument)) passwords.push({ start, end: start + value.length });
   }

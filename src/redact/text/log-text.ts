@@ -22,12 +22,15 @@ const SCRUB_BY_POSITION = [
 ];
 const SCRUB_BY_APPEARANCE = [scrubLoggedUrls, scrubLoggedValues, scrubLoggedCommand, scrubDebugOutput];
 
+/** A shorter text gets only the rules for free text. */
+const MIN_LOG_CHARS = 10;
+
 /**
  * Scrubs what programs have logged: a line of a log, or a task's status. Beyond the rules for free text, it hides values by where
  * they stand and how they look. Fingerprints, UPIDs, digests, volume ids and the UUIDs of disks stay.
  */
 export function scrubLogText(text: string): Scrubbed {
-  if (text.length < 10) return scrubFreeText(text);
+  if (text.length < MIN_LOG_CHARS) return scrubFreeText(text);
   return applyScrubbers(text, [
     (all) => scrubLines(all, (line) => applyScrubbers(line, SCRUB_BY_POSITION)),
     scrubFreeText,

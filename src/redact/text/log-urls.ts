@@ -30,20 +30,27 @@ const FILE_NAME = /\.[a-z][a-z\d]{1,6}$/i;
 const MANY_CAPITALS = /^(?=[\w-]{10,64}$)(?=.*[a-z])(?:[^A-Z]*[A-Z]){3}/;
 const DIGEST = /^(?:[\da-f]{40}|[\da-f]{64})$/;
 
+const MIN_TOKEN_CHARS = 10;
+const MIN_WEBHOOK_ID_CHARS = 12;
+
 function isSecretSegment(segments: readonly string[], index: number): boolean {
   const segment = decodePercent(segments[index] ?? '');
   const before = segments.slice(Math.max(0, index - 3), index);
   if (UPID_OR_LABELLED_DIGEST.test(segment)) return false;
-  if (FILE_NAME.test(segment)) return segment.split('.').some((part) => looksLikeToken(part, 10));
+  if (FILE_NAME.test(segment)) return segment.split('.').some((part) => looksLikeToken(part, MIN_TOKEN_CHARS));
   if (/^[\da-f-]+$/i.test(segment) && before.some((name) => TAKES_DIGEST.test(name))) return false;
   if (DIGEST.test(segment) && FILE_NAME.test(segments.at(-1) ?? '')) return false;
   // Home Assistant and others let people choose a webhook's id, and it is the only credential.
-  if (before.at(-1) === 'webhook' && segment.length >= 12) return true;
+  if (before.at(-1) === 'webhook' && segment.length >= MIN_WEBHOOK_ID_CHARS) return true;
   if (TAKES_KEY.test(before.at(-1) ?? '') && MANY_CAPITALS.test(segment)) return true;
   // A short abbreviation has as many odd pairs of letters as a key.
   const isLikelyPlace = (index === 1 && /[A-Z\d]/.test(segment)) || before.some((name) => TAKES_KEY.test(name));
-  return looksRandom(segment, isLikelyPlace ? 6 : 8) || looksLikeToken(segment, 10);
+  const minRandomChars = isLikelyPlace ? 6 : 8;
+  return looksRandom(segment, minRandomChars) || looksLikeToken(segment, MIN_TOKEN_CHARS);
 }
+
+/** Splits the punctuation of the surrounding sentence off a path. */
+const PATH_AND_PUNCTUATION = /^(.*?)([)\].,;:]{0,4})$/;
 
 function scrubPaths(line: string): Scrubbed {
   let redacted = 0;
@@ -54,8 +61,9 @@ function scrubPaths(line: string): Scrubbed {
   const text = line.replace(URL_PATH, (url, origin: string, scheme = 'https', host = '', afterOrigin: string) => {
     // The paths of Proxmox's API hold only names and ids.
     if (STORAGE_SCHEME.test(scheme) || afterOrigin.startsWith('/api2/')) return url;
-    const hasToken = !NETWORK_SCHEME.test(scheme) && looksRandom(host, host.includes('.') ? 16 : 8);
-    const [, path = '', punctuation = ''] = /^(.*?)([)\].,;:]{0,4})$/.exec(afterOrigin) ?? [];
+    const minRandomChars = host.includes('.') ? 16 : 8;
+    const hasToken = !NETWORK_SCHEME.test(scheme) && looksRandom(host, minRandomChars);
+    const [, path = '', punctuation = ''] = PATH_AND_PUNCTUATION.exec(afterOrigin) ?? [];
     const separator = path.includes('\\/') ? '\\/' : '/';
     const segments = path.split(separator);
     const shown = segments.map((segment, index) =>
@@ -77,7 +85,7 @@ function isSecretValue({ value, before }: Candidate): boolean {
   if (isSecretParameter(name)) return true;
   const decoded = decodePercent(value);
   if (HARMLESS_PARAMETER.test(name) || UPID_OR_LABELLED_DIGEST.test(decoded)) return false;
-  return looksLikeToken(decoded, 10) || (looksRandom(decoded) && !FILE_NAME.test(decoded));
+  return looksLikeToken(decoded, MIN_TOKEN_CHARS) || (looksRandom(decoded) && !FILE_NAME.test(decoded));
 }
 
 export function scrubLoggedUrls(line: string): Scrubbed {

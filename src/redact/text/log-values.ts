@@ -30,14 +30,20 @@ const NAME_THEN_VALUE = new RegExp(
 /** A path, an address or a number names a secret or counts something. */
 const REFERENCE = /^(?:[~.]{0,2}\/[\w.@/-]*$|[a-z]+:\/\/|\d{1,5}$|[^\s@!]+@[\w.-]+(?:![\w.-]+)?$)/;
 
+/** From this length, what looks like both a reference and a token is treated as a token. */
+const MIN_PATH_LIKE_TOKEN_CHARS = 20;
+
 function mayBeSecret({ value, rest }: Candidate): boolean {
-  if (/^cat \//.test(rest)) return false;
-  return !isHarmless(value, rest) && !(REFERENCE.test(value) && !looksLikeToken(value, 20));
+  const readsFile = /^cat \//.test(rest);
+  if (readsFile || isHarmless(value, rest)) return false;
+  return !REFERENCE.test(value) || looksLikeToken(value, MIN_PATH_LIKE_TOKEN_CHARS);
 }
 
 function leadingName(before: string): string {
   return /^[\w./-]+/.exec(before)?.[0] ?? '';
 }
+
+const USER_AND_PASSWORD = /^[\w.@-]+:[^:]+$/;
 
 function isSecretAssignment(candidate: Candidate): boolean {
   const { before, rest, value } = candidate;
@@ -46,7 +52,7 @@ function isSecretAssignment(candidate: Candidate): boolean {
   if (meaning === 'secret') return mayBeSecret(candidate) && !isWorkingDirectory(before + rest, 0);
   // In lower case, `key=` and `auth=` often name a setting or a method.
   const isVariable = /^[A-Z]/.test(name);
-  return meaning === 'suspect' && mayBeSecret(candidate) && (isVariable || /^[\w.@-]+:[^:]+$/.test(value));
+  return meaning === 'suspect' && mayBeSecret(candidate) && (isVariable || USER_AND_PASSWORD.test(value));
 }
 
 function isSecretHeader(candidate: Candidate): boolean {
@@ -74,12 +80,18 @@ function isPath(word: string): boolean {
   return word.includes('/') && (/[._~-]/.test(word) || ROOT_FOLDER.test(word));
 }
 
+const ENDS_IN_PATH = /\/[^\s"'=?&/]*$/;
+const MIN_RANDOM_CHARS = 12;
+/** Matches 20 or more letters and digits, perhaps after a prefix such as `tk_`. */
+const API_KEY = /^(?:[a-z]{2,8}[-_.])?[A-Za-z\d]{20,}$/;
+
 function isSecretWord(value: string, lead: string, isCommand: boolean): boolean {
   // What follows a percent sign or a path is the rest of an escape or of that path.
-  if (isPath(value) || lead.endsWith('%') || /\/[^\s"'=?&/]*$/.test(lead)) return false;
+  if (isPath(value) || lead.endsWith('%') || ENDS_IN_PATH.test(lead)) return false;
   const word = value.replace(/={1,2}$/, '');
-  const isToken = looksLikeToken(word, isCommand ? 10 : 16);
-  if (!isToken && !looksRandom(word, 12)) return false;
+  const minTokenChars = isCommand ? 10 : 16;
+  const isToken = looksLikeToken(word, minTokenChars);
+  if (!isToken && !looksRandom(word, MIN_RANDOM_CHARS)) return false;
   if (PUBLIC_KEY_TYPE.test(lead)) return false;
   const [, qualifier = '', name = '', separator = ''] = LABEL.exec(lead) ?? [];
   const meaning = meaningOf(name.startsWith('key') ? `${qualifier} ${name}` : name);
@@ -89,7 +101,7 @@ function isSecretWord(value: string, lead: string, isCommand: boolean): boolean 
   // Proxmox prints a new API token's secret under this name.
   if (name === 'value' && UUID.test(word)) return true;
   const isSetting = ENDS_IN_SETTING_NAME.test(lead) || (isCommand && separator.startsWith('=') && !name.startsWith('-'));
-  return isSetting && !KEY_ID.test(word) && (UUID.test(word) || /^(?:[a-z]{2,8}[-_.])?[A-Za-z\d]{20,}$/.test(word));
+  return isSetting && !KEY_ID.test(word) && (UUID.test(word) || API_KEY.test(word));
 }
 
 export function scrubQuotedAssignments(line: string): Scrubbed {

@@ -41,10 +41,9 @@ function isPasswordInPair({ value, rest, before, lead }: Candidate): boolean {
   const isKnownAccount = KNOWN_ACCOUNT.test(before);
   if (LOGIN_BEFORE.test(lead) || (isKnownAccount && LOGIN.test(lead)))
     return looksLikePassword(value) || standsAlone(value, rest);
-  return (
-    isKnownAccount &&
-    (looksLikePassword(value) || DEFAULT_PASSWORD.test(value) || (lead.endsWith('(') && rest.startsWith(')', value.length)))
-  );
+  if (!isKnownAccount) return false;
+  const isInBrackets = lead.endsWith('(') && rest.startsWith(')', value.length);
+  return looksLikePassword(value) || DEFAULT_PASSWORD.test(value) || isInBrackets;
 }
 
 /** Whether the value ends its line, apart from closing punctuation or a trailing comment. */
@@ -68,16 +67,18 @@ const QUOTED = new RegExp(
   'gi',
 );
 
+/** Matches `root`, `test`, and a digit with three characters before or after it. */
+const WEAK_PASSWORD = /\d.{3}|.{3}\d|^(?:root|test)$/i;
+
 /**
  * Whether a word in a sentence looks like a password. The test is looser after `is` or `set to`, where well-known passwords and
  * most words with a digit qualify.
  */
 function isProsePassword({ value, rest, before }: Candidate): boolean {
   const followsVerb = / (?:is|ist|lautet|was|war|est|es|to):?\s+\W*$/i.test(before);
-  return (
-    !isHarmless(value, rest) &&
-    (looksLikePassword(value) || (followsVerb && (/\d.{3}|.{3}\d|^(?:root|test)$/i.test(value) || DEFAULT_PASSWORD.test(value))))
-  );
+  if (isHarmless(value, rest)) return false;
+  if (looksLikePassword(value)) return true;
+  return followsVerb && (WEAK_PASSWORD.test(value) || DEFAULT_PASSWORD.test(value));
 }
 
 export function scrubLogins(text: string): Scrubbed {

@@ -45,12 +45,14 @@ const HEX = /^(?=\d*[a-f])(?=[a-f]*\d)[\da-f]+$/i;
 /** Names that mix letters and digits as a token does: devices, addresses in memory and versions. */
 const TECHNICAL = /^(?:(?:en|wl)[opsx]\w+|(?:nvme|tap|veth|fwbr|fwln|fwpr|mmcblk)\d\w+|0x\w+|v\d+(?:alpha|beta)\d*)$/;
 
+const MIN_RANDOM_ODD_SHARE = 0.4;
+
 /**
  * Whether a word, or a part of it, looks generated. Digests, UUIDs and serial numbers do, too.
  * @param minChars the fewest letters and digits in a row that count
  */
 export function looksRandom(word: string, minChars = 8): boolean {
-  const isRandom = (run: string): boolean => HEX.test(run) || (oddShare([run]) >= 0.4 && !TECHNICAL.test(run));
+  const isRandom = (run: string): boolean => HEX.test(run) || (oddShare([run]) >= MIN_RANDOM_ODD_SHARE && !TECHNICAL.test(run));
   return UUID.test(word) || alphanumericRuns(word).some((run) => run.length >= minChars && isRandom(run));
 }
 
@@ -64,6 +66,11 @@ function shareOf(characters: RegExp, word: string): number {
   return (word.match(characters)?.length ?? 0) / word.length;
 }
 
+const MIN_SHARE_OF_EACH_CASE = 0.12;
+/** The share of letters beyond `f` that sets a lower-case token apart from a digest. */
+const MIN_NON_HEX_SHARE = 0.25;
+const LONG_TOKEN_CHARS = 32;
+
 /**
  * Whether the whole word looks like a token in base64 or a similar alphabet. Digests, UUIDs and serial numbers don't: they have
  * letters of one case only.
@@ -71,17 +78,24 @@ function shareOf(characters: RegExp, word: string): number {
 export function looksLikeToken(word: string, minChars: number): boolean {
   if (word.length < minChars || IDENTIFIER.test(word)) return false;
   const sample = word.slice(0, SAMPLE_CHARS);
-  const hasBothCases = shareOf(/[a-z]/g, sample) >= 0.12 && shareOf(/[A-Z]/g, sample) >= 0.12;
-  const isBase36 = /^[a-z\d]{24,}$/.test(sample) && shareOf(/[g-z]/g, sample) >= 0.25;
-  return (hasBothCases || isBase36) && oddShare(alphanumericRuns(sample)) >= (sample.length >= 32 ? 0.42 : 0.48);
+  const hasBothCases = shareOf(/[a-z]/g, sample) >= MIN_SHARE_OF_EACH_CASE && shareOf(/[A-Z]/g, sample) >= MIN_SHARE_OF_EACH_CASE;
+  const isBase36 = /^[a-z\d]{24,}$/.test(sample) && shareOf(/[g-z]/g, sample) >= MIN_NON_HEX_SHARE;
+  const minOddShare = sample.length >= LONG_TOKEN_CHARS ? 0.42 : 0.48;
+  return (hasBothCases || isBase36) && oddShare(alphanumericRuns(sample)) >= minOddShare;
 }
 
 /** Paths, variables, redirections, formats of dates, globs and token ids have symbols and digits, too. */
 const SHELL_SYNTAX = /[/\s<>|]|^[$+%-]|\$[({]|\*(?:$|[.-])|[.-]\*|%\w.*%\w|@[\w.-]+!/;
 
+const MIN_PASSWORD_CHARS = 8;
+const MAX_PASSWORD_CHARS = 64;
+/** Matches `P@ssw0rd`, but not a mail address. */
+const AT_SIGN_WITHOUT_DOT = /^[^.]*@[^.]*$/;
+
 /** Whether an argument of a command looks like a password that somebody chose: `Autumn2025!`, `P@ssw0rd`. */
 export function looksChosen(word: string): boolean {
-  if (word.length < 8 || word.length > 64 || SHELL_SYNTAX.test(word) || VOLUME.test(word)) return false;
-  const hasSymbol = /[!#$%&*?^]/.test(word) || (/^[^.]*@[^.]*$/.test(word) && /[A-Z]/.test(word));
+  if (word.length < MIN_PASSWORD_CHARS || word.length > MAX_PASSWORD_CHARS || SHELL_SYNTAX.test(word) || VOLUME.test(word))
+    return false;
+  const hasSymbol = /[!#$%&*?^]/.test(word) || (AT_SIGN_WITHOUT_DOT.test(word) && /[A-Z]/.test(word));
   return hasSymbol && /[a-z]{2}/i.test(word) && /\d/.test(word);
 }

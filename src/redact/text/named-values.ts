@@ -78,6 +78,11 @@ function isHarmlessFor(name: string, value: string, restOfLine: string): boolean
   return /^(?:pass|token|pw)$/i.test(name) && /^\d{1,3}[.,;)]*$/.test(value);
 }
 
+/** Matches the start of the `| --- |` row under a Markdown table's header. */
+const TABLE_DELIMITER_ROW = /^\s*(?:[|:][ :]*)?--/;
+/** Matches from the end of an HTML element or a table cell to the end of the line. */
+const AFTER_CELL = /(?:<(?:\/|br)| \|).*/;
+
 /** The value after a name and separator, or `undefined` if there is nothing to hide. */
 function valueSpan(text: string, name: string, nameAt: number, valueAt: number): Span | undefined {
   if (isWorkingDirectory(text, nameAt)) return undefined;
@@ -88,17 +93,10 @@ function valueSpan(text: string, name: string, nameAt: number, valueAt: number):
   const restOfLine = line.trim();
   const separator = text.slice(nameAt + name.length, valueAt);
   // This is a table header; the rows below it were already checked.
-  if (separator.endsWith('|') && (restOfLine === '' || /^\s*(?:[|:][ :]*)?--/.test(text.slice(lineEnd, lineEnd + 80))))
+  if (separator.endsWith('|') && (restOfLine === '' || TABLE_DELIMITER_ROW.test(text.slice(lineEnd, lineEnd + 80))))
     return undefined;
 
-  if (restOfLine === '') {
-    // The value may be on its own line. It is hidden if that line is a single word with digits or symbols in it.
-    const next = /(\s{1,40}(?:```\w*\s+)?)(\S{4,}) *(?=\n|$)/y;
-    next.lastIndex = lineEnd;
-    const [, before = '', word = ''] = next.exec(text) ?? [];
-    if (isHarmlessFor(name, word, word) || !/^[a-z]*[^a-z].*[^:=]$/i.test(word)) return undefined;
-    return { start: lineEnd + before.length, end: lineEnd + before.length + word.length };
-  }
+  if (restOfLine === '') return valueOnNextLine(text, name, lineEnd);
   if (BLOCK_SCALAR.test(restOfLine)) {
     const end = indentedBlockEnd(text, nameAt, lineEnd);
     return end > lineEnd ? { start, end } : undefined;
@@ -116,8 +114,18 @@ function valueSpan(text: string, name: string, nameAt: number, valueAt: number):
   if (isHarmlessFor(name, value, restOfLine)) return undefined;
   const isWholeLine = (/[:：]/.test(separator) && STARTS_LINE.test(lineBefore(text, nameAt))) || /phrase/i.test(name);
   // Exclude trailing brackets from the secret, on the assumption that they were opened before the value.
-  const secret = isWholeLine ? line.replace(/(?:<(?:\/|br)| \|).*/, '').trimEnd() : value.replace(TRAILING_BRACKETS, '');
+  const secret = isWholeLine ? line.replace(AFTER_CELL, '').trimEnd() : value.replace(TRAILING_BRACKETS, '');
   return { start, end: start + secret.length };
+}
+
+/** Returns the span of a value on a line of its own, if that line is a single word with digits or symbols in it. */
+function valueOnNextLine(text: string, name: string, lineEnd: number): Span | undefined {
+  const loneWord = /(\s{1,40}(?:```\w*\s+)?)(\S{4,}) *(?=\n|$)/y;
+  loneWord.lastIndex = lineEnd;
+  const [, before = '', word = ''] = loneWord.exec(text) ?? [];
+  if (isHarmlessFor(name, word, word) || !/^[a-z]*[^a-z].*[^:=]$/i.test(word)) return undefined;
+  const start = lineEnd + before.length;
+  return { start, end: start + word.length };
 }
 
 /**

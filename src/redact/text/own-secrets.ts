@@ -46,10 +46,15 @@ function base64Patterns(text: string): string[] {
     const encoded = Buffer.concat([Buffer.alloc(offset), bytes]).toString('base64');
     const first = offset === 0 ? 0 : offset + 1;
     const end = Math.floor(((offset + bytes.length) * 8) / 6);
-    return [...encoded.slice(first, end)]
-      .map((c) => (c === '+' ? '(?:\\+|-|%2[Bb])' : c === '/' ? '(?:\\/|_|%2[Ff])' : c))
-      .join('(?:\\\\[rn]|[\\r\\n]){0,4}'); // wrapped base64 has line breaks in it
+    return [...encoded.slice(first, end)].map(base64CharacterPattern).join('(?:\\\\[rn]|[\\r\\n]){0,4}'); // wrapped base64 has line breaks in it
   });
+}
+
+/** Lets `+` and `/` also match their base64url and percent-encoded forms. */
+function base64CharacterPattern(character: string): string {
+  if (character === '+') return '(?:\\+|-|%2[Bb])';
+  if (character === '/') return '(?:\\/|_|%2[Ff])';
+  return character;
 }
 
 /** Patterns that find known secrets, plain or encoded. */

@@ -46,14 +46,19 @@ function commandSpan(text: string, start: number): Span {
   return { start, end: start + (failureAt > 0 ? failureAt : line.length) };
 }
 
+const UP_TO_DOUBLE_QUOTE = /^(?:[^"\\]|\\.)*/;
+const CLOSING_SINGLE_QUOTE = /'[,;)}]{0,4}$/;
+
 function argsSpan(text: string, start: number): Span {
   const { end } = commandSpan(text, start);
   const quote = /^\\?["']/.exec(text.slice(start, start + 2))?.[0];
   const valueStart = start + (quote?.length ?? 0);
-  if (quote === '"')
-    return { start: valueStart, end: valueStart + (/^(?:[^"\\]|\\.)*/.exec(text.slice(valueStart, end))?.[0].length ?? 0) };
+  if (quote === '"') {
+    const length = UP_TO_DOUBLE_QUOTE.exec(text.slice(valueStart, end))?.[0].length ?? 0;
+    return { start: valueStart, end: valueStart + length };
+  }
   for (const { index, 0: word } of text.slice(start, end).matchAll(SHELL_WORD)) {
-    if (quote === "'") return { start: valueStart, end: start + index + word.replace(/'[,;)}]{0,4}$/, '').length };
+    if (quote === "'") return { start: valueStart, end: start + index + word.replace(CLOSING_SINGLE_QUOTE, '').length };
     if (NEXT_SETTING.test(word)) return { start: valueStart, end: start + index - 1 };
   }
   return { start: valueStart, end };

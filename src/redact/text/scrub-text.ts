@@ -47,42 +47,51 @@ export function createScrubber(secrets: readonly string[]): Scrubber {
     return { text: scrubbed.text, redacted: redacted + scrubbed.redacted };
   }
 
-  function value(input: unknown): { value: unknown; redacted: number } {
-    let redacted = 0;
-    const scrub = (s: string): string => {
-      const result = scrubText(s);
-      redacted += result.redacted;
-      return result.text;
-    };
-    const walk = (node: unknown, depth: number): unknown => {
-      if (typeof node === 'string') return scrub(node);
-      if (typeof node !== 'object' || node === null) return node;
-      if (depth >= MAX_DEPTH) {
-        redacted += 1;
-        return REDACTED;
-      }
-      if (Array.isArray(node)) {
-        let changed = false;
-        const items = node.map((item: unknown) => {
-          const next = walk(item, depth + 1);
-          if (next !== item) changed = true;
-          return next;
-        });
-        return changed ? items : node;
-      }
-      let changed = false;
-      const entries = Object.entries(node).map(([key, item]): [string, unknown] => {
-        const nextKey = scrub(key);
-        const next: unknown = walk(item, depth + 1);
-        if (next !== item || nextKey !== key) changed = true;
-        return [nextKey, next];
-      });
-      return changed ? Object.fromEntries(entries) : node;
-    };
-    return { value: walk(input, 0), redacted };
+  return { text: scrubText, value: (input) => scrubJson(input, scrubText) };
+}
+
+/** Scrubs every string and key of a JSON-like value. Returns the same reference if nothing was found. */
+function scrubJson(input: unknown, scrubText: (text: string) => Scrubbed): { value: unknown; redacted: number } {
+  let redacted = 0;
+
+  function scrub(text: string): string {
+    const result = scrubText(text);
+    redacted += result.redacted;
+    return result.text;
   }
 
-  return { text: scrubText, value };
+  function walk(node: unknown, depth: number): unknown {
+    if (typeof node === 'string') return scrub(node);
+    if (typeof node !== 'object' || node === null) return node;
+    if (depth >= MAX_DEPTH) {
+      redacted += 1;
+      return REDACTED;
+    }
+    return Array.isArray(node) ? walkArray(node, depth) : walkObject(node, depth);
+  }
+
+  function walkArray(node: readonly unknown[], depth: number): unknown {
+    let changed = false;
+    const items = node.map((item) => {
+      const next = walk(item, depth + 1);
+      if (next !== item) changed = true;
+      return next;
+    });
+    return changed ? items : node;
+  }
+
+  function walkObject(node: object, depth: number): unknown {
+    let changed = false;
+    const entries = Object.entries(node).map(([key, item]): [string, unknown] => {
+      const nextKey = scrub(key);
+      const next = walk(item, depth + 1);
+      if (next !== item || nextKey !== key) changed = true;
+      return [nextKey, next];
+    });
+    return changed ? Object.fromEntries(entries) : node;
+  }
+
+  return { value: walk(input, 0), redacted };
 }
 
 /**
@@ -151,6 +160,8 @@ function scrubAuthorization(text: string): Scrubbed {
 /** Matches control characters as escaped in system logs: `#010` is a line break, `#027` starts a colour code. */
 const LOGGED_CONTROL = /#(0[012]\d|03[01]|127)/g;
 
+const FULL_WIDTH_LETTER = /[\uff21-\uff3a\uff41-\uff5a]/g;
+
 /**
  * Strips invisible characters before scrubbing, because a soft hyphen in `password` would defeat every pattern. Returns the
  * original string if nothing was found.
@@ -159,10 +170,12 @@ export function scrubVisible(text: string, scrub: (visible: string) => Scrubbed)
   const decoded = repairMojibake(text).replace(LOGGED_CONTROL, (_, code: string) => String.fromCharCode(Number(code)));
   const visible = cleanText(decoded, { multiline: true })
     .normalize()
-    .replace(/[\uff21-\uff3a\uff41-\uff5a]/g, (wide) => wide.normalize('NFKC'));
+    .replace(FULL_WIDTH_LETTER, (wide) => wide.normalize('NFKC'));
   const result = scrub(visible);
   return result.text === visible ? { text, redacted: result.redacted } : result;
 }
+
+const MIN_SCANNED_CHARS = 4;
 
 /**
  * Scrubs upstream free text (notes, logs, task statuses, errors) on a best-effort basis. Redacts private keys, password hashes,
@@ -171,7 +184,7 @@ export function scrubVisible(text: string, scrub: (visible: string) => Scrubbed)
  * placeholders. Returns the same string if nothing was found.
  */
 export function scrubFreeText(text: string): Scrubbed {
-  if (text.length < 4 || cleanTexts.has(text)) return { text, redacted: 0 };
+  if (text.length < MIN_SCANNED_CHARS || cleanTexts.has(text)) return { text, redacted: 0 };
   const result = scrubVisible(text, (visible) => applyScrubbers(visible, FREE_TEXT_SCRUBBERS));
   if (result.text === text && result.redacted === 0 && text.length <= MAX_CLEAN_CHARS) {
     if (cleanTexts.size >= MAX_CLEAN_TEXTS) cleanTexts.clear();

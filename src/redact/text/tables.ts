@@ -59,7 +59,8 @@ function parseHeader(text: string, row: Span, next: Span): Columns | undefined {
 /** Redacts password columns in Markdown, HTML, CSV and space-aligned tables. */
 export function scrubTables(text: string): Scrubbed {
   if (!PASSWORD_NAME.test(text)) return { text, redacted: 0 };
-  const rows = splitSpan(text, { start: 0, end: text.length }, /<tr\b/i.test(text) ? /<tr\b/gi : /\n/g);
+  const rowSeparator = /<tr\b/i.test(text) ? /<tr\b/gi : /\n/g;
+  const rows = splitSpan(text, { start: 0, end: text.length }, rowSeparator);
   const passwords: Span[] = [];
   let columns: Columns | undefined;
   for (const [i, row] of rows.entries()) {

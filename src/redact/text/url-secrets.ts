@@ -18,9 +18,12 @@ export function isSecretParameter(name: string): boolean {
   return SECRET_PARAMETERS.test(plainName) || isSecretName(plainName);
 }
 
+/** Matches `name=value` in a query or a fragment. */
+const PARAMETER = /(?<![^&;=?#])([^&;=?#]+)=([^&;#]*)/g;
+
 function scrubParameters(query: string): Scrubbed {
   let redacted = 0;
-  const text = query.replace(/(?<![^&;=?#])([^&;=?#]+)=([^&;#]*)/g, (pair, name: string, value: string) => {
+  const text = query.replace(PARAMETER, (pair, name: string, value: string) => {
     if (value === '' || value.startsWith(REDACTED) || !isSecretParameter(name)) return pair;
     redacted += 1;
     return `${name}=${REDACTED}`;
@@ -53,9 +56,8 @@ export function scrubUrls(text: string): Scrubbed {
   const out = withoutPasswords.replace(URL_PATTERN, (_url, scheme: string, rest: string) => {
     let tail = rest;
     let prefix = '';
-    const [info = '@'] = USER_INFO.exec(tail) ?? [];
-    const isBareUser = !/[:%]/.test(info) && !/^https?:/i.test(scheme);
-    if (info !== '@' && info !== `${REDACTED}@` && !isBareUser) {
+    const info = USER_INFO.exec(tail)?.[0];
+    if (info !== undefined && isSecretUserInfo(info, scheme)) {
       // If the password contains an `@`, the previous step has already redacted part of it, so don't count it twice.
       if (!info.startsWith(REDACTED)) redacted += 1;
       prefix = `${REDACTED}@`;
@@ -77,6 +79,12 @@ export function scrubUrls(text: string): Scrubbed {
     return scheme + prefix + tail;
   });
   return { text: out, redacted };
+}
+
+/** Whether a URL's userinfo, with its `@`, has yet to be hidden. Over HTTP, even a bare user name can be a token. */
+function isSecretUserInfo(info: string, scheme: string): boolean {
+  if (info === '@' || info === `${REDACTED}@`) return false;
+  return /[:%]/.test(info) || /^https?:/i.test(scheme);
 }
 
 /** Without `//` before it or a port after it, `a:b@c` is more likely a volume's snapshot. */
