@@ -1,10 +1,16 @@
 import type { TextKind } from './fields/endpoint-rules.ts';
 import type { Scrubbed } from './marker.ts';
 
-/** QEMU's longest command lines fit into a log's limit, and the longest notes several times into the others. Files have none. */
+/**
+ * How much of a text is scrubbed. The limit for logs fits QEMU's longest command lines, and the others fit the longest notes
+ * several times over. Files have no limit.
+ */
 const MAX_CHARS_BY_KIND: Readonly<Partial<Record<TextKind, number>>> = { log: 32_000, free: 300_000, value: 300_000 };
 
-/** Dropped next to a cut, after scrubbing: no pattern recognises half a secret, or one that has lost its label. */
+/**
+ * How much is dropped on each side of a cut, after scrubbing: no pattern recognises half a secret, or one that has lost its
+ * label.
+ */
 const MARGIN_CHARS = 1_000;
 
 export const MIDDLE = ' [middle left out] ';
@@ -17,7 +23,11 @@ export function scrubWithinLimit(text: string, kind: TextKind, scrub: (part: str
   return scrubEnds(text, MAX_CHARS_BY_KIND[kind] ?? Number.POSITIVE_INFINITY, scrub);
 }
 
-/** @param limit how much of the text is read, the margins included */
+/**
+ * Scrubs a text. If the text is over the limit, returns only its start and its end, with a marker between them.
+ *
+ * @param limit how many characters are read, the margins included
+ */
 export function scrubEnds(text: string, limit: number, scrub: (part: string) => Scrubbed): Scrubbed {
   if (text.length <= limit) return scrub(text);
   const start = scrub(text.slice(0, limit / 2));

@@ -4,9 +4,9 @@ import { REDACTED } from './marker.ts';
 const PRINTABLE_ASCII = /^[\x20-\x7e]*$/;
 const MAX_CACHED_TEXTS = 5_000;
 const MAX_CACHED_CHARS = 500;
-/** Looking for cuts in a longer line could take a second. */
+/** Longer texts are abridged, because searching all of such a line could take a second. */
 const MAX_WHOLE_CHARS = 10_000;
-/** Without the margins, this leaves 600 characters of each end. */
+/** How much of an abridged text is read. `scrubEnds` drops a margin at each cut, which leaves 600 characters of each end. */
 const MAX_ABRIDGED_CHARS = 3_200;
 
 /**
@@ -30,7 +30,10 @@ export class SealedText {
     return this.#text;
   }
 
-  /** The redacted text, without the middle of a long one. Redaction takes time for each character, and a digest reads thousands. */
+  /**
+   * The redacted text, without the middle of a long one. Redaction takes time for each character, and a summary of the
+   * journal reads thousands of lines.
+   */
   get abridged(): string {
     if (this.#raw.length <= MAX_WHOLE_CHARS) return this.text;
     this.#abridged ??= scrubEnds(this.#raw, MAX_ABRIDGED_CHARS, (part) => ({ text: this.#redact(part), redacted: 0 })).text;
@@ -42,14 +45,15 @@ export class SealedText {
   }
 
   /**
-   * Returns a function that gives texts of the same shape the same number, without redacting them. A shape may hold a secret, so
-   * it never leaves here.
+   * Returns a function that groups texts without redacting them: texts of the same shape get the same number. A shape may
+   * hold a secret, so only the number is returned.
    *
-   * @param shapeOf sees raw text, so it must be pure
+   * @param shapeOf returns what the texts are grouped by, such as the text without its digits. It sees raw text, so it must
+   * be pure.
    */
   static sorter(shapeOf: (text: string) => string): (text: SealedText) => number {
     const numberByShape = new Map<string, number>();
-    // Many lines repeat word for word.
+    // A cache, because many lines repeat word for word.
     const numberByText = new Map<string, number>();
     return (text) => {
       const cached = numberByText.get(text.#raw);
@@ -64,12 +68,13 @@ export class SealedText {
   }
 
   /**
-   * Whether the redacted text contains a word, in any case. Text that lacks the word needn't be redacted. The raw text never gives
-   * a yes, or a search could spell out a secret.
+   * Whether the redacted text contains a word, ignoring case. The raw text is used only to rule a match out, which saves the
+   * redaction. If it could confirm one, repeated searches could spell out a secret.
    *
    * @param word in lower case
    */
   includes(word: string): boolean {
+    // Redaction inserts markers and removes invisible characters, and either can create a match.
     const redactionMayAddWord = /[[\]]/.test(word) || REDACTED.includes(word) || !PRINTABLE_ASCII.test(this.#raw);
     if (!redactionMayAddWord && !this.#raw.toLowerCase().includes(word)) return false;
     return this.text.toLowerCase().includes(word);

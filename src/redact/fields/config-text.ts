@@ -20,6 +20,7 @@ import { scrubUnmistakable } from './unmistakable.ts';
 /** Matches a line's prefix: any diff marker, indentation and `#`. */
 const LINE_LEAD = /^[+-]?[ \t]*#?[ \t]*/;
 
+/** The options of a network stanza that hold a secret, and the bare `key` of ceph.conf. */
 const STANZA_SECRET =
   /^(?:wpa-(?:psk|password|private-key-passwd\d?|sae-password|identity-passwd)|wireless-key\d?|wep-key\d?|key\d?)$/i;
 
@@ -75,6 +76,7 @@ function scrubChpasswd(text: string): Scrubbed {
   });
 }
 
+/** Matches `password: x` and `- hashed_passwd: x`, but not the start of a YAML block (`password: |`). */
 const CLOUD_SECRET =
   /^([ \t]*(?:-[ \t]+)?["']?(?:hashed_|plain_text_)?(?:password|passwd|admin_pass|CRYPTED_PASSWORD_BASE64)["']?[ \t]*[:=][ \t]*)(?![|>][+-]?\d?\s*$)(\S.*)$/gim;
 

@@ -1,3 +1,8 @@
+/**
+ * The rules for fields that are known to hold secrets. Each shows what is safe, such as a variable's name, and hides the
+ * rest.
+ */
+
 import { decodeBase64Text, decodePercent, encodeBase64Text } from '../encodings.ts';
 import { REDACTED, type Scrubbed } from '../marker.ts';
 import { scrubFreeText } from '../text/scrub-text.ts';
@@ -76,6 +81,7 @@ export const qemuArgs: FieldRule = scrubbedBy(redactArgs);
 
 const VARIABLE_NAME = /^[A-Za-z_][\w.-]{0,127}$/;
 
+/** Turns `NAME=value` into `NAME=[redacted]`. Hides the name too if it doesn't look like a variable's. */
 function hideAssignment(assignment: string, hide: Hide): string {
   const equals = assignment.indexOf('=');
   const name = (equals < 0 ? '' : assignment.slice(0, equals)).trim().replace(/^["']/, '');
@@ -232,7 +238,10 @@ export const acmeData: FieldRule = perString((text, hide) => {
     .join(' ');
 });
 
-/** A proxy's URL has no path, so all before its last `@` is the login, whatever characters the password has. */
+/**
+ * A proxy's URL: hides the login. The URL has no path, so everything before its last `@` is the login, whatever characters
+ * the password has.
+ */
 export const proxyUrl: FieldRule = perString((text, hide) => {
   const loginEnd = text.lastIndexOf('@');
   const scrubAsFreeText = scrubbedBy(scrubFreeText);

@@ -16,7 +16,7 @@ export function knownSecrets(secrets: readonly Secret[]): KnownSecrets {
   return known;
 }
 
-/** A scrubber is expensive to build, and a session for a guessed token may never need one. */
+/** Builds the scrubber on first use. Building one is expensive, and a session for a guessed token may never need it. */
 function lazyScrubber(secrets: readonly string[]): Scrubber {
   let built: Scrubber | undefined;
   const scrubber = (): Scrubber => {

@@ -1,4 +1,7 @@
-/** The commands that a container's settings run. Of an unknown program, only its author knows which argument is a password. */
+/**
+ * Scrubs the commands that a container's settings run, such as hooks. Any argument of an unknown program could be a
+ * password, so after such a program only words that are known to be harmless are shown.
+ */
 
 import { hideWords } from '../hide.ts';
 import { REDACTED, type Scrubbed } from '../marker.ts';
@@ -8,14 +11,14 @@ const COMMAND_SETTING = /^entrypoint$|^lxc\.(?:hook\.|(?:init|execute)\.cmd$|net
 const WORD = /[^\s;&|<>()`"']+/g;
 const COMMAND_SEPARATOR = /[;&|(`]/;
 
-/** Interpreters and the shell's own words, which another program follows. */
+/** Interpreters and shell keywords. The next word is another program. */
 const LAUNCHERS: ReadonlySet<string> = new Set(
   'sh bash dash zsh python python3 perl env exec sudo nohup timeout if then else fi while until do done ! .'.split(' '),
 );
-/** Their options and time limits. */
+/** A launcher's option or time limit: `-c`, `30s`. */
 const LAUNCHER_ARGUMENT = /^(?:--?[a-z]{1,8}|\d{1,3}s?)$/;
 
-/** The tools of usual hooks. They take no password, or only under a name that gives it away. */
+/** The programs that hooks commonly run. They take no password, or only under a name that other rules recognise. */
 const KNOWN_TOOLS: ReadonlySet<string> = new Set(
   [
     '[ test true for exit sleep cd grep mkdir rmdir mknod chmod chown chgrp setfacl ln cp mv rm touch stat readlink',
@@ -24,16 +27,22 @@ const KNOWN_TOOLS: ReadonlySet<string> = new Set(
 );
 const LXC_OWN_HOOK = /^\/usr\/share\/lxc(?:fs)?\//;
 
-/** A path, a variable, an option's name, a letter, a small number or an owner. A key in base64 can have slashes, but has capitals too. */
+/**
+ * A path, a variable, an option's name, a letter, a small number or an owner (`1000:1000`). A path's first folder must be in
+ * lower case, because a key in base64 can have slashes too.
+ */
 const HARMLESS = /^(?:\/[a-z\d_.-]+\/[\w./-]*|\$\{?[A-Z_]+\}?(?:\/[\w./-]*)?|-?[A-Za-z]|--[a-z-]+|\d{1,3}|\d{1,7}:\d{1,7})$/;
-/** LXC passes these to every hook. */
+/** The arguments that LXC passes to every hook: `lxc` and the hook's type. */
 const HOOK_ARGUMENT = /^(?:lxc|pre-start|pre-mount|autodev|start|start-host|stop|post-stop)$/;
 
 function withoutBinPath(program: string): string {
   return program.replace(/^(?:\/usr)?\/s?bin\//, '');
 }
 
-/** Where a secret can first stand: after the name of a variable, or of a program that is neither a launcher nor a usual tool. */
+/**
+ * Returns the first position at which a secret could appear: after `NAME=`, or after a program that is neither a launcher
+ * nor a known tool. Undefined if there is none.
+ */
 function endOfKnownPart(command: string): number | undefined {
   let expectsProgram = true;
   let end = 0;
@@ -55,19 +64,19 @@ function isHarmlessWord(word: string): boolean {
   return word === REDACTED || HARMLESS.test(word) || HOOK_ARGUMENT.test(word) || KNOWN_TOOLS.has(name) || LAUNCHERS.has(name);
 }
 
-/** Goes on to the end of the line, because a password can hold a semicolon. */
+/** Hides all but harmless words after the known part. A semicolon doesn't end the hiding, because a password can contain one. */
 function scrubCommand(command: string): Scrubbed {
   const end = endOfKnownPart(command) ?? command.length;
   const unknownPart = hideWords(command.slice(end), WORD, (word) => !isHarmlessWord(word));
   return { ...unknownPart, text: command.slice(0, end) + unknownPart.text };
 }
 
-/** Of what follows an unknown program, shows only the words that can hold no secret. */
+/** Scrubs the value of a container's setting if that setting is a command. */
 export function scrubLxcCommand(key: string, command: string): Scrubbed {
   return COMMAND_SETTING.test(key) ? scrubCommand(command) : { text: command, redacted: 0 };
 }
 
-/** What stands before and after a hook in the log of a start in debug mode. */
+/** The text before and after a hook's command in the log of a start in debug mode. */
 const HOOK_DELIMITERS = [
   ['Executing script "', '" for container '],
   ['Script exec ', ' produced output:'],

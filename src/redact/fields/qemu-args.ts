@@ -20,13 +20,16 @@ const QEMU_OPTIONS = new Set(
   ).split(' '),
 );
 
-/** Options that take no value. A word after one of them belongs to nothing that is known. */
+/** Options that take no value. A word that follows one is hidden, unless it is the next option. */
 const SWITCHES = new Set('S s daemonize nodefaults nographic snapshot usb enable-kvm no-hpet no-reboot no-shutdown'.split(' '));
 
 /** Keys that are named although their value is hidden. Any other key could itself be a piece of a secret. */
 const NAMED_KEY = /^(?:password|osk|data|value|serial|file|path)=/;
 
-/** Shows a guest's raw QEMU arguments as far as they can hold no secret: `-spice port=5930,password=[redacted]`. */
+/**
+ * Redacts a guest's raw QEMU arguments, except for the parts that can hold no secret: `-spice
+ * port=5930,password=[redacted]`.
+ */
 export function redactArgs(args: string): Scrubbed {
   return redactOptions(args, (option, word) => redactValue(option, word, isHarmlessPart));
 }
@@ -41,8 +44,10 @@ export function redactCommandLine(options: string): Scrubbed {
   );
 }
 
+/** Decides whether to show one of the comma-separated parts of an option's value. */
 type IsPartShown = (option: string, part: string, isFirst: boolean) => boolean;
 
+/** Keeps the names of known options, passes their values through `redact`, and hides every other word. */
 function redactOptions(args: string, redact: (option: string, word: string) => string): Scrubbed {
   const shown: string[] = [];
   let option: string | undefined;
@@ -57,11 +62,12 @@ function redactOptions(args: string, redact: (option: string, word: string) => s
   return { text, redacted: text.split(REDACTED).length - 1 };
 }
 
-/** A string in JSON, with its key if it has one. */
+/** Matches a string in JSON. Captures its key if it has one, its content, and the colon after it if it is itself a key. */
 const JSON_STRING = /(?:"([\w.-]{1,80})": ?)?"((?:[^"\\]|\\.)*)(?:"(?=(:?))|\\?$)/gs;
 
 const CEPH_AUTH_MODE = /^(?:cephx|none)$/;
 
+/** Hides the strings in an option's JSON value, except for keys and the kinds of values that Proxmox generates. */
 function redactJson(option: string, word: string): string {
   return word.replace(JSON_STRING, (whole, key: string | undefined, value: string, colon: string | undefined) => {
     if (key === undefined) return colon === ':' || CEPH_AUTH_MODE.test(value) ? whole : `"${REDACTED}"`;
@@ -85,7 +91,7 @@ function redactValue(option: string, word: string, isShown: IsPartShown): string
   return text === REDACTED ? text : quote + text + quote;
 }
 
-/** One marker stands for any number of hidden pieces in a row. */
+/** Replaces each run of `[redacted]` with a single one. */
 function mergeMarkers(pieces: readonly string[]): readonly string[] {
   return pieces.filter((piece, index) => piece !== REDACTED || pieces[index - 1] !== REDACTED);
 }

@@ -13,7 +13,6 @@ const NAMING_KEY = new RegExp(
     'policy|cpus|host-nodes|size|vendor|product|model|accel|base|driftfix|pflash\\d|tls-ciphers|rendernode|tag|rng|[\\w.-]+_policy)$',
 );
 
-/** A switch, a number, or a CPU's flag. */
 const FLAG_OR_NUMBER = /^(?:on|off|true|false|auto|0x[\da-f]{1,16}|-?\d{1,12}[kmgt]?)$/i;
 const WORD = /^[\w./:@+[\]-]{1,200}$/;
 
@@ -21,10 +20,11 @@ const ON_OR_OFF = /^o(?:n|ff)$/;
 /** Keys that take arbitrary data, so that even a number may be a secret. */
 const DATA_KEY = /^(?:data|string|value)$/;
 
+/** Whether `key=value` can be shown in this option, as `cache=none` can in `-drive`. */
 export function isGeneratedValue(option: string, key: string, value: string): boolean {
   if (ON_OR_OFF.test(value)) return true;
   if (FLAG_OR_NUMBER.test(value)) return !isSecretName(key) && !DATA_KEY.test(key);
-  // A disk has a serial number, but the one in SMBIOS is a common way to pass cloud-init an address.
+  // A disk's serial number is shown. The one in SMBIOS isn't: it is a common way to pass cloud-init an address.
   if (key === 'serial') return option !== 'smbios';
   return NAMING_KEY.test(key);
 }
@@ -33,7 +33,7 @@ const KEY_AND_VALUE = /^([A-Za-z][\w.-]{0,79})=(.*)$/s;
 /** Flags without a value, as in `-vnc unix:/path,password`. */
 const BARE_FLAG = /^(?:server|nowait|x509|password)$/;
 
-/** @param part one of the value's comma-separated parts */
+/** Whether one of the comma-separated parts of an option's value can be shown. */
 export function isGeneratedPart(option: string, part: string, isFirst: boolean): boolean {
   if (GUEST_DATA_OPTION.test(option)) return option === 'fw_cfg' && part.startsWith('name=');
   const [, key, value = ''] = KEY_AND_VALUE.exec(part) ?? [];

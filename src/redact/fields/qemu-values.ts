@@ -3,7 +3,7 @@
 import { isSecretName } from './secret-names.ts';
 
 const FLAG = /^(?:on|off|yes|no|true|false|auto)$/;
-/** Too short for a key or a token: a port, an address on a bus, a size. */
+/** A number that is too short for a key or a token: a port, an address on a bus, a size. */
 const NUMBER = /^(?:0x[\da-f]{1,8}|\d{1,6}[kmgt]?)(?:\.\d)?$/i;
 const NAME = /^[\w.+-]{1,40}$/;
 const PATH = /^\/[\w./:@+-]{1,200}$/;
@@ -13,12 +13,13 @@ const DISPLAY = /^(?:(?:\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:]{2,39}\]|localhost)?:\
 const DEVICE =
   /^(?:(?:virtio|vhost|vfio|usb|pcie?|isa|ide|scsi|ich9|ivshmem|hda|qxl|tpm|nec|qemu|intel|amd)-[a-z\d-]{1,30}|nvme|ahci|e1000e?|rtl8139|vmxnet3|ioh3420|VGA|AC97|ramfb|virtserialport|virtconsole|i6300esb|pvpanic|vmgenid)$/;
 
+/** What can be shown of one option's value, which is a list of comma-separated parts. */
 interface ValueRule {
   /** The first part, if it has no key: the `host` of `-cpu host,kvm=off`. */
   readonly first?: RegExp;
   /** Later parts without a key. */
   readonly bare?: RegExp;
-  /** Keys, as a list of words, by the values that they can show. Besides these, any key can show `on` or `off`. */
+  /** Space-separated keys, with the pattern that their values must match to be shown. Any key can show `on` or `off`. */
   readonly keys?: readonly (readonly [keys: string, value: RegExp])[];
   /** Set if keys are properties of a device or CPU. There are too many to list, so any can show a number. */
   readonly hasProperties?: true;

@@ -6,6 +6,7 @@ import { redactPropertyString } from './property-string.ts';
 
 /** URLs with a query, such as cloud-init's `ds=nocloud;s=http://host/path?token`. The query may be a secret. */
 const QUERY = /(\w:\/\/(?:(?!:\/\/)[^\s?#;,])*[?#])([^\s;,]+)/g;
+/** Matches a systemd credential: `io.systemd.credential:name=value`. */
 const CREDENTIAL = /(io\.systemd\.credential[\w.]{0,32}:[^=:\s]{0,128}[=:])(\S+)/g;
 
 function scrubPart(text: string): Scrubbed {
@@ -41,7 +42,7 @@ export function scrubSmbios(text: string): Scrubbed {
 
 const QUOTED_SETTING = /(?<=\bsmbios1:? '?)[^\s']+/g;
 
-/** Shows of a logged `smbios1` setting what its own field would show. */
+/** Scrubs an `smbios1` setting that a log line quotes, in the same way as the field itself. */
 export function scrubQuotedSmbios(line: string): Scrubbed {
   if (!line.includes('smbios1')) return { text: line, redacted: 0 };
   let redacted = 0;

@@ -40,20 +40,23 @@ function scrubPem(text: string): Scrubbed {
   return hideSpans(text, keys);
 }
 
+/** Matches a password hash: `$6$salt$hash`. */
 const CRYPT_HASH = /\$(?:1|5|6|7|2[abxy]?|y|gy|apr1|argon2(?:id|i|d)|scrypt)\$[^\s,"'`<>|]{4,}/g;
 
 /** A colon as it stands, percent-encoded any number of times, or escaped for JSON, a shell or HTML. */
 const COLON = String.raw`(?:\\?:|%(?:25){0,3}3[Aa]|\\u003[Aa]|\\x3[Aa]|&#(?:58|x3[Aa]);)`;
 const SIGNATURE = String.raw`(?:[\w+/=%-]|\\{1,2}[/=+]|\\u00[23][\dA-Fa-f]|&#x?[\dA-Fa-f]{2};){8,}`;
-/** A prefix, whom or what the ticket is for, the time, and the signature. */
+/** Matches a Proxmox ticket: a prefix, whom or what it is for, the time, and the signature (`PVE:root@pam:65A1B2C3::...`). */
 const TICKET = new RegExp(
   String.raw`P(?:VE|BS|MG)[A-Z]{0,12}${COLON}(?:\S{1,400}?${COLON})?[0-9A-F]{8}${COLON}{2}${SIGNATURE}|pvespiceproxy:[0-9a-f]{8}:\S{1,200}?::[0-9a-f]{40}`,
   'g',
 );
 /**
- * Requires a token id and a secret with a digit, so that the example `PVEAPIToken=USER@REALM!ID=SECRET` in hints isn't redacted.
+ * Matches an API token as it is sent in a header. Requires a token id and a secret with a digit, so that the example
+ * `PVEAPIToken=USER@REALM!ID=SECRET` in hints isn't redacted.
  */
 const API_TOKEN = /(P(?:VE|BS|MG)APIToken[= ])[^\s'"<>,;!]{1,128}![\w.-]{1,128}[=:](?=[^\s'"<>,;]{0,200}\d)[^\s'"<>,;]{8,}/g;
+/** Matches a token's secret after its name: `!monitor=` and a UUID. */
 const TOKEN_UUID = /(![A-Za-z][\w.-]{0,127}(?:[=:]|%3[DA]))[0-9a-f]{8}-?(?:[0-9a-f]{4}-?){3}[0-9a-f]{12}/gi;
 
 /** Bearer tokens for our HTTP server: a prefix followed by 43 characters. */
@@ -67,7 +70,7 @@ export function scrubUnmistakable(text: string): Scrubbed {
   return TELLTALE.test(text) ? applyScrubbers(text, UNMISTAKABLE) : { text, redacted: 0 };
 }
 
-/** Each of the formats contains one of these. Most texts have none, which spares them six searches. */
+/** A quick test that every one of the formats passes. Most texts fail it, which saves six searches. */
 const TELLTALE = /[$!]|PRIVATE KEY|mcpx_|P(?:VE|BS|MG)|pvespiceproxy/;
 
 const UNMISTAKABLE = [

@@ -57,6 +57,7 @@ const POSITIONAL = new RegExp(
 /** Matches the remainder of a shell command, up to a newline or an unquoted `|`, `;` or `&`. */
 const ONE_COMMAND = '(?:"[^"\\n]*"|\'[^\'\\n]*\'|[^\\n|;&"\']){0,2000}';
 
+/** For each program, a pattern that finds its command line, and one that finds the password in that line. */
 const COMMANDS = PROGRAMS.map(([program, lead]) => ({
   command: new RegExp(`(?<![\\w-])(?:${program})(?:\\.exe)?(?=\\s)${ONE_COMMAND}`, 'g'),
   password: new RegExp(`(\\s${lead}["']?)(${REST_OF_ARGUMENT})`, 'g'),
@@ -76,7 +77,7 @@ const HERE_STRING = new RegExp(String.raw`(\b${READS_PASSWORD}[^\n|<]{0,100}<<< 
 
 function isSecretOption({ value, rest, before }: Candidate): boolean {
   const option = before.replace(/["']$/, '').trim();
-  // Versions and processors are pinned, too.
+  // Only four or more digits count as a PIN, because options also pin versions and processors.
   if (option.endsWith('-pin')) return /^\d{4,}$/.test(value);
   return isSecretName(option) && !isHarmless(value, rest);
 }

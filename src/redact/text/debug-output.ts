@@ -1,20 +1,24 @@
-/** A program that is being debugged repeats the credentials that it reads and sends, in sentences of its own. */
+/** Hides the credentials that a program logs in its own words, typically while it is being debugged: `set password to x`. */
 
 import { applyScrubbers, type Candidate, hideAfterPrefix } from '../hide.ts';
 import { REDACTED, type Scrubbed } from '../marker.ts';
 import { isHarmless, looksLikePassword } from './harmless.ts';
 
 const CREDENTIAL_WORDS = 'pass(?:word|phrase)|secret|credentials?|creds|community|psk|_pass|_token|(?:authentication|digest)-key';
-/** Not as a part of a path, a unit or another compound. */
+/** A word for a credential, unless it is part of a path, a unit's name or another compound. */
 const CREDENTIAL = String.raw`(?:${CREDENTIAL_WORDS})(?:_in|\d)?(?=[ :=,'"])(?<!/[\w.-]{1,60})`;
 const DEBUG_MARK = /\[D\d\]|\b(?:DEBUG|TRACE|DBG)\b|\b[Dd]ebug\d?[:\]]|^(?:kernel: )?CIFS: fs\//;
+/** A word or quoted text that ends the sentence, or comes before ` (` or ` for `. */
 const FINAL_VALUE = String.raw`(?:'[^']{1,200}'|"[^"]{1,200}"|\S{4,200})(?=\.?$| \(| for )`;
 const ALGORITHM = String.raw`(?:clear|plain|md5|sha\d{1,3}|\d{1,5})`;
 
-/** Debugging output has no fixed form, so all that follows the word is hidden. */
+/** For lines that are marked as debug output, which has no fixed form: matches everything after the word for a credential. */
 const AFTER_MENTION = new RegExp(String.raw`((?:${CREDENTIAL}|[._]key\b|\bauth (?:plain|login))[ :=,'">-]{1,8})(.+)`, 'gi');
 
-/** Without a mark of debugging, only a value that ends the sentence, or its main part, is. */
+/**
+ * For any line: matches only a value that ends the sentence, or its main part. The three forms are `Password for bob: x`,
+ * `secret for target t is x` and `password clear x`.
+ */
 const AT_SENTENCE_END: readonly RegExp[] = [
   String.raw`(?: [^\s:;,]{1,60}){0,6}?(?::| =>?| ->) `,
   '(?: (?:for|of)(?: \\S{1,80}){1,2})? (?:is|are|was|(?:set |changed )?to|read as) ',
@@ -23,10 +27,13 @@ const AT_SENTENCE_END: readonly RegExp[] = [
 
 const PAIR_LABEL = String.raw`\b(?:credentials?|creds|login|user(?:name)?(?:/| and )password)(?: for \S{1,80}?)?`;
 const ACCOUNT = String.raw`(?:\[redacted\]|["']?[\w.@\\-]{1,64}["']?),? `;
-/** An account, perhaps with its domain, and then its password. The rules for free text take the first word for the secret. */
+/**
+ * Matches a password after an account and perhaps its domain: `creds: WORKGROUP bob x`. The first word may be hidden
+ * already, because the rules for free text take it for the secret.
+ */
 const AFTER_ACCOUNT = new RegExp(String.raw`(${PAIR_LABEL}(?::| =>?| are)? \(?(?:${ACCOUNT}){1,2})(${FINAL_VALUE})`, 'gi');
 
-/** Lines in which only its place marks the secret: those of mount.cifs, mount.ceph, iSCSI, NUT, apcupsd, NTP and SMTP. */
+/** Lines in which only its position marks the secret: those of mount.cifs, mount.ceph, iSCSI, NUT, apcupsd, NTP and SMTP. */
 const FIXED_FORMATS: readonly RegExp[] = [
   /(\bCredential formatted incorrectly: )(.+)/g,
   /(\bname=[\w.-]{1,64},key=|\bCHAP_R=)([^\s,"]+)/g,
@@ -45,7 +52,10 @@ function mayBeSecret({ value, rest }: Candidate): boolean {
   return !value.includes(REDACTED) && !isHarmless(value, rest) && !REMARK.test(value);
 }
 
-/** Two words can also be prose, as in `checking credentials against realm`, or the system's reason for a failure. */
+/**
+ * Whether the word after an account is its password. The two words can also be prose, as in `checking credentials against
+ * realm`, or the system's reason for a failure.
+ */
 function isPasswordOfAccount(candidate: Candidate): boolean {
   const { value, before, lead } = candidate;
   if (!mayBeSecret(candidate)) return false;

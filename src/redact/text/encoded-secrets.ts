@@ -3,7 +3,7 @@ import { scrubUnmistakable } from '../fields/unmistakable.ts';
 import { applyScrubbers, hideWords } from '../hide.ts';
 import type { Scrubbed } from '../marker.ts';
 
-/** No ticket, API token or key is shorter once it is encoded. */
+/** Matches a word of 40 characters or more. No ticket, API token or key is shorter once it is encoded. */
 const BASE64_OR_HEX = /(?<![\w+/-])[\w+/-]{40,}={0,2}/g;
 const PERCENT_ENCODED = /(?<![\w%.~!*@+-])[\w%.~!*@+-]{40,}/g;
 
@@ -13,12 +13,12 @@ function holdsSecret(decoded: string): boolean {
 
 function isEncodedSecret(word: string): boolean {
   if (/^[\da-f]+$/i.test(word)) return holdsSecret(Buffer.from(word, 'hex').toString('latin1'));
-  // The encoded part may begin anywhere in the word, after a path for example.
+  // Try all four base64 alignments: the encoded part may begin anywhere in the word, after a path for example.
   return [0, 1, 2, 3].some((skipped) => holdsSecret(Buffer.from(word.slice(skipped), 'base64').toString('latin1')));
 }
 
 function isEscapedSecret(word: string): boolean {
-  // A form writes spaces as plus signs, and a redirect encodes its target once more.
+  // Decode twice, because a redirect encodes its target once more. An HTML form writes spaces as plus signs.
   return word.includes('%') && holdsSecret(decodePercent(decodePercent(word.replaceAll('+', ' '))));
 }
 

@@ -1,4 +1,4 @@
-/** People type their password where the user name belongs, and the failed log-in is logged with that name. */
+/** Hides the user name of a failed log-in if it may be a password: people sometimes type their password into the wrong field. */
 
 import { applyScrubbers, type Candidate, hideAfterPrefix } from '../hide.ts';
 import type { Scrubbed } from '../marker.ts';
@@ -7,10 +7,13 @@ import { looksLikePassword } from './harmless.ts';
 const ADDRESS = String.raw`[\da-f]{0,4}[.:][\da-f.:]{2,45}`;
 /** Whatever was typed, spaces included. */
 const NAME = '(.{1,256}?)';
-/** The realm was picked from a list, and a wrong one is a common cause. */
+/** A realm, such as `@pam`, stays visible: it was picked from a list, and a wrong one is a common cause of the failure. */
 const REALM = String.raw`(?:@[\w.-]{1,32})?`;
 
-/** In these lines, the name belongs to no account. */
+/**
+ * Lines that say that the account doesn't exist: `Invalid user x from 192.0.2.1`. The name is hidden unless it is a common
+ * one.
+ */
 const UNKNOWN_USER: readonly RegExp[] = [
   String.raw`(\b(?:[Ii]nvalid|[Ii]llegal) user )${NAME}(?= from \S+(?: port \d+.*)?$| ${ADDRESS} port \d| \[preauth\]|$)`,
   String.raw`(\b(?:error retrieving information about user|User unknown:|[Uu]nknown user:?) )${NAME}$`,
@@ -22,7 +25,7 @@ const UNKNOWN_USER: readonly RegExp[] = [
   String.raw`(\bmsg=(?:no such user \(|value |user name )')${NAME}(?=${REALM}'(?:\)$| does not look| is too))`,
 ].map((source) => new RegExp(source, 'g'));
 
-/** These lines are the same for a wrong password and for a wrong name. */
+/** Lines that are the same for a wrong password and for a wrong name. The name is hidden only if it looks like a password. */
 const ANY_USER: readonly RegExp[] = [
   String.raw`(\bauthentication failure;.{0,200}? user=)${NAME}(?=${REALM}(?: msg=|$))`,
   String.raw`(\bFAILED LOGIN .{0,80}? FOR '?)${NAME}(?='?, [A-Z])`,
@@ -36,7 +39,7 @@ const COMMON_NAME =
 const ABOUT_LOGIN = /sshd|dropbear|\bpam_|\blog-?in|\bauth|password|\bsu(?:do)?\b/i;
 
 function shouldHideUnknownName({ value, rest }: Candidate, isAboutLogin: boolean): boolean {
-  // Other programs end a line like this, too, and it is their reason: `unknown user 'ceph' in statoverride file`.
+  // Keep the reason in errors that have nothing to do with log-ins: `unknown user 'ceph' in statoverride file`.
   const endsLine = value === rest;
   if (endsLine && !isAboutLogin) return false;
   return !COMMON_NAME.test(value);

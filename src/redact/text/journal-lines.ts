@@ -1,4 +1,7 @@
-/** The lines of a journal, as text or structured, split into what can be shown as it is and a sealed message. */
+/**
+ * Splits the lines of a journal, plain or structured, into their head (time, program and PID) and a sealed message, which is
+ * redacted only when it is read.
+ */
 
 import { oneLine } from '../plain-text.ts';
 import { SealedText } from '../sealed-text.ts';
@@ -21,7 +24,10 @@ export class JournalLine {
   }
 }
 
-/** What stands between the lines. A message can't forge one, because each line is an item of its own and starts with its time. */
+/**
+ * A cursor or a reboot between the lines. A message can't forge one, because each line is an item of its own and starts with
+ * its time.
+ */
 export type JournalMark = { readonly mark: 'cursor'; readonly cursor: string } | { readonly mark: 'reboot' };
 
 interface RawLine {
@@ -35,9 +41,10 @@ interface RawLine {
 
 const MAX_PROGRAM_CHARS = 64;
 const CURSOR = /^s=[\da-f]{1,32}(?:;[ibmtx]=[\da-f]{1,32}){1,5}$/;
+/** Matches `Nov 30 07:00:01 pve1 sshd[812]: `, and captures the time, the program and the PID. */
 const TEXT_HEAD = /^([A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d) \S* (.{0,256}?)(?:\[(\d{1,10})\])?: /s;
 
-/** Drops all else, such as the host's name. */
+/** Turns a journal response into lines and marks. Everything else, such as the host's name, is dropped. */
 export function sealJournal(items: readonly unknown[], redact: (text: string) => string): (JournalLine | JournalMark)[] {
   const rows = items
     .map((item) => (typeof item === 'string' ? parseTextLine(item) : parseRecord(item)))
@@ -56,7 +63,10 @@ export function sealJournal(items: readonly unknown[], redact: (text: string) =>
   });
 }
 
-/** Some rules go by who logged a line, so a message is redacted together with its head. */
+/**
+ * Seals a message so that it will be redacted together with its head, because some rules depend on the program that logged
+ * it.
+ */
 function sealMessage(message: string, { program, pid }: RawLine, redact: (text: string) => string): SealedText {
   return new SealedText(message, (raw) => {
     const pidSuffix = pid === undefined ? '' : `[${pid}]`;

@@ -1,14 +1,20 @@
-/** Private keys in logs, where each line is a string of its own, has a prefix, and may be read without the key's BEGIN or END line. */
+/**
+ * Finds private keys in logs, where each line is a separate string, has a prefix, and may be read without the key's BEGIN or
+ * END line.
+ */
 
 import { closesPrivateKey, opensPrivateKey } from '../fields/unmistakable.ts';
 import { hideAfterPrefix } from '../hide.ts';
 import { REDACTED, type Scrubbed } from '../marker.ts';
 import { looksLikeToken } from './looks.ts';
 
-/** A line's last word, if it is base64 in the width of PEM, OpenSSH, PuTTY or MIME. Source code and JSON put marks after it. */
+/**
+ * A line's last word, if it is base64 in the width of PEM, OpenSSH, PuTTY or MIME. Source code and JSON put punctuation
+ * after it.
+ */
 const FULL_WIDTH = /((?:^|[\s"'>|:])[+-]?)([A-Za-z\d+/]{60,76}={0,2})(?=(?:\\[rn]|["',+\s]){0,8}$)/g;
 
-/** Runs of zeros in an OpenSSH key make a line look less random than it is. */
+/** Whether a word looks like a line of a key. Runs of zeros (`AAAA`) count too: they make an OpenSSH key look less random. */
 function isKeyMaterial(word: string): boolean {
   return looksLikeToken(word, 0) || (/AAAA/.test(word) && /[g-z]/.test(word));
 }
@@ -17,7 +23,10 @@ const MIN_FULL_WIDTH_CHARS = 60;
 /** The word before a public key, such as `ssh-ed25519`. */
 const PUBLIC_KEY_TYPE = /(?:ssh|ecdsa)-\S+$/;
 
-/** Hides a full line of a key, which can be told without the lines around it. A certificate's lines look the same, and go too. */
+/**
+ * Hides a full-width line of a key, which can be recognised on its own. A certificate's lines look the same, and are hidden
+ * too.
+ */
 export function scrubKeyLine(line: string): Scrubbed {
   if (line.length < MIN_FULL_WIDTH_CHARS) return { text: line, redacted: 0 };
   return hideAfterPrefix(line, FULL_WIDTH, ({ value, lead }) => isKeyMaterial(value) && !PUBLIC_KEY_TYPE.test(lead));
@@ -35,7 +44,10 @@ const MIN_KEY_PART_CHARS = 12;
 /** The lines of a log. An item that isn't a line is undefined. */
 type Lines = readonly (string | undefined)[];
 
-/** Spares most lines the patterns. In a full line, base64 fills all of the last 60 characters but for the marks after it. */
+/**
+ * A quick test that saves running the patterns on most lines. In a full-width line, base64 fills the last 60 characters,
+ * except for the punctuation after it.
+ */
 function mayShowKey(line: string): boolean {
   return line.includes('PRIVATE KEY') || (line.length >= 60 && !line.slice(-60, -18).includes(' '));
 }
@@ -46,10 +58,8 @@ export function withoutKeyPart(line: string): string {
 }
 
 /**
- * Finds the lines that only their neighbours show to be part of a key: its short last line, and lines of an unusual width. Other
- * lines between BEGIN and END stay, or anyone who can get a BEGIN line logged could blank the log.
- *
- * @param lines undefined for an item that is no line
+ * Returns the indexes of the lines that only their neighbours show to be part of a key: its short last line, and lines of an
+ * unusual width. Other lines between BEGIN and END stay, or anyone who can get a BEGIN line logged could blank the log.
  */
 export function keyLinesIn(lines: Lines): ReadonlySet<number> {
   const keyLines = new Set<number>();

@@ -11,7 +11,7 @@ import { looksChosen, UUID } from './looks.ts';
 const COMMAND_PREFIX =
   /(?:^|[:\]] )\+{1,8} |\bCOMMAND=|\bCMD \(|\bcommand '|\b(?:run|running(?: command)?|exec|executing|cmd): /i;
 
-/** Where a line quotes a command, if it does. */
+/** Returns the span of the command that a line quotes, if any. */
 export function commandIn(line: string): Span | undefined {
   const prefix = COMMAND_PREFIX.exec(line);
   if (prefix === null) return undefined;
@@ -21,16 +21,22 @@ export function commandIn(line: string): Span | undefined {
   return { start, end: prefix[0].endsWith('(') && line.endsWith(')') ? line.length - 1 : line.length };
 }
 
-/** Their arguments are sentences or names. */
+/** Programs whose arguments are sentences or names. */
 const TAKES_TEXT = /(?:^|\/)(?:echo|printf|log(?:ger)?|mkdir|grep|for|rbd|rados)$/;
 
-/** An option or a setting that takes a password as the next argument. `token` and `passwd` are more often subcommands. */
+/**
+ * Whether an option or a setting takes a password as the next argument. `token` and `passwd` don't count: they are more
+ * often subcommands.
+ */
 function takesPassword(word: string): boolean {
   if (/^(?:pass|password|passphrase|psk|--?pw|--security-(?:unlock|erase|disable))$/.test(word)) return true;
   return /^\w[\w./-]*[._/-](?:password|psk|secret|key)$/i.test(word) && isSecretName(word);
 }
 
-/** A script that tests whether its token is set, or passes it to a function that sends a message. */
+/**
+ * Words after which an id is probably a token: a script tests whether its token is set, or passes it to a function that
+ * sends a message.
+ */
 const HANDLES_TOKENS = /^(?:'?\[{1,2}'?|test)$|(?:\b|_)(?:ping|hc|healthchecks?|notify|push|webhook|alert|send|keys?)(?:\b|_)/;
 const SECRET_FILE = /(?:pass(?:word|wd|phrase)?|secret|token|\.pw|\.key)(?:_mutual)?["']?$/;
 
@@ -60,7 +66,6 @@ function isPassword({ value, program, previous, writtenTo }: Argument): boolean 
   if (TAKES_TEXT.test(program) || /^[/-]/.test(value)) return false;
   if (takesPassword(previous)) return !SMALL_NUMBER.test(value);
   if (/^-[pP]$/.test(previous)) return MIXED_CASE_WITH_DIGIT.test(value);
-  // An account and its password, but not a user and a group.
   if (LOGIN_OPTION.test(previous)) return ACCOUNT_AND_PASSWORD.test(value);
   const isId = UUID.test(value) || HEX_ID.test(value);
   return isId && (HANDLES_TOKENS.test(program) || HANDLES_TOKENS.test(previous));

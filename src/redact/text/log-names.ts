@@ -3,16 +3,16 @@
 import { isSecretName, wordsOf } from '../fields/secret-names.ts';
 
 /**
- * - `secret`: the value is a secret, whatever it looks like
- * - `suspect`: it is one in a variable or a header, or if it looks generated
- * - `identifier`: it looks generated, but isn't secret
+ * - `secret`: the value is a secret, whatever it looks like (`password`)
+ * - `suspect`: the value is a secret if it is in a variable or a header, or looks generated (`key`, `session`)
+ * - `identifier`: the value may look generated, but isn't secret (`digest`, `serial`)
  */
 type Meaning = 'secret' | 'suspect' | 'identifier' | 'unknown';
 
 const SUSPECT_ENDING =
   /(?:keys?|auth|^pin|priv|seed|sig|signature|hmac|ticket|csrf|topic|otp|chap|session|sess(?:ion)?id|^sid|passcommand)$/;
 
-/** The id of a monitor or a webhook is its only credential. */
+/** Words that make an id suspect, as in `HC_UUID`: the id of a monitor or a webhook is its only credential. */
 const MONITOR_OR_WEBHOOK = /^(?:hc|healthchecks?|check|ping|push|(?:web)?hook|heartbeat|kuma|snitch|cronitor)$/;
 
 const IDENTIFIER_ENDING = new RegExp(

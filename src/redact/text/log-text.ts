@@ -11,7 +11,10 @@ import { scrubLoggedValues, scrubQuotedAssignments } from './log-values.ts';
 import { scrubQemuCommands } from './qemu-lines.ts';
 import { scrubFreeText } from './scrub-text.ts';
 
-/** Where a value's place says that all of it is secret. The rules for free text might hide a part, and so blur that place. */
+/**
+ * Scrubbers that recognise a whole secret by its position in the line. They run first, because the rules for free text might
+ * hide only a part, after which the line would no longer match.
+ */
 const SCRUB_BY_POSITION = [
   scrubKeyLine,
   scrubFailedLogins,

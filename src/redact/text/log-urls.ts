@@ -16,17 +16,22 @@ const ORIGIN = [
 ].join('|');
 const URL_PATH = new RegExp(String.raw`(?<origin>${ORIGIN})(?<path>[^\s"'<>?]*)`, 'g');
 
-/** Their paths name files, shares and images. */
+/** Schemes whose paths name files, shares and images, and so stay visible. */
 const STORAGE_SCHEME = /^(?:file|unix|iscsi|nfs|smb|cifs|gluster\S*|nbd\S*|docker|oci|ssh|rsync)$/i;
 
-/** Their hosts are hosts. Under other schemes, notification tools write a token there: `pover://user@token`. */
+/**
+ * Schemes in which the host part really is a host. Under others, notification tools write a token there:
+ * `pover://user@token`.
+ */
 const NETWORK_SCHEME = /^(?:http|ws|s?ftp|ldap|tcp|udp|tls|smtp)/i;
 
-/** After one of these, a short key is likely enough. */
+/** Path segments that a key tends to follow, so that even a short random segment after them is hidden. */
 const TAKES_KEY = /^(?:(?:web)?hooks?|push|ping|heartbeat|check[-_]?in|keys?|tokens?)$/i;
+/** Path segments after which a hexadecimal segment is a digest, not a secret. */
 const TAKES_DIGEST = /^(?:sha\d+|md5(?:sum)?|by-\w+|commits?|blobs?|tree|raw|archive|\.chunks|repodata)$/i;
 const UPID_OR_LABELLED_DIGEST = /^UPID:|(?:^|@)sha\d+:/i;
 const FILE_NAME = /\.[a-z][a-z\d]{1,6}$/i;
+/** Matches a word of 10 to 64 characters in mixed case, with at least three capitals. */
 const MANY_CAPITALS = /^(?=[\w-]{10,64}$)(?=.*[a-z])(?:[^A-Z]*[A-Z]){3}/;
 const DIGEST = /^(?:[\da-f]{40}|[\da-f]{64})$/;
 
@@ -43,7 +48,7 @@ function isSecretSegment(segments: readonly string[], index: number): boolean {
   // Home Assistant and others let people choose a webhook's id, and it is the only credential.
   if (before.at(-1) === 'webhook' && segment.length >= MIN_WEBHOOK_ID_CHARS) return true;
   if (TAKES_KEY.test(before.at(-1) ?? '') && MANY_CAPITALS.test(segment)) return true;
-  // A short abbreviation has as many odd pairs of letters as a key.
+  // A short segment counts only where a key is likely, because an abbreviation looks just as random.
   const isLikelyPlace = (index === 1 && /[A-Z\d]/.test(segment)) || before.some((name) => TAKES_KEY.test(name));
   const minRandomChars = isLikelyPlace ? 6 : 8;
   return looksRandom(segment, minRandomChars) || looksLikeToken(segment, MIN_TOKEN_CHARS);
@@ -64,6 +69,7 @@ function scrubPaths(line: string): Scrubbed {
     const minRandomChars = host.includes('.') ? 16 : 8;
     const hasToken = !NETWORK_SCHEME.test(scheme) && looksRandom(host, minRandomChars);
     const [, path = '', punctuation = ''] = PATH_AND_PUNCTUATION.exec(afterOrigin) ?? [];
+    // JSON can escape slashes.
     const separator = path.includes('\\/') ? '\\/' : '/';
     const segments = path.split(separator);
     const shown = segments.map((segment, index) =>

@@ -1,4 +1,7 @@
-/** Hides values in a log by the name before them and by their look: variables, headers, options, JSON, and tokens that stand alone. */
+/**
+ * Hides values in a log by the name before them and by their appearance: variables, headers, options, JSON, and tokens on
+ * their own.
+ */
 
 import { isSecretName } from '../fields/secret-names.ts';
 import { applyScrubbers, type Candidate, hideAfterPrefix, hideWords } from '../hide.ts';
@@ -11,13 +14,13 @@ import { mayNameSecret, meaningOf } from './log-names.ts';
 import { looksLikeToken, looksRandom, UUID } from './looks.ts';
 
 const NAME = String.raw`(?<![\w./@!-])[A-Za-z_][\w.-]{0,63}`;
-/** In quotes, or up to the next space or separator. */
+/** A value in quotes, or up to the next space or separator. */
 const VALUE = String.raw`(?<=')[^']{1,512}(?=')|(?<=")[^"]{1,512}(?=")|[^\s"',;&)]+`;
 
 const ASSIGNMENT = new RegExp(`(${NAME}(?:=| = )["']?)(${VALUE})`, 'g');
-/** `set -x` puts the quotes round the name, too, if the value has a space. */
+/** Matches `export 'NAME=a b'`. `set -x` puts the quotes round the name, too, if the value has a space. */
 const QUOTED_ASSIGNMENT = /((?<=(?:export|local|readonly|declare -\w|env|\+) ')[A-Za-z_]\w{0,63}=)([^']{1,512})(?=')/g;
-/** As curl and wget take a header, and as they log one. */
+/** Matches an HTTP header as curl and wget take it (`-H 'X-Key: x'`), and as they log it (`> X-Key: x`). */
 const HEADER =
   /((?:(?:-H|--header)[ =]?["']?|[<>] |\b(?=[Xx]-))[\w-]{1,64}: ?)((?<=["'][\w-]{1,64}: ?)[^\s"'][^"']{0,256}(?=["'])|[^\s"'\]]+)/g;
 
@@ -27,7 +30,7 @@ const NAME_THEN_VALUE = new RegExp(
   'g',
 );
 
-/** A path, an address or a number names a secret or counts something. */
+/** Matches values that refer to a secret or count something: a path, a URL, a small number, or the id of a user or token. */
 const REFERENCE = /^(?:[~.]{0,2}\/[\w.@/-]*$|[a-z]+:\/\/|\d{1,5}$|[^\s@!]+@[\w.-]+(?:![\w.-]+)?$)/;
 
 /** From this length, what looks like both a reference and a token is treated as a token. */
@@ -57,7 +60,7 @@ function isSecretAssignment(candidate: Candidate): boolean {
 
 function isSecretHeader(candidate: Candidate): boolean {
   const name = /([\w-]{1,64}): ?$/.exec(candidate.before)?.[1] ?? '';
-  // Their schemes and attributes are known to the rules for free text.
+  // Leave these headers to the rules for free text, which know their schemes and attributes.
   if (/authorization|cookie/i.test(name)) return false;
   return /[A-Z-]/.test(name) && mayNameSecret(name) && mayBeSecret(candidate);
 }
@@ -85,6 +88,12 @@ const MIN_RANDOM_CHARS = 12;
 /** Matches 20 or more letters and digits, perhaps after a prefix such as `tk_`. */
 const API_KEY = /^(?:[a-z]{2,8}[-_.])?[A-Za-z\d]{20,}$/;
 
+/**
+ * Whether a long word is a secret: it must look generated, and then the name before it decides.
+ *
+ * @param lead the part of the line before the word
+ * @param isCommand whether the line quotes a command
+ */
 function isSecretWord(value: string, lead: string, isCommand: boolean): boolean {
   // What follows a percent sign or a path is the rest of an escape or of that path.
   if (isPath(value) || lead.endsWith('%') || ENDS_IN_PATH.test(lead)) return false;

@@ -15,12 +15,13 @@ const COMMON_CONSONANT_PAIRS: ReadonlySet<string> = new Set(
 const CHANGE = /\d\D|\D\d|[a-z][A-Z]/;
 const CONSONANTS = /[b-df-hj-np-tv-xz]{2}/;
 
+/** Whether two neighbouring characters are rare in words: `k7`, `aB`, `qz`. */
 function isOddPair(pair: string): boolean {
   const lower = pair.toLowerCase();
   return CHANGE.test(pair) || (CONSONANTS.test(lower) && !COMMON_CONSONANT_PAIRS.has(lower));
 }
 
-/** Judging this much of a word is enough. */
+/** How much of a long word is examined. */
 const SAMPLE_CHARS = 128;
 
 function alphanumericRuns(word: string): readonly string[] {
@@ -40,6 +41,7 @@ function oddShare(runs: readonly string[]): number {
   return pairs === 0 ? 0 : odd / pairs;
 }
 
+/** Matches hexadecimal text that has both a letter and a digit. */
 const HEX = /^(?=\d*[a-f])(?=[a-f]*\d)[\da-f]+$/i;
 
 /** Names that mix letters and digits as a token does: devices, addresses in memory and versions. */
@@ -84,7 +86,10 @@ export function looksLikeToken(word: string, minChars: number): boolean {
   return (hasBothCases || isBase36) && oddShare(alphanumericRuns(sample)) >= minOddShare;
 }
 
-/** Paths, variables, redirections, formats of dates, globs and token ids have symbols and digits, too. */
+/**
+ * Matches arguments that have symbols and digits without being passwords: paths, variables, redirections, date formats,
+ * globs and token ids.
+ */
 const SHELL_SYNTAX = /[/\s<>|]|^[$+%-]|\$[({]|\*(?:$|[.-])|[.-]\*|%\w.*%\w|@[\w.-]+!/;
 
 const MIN_PASSWORD_CHARS = 8;

@@ -47,6 +47,7 @@ const TOKEN_ID = /^[^\s@!]+@[\w.-]+![\w.-]+[.,;:)]*$/;
 
 const FILE_PATH = /^\/(?:[\w.$@+-]+\/)+[\w.$@+-]+[.,;:)]*$/;
 
+/** Matches the `|` or `>` that starts a multi-line value in YAML. */
 const BLOCK_SCALAR = /^[|>][+-]?\d?[+-]?[ \t]*(?:#.*)?$/;
 
 /** A label counts as starting its line if it is preceded only by punctuation and at most three words. */

@@ -59,7 +59,9 @@ function base64CharacterPattern(character: string): string {
 
 /** Patterns that find known secrets, plain or encoded. */
 export interface OwnSecretPatterns {
+  /** Matches the plain, escaped and hex forms, in any case. */
   readonly caseless: RegExp;
+  /** Matches the base64 forms, where case matters. Undefined if every secret is too short or too long for them. */
   readonly exact: RegExp | undefined;
   /** Text shorter than this can't contain a secret. */
   readonly shortest: number;

@@ -5,7 +5,10 @@ import { applyScrubbers, type Span } from '../hide.ts';
 import type { Scrubbed } from '../marker.ts';
 import { SHELL_WORD } from '../shell-words.ts';
 
-/** Passes a part of each match through `redact`. `spanAt` gets the position after the match. */
+/**
+ * Passes the text after each match of `lead` through `redact`. `spanAt` gets the position after the match, and returns the
+ * span to redact.
+ */
 function redactAfter(text: string, lead: RegExp, spanAt: (start: number) => Span, redact: (part: string) => Scrubbed): Scrubbed {
   let out = '';
   let position = 0;
@@ -23,7 +26,7 @@ function redactAfter(text: string, lead: RegExp, spanAt: (start: number) => Span
   return { text: out + text.slice(position), redacted };
 }
 
-/** The setting as an option, a line of a file, a field, or a row that pvesh prints. */
+/** The name `args` as an option, in a line of a file, as a field, or in a row that pvesh prints. */
 const SETTING = String.raw`--?args["']?[ =]|args\\?["']?(?:: {0,8}|=| => |, ?"(?:value|pending)": ?| {1,40}│ )`;
 /** Other programs have `args` too, so what follows must look like QEMU's options. */
 const FIRST_OPTION = String.raw`-[A-Za-z][\w-]|-[dDkLmMS] |--(?:append|object|device|fw_cfg|smbios) `;
@@ -39,7 +42,7 @@ const NEXT_SETTING = new RegExp(
     'memory|nameserver|onboot|ostype|protection|scsihw|searchdomain|sockets|sshkeys|startup|tablet|tags|vcpus|vmgenid)$',
 );
 
-/** Up to the end of the line, or to the reason why the command failed. */
+/** Returns the span up to the end of the line, or up to the `' failed` that follows a quoted command. */
 function commandSpan(text: string, start: number): Span {
   const [line = ''] = text.slice(start).split('\n', 1);
   const failureAt = line.lastIndexOf("' failed");
@@ -49,6 +52,7 @@ function commandSpan(text: string, start: number): Span {
 const UP_TO_DOUBLE_QUOTE = /^(?:[^"\\]|\\.)*/;
 const CLOSING_SINGLE_QUOTE = /'[,;)}]{0,4}$/;
 
+/** Returns the span of the value of `args`: up to its closing quote, the next setting, or the end of the command. */
 function argsSpan(text: string, start: number): Span {
   const { end } = commandSpan(text, start);
   const quote = /^\\?["']/.exec(text.slice(start, start + 2))?.[0];
@@ -64,7 +68,7 @@ function argsSpan(text: string, start: number): Span {
   return { start: valueStart, end };
 }
 
-/** Shows of a quoted `args` setting what its own field would show. */
+/** Scrubs an `args` setting that a text quotes, in the same way as the field itself. */
 export function scrubQuotedArgs(text: string): Scrubbed {
   if (!text.includes('args')) return { text, redacted: 0 };
   return redactAfter(text, ARGS, (start) => argsSpan(text, start), redactArgs);
@@ -72,25 +76,29 @@ export function scrubQuotedArgs(text: string): Scrubbed {
 
 const PROGRAM = String.raw`(?:\bkvm|\bqemu-system-\w{1,16})`;
 const COMMAND = new RegExp(String.raw`${PROGRAM} (?=-[A-Za-z][\w-]{0,30} )`, 'g');
-/** QEMU begins an error with the option that it is about. */
+/** Matches the start of an error in which QEMU repeats an option: `kvm: -device x: reason`. */
 const ERROR = new RegExp(`${PROGRAM}: (?=-[A-Za-z])`, 'g');
 /** The options that carry secrets, wherever they stand: qemu-img takes them, and `qm showcmd --pretty` gives each a line. */
 const LONE_OPTION =
   /(?<![\w-])(?=--?(?:object ["']?(?:secret,|\{)|(?:fw_cfg|smbios|spice) ["']?[\w-]+=|device ["']?isa-applesmc))/g;
 
-/** The reason follows the first colon and space. */
+/** Returns the span of the option in such an error. The reason follows the first colon and space. */
 function rejectedOptionSpan(line: string, start: number): Span {
   const reasonAt = line.indexOf(': ', start);
   return { start, end: reasonAt < 0 ? line.length : reasonAt };
 }
 
+/** Returns the span of one option and its value, without a colon or a second closing quote after it. */
 function optionSpan(line: string, start: number): Span {
   const [, value] = line.slice(start).matchAll(SHELL_WORD);
   const length = value === undefined ? 0 : value.index + value[0].replace(/(?:''|:)$/, (end) => end.slice(1)).length;
   return { start, end: Math.min(start + length, commandSpan(line, start).end) };
 }
 
-/** Proxmox puts a VM's `args` among the options that it generates, so all of them are judged alike. */
+/**
+ * Scrubs QEMU's options in a log line. Proxmox puts a VM's `args` among the options that it generates, so the same rules
+ * apply to both.
+ */
 export function scrubQemuCommands(line: string): Scrubbed {
   if (!line.includes(' -') && !line.startsWith('-')) return { text: line, redacted: 0 };
   return applyScrubbers(line, [

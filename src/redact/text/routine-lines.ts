@@ -1,4 +1,7 @@
-/** What vzdump logs for every guest, in fixed words and numbers. No rule finds anything there, and it is much of each log. */
+/**
+ * Recognises the lines that vzdump logs for every guest, so that the redaction can skip its rules for them. They make up
+ * much of each log, and hold only fixed words and numbers.
+ */
 
 const SIZE = String.raw`\d{1,8}(?:\.\d{1,3})? ?[KMGT]?i?B`;
 

@@ -1,3 +1,8 @@
+/**
+ * The two main scrubbers: {@link createScrubber} for everything that the program outputs, and {@link scrubFreeText} for
+ * text from the cluster.
+ */
+
 import { scrubUnmistakable } from '../fields/unmistakable.ts';
 import { applyScrubbers, hideAfterPrefix, hideMatches } from '../hide.ts';
 import { REDACTED, type Scrubbed } from '../marker.ts';
@@ -138,7 +143,7 @@ const SUBSCRIPTION_KEY = /\b(p(?:ve|bs|mg)\d?[a-z]-(?:arm-)?)[0-9a-f]{10}\b/gi;
  */
 const AUTHORIZATION =
   /(authorization["']? ?[:=] ?["']?)(Digest [^\n"]+|(?:Bearer|Basic|Token|Negotiate|NTLM|ApiKey|Key|AWS4-HMAC-SHA256|GenieKey|Splunk|PVEAPIToken) [^\s"',;]+|[a-z-]{2,30} (?=[^\s"',;]{0,40}\d)[^\s"',;]{16,}|(?=[a-z]*[^a-z\s"',;])[^\s"',;]{6,})/gi;
-/** The rule for named values would end with the first of several cookies. */
+/** Matches a header with several cookies. The rule for named values would hide only the first. */
 const COOKIES = /((?<![\w-])cookie: ?)[\w.-]+=[^\s;"']*(?:; ?[\w.-]+=[^\s;"']*)+/gi;
 const BEARER = /\b(Bearer )(?!(?:tokens?|auth\w*|scheme|realm|error|header)\b)([^\s"'`,;<>()]{6,})/g;
 const BASIC = /\b(Basic )([A-Za-z0-9+/_-]{8,}={0,2})(?![A-Za-z0-9])/g;

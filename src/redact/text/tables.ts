@@ -15,7 +15,9 @@ const HEADING = /^[^\d.:!?]{0,30}$/;
 /** A table's password columns. */
 interface Columns {
   readonly separator: RegExp;
+  /** The number of cells in each row. A row with another number ends the table. */
   readonly count: number;
+  /** The indexes of the password columns. */
   readonly secret: readonly number[];
 }
 
