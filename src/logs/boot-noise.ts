@@ -25,7 +25,7 @@ const UNIT_FAILED =
 const STORAGE_OR_NETWORK_DRIVER =
   /^(?:nvme|ahci|mpt\dsas|megaraid_sas|hpsa|smartpqi|e1000e|igb|igc|ixgbe|i40e|ice|bnx\w+|tg3|r81\d\d|mlx\d_core|atlantic|ata\d+|vfio-pci)\b/;
 const DRIVER_GAVE_UP = /probe (?:of \S+ |with driver \S+ )?failed|failed to load because/;
-const KERNEL_LACKS = /^kvm\w*: .*(?:disabled by|not enabled in) (?:bios|BIOS)|^kvm\w*: .*\bguest\b.* not be reliable/;
+const KVM_PROBLEM = /^kvm\w*: .*(?:disabled by|not enabled in) (?:bios|BIOS)|^kvm\w*: .*\bguest\b.* not be reliable/;
 
 /** Of the daemons whose complaints at a boot count, these are printed while the node waits for its network and its cluster. */
 const WHILE_STARTING = /quor(?:um|ate)|Dirty bit|Connection refused|\/var\/lib\/nfs|^warning: |no pools available/i;
@@ -33,27 +33,29 @@ const WHILE_STARTING = /quor(?:um|ate)|Dirty bit|Connection refused|\/var\/lib\/
 const DISK_IS_FAILING = /Critical Warning|Failed SMART|path is down/;
 
 /** These differ from boot to boot, or come with the firmware. */
-const NEVER_NEWS =
+const ALWAYS_NOISE =
   /ACPI|Firmware Bug|\[Firmware|\btsc\b|clocksource|\bBAR \d|bridge window|link down|Link is Down|uncleanly|crit: |removed PHC/i;
 
 const SLOW_TO_STOP = /timed out\. Killing|quit\/powerdown failed|Stopping timed out/;
 
 /** After an update of the kernel, or with other hardware, so many lines are new that being new means nothing. */
-const MAX_SHARE_OF_NEW = 0.1;
+const MAX_NEW_SHARE = 0.1;
 
 /** A healthy boot's kernel complains of a thing and moves on. It keeps at one that is broken. */
-const KEEPING_AT = { seconds: 10, lines: 3 };
+const MIN_PERSISTENCE = { seconds: 10, lines: 3 };
 
 export function classifyBootLines(session: BootSession, previous: BootSession | undefined): BootLines {
   const before = new Set(previous?.boot.map(({ template }) => template.shape));
   const isNew = ({ template }: Bucket): boolean => !before.has(template.shape);
-  const isComparable = before.size > 0 && session.boot.filter(isNew).length <= session.boot.length * MAX_SHARE_OF_NEW;
+  const isComparable = before.size > 0 && session.boot.filter(isNew).length <= session.boot.length * MAX_NEW_SHARE;
   // A second reboot within a day is often an attempt to fix what the first one broke.
   const isSameDay = (session.bootedAt ?? 0) - (previous?.bootedAt ?? 0) < DAY;
-  const goingOn = stillSaidAfterBoot(session);
-  const complaints = new Set(session.boot.filter(({ template }) => isProblem(template.tone) && !NEVER_NEWS.test(template.text)));
+  const goingOn = templatesJustAfterBoot(session);
+  const complaints = new Set(
+    session.boot.filter(({ template }) => isProblem(template.tone) && !ALWAYS_NOISE.test(template.text)),
+  );
   const ofKernel = [...complaints].filter(({ template }) => template.family === 'kernel');
-  const keptAt = keptAtIn(ofKernel);
+  const keptAt = findPersistent(ofKernel);
   const lastWords = lastWordsIn(session.boot);
   // The kernel has long found its hardware when Proxmox's daemons start.
   const probed = session.boot.find(({ template }) => template.program === 'pvedaemon')?.place ?? Number.POSITIVE_INFINITY;
@@ -81,23 +83,23 @@ export function classifyBootLines(session: BootSession, previous: BootSession | 
   };
 }
 
-function keptAtIn(complaints: readonly Bucket[]): ReadonlySet<Bucket> {
+function findPersistent(complaints: readonly Bucket[]): ReadonlySet<Bucket> {
   const byDevice = groupBy(complaints, ({ template }) => template.names[0] ?? template.shape);
   const lasting = [...byDevice.values()].filter((buckets) => {
     const seconds = Math.max(...buckets.map(({ last }) => last)) - buckets[0].first;
-    return seconds >= KEEPING_AT.seconds && linesIn(buckets) >= KEEPING_AT.lines;
+    return seconds >= MIN_PERSISTENCE.seconds && linesIn(buckets) >= MIN_PERSISTENCE.lines;
   });
   return new Set(lasting.flat());
 }
 
-function stillSaidAfterBoot({ boot, work }: BootSession): ReadonlySet<Template> {
+function templatesJustAfterBoot({ boot, work }: BootSession): ReadonlySet<Template> {
   const end = (boot.at(-1)?.last ?? 0) + 5 * MINUTE;
   return new Set(work.filter(({ first }) => first < end).map(({ template }) => template));
 }
 
 function isFaultAtAnyBoot({ template: { family, program, tone, text } }: Bucket): boolean {
   if (family === 'kernel') {
-    return KERNEL_LACKS.test(text) || (STORAGE_OR_NETWORK_DRIVER.test(text) && DRIVER_GAVE_UP.test(text));
+    return KVM_PROBLEM.test(text) || (STORAGE_OR_NETWORK_DRIVER.test(text) && DRIVER_GAVE_UP.test(text));
   }
   if (family === 'systemd') return UNIT_FAILED.test(text) || isSpawnFailure(text);
   if (!isProblem(tone) || isTransient(text) || WHILE_STARTING.test(text)) return false;

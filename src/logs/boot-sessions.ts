@@ -28,11 +28,11 @@ const MAX_SHUTDOWN_SECONDS = 30 * MINUTE;
 /** @param buckets oldest first */
 export function bootSessionsIn(buckets: readonly Bucket[]): readonly BootSession[] {
   const sessions = [...groupBy(buckets, ({ boot }) => boot).values()];
-  return sessions.map((all, at) => {
-    const hasBoot = at > 0 || all.slice(0, 5).some(isKernelsFirstLine);
+  return sessions.map((all, index) => {
+    const hasBoot = index > 0 || all.slice(0, 5).some(isKernelsFirstLine);
     const bootEnd = endOfBoot(all, hasBoot);
     const isShutDown = endsInShutdown(all);
-    const hasEnded = at < sessions.length - 1 || isShutDown;
+    const hasEnded = index < sessions.length - 1 || isShutDown;
     const shutdownStart = hasEnded ? startOfShutdown(all, isShutDown) : all.length;
     return {
       bootedAt: hasBoot ? all[0].first : undefined,
@@ -59,8 +59,8 @@ function endOfBoot(all: readonly [Bucket, ...Bucket[]], hasBoot: boolean): numbe
   const finished = all.find((bucket) => systemdSays(BOOT_ENDS, bucket) && bucket.first - start < BOOT_SECONDS.most);
   if (finished === undefined && !hasBoot) return 0;
   const end = finished === undefined ? start + BOOT_SECONDS.usual : finished.first + BOOT_SECONDS.afterItsEnd;
-  const after = all.findIndex(({ first, place }) => first > end && place > (finished?.place ?? Number.NEGATIVE_INFINITY));
-  return after < 0 ? all.length : after;
+  const firstAfter = all.findIndex(({ first, place }) => first > end && place > (finished?.place ?? Number.NEGATIVE_INFINITY));
+  return firstAfter < 0 ? all.length : firstAfter;
 }
 
 function endsInShutdown(all: readonly Bucket[]): boolean {
@@ -73,7 +73,9 @@ function endsInShutdown(all: readonly Bucket[]): boolean {
 
 function startOfShutdown(all: readonly Bucket[], isShutDown: boolean): number {
   const end = all.at(-1)?.last ?? 0;
-  const begun = all.findIndex((bucket) => end - bucket.first < MAX_SHUTDOWN_SECONDS && systemdSays(SHUTDOWN_BEGINS, bucket));
-  if (begun >= 0) return begun;
+  const announcedAt = all.findIndex(
+    (bucket) => end - bucket.first < MAX_SHUTDOWN_SECONDS && systemdSays(SHUTDOWN_BEGINS, bucket),
+  );
+  if (announcedAt >= 0) return announcedAt;
   return isShutDown ? all.findIndex(({ first }) => end - first < MINUTE) : all.length;
 }

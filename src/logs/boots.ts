@@ -8,7 +8,7 @@ import { groupOf } from './line-group.ts';
 import type { Bucket } from './tally.ts';
 
 /** Who or what can ask for a shutdown, the most telling first. */
-const REQUESTS: readonly RegExp[] = [
+const SHUTDOWN_REQUESTS: readonly RegExp[] = [
   /power-fail shutdown|[Ii]nitiating system shutdown|forced shutdown/,
   /critical temperature reached|HARDWARE PROTECTION/,
   /^(?:Power|Reboot) key pressed|[Cc]trl-[Aa]lt-[Dd]el|hypervisor initiated/,
@@ -24,22 +24,22 @@ export function bootOf(
   previous: BootSession | undefined,
   guestOf: (bucket: Bucket) => number | undefined,
 ): Boot {
-  const shown = (bucket: Bucket): LineGroup => groupOf([bucket], 'rare', guestOf(bucket));
-  const after = endOf(previous, session);
-  const request = previous && requestIn(previous);
+  const toGroup = (bucket: Bucket): LineGroup => groupOf([bucket], 'rare', guestOf(bucket));
+  const after = classifyEnd(previous, session);
+  const request = previous && findShutdownRequest(previous);
   const ending = previous === undefined || after === 'clean' ? undefined : endingOf(previous, session);
   return {
     time,
     after,
     lastSeen: previous?.all.reduce((newest, bucket) => (bucket.lastPlace > newest.lastPlace ? bucket : newest)).last,
-    askedBy: request && shown(request),
-    lastLines: ending?.lines.map((line) => ({ ...shown(line), isOld: ending.isOld(line) })) ?? [],
+    askedBy: request && toGroup(request),
+    lastLines: ending?.lines.map((line) => ({ ...toGroup(line), isOld: ending.isOld(line) })) ?? [],
     wasQuiet: ending?.isQuiet === true && previous?.shutdown.length === 0,
     kernels: previous && kernelChange(previous, session),
   };
 }
 
-function endOf(previous: BootSession | undefined, session: BootSession): Boot['after'] {
+function classifyEnd(previous: BootSession | undefined, session: BootSession): Boot['after'] {
   if (previous?.isShutDown) return 'clean';
   const wasLeftOpen = session.boot.some(({ template }) => template.family === 'systemd' && LEFT_OPEN.test(template.text));
   if (wasLeftOpen) return 'abrupt';
@@ -47,19 +47,21 @@ function endOf(previous: BootSession | undefined, session: BootSession): Boot['a
   return previous === undefined || previous.shutdown.length > 0 ? 'unknown' : 'abrupt';
 }
 
-function requestIn({ all, shutdown: [start] }: BootSession): Bucket | undefined {
+function findShutdownRequest({ all, shutdown: [start] }: BootSession): Bucket | undefined {
   if (start === undefined) return undefined;
-  const near = all.filter(({ template, last }) => template.family !== undefined && Math.abs(start.first - last) < 2 * MINUTE);
-  return REQUESTS.map((pattern) => near.find(({ template }) => pattern.test(template.text))).find(Boolean);
+  const nearShutdown = all.filter(
+    ({ template, last }) => template.family !== undefined && Math.abs(start.first - last) < 2 * MINUTE,
+  );
+  return SHUTDOWN_REQUESTS.map((pattern) => nearShutdown.find(({ template }) => pattern.test(template.text))).find(Boolean);
 }
 
 function kernelChange(previous: BootSession, session: BootSession): Boot['kernels'] {
-  const before = kernelOf(previous);
-  const after = kernelOf(session);
+  const before = kernelVersionOf(previous);
+  const after = kernelVersionOf(session);
   return before === undefined || after === undefined || before === after ? undefined : { before, after };
 }
 
-function kernelOf({ boot }: BootSession): string | undefined {
+function kernelVersionOf({ boot }: BootSession): string | undefined {
   const banner = boot.find(isKernelsFirstLine);
   // A template's text is that of any boot.
   return banner && /^Linux version ([\w.+-]+)/.exec(groupOf([banner], 'rare', undefined).example ?? '')?.[1];

@@ -36,7 +36,7 @@ export interface ClusterLog {
   readonly isolation: readonly { readonly step: IsolationStep; readonly time: number }[];
 }
 
-const STARTS = /Corosync Cluster Engine .*starting up/;
+const COROSYNC_STARTS = /Corosync Cluster Engine .*starting up/;
 const LINK_CHANGES = /\bhost: (?<peer>\d+) link: (?<link>\d) is (?<state>up|down)/;
 /** A link that a peer's data brings up, and not its heartbeat, gets only this line. */
 const LINK_JOINS = /Resetting MTU for link (?<link>\d) because host (?<peer>\d+) joined/;
@@ -45,26 +45,26 @@ const RECOVERED = /^recover service '\w+:\d+' (?:from|to previous failed and) fe
 
 /** @param buckets oldest first */
 export function clusterLogIn(buckets: readonly Bucket[], sessions: readonly BootSession[]): ClusterLog {
-  const ofCorosync = buckets.filter(({ template, boot }) => template.program === 'corosync' && boot === buckets.at(-1)?.boot);
-  const start = ofCorosync.findLast(({ template }) => STARTS.test(template.text));
-  const ofMaster = buckets.filter(({ template }) => template.program === 'pve-ha-crm');
+  const corosyncLines = buckets.filter(({ template, boot }) => template.program === 'corosync' && boot === buckets.at(-1)?.boot);
+  const start = corosyncLines.findLast(({ template }) => COROSYNC_STARTS.test(template.text));
+  const haMasterLines = buckets.filter(({ template }) => template.program === 'pve-ha-crm');
   return {
-    links: linksIn(ofCorosync.filter(({ lastPlace }) => start === undefined || lastPlace > start.lastPlace)),
+    links: lastLinkStates(corosyncLines.filter(({ lastPlace }) => start === undefined || lastPlace > start.lastPlace)),
     startedAt: start?.last,
-    fenced: ofMaster.flatMap(({ template, first: time }) => {
+    fenced: haMasterLines.flatMap(({ template, first: time }) => {
       const node = FENCED.exec(template.text)?.[1];
       return node === undefined ? [] : [{ node, time }];
     }),
-    recoveries: ofMaster.flatMap(({ template: { text, vmid }, first: time }) => {
+    recoveries: haMasterLines.flatMap(({ template: { text, vmid }, first: time }) => {
       const [, from, to] = RECOVERED.exec(text) ?? [];
       return from === undefined || vmid === undefined ? [] : [{ vmid, from, to: to ?? from, time }];
     }),
-    isolation: sessions.flatMap(isolationIn),
+    isolation: sessions.flatMap(findIsolationSteps),
   };
 }
 
 /** Every shutdown loses links and quorum on its way. */
-function isolationIn({ all, boot, work, isShutDown }: BootSession): ClusterLog['isolation'] {
+function findIsolationSteps({ all, boot, work, isShutDown }: BootSession): ClusterLog['isolation'] {
   const steps = (isShutDown ? [...boot, ...work] : all).flatMap((bucket) => {
     const step = isolationStepOf(bucket);
     return step === undefined ? [] : [{ step, time: bucket.first }];
@@ -72,7 +72,7 @@ function isolationIn({ all, boot, work, isShutDown }: BootSession): ClusterLog['
   return isShutDown ? [...steps, { step: 'shutdown', time: all.at(-1)?.last ?? 0 }] : steps;
 }
 
-function linksIn(buckets: readonly Bucket[]): readonly LinkState[] {
+function lastLinkStates(buckets: readonly Bucket[]): readonly LinkState[] {
   const states = new Map<string, LinkState>();
   // A link can change several times within one bucket's minute, so the last lines decide.
   for (const { template, last: time } of buckets.toSorted((a, b) => a.lastPlace - b.lastPlace)) {

@@ -17,30 +17,30 @@ const SEPARATOR = /(?= (?:\||--|&&) )/;
 /** `set -o pipefail && pvesm export a | ssh b` becomes `pvesm export … | ssh …`. */
 export function outlineOf(command: string): string {
   const [first = '', ...later] = command.replace(/^set -o pipefail && /, '').split(SEPARATOR);
-  const start = startOf(first.split(/\s/));
+  const start = programAndSubcommand(first.split(/\s/));
   if (start === command) return command;
-  const further = later.flatMap((part) => {
+  const laterCommands = later.flatMap((part) => {
     const [separator, path = '', ...args] = part.trim().split(/\s/);
     // A separator can stand in a password too, so only a known program is named after it.
-    return subcommandWordsOf(path) === undefined ? [] : `${separator} ${startOf([nameOf(path), ...args])}`;
+    return countSubcommandWords(path) === undefined ? [] : `${separator} ${programAndSubcommand([baseName(path), ...args])}`;
   });
-  return [start, ...further].map((part) => `${part} …`).join(' ');
+  return [start, ...laterCommands].map((part) => `${part} …`).join(' ');
 }
 
 /** The program and its subcommand. */
-function startOf([program = '', ...args]: readonly string[]): string {
+function programAndSubcommand([program = '', ...args]: readonly string[]): string {
   // A variable's name stands where the program would.
   const path = program.replace(/[='"`].*/, '');
-  const isCephModule = nameOf(path) === 'ceph' && !CEPH_GROUP.test(args[0] ?? '');
-  const most = isCephModule ? 1 : (subcommandWordsOf(path) ?? 0);
-  const firstOther = args.findIndex((word) => !/^[a-z][a-z-]*$/.test(word));
-  return [path, ...args.slice(0, firstOther < 0 ? most : Math.min(most, firstOther))].join(' ');
+  const isCephModule = baseName(path) === 'ceph' && !CEPH_GROUP.test(args[0] ?? '');
+  const maxWords = isCephModule ? 1 : (countSubcommandWords(path) ?? 0);
+  const firstArgument = args.findIndex((word) => !/^[a-z][a-z-]*$/.test(word));
+  return [path, ...args.slice(0, firstArgument < 0 ? maxWords : Math.min(maxWords, firstArgument))].join(' ');
 }
 
-function subcommandWordsOf(path: string): number | undefined {
-  return SUBCOMMANDS.find(([programs]) => programs.test(nameOf(path)))?.[1];
+function countSubcommandWords(path: string): number | undefined {
+  return SUBCOMMANDS.find(([programs]) => programs.test(baseName(path)))?.[1];
 }
 
-function nameOf(path: string): string {
+function baseName(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }

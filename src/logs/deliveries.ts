@@ -13,8 +13,8 @@ export function deliveryIn(line: string): Delivery | undefined {
 
 /** The last attempt for each target, so a retry that works ends a failure. */
 export function lastDeliveriesIn(buckets: readonly Bucket[]): readonly Delivery[] {
-  const ofWorker = buckets.filter(({ template }) => template.program === 'pve-notify-worker');
-  const attempts = ofWorker
+  const workerLines = buckets.filter(({ template }) => template.program === 'pve-notify-worker');
+  const attempts = workerLines
     .sort((a, b) => a.lastPlace - b.lastPlace)
     .flatMap(({ template, lastMessage, last }) => {
       const delivery = deliveryIn(quoteOf(template, lastMessage)?.text ?? '');

@@ -8,8 +8,8 @@ import { PRIORITIES } from './journal-entry.ts';
 import { isTransient } from './tone.ts';
 
 const MAX_LINES = 4;
-const MAX_LAST_LINES = 3;
-const MAX_CHRONIC = 3;
+const MAX_LINES_BEFORE_BOOT = 3;
+const MAX_CHRONIC_LINES = 3;
 const MAX_CHRONIC_CHARS = 130;
 
 const QUIET_END =
@@ -82,15 +82,15 @@ function endText({ time, after, lastSeen, askedBy, wasQuiet }: Boot): string {
 export function summaryLines(lines: readonly LineGroup[], boots: readonly Boot[], nowMs: number): readonly string[] {
   const boot = boots.at(-1);
   const shown = lines.slice(0, MAX_LINES);
-  const before = boot?.lastLines.slice(-MAX_LAST_LINES) ?? [];
-  const groups = [...shown, ...before.filter((last) => !shown.some((line) => beginAlike(line, last)))];
+  const beforeBoot = boot?.lastLines.slice(-MAX_LINES_BEFORE_BOOT) ?? [];
+  const groups = [...shown, ...beforeBoot.filter((last) => !shown.some((line) => beginAlike(line, last)))];
   const events = groups.map((group) => ({ time: group.first, text: lineText(group, nowMs) }));
   if (boot !== undefined) {
-    const earlier = boots.length > 1 ? ` (${counted(boots.length, 'boot')} in all)` : '';
-    events.push({ time: boot.time, text: `${formatTime(boot.time, nowMs)}: ${bootText(boot)}${earlier}` });
+    const bootCount = boots.length > 1 ? ` (${counted(boots.length, 'boot')} in all)` : '';
+    events.push({ time: boot.time, text: `${formatTime(boot.time, nowMs)}: ${bootText(boot)}${bootCount}` });
   }
-  const more = lines.length > MAX_LINES ? [`Left out: ${counted(lines.length - MAX_LINES, 'other kind')} of line.`] : [];
-  return [...events.sort((a, b) => a.time - b.time).map(({ text }) => text), ...more];
+  const leftOut = lines.length > MAX_LINES ? [`Left out: ${counted(lines.length - MAX_LINES, 'other kind')} of line.`] : [];
+  return [...events.sort((a, b) => a.time - b.time).map(({ text }) => text), ...leftOut];
 }
 
 /** A last line before a boot can be among the news too. */
@@ -100,9 +100,9 @@ export function beginAlike(one: LineGroup, other: LineGroup): boolean {
 
 export function chronicText(groups: readonly LineGroup[]): string | undefined {
   if (groups.length === 0) return undefined;
-  const shown = groups.slice(0, MAX_CHRONIC).map(chronicLineText);
-  const more = groups.length > MAX_CHRONIC ? `; and ${groups.length - MAX_CHRONIC} more` : '';
-  return `Also logged on ordinary days: ${shown.join('; ')}${more}`;
+  const shown = groups.slice(0, MAX_CHRONIC_LINES).map(chronicLineText);
+  const leftOut = groups.length > MAX_CHRONIC_LINES ? `; and ${groups.length - MAX_CHRONIC_LINES} more` : '';
+  return `Also logged on ordinary days: ${shown.join('; ')}${leftOut}`;
 }
 
 function chronicLineText({ program, example = 'not quoted', count, history }: LineGroup): string {

@@ -307,9 +307,9 @@ export function problemName(lines: {
   readonly family: ProgramFamily | undefined;
   readonly program: string;
 }): string {
-  const ofFamily = lines.family === undefined ? 'a problem with a program' : PROBLEM_OF_FAMILY[lines.family];
-  const [, ofProgram] = PROBLEM_OF_PROGRAM.find(([program]) => program.test(lines.program)) ?? [];
-  return faultTypeOf(lines)?.name ?? ofProgram ?? ofFamily;
+  const familyProblem = lines.family === undefined ? 'a problem with a program' : PROBLEM_OF_FAMILY[lines.family];
+  const [, programProblem] = PROBLEM_OF_PROGRAM.find(([program]) => program.test(lines.program)) ?? [];
+  return faultTypeOf(lines)?.name ?? programProblem ?? familyProblem;
 }
 
 /** Empty drives and devices that are being detached fail to read on a healthy host. */

@@ -9,18 +9,18 @@ import { episodesOf, linesIn } from './line-group.ts';
 import type { Candidate } from './unusual-lines.ts';
 
 /** Up to so many devices, guests or addresses of one shape keep a group each. */
-const MAX_APART = 3;
+const MAX_UNMERGED_SIBLINGS = 3;
 export const REPORT_SECONDS = 2;
 const ERROR_PRIORITY = PRIORITIES.indexOf('err');
-const KEPT_OF_REPORT = { faults: 3, others: 2 };
+const KEPT_PER_REPORT = { faults: 3, others: 2 };
 export const UNIT = /[\w@.\\:-]+\.(?:service|scope|mount|swap|socket|target|device)\b/;
 
-type Some = readonly [Candidate, ...Candidate[]];
+type NonEmptyCandidates = readonly [Candidate, ...Candidate[]];
 
 export function foldSiblings(candidates: readonly Candidate[]): readonly Candidate[] {
-  const ofShapes = groupBy(inOrder(candidates), mergeKeyOf);
-  return [...ofShapes.values()].flatMap((siblings) =>
-    siblings.length <= MAX_APART && siblings[0].group.example !== undefined ? siblings : [merged(siblings)],
+  const byShape = groupBy(inOrder(candidates), mergeKeyOf);
+  return [...byShape.values()].flatMap((siblings) =>
+    siblings.length <= MAX_UNMERGED_SIBLINGS && siblings[0].group.example !== undefined ? siblings : [mergeSiblings(siblings)],
   );
 }
 
@@ -32,7 +32,7 @@ function mergeKeyOf({ group, bucket: { template } }: Candidate): string {
   return `${template.shape} ${group.level} ${group.fault}`;
 }
 
-function merged(siblings: Some): Candidate {
+function mergeSiblings(siblings: NonEmptyCandidates): Candidate {
   const [first] = siblings;
   const groups = siblings.map(({ group }) => group);
   const priorities = new Set(groups.flatMap(({ priority }) => priority ?? []));
@@ -55,8 +55,8 @@ function subjectsOf({ names, vmids }: LineGroup): readonly string[] {
 
 /** A program that writes to its output and to the system log is in the journal twice, under two names. */
 export function withoutCopies(candidates: readonly Candidate[]): readonly Candidate[] {
-  const ofTexts = groupBy(inOrder(candidates), ({ group }) => `${group.level} ${group.count} ${group.example}`);
-  const copies = new Set([...ofTexts.values()].flatMap(([first, ...others]) => others.filter((other) => isCopy(other, first))));
+  const byText = groupBy(inOrder(candidates), ({ group }) => `${group.level} ${group.count} ${group.example}`);
+  const copies = new Set([...byText.values()].flatMap(([first, ...others]) => others.filter((other) => isCopy(other, first))));
   return candidates.filter((candidate) => !copies.has(candidate));
 }
 
@@ -66,24 +66,24 @@ function isCopy({ group }: Candidate, { group: original }: Candidate): boolean {
 }
 
 export function foldReports(candidates: readonly Candidate[]): readonly Candidate[] {
-  const ofAuthors = groupBy(inOrder(candidates), ({ bucket, group }) => {
+  const bySource = groupBy(inOrder(candidates), ({ bucket, group }) => {
     const unit = bucket.template.family === 'systemd' ? UNIT.exec(bucket.template.text)?.[0] : undefined;
     return `${group.program} ${unit} ${bucket.template.family === 'kernel' ? '' : group.vmids}`;
   });
-  return inOrder([...ofAuthors.values()].flatMap((ofAuthor) => splitAtPauses(ofAuthor, REPORT_SECONDS).flatMap(foldReport)));
+  return inOrder([...bySource.values()].flatMap((sameSource) => splitAtPauses(sameSource, REPORT_SECONDS).flatMap(foldReport)));
 }
 
-function foldReport(report: Some): readonly Candidate[] {
-  const [lead = report[0], ...others] = withMostSevere(keyLinesOf(report), report);
+function foldReport(report: NonEmptyCandidates): readonly Candidate[] {
+  const [lead = report[0], ...others] = withMostSevere(pickKeyLines(report), report);
   const kept = [lead, ...others];
   const end = Math.max(...kept.map(({ group }) => group.last)) + REPORT_SECONDS;
-  const rest = report.filter((candidate) => !kept.includes(candidate));
+  const remaining = report.filter((candidate) => !kept.includes(candidate));
   // A line that goes on after the report, or is about another guest or part, only happened to begin with it.
-  const isApart = ({ group, bucket }: Candidate): boolean =>
+  const isUnrelated = ({ group, bucket }: Candidate): boolean =>
     bucket.template.tone !== 'detail' &&
     (group.last > end + HOUR || isProblemOfOtherGuest(group, kept) || isErrorOfOtherPart(group, kept));
-  const related = linesIn(rest.filter((candidate) => !isApart(candidate)).map(({ group }) => group));
-  return [{ ...lead, group: { ...lead.group, related } }, ...others, ...rest.filter(isApart)];
+  const related = linesIn(remaining.filter((candidate) => !isUnrelated(candidate)).map(({ group }) => group));
+  return [{ ...lead, group: { ...lead.group, related } }, ...others, ...remaining.filter(isUnrelated)];
 }
 
 function isProblemOfOtherGuest({ level, vmids }: LineGroup, kept: readonly Candidate[]): boolean {
@@ -98,9 +98,9 @@ function isErrorOfOtherPart({ level, names, fault }: LineGroup, kept: readonly C
 }
 
 /** No line is folded away behind milder ones. */
-function withMostSevere(kept: readonly Candidate[], report: Some): readonly Candidate[] {
+function withMostSevere(kept: readonly Candidate[], report: NonEmptyCandidates): readonly Candidate[] {
   const highest = Math.max(...kept.map(severityOf));
-  const worst = report.reduce((one, other) => (severityOf(other) > severityOf(one) ? other : one));
+  const worst = report.reduce((worstSoFar, other) => (severityOf(other) > severityOf(worstSoFar) ? other : worstSoFar));
   return severityOf(worst) > highest ? [...kept, worst] : kept;
 }
 
@@ -114,14 +114,14 @@ function severityOf({ group }: Candidate): number {
 }
 
 /** In the journal's order. */
-function keyLinesOf(report: Some): readonly Candidate[] {
+function pickKeyLines(report: NonEmptyCandidates): readonly Candidate[] {
   const problems = report.filter(({ group }) => group.level !== 'info');
   const faults = problems.filter(({ group }) => group.fault !== undefined);
   if (faults.length > 0) {
-    const unlike = groupBy(faults, ({ bucket }) => `${bucket.template.fault?.kind} ${bucket.template.fault?.device}`);
-    const firstOfEach = [...unlike.values()].map(([first]) => first).slice(0, KEPT_OF_REPORT.faults);
+    const byFault = groupBy(faults, ({ bucket }) => `${bucket.template.fault?.kind} ${bucket.template.fault?.device}`);
+    const firstOfEach = [...byFault.values()].map(([first]) => first).slice(0, KEPT_PER_REPORT.faults);
     // What went wrong just before a fault is often its cause.
-    return [...new Set([...problems.slice(0, 1), ...firstOfEach, ...outcomeOf(report, firstOfEach)])];
+    return [...new Set([...problems.slice(0, 1), ...firstOfEach, ...findOutcome(report, firstOfEach)])];
   }
   if (problems.length === 0) {
     const unexplained = report.filter(({ bucket: { template } }) => template.family === 'kernel' && template.tone === 'plain');
@@ -131,19 +131,19 @@ function keyLinesOf(report: Some): readonly Candidate[] {
   if (report[0].bucket.template.family === 'systemd') return problems.slice(0, 1);
   const firstError = problems.filter(({ group }) => group.level === 'error').slice(0, 1);
   // The last line says what came of it.
-  return inOrder([...new Set([...problems.slice(0, KEPT_OF_REPORT.others), ...firstError, ...problems.slice(-1)])]);
+  return inOrder([...new Set([...problems.slice(0, KEPT_PER_REPORT.others), ...firstError, ...problems.slice(-1)])]);
 }
 
 /** What came of the faults that begin a report. */
-function outcomeOf(report: Some, firstFaults: readonly Candidate[]): readonly Candidate[] {
+function findOutcome(report: NonEmptyCandidates, firstFaults: readonly Candidate[]): readonly Candidate[] {
   // The first line of a crash has only an address. This one names the kernel's function and the module.
-  const inKernel = report.find(({ bucket }) => bucket.template.text.startsWith('RIP: 0010:'));
-  if (inKernel !== undefined) return [inKernel];
+  const crashLocation = report.find(({ bucket }) => bucket.template.text.startsWith('RIP: 0010:'));
+  if (crashLocation !== undefined) return [crashLocation];
   const later = report.slice(report.findLastIndex((line) => firstFaults.includes(line)) + 1);
   // A further hang or kill is more of the same.
-  const ofDevices = later.filter(({ bucket }) => bucket.template.fault?.device !== undefined);
+  const deviceFaults = later.filter(({ bucket }) => bucket.template.fault?.device !== undefined);
   const errors = later.filter(({ group }) => group.level === 'error' && group.fault === undefined);
-  return (ofDevices.length > 0 ? ofDevices : errors).slice(-1);
+  return (deviceFaults.length > 0 ? deviceFaults : errors).slice(-1);
 }
 
 export function inOrder(candidates: readonly Candidate[]): readonly Candidate[] {
@@ -151,7 +151,7 @@ export function inOrder(candidates: readonly Candidate[]): readonly Candidate[] 
 }
 
 /** Cuts a list wherever the next group begins more than `seconds` after the one before. */
-function splitAtPauses(candidates: readonly Candidate[], seconds: number): readonly Some[] {
+function splitAtPauses(candidates: readonly Candidate[], seconds: number): readonly NonEmptyCandidates[] {
   const parts: [Candidate, ...Candidate[]][] = [];
   let previous = Number.NEGATIVE_INFINITY;
   for (const candidate of candidates) {

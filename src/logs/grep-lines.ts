@@ -14,8 +14,8 @@ export interface Matches {
 }
 
 /** A long line is shortened, but never by the match. */
-export async function grepLines(log: readonly LogLine[], wanted: string, maxChars = MAX_LINE_CHARS): Promise<Matches> {
-  const grep = await parseGrep(wanted);
+export async function grepLines(log: readonly LogLine[], query: string, maxChars = MAX_LINE_CHARS): Promise<Matches> {
+  const grep = await parseGrep(query);
   const match = matcherOf<LogLine>(
     grep,
     (text) => (line) => indexOfText(line.text, text) >= 0,
@@ -24,7 +24,7 @@ export async function grepLines(log: readonly LogLine[], wanted: string, maxChar
   );
   const { lines, matched } = chooseReadings(log.flatMap((line) => match(line) ?? []));
   return {
-    lines: lines.map(({ n, text }) => ({ n, text: aroundMatch(text, grep, maxChars) })),
+    lines: lines.map(({ n, text }) => ({ n, text: shortenKeepingMatch(text, grep, maxChars) })),
     notes: readingNotes(grep, [matched]),
   };
 }
@@ -33,15 +33,17 @@ function indexOfText(line: string, text: string): number {
   return line.toLowerCase().indexOf(text.toLowerCase());
 }
 
-function placeOfMatch(line: string, grep: Grep): number | undefined {
-  return grep.flatMap(({ text, pattern }) => [indexOfText(line, text), pattern?.indexIn(line) ?? -1]).find((at) => at >= 0);
+function indexOfMatch(line: string, grep: Grep): number | undefined {
+  return grep
+    .flatMap(({ text, pattern }) => [indexOfText(line, text), pattern?.indexIn(line) ?? -1])
+    .find((matchAt) => matchAt >= 0);
 }
 
-function aroundMatch(line: string, grep: Grep, maxChars: number): string {
+function shortenKeepingMatch(line: string, grep: Grep, maxChars: number): string {
   const short = shortenError(line, maxChars);
-  if (short === line || placeOfMatch(short, grep) !== undefined) return short;
-  const at = placeOfMatch(line, grep);
-  if (at === undefined) return short;
-  const wordStart = line.lastIndexOf(' ', at) + 1;
-  return shortenError(`…${line.slice(at - wordStart < MAX_WORD_CHARS ? wordStart : at)}`, 2 * maxChars);
+  if (short === line || indexOfMatch(short, grep) !== undefined) return short;
+  const matchAt = indexOfMatch(line, grep);
+  if (matchAt === undefined) return short;
+  const wordStart = line.lastIndexOf(' ', matchAt) + 1;
+  return shortenError(`…${line.slice(matchAt - wordStart < MAX_WORD_CHARS ? wordStart : matchAt)}`, 2 * maxChars);
 }

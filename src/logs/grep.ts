@@ -27,22 +27,22 @@ const SEPARATOR = /\\?\|| OR /;
 /** An escape, a bracket expression, or any other single thing. */
 const TOKEN = /\\[^()]|\[[^\]]*\]| OR |./gs;
 /** A dot between digits belongs to an address or a version. */
-const SYNTAX = /[\\^$*+?()[{"]|(?<!\d)\.|\.(?!\d)/;
+const REGEX_SYNTAX = /[\\^$*+?()[{"]|(?<!\d)\.|\.(?!\d)/;
 const SURELY_PATTERN = /a-[fz]\]|0-9\]|\\[bdsw]|\.[*+]|\|/;
 /** As a regular expression, a lone `[sda]` or `[TOTEM]` would match nearly every line. */
 const TAG = /^\[(?:[\w .:]+|[a-z]{2,}-[a-z]{2,})\]:?$/i;
 /** A line that is pasted from `journalctl` begins with the local time and the host, which no searched line has. */
 const PASTED_HEAD = /^(?:[A-Z][a-z]{2} {1,2}\d{1,2} |\d{4}-\d\d-\d\dT)\d\d:\d\d:\d\d\S* [\w.-]+ (?=\S+:(?: |$))/;
-const OPERATOR = /(?:^|\s)(?:[-!&']|(?:AND|NOT|or)\s)|\/i?$|\w,\w/;
+const UNSUPPORTED_OPERATOR = /(?:^|\s)(?:[-!&']|(?:AND|NOT|or)\s)|\/i?$|\w,\w/;
 
 /** @param ownSyntax what the tool's literal reading understands, and so calls for no regular expression */
 export async function parseGrep(grep: string, ownSyntax?: RegExp): Promise<Grep> {
-  const texts = alternativesOf(withoutShellQuotes(grep).replace(PASTED_HEAD, '')).filter((text) => text.trim() !== '');
+  const texts = splitAlternatives(withoutShellQuotes(grep).replace(PASTED_HEAD, '')).filter((text) => text.trim() !== '');
   return Promise.all(
     (texts.length === 0 ? [grep] : texts).map(async (text) => {
-      const rest = ownSyntax === undefined ? text : text.replace(ownSyntax, '');
-      const mayBePattern = SYNTAX.test(rest) && !TAG.test(text.trim());
-      return { text, pattern: mayBePattern ? await compilePattern(expressionOf(text)) : undefined };
+      const withoutOwnSyntax = ownSyntax === undefined ? text : text.replace(ownSyntax, '');
+      const mayBePattern = REGEX_SYNTAX.test(withoutOwnSyntax) && !TAG.test(text.trim());
+      return { text, pattern: mayBePattern ? await compilePattern(toRegexSource(text)) : undefined };
     }),
   );
 }
@@ -53,7 +53,7 @@ function withoutShellQuotes(grep: string): string {
   return inner !== undefined && (SURELY_PATTERN.test(inner) || /[\^[]/.test(inner)) ? inner : grep;
 }
 
-function alternativesOf(grep: string): readonly string[] {
+function splitAlternatives(grep: string): readonly string[] {
   const inner = /^\((?!\?)(.*\|.*)\)$/.exec(grep)?.[1];
   const unwrapped = inner === undefined ? undefined : splitOutsideGroups(inner);
   return unwrapped ?? splitOutsideGroups(grep) ?? grep.split(SEPARATOR);
@@ -74,7 +74,7 @@ function splitOutsideGroups(grep: string): readonly string[] | undefined {
 }
 
 /** Also takes the shell's quotes, a leading `*`, GNU's `{,n}` and ends of a word, and the backslashes that `grep` needs without `-E`. */
-function expressionOf(text: string): string {
+function toRegexSource(text: string): string {
   const isBasic = /\\\||\]\\[+{]/.test(text);
   const extended = isBasic ? text.replace(/\\([(){}|+?])/g, '$1') : text;
   return extended
@@ -93,11 +93,11 @@ export function matcherOf<L>(
   const filters = grep.map(({ text }) => literalFilter(text));
   const foundAsText = new Set<Alternative>();
   return (line) => {
-    const asText = grep.filter((_, at) => filters[at]?.(line));
+    const asText = grep.filter((_, index) => filters[index]?.(line));
     for (const alternative of asText) foundAsText.add(alternative);
     // A reading that has lost mustn't use up the search's time or its number of matches.
-    const open = asText.length > 0 ? [] : grep.filter((alternative) => canBePattern(alternative, foundAsText));
-    const asPattern = open.filter(({ pattern }) => pattern !== undefined && hasPattern(line, pattern));
+    const undecided = asText.length > 0 ? [] : grep.filter((alternative) => canBePattern(alternative, foundAsText));
+    const asPattern = undecided.filter(({ pattern }) => pattern !== undefined && hasPattern(line, pattern));
     return asText.length + asPattern.length === 0 ? undefined : { line, asText, asPattern };
   };
 }
@@ -109,22 +109,22 @@ function canBePattern(alternative: Alternative, foundAsText: ReadonlySet<Alterna
 /** Decides between the readings, once all lines are known. */
 export function chooseReadings<L>(hits: readonly Hit<L>[]): { readonly lines: readonly L[]; readonly matched: Matched } {
   const asText = new Set(hits.flatMap((hit) => hit.asText));
-  const counts = (alternative: Alternative): boolean => canBePattern(alternative, asText);
-  const kept = hits.filter(({ asPattern }) => asPattern.length === 0 || asPattern.some(counts));
-  const asPattern = new Set(kept.flatMap((hit) => hit.asPattern).filter(counts));
+  const countsAsPattern = (alternative: Alternative): boolean => canBePattern(alternative, asText);
+  const kept = hits.filter(({ asPattern }) => asPattern.length === 0 || asPattern.some(countsAsPattern));
+  const asPattern = new Set(kept.flatMap((hit) => hit.asPattern).filter(countsAsPattern));
   return { lines: kept.map(({ line }) => line), matched: { asText: [...asText], asPattern: [...asPattern] } };
 }
 
 /** Says how `grep=` was read, wherever that isn't obvious. */
 export function readingNotes(grep: Grep, searches: readonly Matched[]): readonly string[] {
   const notes = grep.flatMap((alternative) => {
-    const reading = readingOf(alternative, searches);
-    return reading === undefined ? [] : `"${alternative.text}" ${reading}.`;
+    const interpretation = describeInterpretation(alternative, searches);
+    return interpretation === undefined ? [] : `"${alternative.text}" ${interpretation}.`;
   });
   return notes.length === 0 ? [] : [notes.join(' ')];
 }
 
-function readingOf(alternative: Alternative, searches: readonly Matched[]): string | undefined {
+function describeInterpretation(alternative: Alternative, searches: readonly Matched[]): string | undefined {
   const { text, pattern } = alternative;
   const isText = searches.some(({ asText }) => asText.includes(alternative));
   const isPattern = searches.some(({ asPattern }) => asPattern.includes(alternative));
@@ -134,5 +134,7 @@ function readingOf(alternative: Alternative, searches: readonly Matched[]): stri
     return `was searched only as literal text, because it was not understood as a regular expression (${pattern.problem})`;
   if (pattern !== undefined) return 'was searched as literal text and as a regular expression';
   if (TAG.test(text.trim())) return 'was searched only as literal text';
-  return OPERATOR.test(text) ? 'was searched as literal text: grep= has no options, and its only operator is |' : undefined;
+  return UNSUPPORTED_OPERATOR.test(text)
+    ? 'was searched as literal text: grep= has no options, and its only operator is |'
+    : undefined;
 }

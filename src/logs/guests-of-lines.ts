@@ -7,10 +7,10 @@ import type { ProgramFamily } from './quoted-programs.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
 
-const STARTED = /^VM (\d+) started with PID (\d+)/;
-const VICTIM = /^oom-kill:.*task_memcg=([^,]*),/;
-const BEGINS = /^Started \d+\.scope/;
-const ENDS = /^(?:\d+\.scope|pve-container@\d+\.service): (?:Deactivated|Succeeded|Failed with)|^Starting cleanup for \d/;
+const VM_PID = /^VM (\d+) started with PID (\d+)/;
+const OOM_VICTIM = /^oom-kill:.*task_memcg=([^,]*),/;
+const VM_BEGINS = /^Started \d+\.scope/;
+const GUEST_ENDS = /^(?:\d+\.scope|pve-container@\d+\.service): (?:Deactivated|Succeeded|Failed with)|^Starting cleanup for \d/;
 const CONTAINER_BEGINS = /^Started (?:pve-container@|PVE LXC Container: )\d/;
 const VOLUME = /^(?:dm-|loop|rbd)\d+$/;
 const MOUNTED = /^EXT4-fs \S+ mounted filesystem/;
@@ -20,7 +20,7 @@ const NEAR_SECONDS = 5;
 
 /** Whether the line says that its guest has stopped. */
 export function endsGuest({ template }: Bucket): boolean {
-  return template.vmid !== undefined && ENDS.test(template.text);
+  return template.vmid !== undefined && GUEST_ENDS.test(template.text);
 }
 
 export function startsContainer({ family, text }: Pick<Template, 'family' | 'text'>): boolean {
@@ -30,11 +30,11 @@ export function startsContainer({ family, text }: Pick<Template, 'family' | 'tex
 export function containerStartsIn(buckets: readonly Bucket[]): ReadonlyMap<number | undefined, readonly number[]> {
   const starts = buckets.filter(({ template }) => startsContainer(template));
   const byGuest = [...groupBy(starts, ({ template }) => template.vmid)];
-  return new Map(byGuest.map(([vmid, own]) => [vmid, own.flatMap(timesOf)]));
+  return new Map(byGuest.map(([vmid, guestStarts]) => [vmid, guestStarts.flatMap(estimateTimes)]));
 }
 
 function startsVm({ family, text }: Template): boolean {
-  return family === 'systemd' && BEGINS.test(text);
+  return family === 'systemd' && VM_BEGINS.test(text);
 }
 
 /** Only systemd's lines count, because qmeventd can clean up after a VM when its next run has begun. */
@@ -42,57 +42,59 @@ export function guestEndsIn(buckets: readonly Bucket[]): readonly GuestEnd[] {
   const changes = buckets
     .filter(({ template }) => template.family === 'systemd')
     .filter((bucket) => endsGuest(bucket) || startsVm(bucket.template) || startsContainer(bucket.template))
-    .flatMap((bucket) => timesOf(bucket).map((time) => ({ time, bucket, isEnd: endsGuest(bucket) })))
+    .flatMap((bucket) => estimateTimes(bucket).map((time) => ({ time, bucket, isEnd: endsGuest(bucket) })))
     .sort((a, b) => a.time - b.time || a.bucket.place - b.bucket.place);
-  return [...groupBy(changes, ({ bucket }) => bucket.template.vmid)].flatMap(([vmid, own]) =>
-    own.flatMap(({ time, isEnd }, at) => {
-      const before = own[at - 1];
-      if (vmid === undefined || !isEnd || before?.isEnd === true) return [];
-      const next = own.slice(at).find((change) => !change.isEnd);
-      return [{ vmid, time, began: before?.time, beganAgain: next?.time }];
+  return [...groupBy(changes, ({ bucket }) => bucket.template.vmid)].flatMap(([vmid, guestChanges]) =>
+    guestChanges.flatMap(({ time, isEnd }, index) => {
+      const previous = guestChanges[index - 1];
+      if (vmid === undefined || !isEnd || previous?.isEnd === true) return [];
+      const next = guestChanges.slice(index).find((change) => !change.isEnd);
+      return [{ vmid, time, began: previous?.time, beganAgain: next?.time }];
     }),
   );
 }
 
-function timesOf({ first, last, count }: Bucket): readonly number[] {
+function estimateTimes({ first, last, count }: Bucket): readonly number[] {
   const step = (last - first) / Math.max(count - 1, 1);
   return Array.from({ length: count }, (_, at) => first + at * step);
 }
 
 /** @param buckets oldest first */
 export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => number | undefined {
-  const guests = new Map<string, number | undefined>();
+  const guestByProcess = new Map<string, number | undefined>();
   for (const bucket of buckets) {
-    const [, vmid, pid] = matchIn(bucket, 'proxmox', STARTED);
-    if (pid !== undefined) guests.set(keyOf(bucket.boot, Number(pid)), Number(vmid));
-    const [, group] = matchIn(bucket, 'kernel', VICTIM);
-    if (group !== undefined) guests.set(keyOf(bucket.boot, bucket.process), guestNamedIn(group));
+    const [, vmid, pid] = matchIn(bucket, 'proxmox', VM_PID);
+    if (pid !== undefined) guestByProcess.set(processKey(bucket.boot, Number(pid)), Number(vmid));
+    const [, cgroup] = matchIn(bucket, 'kernel', OOM_VICTIM);
+    if (cgroup !== undefined) guestByProcess.set(processKey(bucket.boot, bucket.process), guestNamedIn(cgroup));
   }
 
   const changes = buckets.filter((bucket) => endsGuest(bucket) || startsVm(bucket.template));
-  const changesAt = groupBy(changes, ({ first }) => Math.floor(first));
+  const changesBySecond = groupBy(changes, ({ first }) => Math.floor(first));
   for (const bucket of buckets.filter(canBeGuestsProcess)) {
-    const key = keyOf(bucket.boot, bucket.process);
-    if (guests.has(key)) continue;
-    const vmid = onlyGuestNear(Math.floor(bucket.last), changesAt);
-    if (vmid !== undefined) guests.set(key, vmid);
+    const key = processKey(bucket.boot, bucket.process);
+    if (guestByProcess.has(key)) continue;
+    const vmid = onlyGuestNear(Math.floor(bucket.last), changesBySecond);
+    if (vmid !== undefined) guestByProcess.set(key, vmid);
   }
 
-  const ofVolumes = guestsOfVolumes(buckets);
+  const guestByVolumeLine = guestsOfVolumes(buckets);
 
   return (bucket) => {
     // A report of a kill names the guest that asked for memory before the one that was killed.
-    if (VICTIM.test(bucket.template.text)) return guests.get(keyOf(bucket.boot, bucket.process));
+    if (OOM_VICTIM.test(bucket.template.text)) return guestByProcess.get(processKey(bucket.boot, bucket.process));
     if (bucket.task !== undefined) return bucket.task.vmid ?? bucket.template.vmid;
     if (bucket.template.vmid !== undefined) return bucket.template.vmid;
-    return bucket.process === undefined ? ofVolumes.get(bucket) : guests.get(keyOf(bucket.boot, bucket.process));
+    return bucket.process === undefined
+      ? guestByVolumeLine.get(bucket)
+      : guestByProcess.get(processKey(bucket.boot, bucket.process));
   };
 }
 
 /** The kernel knows a container's volume only as a device, which is mounted while the container starts. */
 function guestsOfVolumes(buckets: readonly Bucket[]): ReadonlyMap<Bucket, number> {
   const starts = buckets.filter(({ template }) => startsContainer(template));
-  const startsAt = groupBy(starts, ({ first }) => Math.floor(first));
+  const startsBySecond = groupBy(starts, ({ first }) => Math.floor(first));
   const owners = new Map<string, number | undefined>();
   const guests = new Map<Bucket, number>();
   for (const bucket of buckets) {
@@ -100,7 +102,7 @@ function guestsOfVolumes(buckets: readonly Bucket[]): ReadonlyMap<Bucket, number
     const device = family === 'kernel' ? names.find((name) => VOLUME.test(name)) : undefined;
     if (device === undefined) continue;
     const key = `${bucket.boot} ${device}`;
-    if (MOUNTED.test(text)) owners.set(key, onlyGuestNear(Math.floor(bucket.first), startsAt));
+    if (MOUNTED.test(text)) owners.set(key, onlyGuestNear(Math.floor(bucket.first), startsBySecond));
     const vmid = owners.get(key);
     if (vmid !== undefined) guests.set(bucket, vmid);
     if (UNMOUNTED.test(text)) owners.delete(key);
@@ -113,7 +115,7 @@ export function matchIn({ template, message }: Bucket, family: ProgramFamily, pa
   return template.family === family && pattern.test(template.text) ? (pattern.exec(message.text) ?? []) : [];
 }
 
-function keyOf(boot: number, process: number | undefined): string {
+function processKey(boot: number, process: number | undefined): string {
   return `${boot} ${process}`;
 }
 
@@ -122,10 +124,10 @@ function canBeGuestsProcess({ template, process }: Bucket): boolean {
   return template.family === 'guests' || (template.fault !== undefined && /\bkvm\b/i.test(template.text));
 }
 
-function onlyGuestNear(second: number, changesAt: ReadonlyMap<number, readonly Bucket[]>): number | undefined {
-  const near = new Set<number | undefined>();
+function onlyGuestNear(second: number, changesBySecond: ReadonlyMap<number, readonly Bucket[]>): number | undefined {
+  const vmids = new Set<number | undefined>();
   for (let at = second - NEAR_SECONDS; at <= second + NEAR_SECONDS; at += 1) {
-    for (const { template } of changesAt.get(at) ?? []) near.add(template.vmid);
+    for (const { template } of changesBySecond.get(at) ?? []) vmids.add(template.vmid);
   }
-  return near.size === 1 ? [...near][0] : undefined;
+  return vmids.size === 1 ? [...vmids][0] : undefined;
 }

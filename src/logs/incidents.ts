@@ -38,10 +38,10 @@ const KINDS = [
 /** Trouble that begins within this time of other trouble is taken for the same incident. */
 export const SAME_INCIDENT_S = 2 * MINUTE;
 /** So is trouble within this time, if the earlier trouble goes on or the same daemon reports both. */
-const SLOWLY = 15 * MINUTE;
-const LINKS_TRIED = 10;
+const SLOW_INCIDENT_S = 15 * MINUTE;
+const MAX_COMPARED = 10;
 /** These speak for many devices and services. */
-const SPEAKS_FOR_MANY = ['kernel', 'systemd'];
+const GENERAL_PROGRAMS = ['kernel', 'systemd'];
 /** A Ceph daemon's last words. */
 export const CEPH_CRASH = /\*\*\* Caught signal/;
 /** A daemon waited in vain. The reason is in another line. */
@@ -52,16 +52,16 @@ export function groupIntoIncidents<T extends Symptom>(symptoms: readonly T[]): r
   const incidents: [T, ...T[]][] = [];
   for (const symptom of symptoms.toSorted(bySecond)) {
     const current = incidents
-      .slice(-LINKS_TRIED)
-      .findLast((incident) => incident.slice(-LINKS_TRIED).some((earlier) => leadsTo(earlier, symptom)));
+      .slice(-MAX_COMPARED)
+      .findLast((incident) => incident.slice(-MAX_COMPARED).some((earlier) => leadsTo(earlier, symptom)));
     if (current === undefined) incidents.push([symptom]);
     else current.push(symptom);
   }
-  return incidents.map(mostTellingFirst);
+  return incidents.map(orderSymptoms);
 }
 
 /** After its likeliest cause comes the worst that came of it. */
-function mostTellingFirst<T extends Symptom>(incident: [T, ...T[]]): Symptoms<T> {
+function orderSymptoms<T extends Symptom>(incident: [T, ...T[]]): Symptoms<T> {
   const [lead, ...others] = incident.sort((a, b) => rankOf(a) - rankOf(b));
   const isSerious = ({ lines }: T): boolean => faultTypeOf(lines)?.grade === 'serious';
   const errors = others.filter(({ level }) => level === 'error');
@@ -78,7 +78,7 @@ export function rankOfIncident(incident: Symptoms<Symptom>): number {
 
 /** The first of each list, then the second of each, and so on, so that the effects of one incident don't hide another. */
 export function interleave<T>(lists: readonly (readonly T[])[]): readonly T[] {
-  const all = lists.flatMap((list) => list.map((item, turn) => ({ item, turn })));
+  const all = lists.flatMap((list) => list.map((item, position) => ({ item, turn: position })));
   return all.sort((a, b) => a.turn - b.turn).map(({ item }) => item);
 }
 
@@ -138,16 +138,16 @@ function isEffect(lines: LineGroup): boolean {
 }
 
 function leadsTo(earlier: Symptom, later: Symptom): boolean {
-  if (isChronic(earlier.lines) !== isChronic(later.lines) || !canReach(earlier, later)) return false;
+  if (isChronic(earlier.lines) !== isChronic(later.lines) || !canAffect(earlier, later)) return false;
   // Old trouble that goes on would take in everything. A job's last failure still belongs with the lines of its earlier ones.
-  if (later.from - earlier.from > SLOWLY)
-    return isOfOneGuest(earlier, later) && Math.abs(later.from - earlier.to) <= SAME_INCIDENT_S;
+  if (later.from - earlier.from > SLOW_INCIDENT_S)
+    return isSameGuest(earlier, later) && Math.abs(later.from - earlier.to) <= SAME_INCIDENT_S;
   const isLate = faultTypeOf(later.lines)?.course === 'late';
   return later.from - earlier.to <= (isLate ? 2 * SAME_INCIDENT_S : SAME_INCIDENT_S) || isSameDaemon(earlier, later);
 }
 
 /** A node's trouble can hit any of its guests. That of a guest or a task stays its own, unless it comes with a fault of the node. */
-function canReach(earlier: Symptom, later: Symptom): boolean {
+function canAffect(earlier: Symptom, later: Symptom): boolean {
   if (isMail(earlier.lines) !== isMail(later.lines)) return false;
   if (earlier.vmid !== undefined && later.vmid !== undefined) return earlier.vmid === later.vmid;
   // If the journal doesn't say whose fault it was, any line after it can be its effect.
@@ -158,10 +158,10 @@ function canReach(earlier: Symptom, later: Symptom): boolean {
   return earlier.vmid === undefined && (!earlier.isOfTask || later.isOfTask);
 }
 
-function isOfOneGuest(one: Symptom, other: Symptom): boolean {
-  return one.vmid !== undefined && one.vmid === other.vmid;
+function isSameGuest(first: Symptom, second: Symptom): boolean {
+  return first.vmid !== undefined && first.vmid === second.vmid;
 }
 
-function isSameDaemon({ lines: one }: Symptom, { lines: other }: Symptom): boolean {
-  return one !== undefined && one.program === other?.program && !SPEAKS_FOR_MANY.includes(one.program);
+function isSameDaemon({ lines: first }: Symptom, { lines: second }: Symptom): boolean {
+  return first !== undefined && first.program === second?.program && !GENERAL_PROGRAMS.includes(first.program);
 }

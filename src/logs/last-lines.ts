@@ -17,12 +17,12 @@ interface Ending {
   readonly isQuiet: boolean;
 }
 
-const LAST_LINES = 4;
-const LAST_SECONDS = 10 * MINUTE;
+const MAX_LAST_LINES = 4;
+const RECENT_SECONDS = 10 * MINUTE;
 /** So many lines in the last minutes are not usual, however they sound. */
-const MANY_LINES = 100;
+const MIN_BUSY_LINES = 100;
 /** A line is usual once it has come so often. */
-const USUAL_LINES = 5;
+const MIN_USUAL_LINES = 5;
 
 /** The bridges log a dozen lines for each guest that starts or stops. */
 const PORT_CHATTER = /\b(?:entered|left) \w+ (?:state|mode)$/;
@@ -34,9 +34,9 @@ export function endingOf(session: BootSession, next: BootSession): Ending {
   const end = newestFirst[0]?.last ?? 0;
   const isSeldom = ({ template }: Bucket): boolean => end - (ofShapes.get(template.shape)?.[0].first ?? end) < HOUR;
   const isUsual = (bucket: Bucket): boolean =>
-    !isSeldom(bucket) && linesIn(ofShapes.get(bucket.template.shape) ?? []) >= USUAL_LINES;
-  const noise = bootNoiseIn(session, next);
-  const isRecent = (bucket: Bucket): boolean => end - bucket.last < LAST_SECONDS && !noise.has(bucket) && !bucket.isProvoked;
+    !isSeldom(bucket) && linesIn(ofShapes.get(bucket.template.shape) ?? []) >= MIN_USUAL_LINES;
+  const noise = findBootNoise(session, next);
+  const isRecent = (bucket: Bucket): boolean => end - bucket.last < RECENT_SECONDS && !noise.has(bucket) && !bucket.isProvoked;
   const recent = newestFirst.filter((bucket) => isRecent(bucket) && !PORT_CHATTER.test(bucket.template.text));
   // A guest's start is routine, and yet can be what froze the node.
   const notable = recent.filter(({ template }) => template.tone !== 'routine' || template.vmid !== undefined);
@@ -44,7 +44,7 @@ export function endingOf(session: BootSession, next: BootSession): Ending {
   const hasComplained = notable.some(complains);
   // A node can freeze in the middle of a report, before the line that sums it up.
   const unfinished = hasComplained ? [] : session.all.filter((bucket) => bucket.template.tone === 'detail' && isRecent(bucket));
-  const wasRead = session.bootedAt !== undefined || session.all.some(({ first }) => end - first >= LAST_SECONDS);
+  const wasRead = session.bootedAt !== undefined || session.all.some(({ first }) => end - first >= RECENT_SECONDS);
   const byRelevance = [
     ...newestFirst.slice(0, 1).map((bucket) => (noise.has(bucket) ? asRoutine(bucket) : bucket)),
     ...recent.filter(({ template }) => template.fault !== undefined),
@@ -56,14 +56,14 @@ export function endingOf(session: BootSession, next: BootSession): Ending {
   ];
   const unlike = [...groupBy(byRelevance, ({ template }) => template.shape).values()].map(([bucket]) => bucket);
   return {
-    lines: unlike.slice(0, LAST_LINES).sort((a, b) => a.lastPlace - b.lastPlace),
+    lines: unlike.slice(0, MAX_LAST_LINES).sort((a, b) => a.lastPlace - b.lastPlace),
     isOld: (line) => line.template.fault === undefined && !isSeldom(line),
-    isQuiet: wasRead && !hasComplained && unfinished.length === 0 && notable.every(isUsual) && linesIn(notable) < MANY_LINES,
+    isQuiet: wasRead && !hasComplained && unfinished.length === 0 && notable.every(isUsual) && linesIn(notable) < MIN_BUSY_LINES,
   };
 }
 
 /** A session that ends within minutes ends among the lines of its own boot. */
-function bootNoiseIn(session: BootSession, next: BootSession): ReadonlySet<Bucket> {
+function findBootNoise(session: BootSession, next: BootSession): ReadonlySet<Bucket> {
   const printedAgain = new Set(next.boot.map(({ template }) => template.shape));
   const { significant, doubtful } = classifyBootLines(session, undefined);
   const suspect = new Set([...significant, ...doubtful]);

@@ -25,9 +25,9 @@ export interface Quote {
 
 const MAX_EXAMPLE_CHARS = 180;
 /** So many lines are trouble where one or two are not. */
-const MANY_LINES = 10;
+const MIN_SUSPECT_LINES = 10;
 /** After a longer pause, lines have come back. Those of an hourly job just go on. */
-const PAUSE = 1.5 * HOUR;
+const MAX_EPISODE_PAUSE_SECONDS = 1.5 * HOUR;
 
 const FIGURES: readonly RegExp[] = [
   // Ceph repeats the time, and adds its thread and level.
@@ -103,7 +103,7 @@ export function episodesOf(periods: readonly Period[]): readonly Period[] {
   const episodes: { from: number; to: number }[] = [];
   for (const { from, to } of periods.toSorted((a, b) => a.from - b.from)) {
     const current = episodes.at(-1);
-    if (current === undefined || from - current.to > PAUSE) episodes.push({ from, to });
+    if (current === undefined || from - current.to > MAX_EPISODE_PAUSE_SECONDS) episodes.push({ from, to });
     else current.to = Math.max(current.to, to);
   }
   return episodes;
@@ -119,7 +119,7 @@ function levelOf(
 ): LineGroup['level'] {
   if (fault !== undefined) return FAULTS[fault.kind].grade === 'mild' ? 'warning' : 'error';
   const perHour = count / Math.max((last - first) / HOUR, 1);
-  const isSudden = (category === 'new' || category === 'burst') && perHour >= MANY_LINES;
+  const isSudden = (category === 'new' || category === 'burst') && perHour >= MIN_SUSPECT_LINES;
   // What suddenly repeats is suspect, whatever its words.
   if (tone === 'plain' && family !== undefined && isSudden) return 'warning';
   if (isSudden && startsContainer({ family, text })) return 'warning';
@@ -127,8 +127,8 @@ function levelOf(
   if (tone === 'plain' && family === 'guests' && text.startsWith('kvm: ')) return 'warning';
   if (tone !== 'error' && tone !== 'warning') return 'info';
   const perDay = count / Math.max((last - first) / DAY, 1);
-  if (isTransient(text)) return (category === 'chronic' ? perDay : count) < MANY_LINES ? 'info' : 'warning';
+  if (isTransient(text)) return (category === 'chronic' ? perDay : count) < MIN_SUSPECT_LINES ? 'info' : 'warning';
   if (family !== undefined) return tone;
   // Nobody can check a line that isn't quoted, so it counts one level less.
-  return tone === 'error' || count >= MANY_LINES ? 'warning' : 'info';
+  return tone === 'error' || count >= MIN_SUSPECT_LINES ? 'warning' : 'info';
 }

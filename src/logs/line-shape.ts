@@ -4,7 +4,7 @@ import { MIDDLE } from '../redact/long-text.ts';
 import { shapeOf } from './log-excerpt.ts';
 
 /** The ways in which a line names a guest. The id is the last number of three or more digits. */
-const GUESTS: readonly string[] = [
+const GUEST_NAMES: readonly string[] = [
   String.raw`(?:VM|CT|vm|[Cc]ontainer:?|guest|cleanup for|error for|job|lxc-start:?)[ :] ?['"]?\d{3,9}\b`,
   String.raw`(?:ct:|lxc(?:\.payload|\.monitor)?[/.-]|qemu-server/|firewall/|pve-(?:container(?:-debug)?|dbus-vmstate)@)\d{3,9}`,
   // A linked clone's volume begins with the name of its template's.
@@ -16,7 +16,7 @@ const GUESTS: readonly string[] = [
   String.raw`(?<=:(?:qm|vz|ha)[a-z]{1,12}:)\d{3,9}(?=:)`,
 ];
 
-const OTHERS: readonly string[] = [
+const OTHER_NAMES: readonly string[] = [
   String.raw`(?:sd[a-z]{1,2}|nvme\d+(?:n\d+)?)(?=(?:p?\d+)?\b)`,
   String.raw`(?:ata|dm-|md|zd|rbd|drbd|nbd|loop|sr|fd|mmcblk|osd\.)\d+|mpath[a-z]+`,
   String.raw`(?:en[opsx]|eth|nic|bond|vmbr|wlp)\d\w*`,
@@ -30,8 +30,8 @@ const OTHERS: readonly string[] = [
   String.raw`(?<=via target \x60)[\w.-]+`,
 ];
 
-const NAME = new RegExp(String.raw`\b(?:${[...GUESTS, ...OTHERS].join('|')})`, 'g');
-const GUEST = new RegExp(String.raw`\b(?:${GUESTS.join('|')})`);
+const NAME = new RegExp(String.raw`\b(?:${[...GUEST_NAMES, ...OTHER_NAMES].join('|')})`, 'g');
+const GUEST = new RegExp(String.raw`\b(?:${GUEST_NAMES.join('|')})`);
 const MAX_NAMES = 3;
 
 /** What differs between lines that say the same: paths, quoted values, mail and MAC addresses, disks, and words with a digit. */
@@ -58,12 +58,12 @@ export function journalShapeOf(message: string): string {
 }
 
 /** A measure that a daemon reports again and again: how full something is, or how many sectors are bad. */
-const VALUE = /\b\d{1,3}(?:\.\d+)?%|\b\d+(?= (?:Currently unreadable|Offline uncorrectable))/;
+const MEASURE = /\b\d{1,3}(?:\.\d+)?%|\b\d+(?= (?:Currently unreadable|Offline uncorrectable))/;
 
 /** A pool that was 80% full in the first line can be full by the last. */
 export function changedValue(first: string | undefined, last: string | undefined): string | undefined {
-  const value = last?.match(VALUE)?.[0];
-  return value === first?.match(VALUE)?.[0] ? undefined : value;
+  const value = last?.match(MEASURE)?.[0];
+  return value === first?.match(MEASURE)?.[0] ? undefined : value;
 }
 
 /** The devices, guests and addresses that tell two faults of one shape apart. */
@@ -100,13 +100,13 @@ export const ERRNO = [
   '(?:No (?:such|space|route)|Connection|Operation|Too many|Cannot allocate) [a-z ]+|Permission denied|Invalid argument',
   'Input/output error|Read-only file system|Device or resource busy|File exists|Network is unreachable|Broken pipe',
 ].join('|');
-const ENDING = new RegExp(
+const FAILURE_REASON = new RegExp(
   String.raw`(?:'? failed)?(?::| -) (?:${ERRNO}|got timeout|exit code \d+|got signal \d+)(?= at /\S+ line \d+\.$|$)`,
 );
-const MAX_ENDING_CHARS = 120;
+const MAX_REASON_CHARS = 120;
 
 /** Further lines are a dump, or the rest of somebody's value. */
-function lineOf(message: string): string {
+function dropLaterLines(message: string): string {
   if (!message.includes('\n', 1)) return message;
   const [first = '', second] = message.replace(/^\n/, '').split('\n', 2);
   // Proxmox says on the second line which part of a setting is wrong.
@@ -116,12 +116,12 @@ function lineOf(message: string): string {
 
 /** How something failed, if the line ends with that. It outlasts any cut. */
 export function endingOf(line: string): string {
-  return ENDING.exec(line.slice(-MAX_ENDING_CHARS))?.[0] ?? '';
+  return FAILURE_REASON.exec(line.slice(-MAX_REASON_CHARS))?.[0] ?? '';
 }
 
 /** As much of a message as it takes to sort and judge it. A long command keeps how it failed. */
 export function firstLineOf(message: string): string {
-  const line = lineOf(message);
+  const line = dropLaterLines(message);
   if (line.length <= MAX_MESSAGE_CHARS) return line;
   const ending = endingOf(line);
   return line.slice(0, MAX_MESSAGE_CHARS - ending.length) + ending;
@@ -129,7 +129,7 @@ export function firstLineOf(message: string): string {
 
 /** What is quoted from. If the middle was left out, so is the end: the middle may have said that a command or a value follows. */
 export function wholeFirstLineOf(abridged: string): string {
-  const line = lineOf(abridged).trimEnd();
+  const line = dropLaterLines(abridged).trimEnd();
   const middle = line.indexOf(MIDDLE);
   return middle < 0 ? line : `${line.slice(0, middle)} …${endingOf(line)}`;
 }

@@ -17,10 +17,10 @@ interface JudgedLine extends LogLine {
 export const MAX_EXCERPT_LINES = 12;
 const MAX_LINE_CHARS = 300;
 /** So many different errors and warnings come before the lines that precede them. */
-const FIRST = { errors: 4, warnings: 3 };
+const MAX_LEADING = { errors: 4, warnings: 3 };
 const LAST_LINES = 3;
 /** A few lines that are alike name different things, such as a guest's disks. */
-const LONG_RUN = 8;
+const MIN_LONG_RUN_LINES = 8;
 
 /**
  * Returns a log's errors and warnings with what precedes them, and its end, in the log's order. Progress and repeats are left out,
@@ -41,8 +41,8 @@ export function excerptOf(lines: readonly LogLine[], wording: LogWording): reado
   const lead = errors.find(({ shape }) => shape === fatal?.shape) ?? errors[0] ?? warnings[0];
   const before = (line: JudgedLine | undefined) => line && kept[kept.indexOf(line) - 1];
   const specific = errors.filter(({ kind }) => kind === 'specific');
-  const unlikeErrors = [...new Set([...unlike(specific), ...unlike(errors)])];
-  const first = [...unlikeErrors.slice(0, FIRST.errors), ...unlike(warnings).slice(0, FIRST.warnings)];
+  const unlikeErrors = [...new Set([...distinctByShape(specific), ...distinctByShape(errors)])];
+  const first = [...unlikeErrors.slice(0, MAX_LEADING.errors), ...distinctByShape(warnings).slice(0, MAX_LEADING.warnings)];
   const mostTellingFirst = [
     kept.at(-1),
     lead,
@@ -50,7 +50,7 @@ export function excerptOf(lines: readonly LogLine[], wording: LogWording): reado
     ...first,
     ...first.map(before),
     ...unlikeErrors,
-    ...unlike(warnings),
+    ...distinctByShape(warnings),
     before(before(lead)),
     ...kept.slice(-LAST_LINES),
     ...fromBothEnds(errors),
@@ -81,7 +81,7 @@ function withoutNoise(lines: readonly JudgedLine[]): readonly JudgedLine[] {
     if (line.kind === 'progress') return byShape.get(line.shape)?.length !== 1;
     return line.kind === 'other' ? line.shape === next.shape : messageOf(line.text) === messageOf(next.text);
   };
-  return lines.filter((line, at) => !isNoise(line, lines[at + 1]));
+  return lines.filter((line, index) => !isNoise(line, lines[index + 1]));
 }
 
 /** Of many lines in a row that differ only in their numbers, as progress does, keeps the first and the last. */
@@ -94,17 +94,17 @@ export function withoutLongRuns(lines: readonly LogLine[]): readonly LogLine[] {
     runs.at(-1)?.push(line);
     previous = shape;
   }
-  return runs.flatMap((run) => (run.length < LONG_RUN ? run : [...run.slice(0, 1), ...run.slice(-1)]));
+  return runs.flatMap((run) => (run.length < MIN_LONG_RUN_LINES ? run : [...run.slice(0, 1), ...run.slice(-1)]));
 }
 
 /** One line of each shape. */
-function unlike(lines: readonly JudgedLine[]): readonly JudgedLine[] {
+function distinctByShape(lines: readonly JudgedLine[]): readonly JudgedLine[] {
   return fromBothEnds([...groupBy(lines, ({ shape }) => shape).values()].map(([first]) => first));
 }
 
 /** The first, the last, the second, and so on: causes stand at the beginning, and summaries at the end. */
 function fromBothEnds(lines: readonly JudgedLine[]): readonly JudgedLine[] {
-  const pairs = lines.slice(0, MAX_EXCERPT_LINES).flatMap((line, at) => [line, lines.at(-1 - at) ?? line]);
+  const pairs = lines.slice(0, MAX_EXCERPT_LINES).flatMap((line, index) => [line, lines.at(-1 - index) ?? line]);
   return [...new Set(pairs)];
 }
 

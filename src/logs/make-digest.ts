@@ -27,7 +27,7 @@ import { type Candidate, findUnusualLines, hasBaseline, type Scope } from './unu
 import { usbPortsIn } from './usb-ports.ts';
 
 /** The kernel retries a command, or resets a link, several times within this many seconds before it gives up. */
-const ONE_OCCASION = 2 * MINUTE;
+const OCCASION_SECONDS = 2 * MINUTE;
 
 /** @param tallied oldest first; those before the period show what is ordinary */
 export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
@@ -37,7 +37,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
   const scope: Scope = { period, read, guestOf: guestFinder(buckets) };
 
   const sessions = bootSessionsIn(buckets);
-  const classified = sessions.map((session, at) => ({ session, ...classifyBootLines(session, sessions[at - 1]) }));
+  const classified = sessions.map((session, index) => ({ session, ...classifyBootLines(session, sessions[index - 1]) }));
   const judged = classified.flatMap(({ session, significant, repeated }) => [
     ...[...significant, ...repeated].sort((a, b) => a.place - b.place),
     ...session.work,
@@ -56,31 +56,31 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     scope,
   );
 
-  const boots = sessions.flatMap((session, at) => {
+  const boots = sessions.flatMap((session, index) => {
     const time = session.bootedAt;
-    return time === undefined || time < period.from ? [] : [bootOf(time, session, sessions[at - 1], scope.guestOf)];
+    return time === undefined || time < period.from ? [] : [bootOf(time, session, sessions[index - 1], scope.guestOf)];
   });
   const shown = new Set(unusual.map(({ bucket }) => bucket.template));
   const onlyDoubtful = doubtful.filter(({ bucket }) => !shown.has(bucket.template));
-  const news = [...unusual, ...onlyDoubtful.map(asInfo)].filter(({ group }) => !isBackground(group) && saysSomething(group));
+  const news = [...unusual, ...onlyDoubtful.map(asInfo)].filter(({ group }) => !isBackground(group) && isWorthShowing(group));
   const chronic = unusual.filter(({ group }) => isBackground(group));
-  const ofPeriod = buckets.filter(inPeriod);
-  const linesAbout = pickerOf({ news, chronic, revealed: revealedIn(ofPeriod, [...news, ...chronic], scope) });
+  const periodBuckets = buckets.filter(inPeriod);
+  const linesAbout = createLinePicker({ news, chronic, revealed: revealedIn(periodBuckets, [...news, ...chronic], scope) });
   return {
     ...linesAbout(() => true),
     linesAbout,
-    faults: faultsIn(ofPeriod, scope),
+    faults: summariseFaults(periodBuckets, scope),
     ...statesIn(buckets),
     stuckMail: stuckMailIn(buckets, period),
     deliveries: lastDeliveriesIn(buckets),
     cluster: clusterLogIn(buckets, sessions),
     boots,
-    guestStops: new Map(ofPeriod.filter(endsGuest).map(({ template, last }) => [template.vmid ?? 0, last])),
+    guestStops: new Map(periodBuckets.filter(endsGuest).map(({ template, last }) => [template.vmid ?? 0, last])),
     guestEnds: guestEndsIn(buckets).filter(({ time }) => period.from <= time && time <= period.to),
-    containerStarts: containerStartsIn(ofPeriod),
-    settingChanges: settingChangesIn(ofPeriod),
+    containerStarts: containerStartsIn(periodBuckets),
+    settingChanges: settingChangesIn(periodBuckets),
     usbPorts: usbPortsIn(buckets),
-    linesRead: linesIn(ofPeriod),
+    linesRead: linesIn(periodBuckets),
     hasBaseline: hasBaseline(read),
   };
 }
@@ -92,7 +92,7 @@ function isBackground({ category, level, example, isVague }: LineGroup): boolean
 }
 
 /** Of a program that isn't quoted, only a complaint or a flood is worth a row. */
-function saysSomething({ example, level, category, priority }: LineGroup): boolean {
+function isWorthShowing({ example, level, category, priority }: LineGroup): boolean {
   if (example !== undefined || level !== 'info' || category === 'burst') return true;
   return priority !== undefined && priority <= WARNING_PRIORITY;
 }
@@ -101,7 +101,7 @@ function asInfo(candidate: Candidate): Candidate {
   return { ...candidate, group: { ...candidate.group, level: 'info', isOngoingError: false } };
 }
 
-function pickerOf({
+function createLinePicker({
   news,
   chronic,
   revealed,
@@ -117,25 +117,25 @@ function pickerOf({
   });
 }
 
-function faultsIn(buckets: readonly Bucket[], { guestOf }: Scope): readonly Fault[] {
+function summariseFaults(buckets: readonly Bucket[], { guestOf }: Scope): readonly Fault[] {
   const faults = buckets.flatMap((bucket) => {
     const { fault } = bucket.template;
     return fault === undefined ? [] : [{ fault: { ...fault, vmid: guestOf(bucket) }, bucket }];
   });
-  const alike = groupBy(faults, ({ fault }) => {
+  const byFault = groupBy(faults, ({ fault }) => {
     const { kind, device, volume, array, vmid } = fault;
     return `${kind} ${isOfFileSystem(fault) ? volume : device} ${array} ${vmid}`;
   });
-  return [...alike.values()].map((all) => {
-    const [{ fault, bucket: oldest }] = all;
-    const own = all.map(({ bucket }) => bucket);
-    const occasions = Math.max(...[...groupBy(own, ({ boot }) => boot).values()].map(occasionsIn));
-    return { ...fault, count: linesIn(own), occasions, first: oldest.first, last: (own.at(-1) ?? oldest).last };
+  return [...byFault.values()].map((sameFault) => {
+    const [{ fault, bucket: oldest }] = sameFault;
+    const faultBuckets = sameFault.map(({ bucket }) => bucket);
+    const occasions = Math.max(...[...groupBy(faultBuckets, ({ boot }) => boot).values()].map(countOccasions));
+    return { ...fault, count: linesIn(faultBuckets), occasions, first: oldest.first, last: (faultBuckets.at(-1) ?? oldest).last };
   });
 }
 
-function occasionsIn(buckets: readonly Bucket[]): number {
+function countOccasions(buckets: readonly Bucket[]): number {
   const starts: number[] = [];
-  for (const { first } of buckets) if (first - (starts.at(-1) ?? 0) > ONE_OCCASION) starts.push(first);
+  for (const { first } of buckets) if (first - (starts.at(-1) ?? 0) > OCCASION_SECONDS) starts.push(first);
   return starts.length;
 }

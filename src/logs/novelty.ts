@@ -15,9 +15,9 @@ const BURST = { leastPerHour: 10, timesUsual: 5 };
 /** Lines that came on so many earlier days are ordinary, however long the journal. */
 const ORDINARY_DAYS = 3;
 /** A journal of less than two days is cut into so many parts, which stand in for days. */
-const PARTS = 4;
+const SHORT_JOURNAL_PARTS = 4;
 /** Lines within so short a time are one event, and so short a silence is not their end. */
-const MOMENT = 5 * MINUTE;
+const ONE_EVENT_SECONDS = 5 * MINUTE;
 
 /**
  * @param buckets all that were read of one kind, oldest first, at least one of them in the period
@@ -26,14 +26,14 @@ const MOMENT = 5 * MINUTE;
 export function noveltyOf(buckets: readonly Bucket[], period: Period, read: Period): Novelty {
   const firstSeen = buckets[0]?.first ?? period.from;
   const quietBefore = firstSeen - read.from;
-  const hasOnset = quietBefore > Math.max(HOUR, 3 * usualPause(buckets));
+  const hasOnset = quietBefore > Math.max(HOUR, 3 * longestPause(buckets));
   // Trouble that began the night before the period is still news in it.
   if (hasOnset && firstSeen >= period.from - DAY) return { is: 'new' };
 
-  const length = read.to - read.from;
-  const dayLength = length >= 2 * DAY ? DAY : Math.max(length / PARTS, HOUR);
+  const secondsRead = read.to - read.from;
+  const dayLength = secondsRead >= 2 * DAY ? DAY : Math.max(secondsRead / SHORT_JOURNAL_PARTS, HOUR);
   const days = groupBy(buckets, ({ first }) => Math.floor((read.to - first) / dayLength));
-  const daysNeeded = dayLength === DAY ? Math.max(2, Math.floor(length / DAY) / 2) : PARTS - 1;
+  const daysNeeded = dayLength === DAY ? Math.max(2, Math.floor(secondsRead / DAY) / 2) : SHORT_JOURNAL_PARTS - 1;
   const earlierDays = [...days.values()].filter(([{ first }]) => first < period.from).length;
   if (days.size < daysNeeded && earlierDays < ORDINARY_DAYS)
     return { is: firstSeen < period.from || quietBefore < HOUR ? 'rare' : 'new' };
@@ -52,23 +52,23 @@ export function historyOf(buckets: readonly Bucket[], period: Period, read: Peri
   const days = new Set(buckets.map(({ first }) => Math.round((first - since) / DAY)));
   const isDaily = days.size >= ORDINARY_DAYS && days.size > Math.max(...days);
   if (since >= period.from && !isDaily) return undefined;
-  return { since, isDaily, isOnset: since - read.from > usualPause(buckets) + HOUR };
+  return { since, isDaily, isOnset: since - read.from > longestPause(buckets) + HOUR };
 }
 
 /** Whether the lines have come at least three times since the last boot, and the next isn't overdue at `end`. */
 export function isRecurring(buckets: readonly Bucket[], end: number): boolean {
-  const ofBoot = buckets.filter(({ boot }) => boot === 0);
-  const pauses = ofBoot.slice(1).map(({ first }, at) => first - (ofBoot[at]?.last ?? first));
+  const sinceBoot = buckets.filter(({ boot }) => boot === 0);
+  const pauses = sinceBoot.slice(1).map(({ first }, index) => first - (sinceBoot[index]?.last ?? first));
   // One long pause only parts two events. It takes a second to make a rhythm.
-  const [, rhythm] = pauses.sort((a, b) => b - a);
-  const [oldest, newest] = [ofBoot[0], ofBoot.at(-1)];
-  if (rhythm === undefined || oldest === undefined || newest === undefined) return false;
-  return newest.last - oldest.first > MOMENT && end - newest.last < 2 * rhythm + MOMENT;
+  const [, secondLongestPause] = pauses.sort((a, b) => b - a);
+  const [oldest, newest] = [sinceBoot[0], sinceBoot.at(-1)];
+  if (secondLongestPause === undefined || oldest === undefined || newest === undefined) return false;
+  return newest.last - oldest.first > ONE_EVENT_SECONDS && end - newest.last < 2 * secondLongestPause + ONE_EVENT_SECONDS;
 }
 
 /** The longest time without such a line, between the first and the last. */
-function usualPause(buckets: readonly Bucket[]): number {
-  return buckets.reduce((longest, { first }, at) => Math.max(longest, first - (buckets[at - 1]?.last ?? first)), 0);
+function longestPause(buckets: readonly Bucket[]): number {
+  return buckets.reduce((longest, { first }, index) => Math.max(longest, first - (buckets[index - 1]?.last ?? first)), 0);
 }
 
 function linesByHour(buckets: readonly Bucket[]): ReadonlyMap<number, number> {

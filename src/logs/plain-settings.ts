@@ -15,8 +15,8 @@ const REASON =
  * @param changes as in `update VM 100: -memory 512 -description …`, after the colon
  */
 export function quotableChanges(changes: string): string {
-  const other = [...changes.matchAll(SETTING)].find(([, name = '']) => !isPlainSetting(name));
-  return other === undefined ? changes : `${changes.slice(0, other.index)}${other[0]} …`;
+  const firstSensitive = [...changes.matchAll(SETTING)].find(([, name = '']) => !isPlainSetting(name));
+  return firstSensitive === undefined ? changes : `${changes.slice(0, firstSensitive.index)}${firstSensitive[0]} …`;
 }
 
 /** @param reason why a setting's value was rejected, with what separates it from the name */

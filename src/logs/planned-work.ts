@@ -11,7 +11,7 @@ import { isProblem, reportsProblem } from './tone.ts';
 const SERVICE_CHANGE = /^(Stopping|Started) ([\w.-]+\.service)/;
 const RESTART_SECONDS = { most: 2 * MINUTE, afterItsEnd: 5 };
 const STARTS = /^Start(?:ing|ed) ([\w.-]+?)(?:@\S*)?\.service/;
-const GREETING_SECONDS = 5;
+const START_MESSAGE_SECONDS = 5;
 const PASSED_THROUGH = /^vfio-pci (\S+): enabling device/;
 const HANDOVER_SECONDS = 30;
 const PEER_LEAVES = /Node (\d+) was shut down by sysadmin/;
@@ -22,54 +22,57 @@ const MISSED_BY_HA = /^node '[^']+': state changed from '\w+' => 'unknown'/;
 
 /** @param buckets oldest first */
 export function echoesOfPlannedWork(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
-  const restartsByHour = groupBy(restartsIn(buckets), ({ from }) => Math.floor(from / HOUR));
-  const starts = groupBy(
+  const restartsByHour = groupBy(findRestarts(buckets), ({ from }) => Math.floor(from / HOUR));
+  const startsByProgram = groupBy(
     buckets,
     ({ template }) => template.family === 'systemd' && programOf(STARTS.exec(template.text)?.[1] ?? ''),
   );
-  const handovers = groupBy(buckets, ({ template }) => PASSED_THROUGH.exec(template.text)?.[1] ?? '');
-  const leavings = buckets.filter(({ template }) => template.program === 'corosync' && PEER_LEAVES.test(template.text));
+  const handoversByDevice = groupBy(buckets, ({ template }) => PASSED_THROUGH.exec(template.text)?.[1] ?? '');
+  const peerShutdowns = buckets.filter(({ template }) => template.program === 'corosync' && PEER_LEAVES.test(template.text));
 
   // A daemon complains of what it finds at every start, and others complain while it is away.
   function isDuringRestart({ template: { family }, first, last }: Bucket): boolean {
     if (family === 'kernel' || family === 'systemd') return false;
     const hour = Math.floor(first / HOUR);
-    return [hour - 1, hour].some((each) => restartsByHour.get(each)?.some(({ from, to }) => from <= first && last <= to));
+    return [hour - 1, hour].some((startHour) =>
+      restartsByHour.get(startHour)?.some(({ from, to }) => from <= first && last <= to),
+    );
   }
 
   // A daemon greets with whatever priority it likes.
-  function isGreeting({ template: { program, text }, first, last }: Bucket): boolean {
+  function isStartMessage({ template: { program, text }, first, last }: Bucket): boolean {
     const isJustAfter = (start: Bucket): boolean =>
-      start.first - GREETING_SECONDS <= first && last <= start.last + GREETING_SECONDS;
-    return starts.get(program)?.some(isJustAfter) === true && !reportsProblem(text);
+      start.first - START_MESSAGE_SECONDS <= first && last <= start.last + START_MESSAGE_SECONDS;
+    return startsByProgram.get(program)?.some(isJustAfter) === true && !reportsProblem(text);
   }
 
   // The host's driver reports the loss of a device that a VM is about to get.
   function isBeforeHandover({ template, first, place }: Bucket): boolean {
     if (template.tone !== 'warning' || template.text.startsWith('vfio')) return false;
-    const ofDevice = template.names.flatMap((name) => handovers.get(name) ?? []);
-    return ofDevice.some((handover) => handover.lastPlace > place && handover.first - first < HANDOVER_SECONDS);
+    const deviceHandovers = template.names.flatMap((name) => handoversByDevice.get(name) ?? []);
+    return deviceHandovers.some((handover) => handover.lastPlace > place && handover.first - first < HANDOVER_SECONDS);
   }
 
   function isWhilePeerLeaves({ template, first, last }: Bucket): boolean {
-    const justBefore = leavings.filter((leaving) => leaving.first <= first && last - leaving.last < LEAVING_SECONDS);
-    return justBefore.some((leaving) => missesPeer(template, PEER_LEAVES.exec(leaving.template.text)?.[1]));
+    const justBefore = peerShutdowns.filter((shutdown) => shutdown.first <= first && last - shutdown.last < LEAVING_SECONDS);
+    return justBefore.some((shutdown) => onlyReportsPeerGone(template, PEER_LEAVES.exec(shutdown.template.text)?.[1]));
   }
 
-  const lastWords = lastWordsIn(buckets);
+  const failureReasons = lastWordsIn(buckets);
   const complaints = buckets.filter(({ template }) => isProblem(template.tone) && template.fault === undefined);
-  const isOfRestart = (bucket: Bucket): boolean => (isDuringRestart(bucket) || isGreeting(bucket)) && !lastWords.has(bucket);
+  const isOfRestart = (bucket: Bucket): boolean =>
+    (isDuringRestart(bucket) || isStartMessage(bucket)) && !failureReasons.has(bucket);
   return new Set(complaints.filter((bucket) => isOfRestart(bucket) || isBeforeHandover(bucket) || isWhilePeerLeaves(bucket)));
 }
 
 /** Whether a line says no more than that this node is gone. HA knows nodes by name, but corosync reports any other that is lost. */
-function missesPeer({ program, text }: Bucket['template'], id: string | undefined): boolean {
+function onlyReportsPeerGone({ program, text }: Bucket['template'], peerId: string | undefined): boolean {
   if (program === 'pve-ha-crm') return MISSED_BY_HA.test(text);
-  return program === 'corosync' && (PEER_LEAVES.exec(text) ?? MISSED_BY_COROSYNC.exec(text))?.[1] === id;
+  return program === 'corosync' && (PEER_LEAVES.exec(text) ?? MISSED_BY_COROSYNC.exec(text))?.[1] === peerId;
 }
 
 /** systemd says "Stopping" only when it is asked to, not when a service dies. */
-function restartsIn(buckets: readonly Bucket[]): readonly Period[] {
+function findRestarts(buckets: readonly Bucket[]): readonly Period[] {
   const stops = new Map<string, number>();
   const restarts: Period[] = [];
   for (const { template, first, boot } of buckets) {

@@ -15,60 +15,60 @@ const JOINS = /entered (?:forwarding state|promiscuous mode)/;
 /** A port slows down just before its node goes down, and leaves its bridge when its guest is stopped or changed. */
 const LASTING_SECONDS = 2 * MINUTE;
 
-interface Mode {
+interface LinkMode {
   readonly mbps: number;
   readonly isHalf: boolean;
 }
 
 export function withPortChanges(buckets: readonly Bucket[]): readonly Bucket[] {
-  const lasting = new Set([...slowdownsIn(buckets), ...departuresIn(buckets)]);
+  const lasting = new Set([...findSlowdowns(buckets), ...findUnexplainedDepartures(buckets)]);
   return buckets.map((bucket) => (lasting.has(bucket) ? asProblem(bucket) : bucket));
 }
 
-function departuresIn(buckets: readonly Bucket[]): readonly Bucket[] {
-  const ofGuests = groupBy(buckets, ({ template }) => template.vmid);
-  const leaves = buckets.filter(({ template }) => template.family === 'kernel' && LEAVES.test(template.text));
-  return leaves.filter((leave) => !ofGuests.get(leave.template.vmid)?.some((other) => explains(other, leave)));
+function findUnexplainedDepartures(buckets: readonly Bucket[]): readonly Bucket[] {
+  const byGuest = groupBy(buckets, ({ template }) => template.vmid);
+  const departures = buckets.filter(({ template }) => template.family === 'kernel' && LEAVES.test(template.text));
+  return departures.filter((departure) => !byGuest.get(departure.template.vmid)?.some((other) => explains(other, departure)));
 }
 
-function explains({ template, first, last, lastPlace }: Bucket, leave: Bucket): boolean {
-  if (first - leave.last > LASTING_SECONDS || leave.first - last > LASTING_SECONDS) return false;
-  if (template.family === 'kernel') return lastPlace > leave.lastPlace && JOINS.test(template.text);
+function explains({ template, first, last, lastPlace }: Bucket, departure: Bucket): boolean {
+  if (first - departure.last > LASTING_SECONDS || departure.first - last > LASTING_SECONDS) return false;
+  if (template.family === 'kernel') return lastPlace > departure.lastPlace && JOINS.test(template.text);
   // systemd reports the guest's end, and Proxmox's daemons report its tasks and changes.
   return template.family === 'systemd' || !isProblem(template.tone);
 }
 
-function slowdownsIn(buckets: readonly Bucket[]): readonly Bucket[] {
-  const end = buckets.at(-1);
-  if (end === undefined) return [];
+function findSlowdowns(buckets: readonly Bucket[]): readonly Bucket[] {
+  const journalEnd = buckets.at(-1);
+  if (journalEnd === undefined) return [];
   const links = buckets.filter(
     ({ template: { family, names, text } }) => family === 'kernel' && names.length > 0 && LINK.test(text),
   );
-  const ofPorts = groupBy(links, ({ template }) => template.names.at(-1));
-  return [...ofPorts.values()].flatMap((ofPort) => slowdownIn(ofPort, end) ?? []);
+  const byPort = groupBy(links, ({ template }) => template.names.at(-1));
+  return [...byPort.values()].flatMap((portLines) => findPortSlowdown(portLines, journalEnd) ?? []);
 }
 
 export function isSlowLink({ tone, text }: Template): boolean {
   return tone === 'warning' && SPEED.test(text);
 }
 
-function slowdownIn(ofPort: readonly Bucket[], end: Bucket): Bucket | undefined {
-  const last = ofPort.toSorted((a, b) => a.lastPlace - b.lastPlace).at(-1);
+function findPortSlowdown(portLines: readonly Bucket[], journalEnd: Bucket): Bucket | undefined {
+  const newest = portLines.toSorted((a, b) => a.lastPlace - b.lastPlace).at(-1);
   // A bucket keeps only its first line, so of several the final speed isn't known.
-  if (last === undefined || last.count > 1) return undefined;
-  if (last.boot !== end.boot || end.last - last.last < LASTING_SECONDS) return undefined;
-  const now = modeOf(last);
-  if (now === undefined) return undefined;
-  const earlier = ofPort.flatMap((bucket) => modeOf(bucket) ?? []);
-  return earlier.some((before) => isSetback(before, now)) ? last : undefined;
+  if (newest === undefined || newest.count > 1) return undefined;
+  if (newest.boot !== journalEnd.boot || journalEnd.last - newest.last < LASTING_SECONDS) return undefined;
+  const current = parseLinkMode(newest);
+  if (current === undefined) return undefined;
+  const earlier = portLines.flatMap((bucket) => parseLinkMode(bucket) ?? []);
+  return earlier.some((before) => isSlower(before, current)) ? newest : undefined;
 }
 
-function isSetback(before: Mode, now: Mode): boolean {
-  if (now.mbps <= SLOW_MBPS && now.mbps < before.mbps) return true;
-  return now.isHalf && !before.isHalf && now.mbps <= before.mbps;
+function isSlower(before: LinkMode, current: LinkMode): boolean {
+  if (current.mbps <= SLOW_MBPS && current.mbps < before.mbps) return true;
+  return current.isHalf && !before.isHalf && current.mbps <= before.mbps;
 }
 
-function modeOf({ message: { text } }: Bucket): Mode | undefined {
+function parseLinkMode({ message: { text } }: Bucket): LinkMode | undefined {
   const [, figure, unit] = SPEED.exec(text) ?? [];
   if (figure === undefined) return undefined;
   return { mbps: Number(figure) * (unit === 'G' ? 1_000 : 1), isHalf: /\bhalf\b/i.test(text) };

@@ -67,7 +67,7 @@ const KINDS: readonly RegExp[] = [
 ];
 
 /** An alias can be a command with arguments, and a word after the relay's name is taken for a second relay. */
-const OWN_TEXT = /((?:to command: |Command (?:died with \w+ \d+|time limit exceeded): ")[\w./-]*)(?!"?\)$)[^\w./-].*/;
+const ALIAS_ARGUMENTS = /((?:to command: |Command (?:died with \w+ \d+|time limit exceeded): ")[\w./-]*)(?!"?\)$)[^\w./-].*/;
 const ODD_HOST = /(for name=|look up host )(?!(?:[\w.-]+\.[a-z]{2,}\.?|[\d.]+\.\d+):? )\S+?(?=:? )/;
 
 const REPLY = /(?<=\](?::\d+)? (?:said|refused to talk to me): ).*/;
@@ -83,11 +83,11 @@ export function isPostfix(program: string): boolean {
 
 /** Undefined for a line of no known kind. */
 export function quotablePartOfPostfix(message: string): string | undefined {
-  const [known, leftOut] = KINDS.map((kind) => kind.exec(message)).find((match) => match !== null) ?? [];
-  if (known === undefined) return undefined;
-  const part = leftOut === undefined ? known : known.replace(leftOut, '…');
-  const quote = known === message ? part : `${part} …`;
-  return quote.replace(OWN_TEXT, '$1 …').replace(ODD_HOST, '$1…');
+  const [knownPart, leftOut] = KINDS.map((kind) => kind.exec(message)).find((match) => match !== null) ?? [];
+  if (knownPart === undefined) return undefined;
+  const part = leftOut === undefined ? knownPart : knownPart.replace(leftOut, '…');
+  const quote = knownPart === message ? part : `${part} …`;
+  return quote.replace(ALIAS_ARGUMENTS, '$1 …').replace(ODD_HOST, '$1…');
 }
 
 /** A server gives its reason first, so it would be lost with the middle of a long line. */

@@ -11,7 +11,7 @@ import type { Template } from './templates.ts';
 import { isProblem } from './tone.ts';
 import type { Candidate, Scope } from './unusual-lines.ts';
 
-const ANSWERS_REQUESTS = /^pve(?:daemon|proxy)$/;
+const API_DAEMON = /^pve(?:daemon|proxy)$/;
 
 /** What they log while they answer a request that only reads. */
 const WHILE_ANSWERING: readonly RegExp[] = [
@@ -24,14 +24,16 @@ const WHILE_ANSWERING: readonly RegExp[] = [
 ];
 
 /** These say nothing about the node. Asking for its time starts timedated. */
-const ONLY_OF_REQUEST = /vanished client|systemd-timedated|org\.freedesktop\.timedate1/;
+const REQUEST_NOISE = /vanished client|systemd-timedated|org\.freedesktop\.timedate1/;
 
 /** Returns the same buckets. Those that a request provoked are marked, and no longer sound like trouble. */
 export function withProvokedMarked(buckets: readonly Bucket[]): readonly Bucket[] {
   const templates = [...new Set(buckets.map(({ template }) => template))];
   // pvestatd asks every ten seconds what a client asks now and then.
-  const ofStatus = new Set(templates.filter(({ program, tone }) => program === 'pvestatd' && isProblem(tone)).map(wordingOf));
-  const provoked = new Set(templates.filter((template) => canBeProvoked(template, ofStatus)));
+  const pvestatdComplaints = new Set(
+    templates.filter(({ program, tone }) => program === 'pvestatd' && isProblem(tone)).map(wordingKey),
+  );
+  const provoked = new Set(templates.filter((template) => canBeProvoked(template, pvestatdComplaints)));
   return buckets.map((bucket) =>
     bucket.task === undefined && provoked.has(bucket.template)
       ? { ...bucket, isProvoked: true, template: { ...bucket.template, tone: 'routine' } }
@@ -39,16 +41,16 @@ export function withProvokedMarked(buckets: readonly Bucket[]): readonly Bucket[
   );
 }
 
-function canBeProvoked(template: Template, ofStatus: ReadonlySet<string>): boolean {
+function canBeProvoked(template: Template, pvestatdComplaints: ReadonlySet<string>): boolean {
   const { program, tone, text } = template;
   // Ceph's manager logs each "no" to the question whether an OSD is safe to stop or to destroy.
   if (program === 'ceph-mgr') return text.includes('mgr.server reply reply');
-  if (!ANSWERS_REQUESTS.test(program)) return tone === 'routine' && ONLY_OF_REQUEST.test(text);
-  return WHILE_ANSWERING.some((pattern) => pattern.test(text)) || ofStatus.has(wordingOf(template));
+  if (!API_DAEMON.test(program)) return tone === 'routine' && REQUEST_NOISE.test(text);
+  return WHILE_ANSWERING.some((pattern) => pattern.test(text)) || pvestatdComplaints.has(wordingKey(template));
 }
 
 /** Equal for the same complaint about the same thing, whichever program logs it. */
-function wordingOf({ text, names }: Pick<Template, 'text' | 'names'>): string {
+function wordingKey({ text, names }: Pick<Template, 'text' | 'names'>): string {
   return `${journalShapeOf(text)} ${names}`;
 }
 
@@ -58,11 +60,13 @@ function wordingOf({ text, names }: Pick<Template, 'text' | 'names'>): string {
  * @param buckets those of the period
  */
 export function revealedIn(buckets: readonly Bucket[], shown: readonly Candidate[], { guestOf }: Scope): readonly Candidate[] {
-  const known = new Set(shown.filter(({ group }) => group.level !== 'info').map(({ bucket }) => wordingOf(bucket.template)));
-  const provoked = buckets.filter(({ isProvoked, template }) => isProvoked && !ONLY_OF_REQUEST.test(template.text));
-  const ofTexts = groupBy(provoked, ({ template }) => template.text);
-  const ofWordings = groupBy([...ofTexts.values()], ([{ template }]) => wordingOf(template));
-  return [...ofWordings]
-    .filter(([wording]) => !known.has(wording))
+  const shownWordings = new Set(
+    shown.filter(({ group }) => group.level !== 'info').map(({ bucket }) => wordingKey(bucket.template)),
+  );
+  const provoked = buckets.filter(({ isProvoked, template }) => isProvoked && !REQUEST_NOISE.test(template.text));
+  const byText = groupBy(provoked, ({ template }) => template.text);
+  const byWording = groupBy([...byText.values()], ([{ template }]) => wordingKey(template));
+  return [...byWording]
+    .filter(([wording]) => !shownWordings.has(wording))
     .map(([, [[bucket]]]) => ({ bucket, group: groupOf([bucket], 'rare', guestOf(bucket)) }));
 }

@@ -68,7 +68,7 @@ export function programNameOf({ program, pid }: Pick<JournalEntry, 'program' | '
 
 type Cut = readonly [pattern: RegExp, replacement: string | ((match: string, ...groups: string[]) => string)];
 
-const IN_ANY_PROGRAM: readonly Cut[] = [
+const GENERAL_CUTS: readonly Cut[] = [
   // A command keeps its program, and what is said of it after the last quote.
   [
     /\b((?:command|cmd|process|executing|running|exec of):? ['"`])([^\s'"`=]*[\s=](?:.*(?=['"`] (?:failed|returned|exited)\b)|.*))/i,
@@ -86,18 +86,18 @@ const IN_ANY_PROGRAM: readonly Cut[] = [
   // A webhook's path is its credential.
   [/\b(https?:\/\/[^\s/]+\/)[^\s'"]*[^\s'":,)]/g, '$1…'],
   // People type their password where the user name belongs.
-  [/\b((?:authentication|auth|login) fail\w*)(.*)/i, (_, failure, rest) => failure + withoutTypedName(rest)],
+  [/\b((?:authentication|auth|login) fail\w*)(.*)/i, (_, failure, details) => failure + withoutTypedName(details)],
   [/^(pam_\w+\([^)]*\):)(?! authentication fail).*/, '$1 …'],
   [/\b((?:no such|invalid|unknown|about) user|(?<!successful (?:\w+ )?auth )for user)(?!\/group| name$)\b.+/i, '$1 …'],
 ];
 
 /** Only an account that exists can be disabled or have expired. */
-const OF_ACCOUNT = /^(?::|; rhost=\S+ user=.* msg=) ?(?:user|token) '[^']*' (?:access expired|is disabled)$/;
+const EXISTING_ACCOUNT = /^(?::|; rhost=\S+ user=.* msg=) ?(?:user|token) '[^']*' (?:access expired|is disabled)$/;
 
-/** @param rest what follows the words that a log-in failed */
-function withoutTypedName(rest: string): string {
-  if (OF_ACCOUNT.test(rest)) return rest;
-  return rest
+/** @param details what follows the words that a log-in failed */
+function withoutTypedName(details: string): string {
+  if (EXISTING_ACCOUNT.test(details)) return details;
+  return details
     .replace(/\b((?:logname|r?user(?:name)?|acct)=)(?:.*(?= msg=)|.*)/, '$1…')
     .replace(/(?<!\w)(['"`]).*\1/, '…')
     .replace(/\b(uid|cn|sAMAccountName)=.*/i, '$1=…')
@@ -116,7 +116,7 @@ const COLON = `:(?! (?:${ERRNO}|(?:unable|failed) to |cannot |could not ))`;
 const BEFORE_INPUT = String.raw`(?! for storage ')${PLACE}(?= ['"\x60](?!/)|${COLON})|${PLACE}(?=${COLON})`;
 
 /** A program that can't parse a setting or its input repeats it. The kernel's drivers use the same words for their figures. */
-const REPEATED_INPUT: readonly Cut[] = [
+const REPEATED_INPUT_CUTS: readonly Cut[] = [
   [new RegExp(String.raw`\b(${COMPLAINT}(?:${BEFORE_INPUT})).+`, 'i'), '$1 …'],
   [/\b(invalid directive|unknown parameter|at line(?= "|: )|skip(?=: )|Parse error(?= \[)|expected near).*/i, '$1 …'],
   [/\b(line(?: \d+)? [a-z][a-z -]+(?=: )|mount\S*: bad option(?= '))(?:: | ').*/i, '$1 …'],
@@ -127,7 +127,7 @@ const REPEATED_INPUT: readonly Cut[] = [
   [/\b(environment variable:? [\w.-]+)=.*/, '$1 …'],
 ];
 
-const BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
+const CUTS_BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
   kernel: [
     [/^(audit: type=(?!1400 )\d+).*/, '$1 …'],
     [/^(Unknown kernel command line parameters|Malformed early option).*/, '$1 …'],
@@ -170,7 +170,7 @@ const BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
 export function quotablePartOf(family: ProgramFamily, message: string): string {
   const [, lead, options] = (family === 'kernel' && /^((?:Kernel c|C)ommand line: )(.*)$/.exec(message)) || [];
   if (options !== undefined) return lead + quotableBootOptions(options);
-  const cuts = [...(BY_FAMILY[family] ?? []), ...IN_ANY_PROGRAM, ...(family === 'kernel' ? [] : REPEATED_INPUT)];
+  const cuts = [...(CUTS_BY_FAMILY[family] ?? []), ...GENERAL_CUTS, ...(family === 'kernel' ? [] : REPEATED_INPUT_CUTS)];
   const quote = cuts.reduce(applyCut, message);
   return quote.endsWith('…') ? quote + endingOf(message) : quote;
 }

@@ -8,7 +8,7 @@ import { groupIntoIncidents, interleave, rankOfIncident } from './incidents.ts';
 import type { Candidate } from './unusual-lines.ts';
 
 /** An upgrade or an administrator at work has more programs than this say something new within minutes. */
-const FEW_PROGRAMS = 2;
+const MAX_ACTIVE_PROGRAMS = 2;
 const SLOT_SECONDS = 2 * MINUTE;
 const MAX_UNEXPLAINED = 2;
 
@@ -20,7 +20,7 @@ export function ranked(candidates: readonly Candidate[]): readonly LineGroup[] {
   });
   const incidents = groupIntoIncidents(symptoms).toSorted((a, b) => rankOfIncident(a) - rankOfIncident(b));
   const infos = inOrder(candidates.filter(({ group }) => group.level === 'info'));
-  const unexplained = infos.filter(unexplainedAmong(candidates)).slice(0, MAX_UNEXPLAINED);
+  const unexplained = infos.filter(createUnexplainedTest(candidates)).slice(0, MAX_UNEXPLAINED);
   const infosInOrder = new Set([
     ...infos.filter(({ group }) => group.category === 'burst'),
     ...unexplained,
@@ -34,16 +34,16 @@ export function ranked(candidates: readonly Candidate[]): readonly LineGroup[] {
 }
 
 /** No list of words knows every fault, and before 9.2.4 no priority helps. */
-function unexplainedAmong(all: readonly Candidate[]): (candidate: Candidate) => boolean {
+function createUnexplainedTest(all: readonly Candidate[]): (candidate: Candidate) => boolean {
   const slotOf = ({ group }: Candidate): number => Math.floor(group.first / SLOT_SECONDS);
   const bySlot = groupBy(all, slotOf);
-  const programsIn = new Map([...bySlot].map(([slot, lines]) => [slot, new Set(lines.map(({ group }) => group.program))]));
+  const programsBySlot = new Map([...bySlot].map(([slot, lines]) => [slot, new Set(lines.map(({ group }) => group.program))]));
   return (candidate) => {
     const { tone, family } = candidate.bucket.template;
     if (tone !== 'plain' || candidate.group.category !== 'new') return false;
     // These tell of what people and timers do.
     if (family === undefined || family === 'proxmox' || family === 'systemd') return false;
-    const near = [-1, 0, 1].flatMap((step) => [...(programsIn.get(slotOf(candidate) + step) ?? [])]);
-    return new Set(near).size <= FEW_PROGRAMS;
+    const activePrograms = [-1, 0, 1].flatMap((step) => [...(programsBySlot.get(slotOf(candidate) + step) ?? [])]);
+    return new Set(activePrograms).size <= MAX_ACTIVE_PROGRAMS;
   };
 }

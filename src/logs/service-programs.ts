@@ -5,10 +5,10 @@ import type { Bucket } from './tally.ts';
 import { isProblem, isTransient } from './tone.ts';
 
 const FAILED = /^([\w.-]+)(?:@\S*)?\.service: Failed with result/;
-const LAST_SECONDS = 10;
+const MAX_SECONDS_BEFORE_FAILURE = 10;
 
 /** The daemons that log under another name than that of their service. */
-const PROGRAMS: ReadonlyMap<string, string> = new Map([
+const PROGRAM_BY_SERVICE: ReadonlyMap<string, string> = new Map([
   ['pve-cluster', 'pmxcfs'],
   ['ssh', 'sshd'],
   ['rpc-statd', 'rpc.statd'],
@@ -26,23 +26,23 @@ const PROGRAMS: ReadonlyMap<string, string> = new Map([
 
 /** systemd only says that a service failed. Why it did is in what its daemon said just before. */
 export function lastWordsIn(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
-  const ofSystemd = buckets.filter(({ template }) => template.family === 'systemd');
-  const failures = groupBy(ofSystemd, ({ template }) => programOf(FAILED.exec(template.text)?.[1] ?? ''));
+  const systemdLines = buckets.filter(({ template }) => template.family === 'systemd');
+  const failuresByProgram = groupBy(systemdLines, ({ template }) => programOf(FAILED.exec(template.text)?.[1] ?? ''));
   return new Set(
     buckets.filter(({ template: { program, tone, text }, first, last }) => {
-      const ofService = failures.get(program);
-      if (ofService === undefined || !isProblem(tone) || isTransient(text)) return false;
-      return ofService.some((failure) => failure.last >= first && failure.first - last < LAST_SECONDS);
+      const serviceFailures = failuresByProgram.get(program);
+      if (serviceFailures === undefined || !isProblem(tone) || isTransient(text)) return false;
+      return serviceFailures.some((failure) => failure.last >= first && failure.first - last < MAX_SECONDS_BEFORE_FAILURE);
     }),
   );
 }
 
 /** The services that a program logs for under another name. */
 export function servicesOf(program: string): readonly string[] {
-  return [...PROGRAMS.keys()].filter((service) => programOf(service) === program);
+  return [...PROGRAM_BY_SERVICE.keys()].filter((service) => programOf(service) === program);
 }
 
 /** @param service without `.service` and without an instance */
 export function programOf(service: string): string {
-  return PROGRAMS.get(service) ?? service;
+  return PROGRAM_BY_SERVICE.get(service) ?? service;
 }

@@ -79,7 +79,7 @@ const ROWS: readonly Row[] = [
 ];
 
 /** A line that a healthy boot would have in other words only `holds`: it is logged again at every boot. */
-const OF_FAULTS: Partial<Record<FaultKind, Omit<StateLine, 'device'>>> = {
+const STATE_BY_FAULT: Partial<Record<FaultKind, Omit<StateLine, 'device'>>> = {
   'raid-degraded': { layer: 'array', effect: 'holds', kind: 'raid-degraded' },
   'raid-failed': { layer: 'array', effect: 'holds', kind: 'raid-failed' },
   'missing-member': { layer: 'file system', effect: 'holds', kind: 'missing-member' },
@@ -89,14 +89,14 @@ const OF_FAULTS: Partial<Record<FaultKind, Omit<StateLine, 'device'>>> = {
 };
 
 /** Spares most lines the patterns. */
-const OF_STORAGE = /^(?:md|EXT4-fs|XFS |BTRFS|Aborting journal|device-mapper: thin|\w+ event detected on md)/;
+const STORAGE_LINE = /^(?:md|EXT4-fs|XFS |BTRFS|Aborting journal|device-mapper: thin|\w+ event detected on md)/;
 /** A thin pool that is activated again logs no change of mode, and dmeventd doesn't name it by the kernel's number. */
 const POOL_ACTIVATED = /^Monitoring thin pool /;
 const UUID = /[Ff]ilesystem ([\da-f-]{36})|re-mounted ([\da-f-]{36})/;
 
 export function stateLineIn(family: ProgramFamily | undefined, message: string): StateLine | undefined {
   if (family === 'storage' && POOL_ACTIVATED.test(message)) return { layer: 'thin pool', effect: 'stops', device: ANY_DEVICE };
-  if (!OF_STORAGE.test(message)) return undefined;
+  if (!STORAGE_LINE.test(message)) return undefined;
   // Any process can log the kernel's words.
   if (family !== familyThatLogs(message)) return undefined;
   const uuid = UUID.exec(message)?.slice(1).find(Boolean);
@@ -104,9 +104,9 @@ export function stateLineIn(family: ProgramFamily | undefined, message: string):
   const missing = members === undefined ? undefined : Number(members) - Number(active);
 
   const fault = faultIn(family, message);
-  const ofFault = fault && OF_FAULTS[fault.kind];
+  const faultState = fault && STATE_BY_FAULT[fault.kind];
   // mdadm calls md0 `/dev/md/0` too.
-  if (ofFault && fault.volume) return { ...ofFault, device: fault.volume.replace(/^\d+$/, 'md$&'), missing };
+  if (faultState && fault.volume) return { ...faultState, device: fault.volume.replace(/^\d+$/, 'md$&'), missing };
   const member = fault?.kind === 'raid-member' ? fault.volume : undefined;
   for (const [layer, effect, pattern, kind] of ROWS) {
     const device = pattern.exec(message)?.[1];
@@ -121,7 +121,7 @@ function familyThatLogs(message: string): ProgramFamily {
 
 /** Tells apart the lines that differ only in a number which decides: a partition, a pool, or how many members are active. */
 export function stateKeyOf(message: string): string {
-  if (!OF_STORAGE.test(message)) return '';
+  if (!STORAGE_LINE.test(message)) return '';
   const family = familyThatLogs(message);
   const meanings = [stateLineIn(family, message), faultIn(family, message)];
   return meanings.some(Boolean) ? JSON.stringify(meanings) : '';

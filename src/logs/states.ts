@@ -42,17 +42,17 @@ interface Change extends StateLine {
 /** btrfs announces a mount before it says that a member is missing, or that the mount has failed. */
 const ONE_MOUNT = { seconds: MINUTE, lines: 4 };
 /** An array that has copied a member to its replacement drops the old one at once, in the words of a failure. */
-const ONE_REPLACEMENT = 5;
+const REPLACEMENT_SECONDS = 5;
 /** A container's image gets any free loop device at each start, so its lines can't be followed. */
-const LOOP = /^loop\d/;
+const LOOP_DEVICE = /^loop\d/;
 
 /** @param buckets oldest first */
 export function statesIn(buckets: readonly Bucket[]): LoggedStates {
   const histories = new Map<string, DeviceHistory>();
-  const changes = changesIn(buckets);
+  const changes = findChanges(buckets);
   const bootEnds = new Map(buckets.map(({ boot, last }) => [boot, last]));
-  for (const [boot, ofBoot] of groupBy(changes, ({ bucket }) => bucket.boot)) {
-    for (const change of ofBoot) apply(histories, change);
+  for (const [boot, bootChanges] of groupBy(changes, ({ bucket }) => bucket.boot)) {
+    for (const change of bootChanges) applyChange(histories, change);
     if (boot === 0) continue;
     for (const [key, history] of histories)
       histories.set(key, { ...history, stoppedAt: history.stoppedAt ?? bootEnds.get(boot) });
@@ -61,54 +61,58 @@ export function statesIn(buckets: readonly Bucket[]): LoggedStates {
 }
 
 /** In the journal's order, without the lines that only seem to begin or to end a state. */
-function changesIn(buckets: readonly Bucket[]): readonly Change[] {
-  const changes = [...groupBy(buckets, ({ template }) => template)].flatMap(([{ family, text }, own]) => {
+function findChanges(buckets: readonly Bucket[]): readonly Change[] {
+  const changes = [...groupBy(buckets, ({ template }) => template)].flatMap(([{ family, text }, sameTemplate]) => {
     const line = stateLineIn(family, text);
-    return line === undefined || LOOP.test(line.device) ? [] : own.map((bucket) => ({ ...line, bucket }));
+    return line === undefined || LOOP_DEVICE.test(line.device) ? [] : sameTemplate.map((bucket) => ({ ...line, bucket }));
   });
   changes.sort((a, b) => a.bucket.lastPlace - b.bucket.lastPlace);
-  const ofDevices = [...groupBy(changes, keyOf).values()];
-  const misleading = new Set(ofDevices.flatMap((own) => own.filter((change, at) => misleads(change, own, at))));
+  const changesByDevice = [...groupBy(changes, deviceKey).values()];
+  const misleading = new Set(
+    changesByDevice.flatMap((deviceChanges) =>
+      deviceChanges.filter((change, index) => isMisleading(change, deviceChanges, index)),
+    ),
+  );
   return changes.filter((change) => !misleading.has(change));
 }
 
-/** @param own the changes of its device, among which it is at `at` */
-function misleads({ effect, bucket }: Change, own: readonly Change[], at: number): boolean {
-  const previous = own.slice(Math.max(0, at - 1), at);
-  const next = own.slice(at + 1, at + 1 + ONE_MOUNT.lines);
+/** @param deviceChanges the changes of its device, among which it is at `at` */
+function isMisleading({ effect, bucket }: Change, deviceChanges: readonly Change[], index: number): boolean {
+  const previous = deviceChanges.slice(Math.max(0, index - 1), index);
+  const next = deviceChanges.slice(index + 1, index + 1 + ONE_MOUNT.lines);
   const isNear = (others: readonly Change[], effects: readonly string[], seconds: number): boolean =>
     others.some((other) => effects.includes(other.effect) && Math.abs(other.bucket.last - bucket.last) <= seconds);
-  if (effect === 'begins') return isNear(previous, ['rebuilt'], ONE_REPLACEMENT);
+  if (effect === 'begins') return isNear(previous, ['rebuilt'], REPLACEMENT_SECONDS);
   if (effect !== 'ends') return false;
   return isNear(previous, ['taints'], ONE_MOUNT.seconds) || isNear(next, ['taints', 'holds'], ONE_MOUNT.seconds);
 }
 
-function keyOf({ layer, device }: Pick<StateLine, 'layer' | 'device'>): string {
+function deviceKey({ layer, device }: Pick<StateLine, 'layer' | 'device'>): string {
   return `${layer} ${device}`;
 }
 
-function apply(histories: Map<string, DeviceHistory>, change: Change): void {
+function applyChange(histories: Map<string, DeviceHistory>, change: Change): void {
   const { layer, device, effect } = change;
-  const own = histories.get(keyOf(change)) ?? { layer, device };
-  const uuid = change.uuid ?? own.uuid;
+  const history = histories.get(deviceKey(change)) ?? { layer, device };
+  const uuid = change.uuid ?? history.uuid;
   // The device's name has passed to another file system.
-  const isOther = own.state !== undefined && uuid !== (own.uuid ?? uuid);
-  if (!isOther) histories.set(keyOf(change), { ...after(own, change), uuid });
+  const isOtherFileSystem = history.state !== undefined && uuid !== (history.uuid ?? uuid);
+  if (!isOtherFileSystem) histories.set(deviceKey(change), { ...historyAfter(history, change), uuid });
   for (const [key, other] of histories) {
     const isSameFileSystem = effect === 'ends' && uuid !== undefined && other.uuid === uuid;
     const mayBeMeant = device === ANY_DEVICE && other.layer === layer;
-    if (isSameFileSystem || mayBeMeant) histories.set(key, after(other, change));
+    if (isSameFileSystem || mayBeMeant) histories.set(key, historyAfter(other, change));
   }
 }
 
-function after(history: DeviceHistory, change: Change): DeviceHistory {
+function historyAfter(history: DeviceHistory, change: Change): DeviceHistory {
   const { state } = history;
   const { last } = change.bucket;
   const ended = { ...history, state: undefined, endedAt: last };
   switch (change.effect) {
     case 'begins':
     case 'holds':
-      return { ...history, state: worsened(history, change), stoppedAt: undefined };
+      return { ...history, state: stateAfterFault(history, change), stoppedAt: undefined };
     case 'rebuilds':
       return { ...history, state: state && { ...state, isRebuilding: true } };
     case 'rebuilt':
@@ -125,19 +129,19 @@ function after(history: DeviceHistory, change: Change): DeviceHistory {
   }
 }
 
-function worsened({ layer, state, endedAt, stoppedAt }: DeviceHistory, change: Change): State | undefined {
+function stateAfterFault({ layer, state, endedAt, stoppedAt }: DeviceHistory, change: Change): State | undefined {
   const { kind, effect, member, bucket } = change;
   if (kind === undefined) return state;
-  const lacked = state?.missing ?? 0;
-  const known = state?.dropped ?? [];
-  const isFurtherLoss = member !== undefined && !known.includes(member);
-  const dropped = isFurtherLoss ? [...known, member] : known;
-  const missing = change.missing ?? (isFurtherLoss ? lacked + 1 : Math.max(lacked, 1));
+  const missingBefore = state?.missing ?? 0;
+  const droppedBefore = state?.dropped ?? [];
+  const isFurtherLoss = member !== undefined && !droppedBefore.includes(member);
+  const dropped = isFurtherLoss ? [...droppedBefore, member] : droppedBefore;
+  const missing = change.missing ?? (isFurtherLoss ? missingBefore + 1 : Math.max(missingBefore, 1));
   const isOnset = effect === 'begins' || endedAt !== undefined;
-  const begun = { kind, first: bucket.first, last: bucket.last, isOnset, missing, dropped };
-  if (state === undefined || rankOf(layer, kind) > rankOf(layer, state.kind)) return begun;
+  const newState = { kind, first: bucket.first, last: bucket.last, isOnset, missing, dropped };
+  if (state === undefined || rankOf(layer, kind) > rankOf(layer, state.kind)) return newState;
   // What is logged after a restart is the state now, even if it is milder.
-  if (stoppedAt !== undefined && (effect === 'begins' || kind !== state.kind)) return begun;
+  if (stoppedAt !== undefined && (effect === 'begins' || kind !== state.kind)) return newState;
   return { ...state, last: bucket.last, missing, dropped, isRebuilding: state.isRebuilding === true && effect === 'holds' };
 }
 

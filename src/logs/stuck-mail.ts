@@ -11,25 +11,29 @@ export interface StuckMail extends Period {
 
 /** @param buckets oldest first */
 export function stuckMailIn(buckets: readonly Bucket[], period: Period): StuckMail | undefined {
-  const ofMail = buckets.filter(({ template }) => template.family === 'mail');
+  const mailLines = buckets.filter(({ template }) => template.family === 'mail');
   // Mail to root is delivered on the node itself even while none can leave it.
-  const sent = lastSent(ofMail.filter((bucket) => !isLocal(bucket)));
-  const sentAnywhere = lastSent(ofMail);
-  const failed = ofMail.filter((bucket) => {
-    if (isLocal(bucket)) return bucket.first > sentAnywhere && statusOf(bucket) === 'deferred';
-    return bucket.first > sent && statusOf(bucket) !== undefined;
+  const lastSentOut = lastSentTime(mailLines.filter((bucket) => !isLocal(bucket)));
+  const lastSentAnywhere = lastSentTime(mailLines);
+  const failures = mailLines.filter((bucket) => {
+    if (isLocal(bucket)) return bucket.first > lastSentAnywhere && statusOf(bucket) === 'deferred';
+    return bucket.first > lastSentOut && statusOf(bucket) !== undefined;
   });
-  const newest = failed.at(-1);
+  const newest = failures.at(-1);
   if (newest === undefined || newest.last < period.from) return undefined;
-  const queued = failed.reduce((time, bucket) => Math.min(time, bucket.first - delayOf(bucket)), newest.first);
-  return { from: Math.max(queued, sent), to: newest.last, status: statusOf(newest) === 'bounced' ? 'bounced' : 'deferred' };
+  const queuedSince = failures.reduce((time, bucket) => Math.min(time, bucket.first - delayOf(bucket)), newest.first);
+  return {
+    from: Math.max(queuedSince, lastSentOut),
+    to: newest.last,
+    status: statusOf(newest) === 'bounced' ? 'bounced' : 'deferred',
+  };
 }
 
 function isLocal({ template }: Bucket): boolean {
   return template.program.endsWith('/local');
 }
 
-function lastSent(buckets: readonly Bucket[]): number {
+function lastSentTime(buckets: readonly Bucket[]): number {
   return buckets.findLast((bucket) => statusOf(bucket) === 'sent')?.last ?? 0;
 }
 

@@ -47,7 +47,7 @@ export function createTally(period: Period): Tally {
   const buckets: Bucket[] = [];
   let place = 0;
 
-  function continues(bucket: Bucket, { time, boot }: JournalEntry, process: number | undefined): boolean {
+  function fitsBucket(bucket: Bucket, { time, boot }: JournalEntry, process: number | undefined): boolean {
     const isSameSide = time < period.from === bucket.last < period.from;
     return bucket.boot === boot && bucket.process === process && isSameSide && Math.abs(bucket.last - time) < MINUTE;
   }
@@ -69,17 +69,17 @@ export function createTally(period: Period): Tally {
     const pid = RUNS_TASKS.test(entry.program) ? entry.pid : undefined;
     const open = openBucketsOf(pid, template);
     const bucket = open.get(template);
-    if (bucket !== undefined && continues(bucket, entry, process)) {
+    if (bucket !== undefined && fitsBucket(bucket, entry, process)) {
       bucket.place = place;
       bucket.first = time;
       bucket.count += 1;
       bucket.message = message;
       return;
     }
-    const ofLast = { lastPlace: place, last: time, lastMessage: message };
-    const begun: Bucket = { template, boot, process, pid, place, first: time, count: 1, message, ...ofLast };
-    open.set(template, begun);
-    buckets.push(begun);
+    const lastLine = { lastPlace: place, last: time, lastMessage: message };
+    const newBucket: Bucket = { template, boot, process, pid, place, first: time, count: 1, message, ...lastLine };
+    open.set(template, newBucket);
+    buckets.push(newBucket);
   }
 
   return { add, buckets: () => buckets.toSorted((a, b) => a.place - b.place) };

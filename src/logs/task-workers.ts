@@ -6,7 +6,7 @@ import type { Bucket } from './tally.ts';
 
 const UPID = /(end task )?(UPID:[^:]+:([\dA-F]{8}):[\dA-F]{8,9}:([\dA-F]{8}):([^:]+):([^:]*):)/;
 /** Every process that reads a file such as storage.cfg repeats what is wrong with it, whichever guest it works for. */
-const OF_SHARED_FILE = /^file \/etc\/pve\/\S+\.cfg line \d/;
+const SHARED_FILE_ERROR = /^file \/etc\/pve\/\S+\.cfg line \d/;
 /** A UPID has whole seconds, and a worker can log before its parent does. */
 const TOLERANCE_SECONDS = 1;
 /** Each must be redacted before its UPID can be read, which is costly. */
@@ -31,13 +31,13 @@ export function guestOfTask(type: string | undefined, id: string | undefined): n
  * @param buckets oldest first
  */
 export function withTasks(buckets: readonly Bucket[]): readonly Bucket[] {
-  const ofProcesses = groupBy(workersIn(buckets), ({ process }) => process);
+  const workersByProcess = groupBy(findWorkers(buckets), ({ process }) => process);
   // A backup job's worker takes one guest after the other.
   const beingBackedUp = new Map<Worker, number | undefined>();
   return buckets.map((bucket) => {
     const { template, first, pid } = bucket;
-    if (pid === undefined || OF_SHARED_FILE.test(template.text)) return bucket;
-    const worker = ofProcesses.get(processKey(bucket, pid))?.findLast(({ from, to }) => from <= first && first <= to);
+    if (pid === undefined || SHARED_FILE_ERROR.test(template.text)) return bucket;
+    const worker = workersByProcess.get(processKey(bucket, pid))?.findLast(({ from, to }) => from <= first && first <= to);
     // The worker of a task for many guests starts a task for each.
     if (worker === undefined || isTaskLine(template.text)) return bucket;
     const step = backupStepIn(template.text);
@@ -48,7 +48,7 @@ export function withTasks(buckets: readonly Bucket[]): readonly Bucket[] {
   });
 }
 
-function workersIn(buckets: readonly Bucket[]): readonly Worker[] {
+function findWorkers(buckets: readonly Bucket[]): readonly Worker[] {
   const byUpid = new Map<string, Worker>();
   const taskLines = buckets.filter(({ pid, template }) => pid !== undefined && isTaskLine(template.text));
   for (const bucket of taskLines.slice(-MAX_TASK_LINES)) {

@@ -35,12 +35,12 @@ export interface Template {
 /** Beyond these, further lines are counted together. */
 const MAX_TEMPLATES = { ofShape: 300, ofUnquoted: 300, ofQuoted: 3_000, inAll: 10_000 };
 /** A long line takes several of its program's places, because it takes as much longer to redact. */
-const CHARS_PER_PLACE = 400;
+const CHARS_PER_TEMPLATE = 400;
 /** Trouble has room of its own, so that chatter can't displace it. */
 const ROOM_FOR_PROBLEMS = 1.2;
 const ROOM_FOR_FAULTS = 1.4;
 
-const MAX_REMEMBERED = 30_000;
+const MAX_CACHE_ENTRIES = 30_000;
 
 export function createSorter(): (entry: JournalEntry) => Template {
   const byOutline = SealedText.sorter((raw) => hashOf(firstLineOf(raw), { skipsFigures: true }));
@@ -51,23 +51,23 @@ export function createSorter(): (entry: JournalEntry) => Template {
     isChildOfSystemd(program) && bySpawnFailure(message) !== bySpawnFailure(EMPTY);
   const templateFor = createRegister();
   // Most lines differ from an earlier one only in their figures, which is much faster to see than their shape.
-  const remembered = new Map<string, Template>();
+  const cache = new Map<string, Template>();
   const firstOutlines = new Map<Template, string>();
 
   return (entry) => {
     const family = failsToSpawn(entry) ? 'systemd' : familyOf(entry);
     const outline = `${entry.program} ${family} ${entry.priority} ${byOutline(entry.message)}`;
-    const withoutNames = remembered.get(outline);
+    const withoutNames = cache.get(outline);
     if (withoutNames !== undefined) return withoutNames;
     const namesKey = family === undefined ? undefined : byNames(entry.message);
-    const known = remembered.get(`${outline} ${namesKey}`);
+    const known = cache.get(`${outline} ${namesKey}`);
     if (known !== undefined) return known;
 
     const template = templateFor(entry, family, namesKey);
     if (!firstOutlines.has(template)) firstOutlines.set(template, outline);
     if (firstOutlines.get(template) !== outline) template.isMixed = true;
-    if (remembered.size >= MAX_REMEMBERED) remembered.clear();
-    remembered.set(namesKey === undefined || namesKey === byNames(EMPTY) ? outline : `${outline} ${namesKey}`, template);
+    if (cache.size >= MAX_CACHE_ENTRIES) cache.clear();
+    cache.set(namesKey === undefined || namesKey === byNames(EMPTY) ? outline : `${outline} ${namesKey}`, template);
     return template;
   };
 }
@@ -80,7 +80,7 @@ function createRegister(): (entry: JournalEntry, family: ProgramFamily | undefin
   const templates = new Map<string, Template>();
   const counts = new Map<string, number>();
 
-  function kept(key: string, make: () => Template): Template {
+  function getOrCreate(key: string, make: () => Template): Template {
     const template = templates.get(key) ?? make();
     templates.set(key, template);
     return template;
@@ -96,23 +96,23 @@ function createRegister(): (entry: JournalEntry, family: ProgramFamily | undefin
     const known = templates.get(key);
     if (known !== undefined) return known;
 
-    const most = family === undefined ? MAX_TEMPLATES.ofUnquoted : MAX_TEMPLATES.ofQuoted;
-    const used = Math.max(count(entry.program) / most, templates.size / MAX_TEMPLATES.inAll);
-    if (used >= 1) {
+    const programLimit = family === undefined ? MAX_TEMPLATES.ofUnquoted : MAX_TEMPLATES.ofQuoted;
+    const usedShare = Math.max(count(entry.program) / programLimit, templates.size / MAX_TEMPLATES.inAll);
+    if (usedShare >= 1) {
       const program = counts.has(entry.program) || templates.size < 2 * MAX_TEMPLATES.inAll ? entry.program : 'others';
-      const restKey = `rest of ${program} ${family} ${entry.priority} ${bySeverity(entry.message)}`;
-      const rest = kept(restKey, () => generalised(templateOf({ ...entry, program }, family, restKey)));
-      if (used >= roomFor(rest)) return rest;
+      const overflowKey = `rest of ${program} ${family} ${entry.priority} ${bySeverity(entry.message)}`;
+      const overflow = getOrCreate(overflowKey, () => generalised(createTemplate({ ...entry, program }, family, overflowKey)));
+      if (usedShare >= roomFor(overflow)) return overflow;
     }
 
-    if (count(shape) >= MAX_TEMPLATES.ofShape) return kept(shape, () => generalised(templateOf(entry, family, shape)));
+    if (count(shape) >= MAX_TEMPLATES.ofShape) return getOrCreate(shape, () => generalised(createTemplate(entry, family, shape)));
     counts.set(shape, count(shape) + 1);
-    counts.set(entry.program, count(entry.program) + Math.max(1, entry.message.abridged.length / CHARS_PER_PLACE));
-    return kept(key, () => templateOf(entry, family, shape));
+    counts.set(entry.program, count(entry.program) + Math.max(1, entry.message.abridged.length / CHARS_PER_TEMPLATE));
+    return getOrCreate(key, () => createTemplate(entry, family, shape));
   };
 }
 
-function templateOf(entry: JournalEntry, family: ProgramFamily | undefined, shape: string): Template {
+function createTemplate(entry: JournalEntry, family: ProgramFamily | undefined, shape: string): Template {
   const text = firstLineOf(entry.message.abridged);
   const fault = family && faultIn(family, text);
   return {
@@ -149,12 +149,12 @@ const LONG_FIGURES = /\b(?:0x[\da-f]+|\d{10,})\b/g;
 
 /** Looking for names is slow, and the lines of a flood mostly differ only in long figures. */
 function createNamesHasher(): (message: string) => string {
-  const found = new Map<string, string>();
+  const cache = new Map<string, string>();
   return (message) => {
     const key = hashOf(message.replace(LONG_FIGURES, ''));
-    const namesKey = found.get(key) ?? hashOf(`${namesIn(message)} ${processNamedIn(message)}${stateKeyOf(message)}`);
-    if (found.size >= MAX_REMEMBERED) found.clear();
-    found.set(key, namesKey);
+    const namesKey = cache.get(key) ?? hashOf(`${namesIn(message)} ${processNamedIn(message)}${stateKeyOf(message)}`);
+    if (cache.size >= MAX_CACHE_ENTRIES) cache.clear();
+    cache.set(key, namesKey);
     return namesKey;
   };
 }
@@ -170,15 +170,15 @@ function isHexLetter(code: number): boolean {
 
 /** A sorter keeps every key that it has seen, so keys must be short. Two 32-bit hashes make a collision unlikely enough. */
 function hashOf(text: string, { skipsFigures = false } = {}): string {
-  let one = 0x811c9dc5;
-  let other = 0;
+  let fnvHash = 0x811c9dc5;
+  let polynomialHash = 0;
   let isInFigure = false;
-  for (let at = 0; at < text.length; at += 1) {
-    const code = text.charCodeAt(at);
+  for (let index = 0; index < text.length; index += 1) {
+    const code = text.charCodeAt(index);
     isInFigure = isDigit(code) || (isInFigure && isHexLetter(code));
     if (skipsFigures && isInFigure) continue;
-    one = Math.imul(one ^ code, 0x01000193);
-    other = (Math.imul(other, 31) + code) | 0;
+    fnvHash = Math.imul(fnvHash ^ code, 0x01000193);
+    polynomialHash = (Math.imul(polynomialHash, 31) + code) | 0;
   }
-  return String.fromCharCode(one >>> 16, one, other >>> 16, other);
+  return String.fromCharCode(fnvHash >>> 16, fnvHash, polynomialHash >>> 16, polynomialHash);
 }

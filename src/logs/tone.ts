@@ -43,7 +43,7 @@ const ROUTINE: Partial<Record<ProgramFamily, RegExp>> = {
 };
 
 /** Programs that log what people do. Unless they report trouble, they are routine. */
-const EVERYDAY = /^(?:sshd.*|login|systemd|\(.*\)|audit|dbus-daemon|pvefw-logger|spiceproxy|pveupdate|fstrim)$/i;
+const EVERYDAY_PROGRAM = /^(?:sshd.*|login|systemd|\(.*\)|audit|dbus-daemon|pvefw-logger|spiceproxy|pveupdate|fstrim)$/i;
 
 const RUNS_COMMANDS = /^(?:cron|sudo|su)$/i;
 
@@ -105,15 +105,15 @@ const TRANSIENT = anyOf(
 
 /** AppArmor refuses something at every start of most containers. Only some refusals keep a program from working. */
 const REFUSAL = /apparmor="DENIED"/;
-const OF_SHARE = /fstype="(?:nfs|cifs|fuse(?!ctl))/;
+const MOUNTS_SHARE = /fstype="(?:nfs|cifs|fuse(?!ctl))/;
 /** The other profiles each confine one program, which is written to do without. */
 const BY_CONTAINERS_PROFILE = /profile="lxc-/;
 /** systemd tries to sandbox its services, and goes on if it can't. Its helpers have their names in brackets. */
-const OF_SYSTEMD = /comm="(?:\(|systemd)/;
-const OF_RUNTIME = /comm="(?:runc|crun|dockerd|containerd|podman|snap-)/;
+const FROM_SYSTEMD = /comm="(?:\(|systemd)/;
+const FROM_CONTAINER_RUNTIME = /comm="(?:runc|crun|dockerd|containerd|podman|snap-)/;
 const OFTEN_TRIED = /operation="(?:ptrace|signal|getattr|file_inherit|file_lock)"/;
 /** Only a runtime for nested containers can't do without these. */
-const OF_NESTING = /operation="(?:u?mount|change_profile)"/;
+const NESTING_OPERATION = /operation="(?:u?mount|change_profile)"/;
 
 const GOOD_NEWS = /\b(?:link (?:is |status definitely )?up|is up|recovered|restored|(?<!not )successful(?:ly)?)\b/i;
 
@@ -121,7 +121,7 @@ const GOOD_NEWS = /\b(?:link (?:is |status definitely )?up|is up|recovered|resto
 const ABSENCE = /\b(?:does(?: not|n't) exist|no such|missing|not (?:found|supported|available)|unsupported|unavailable)\b/gi;
 
 /** Many daemons announce themselves with a priority that is sure to be logged. */
-const GREETING =
+const START_MESSAGE =
   /(?<!not |n't |be )\b(?:start(?:ed|ing)(?: up)?|ready)[.!]*$|\bversion\b.*\bstart(?:ed|ing)\b|\blistening on\b|\bcopyright\b/i;
 
 /** Before 9.2.4, a line's priority is known only if its text repeats it, as that of pmxcfs does. */
@@ -137,7 +137,7 @@ export function toneOf(
   message: string,
 ): Tone {
   const isSevere = priority === undefined ? SAYS_CRITICAL.test(message) : priority <= ERROR_PRIORITY;
-  if (family === undefined && !isSevere && EVERYDAY.test(program)) return 'routine';
+  if (family === undefined && !isSevere && EVERYDAY_PROGRAM.test(program)) return 'routine';
   if (family === undefined && !isSevere && RUNS_COMMANDS.test(program))
     return message.startsWith('pam_') ? 'routine' : 'harmless';
   // Routine is left out, which a list of words mustn't do to a line with the priority of an error. A task has its own row.
@@ -148,9 +148,9 @@ export function toneOf(
   if (family === 'kernel' && CONTINUATION.test(message)) return 'detail';
   // The line after it says what didn't answer.
   if (message === 'got timeout') return 'detail';
-  const tone = toneOfWords(isOnlyInformed(family, priority) ? message.replace(ABSENCE, '') : message);
+  const tone = toneOfWords(isDeliberateInfo(family, priority) ? message.replace(ABSENCE, '') : message);
   if (!isSevere && priority !== WARNING_PRIORITY) return tone;
-  if (tone === 'plain' && GREETING.test(message)) return 'harmless';
+  if (tone === 'plain' && START_MESSAGE.test(message)) return 'harmless';
   return isSevere || tone === 'error' ? 'error' : 'warning';
 }
 
@@ -164,7 +164,7 @@ function toneOfWords(message: string): Tone {
 }
 
 /** The kernel and systemd choose each line's priority. Other programs' output gets `info` whatever it says. */
-function isOnlyInformed(family: ProgramFamily | undefined, priority: number | undefined): boolean {
+function isDeliberateInfo(family: ProgramFamily | undefined, priority: number | undefined): boolean {
   return (family === 'kernel' || family === 'systemd') && priority !== undefined && priority >= INFO_PRIORITY;
 }
 
@@ -192,7 +192,7 @@ export function isRefusal(message: string): boolean {
 }
 
 function isRoutineRefusal(message: string): boolean {
-  if (!isRefusal(message) || OF_SHARE.test(message)) return false;
-  if (!BY_CONTAINERS_PROFILE.test(message) || OF_SYSTEMD.test(message)) return true;
-  return OF_NESTING.test(message) ? !OF_RUNTIME.test(message) : OFTEN_TRIED.test(message);
+  if (!isRefusal(message) || MOUNTS_SHARE.test(message)) return false;
+  if (!BY_CONTAINERS_PROFILE.test(message) || FROM_SYSTEMD.test(message)) return true;
+  return NESTING_OPERATION.test(message) ? !FROM_CONTAINER_RUNTIME.test(message) : OFTEN_TRIED.test(message);
 }

@@ -18,22 +18,22 @@ interface Sighting {
  * @param buckets oldest first
  */
 export function usbPortsIn(buckets: readonly Bucket[]): ReadonlyMap<string, string> {
-  const atPorts = new Map<string, Sighting>();
-  const ports = new Map<string, string>();
-  const shared = new Set<string>();
+  const deviceByPort = new Map<string, Sighting>();
+  const portById = new Map<string, string>();
+  const ambiguousIds = new Set<string>();
   for (const bucket of buckets) {
-    const [, left = ''] = matchIn(bucket, 'kernel', GONE);
-    const gone = atPorts.get(left);
-    if (gone !== undefined) atPorts.set(left, { ...gone, isGone: true });
+    const [, disconnectedPort = ''] = matchIn(bucket, 'kernel', GONE);
+    const disconnected = deviceByPort.get(disconnectedPort);
+    if (disconnected !== undefined) deviceByPort.set(disconnectedPort, { ...disconnected, isGone: true });
 
     const [, port, vendor, product] = matchIn(bucket, 'kernel', FOUND);
     if (port === undefined) continue;
     const id = `${vendor}:${product}`;
-    atPorts.delete(port);
-    const hasTwin = [...atPorts.values()].some((other) => other.id === id && other.boot === bucket.boot && !other.isGone);
-    if (hasTwin) shared.add(id);
-    atPorts.set(port, { id, boot: bucket.boot, isGone: false });
-    ports.set(id, port);
+    deviceByPort.delete(port);
+    const hasTwin = [...deviceByPort.values()].some((other) => other.id === id && other.boot === bucket.boot && !other.isGone);
+    if (hasTwin) ambiguousIds.add(id);
+    deviceByPort.set(port, { id, boot: bucket.boot, isGone: false });
+    portById.set(id, port);
   }
-  return new Map([...ports].filter(([id, port]) => !shared.has(id) && atPorts.get(port)?.id === id));
+  return new Map([...portById].filter(([id, port]) => !ambiguousIds.has(id) && deviceByPort.get(port)?.id === id));
 }
