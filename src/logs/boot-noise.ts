@@ -44,43 +44,80 @@ const MAX_NEW_SHARE = 0.1;
 /** A healthy boot's kernel complains of a thing and moves on. It keeps at one that is broken. */
 const MIN_PERSISTENCE = { seconds: 10, lines: 3 };
 
+/** pvestatd polls every ten seconds, so what it reports only once or twice was merely not up yet. */
+const MAX_EARLY_POLLS = 2;
+
+/** What the whole boot, and the one before it, show about each line. */
+interface BootContext {
+  /** Whether the previous boot lacks such a line. */
+  isNew(bucket: Bucket): boolean;
+  /** Whether the previous boot is so similar that a new line stands out. */
+  readonly isComparable: boolean;
+  /** Whether the previous boot was less than a day earlier. */
+  readonly isSameDay: boolean;
+  readonly loggedAfterBoot: ReadonlySet<Template>;
+  /** The errors and warnings, without those that are always noise. */
+  readonly complaints: ReadonlySet<Bucket>;
+  readonly persistent: ReadonlySet<Bucket>;
+  /** What daemons logged just before their service failed. */
+  readonly failureReasons: ReadonlySet<Bucket>;
+  /** The place in the journal at which Proxmox's daemons start. By then, the kernel has long finished probing the hardware. */
+  readonly daemonsStart: number;
+}
+
+/** Returns the lines of a boot that matter. All others are noise. */
 export function classifyBootLines(session: BootSession, previous: BootSession | undefined): BootLines {
-  const before = new Set(previous?.boot.map(({ template }) => template.shape));
-  const isNew = ({ template }: Bucket): boolean => !before.has(template.shape);
-  const isComparable = before.size > 0 && session.boot.filter(isNew).length <= session.boot.length * MAX_NEW_SHARE;
-  // A second reboot within a day is often an attempt to fix what the first one broke.
-  const isSameDay = (session.bootedAt ?? 0) - (previous?.bootedAt ?? 0) < DAY;
-  const goingOn = templatesJustAfterBoot(session);
-  const complaints = new Set(
-    session.boot.filter(({ template }) => isProblem(template.tone) && !ALWAYS_NOISE.test(template.text)),
-  );
-  const ofKernel = [...complaints].filter(({ template }) => template.family === 'kernel');
-  const keptAt = findPersistent(ofKernel);
-  const lastWords = lastWordsIn(session.boot);
-  // The kernel has long found its hardware when Proxmox's daemons start.
-  const probed = session.boot.find(({ template }) => template.program === 'pvedaemon')?.place ?? Number.POSITIVE_INFINITY;
-
-  function kindOf(bucket: Bucket): keyof BootLines | undefined {
-    const { fault, tone, family, program, text } = bucket.template;
-    if (fault !== undefined || (isProblem(tone) && goingOn.has(bucket.template))) return 'significant';
-    if (family === 'kernel' && isSlowLink(bucket.template)) return 'significant';
-    const isSuspect = family === 'kernel' && complaints.has(bucket) && (bucket.place > probed || keptAt.has(bucket));
-    // It asks every ten seconds, so what it says only once or twice was merely not up yet.
-    if (program === 'pvestatd' && isFaultAtAnyBoot(bucket) && bucket.count <= 2) return 'doubtful';
-    if (isFaultAtAnyBoot(bucket) || lastWords.has(bucket) || (isSuspect && STORAGE_OR_NETWORK_DRIVER.test(text)))
-      return isNew(bucket) || isSameDay ? 'significant' : 'repeated';
-    if (!complaints.has(bucket) || !isNew(bucket)) return undefined;
-    if (isComparable) return 'significant';
-    const hasTrace = family === 'kernel' && text.startsWith('WARNING: CPU');
-    return isSuspect || hasTrace || family === 'time' || family === 'power' ? 'doubtful' : undefined;
-  }
-
-  const kinds = groupBy(session.boot, kindOf);
+  const context = examineBoot(session, previous);
+  const kinds = groupBy(session.boot, (bucket) => classifyLine(bucket, context));
   return {
     significant: kinds.get('significant') ?? [],
     repeated: kinds.get('repeated') ?? [],
     doubtful: kinds.get('doubtful') ?? [],
   };
+}
+
+function examineBoot(session: BootSession, previous: BootSession | undefined): BootContext {
+  const previousShapes = new Set(previous?.boot.map(({ template }) => template.shape));
+  const isNew = ({ template }: Bucket): boolean => !previousShapes.has(template.shape);
+  const complaints = new Set(
+    session.boot.filter(({ template }) => isProblem(template.tone) && !ALWAYS_NOISE.test(template.text)),
+  );
+  return {
+    isNew,
+    isComparable: previousShapes.size > 0 && session.boot.filter(isNew).length <= session.boot.length * MAX_NEW_SHARE,
+    isSameDay: (session.bootedAt ?? 0) - (previous?.bootedAt ?? 0) < DAY,
+    loggedAfterBoot: templatesJustAfterBoot(session),
+    complaints,
+    persistent: findPersistent([...complaints].filter(({ template }) => template.family === 'kernel')),
+    failureReasons: lastWordsIn(session.boot),
+    daemonsStart: session.boot.find(({ template }) => template.program === 'pvedaemon')?.place ?? Number.POSITIVE_INFINITY,
+  };
+}
+
+/** Returns undefined for noise. */
+function classifyLine(bucket: Bucket, boot: BootContext): keyof BootLines | undefined {
+  const { fault, tone, family, program, text } = bucket.template;
+  if (fault !== undefined) return 'significant';
+  if (isProblem(tone) && boot.loggedAfterBoot.has(bucket.template)) return 'significant';
+  if (family === 'kernel' && isSlowLink(bucket.template)) return 'significant';
+  if (program === 'pvestatd' && isFaultAtAnyBoot(bucket) && bucket.count <= MAX_EARLY_POLLS) return 'doubtful';
+
+  const isSuspect = isSuspectKernelLine(bucket, boot);
+  if (isFaultAtAnyBoot(bucket) || boot.failureReasons.has(bucket) || (isSuspect && STORAGE_OR_NETWORK_DRIVER.test(text))) {
+    // A second reboot within a day is often an attempt to fix what the first one broke.
+    return boot.isNew(bucket) || boot.isSameDay ? 'significant' : 'repeated';
+  }
+
+  if (!boot.complaints.has(bucket) || !boot.isNew(bucket)) return undefined;
+  if (boot.isComparable) return 'significant';
+  const hasTrace = family === 'kernel' && text.startsWith('WARNING: CPU');
+  return isSuspect || hasTrace || family === 'time' || family === 'power' ? 'doubtful' : undefined;
+}
+
+/** Whether the kernel complains late in the boot, or persistently. */
+function isSuspectKernelLine(bucket: Bucket, { complaints, daemonsStart, persistent }: BootContext): boolean {
+  if (bucket.template.family !== 'kernel' || !complaints.has(bucket)) return false;
+  return bucket.place > daemonsStart || persistent.has(bucket);
 }
 
 function findPersistent(complaints: readonly Bucket[]): ReadonlySet<Bucket> {

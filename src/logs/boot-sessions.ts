@@ -16,7 +16,11 @@ export interface BootSession {
 }
 
 const BOOT_ENDS = /^Startup finished in /;
-const BOOT_SECONDS = { usual: 3 * MINUTE, most: 15 * MINUTE, afterItsEnd: 30 };
+/** How long a boot is assumed to take if systemd doesn't log its end. */
+const DEFAULT_BOOT_SECONDS = 3 * MINUTE;
+const MAX_BOOT_SECONDS = 15 * MINUTE;
+/** For this long after "Startup finished", lines still belong to the boot. */
+const BOOT_GRACE_SECONDS = 30;
 
 const SHUTDOWN_BEGINS =
   /^System is (?:rebooting|powering down|halting)|^Stopp(?:ed target (?:multi-user|graphical)|ing (?:pve-guests|PVE guests))/i;
@@ -25,11 +29,14 @@ const SHUTDOWN_ENDS =
 /** Guests can take long to stop. */
 const MAX_SHUTDOWN_SECONDS = 30 * MINUTE;
 
+/** The oldest session includes its boot if the kernel's banner is among this many first buckets. */
+const BANNER_WITHIN_BUCKETS = 5;
+
 /** @param buckets oldest first */
 export function bootSessionsIn(buckets: readonly Bucket[]): readonly BootSession[] {
   const sessions = [...groupBy(buckets, ({ boot }) => boot).values()];
   return sessions.map((all, index) => {
-    const hasBoot = index > 0 || all.slice(0, 5).some(isKernelsFirstLine);
+    const hasBoot = index > 0 || all.slice(0, BANNER_WITHIN_BUCKETS).some(isKernelsFirstLine);
     const bootEnd = endOfBoot(all, hasBoot);
     const isShutDown = endsInShutdown(all);
     const hasEnded = index < sessions.length - 1 || isShutDown;
@@ -56,9 +63,9 @@ function systemdSays(pattern: RegExp, { template }: Bucket): boolean {
 /** The index of the first bucket after the boot. A read can also begin in the middle of one. */
 function endOfBoot(all: readonly [Bucket, ...Bucket[]], hasBoot: boolean): number {
   const start = all[0].first;
-  const finished = all.find((bucket) => systemdSays(BOOT_ENDS, bucket) && bucket.first - start < BOOT_SECONDS.most);
+  const finished = all.find((bucket) => systemdSays(BOOT_ENDS, bucket) && bucket.first - start < MAX_BOOT_SECONDS);
   if (finished === undefined && !hasBoot) return 0;
-  const end = finished === undefined ? start + BOOT_SECONDS.usual : finished.first + BOOT_SECONDS.afterItsEnd;
+  const end = finished === undefined ? start + DEFAULT_BOOT_SECONDS : finished.first + BOOT_GRACE_SECONDS;
   const firstAfter = all.findIndex(({ first, place }) => first > end && place > (finished?.place ?? Number.NEGATIVE_INFINITY));
   return firstAfter < 0 ? all.length : firstAfter;
 }

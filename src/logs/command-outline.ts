@@ -27,14 +27,17 @@ export function outlineOf(command: string): string {
   return [start, ...laterCommands].map((part) => `${part} …`).join(' ');
 }
 
+const SUBCOMMAND_WORD = /^[a-z][a-z-]*$/;
+
 /** The program and its subcommand. */
 function programAndSubcommand([program = '', ...args]: readonly string[]): string {
   // A variable's name stands where the program would.
   const path = program.replace(/[='"`].*/, '');
   const isCephModule = baseName(path) === 'ceph' && !CEPH_GROUP.test(args[0] ?? '');
   const maxWords = isCephModule ? 1 : (countSubcommandWords(path) ?? 0);
-  const firstArgument = args.findIndex((word) => !/^[a-z][a-z-]*$/.test(word));
-  return [path, ...args.slice(0, firstArgument < 0 ? maxWords : Math.min(maxWords, firstArgument))].join(' ');
+  const firstArgument = args.findIndex((word) => !SUBCOMMAND_WORD.test(word));
+  const wordCount = firstArgument < 0 ? maxWords : Math.min(maxWords, firstArgument);
+  return [path, ...args.slice(0, wordCount)].join(' ');
 }
 
 function countSubcommandWords(path: string): number | undefined {

@@ -57,11 +57,13 @@ export function messageOf(line: string): string {
   return line.replace(TIME_AND_LEVEL, '').trim();
 }
 
+const QUOTED_TEXT = /(?<!\w)(['"`])[^'"`]*\1(?!\w)/g;
+/** Matches `--option`, and any word with `/`, `=` or `@`, except `I/O` and `input/output`. */
+const OPTION_OR_PATH = /(?<!\S)(?!i\/o|input\/output)(?:--|[^\s/=@]*[/=@])\S*/gi;
+
 /** A message without commands, paths and quoted names, which can contain any word. */
 export function wordsOf(message: string): string {
-  return withoutArguments(message)
-    .replace(/(?<!\w)(['"`])[^'"`]*\1(?!\w)/g, '…')
-    .replace(/(?<!\S)(?!i\/o|input\/output)(?:--|[^\s/=@]*[/=@])\S*/gi, '…');
+  return withoutArguments(message).replace(QUOTED_TEXT, '…').replace(OPTION_OR_PATH, '…');
 }
 
 export type LineKind = 'specific' | 'vague' | 'weak' | 'warning' | 'progress' | 'other';
@@ -101,16 +103,20 @@ export function isVagueError(message: string, wording = PLAIN_WORDING): boolean 
 export function firstError(lines: readonly string[], ending: string | undefined, wording = PLAIN_WORDING): string | undefined {
   if (ending !== undefined && !isVagueError(ending, wording)) return ending;
   const judged = lines.filter((line) => line.trim() !== '').map((line) => ({ line, kind: kindOf(line, wording) }));
-  const isSpecific = ({ kind }: { readonly kind: LineKind }, at: number): boolean =>
-    kind === 'specific' || (kind === 'weak' && (judged[at + 1]?.kind ?? 'vague') === 'vague');
+  const isSpecific = ({ kind }: { readonly kind: LineKind }, index: number): boolean => {
+    if (kind !== 'weak') return kind === 'specific';
+    const following = judged[index + 1];
+    return following === undefined || following.kind === 'vague';
+  };
   const lastProgress = judged.findLastIndex(({ kind }) => kind === 'progress');
-  const at = [
+  const bestFirst = [
     judged.findIndex((entry, index) => index > lastProgress && isSpecific(entry, index)),
     judged.findIndex(isSpecific),
     judged.findIndex(({ kind }) => kind === 'vague'),
-  ].find((index) => index >= 0);
-  if (at === undefined) return ending;
-  const [message = '', next] = judged.slice(at, at + 2).map(({ line }) => messageOf(line));
+  ];
+  const best = bestFirst.find((index) => index >= 0);
+  if (best === undefined) return ending;
+  const [message = '', next] = judged.slice(best, best + 2).map(({ line }) => messageOf(line));
   return message.endsWith(':') && next !== undefined ? `${message} ${next}` : message;
 }
 
@@ -133,6 +139,13 @@ function withoutJson(message: string): string {
   return message.slice(0, start) + [...texts].join('; ') + (end < start ? '' : message.slice(end + 1));
 }
 
+/** Captures the first eight characters of a digest. */
+const DIGEST = /\b([\da-f]{8})[\da-f]{24,}\b/g;
+/** Captures the host of a URL. */
+const HTTP_URL = /\bhttps?:\/\/([^\s/'"]{1,255})[^\s'"]*/g;
+/** How much of the room goes to the part before the cut. */
+const HEAD_SHARE = 0.4;
+
 /**
  * Fits an error on one line of at most `max` characters. Arguments, digests and the paths of URLs go first, then the middle,
  * because a nested error begins with what failed and ends with the cause.
@@ -140,11 +153,11 @@ function withoutJson(message: string): string {
 export function shortenError(message: string, max: number): string {
   const whole = oneLine(message, Number.POSITIVE_INFINITY);
   if (whole.length <= max) return whole;
-  const line = withoutArguments(withoutJson(whole)).replace(/\b([\da-f]{8})[\da-f]{24,}\b/g, '$1…');
+  const line = withoutArguments(withoutJson(whole)).replace(DIGEST, '$1…');
   if (line.length <= max) return line;
-  const short = line.replace(/\bhttps?:\/\/([^\s/'"]{1,255})[^\s'"]*/g, '$1');
+  const short = line.replace(HTTP_URL, '$1');
   if (short.length <= max) return short;
-  const head = shorten(short, Math.floor(max * 0.4)).replace(/ \S{0,12}…$/, ' …');
+  const head = shorten(short, Math.floor(max * HEAD_SHARE)).replace(/ \S{0,12}…$/, ' …');
   // The end starts at a word too, or at least at a whole character.
   const end = short.slice(short.length - (max - head.length - 1)).replace(/^\S{0,20} |^[\udc00-\udfff]/, '');
   return `${head} ${end}`.slice(0, max);

@@ -110,7 +110,8 @@ function severityOf({ group }: Candidate): number {
   if (fault?.course === 'state') return 5;
   if (fault?.grade === 'serious') return 4;
   if (group.level !== 'error') return group.level === 'warning' ? 1 : 0;
-  return fault !== undefined || (group.priority ?? ERROR_PRIORITY) < ERROR_PRIORITY ? 3 : 2;
+  const isCritical = group.priority !== undefined && group.priority < ERROR_PRIORITY;
+  return fault !== undefined || isCritical ? 3 : 2;
 }
 
 /** In the journal's order. */

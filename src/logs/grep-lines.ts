@@ -13,6 +13,8 @@ export interface Matches {
   readonly notes: readonly string[];
 }
 
+const LEADING_TIME = /^[\d:T +-]{19,}/;
+
 /** A long line is shortened, but never by the match. */
 export async function grepLines(log: readonly LogLine[], query: string, maxChars = MAX_LINE_CHARS): Promise<Matches> {
   const grep = await parseGrep(query);
@@ -20,7 +22,7 @@ export async function grepLines(log: readonly LogLine[], query: string, maxChars
     grep,
     (text) => (line) => indexOfText(line.text, text) >= 0,
     // `^` also stands for the start of the message, after its time.
-    ({ text }, pattern) => [...new Set([text, text.replace(/^[\d:T +-]{19,}/, ''), messageOf(text)])].some(pattern.test),
+    ({ text }, pattern) => [...new Set([text, text.replace(LEADING_TIME, ''), messageOf(text)])].some(pattern.test),
   );
   const { lines, matched } = chooseReadings(log.flatMap((line) => match(line) ?? []));
   return {
@@ -45,5 +47,6 @@ function shortenKeepingMatch(line: string, grep: Grep, maxChars: number): string
   const matchAt = indexOfMatch(line, grep);
   if (matchAt === undefined) return short;
   const wordStart = line.lastIndexOf(' ', matchAt) + 1;
-  return shortenError(`…${line.slice(matchAt - wordStart < MAX_WORD_CHARS ? wordStart : matchAt)}`, 2 * maxChars);
+  const start = matchAt - wordStart < MAX_WORD_CHARS ? wordStart : matchAt;
+  return shortenError(`…${line.slice(start)}`, 2 * maxChars);
 }

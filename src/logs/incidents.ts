@@ -71,8 +71,9 @@ function orderSymptoms<T extends Symptom>(incident: [T, ...T[]]): Symptoms<T> {
 /** Lower is more telling: errors go ahead of warnings, and among those, the kind of the leading symptom decides. */
 export function rankOfIncident(incident: Symptoms<Symptom>): number {
   const isError = incident.some(({ level }) => level === 'error');
-  // What most days have counts one level less.
-  const level = Number(!isError) + Number(isChronic(incident[0].lines));
+  let level = isError ? 0 : 1;
+  // What is logged on most days counts one level less.
+  if (isChronic(incident[0].lines)) level += 1;
   return level * KINDS.length + rankOf(incident[0]);
 }
 

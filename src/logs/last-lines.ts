@@ -29,37 +29,49 @@ const PORT_CHATTER = /\b(?:entered|left) \w+ (?:state|mode)$/;
 
 /** @param next the session that followed, whose boot shows what every boot prints */
 export function endingOf(session: BootSession, next: BootSession): Ending {
-  const ofShapes = groupBy(session.all, ({ template }) => template.shape);
+  const byShape = groupBy(session.all, ({ template }) => template.shape);
   const newestFirst = session.all.filter(({ template }) => template.tone !== 'detail').sort((a, b) => b.lastPlace - a.lastPlace);
   const end = newestFirst[0]?.last ?? 0;
-  const isSeldom = ({ template }: Bucket): boolean => end - (ofShapes.get(template.shape)?.[0].first ?? end) < HOUR;
-  const isUsual = (bucket: Bucket): boolean =>
-    !isSeldom(bucket) && linesIn(ofShapes.get(bucket.template.shape) ?? []) >= MIN_USUAL_LINES;
   const noise = findBootNoise(session, next);
+
+  const beganInLastHour = ({ template }: Bucket): boolean => end - (byShape.get(template.shape)?.[0].first ?? end) < HOUR;
+  const isUsual = (bucket: Bucket): boolean =>
+    !beganInLastHour(bucket) && linesIn(byShape.get(bucket.template.shape) ?? []) >= MIN_USUAL_LINES;
   const isRecent = (bucket: Bucket): boolean => end - bucket.last < RECENT_SECONDS && !noise.has(bucket) && !bucket.isProvoked;
+
   const recent = newestFirst.filter((bucket) => isRecent(bucket) && !PORT_CHATTER.test(bucket.template.text));
   // A guest's start is routine, and yet can be what froze the node.
   const notable = recent.filter(({ template }) => template.tone !== 'routine' || template.vmid !== undefined);
-  const seldom = recent.filter(isQuoted).filter(isSeldom);
+  const newLines = recent.filter(isQuoted).filter(beganInLastHour);
   const hasComplained = notable.some(complains);
-  // A node can freeze in the middle of a report, before the line that sums it up.
-  const unfinished = hasComplained ? [] : session.all.filter((bucket) => bucket.template.tone === 'detail' && isRecent(bucket));
-  const wasRead = session.bootedAt !== undefined || session.all.some(({ first }) => end - first >= RECENT_SECONDS);
-  const byRelevance = [
+  // A node can freeze in the middle of a report such as a call trace, before the line that sums it up.
+  const unfinishedReport = hasComplained
+    ? []
+    : session.all.filter((bucket) => bucket.template.tone === 'detail' && isRecent(bucket));
+
+  const lines = pickDistinct([
     ...newestFirst.slice(0, 1).map((bucket) => (noise.has(bucket) ? asRoutine(bucket) : bucket)),
     ...recent.filter(({ template }) => template.fault !== undefined),
-    ...unfinished.slice(0, 1),
-    ...seldom.filter(({ template }) => isProblem(template.tone)),
-    ...seldom,
+    ...unfinishedReport.slice(0, 1),
+    ...newLines.filter(({ template }) => isProblem(template.tone)),
+    ...newLines,
     ...notable.filter(isQuoted),
-    ...notable.filter(isSeldom),
-  ];
-  const unlike = [...groupBy(byRelevance, ({ template }) => template.shape).values()].map(([bucket]) => bucket);
+    ...notable.filter(beganInLastHour),
+  ]);
+
+  const wereLastMinutesRead = session.bootedAt !== undefined || session.all.some(({ first }) => end - first >= RECENT_SECONDS);
+  const showsProblem = hasComplained || unfinishedReport.length > 0;
   return {
-    lines: unlike.slice(0, MAX_LAST_LINES).sort((a, b) => a.lastPlace - b.lastPlace),
-    isOld: (line) => line.template.fault === undefined && !isSeldom(line),
-    isQuiet: wasRead && !hasComplained && unfinished.length === 0 && notable.every(isUsual) && linesIn(notable) < MIN_BUSY_LINES,
+    lines,
+    isOld: (line) => line.template.fault === undefined && !beganInLastHour(line),
+    isQuiet: wereLastMinutesRead && !showsProblem && notable.every(isUsual) && linesIn(notable) < MIN_BUSY_LINES,
   };
+}
+
+/** Returns the first few lines that differ in shape, in the journal's order. */
+function pickDistinct(mostRelevantFirst: readonly Bucket[]): readonly Bucket[] {
+  const distinct = [...groupBy(mostRelevantFirst, ({ template }) => template.shape).values()].map(([bucket]) => bucket);
+  return distinct.slice(0, MAX_LAST_LINES).sort((a, b) => a.lastPlace - b.lastPlace);
 }
 
 /** A session that ends within minutes ends among the lines of its own boot. */

@@ -13,6 +13,6 @@ export function gradeOf(line: Line): LineGroup['level'] {
   if (fault !== undefined && FAULTS[fault.kind].grade !== 'mild') return 'error';
   const tone = toneOf(line, family, text);
   if (priority !== undefined && priority < WARNING_PRIORITY) return 'error';
-  if (tone === 'error' && (priority ?? WARNING_PRIORITY) === WARNING_PRIORITY) return 'error';
+  if (tone === 'error' && (priority === undefined || priority === WARNING_PRIORITY)) return 'error';
   return fault !== undefined || isProblem(tone) || priority === WARNING_PRIORITY ? 'warning' : 'info';
 }

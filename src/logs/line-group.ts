@@ -127,7 +127,10 @@ function levelOf(
   if (tone === 'plain' && family === 'guests' && text.startsWith('kvm: ')) return 'warning';
   if (tone !== 'error' && tone !== 'warning') return 'info';
   const perDay = count / Math.max((last - first) / DAY, 1);
-  if (isTransient(text)) return (category === 'chronic' ? perDay : count) < MIN_SUSPECT_LINES ? 'info' : 'warning';
+  if (isTransient(text)) {
+    const lines = category === 'chronic' ? perDay : count;
+    return lines < MIN_SUSPECT_LINES ? 'info' : 'warning';
+  }
   if (family !== undefined) return tone;
   // Nobody can check a line that isn't quoted, so it counts one level less.
   return tone === 'error' || count >= MIN_SUSPECT_LINES ? 'warning' : 'info';

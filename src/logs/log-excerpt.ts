@@ -35,36 +35,41 @@ export function excerptOf(lines: readonly LogLine[], wording: LogWording): reado
   // A run survived the errors that it logged before its last progress.
   const lastProgress = judged.findLast(({ kind }) => kind === 'progress')?.n ?? 0;
   const fatal = judged.find(({ kind, n }) => kind === 'specific' && n > lastProgress);
-  const kept = withoutNoise(judged);
-  const errors = kept.filter(({ kind }) => kind === 'specific' || kind === 'vague');
-  const warnings = kept.filter(({ kind }) => kind === 'warning');
-  const lead = errors.find(({ shape }) => shape === fatal?.shape) ?? errors[0] ?? warnings[0];
-  const before = (line: JudgedLine | undefined) => line && kept[kept.indexOf(line) - 1];
-  const specific = errors.filter(({ kind }) => kind === 'specific');
-  const unlikeErrors = [...new Set([...distinctByShape(specific), ...distinctByShape(errors)])];
-  const first = [...unlikeErrors.slice(0, MAX_LEADING.errors), ...distinctByShape(warnings).slice(0, MAX_LEADING.warnings)];
-  const mostTellingFirst = [
-    kept.at(-1),
-    lead,
-    before(lead),
-    ...first,
-    ...first.map(before),
-    ...unlikeErrors,
-    ...distinctByShape(warnings),
-    before(before(lead)),
-    ...kept.slice(-LAST_LINES),
-    ...fromBothEnds(errors),
-    ...fromBothEnds(warnings),
-  ];
-  const byMessage = groupBy(
-    mostTellingFirst.filter((line) => line !== undefined),
-    ({ text }) => messageOf(text),
-  );
+  const byMessage = groupBy(rankLines(withoutNoise(judged), fatal), ({ text }) => messageOf(text));
   return [...byMessage.values()]
     .map(([line]) => line)
     .slice(0, MAX_EXCERPT_LINES)
     .sort((a, b) => a.n - b.n)
     .map(({ n, text }) => ({ n, text: shortenError(text, MAX_LINE_CHARS) }));
+}
+
+/**
+ * Lists the lines worth showing, the most important first. A line can appear more than once.
+ *
+ * @param fatal the error that probably ended the run
+ */
+function rankLines(lines: readonly JudgedLine[], fatal: JudgedLine | undefined): readonly JudgedLine[] {
+  const errors = lines.filter(({ kind }) => kind === 'specific' || kind === 'vague');
+  const warnings = lines.filter(({ kind }) => kind === 'warning');
+  const mainProblem = errors.find(({ shape }) => shape === fatal?.shape) ?? errors[0] ?? warnings[0];
+  const lineBefore = (line: JudgedLine | undefined) => line && lines[lines.indexOf(line) - 1];
+  const specificErrors = errors.filter(({ kind }) => kind === 'specific');
+  const distinctErrors = [...new Set([...distinctByShape(specificErrors), ...distinctByShape(errors)])];
+  const distinctWarnings = distinctByShape(warnings);
+  const leadingProblems = [...distinctErrors.slice(0, MAX_LEADING.errors), ...distinctWarnings.slice(0, MAX_LEADING.warnings)];
+  return [
+    lines.at(-1),
+    mainProblem,
+    lineBefore(mainProblem),
+    ...leadingProblems,
+    ...leadingProblems.map(lineBefore),
+    ...distinctErrors,
+    ...distinctWarnings,
+    lineBefore(lineBefore(mainProblem)),
+    ...lines.slice(-LAST_LINES),
+    ...fromBothEnds(errors),
+    ...fromBothEnds(warnings),
+  ].filter((line) => line !== undefined);
 }
 
 /** A message without its numbers, sizes and digests, which is the same for lines that say the same of different things. */
@@ -117,7 +122,11 @@ export function quoted(excerpt: readonly LogLine[]): string | undefined {
   return excerpt.every(({ text }) => /^TASK (?:ERROR|WARNINGS|OK)\b/.test(text)) ? undefined : numbered(excerpt);
 }
 
+/** Each tail keeps this share of the one before. */
+const TAIL_SHARE = 0.85;
+
 /** Ever fewer of the last lines. A log that doesn't fit must lose its beginning, because its end says how the task went. */
 export function* shorterTails(lines: readonly LogLine[]): Iterable<readonly LogLine[]> {
-  for (let count = Math.floor(lines.length * 0.85); count > 0; count = Math.floor(count * 0.85)) yield lines.slice(-count);
+  for (let count = Math.floor(lines.length * TAIL_SHARE); count > 0; count = Math.floor(count * TAIL_SHARE))
+    yield lines.slice(-count);
 }

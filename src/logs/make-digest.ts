@@ -4,6 +4,7 @@ import { groupBy } from '../util/collections/group-by.ts';
 import { MINUTE } from '../util/time/durations.ts';
 import type { Period } from '../util/time/period.ts';
 import { classifyBootLines, significantInShutdown } from './boot-noise.ts';
+import type { BootSession } from './boot-sessions.ts';
 import { bootSessionsIn } from './boot-sessions.ts';
 import { bootOf } from './boots.ts';
 import { clusterLogIn } from './cluster-log.ts';
@@ -37,33 +38,11 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
   const scope: Scope = { period, read, guestOf: guestFinder(buckets) };
 
   const sessions = bootSessionsIn(buckets);
-  const classified = sessions.map((session, index) => ({ session, ...classifyBootLines(session, sessions[index - 1]) }));
-  const judged = classified.flatMap(({ session, significant, repeated }) => [
-    ...[...significant, ...repeated].sort((a, b) => a.place - b.place),
-    ...session.work,
-    ...significantInShutdown(session),
-  ]);
-  const echoes = echoesOfPlannedWork(buckets);
-  const atEveryBoot = new Set(classified.flatMap(({ repeated }) => repeated));
-  const unusual = findUnusualLines(
-    judged.filter((bucket) => !echoes.has(bucket) && !bucket.isProvoked),
-    scope,
-  ).map((line) => (atEveryBoot.has(line.bucket) ? { ...line, group: { ...line.group, isOld: true } } : line));
-  const doubtful = findUnusualLines(
-    [...classified.flatMap((boot) => boot.doubtful), ...judged.filter((bucket) => echoes.has(bucket))].sort(
-      (a, b) => a.place - b.place,
-    ),
-    scope,
-  );
-
+  const { news, chronic } = selectLines(buckets, sessions, scope);
   const boots = sessions.flatMap((session, index) => {
     const time = session.bootedAt;
     return time === undefined || time < period.from ? [] : [bootOf(time, session, sessions[index - 1], scope.guestOf)];
   });
-  const shown = new Set(unusual.map(({ bucket }) => bucket.template));
-  const onlyDoubtful = doubtful.filter(({ bucket }) => !shown.has(bucket.template));
-  const news = [...unusual, ...onlyDoubtful.map(asInfo)].filter(({ group }) => !isBackground(group) && isWorthShowing(group));
-  const chronic = unusual.filter(({ group }) => isBackground(group));
   const periodBuckets = buckets.filter(inPeriod);
   const linesAbout = createLinePicker({ news, chronic, revealed: revealedIn(periodBuckets, [...news, ...chronic], scope) });
   return {
@@ -83,6 +62,46 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     linesRead: linesIn(periodBuckets),
     hasBaseline: hasBaseline(read),
   };
+}
+
+/** Returns the lines that stand out (`news`), and the complaints that the node logs every day (`chronic`). */
+function selectLines(
+  buckets: readonly Bucket[],
+  sessions: readonly BootSession[],
+  scope: Scope,
+): Record<'news' | 'chronic', readonly Candidate[]> {
+  const classified = sessions.map((session, index) => ({ session, ...classifyBootLines(session, sessions[index - 1]) }));
+  const withoutBootNoise = classified.flatMap(({ session, significant, repeated }) => [
+    ...[...significant, ...repeated].sort(byPlace),
+    ...session.work,
+    ...significantInShutdown(session),
+  ]);
+  const causedByPlannedWork = echoesOfPlannedWork(buckets);
+
+  const atEveryBoot = new Set(classified.flatMap(({ repeated }) => repeated));
+  const unexplained = withoutBootNoise.filter((bucket) => !causedByPlannedWork.has(bucket) && !bucket.isProvoked);
+  const unusual = findUnusualLines(unexplained, scope).map((line) => (atEveryBoot.has(line.bucket) ? asOld(line) : line));
+
+  // Complaints that a boot or planned work may explain are shown only as information.
+  const doubtfulBuckets = [
+    ...classified.flatMap((boot) => boot.doubtful),
+    ...withoutBootNoise.filter((bucket) => causedByPlannedWork.has(bucket)),
+  ].sort(byPlace);
+  const shownTemplates = new Set(unusual.map(({ bucket }) => bucket.template));
+  const doubtful = findUnusualLines(doubtfulBuckets, scope).filter(({ bucket }) => !shownTemplates.has(bucket.template));
+
+  return {
+    news: [...unusual, ...doubtful.map(asInfo)].filter(({ group }) => !isBackground(group) && isWorthShowing(group)),
+    chronic: unusual.filter(({ group }) => isBackground(group)),
+  };
+}
+
+function byPlace(a: Bucket, b: Bucket): number {
+  return a.place - b.place;
+}
+
+function asOld(candidate: Candidate): Candidate {
+  return { ...candidate, group: { ...candidate.group, isOld: true } };
 }
 
 /** A failure stays a failure, however often it came before. Only a line that doesn't plainly report one becomes ordinary. */

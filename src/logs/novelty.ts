@@ -11,7 +11,10 @@ export type Novelty =
   /** `since` is the start of the first hour that had far more lines than usual. */
   | { readonly is: 'burst'; readonly since: number };
 
-const BURST = { leastPerHour: 10, timesUsual: 5 };
+/** An hour is a burst if it has at least this many lines, and this many times the usual daily peak. */
+const BURST = { minPerHour: 10, timesUsual: 5 };
+/** Lines have a clear start if the silence before them is this many times their longest pause. */
+const ONSET_PAUSE_FACTOR = 3;
 /** Lines that came on so many earlier days are ordinary, however long the journal. */
 const ORDINARY_DAYS = 3;
 /** A journal of less than two days is cut into so many parts, which stand in for days. */
@@ -26,7 +29,7 @@ const ONE_EVENT_SECONDS = 5 * MINUTE;
 export function noveltyOf(buckets: readonly Bucket[], period: Period, read: Period): Novelty {
   const firstSeen = buckets[0]?.first ?? period.from;
   const quietBefore = firstSeen - read.from;
-  const hasOnset = quietBefore > Math.max(HOUR, 3 * longestPause(buckets));
+  const hasOnset = quietBefore > Math.max(HOUR, ONSET_PAUSE_FACTOR * longestPause(buckets));
   // Trouble that began the night before the period is still news in it.
   if (hasOnset && firstSeen >= period.from - DAY) return { is: 'new' };
 
@@ -35,15 +38,24 @@ export function noveltyOf(buckets: readonly Bucket[], period: Period, read: Peri
   const days = groupBy(buckets, ({ first }) => Math.floor((read.to - first) / dayLength));
   const daysNeeded = dayLength === DAY ? Math.max(2, Math.floor(secondsRead / DAY) / 2) : SHORT_JOURNAL_PARTS - 1;
   const earlierDays = [...days.values()].filter(([{ first }]) => first < period.from).length;
-  if (days.size < daysNeeded && earlierDays < ORDINARY_DAYS)
-    return { is: firstSeen < period.from || quietBefore < HOUR ? 'rare' : 'new' };
+  const isOrdinary = days.size >= daysNeeded || earlierDays >= ORDINARY_DAYS;
+  if (!isOrdinary) {
+    const mayBeOlder = firstSeen < period.from || quietBefore < HOUR;
+    return { is: mayBeOlder ? 'rare' : 'new' };
+  }
 
-  const peaks = [...days.values()].map((day) => Math.max(...linesByHour(day).values())).sort((a, b) => a - b);
-  const usual = peaks[Math.floor((peaks.length - 1) / 2)] ?? 0;
-  const limit = Math.max(BURST.leastPerHour, BURST.timesUsual * usual);
+  const burstStart = findBurstStart(buckets, [...days.values()], period);
+  return burstStart === undefined ? { is: 'ordinary' } : { is: 'burst', since: burstStart };
+}
+
+/** Returns the start of the period's first hour with far more lines than the busiest hour of a typical day. */
+function findBurstStart(buckets: readonly Bucket[], days: readonly (readonly Bucket[])[], period: Period): number | undefined {
+  const dailyPeaks = days.map((day) => Math.max(...linesByHour(day).values())).sort((a, b) => a - b);
+  const medianPeak = dailyPeaks[Math.floor((dailyPeaks.length - 1) / 2)] ?? 0;
+  const threshold = Math.max(BURST.minPerHour, BURST.timesUsual * medianPeak);
   const hours = linesByHour(buckets.filter(({ first }) => first >= period.from));
-  const [hour] = [...hours].find(([, lines]) => lines >= limit) ?? [];
-  return hour === undefined ? { is: 'ordinary' } : { is: 'burst', since: hour * HOUR };
+  const [hour] = [...hours].find(([, lines]) => lines >= threshold) ?? [];
+  return hour === undefined ? undefined : hour * HOUR;
 }
 
 /** Undefined if the lines of the period tell it all. The parameters are those of {@link noveltyOf}. */

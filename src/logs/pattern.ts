@@ -38,10 +38,15 @@ export async function compilePattern(source: string): Promise<Pattern> {
   }
 }
 
+/** Matches `\d`, `\.` or `[a-z]`. */
+const ESCAPE_OR_CLASS = /\\[bdsw\W]|\[[^\][\\]+\]/gi;
+/** Matches a run of letters, without a last one that a quantifier may make optional. */
+const REQUIRED_LETTERS = /[a-z]{2,}(?![?*{])/g;
+
 function requiredWordOf(source: string): string {
-  const withoutClasses = source.replace(/\\[bdsw\W]|\[[^\][\\]+\]/gi, ' ');
+  const withoutClasses = source.replace(ESCAPE_OR_CLASS, ' ');
   const outsideGroups = withoutClasses.replace(/\([^()]*\)/g, ' ');
   if (/[|()[\]\\]/.test(outsideGroups)) return '';
-  const words = outsideGroups.toLowerCase().match(/[a-z]{2,}(?![?*{])/g) ?? [];
+  const words = outsideGroups.toLowerCase().match(REQUIRED_LETTERS) ?? [];
   return words.toSorted((a, b) => b.length - a.length)[0] ?? '';
 }

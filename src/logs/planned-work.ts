@@ -9,7 +9,8 @@ import { isProblem, reportsProblem } from './tone.ts';
 
 /** Without the instances of templates, which stop and start with every log-in and container. */
 const SERVICE_CHANGE = /^(Stopping|Started) ([\w.-]+\.service)/;
-const RESTART_SECONDS = { most: 2 * MINUTE, afterItsEnd: 5 };
+const MAX_RESTART_SECONDS = 2 * MINUTE;
+const RESTART_GRACE_SECONDS = 5;
 const STARTS = /^Start(?:ing|ed) ([\w.-]+?)(?:@\S*)?\.service/;
 const START_MESSAGE_SECONDS = 5;
 const PASSED_THROUGH = /^vfio-pci (\S+): enabling device/;
@@ -76,13 +77,13 @@ function findRestarts(buckets: readonly Bucket[]): readonly Period[] {
   const stops = new Map<string, number>();
   const restarts: Period[] = [];
   for (const { template, first, boot } of buckets) {
-    const [, change, service] = (template.family === 'systemd' && SERVICE_CHANGE.exec(template.text)) || [];
+    if (template.family !== 'systemd') continue;
+    const [, change, service] = SERVICE_CHANGE.exec(template.text) ?? [];
     if (service === undefined) continue;
     const key = `${boot} ${service}`;
     const from = stops.get(key);
     if (change === 'Stopping') stops.set(key, first);
-    else if (from !== undefined && first - from < RESTART_SECONDS.most)
-      restarts.push({ from, to: first + RESTART_SECONDS.afterItsEnd });
+    else if (from !== undefined && first - from < MAX_RESTART_SECONDS) restarts.push({ from, to: first + RESTART_GRACE_SECONDS });
   }
   return restarts;
 }

@@ -68,5 +68,8 @@ export function revealedIn(buckets: readonly Bucket[], shown: readonly Candidate
   const byWording = groupBy([...byText.values()], ([{ template }]) => wordingKey(template));
   return [...byWording]
     .filter(([wording]) => !shownWordings.has(wording))
-    .map(([, [[bucket]]]) => ({ bucket, group: groupOf([bucket], 'rare', guestOf(bucket)) }));
+    .map(([, sameWording]) => {
+      const [bucket] = sameWording[0];
+      return { bucket, group: groupOf([bucket], 'rare', guestOf(bucket)) };
+    });
 }

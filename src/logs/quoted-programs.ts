@@ -166,9 +166,12 @@ const CUTS_BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
   ],
 };
 
+const KERNEL_COMMAND_LINE = /^((?:Kernel c|C)ommand line: )(.*)$/;
+
 /** The part of a listed program's message that can be shown. */
 export function quotablePartOf(family: ProgramFamily, message: string): string {
-  const [, lead, options] = (family === 'kernel' && /^((?:Kernel c|C)ommand line: )(.*)$/.exec(message)) || [];
+  const commandLine = family === 'kernel' ? KERNEL_COMMAND_LINE.exec(message) : null;
+  const [, lead, options] = commandLine ?? [];
   if (options !== undefined) return lead + quotableBootOptions(options);
   const cuts = [...(CUTS_BY_FAMILY[family] ?? []), ...GENERAL_CUTS, ...(family === 'kernel' ? [] : REPEATED_INPUT_CUTS)];
   const quote = cuts.reduce(applyCut, message);

@@ -13,12 +13,22 @@ const SLOT_SECONDS = 2 * MINUTE;
 const MAX_UNEXPLAINED = 2;
 
 export function ranked(candidates: readonly Candidate[]): readonly LineGroup[] {
+  return [...rankProblems(candidates), ...rankInfos(candidates)];
+}
+
+/** Returns the errors and warnings, taking one line from each incident in turn. */
+function rankProblems(candidates: readonly Candidate[]): readonly LineGroup[] {
   const problems = inOrder(candidates.filter(({ group }) => group.level !== 'info'));
   const symptoms = problems.map(({ group: lines }) => {
     const { first, last, level, vmids, isOfTask } = lines;
     return { from: first, to: last, level, vmid: vmids[0], lines, isOfTask };
   });
   const incidents = groupIntoIncidents(symptoms).toSorted((a, b) => rankOfIncident(a) - rankOfIncident(b));
+  return interleave(incidents).map(({ lines }) => lines);
+}
+
+/** Returns the other lines, with bursts and unexplained lines first. */
+function rankInfos(candidates: readonly Candidate[]): readonly LineGroup[] {
   const infos = inOrder(candidates.filter(({ group }) => group.level === 'info'));
   const unexplained = infos.filter(createUnexplainedTest(candidates)).slice(0, MAX_UNEXPLAINED);
   const infosInOrder = new Set([
@@ -27,10 +37,7 @@ export function ranked(candidates: readonly Candidate[]): readonly LineGroup[] {
     ...infos.filter(({ bucket, group }) => bucket.template.tone !== 'harmless' && group.example !== undefined),
     ...infos,
   ]);
-  return [
-    ...interleave(incidents).map(({ lines }) => lines),
-    ...[...infosInOrder].map((line) => (unexplained.includes(line) ? { ...line.group, isUnexplained: true } : line.group)),
-  ];
+  return [...infosInOrder].map((line) => (unexplained.includes(line) ? { ...line.group, isUnexplained: true } : line.group));
 }
 
 /** No list of words knows every fault, and before 9.2.4 no priority helps. */

@@ -96,7 +96,7 @@ function applyChange(histories: Map<string, DeviceHistory>, change: Change): voi
   const history = histories.get(deviceKey(change)) ?? { layer, device };
   const uuid = change.uuid ?? history.uuid;
   // The device's name has passed to another file system.
-  const isOtherFileSystem = history.state !== undefined && uuid !== (history.uuid ?? uuid);
+  const isOtherFileSystem = history.state !== undefined && history.uuid !== undefined && uuid !== history.uuid;
   if (!isOtherFileSystem) histories.set(deviceKey(change), { ...historyAfter(history, change), uuid });
   for (const [key, other] of histories) {
     const isSameFileSystem = effect === 'ends' && uuid !== undefined && other.uuid === uuid;

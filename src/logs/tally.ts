@@ -48,7 +48,10 @@ export function createTally(period: Period): Tally {
   let place = 0;
 
   function fitsBucket(bucket: Bucket, { time, boot }: JournalEntry, process: number | undefined): boolean {
-    const isSameSide = time < period.from === bucket.last < period.from;
+    // A bucket never spans the start of the period.
+    const isEntryBeforePeriod = time < period.from;
+    const isBucketBeforePeriod = bucket.last < period.from;
+    const isSameSide = isEntryBeforePeriod === isBucketBeforePeriod;
     return bucket.boot === boot && bucket.process === process && isSameSide && Math.abs(bucket.last - time) < MINUTE;
   }
 

@@ -67,7 +67,8 @@ export function createSorter(): (entry: JournalEntry) => Template {
     if (!firstOutlines.has(template)) firstOutlines.set(template, outline);
     if (firstOutlines.get(template) !== outline) template.isMixed = true;
     if (cache.size >= MAX_CACHE_ENTRIES) cache.clear();
-    cache.set(namesKey === undefined || namesKey === byNames(EMPTY) ? outline : `${outline} ${namesKey}`, template);
+    const namesNothing = namesKey === undefined || namesKey === byNames(EMPTY);
+    cache.set(namesNothing ? outline : `${outline} ${namesKey}`, template);
     return template;
   };
 }

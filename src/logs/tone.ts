@@ -137,21 +137,40 @@ export function toneOf(
   message: string,
 ): Tone {
   const isSevere = priority === undefined ? SAYS_CRITICAL.test(message) : priority <= ERROR_PRIORITY;
-  if (family === undefined && !isSevere && EVERYDAY_PROGRAM.test(program)) return 'routine';
-  if (family === undefined && !isSevere && RUNS_COMMANDS.test(program))
-    return message.startsWith('pam_') ? 'routine' : 'harmless';
-  // Routine is left out, which a list of words mustn't do to a line with the priority of an error. A task has its own row.
-  if (family !== undefined && ROUTINE[family]?.test(message)) return isSevere && !isTaskLine(message) ? 'harmless' : 'routine';
-  if (KILLED_BY_HAND.test(message)) return 'warning';
-  if (HARMLESS.test(message) || isRoutineRefusal(message)) return 'harmless';
-  if ((family === 'kernel' || family === 'guests') && DETAIL.test(message)) return 'detail';
-  if (family === 'kernel' && CONTINUATION.test(message)) return 'detail';
-  // The line after it says what didn't answer.
-  if (message === 'got timeout') return 'detail';
+  const knownTone = toneOfKnownLine(program, family, message, isSevere);
+  if (knownTone !== undefined) return knownTone;
+
   const tone = toneOfWords(isDeliberateInfo(family, priority) ? message.replace(ABSENCE, '') : message);
   if (!isSevere && priority !== WARNING_PRIORITY) return tone;
   if (tone === 'plain' && START_MESSAGE.test(message)) return 'harmless';
   return isSevere || tone === 'error' ? 'error' : 'warning';
+}
+
+/** Returns the tone of the programs and lines that are listed above, or undefined for any other. */
+function toneOfKnownLine(
+  program: string,
+  family: ProgramFamily | undefined,
+  message: string,
+  isSevere: boolean,
+): Tone | undefined {
+  if (family === undefined && !isSevere) {
+    if (EVERYDAY_PROGRAM.test(program)) return 'routine';
+    if (RUNS_COMMANDS.test(program)) return message.startsWith('pam_') ? 'routine' : 'harmless';
+  }
+  if (family !== undefined && ROUTINE[family]?.test(message)) {
+    // Routine lines are left out, which mustn't happen to one with the priority of an error. A task has its own row anyway.
+    return isSevere && !isTaskLine(message) ? 'harmless' : 'routine';
+  }
+  if (KILLED_BY_HAND.test(message)) return 'warning';
+  if (HARMLESS.test(message) || isRoutineRefusal(message)) return 'harmless';
+  return isDetail(family, message) ? 'detail' : undefined;
+}
+
+function isDetail(family: ProgramFamily | undefined, message: string): boolean {
+  if ((family === 'kernel' || family === 'guests') && DETAIL.test(message)) return true;
+  if (family === 'kernel' && CONTINUATION.test(message)) return true;
+  // The line after this one says what didn't answer.
+  return message === 'got timeout';
 }
 
 function toneOfWords(message: string): Tone {
