@@ -1,4 +1,7 @@
-/** Tells a fault in a boot or a shutdown from the complaints that every healthy one prints. */
+/**
+ * Separates real problems in a boot or a shutdown from the errors and warnings that every healthy one prints. A bucket holds
+ * up to a minute of lines that differ only in their numbers.
+ */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { DAY, MINUTE } from '../util/time/durations.ts';
@@ -12,11 +15,11 @@ import type { Template } from './templates.ts';
 import { isProblem, isTransient, reportsProblem } from './tone.ts';
 
 interface BootLines {
-  /** They are judged like the lines of any other time. */
+  /** Lines that are judged like those of any other time. */
   readonly significant: readonly Bucket[];
-  /** Trouble that the previous boot had too. It ranks lower. */
+  /** Problems that the previous boot had too. These rank lower. */
   readonly repeated: readonly Bucket[];
-  /** Complaints that a healthy boot may or may not have. They are shown, but not as trouble. */
+  /** Complaints that a healthy boot may or may not have. These are shown, but not as problems. */
   readonly doubtful: readonly Bucket[];
 }
 
@@ -27,21 +30,24 @@ const STORAGE_OR_NETWORK_DRIVER =
 const DRIVER_GAVE_UP = /probe (?:of \S+ |with driver \S+ )?failed|failed to load because/;
 const KVM_PROBLEM = /^kvm\w*: .*(?:disabled by|not enabled in) (?:bios|BIOS)|^kvm\w*: .*\bguest\b.* not be reliable/;
 
-/** Of the daemons whose complaints at a boot count, these are printed while the node waits for its network and its cluster. */
+/** What daemons print while the node waits for its network and its cluster. */
 const WHILE_STARTING = /quor(?:um|ate)|Dirty bit|Connection refused|\/var\/lib\/nfs|^warning: |no pools available/i;
 
 const DISK_IS_FAILING = /Critical Warning|Failed SMART|path is down/;
 
-/** These differ from boot to boot, or come with the firmware. */
+/** Complaints that differ from boot to boot, or come from the firmware. */
 const ALWAYS_NOISE =
   /ACPI|Firmware Bug|\[Firmware|\btsc\b|clocksource|\bBAR \d|bridge window|link down|Link is Down|uncleanly|crit: |removed PHC/i;
 
 const SLOW_TO_STOP = /timed out\. Killing|quit\/powerdown failed|Stopping timed out/;
 
-/** After an update of the kernel, or with other hardware, so many lines are new that being new means nothing. */
+/**
+ * Two boots are compared only if at most this share of the lines is new. After a kernel update or a change of hardware, so
+ * many are new that it means nothing.
+ */
 const MAX_NEW_SHARE = 0.1;
 
-/** A healthy boot's kernel complains of a thing and moves on. It keeps at one that is broken. */
+/** From when the kernel's complaints about a device count as persistent. In a healthy boot, it complains and moves on. */
 const MIN_PERSISTENCE = { seconds: 10, lines: 3 };
 
 /** pvestatd polls every ten seconds, so what it reports only once or twice was merely not up yet. */
@@ -134,6 +140,7 @@ function templatesJustAfterBoot({ boot, work }: BootSession): ReadonlySet<Templa
   return new Set(work.filter(({ first }) => first < end).map(({ template }) => template));
 }
 
+/** Whether a line reports a real problem, whatever the previous boot printed. */
 function isFaultAtAnyBoot({ template: { family, program, tone, text } }: Bucket): boolean {
   if (family === 'kernel') {
     return KVM_PROBLEM.test(text) || (STORAGE_OR_NETWORK_DRIVER.test(text) && DRIVER_GAVE_UP.test(text));

@@ -1,4 +1,4 @@
-/** Splits a journal into boot sessions: each has a boot, a time at work, and perhaps a shutdown. */
+/** Splits a journal into boot sessions: each has a boot, a time of normal operation, and perhaps a shutdown. */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { MINUTE } from '../util/time/durations.ts';
@@ -9,6 +9,7 @@ export interface BootSession {
   readonly bootedAt: number | undefined;
   readonly all: readonly Bucket[];
   readonly boot: readonly Bucket[];
+  /** The lines between the boot and the shutdown. */
   readonly work: readonly Bucket[];
   readonly shutdown: readonly Bucket[];
   /** Whether a shutdown was seen to its end. */
@@ -78,6 +79,10 @@ function endsInShutdown(all: readonly Bucket[]): boolean {
   return later.every((bucket) => bucket.first - ending.last < 5 * MINUTE && !systemdSays(/^Journal started/, bucket));
 }
 
+/**
+ * Returns the index of the shutdown's first bucket, or the length of the list if there is none. A shutdown whose start
+ * wasn't logged is taken to be the last minute.
+ */
 function startOfShutdown(all: readonly Bucket[], isShutDown: boolean): number {
   const end = all.at(-1)?.last ?? 0;
   const announcedAt = all.findIndex(

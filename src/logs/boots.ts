@@ -7,7 +7,7 @@ import { endingOf } from './last-lines.ts';
 import { groupOf } from './line-group.ts';
 import type { Bucket } from './tally.ts';
 
-/** Who or what can ask for a shutdown, the most telling first. */
+/** Lines that show who or what asked for a shutdown, the most informative first. */
 const SHUTDOWN_REQUESTS: readonly RegExp[] = [
   /power-fail shutdown|[Ii]nitiating system shutdown|forced shutdown/,
   /critical temperature reached|HARDWARE PROTECTION/,
@@ -15,7 +15,7 @@ const SHUTDOWN_REQUESTS: readonly RegExp[] = [
   /requested from client/,
 ];
 
-/** The journal's own verdict on the files that the previous session left. */
+/** What journald logs at a boot if the previous session didn't close its files. */
 const LEFT_OPEN = /system\.journal corrupted or uncleanly shut down/;
 
 export function bootOf(
@@ -63,6 +63,6 @@ function kernelChange(previous: BootSession, session: BootSession): Boot['kernel
 
 function kernelVersionOf({ boot }: BootSession): string | undefined {
   const banner = boot.find(isKernelsFirstLine);
-  // A template's text is that of any boot.
+  // Quote this boot's own line: the template's text may come from another boot, with another version.
   return banner && /^Linux version ([\w.+-]+)/.exec(groupOf([banner], 'rare', undefined).example ?? '')?.[1];
 }

@@ -3,7 +3,7 @@
 import type { BootSession } from './boot-sessions.ts';
 import type { Bucket } from './tally.ts';
 
-/** The last that was logged about one link to one peer. */
+/** The last state that was logged for one link to one peer. */
 interface LinkState {
   /** The peer's node id. */
   readonly peer: number;
@@ -25,14 +25,14 @@ export const ISOLATION = ['links', 'quorum', 'watchdog', 'shutdown'] as const;
 export type IsolationStep = (typeof ISOLATION)[number];
 
 export interface ClusterLog {
-  /** Only of the corosync that runs now. */
+  /** The links, as logged since corosync last started. */
   readonly links: readonly LinkState[];
   /** When that corosync started, if the journal was read so far back. */
   readonly startedAt: number | undefined;
-  /** Only the node that was HA's master at the time logs these two. */
+  /** `fenced` and `recoveries` are logged only by the node that was HA's master at the time. */
   readonly fenced: readonly { readonly node: string; readonly time: number }[];
   readonly recoveries: readonly Recovery[];
-  /** The node's own. */
+  /** The steps of {@link ISOLATION} that this node itself went through. */
   readonly isolation: readonly { readonly step: IsolationStep; readonly time: number }[];
 }
 
@@ -63,7 +63,7 @@ export function clusterLogIn(buckets: readonly Bucket[], sessions: readonly Boot
   };
 }
 
-/** Every shutdown loses links and quorum on its way. */
+/** Returns a session's steps. A clean shutdown counts as one step, because every shutdown loses links and quorum on its way. */
 function findIsolationSteps({ all, boot, work, isShutDown }: BootSession): ClusterLog['isolation'] {
   const steps = (isShutDown ? [...boot, ...work] : all).flatMap((bucket) => {
     const step = isolationStepOf(bucket);

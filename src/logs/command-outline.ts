@@ -11,7 +11,7 @@ const SUBCOMMANDS: readonly (readonly [programs: RegExp, words: number])[] = [
 /** Ceph's own groups of commands. Those of its modules, such as the dashboard, can be followed by anything. */
 const CEPH_GROUP = /^(?:osd|mon|mgr|mds|fs|pg|auth|config)$/;
 
-/** What follows these is a further command, such as the one that ssh runs. */
+/** Matches the position before `|`, `--` or `&&`. What follows is a further command, such as the one that ssh runs. */
 const SEPARATOR = /(?= (?:\||--|&&) )/;
 
 /** `set -o pipefail && pvesm export a | ssh b` becomes `pvesm export … | ssh …`. */
@@ -29,9 +29,8 @@ export function outlineOf(command: string): string {
 
 const SUBCOMMAND_WORD = /^[a-z][a-z-]*$/;
 
-/** The program and its subcommand. */
 function programAndSubcommand([program = '', ...args]: readonly string[]): string {
-  // A variable's name stands where the program would.
+  // If the command begins with `NAME=value`, keep only the name.
   const path = program.replace(/[='"`].*/, '');
   const isCephModule = baseName(path) === 'ceph' && !CEPH_GROUP.test(args[0] ?? '');
   const maxWords = isCephModule ? 1 : (countSubcommandWords(path) ?? 0);
@@ -40,6 +39,7 @@ function programAndSubcommand([program = '', ...args]: readonly string[]): strin
   return [path, ...args.slice(0, wordCount)].join(' ');
 }
 
+/** Returns undefined for an unknown program. */
 function countSubcommandWords(path: string): number | undefined {
   return SUBCOMMANDS.find(([programs]) => programs.test(baseName(path)))?.[1];
 }

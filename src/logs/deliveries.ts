@@ -11,7 +11,7 @@ export function deliveryIn(line: string): Delivery | undefined {
   return { target, error: outcome === 'notified' ? undefined : reason };
 }
 
-/** The last attempt for each target, so a retry that works ends a failure. */
+/** Returns the last attempt for each target, so that a successful retry replaces a failure. */
 export function lastDeliveriesIn(buckets: readonly Bucket[]): readonly Delivery[] {
   const workerLines = buckets.filter(({ template }) => template.program === 'pve-notify-worker');
   const attempts = workerLines
@@ -20,7 +20,7 @@ export function lastDeliveriesIn(buckets: readonly Bucket[]): readonly Delivery[
       const delivery = deliveryIn(quoteOf(template, lastMessage)?.text ?? '');
       return delivery === undefined ? [] : [{ delivery, time: last }];
     });
-  // A target that is no longer tried, while others are, may have been removed.
+  // Ignore a target that wasn't tried within a day of the newest attempt: it may have been removed.
   const since = (attempts.at(-1)?.time ?? 0) - DAY;
   const recent = attempts.filter(({ time }) => time > since);
   return [...new Map(recent.map(({ delivery }) => [delivery.target, delivery])).values()];

@@ -1,4 +1,4 @@
-/** The one way to pick and to word the lines of a digest, for every answer that shows some. */
+/** Picks and words the lines of a digest (the summary of a node's journal), for every answer that shows some. */
 
 import { counted, formatDuration, formatTime, isoTime, shortList } from '../answer/units.ts';
 import type { Period } from '../util/time/period.ts';
@@ -15,22 +15,25 @@ const MAX_CHRONIC_CHARS = 130;
 const QUIET_END =
   "its last minutes logged nothing unusual, so the journal can't tell a power cut from a reset (by hand or by a watchdog) or a freeze";
 
-/** Of the lines between a group's first and last, the times aren't known. */
+/** Whether a group's first or last line is in the period. The times of the lines between them aren't known. */
 export function beginsOrEndsIn({ first, last }: LineGroup, { from, to }: Period): boolean {
   return [first, last].some((time) => from <= time && time <= to);
 }
 
-/** Without the lines that are only unusual. */
+/** Returns the errors and warnings, without the lines that are only unusual. */
 export function problemLinesIn(groups: readonly LineGroup[]): readonly LineGroup[] {
   return groups.filter(({ level }) => level !== 'info');
 }
 
-/** Like {@link problemLinesIn}, and with the faults that a request has revealed. A guest agent that didn't answer is not one of those. */
+/**
+ * Like {@link problemLinesIn}, but adds the problems that were logged only because a client asked. Transient ones, such as a
+ * guest agent that didn't answer, are left out.
+ */
 export function complaintsIn(groups: readonly LineGroup[]): readonly LineGroup[] {
   return groups.filter(({ level, isProvoked, example = '' }) => (isProvoked ? !isTransient(example) : level !== 'info'));
 }
 
-/** `kernel: I/O error, dev sda (12 times in 5 min)`. The time of the first line is left to the caller. */
+/** Words a group: `kernel: I/O error, dev sda (12 times in 5 min)`. The time of the first line is left to the caller. */
 export function groupText(group: LineGroup): string {
   const { program, example, count, first, last, history, lastValue, alike, related, isProvoked } = group;
   const span = last - first < 1 ? '' : ` in ${formatDuration(last - first)}`;
@@ -58,7 +61,7 @@ export function lineText(group: LineGroup, nowMs: number): string {
   return `${formatTime(group.first, nowMs)}: ${groupText(group)}`;
 }
 
-/** Follows the node's name. The last lines are left to the caller. */
+/** Words a boot to follow the node's name: `booted after a clean shutdown`. The last lines are left to the caller. */
 export function bootText(boot: Boot): string {
   const { kernels } = boot;
   const change = kernels === undefined ? '' : `; the kernel changed from ${kernels.before} to ${kernels.after}`;
@@ -75,9 +78,9 @@ function endText({ time, after, lastSeen, askedBy, wasQuiet }: Boot): string {
 }
 
 /**
- * The first few lines, and the last boot with what came before it, in the order of time.
+ * Returns the first few lines, and the last boot with the lines just before it, oldest first.
  *
- * @param lines most telling first
+ * @param lines most important first
  */
 export function summaryLines(lines: readonly LineGroup[], boots: readonly Boot[], nowMs: number): readonly string[] {
   const boot = boots.at(-1);
@@ -93,7 +96,7 @@ export function summaryLines(lines: readonly LineGroup[], boots: readonly Boot[]
   return [...events.sort((a, b) => a.time - b.time).map(({ text }) => text), ...leftOut];
 }
 
-/** A last line before a boot can be among the news too. */
+/** Whether two groups start with the same line. One of the last lines before a boot can also be in the digest's `news`. */
 export function beginAlike(one: LineGroup, other: LineGroup): boolean {
   return one.program === other.program && one.example === other.example && one.first === other.first;
 }
@@ -110,7 +113,7 @@ function chronicLineText({ program, example = 'not quoted', count, history }: Li
   return `${program}: ${shortenError(example, MAX_CHRONIC_CHARS)} (${counted(count, 'line')}${since})`;
 }
 
-/** HA reports what became of a guest: that it didn't start, or was moved. Why is in other lines. */
+/** Whether HA reports what became of a guest: that it didn't start, or was moved. The reason is in other lines. */
 export function isHaReport({ program, example = '' }: LineGroup): boolean {
   return program.startsWith('pve-ha-') && /\bservice '?(?:vm|ct):\d/.test(example);
 }

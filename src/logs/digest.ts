@@ -1,4 +1,7 @@
-/** What a node's journal says about a period, as data. All times are in seconds since the epoch. */
+/**
+ * A digest is the summary of what a node's journal says about a period. All times are in seconds since the epoch. Only the
+ * programs listed in quoted-programs.ts are quoted; the lines of all others are just counted.
+ */
 
 import type { Period } from '../util/time/period.ts';
 import type { ClusterLog } from './cluster-log.ts';
@@ -12,7 +15,7 @@ export interface Fault extends NamedFault {
   /** For a kill, the guest whose process it was. */
   readonly vmid: number | undefined;
   readonly count: number;
-  /** On how many separate occasions it came within one boot, at most. */
+  /** The highest number of separate occasions on which it was logged within one boot. */
   readonly occasions: number;
   readonly first: number;
   readonly last: number;
@@ -21,15 +24,16 @@ export interface Fault extends NamedFault {
 /** Why lines are shown: they are an unmistakable fault, or unlike this node's ordinary days, or an error that is there every day. */
 export type Category = 'fault' | 'new' | 'rare' | 'burst' | 'chronic';
 
+/** How long a kind of line has been logged. */
 export interface History {
-  /** The first of the lines that were read. */
+  /** The time of the first such line that was read. */
   readonly since: number;
   /** False if the journal wasn't read far enough back to see them begin. */
   readonly isOnset: boolean;
   readonly isDaily: boolean;
 }
 
-/** The lines of one shape. */
+/** Lines of one shape: they say the same, apart from numbers, paths and the like. */
 export interface LineGroup {
   readonly program: string;
   /** Undefined if the program is not quoted. */
@@ -50,21 +54,21 @@ export interface LineGroup {
   readonly category: Category;
   /** Each stretch of time in which they came, oldest first. */
   readonly episodes: readonly Period[];
-  /** True for lines that the node has long lived with: on most days, at the boot before, or for hours before an abrupt end. */
+  /** True for lines that are nothing new: logged on most days, at the previous boot, or for hours before an abrupt end. */
   readonly isOld?: boolean;
   /** True for an error that has come again and again, and hasn't stopped by the end of the period. */
   readonly isOngoingError?: boolean;
-  /** Set for trouble that began before the period, or that comes daily. */
+  /** Set for a problem that began before the period, or that comes daily. */
   readonly history?: History | undefined;
-  /** `info` is for lines that are unusual, but don't report trouble. */
+  /** `info` is for lines that are unusual, but don't report a problem. */
   readonly level: 'error' | 'warning' | 'info';
-  /** True for a warning whose words report no trouble. */
+  /** True for a warning whose words report no problem. */
   readonly isVague?: boolean;
-  /** True for a new line that doesn't sound like trouble, but came without any work that would explain it. */
+  /** True for a new line that doesn't sound like a problem, but came without any activity that would explain it. */
   readonly isUnexplained?: boolean;
   /** The guests that the lines concern, whether they name them or not. */
   readonly vmids: readonly number[];
-  /** The process of QEMU that logged them, or the one of which the kernel speaks. */
+  /** The PID of the QEMU process that logged them, or of the process that the kernel names. */
   readonly process?: number | undefined;
   /** True if a task's worker logged them. They concern that task's guest, and no other. */
   readonly isOfTask: boolean;
@@ -91,7 +95,7 @@ export interface Boot {
   readonly lastLines: readonly LineGroup[];
   /** True after an abrupt end whose last minutes had only the usual lines. */
   readonly wasQuiet?: boolean;
-  /** Set if the kernel of the boot before was read too, and was another. */
+  /** Set if the previous boot was read too, and had a different kernel. */
   readonly kernels?: { readonly before: string; readonly after: string } | undefined;
 }
 
@@ -107,30 +111,34 @@ export interface GuestEnd {
 export interface SettingChange {
   readonly time: number;
   readonly user: string;
-  /** As far as they can be quoted: `-memory 512 -description …`. */
+  /** The changed settings, as far as they can be quoted: `-memory 512 -description …`. */
   readonly settings: string;
 }
 
 export interface Digest extends LoggedStates {
-  /** What stands out, most telling first: a first cause stands ahead of its effects. Show as many as there is room for. */
+  /** What stands out, most important first: a cause comes before its effects. Show as many as there is room for. */
   readonly news: readonly LineGroup[];
-  /** Complaints of ordinary days that report no failure, or aren't quoted. Most frequent first. They belong on one line. */
+  /** Everyday complaints that report no failure, or aren't quoted, most frequent first. Show them together on one line. */
   readonly chronic: readonly LineGroup[];
-  /** Picks lines before they are folded, so that no line about something else stands for them. */
+  /**
+   * Returns `news` and `chronic` for one subject. Filters before similar lines are merged, so that a line about something
+   * else can't replace them.
+   */
   linesAbout(isAbout: (group: LineGroup) => boolean): Pick<Digest, 'news' | 'chronic'>;
   /** When each guest last stopped in the period, for whatever reason. */
   readonly guestStops: ReadonlyMap<number, number>;
-  /** Those of the period, each guest's oldest first. */
+  /** Every end of a guest's process in the period, oldest first for each guest. */
   readonly guestEnds: readonly GuestEnd[];
   /** When each container was started in the period, oldest first. Within a minute, the times are estimated. */
   readonly containerStarts: ReadonlyMap<number | undefined, readonly number[]>;
+  /** The latest change of each guest's settings, by VMID. */
   readonly settingChanges: ReadonlyMap<number | undefined, SettingChange>;
   /** The port at which each USB device was last found, by `vendor:product`. */
   readonly usbPorts: ReadonlyMap<string, string>;
   readonly faults: readonly Fault[];
   readonly stuckMail: StuckMail | undefined;
   readonly deliveries: readonly Delivery[];
-  /** From all that was read, also before the period. */
+  /** What corosync and HA logged in all that was read, including the time before the period. */
   readonly cluster: ClusterLog;
   /** Oldest first. */
   readonly boots: readonly Boot[];

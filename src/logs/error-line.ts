@@ -27,10 +27,13 @@ const ERROR_WORDS = new RegExp(
   'i',
 );
 
-/** Weaker evidence, a denial or a message of Perl's: such a line counts only directly before a vague error or the end. */
+/**
+ * Matches weaker evidence: a negation, or a message from Perl. Such a line counts only directly before a vague error or the
+ * end.
+ */
 const WEAK = /(?:^|\s)(?:no|not)\s|n't\s| at … line \d+/i;
 
-/** A run goes on after these. */
+/** Lines after which a run continues. */
 const WARNINGS: readonly RegExp[] = [
   /^(?:\S+ ?: ){0,2}(?:warn(?:ing)?\b|W: )/i,
   /\b(?:ignor(?:ed|ing)|continuing|falling back|retrying)\W*$|\btrying to continue\b/i,
@@ -38,6 +41,7 @@ const WARNINGS: readonly RegExp[] = [
 
 const NO_ERRORS = /\b(?:(?:0|no|without) errors?|errors?: 0|failed: 0|0 failed|error correction)\b/i;
 
+/** Errors that say that something failed, but not why. */
 const VAGUE: readonly RegExp[] = [
   /\b(?:exit(?:ed)?(?: with)?(?: error)? (?:code|status)|with status|returned|got signal):? \(?\d+\)?\W*$/i,
   /\b(?:failed|aborted|errors|problems)\W*$/i,
@@ -46,7 +50,7 @@ const VAGUE: readonly RegExp[] = [
   /\b(?:check|see) (?:the )?(?:\w+ )?log|\bprevious errors\b|\bnot recoverable\b/i,
 ];
 
-/** An error that is followed by progress didn't end the run. */
+/** Matches a percentage. An error that is followed by progress didn't end the run. */
 const PROGRESS = /(?:^|[\s(])\d+(?:\.\d+)? ?%/;
 
 const TIME_AND_LEVEL =
@@ -66,6 +70,7 @@ export function wordsOf(message: string): string {
   return withoutArguments(message).replace(QUOTED_TEXT, '…').replace(OPTION_OR_PATH, '…');
 }
 
+/** `specific` and `vague` are errors with and without a reason. A `weak` line may be one: see {@link WEAK}. */
 export type LineKind = 'specific' | 'vague' | 'weak' | 'warning' | 'progress' | 'other';
 
 export function isHarmlessLine(line: string, wording: LogWording): boolean {
@@ -128,7 +133,7 @@ function withoutArguments(message: string): string {
   );
 }
 
-/** Reduces an error in JSON to its messages, which would otherwise go with the middle. */
+/** Reduces an error in JSON to its messages, which would otherwise be lost when the middle of the line is cut. */
 function withoutJson(message: string): string {
   const start = message.search(/\[?\{ ?"/);
   if (start < 0) return message;

@@ -1,4 +1,7 @@
-/** The one table of the faults that are shown however long they have lasted. All other trouble is found by being unusual. */
+/**
+ * The table of unmistakable faults in a journal, which are shown however long they have lasted. All other problems are found
+ * by being unusual.
+ */
 
 import type { ProgramFamily } from './quoted-programs.ts';
 
@@ -16,6 +19,7 @@ export interface FaultType {
   /** What is at fault. The node's `memory` concerns all its guests. For a `disk`, its use can raise or lower the finding. */
   readonly part: 'memory' | 'guest' | 'disk' | 'array' | 'sectors' | 'thin pool' | 'network' | 'kernel' | 'machine';
   /**
+   * How the fault behaves over time:
    * - `fatal`: a process has died, so each time is a finding of its own, and a VM whose process it was has ended
    * - `lasting`: it is logged again and again, and is one finding
    * - `state`: it is logged once, and holds until a line ends it: see states.ts
@@ -301,7 +305,7 @@ const PROBLEM_OF_PROGRAM: readonly (readonly [program: RegExp, name: string])[] 
   [/^ceph-/, 'a problem with Ceph'],
 ];
 
-/** What lines report, in words that quote nothing of them. Worded to follow "the node logged". */
+/** Names the problem that lines report, without quoting them. Worded to follow "the node logged". */
 export function problemName(lines: {
   readonly fault: FaultKind | undefined;
   readonly family: ProgramFamily | undefined;
@@ -312,10 +316,13 @@ export function problemName(lines: {
   return faultTypeOf(lines)?.name ?? programProblem ?? familyProblem;
 }
 
-/** Empty drives and devices that are being detached fail to read on a healthy host. */
+/** Devices whose errors are ignored: empty drives and devices that are being detached fail to read on a healthy host. */
 const NO_DISK = /^(?:sr|fd|nbd|zram)\d/;
 
-/** A process chooses its own name. In a journal read as text, one that calls itself `kernel: x` differs only by this PID. */
+/**
+ * Matches the PID in a forged kernel line. A process chooses its own name, and in a journal read as text, one that calls
+ * itself `kernel: x` differs only by this PID.
+ */
 const NAMES_PROCESS = /\[\d{3,}\]: /;
 
 export function faultIn(family: ProgramFamily, message: string): NamedFault | undefined {
@@ -332,11 +339,12 @@ export function faultIn(family: ProgramFamily, message: string): NamedFault | un
   return undefined;
 }
 
+/** Turns `sda3` into `sda`, and `nvme0n1p2` into `nvme0n1`. */
 export function withoutPartition(device: string): string {
   return device.replace(/^([shv]d[a-z]+)\d+$|^((?:nvme\d+n|zd|md|mmcblk)\d+)p\d+$/, '$1$2');
 }
 
-/** True for what a file system says of itself. It doesn't show that a disk is at fault. */
+/** Whether a file system reports the fault about itself, which doesn't show that a disk is at fault. */
 export function isOfFileSystem({ kind }: Pick<NamedFault, 'kind'>): boolean {
   return kind === 'file-system' || kind === 'read-only';
 }

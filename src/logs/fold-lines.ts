@@ -1,4 +1,8 @@
-/** Lets one line stand for those that belong to it: the same said of other things, and the rest of a longer report. */
+/**
+ * Shortens a digest by letting one line stand for those that belong to it:
+ * - siblings say the same about different devices, guests or addresses;
+ * - a report is a burst of lines from one program, such as an error and its call trace.
+ */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { HOUR } from '../util/time/durations.ts';
@@ -8,8 +12,9 @@ import { PRIORITIES } from './journal-entry.ts';
 import { episodesOf, linesIn } from './line-group.ts';
 import type { Candidate } from './unusual-lines.ts';
 
-/** Up to so many devices, guests or addresses of one shape keep a group each. */
+/** Up to this many devices, guests or addresses of one shape keep a group each. */
 const MAX_UNMERGED_SIBLINGS = 3;
+/** The longest pause between two lines of one report. */
 export const REPORT_SECONDS = 2;
 const ERROR_PRIORITY = PRIORITIES.indexOf('err');
 const KEPT_PER_REPORT = { faults: 3, others: 2 };
@@ -27,7 +32,7 @@ export function foldSiblings(candidates: readonly Candidate[]): readonly Candida
 function mergeKeyOf({ group, bucket: { template } }: Candidate): string {
   // A program that isn't quoted has nothing to tell its lines apart by.
   if (group.example === undefined) return `${group.program} ${group.level}`;
-  // Hangs and kills name ever other processes.
+  // Hangs and kills name a different process each time.
   if (template.fault !== undefined && template.fault.device === undefined) return template.fault.kind;
   return `${template.shape} ${group.level} ${group.fault}`;
 }
@@ -53,7 +58,7 @@ function subjectsOf({ names, vmids }: LineGroup): readonly string[] {
   return vmids.length > 0 ? vmids.map((vmid) => `guest ${vmid}`) : names;
 }
 
-/** A program that writes to its output and to the system log is in the journal twice, under two names. */
+/** Drops duplicate lines. A program that writes to its output and to the system log is in the journal twice, under two names. */
 export function withoutCopies(candidates: readonly Candidate[]): readonly Candidate[] {
   const byText = groupBy(inOrder(candidates), ({ group }) => `${group.level} ${group.count} ${group.example}`);
   const copies = new Set([...byText.values()].flatMap(([first, ...others]) => others.filter((other) => isCopy(other, first))));
@@ -73,6 +78,7 @@ export function foldReports(candidates: readonly Candidate[]): readonly Candidat
   return inOrder([...bySource.values()].flatMap((sameSource) => splitAtPauses(sameSource, REPORT_SECONDS).flatMap(foldReport)));
 }
 
+/** Keeps a report's key lines, and counts the others in `related` of the first. */
 function foldReport(report: NonEmptyCandidates): readonly Candidate[] {
   const [lead = report[0], ...others] = withMostSevere(pickKeyLines(report), report);
   const kept = [lead, ...others];
@@ -90,21 +96,24 @@ function isProblemOfOtherGuest({ level, vmids }: LineGroup, kept: readonly Candi
   return level !== 'info' && vmids.some((vmid) => !kept.some(({ group }) => group.vmids.includes(vmid)));
 }
 
-/** The lines of one fault call its device by several names, such as ata1 and sda. */
+/**
+ * Whether an error is about something that no kept line covers. Faults are compared by kind, because the lines of one fault
+ * call its device by several names, such as ata1 and sda.
+ */
 function isErrorOfOtherPart({ level, names, fault }: LineGroup, kept: readonly Candidate[]): boolean {
   if (level !== 'error' || names.length === 0) return false;
   if (fault !== undefined) return kept.every(({ group }) => group.fault !== fault);
   return kept.every(({ group }) => !group.names.some((name) => names.includes(name)));
 }
 
-/** No line is folded away behind milder ones. */
+/** Adds the report's most severe line if all the kept ones are milder. */
 function withMostSevere(kept: readonly Candidate[], report: NonEmptyCandidates): readonly Candidate[] {
   const highest = Math.max(...kept.map(severityOf));
   const worst = report.reduce((worstSoFar, other) => (severityOf(other) > severityOf(worstSoFar) ? other : worstSoFar));
   return severityOf(worst) > highest ? [...kept, worst] : kept;
 }
 
-/** Among errors that aren't faults, the priority decides. */
+/** Ranks lines from 0 (info) to 5 (a lasting bad state). Among errors that aren't faults, the priority decides. */
 function severityOf({ group }: Candidate): number {
   const fault = faultTypeOf(group);
   if (fault?.course === 'state') return 5;
@@ -114,7 +123,7 @@ function severityOf({ group }: Candidate): number {
   return fault !== undefined || isCritical ? 3 : 2;
 }
 
-/** In the journal's order. */
+/** Returns the lines that show how a report began and what came of it, in the journal's order. */
 function pickKeyLines(report: NonEmptyCandidates): readonly Candidate[] {
   const problems = report.filter(({ group }) => group.level !== 'info');
   const faults = problems.filter(({ group }) => group.fault !== undefined);
@@ -135,7 +144,7 @@ function pickKeyLines(report: NonEmptyCandidates): readonly Candidate[] {
   return inOrder([...new Set([...problems.slice(0, KEPT_PER_REPORT.others), ...firstError, ...problems.slice(-1)])]);
 }
 
-/** What came of the faults that begin a report. */
+/** Returns the line, if any, that shows what came of the faults that begin a report. */
 function findOutcome(report: NonEmptyCandidates, firstFaults: readonly Candidate[]): readonly Candidate[] {
   // The first line of a crash has only an address. This one names the kernel's function and the module.
   const crashLocation = report.find(({ bucket }) => bucket.template.text.startsWith('RIP: 0010:'));

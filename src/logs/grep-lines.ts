@@ -9,13 +9,13 @@ const MAX_WORD_CHARS = 100;
 
 export interface Matches {
   readonly lines: readonly LogLine[];
-  /** How the search was read. */
+  /** Notes on whether the search was taken as literal text or as a regular expression. */
   readonly notes: readonly string[];
 }
 
 const LEADING_TIME = /^[\d:T +-]{19,}/;
 
-/** A long line is shortened, but never by the match. */
+/** Returns the lines that match `grep=`. A long line is shortened, but keeps the match. */
 export async function grepLines(log: readonly LogLine[], query: string, maxChars = MAX_LINE_CHARS): Promise<Matches> {
   const grep = await parseGrep(query);
   const match = matcherOf<LogLine>(

@@ -1,6 +1,6 @@
 /**
- * What `grep=` means, in every tool. Each of its alternatives is read as literal text and, if it could be one, as a regular
- * expression. Logs are full of brackets and dots, so text that is found as it was typed wins.
+ * What `grep=` means, in every tool. It is split at `|` into alternatives, and each is tried as literal text and, if it
+ * could be one, as a regular expression. Logs are full of brackets and dots, so a literal match wins.
  */
 
 import { compilePattern, type Pattern } from './pattern.ts';
@@ -13,7 +13,7 @@ interface Alternative {
 
 export type Grep = readonly Alternative[];
 
-/** The alternatives that match in each reading. */
+/** The alternatives that match as literal text, and those that match as a regular expression. */
 export interface Matched {
   readonly asText: Grep;
   readonly asPattern: Grep;
@@ -24,18 +24,23 @@ export interface Hit<L> extends Matched {
 }
 
 const SEPARATOR = /\\?\|| OR /;
-/** An escape, a bracket expression, or any other single thing. */
+/** An escape, a bracket expression, ` OR `, or any single character. */
 const TOKEN = /\\[^()]|\[[^\]]*\]| OR |./gs;
-/** A dot between digits belongs to an address or a version. */
+/** Matches the syntax of a regular expression. A dot between digits doesn't count: it belongs to an address or a version. */
 const REGEX_SYNTAX = /[\\^$*+?()[{"]|(?<!\d)\.|\.(?!\d)/;
+/** Matches syntax that is hardly ever meant literally: `[a-z]`, `\d`, `.*`. */
 const SURELY_PATTERN = /a-[fz]\]|0-9\]|\\[bdsw]|\.[*+]|\|/;
-/** As a regular expression, a lone `[sda]` or `[TOTEM]` would match nearly every line. */
+/** Matches a lone `[sda]` or `[TOTEM]`. As a regular expression, it would match nearly every line. */
 const TAG = /^\[(?:[\w .:]+|[a-z]{2,}-[a-z]{2,})\]:?$/i;
 /** A line that is pasted from `journalctl` begins with the local time and the host, which no searched line has. */
 const PASTED_HEAD = /^(?:[A-Z][a-z]{2} {1,2}\d{1,2} |\d{4}-\d\d-\d\dT)\d\d:\d\d:\d\d\S* [\w.-]+ (?=\S+:(?: |$))/;
+/** Matches the syntax of other search tools: `-v`, `AND`, `/x/i`, `a,b`. */
 const UNSUPPORTED_OPERATOR = /(?:^|\s)(?:[-!&']|(?:AND|NOT|or)\s)|\/i?$|\w,\w/;
 
-/** @param ownSyntax what the tool's literal reading understands, and so calls for no regular expression */
+/**
+ * @param ownSyntax syntax that the tool's literal search understands, and that therefore doesn't suggest a regular
+ * expression
+ */
 export async function parseGrep(grep: string, ownSyntax?: RegExp): Promise<Grep> {
   const texts = splitAlternatives(withoutShellQuotes(grep).replace(PASTED_HEAD, '')).filter((text) => text.trim() !== '');
   return Promise.all(
@@ -47,12 +52,16 @@ export async function parseGrep(grep: string, ownSyntax?: RegExp): Promise<Grep>
   );
 }
 
-/** Logs put names in single quotes, so those are the shell's only around a pattern. */
+/**
+ * Removes single quotes around what looks like a pattern. Around other text they stay, because logs put names in single
+ * quotes.
+ */
 function withoutShellQuotes(grep: string): string {
   const inner = /^'([^']+)'$/.exec(grep)?.[1];
   return inner !== undefined && (SURELY_PATTERN.test(inner) || /[\^[]/.test(inner)) ? inner : grep;
 }
 
+/** Splits `a|b`, `a OR b` or `(a|b)`. */
 function splitAlternatives(grep: string): readonly string[] {
   const inner = /^\((?!\?)(.*\|.*)\)$/.exec(grep)?.[1];
   const unwrapped = inner === undefined ? undefined : splitOutsideGroups(inner);
@@ -73,7 +82,10 @@ function splitOutsideGroups(grep: string): readonly string[] | undefined {
   return depth === 0 ? parts : undefined;
 }
 
-/** Also takes the shell's quotes, a leading `*`, GNU's `{,n}` and ends of a word, and the backslashes that `grep` needs without `-E`. */
+/**
+ * Translates habits from the shell and GNU grep: double quotes, a leading `*`, `{,n}`, `\<` and `\>`, and the backslashes
+ * that `grep` needs without `-E`.
+ */
 function toRegexSource(text: string): string {
   const isBasic = /\\\||\]\\[+{]/.test(text);
   const extended = isBasic ? text.replace(/\\([(){}|+?])/g, '$1') : text;
@@ -84,7 +96,7 @@ function toRegexSource(text: string): string {
     .replace(/\\[<>]/g, '\\b');
 }
 
-/** Returns a function that tests a line. Both readings must look only at what the caller can be shown. */
+/** Returns a function that tests a line. Both callbacks must look only at text that the caller can be shown. */
 export function matcherOf<L>(
   grep: Grep,
   literalFilter: (text: string) => (line: L) => boolean,
@@ -95,7 +107,8 @@ export function matcherOf<L>(
   return (line) => {
     const asText = grep.filter((_, index) => filters[index]?.(line));
     for (const alternative of asText) foundAsText.add(alternative);
-    // A reading that has lost mustn't use up the search's time or its number of matches.
+    // Skip the patterns that a literal match has ruled out, or they would use up the search's time and its number of
+    // matches.
     const undecided = asText.length > 0 ? [] : grep.filter((alternative) => canBePattern(alternative, foundAsText));
     const asPattern = undecided.filter(({ pattern }) => pattern !== undefined && hasPattern(line, pattern));
     return asText.length + asPattern.length === 0 ? undefined : { line, asText, asPattern };
@@ -106,7 +119,10 @@ function canBePattern(alternative: Alternative, foundAsText: ReadonlySet<Alterna
   return !foundAsText.has(alternative) || SURELY_PATTERN.test(alternative.text);
 }
 
-/** Decides between the readings, once all lines are known. */
+/**
+ * Drops the lines that matched only as a pattern if the same alternative matched elsewhere as literal text, unless it is
+ * surely a pattern. Call this once all lines are known.
+ */
 export function chooseReadings<L>(hits: readonly Hit<L>[]): { readonly lines: readonly L[]; readonly matched: Matched } {
   const asText = new Set(hits.flatMap((hit) => hit.asText));
   const countsAsPattern = (alternative: Alternative): boolean => canBePattern(alternative, asText);

@@ -15,7 +15,7 @@ const CONTAINER_BEGINS = /^Started (?:pve-container@|PVE LXC Container: )\d/;
 const VOLUME = /^(?:dm-|loop|rbd)\d+$/;
 const MOUNTED = /^EXT4-fs \S+ mounted filesystem/;
 const UNMOUNTED = /^EXT4-fs \S+ unmounting filesystem/;
-/** A guest's unit begins or ends within so many seconds of its process. */
+/** A guest's systemd unit begins or ends within this many seconds of its process. */
 const NEAR_SECONDS = 5;
 
 /** Whether the line says that its guest has stopped. */
@@ -37,7 +37,10 @@ function startsVm({ family, text }: Template): boolean {
   return family === 'systemd' && VM_BEGINS.test(text);
 }
 
-/** Only systemd's lines count, because qmeventd can clean up after a VM when its next run has begun. */
+/**
+ * Returns each end of a guest's process, with the starts before and after it. Only systemd's lines count, because qmeventd
+ * can clean up after a VM when its next run has begun.
+ */
 export function guestEndsIn(buckets: readonly Bucket[]): readonly GuestEnd[] {
   const changes = buckets
     .filter(({ template }) => template.family === 'systemd')
@@ -54,12 +57,17 @@ export function guestEndsIn(buckets: readonly Bucket[]): readonly GuestEnd[] {
   );
 }
 
+/** Returns a time for each of a bucket's lines, spread evenly between the first and the last. */
 function estimateTimes({ first, last, count }: Bucket): readonly number[] {
   const step = (last - first) / Math.max(count - 1, 1);
   return Array.from({ length: count }, (_, at) => first + at * step);
 }
 
-/** @param buckets oldest first */
+/**
+ * Returns a function that gives the VMID that a bucket's lines concern, if it is known.
+ *
+ * @param buckets oldest first
+ */
 export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => number | undefined {
   const guestByProcess = new Map<string, number | undefined>();
   for (const bucket of buckets) {
@@ -69,6 +77,7 @@ export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => num
     if (cgroup !== undefined) guestByProcess.set(processKey(bucket.boot, bucket.process), guestNamedIn(cgroup));
   }
 
+  // A process that no line links to a guest belongs to the only guest that started or stopped at that time.
   const changes = buckets.filter((bucket) => endsGuest(bucket) || startsVm(bucket.template));
   const changesBySecond = groupBy(changes, ({ first }) => Math.floor(first));
   for (const bucket of buckets.filter(canBeGuestsProcess)) {
@@ -91,7 +100,10 @@ export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => num
   };
 }
 
-/** The kernel knows a container's volume only as a device, which is mounted while the container starts. */
+/**
+ * Maps the kernel's lines about a volume to its container. The kernel knows a container's volume only as a device, which is
+ * mounted while the container starts.
+ */
 function guestsOfVolumes(buckets: readonly Bucket[]): ReadonlyMap<Bucket, number> {
   const starts = buckets.filter(({ template }) => startsContainer(template));
   const startsBySecond = groupBy(starts, ({ first }) => Math.floor(first));
@@ -110,7 +122,10 @@ function guestsOfVolumes(buckets: readonly Bucket[]): ReadonlyMap<Bucket, number
   return guests;
 }
 
-/** The figures differ from bucket to bucket, but redacting a bucket's own line is worth it only if its template matches. */
+/**
+ * Matches a pattern against a bucket's own first line, whose numbers differ from its template's. Returns `[]` for no match.
+ * The template is tested first, because reading the line means redacting it.
+ */
 export function matchIn({ template, message }: Bucket, family: ProgramFamily, pattern: RegExp): readonly (string | undefined)[] {
   return template.family === family && pattern.test(template.text) ? (pattern.exec(message.text) ?? []) : [];
 }
@@ -124,6 +139,7 @@ function canBeGuestsProcess({ template, process }: Bucket): boolean {
   return template.family === 'guests' || (template.fault !== undefined && /\bkvm\b/i.test(template.text));
 }
 
+/** Returns the guest that started or stopped around this second, if exactly one did. */
 function onlyGuestNear(second: number, changesBySecond: ReadonlyMap<number, readonly Bucket[]>): number | undefined {
   const vmids = new Set<number | undefined>();
   for (let at = second - NEAR_SECONDS; at <= second + NEAR_SECONDS; at += 1) {

@@ -1,4 +1,7 @@
-/** Groups the trouble of one node into incidents, and decides which line leads. The digest and the timeline both ask here. */
+/**
+ * Groups the problems of one node into incidents, and decides which symptom leads each. The digest and the timeline both use
+ * this.
+ */
 
 import { MINUTE } from '../util/time/durations.ts';
 import type { Period } from '../util/time/period.ts';
@@ -20,10 +23,13 @@ export interface Symptom extends Period {
   readonly isOutage?: boolean;
 }
 
-/** Most telling first. */
+/** The symptoms of one incident, the most informative first. */
 export type Symptoms<T> = readonly [T, ...T[]];
 
-/** From the most telling to the least. Of two symptoms of one kind, the earlier leads, as it is the likelier cause. */
+/**
+ * The kinds of symptom, the most informative first. Of two symptoms of one kind, the earlier leads, as it is the likelier
+ * cause.
+ */
 const KINDS = [
   'fault', // from the table of faults
   'line', // any other quoted line of the journal
@@ -35,14 +41,15 @@ const KINDS = [
   'hearsay', // a line of which only the program is known, or one of the cluster log, where anyone can fail to log in
 ] as const;
 
-/** Trouble that begins within this time of other trouble is taken for the same incident. */
+/** A problem that begins within this time of another is taken for the same incident. */
 export const SAME_INCIDENT_S = 2 * MINUTE;
-/** So is trouble within this time, if the earlier trouble goes on or the same daemon reports both. */
+/** The longer limit that applies if the earlier problem continues, or the same daemon reports both. */
 const SLOW_INCIDENT_S = 15 * MINUTE;
+/** A symptom is compared with this many of the latest incidents, and with this many of the latest symptoms of each. */
 const MAX_COMPARED = 10;
-/** These speak for many devices and services. */
+/** Programs that report on many devices and services, so that two of their lines needn't be related. */
 const GENERAL_PROGRAMS = ['kernel', 'systemd'];
-/** A Ceph daemon's last words. */
+/** What a Ceph daemon logs when it crashes. */
 export const CEPH_CRASH = /\*\*\* Caught signal/;
 /** A daemon waited in vain. The reason is in another line. */
 const CEPH_EFFECT = /heartbeat_check: no reply|\bslow (?:ops|requests?)\b/;
@@ -60,7 +67,7 @@ export function groupIntoIncidents<T extends Symptom>(symptoms: readonly T[]): r
   return incidents.map(orderSymptoms);
 }
 
-/** After its likeliest cause comes the worst that came of it. */
+/** Puts the likeliest cause first, and then its worst consequences. */
 function orderSymptoms<T extends Symptom>(incident: [T, ...T[]]): Symptoms<T> {
   const [lead, ...others] = incident.sort((a, b) => rankOf(a) - rankOf(b));
   const isSerious = ({ lines }: T): boolean => faultTypeOf(lines)?.grade === 'serious';
@@ -68,7 +75,7 @@ function orderSymptoms<T extends Symptom>(incident: [T, ...T[]]): Symptoms<T> {
   return [lead, ...new Set([...others.filter(isSerious), ...errors, ...others])];
 }
 
-/** Lower is more telling: errors go ahead of warnings, and among those, the kind of the leading symptom decides. */
+/** Returns a sort key, lowest first: errors go ahead of warnings, and within each, the kind of the leading symptom decides. */
 export function rankOfIncident(incident: Symptoms<Symptom>): number {
   const isError = incident.some(({ level }) => level === 'error');
   let level = isError ? 0 : 1;
@@ -88,7 +95,10 @@ export function spanOf(periods: readonly Period[]): Period {
   return { from: Math.min(...periods.map(({ from }) => from)), to: Math.max(...periods.map(({ to }) => to)) };
 }
 
-/** Tasks are dated in whole seconds, and so are lines before 9.2.4. Within a second, the given order stays. */
+/**
+ * Compares in whole seconds, because tasks have no finer time, and nor have lines before Proxmox VE 9.2.4. Within a second,
+ * the given order stays.
+ */
 function bySecond(a: Symptom, b: Symptom): number {
   return Math.floor(a.from) - Math.floor(b.from);
 }
@@ -110,12 +120,12 @@ function kindOf(symptom: Symptom): (typeof KINDS)[number] {
   return fault === undefined || fault.course === 'late' || fault.course === 'final' ? 'line' : 'fault';
 }
 
-/** Such lines are just before everything, so they explain nothing new. */
+/** Whether the lines are logged all the time. They then precede every incident, and explain none. */
 function isChronic(lines: LineGroup | undefined): boolean {
   return lines?.isOld === true || faultTypeOf(lines)?.course === 'background';
 }
 
-/** Whether such trouble, logged just before a node went down, can be why. */
+/** Whether these lines, logged just before a node went down, can be the reason. */
 export function canEndNode(lines: LineGroup): boolean {
   const isOfUnit = lines.family === 'systemd' && UNIT.test(lines.example ?? '');
   return !isChronic(lines) && !isOfUnit && !isMail(lines) && !isGuestFault(lines);
@@ -125,12 +135,15 @@ function isMail(lines: LineGroup | undefined): boolean {
   return lines?.family === 'mail';
 }
 
-/** A guest has crashed, or has reached its own limit. */
+/** Whether a guest has crashed, or has reached its own limit. */
 function isGuestFault(lines: LineGroup | undefined): boolean {
   return faultTypeOf(lines)?.part === 'guest';
 }
 
-/** HA, systemd and Ceph say what became of a guest or of Ceph's daemons, and Proxmox VE that it gave up waiting. */
+/**
+ * Whether the lines report only a consequence: HA, systemd and Ceph say what became of a guest or of Ceph's daemons, and
+ * Proxmox VE that it gave up waiting.
+ */
 function isEffect(lines: LineGroup): boolean {
   const { family, vmids, example = '' } = lines;
   if (family === 'systemd') return vmids.length > 0 || /^ceph-\w+@/.test(example);
@@ -138,23 +151,28 @@ function isEffect(lines: LineGroup): boolean {
   return isHaReport(lines) || (family === 'proxmox' && /\btime(?:d )?out\b/.test(example));
 }
 
+/** Whether the later symptom belongs to the incident of the earlier one. */
 function leadsTo(earlier: Symptom, later: Symptom): boolean {
   if (isChronic(earlier.lines) !== isChronic(later.lines) || !canAffect(earlier, later)) return false;
-  // Old trouble that goes on would take in everything. A job's last failure still belongs with the lines of its earlier ones.
+  // A long-running problem would absorb everything, so it is linked only within one guest: a job's last failure still
+  // belongs with the lines of its earlier ones.
   if (later.from - earlier.from > SLOW_INCIDENT_S)
     return isSameGuest(earlier, later) && Math.abs(later.from - earlier.to) <= SAME_INCIDENT_S;
   const isLate = faultTypeOf(later.lines)?.course === 'late';
   return later.from - earlier.to <= (isLate ? 2 * SAME_INCIDENT_S : SAME_INCIDENT_S) || isSameDaemon(earlier, later);
 }
 
-/** A node's trouble can hit any of its guests. That of a guest or a task stays its own, unless it comes with a fault of the node. */
+/**
+ * Whether one symptom can have caused the other. A node's problem can hit any of its guests. That of a guest or a task
+ * doesn't spread, unless it comes with a fault of the node.
+ */
 function canAffect(earlier: Symptom, later: Symptom): boolean {
   if (isMail(earlier.lines) !== isMail(later.lines)) return false;
   if (earlier.vmid !== undefined && later.vmid !== undefined) return earlier.vmid === later.vmid;
   // If the journal doesn't say whose fault it was, any line after it can be its effect.
   if (isGuestFault(earlier.lines)) return later.lines?.fault === undefined && earlier.vmid === undefined;
   if (earlier.lines?.fault !== undefined || later.lines?.fault !== undefined) return true;
-  // A line that goes on and on would take in whatever happens to any guest meanwhile.
+  // A line that keeps repeating would absorb whatever happens to any guest meanwhile.
   if (later.isOutage === true || (later.vmid !== undefined && later.from - earlier.from > SAME_INCIDENT_S)) return false;
   return earlier.vmid === undefined && (!earlier.isOfTask || later.isOfTask);
 }

@@ -9,19 +9,19 @@ import type { Bucket } from './tally.ts';
 import { isProblem, isTransient } from './tone.ts';
 
 interface Ending {
-  /** The last line outside a call trace, and the most telling ones before it. Oldest first. */
+  /** The last line outside a call trace, and the most relevant ones before it. Oldest first. */
   readonly lines: readonly Bucket[];
   /** Whether such a line came long before the end too. */
   isOld(line: Bucket): boolean;
-  /** True if its last minutes were read, and had only the usual lines. */
+  /** True if the session's last minutes were read, and had only the usual lines. */
   readonly isQuiet: boolean;
 }
 
 const MAX_LAST_LINES = 4;
 const RECENT_SECONDS = 10 * MINUTE;
-/** So many lines in the last minutes are not usual, however they sound. */
+/** From this many lines on, the last minutes weren't quiet, however the lines sound. */
 const MIN_BUSY_LINES = 100;
-/** A line is usual once it has come so often. */
+/** A line is usual once it has been logged this often. */
 const MIN_USUAL_LINES = 5;
 
 /** The bridges log a dozen lines for each guest that starts or stops. */
@@ -74,7 +74,10 @@ function pickDistinct(mostRelevantFirst: readonly Bucket[]): readonly Bucket[] {
   return distinct.slice(0, MAX_LAST_LINES).sort((a, b) => a.lastPlace - b.lastPlace);
 }
 
-/** A session that ends within minutes ends among the lines of its own boot. */
+/**
+ * Returns the harmless boot lines that the next boot printed too. If a session ends within minutes, they are among its last
+ * lines.
+ */
 function findBootNoise(session: BootSession, next: BootSession): ReadonlySet<Bucket> {
   const printedAgain = new Set(next.boot.map(({ template }) => template.shape));
   const { significant, doubtful } = classifyBootLines(session, undefined);

@@ -6,7 +6,10 @@ interface Line extends Pick<LineGroup, 'program' | 'priority' | 'family'> {
   readonly text: string | undefined;
 }
 
-/** As in the digest, but words don't make an error of a line that was logged as less than a warning: a boot has many such. */
+/**
+ * Returns the level of a single journal line. Unlike in a digest, its words can't make it an error if it was logged as less
+ * than a warning, because a boot has many such lines. A lower priority number is more severe.
+ */
 export function gradeOf(line: Line): LineGroup['level'] {
   const { priority, family, text = '' } = line;
   const fault = family && faultIn(family, text);

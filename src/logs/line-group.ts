@@ -1,4 +1,7 @@
-/** Makes the lines of one shape presentable. No text from the journal gets into a digest in any other way. */
+/**
+ * Turns buckets of similar lines into a `LineGroup` that can be shown. No text from the journal gets into a digest in any
+ * other way.
+ */
 
 import type { SealedText } from '../redact/sealed-text.ts';
 import { DAY, HOUR } from '../util/time/durations.ts';
@@ -24,11 +27,12 @@ export interface Quote {
 }
 
 const MAX_EXAMPLE_CHARS = 180;
-/** So many lines are trouble where one or two are not. */
+/** This many lines suggest a problem where one or two don't. */
 const MIN_SUSPECT_LINES = 10;
-/** After a longer pause, lines have come back. Those of an hourly job just go on. */
+/** A longer pause starts a new episode. The lines of an hourly job stay in one. */
 const MAX_EPISODE_PAUSE_SECONDS = 1.5 * HOUR;
 
+/** Details that are dropped from an example: times, mail delays, memory addresses and sizes. */
 const FIGURES: readonly RegExp[] = [
   // Ceph repeats the time, and adds its thread and level.
   /^\d{4}-\d\d-\d\dT[\d:.+-]+ [\da-f]+ +-?\d+ /,
@@ -36,6 +40,7 @@ const FIGURES: readonly RegExp[] = [
   / ip:? ?[\da-f]{8,} sp:? ?[\da-f]{8,}/,
   / total-vm:.*/,
 ];
+/** The same for a denial by AppArmor. */
 const FIGURES_OF_REFUSAL = /^audit: type=1400 audit\(\S+\): | (?:class|namespace|pid|fsuid|ouid|requested_mask)=\S+/g;
 
 /** @param buckets oldest first */
@@ -87,18 +92,20 @@ function exampleOf(quote: Quote | undefined): Pick<LineGroup, 'example' | 'cut'>
   return example === shortenError(line, Number.POSITIVE_INFINITY) ? { example } : { example, cut: 'shortened' };
 }
 
-/** Long lines are shortened in the middle, which is where they say what happened unless their figures go first. */
+/** Drops the figures that say little. Otherwise a long line would be cut in the middle, where it says what happened. */
 function withoutFigures(message: string): string {
   if (isRefusal(message)) return message.replace(FIGURES_OF_REFUSAL, '');
   return FIGURES.reduce((text, pattern) => text.replace(pattern, ''), message);
 }
 
+/** Returns the measure in the newest line, such as `98%`, if it differs from that in the quoted line. */
 function lastValueOf(quote: Quote | undefined, buckets: Buckets): string | undefined {
   if (linesIn(buckets) === 1) return undefined;
   const { template, lastMessage } = buckets.reduce((newest, bucket) => (bucket.lastPlace > newest.lastPlace ? bucket : newest));
   return changedValue(quote?.text, quoteOf(template, lastMessage)?.text);
 }
 
+/** Merges the periods that are close together. */
 export function episodesOf(periods: readonly Period[]): readonly Period[] {
   const episodes: { from: number; to: number }[] = [];
   for (const { from, to } of periods.toSorted((a, b) => a.from - b.from)) {
@@ -132,6 +139,6 @@ function levelOf(
     return lines < MIN_SUSPECT_LINES ? 'info' : 'warning';
   }
   if (family !== undefined) return tone;
-  // Nobody can check a line that isn't quoted, so it counts one level less.
+  // A program without a family isn't quoted. The user can't verify its line, so that counts one level less.
   return tone === 'error' || count >= MIN_SUSPECT_LINES ? 'warning' : 'info';
 }

@@ -1,4 +1,7 @@
-/** Splits a journal's message into what it says, and of which devices, guests and addresses it says so. */
+/**
+ * Splits a journal's message into its shape (the text without its variable parts) and the devices, guests and addresses that
+ * it names.
+ */
 
 import { MIDDLE } from '../redact/long-text.ts';
 import { shapeOf } from './log-excerpt.ts';
@@ -16,6 +19,10 @@ const GUEST_NAMES: readonly string[] = [
   String.raw`(?<=:(?:qm|vz|ha)[a-z]{1,12}:)\d{3,9}(?=:)`,
 ];
 
+/**
+ * The names of disks, interfaces, USB and PCI devices, addresses, storages, corosync links, services and notification
+ * targets.
+ */
 const OTHER_NAMES: readonly string[] = [
   String.raw`(?:sd[a-z]{1,2}|nvme\d+(?:n\d+)?)(?=(?:p?\d+)?\b)`,
   String.raw`(?:ata|dm-|md|zd|rbd|drbd|nbd|loop|sr|fd|mmcblk|osd\.)\d+|mpath[a-z]+`,
@@ -47,12 +54,12 @@ const STAMPS: readonly string[] = [
 ];
 const STAMP = new RegExp(STAMPS.join('|'), 'g');
 
-/** Without the times and thread ids that a program writes into its own messages. */
+/** Replaces the times and thread ids that a program writes into its own messages with `#`. */
 export function withoutStamps(message: string): string {
   return message.replace(STAMP, '#');
 }
 
-/** The same for all lines that say the same, of whatever they say it. */
+/** Returns a message with `#` for its variable parts, so that `I/O error, dev sda` and `I/O error, dev sdb` are equal. */
 export function journalShapeOf(message: string): string {
   return shapeOf(withoutStamps(message).replace(VARIABLE, '#'));
 }
@@ -60,7 +67,10 @@ export function journalShapeOf(message: string): string {
 /** A measure that a daemon reports again and again: how full something is, or how many sectors are bad. */
 const MEASURE = /\b\d{1,3}(?:\.\d+)?%|\b\d+(?= (?:Currently unreadable|Offline uncorrectable))/;
 
-/** A pool that was 80% full in the first line can be full by the last. */
+/**
+ * Returns the measure in the last line if it differs from that in the first. A pool that was 80% full in the first line can
+ * be full by the last.
+ */
 export function changedValue(first: string | undefined, last: string | undefined): string | undefined {
   const value = last?.match(MEASURE)?.[0];
   return value === first?.match(MEASURE)?.[0] ? undefined : value;
@@ -77,7 +87,10 @@ export function guestNamedIn(message: string): number | undefined {
   return id === undefined ? undefined : Number(id);
 }
 
-/** These are logged on a task's own node, by its worker or the worker's parent. Other lines can name the task of another node. */
+/**
+ * Whether a line announces a task or its end. Such lines are logged on the task's own node, by its worker or the worker's
+ * parent. Other lines can name the task of another node.
+ */
 export function isTaskLine(message: string): boolean {
   return /^(?:<[^>]*> (?:starting|end) task|[a-z ]+ (?:VM|CT) \d+:) UPID:/.test(message);
 }
@@ -88,14 +101,14 @@ export function backupStepIn(message: string): 'begins' | 'ends' | undefined {
   return /^(?:INFO: Finished Backup of VM \d|ERROR: Backup of VM \d+ failed)/.test(message) ? 'ends' : undefined;
 }
 
-/** The process that the kernel kills, or the VM's process of which it speaks. */
+/** Returns the PID of the process that the kernel kills, or of the VM's process that it names. */
 export function processNamedIn(message: string): number | undefined {
   const pid = /(?:Killed process |,pid=|kvm ?\[|task kvm:|\/KVM\[)(\d+)/.exec(message)?.[1];
   return pid === undefined ? undefined : Number(pid);
 }
 
 const MAX_MESSAGE_CHARS = 400;
-/** The system's own words for why something failed. They hold nobody's input. */
+/** The system's standard error messages. They contain no user input. */
 export const ERRNO = [
   '(?:No (?:such|space|route)|Connection|Operation|Too many|Cannot allocate) [a-z ]+|Permission denied|Invalid argument',
   'Input/output error|Read-only file system|Device or resource busy|File exists|Network is unreachable|Broken pipe',
@@ -105,7 +118,7 @@ const FAILURE_REASON = new RegExp(
 );
 const MAX_REASON_CHARS = 120;
 
-/** Further lines are a dump, or the rest of somebody's value. */
+/** Returns a message's first line. Further lines are a dump, or the rest of somebody's value. */
 function dropLaterLines(message: string): string {
   if (!message.includes('\n', 1)) return message;
   const [first = '', second] = message.replace(/^\n/, '').split('\n', 2);
@@ -114,12 +127,12 @@ function dropLaterLines(message: string): string {
   return isContinued && second ? `${first}: ${second}` : first;
 }
 
-/** How something failed, if the line ends with that. It outlasts any cut. */
+/** Returns the reason at the end of a line, such as `: Permission denied`, or `''`. Callers keep it when they cut the line. */
 export function endingOf(line: string): string {
   return FAILURE_REASON.exec(line.slice(-MAX_REASON_CHARS))?.[0] ?? '';
 }
 
-/** As much of a message as it takes to sort and judge it. A long command keeps how it failed. */
+/** Returns the start of a message's first line, which is enough to sort and judge it. A long line keeps its failure reason. */
 export function firstLineOf(message: string): string {
   const line = dropLaterLines(message);
   if (line.length <= MAX_MESSAGE_CHARS) return line;
@@ -127,7 +140,10 @@ export function firstLineOf(message: string): string {
   return line.slice(0, MAX_MESSAGE_CHARS - ending.length) + ending;
 }
 
-/** What is quoted from. If the middle was left out, so is the end: the middle may have said that a command or a value follows. */
+/**
+ * Returns the first line for quoting. If its middle was left out, so is its end, apart from a failure reason: the middle may
+ * have said that a command or a value follows.
+ */
 export function wholeFirstLineOf(abridged: string): string {
   const line = dropLaterLines(abridged).trimEnd();
   const middle = line.indexOf(MIDDLE);

@@ -1,4 +1,4 @@
-/** Picks the few lines of a log that matter. The reader judges them better than a pattern that bets on one line. */
+/** Picks the few lines of a log that matter. Showing several is safer than relying on a pattern to pick the right one. */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { kindOf, type LineKind, type LogWording, messageOf, shortenError } from './error-line.ts';
@@ -16,10 +16,10 @@ interface JudgedLine extends LogLine {
 
 export const MAX_EXCERPT_LINES = 12;
 const MAX_LINE_CHARS = 300;
-/** So many different errors and warnings come before the lines that precede them. */
+/** This many different errors and warnings are picked before any of the lines that precede them. */
 const MAX_LEADING = { errors: 4, warnings: 3 };
 const LAST_LINES = 3;
-/** A few lines that are alike name different things, such as a guest's disks. */
+/** Shorter runs of similar lines are kept, because they name different things, such as a guest's disks. */
 const MIN_LONG_RUN_LINES = 8;
 
 /**
@@ -72,7 +72,7 @@ function rankLines(lines: readonly JudgedLine[], fatal: JudgedLine | undefined):
   ].filter((line) => line !== undefined);
 }
 
-/** A message without its numbers, sizes and digests, which is the same for lines that say the same of different things. */
+/** Returns a message with `#` for its numbers, sizes and digests, so that lines which differ only in those are equal. */
 export function shapeOf(message: string): string {
   return message.replace(/\b[\da-f]{8,}\b|\d[\d.]*(?: ?(?:[KMGT]i?B?|B|[smhd])\b)?/g, '#').replace(/#[#\s]*/g, '#');
 }
@@ -102,12 +102,11 @@ export function withoutLongRuns(lines: readonly LogLine[]): readonly LogLine[] {
   return runs.flatMap((run) => (run.length < MIN_LONG_RUN_LINES ? run : [...run.slice(0, 1), ...run.slice(-1)]));
 }
 
-/** One line of each shape. */
 function distinctByShape(lines: readonly JudgedLine[]): readonly JudgedLine[] {
   return fromBothEnds([...groupBy(lines, ({ shape }) => shape).values()].map(([first]) => first));
 }
 
-/** The first, the last, the second, and so on: causes stand at the beginning, and summaries at the end. */
+/** Reorders lines as first, last, second, and so on: causes come at the beginning, and summaries at the end. */
 function fromBothEnds(lines: readonly JudgedLine[]): readonly JudgedLine[] {
   const pairs = lines.slice(0, MAX_EXCERPT_LINES).flatMap((line, index) => [line, lines.at(-1 - index) ?? line]);
   return [...new Set(pairs)];
@@ -125,7 +124,10 @@ export function quoted(excerpt: readonly LogLine[]): string | undefined {
 /** Each tail keeps this share of the one before. */
 const TAIL_SHARE = 0.85;
 
-/** Ever fewer of the last lines. A log that doesn't fit must lose its beginning, because its end says how the task went. */
+/**
+ * Yields ever fewer of the last lines. A log that doesn't fit must lose its beginning, because its end says how the task
+ * went.
+ */
 export function* shorterTails(lines: readonly LogLine[]): Iterable<readonly LogLine[]> {
   for (let count = Math.floor(lines.length * TAIL_SHARE); count > 0; count = Math.floor(count * TAIL_SHARE))
     yield lines.slice(-count);

@@ -1,4 +1,7 @@
-/** From a journal's counted lines to its digest. */
+/**
+ * Builds a digest, the summary of a node's journal for a period. Its input is buckets: each holds up to a minute of lines
+ * that differ only in their numbers.
+ */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { MINUTE } from '../util/time/durations.ts';
@@ -104,13 +107,16 @@ function asOld(candidate: Candidate): Candidate {
   return { ...candidate, group: { ...candidate.group, isOld: true } };
 }
 
-/** A failure stays a failure, however often it came before. Only a line that doesn't plainly report one becomes ordinary. */
+/**
+ * Whether everyday lines belong under `chronic`. A line that plainly reports a failure never does, however often it came
+ * before.
+ */
 function isBackground({ category, level, example, isVague }: LineGroup): boolean {
   if (category !== 'chronic') return false;
   return level === 'info' || example === undefined || isVague === true || isRefusal(example);
 }
 
-/** Of a program that isn't quoted, only a complaint or a flood is worth a row. */
+/** Whether the lines deserve a row. Those of a program that isn't quoted do only as a complaint or a flood. */
 function isWorthShowing({ example, level, category, priority }: LineGroup): boolean {
   if (example !== undefined || level !== 'info' || category === 'burst') return true;
   return priority !== undefined && priority <= WARNING_PRIORITY;
@@ -120,6 +126,7 @@ function asInfo(candidate: Candidate): Candidate {
   return { ...candidate, group: { ...candidate.group, level: 'info', isOngoingError: false } };
 }
 
+/** Builds the digest's `linesAbout`. `revealed` are the complaints that were logged only because a client asked. */
 function createLinePicker({
   news,
   chronic,

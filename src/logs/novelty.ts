@@ -15,11 +15,11 @@ export type Novelty =
 const BURST = { minPerHour: 10, timesUsual: 5 };
 /** Lines have a clear start if the silence before them is this many times their longest pause. */
 const ONSET_PAUSE_FACTOR = 3;
-/** Lines that came on so many earlier days are ordinary, however long the journal. */
+/** Lines that came on this many earlier days are ordinary, however long the journal. */
 const ORDINARY_DAYS = 3;
-/** A journal of less than two days is cut into so many parts, which stand in for days. */
+/** A journal of less than two days is cut into this many parts, which stand in for days. */
 const SHORT_JOURNAL_PARTS = 4;
-/** Lines within so short a time are one event, and so short a silence is not their end. */
+/** Lines within this time are one event, and a silence this short doesn't mean that they have stopped. */
 const ONE_EVENT_SECONDS = 5 * MINUTE;
 
 /**
@@ -30,7 +30,7 @@ export function noveltyOf(buckets: readonly Bucket[], period: Period, read: Peri
   const firstSeen = buckets[0]?.first ?? period.from;
   const quietBefore = firstSeen - read.from;
   const hasOnset = quietBefore > Math.max(HOUR, ONSET_PAUSE_FACTOR * longestPause(buckets));
-  // Trouble that began the night before the period is still news in it.
+  // A problem that began the night before the period still counts as new.
   if (hasOnset && firstSeen >= period.from - DAY) return { is: 'new' };
 
   const secondsRead = read.to - read.from;
@@ -58,10 +58,14 @@ function findBurstStart(buckets: readonly Bucket[], days: readonly (readonly Buc
   return hour === undefined ? undefined : hour * HOUR;
 }
 
-/** Undefined if the lines of the period tell it all. The parameters are those of {@link noveltyOf}. */
+/**
+ * Returns since when the lines have been logged. Undefined if they began within the period and aren't daily. The parameters
+ * are those of {@link noveltyOf}.
+ */
 export function historyOf(buckets: readonly Bucket[], period: Period, read: Period): History | undefined {
   const since = buckets[0]?.first ?? period.from;
   const days = new Set(buckets.map(({ first }) => Math.round((first - since) / DAY)));
+  // The days are numbered from 0, so none is missing if their count exceeds the highest number.
   const isDaily = days.size >= ORDINARY_DAYS && days.size > Math.max(...days);
   if (since >= period.from && !isDaily) return undefined;
   return { since, isDaily, isOnset: since - read.from > longestPause(buckets) + HOUR };
@@ -71,7 +75,7 @@ export function historyOf(buckets: readonly Bucket[], period: Period, read: Peri
 export function isRecurring(buckets: readonly Bucket[], end: number): boolean {
   const sinceBoot = buckets.filter(({ boot }) => boot === 0);
   const pauses = sinceBoot.slice(1).map(({ first }, index) => first - (sinceBoot[index]?.last ?? first));
-  // One long pause only parts two events. It takes a second to make a rhythm.
+  // One long pause only separates two events. It takes another to make a rhythm.
   const [, secondLongestPause] = pauses.sort((a, b) => b - a);
   const [oldest, newest] = [sinceBoot[0], sinceBoot.at(-1)];
   if (secondLongestPause === undefined || oldest === undefined || newest === undefined) return false;

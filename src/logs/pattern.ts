@@ -43,6 +43,7 @@ const ESCAPE_OR_CLASS = /\\[bdsw\W]|\[[^\][\\]+\]/gi;
 /** Matches a run of letters, without a last one that a quantifier may make optional. */
 const REQUIRED_LETTERS = /[a-z]{2,}(?![?*{])/g;
 
+/** Returns the longest run of letters that every match must contain, or `''` if the pattern is too complex to tell. */
 function requiredWordOf(source: string): string {
   const withoutClasses = source.replace(ESCAPE_OR_CLASS, ' ');
   const outsideGroups = withoutClasses.replace(/\([^()]*\)/g, ' ');

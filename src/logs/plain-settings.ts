@@ -1,16 +1,20 @@
-/** Keeps the values of those settings in a line that the redaction knows to be harmless. */
+/**
+ * Decides how much of a log line about settings can be quoted. Only the values of plain settings can: those that the
+ * redaction knows to hold neither a secret nor free text.
+ */
 
 import { isPlainSetting } from '../redact/fields/endpoint-rules.ts';
 
-/** Proxmox itself leaves out a new cloud-init password. */
+/** Matches a setting's name, such as `-memory`. Skips `-cipassword <hidden>`, where Proxmox has left the value out itself. */
 const SETTING = /(?<= )-(?!cipassword <hidden>)-?([\w.-]+)/g;
 
-/** The schema's reasons, up to where they repeat the value. */
+/** Matches the reason why the API's schema rejects a value, up to where it repeats that value. */
 const REASON =
   /^(?::| -) (?:(?:unexpected|duplicate) property|unknown setting|type check \('\w+'\) failed|value (?:may|must|does) [\w ]+$)/;
 
 /**
- * Ends at the first setting that isn't plain, because after it, names can't be told from words in its value.
+ * Cuts a list of changes after the name of the first setting that isn't plain. Beyond it, names can't be told from words in
+ * its value.
  *
  * @param changes as in `update VM 100: -memory 512 -description …`, after the colon
  */

@@ -1,4 +1,7 @@
-/** Finds the complaints that only echo something done on purpose, by when they came and not by what they say. */
+/**
+ * Finds the errors and warnings that are only side effects of planned work, mainly by their timing: a service is started or
+ * restarted, a PCI device is handed over to a VM, or another node is shut down.
+ */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { HOUR, MINUTE } from '../util/time/durations.ts';
@@ -7,7 +10,10 @@ import { lastWordsIn, programOf } from './service-programs.ts';
 import type { Bucket } from './tally.ts';
 import { isProblem, reportsProblem } from './tone.ts';
 
-/** Without the instances of templates, which stop and start with every log-in and container. */
+/**
+ * Matches a service's stop or start. Instances (`name@x.service`) don't match: they stop and start with every log-in and
+ * container.
+ */
 const SERVICE_CHANGE = /^(Stopping|Started) ([\w.-]+\.service)/;
 const MAX_RESTART_SECONDS = 2 * MINUTE;
 const RESTART_GRACE_SECONDS = 5;
@@ -16,7 +22,7 @@ const START_MESSAGE_SECONDS = 5;
 const PASSED_THROUGH = /^vfio-pci (\S+): enabling device/;
 const HANDOVER_SECONDS = 30;
 const PEER_LEAVES = /Node (\d+) was shut down by sysadmin/;
-/** Less than HA waits before it fences a node. */
+/** How long complaints about a node that was shut down are expected. This is less than HA waits before it fences a node. */
 const LEAVING_SECONDS = 30;
 const MISSED_BY_COROSYNC = /\b(?:host: (?=\d+ )|Members left: (?=\d+$))(\d+)/;
 const MISSED_BY_HA = /^node '[^']+': state changed from '\w+' => 'unknown'/;
@@ -40,7 +46,7 @@ export function echoesOfPlannedWork(buckets: readonly Bucket[]): ReadonlySet<Buc
     );
   }
 
-  // A daemon greets with whatever priority it likes.
+  // A daemon can announce its start with any priority, even that of an error.
   function isStartMessage({ template: { program, text }, first, last }: Bucket): boolean {
     const isJustAfter = (start: Bucket): boolean =>
       start.first - START_MESSAGE_SECONDS <= first && last <= start.last + START_MESSAGE_SECONDS;
@@ -66,13 +72,19 @@ export function echoesOfPlannedWork(buckets: readonly Bucket[]): ReadonlySet<Buc
   return new Set(complaints.filter((bucket) => isOfRestart(bucket) || isBeforeHandover(bucket) || isWhilePeerLeaves(bucket)));
 }
 
-/** Whether a line says no more than that this node is gone. HA knows nodes by name, but corosync reports any other that is lost. */
+/**
+ * Whether a line says no more than that this peer is gone. HA's lines give a name and no id, so any of them counts: if
+ * another node is lost too, corosync reports that.
+ */
 function onlyReportsPeerGone({ program, text }: Bucket['template'], peerId: string | undefined): boolean {
   if (program === 'pve-ha-crm') return MISSED_BY_HA.test(text);
   return program === 'corosync' && (PEER_LEAVES.exec(text) ?? MISSED_BY_COROSYNC.exec(text))?.[1] === peerId;
 }
 
-/** systemd says "Stopping" only when it is asked to, not when a service dies. */
+/**
+ * Returns the periods in which a service was restarted on purpose. systemd says "Stopping" only when it is asked to, not
+ * when a service dies.
+ */
 function findRestarts(buckets: readonly Bucket[]): readonly Period[] {
   const stops = new Map<string, number>();
   const restarts: Period[] = [];

@@ -1,4 +1,7 @@
-/** A port that slows down or leaves its bridge says so in everyday words. If it stays that way, its line is shown as a warning. */
+/**
+ * Raises a line to a warning if a network port slows down or leaves its bridge, and stays that way. The kernel logs both in
+ * words that sound harmless.
+ */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { MINUTE } from '../util/time/durations.ts';
@@ -9,10 +12,16 @@ import { isProblem } from './tone.ts';
 const LINK = /\blink (?:is )?(?:up|down)\b/i;
 const SPEED = /\blink (?:is )?up\b\D{0,12}([\d.]+) ?([MG])b/i;
 const SLOW_MBPS = 100;
-/** A port that is deleted has `(unregistering)` after its name, and doesn't match. */
+/**
+ * Matches a guest's port that leaves its bridge. A port that is deleted has `(unregistering)` after its name, and doesn't
+ * match.
+ */
 const LEAVES = /^(?:device )?(?:tap|veth|fwpr)\d+[ip]\d+:? left (?:promiscuous|allmulticast) mode/;
 const JOINS = /entered (?:forwarding state|promiscuous mode)/;
-/** A port slows down just before its node goes down, and leaves its bridge when its guest is stopped or changed. */
+/**
+ * How long a change must last to count. A port also slows down just before its node goes down, and leaves its bridge when
+ * its guest is stopped or changed.
+ */
 const LASTING_SECONDS = 2 * MINUTE;
 
 interface LinkMode {
@@ -31,6 +40,7 @@ function findUnexplainedDepartures(buckets: readonly Bucket[]): readonly Bucket[
   return departures.filter((departure) => !byGuest.get(departure.template.vmid)?.some((other) => explains(other, departure)));
 }
 
+/** Whether another line about the guest, at about the same time, shows that the port came back or left for a reason. */
 function explains({ template, first, last, lastPlace }: Bucket, departure: Bucket): boolean {
   if (first - departure.last > LASTING_SECONDS || departure.first - last > LASTING_SECONDS) return false;
   if (template.family === 'kernel') return lastPlace > departure.lastPlace && JOINS.test(template.text);
@@ -48,10 +58,12 @@ function findSlowdowns(buckets: readonly Bucket[]): readonly Bucket[] {
   return [...byPort.values()].flatMap((portLines) => findPortSlowdown(portLines, journalEnd) ?? []);
 }
 
+/** Whether a line about a link's speed is a warning, as {@link withPortChanges} makes it for a slowdown. */
 export function isSlowLink({ tone, text }: Template): boolean {
   return tone === 'warning' && SPEED.test(text);
 }
 
+/** Returns a port's newest line if it shows a slowdown that still holds. */
 function findPortSlowdown(portLines: readonly Bucket[], journalEnd: Bucket): Bucket | undefined {
   const newest = portLines.toSorted((a, b) => a.lastPlace - b.lastPlace).at(-1);
   // A bucket keeps only its first line, so of several the final speed isn't known.
@@ -74,7 +86,7 @@ function parseLinkMode({ message: { text } }: Bucket): LinkMode | undefined {
   return { mbps: Number(figure) * (unit === 'G' ? 1_000 : 1), isHalf: /\bhalf\b/i.test(text) };
 }
 
-/** With a shape of its own, so that the same words on ordinary days don't make it ordinary. */
+/** Makes the lines a warning, with a shape of their own, so that the same words on ordinary days don't make them ordinary. */
 function asProblem(bucket: Bucket): Bucket {
   return { ...bucket, template: { ...bucket.template, tone: 'warning', shape: `${bucket.template.shape} lasting` } };
 }

@@ -32,7 +32,10 @@ const EVENTS: readonly string[] = [
   '(?:starting|stopping|refreshing) the Postfix mail system',
 ];
 
-/** These follow a severity, which the lines of debugging lack. A group in parentheses is left out. */
+/**
+ * Warnings and errors. These must follow a severity, which debug lines lack. What a capture group matches is left out of the
+ * quote.
+ */
 const COMPLAINTS: readonly string[] = [
   `SASL authentication failure: .*|${PEER} offered no supported AUTH mechanisms.*|TLS library problem: .*`,
   `${PEER}: SASL [\\w-]+ authentication failed`,
@@ -66,8 +69,12 @@ const KINDS: readonly RegExp[] = [
   ...COMPLAINTS.map((kind) => new RegExp(`^${QUEUE_ID}${SEVERITY}${QUEUE_ID}(?:${kind})`)),
 ];
 
-/** An alias can be a command with arguments, and a word after the relay's name is taken for a second relay. */
+/** Matches a command with its arguments, which are cut. A mail alias can be such a command. */
 const ALIAS_ARGUMENTS = /((?:to command: |Command (?:died with \w+ \d+|time limit exceeded): ")[\w./-]*)(?!"?\)$)[^\w./-].*/;
+/**
+ * Matches a host that looks like neither a domain nor an address. Postfix takes any word after the relay's name for a second
+ * relay.
+ */
 const ODD_HOST = /(for name=|look up host )(?!(?:[\w.-]+\.[a-z]{2,}\.?|[\d.]+\.\d+):? )\S+?(?=:? )/;
 
 const REPLY = /(?<=\](?::\d+)? (?:said|refused to talk to me): ).*/;
@@ -76,7 +83,7 @@ const FURTHER_CODE = /[? ]\d{3}[ -]\d\.\d\.\d+ +/g;
 const MAX_REPLY_CHARS = 100;
 const NAMES_RELAY = new RegExp(` status=.* (?:host|server) ${PEER}`);
 
-/** Its further instances and its commands log under these names too. */
+/** Whether a program is part of Postfix, including its further instances and its commands. */
 export function isPostfix(program: string): boolean {
   return /^post(?:fix|multi|conf|map)/.test(program);
 }
@@ -90,7 +97,10 @@ export function quotablePartOfPostfix(message: string): string | undefined {
   return quote.replace(ALIAS_ARGUMENTS, '$1 …').replace(ODD_HOST, '$1…');
 }
 
-/** A server gives its reason first, so it would be lost with the middle of a long line. */
+/**
+ * Cuts the end off a remote server's reply, and drops fields that repeat its name. A server gives its reason first, which
+ * would be lost if the line were cut in the middle.
+ */
 export function withShortReply(line: string): string {
   const short = line.replace(REPLY, (reply) => shorten(reply.replace(FURTHER_CODE, ' '), MAX_REPLY_CHARS));
   return NAMES_RELAY.test(line) ? short.replace(/ (?:orig_to|relay)=\S+,/g, '') : short;

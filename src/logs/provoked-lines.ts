@@ -1,6 +1,6 @@
 /**
- * Lines that a node logs only because a client, such as this program, asked it something. Their times and their number say when and
- * how often somebody looked. What they say can still be true.
+ * Finds provoked lines: those that a node logs only because a client, such as this program, asked it something. Their times
+ * and their number show only when and how often somebody asked. What they say can still be true.
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
@@ -13,7 +13,7 @@ import type { Candidate, Scope } from './unusual-lines.ts';
 
 const API_DAEMON = /^pve(?:daemon|proxy)$/;
 
-/** What they log while they answer a request that only reads. */
+/** What the API's daemons log while they answer a request that only reads. */
 const WHILE_ANSWERING: readonly RegExp[] = [
   /vanished client/,
   /^VM \d+ (?:q(?:ga|mp) command.*'(?:guest-(?:ping|info|\S*get-)|query-)|qga command failed - unable to open)/,
@@ -23,13 +23,13 @@ const WHILE_ANSWERING: readonly RegExp[] = [
   /^command '(?:\S*\/)?(?:qemu-img info|smartctl|lvs|vgs|pvs|lsblk|z(?:fs|pool) (?:list|get|status))\b/,
 ];
 
-/** These say nothing about the node. Asking for its time starts timedated. */
+/** Provoked lines that say nothing about the node. Asking for its time starts timedated. */
 const REQUEST_NOISE = /vanished client|systemd-timedated|org\.freedesktop\.timedate1/;
 
-/** Returns the same buckets. Those that a request provoked are marked, and no longer sound like trouble. */
+/** Returns the same buckets. Those that a request provoked are marked, and count as routine. */
 export function withProvokedMarked(buckets: readonly Bucket[]): readonly Bucket[] {
   const templates = [...new Set(buckets.map(({ template }) => template))];
-  // pvestatd asks every ten seconds what a client asks now and then.
+  // pvestatd polls every ten seconds for what clients ask now and then, so a request can provoke the same complaints.
   const pvestatdComplaints = new Set(
     templates.filter(({ program, tone }) => program === 'pvestatd' && isProblem(tone)).map(wordingKey),
   );
@@ -55,9 +55,10 @@ function wordingKey({ text, names }: Pick<Template, 'text' | 'names'>): string {
 }
 
 /**
- * Each complaint that requests have brought to light, once, unless the node has logged it by itself too.
+ * Returns each provoked complaint once, unless the node has logged it by itself too.
  *
  * @param buckets those of the period
+ * @param shown the lines that the digest has already
  */
 export function revealedIn(buckets: readonly Bucket[], shown: readonly Candidate[], { guestOf }: Scope): readonly Candidate[] {
   const shownWordings = new Set(

@@ -1,6 +1,7 @@
 /**
- * Which lines of a journal can be quoted, and how much of them. Journals hold passwords in command lines, log-ins and changed
- * settings, and no mask knows a password that is a word. So a program is quoted only if it is listed here, and in docs/journal.md.
+ * Which lines of a journal can be quoted, and how much of them. Journals hold passwords in command lines, log-ins and
+ * changed settings, and no pattern recognises a password that is an ordinary word. So a program is quoted only if it is
+ * listed here, and in docs/journal.md.
  */
 
 import { quotableBootOptions } from './boot-options.ts';
@@ -10,7 +11,7 @@ import { ERRNO, endingOf } from './line-shape.ts';
 import { quotableChanges, quotableReason } from './plain-settings.ts';
 import { isPostfix, quotablePartOfPostfix } from './postfix-lines.ts';
 
-/** A `*` stands for any ending. */
+/** The programs, by family. A `*` stands for any ending. */
 export const QUOTED_PROGRAMS = {
   kernel: ['kernel'],
   systemd: ['systemd', 'systemd-shutdown', 'systemd-journald', 'systemd-logind', 'systemd-modules-load', 'systemd-udevd'],
@@ -66,6 +67,7 @@ export function programNameOf({ program, pid }: Pick<JournalEntry, 'program' | '
   return /[\w./@:+()-]{1,40}/.exec(program)?.[0] ?? 'a program without a name';
 }
 
+/** The arguments of a `replace` that puts `…` in place of a part of a line that could hold a secret. */
 type Cut = readonly [pattern: RegExp, replacement: string | ((match: string, ...groups: string[]) => string)];
 
 const GENERAL_CUTS: readonly Cut[] = [
@@ -91,10 +93,10 @@ const GENERAL_CUTS: readonly Cut[] = [
   [/\b((?:no such|invalid|unknown|about) user|(?<!successful (?:\w+ )?auth )for user)(?!\/group| name$)\b.+/i, '$1 …'],
 ];
 
-/** Only an account that exists can be disabled or have expired. */
+/** Matches a failed log-in whose name can be shown: only an account that exists can be disabled or have expired. */
 const EXISTING_ACCOUNT = /^(?::|; rhost=\S+ user=.* msg=) ?(?:user|token) '[^']*' (?:access expired|is disabled)$/;
 
-/** @param details what follows the words that a log-in failed */
+/** Cuts the user name out of a failed log-in. `details` is what follows words such as `authentication failure`. */
 function withoutTypedName(details: string): string {
   if (EXISTING_ACCOUNT.test(details)) return details;
   return details
@@ -105,17 +107,20 @@ function withoutTypedName(details: string): string {
 }
 
 const REJECTS = String.raw`invalid|unknown|unrecogni[sz]ed|unexpected|malformed|illegal|bad|ignor\w+|(?:pars|decod)(?:e|ing)|processing`;
-/** Unlike a name, an id or an address, these can hold anything. */
+/** Words for input that can hold anything, unlike a name, an id or an address. */
 const INPUT = 'line|directive|keyword|syntax|entry|headers|attributes|string|literal|data|output|reply|key/value|config|STDIN';
 const COMPLAINT = String.raw`(?:${REJECTS})(?! error)(?: [\w'/.-]+){0,3}? (?:${INPUT})\b`;
 /** Where the input was found. */
 const PLACE = String.raw`[\w ,()'/.-]{0,40}?`;
-/** Unless a reason follows it. */
+/** A colon that introduces the input, and not a reason. */
 const COLON = `:(?! (?:${ERRNO}|(?:unable|failed) to |cannot |could not ))`;
-/** In `config for storage 'nas'`, the quotes hold a name. */
+/** The text between a complaint and the input that it repeats. In `config for storage 'nas'`, the quotes hold a name. */
 const BEFORE_INPUT = String.raw`(?! for storage ')${PLACE}(?= ['"\x60](?!/)|${COLON})|${PLACE}(?=${COLON})`;
 
-/** A program that can't parse a setting or its input repeats it. The kernel's drivers use the same words for their figures. */
+/**
+ * Cuts the setting or input that a program repeats when it can't parse it. Not applied to the kernel, whose drivers use the
+ * same words for their figures.
+ */
 const REPEATED_INPUT_CUTS: readonly Cut[] = [
   [new RegExp(String.raw`\b(${COMPLAINT}(?:${BEFORE_INPUT})).+`, 'i'), '$1 …'],
   [/\b(invalid directive|unknown parameter|at line(?= "|: )|skip(?=: )|Parse error(?= \[)|expected near).*/i, '$1 …'],

@@ -1,4 +1,4 @@
-/** Puts a digest's lines in order: first those of its incidents, in turns, and then those that are only unusual. */
+/** Puts a digest's lines in order: first its errors and warnings, and then the lines that are only unusual. */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { MINUTE } from '../util/time/durations.ts';
@@ -7,7 +7,7 @@ import { inOrder } from './fold-lines.ts';
 import { groupIntoIncidents, interleave, rankOfIncident } from './incidents.ts';
 import type { Candidate } from './unusual-lines.ts';
 
-/** An upgrade or an administrator at work has more programs than this say something new within minutes. */
+/** If more programs than this log something new within minutes, an upgrade or an administrator at work explains it. */
 const MAX_ACTIVE_PROGRAMS = 2;
 const SLOT_SECONDS = 2 * MINUTE;
 const MAX_UNEXPLAINED = 2;
@@ -40,7 +40,10 @@ function rankInfos(candidates: readonly Candidate[]): readonly LineGroup[] {
   return [...infosInOrder].map((line) => (unexplained.includes(line) ? { ...line.group, isUnexplained: true } : line.group));
 }
 
-/** No list of words knows every fault, and before 9.2.4 no priority helps. */
+/**
+ * Returns a test for new, neutral lines that came while little else happened. They may be faults: no list of words knows
+ * every fault, and before Proxmox VE 9.2.4 lines have no priority.
+ */
 function createUnexplainedTest(all: readonly Candidate[]): (candidate: Candidate) => boolean {
   const slotOf = ({ group }: Candidate): number => Math.floor(group.first / SLOT_SECONDS);
   const bySlot = groupBy(all, slotOf);
@@ -48,7 +51,7 @@ function createUnexplainedTest(all: readonly Candidate[]): (candidate: Candidate
   return (candidate) => {
     const { tone, family } = candidate.bucket.template;
     if (tone !== 'plain' || candidate.group.category !== 'new') return false;
-    // These tell of what people and timers do.
+    // These programs log what people and timers do.
     if (family === undefined || family === 'proxmox' || family === 'systemd') return false;
     const activePrograms = [-1, 0, 1].flatMap((step) => [...(programsBySlot.get(slotOf(candidate) + step) ?? [])]);
     return new Set(activePrograms).size <= MAX_ACTIVE_PROGRAMS;

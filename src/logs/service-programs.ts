@@ -24,7 +24,10 @@ const PROGRAM_BY_SERVICE: ReadonlyMap<string, string> = new Map([
   ['nut-driver', 'usbhid-ups'],
 ]);
 
-/** systemd only says that a service failed. Why it did is in what its daemon said just before. */
+/**
+ * Returns the errors and warnings that daemons logged just before their service failed. systemd itself doesn't say why it
+ * failed.
+ */
 export function lastWordsIn(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
   const systemdLines = buckets.filter(({ template }) => template.family === 'systemd');
   const failuresByProgram = groupBy(systemdLines, ({ template }) => programOf(FAILED.exec(template.text)?.[1] ?? ''));

@@ -1,11 +1,12 @@
-/** A change of a guest's settings is usually not a task, so only a log shows it. */
+/** Finds changes of guests' settings in the journal. Such a change is usually not a task, so only a log shows it. */
 
 import type { SettingChange } from './digest.ts';
 import { quoteOf } from './line-group.ts';
 import type { Bucket } from './tally.ts';
 
+/** Matches `<root@pam> update VM 100: -memory 512`. */
 const UPDATE = /^<([^>]+)> update (?:VM|CT) \d+: (.+)/;
-/** Backups and migrations set a lock in the same way. */
+/** Matches a change of only the lock, which is ignored: backups and migrations set one in the same way. */
 const ONLY_LOCK = /^-+(?:lock \S+|delete lock)$/;
 
 /** The latest change of each guest, by VMID. */

@@ -1,4 +1,7 @@
-/** When systemd can't spawn a unit's program, its child says why under that program's name in parentheses. */
+/**
+ * Recognises the lines in which systemd says why it can't spawn a unit's program. Its child logs them under that program's
+ * name in parentheses, such as `(backup.sh)`.
+ */
 
 const CHILD = /^\([^\s()]+\)$/;
 const UNIT = String.raw`[\w@.\\:-]+\.(?:service|socket|mount|swap)`;

@@ -1,9 +1,9 @@
-/** The lines that begin, confirm and end a state of an array, a file system or a thin pool. */
+/** Recognises the journal lines that begin, confirm and end a bad state of a RAID array, a file system or a thin pool. */
 
 import { type FaultKind, faultIn } from './faults.ts';
 import type { ProgramFamily } from './quoted-programs.ts';
 
-/** By what they are states of, the mildest first. A state's name is part of its finding's identity, so it can't be renamed. */
+/** The states of each layer, the mildest first. A state's name is part of its finding's identity, so it can't be renamed. */
 export const STATES = {
   array: ['raid-degraded', 'raid-failed'],
   'file system': ['unreadable', 'missing-member', 'read-only'],
@@ -29,7 +29,7 @@ export interface StateLine {
   readonly kind?: StateKind | undefined;
   /** As the kernel names it: `md0`, `sda3`, `dm-7`, or `252:4` for a thin pool. */
   readonly device: string;
-  /** Of a file system. Unlike its device, it outlasts a reboot. */
+  /** The UUID of a file system. Unlike its device's name, it survives a reboot. */
   readonly uuid?: string | undefined;
   /** How many members an array lacks. */
   readonly missing?: number | undefined;
@@ -43,7 +43,7 @@ export const ANY_DEVICE = '*';
 /** The first group of a pattern is the device. */
 type Row = readonly [layer: Layer, effect: Effect, pattern: RegExp, kind?: StateKind];
 
-/** The lines that no fault of a state's own name covers. The first row that matches wins. */
+/** The lines that {@link STATE_BY_FAULT} doesn't cover. The first row that matches wins. */
 const ROWS: readonly Row[] = [
   ['array', 'begins', /^md\/\w+?:?(md\w+): Disk failure on .*failing array/, 'raid-failed'],
   ['array', 'begins', /^md\/raid\d*:(md\w+): Disk failure on /, 'raid-degraded'],
@@ -78,7 +78,7 @@ const ROWS: readonly Row[] = [
   ['thin pool', 'ends', /^device-mapper: thin: (\d+:\d+): switching pool to write mode/],
 ];
 
-/** A line that a healthy boot would have in other words only `holds`: it is logged again at every boot. */
+/** The faults of faults.ts that are states. A fault whose line is logged again at every boot only `holds`. */
 const STATE_BY_FAULT: Partial<Record<FaultKind, Omit<StateLine, 'device'>>> = {
   'raid-degraded': { layer: 'array', effect: 'holds', kind: 'raid-degraded' },
   'raid-failed': { layer: 'array', effect: 'holds', kind: 'raid-failed' },
@@ -88,9 +88,12 @@ const STATE_BY_FAULT: Partial<Record<FaultKind, Omit<StateLine, 'device'>>> = {
   'pool-failed': { layer: 'thin pool', effect: 'begins', kind: 'pool-failed' },
 };
 
-/** Spares most lines the patterns. */
+/** A quick test that saves running the patterns on most lines. */
 const STORAGE_LINE = /^(?:md|EXT4-fs|XFS |BTRFS|Aborting journal|device-mapper: thin|\w+ event detected on md)/;
-/** A thin pool that is activated again logs no change of mode, and dmeventd doesn't name it by the kernel's number. */
+/**
+ * Matches the activation of a thin pool, after which the state of every pool is unknown. A thin pool that is activated again
+ * logs no change of mode, and dmeventd doesn't name it by the kernel's number.
+ */
 const POOL_ACTIVATED = /^Monitoring thin pool /;
 const UUID = /[Ff]ilesystem ([\da-f-]{36})|re-mounted ([\da-f-]{36})/;
 
@@ -119,7 +122,10 @@ function familyThatLogs(message: string): ProgramFamily {
   return message.includes(' event detected on md device ') ? 'storage' : 'kernel';
 }
 
-/** Tells apart the lines that differ only in a number which decides: a partition, a pool, or how many members are active. */
+/**
+ * Returns a key that separates lines which differ only in a number that matters: a partition, a pool, or how many members
+ * are active.
+ */
 export function stateKeyOf(message: string): string {
   if (!STORAGE_LINE.test(message)) return '';
   const family = familyThatLogs(message);

@@ -5,10 +5,10 @@ import { MINUTE } from '../util/time/durations.ts';
 import { ANY_DEVICE, type Layer, STATES, type StateKind, type StateLine, stateLineIn } from './state-lines.ts';
 import type { Bucket } from './tally.ts';
 
-/** It holds no text from the journal. */
+/** A bad state, such as a degraded array. It holds no text from the journal. */
 export interface State {
   readonly kind: StateKind;
-  /** The first and the last line that show it. */
+  /** The times of the first and the last line that show it. */
   readonly first: number;
   readonly last: number;
   /** False if it may be older than its first line. */
@@ -31,7 +31,7 @@ export interface DeviceHistory extends Pick<StateLine, 'layer' | 'device' | 'uui
 
 export interface LoggedStates {
   readonly histories: readonly DeviceHistory[];
-  /** Since when the lines that were read are of the running boot. */
+  /** The time of the first line that was read from the running boot. */
   readonly watchedSince: number | undefined;
 }
 
@@ -39,9 +39,15 @@ interface Change extends StateLine {
   readonly bucket: Bucket;
 }
 
-/** btrfs announces a mount before it says that a member is missing, or that the mount has failed. */
+/**
+ * How far apart the lines of one mount can be. btrfs announces a mount before it says that a member is missing, or that the
+ * mount has failed.
+ */
 const ONE_MOUNT = { seconds: MINUTE, lines: 4 };
-/** An array that has copied a member to its replacement drops the old one at once, in the words of a failure. */
+/**
+ * A failure this soon after a rebuild is ignored: an array that has copied a member to its replacement drops the old one at
+ * once, in the words of a failure.
+ */
 const REPLACEMENT_SECONDS = 5;
 /** A container's image gets any free loop device at each start, so its lines can't be followed. */
 const LOOP_DEVICE = /^loop\d/;
@@ -53,6 +59,7 @@ export function statesIn(buckets: readonly Bucket[]): LoggedStates {
   const bootEnds = new Map(buckets.map(({ boot, last }) => [boot, last]));
   for (const [boot, bootChanges] of groupBy(changes, ({ bucket }) => bucket.boot)) {
     for (const change of bootChanges) applyChange(histories, change);
+    // Boot 0 is still running. The end of any earlier one stopped all devices.
     if (boot === 0) continue;
     for (const [key, history] of histories)
       histories.set(key, { ...history, stoppedAt: history.stoppedAt ?? bootEnds.get(boot) });
@@ -60,7 +67,7 @@ export function statesIn(buckets: readonly Bucket[]): LoggedStates {
   return { histories: withoutAliases([...histories.values()]), watchedSince: buckets.find(({ boot }) => boot === 0)?.first };
 }
 
-/** In the journal's order, without the lines that only seem to begin or to end a state. */
+/** Returns the changes in the journal's order, without the lines that only seem to begin or to end a state. */
 function findChanges(buckets: readonly Bucket[]): readonly Change[] {
   const changes = [...groupBy(buckets, ({ template }) => template)].flatMap(([{ family, text }, sameTemplate]) => {
     const line = stateLineIn(family, text);
@@ -76,7 +83,7 @@ function findChanges(buckets: readonly Bucket[]): readonly Change[] {
   return changes.filter((change) => !misleading.has(change));
 }
 
-/** @param deviceChanges the changes of its device, among which it is at `at` */
+/** Whether a neighbouring line shows that the change at `index` doesn't really begin or end a state. */
 function isMisleading({ effect, bucket }: Change, deviceChanges: readonly Change[], index: number): boolean {
   const previous = deviceChanges.slice(Math.max(0, index - 1), index);
   const next = deviceChanges.slice(index + 1, index + 1 + ONE_MOUNT.lines);
@@ -129,6 +136,7 @@ function historyAfter(history: DeviceHistory, change: Change): DeviceHistory {
   }
 }
 
+/** Returns the state after a line that begins or confirms one. A more severe state replaces a milder one. */
 function stateAfterFault({ layer, state, endedAt, stoppedAt }: DeviceHistory, change: Change): State | undefined {
   const { kind, effect, member, bucket } = change;
   if (kind === undefined) return state;
@@ -150,7 +158,10 @@ function rankOf(layer: Layer, kind: StateKind): number {
   return kinds.indexOf(kind);
 }
 
-/** mdadm calls an array by the name that its owner gave it, and the kernel by its number. Nothing links the two. */
+/**
+ * Drops the named arrays if a numbered one is in a bad state, since they may be the same. mdadm calls an array by the name
+ * that its owner gave it, and the kernel by its number. Nothing links the two.
+ */
 function withoutAliases(histories: readonly DeviceHistory[]): readonly DeviceHistory[] {
   const arrays = histories.filter(({ layer }) => layer === 'array');
   const numbered = arrays.filter(({ device }) => /^md(?:\d+|X)$/.test(device));

@@ -9,7 +9,11 @@ export interface StuckMail extends Period {
   readonly status: 'deferred' | 'bounced';
 }
 
-/** @param buckets oldest first */
+/**
+ * Returns the run of failures since the last successful delivery, if it reaches into the period.
+ *
+ * @param buckets oldest first
+ */
 export function stuckMailIn(buckets: readonly Bucket[], period: Period): StuckMail | undefined {
   const mailLines = buckets.filter(({ template }) => template.family === 'mail');
   // Mail to root is delivered on the node itself even while none can leave it.

@@ -7,9 +7,10 @@ import type { JournalEntry } from './journal-entry.ts';
 import { backupStepIn, isTaskLine } from './line-shape.ts';
 import { createSorter, type Template } from './templates.ts';
 
-/** The lines of one template within a minute. */
+/** Up to a minute of lines of one template, that is, lines of one program that differ only in their numbers. */
 export interface Bucket {
   readonly template: Template;
+  /** How many boots ago the lines were logged. 0 is the newest boot that was read. */
   readonly boot: number;
   /** The process that the lines are from or about, where that tells which guest they concern. */
   readonly process: number | undefined;
@@ -22,10 +23,11 @@ export interface Bucket {
   /** The places of the first and the last line in the journal. Unlike times, places stay in order when the clock is set. */
   place: number;
   readonly lastPlace: number;
+  /** The times of the first and the last line, in seconds since the epoch. */
   first: number;
   readonly last: number;
   count: number;
-  /** The first line's. */
+  /** The message of the first line. */
   message: SealedText;
   readonly lastMessage: SealedText;
 }
@@ -42,6 +44,7 @@ const RUNS_TASKS = /^(?:pvedaemon|pveproxy|pvescheduler|pve-guests|pve-ha-lrm|pv
 
 export function createTally(period: Period): Tally {
   const templateOf = createSorter();
+  // The buckets that can still take lines. Programs that run tasks have a set for each PID.
   const openBuckets = new Map<Template, Bucket>();
   const openByPid = new Map<number, Map<Template, Bucket>>();
   const buckets: Bucket[] = [];
@@ -72,6 +75,7 @@ export function createTally(period: Period): Tally {
     const pid = RUNS_TASKS.test(entry.program) ? entry.pid : undefined;
     const open = openBucketsOf(pid, template);
     const bucket = open.get(template);
+    // Entries arrive newest first, so each becomes the first line of its bucket.
     if (bucket !== undefined && fitsBucket(bucket, entry, process)) {
       bucket.place = place;
       bucket.first = time;

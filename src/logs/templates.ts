@@ -18,7 +18,7 @@ export interface Template {
   /** Undefined if the program is not quoted. */
   readonly family: ProgramFamily | undefined;
   readonly priority: number | undefined;
-  /** One of its lines, to judge it by. It can hold a password that is a word. */
+  /** One of its lines, to judge it by. Although redacted, it can still hold a password that is an ordinary word. */
   readonly text: string;
   /** Equal for templates that differ only in the devices and guests that they name. */
   readonly shape: string;
@@ -32,16 +32,21 @@ export interface Template {
   isMixed?: boolean;
 }
 
-/** Beyond these, further lines are counted together. */
+/** The limits for one shape, for one unquoted or quoted program, and in all. Beyond them, further lines are counted together. */
 const MAX_TEMPLATES = { ofShape: 300, ofUnquoted: 300, ofQuoted: 3_000, inAll: 10_000 };
-/** A long line takes several of its program's places, because it takes as much longer to redact. */
+/** A long line counts as several templates against its program's limit, because it takes that much longer to redact. */
 const CHARS_PER_TEMPLATE = 400;
-/** Trouble has room of its own, so that chatter can't displace it. */
+/** Problems and faults can exceed the limits by these factors, so that harmless lines can't displace them. */
 const ROOM_FOR_PROBLEMS = 1.2;
 const ROOM_FOR_FAULTS = 1.4;
 
 const MAX_CACHE_ENTRIES = 30_000;
 
+/**
+ * Returns a function that gives each entry its template. Each `SealedText.sorter` maps a message to a number without
+ * redacting it, and equal keys get equal numbers. So comparing with the number of {@link EMPTY} shows whether a key is that
+ * of an empty line.
+ */
 export function createSorter(): (entry: JournalEntry) => Template {
   const byOutline = SealedText.sorter((raw) => hashOf(firstLineOf(raw), { skipsFigures: true }));
   const hashNames = createNamesHasher();
@@ -50,7 +55,8 @@ export function createSorter(): (entry: JournalEntry) => Template {
   const failsToSpawn = ({ program, message }: JournalEntry): boolean =>
     isChildOfSystemd(program) && bySpawnFailure(message) !== bySpawnFailure(EMPTY);
   const templateFor = createRegister();
-  // Most lines differ from an earlier one only in their figures, which is much faster to see than their shape.
+  // Templates are cached by outline: the line without its figures. Most lines share one with an earlier line, and it is much
+  // faster to compute than the shape.
   const cache = new Map<string, Template>();
   const firstOutlines = new Map<Template, string>();
 
@@ -75,10 +81,12 @@ export function createSorter(): (entry: JournalEntry) => Template {
 
 const EMPTY = new SealedText('', (raw) => raw);
 
+/** Returns a function that finds or creates an entry's template. Over a limit, it returns a template that many lines share. */
 function createRegister(): (entry: JournalEntry, family: ProgramFamily | undefined, namesKey: number | undefined) => Template {
   const byShape = SealedText.sorter((raw) => hashOf(journalShapeOf(firstLineOf(raw))));
   const bySeverity = SealedText.sorter((raw) => severityKeyOf(firstLineOf(raw)));
   const templates = new Map<string, Template>();
+  // How many templates each shape and each program has used.
   const counts = new Map<string, number>();
 
   function getOrCreate(key: string, make: () => Template): Template {
@@ -130,7 +138,7 @@ function createTemplate(entry: JournalEntry, family: ProgramFamily | undefined, 
   };
 }
 
-/** For lines that are counted together, whatever they are about. */
+/** Removes the devices and guests from a template whose lines are counted together, whatever they are about. */
 function generalised(template: Template): Template {
   const fault = template.fault && { kind: template.fault.kind, device: undefined };
   return { ...template, names: [], vmid: undefined, process: undefined, fault };
@@ -148,7 +156,10 @@ function severityKeyOf(message: string): string {
 /** Memory addresses and offsets, which name no device, guest or process. */
 const LONG_FIGURES = /\b(?:0x[\da-f]+|\d{10,})\b/g;
 
-/** Looking for names is slow, and the lines of a flood mostly differ only in long figures. */
+/**
+ * Returns a function that hashes what a message names. It has a cache, because looking for names is slow, and the lines of a
+ * flood mostly differ only in long figures.
+ */
 function createNamesHasher(): (message: string) => string {
   const cache = new Map<string, string>();
   return (message) => {
@@ -169,7 +180,10 @@ function isHexLetter(code: number): boolean {
   return (code >= 0x61 && code <= 0x66) || code === 0x78;
 }
 
-/** A sorter keeps every key that it has seen, so keys must be short. Two 32-bit hashes make a collision unlikely enough. */
+/**
+ * Hashes a text to four characters. A sorter keeps every key that it has seen, so keys must be short. Two 32-bit hashes make
+ * a collision unlikely enough.
+ */
 function hashOf(text: string, { skipsFigures = false } = {}): string {
   let fnvHash = 0x811c9dc5;
   let polynomialHash = 0;

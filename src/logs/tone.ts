@@ -1,4 +1,7 @@
-/** How a line sounds, taken alone. That only helps to rank: whether it is news depends on the node's ordinary days. */
+/**
+ * Judges how a journal line sounds, taken alone. That only helps to rank it: whether it is shown depends on the node's
+ * ordinary days.
+ */
 
 import { kindOf, wordsOf } from './error-line.ts';
 import type { JournalEntry } from './journal-entry.ts';
@@ -8,8 +11,8 @@ import type { ProgramFamily } from './quoted-programs.ts';
 /**
  * - `routine`: what people and timers do on a healthy node, however seldom
  * - `detail`: part of a longer report, such as a call trace
- * - `harmless`: no trouble, though it may explain some
- * - `plain`: its words don't tell
+ * - `harmless`: not a problem, though it may explain one
+ * - `plain`: neither good nor bad, going by its words
  */
 export type Tone = 'routine' | 'detail' | 'harmless' | 'plain' | 'warning' | 'error';
 
@@ -42,7 +45,7 @@ const ROUTINE: Partial<Record<ProgramFamily, RegExp>> = {
   time: /^Selected source|^Source \S+ replaced/,
 };
 
-/** Programs that log what people do. Unless they report trouble, they are routine. */
+/** Programs that log what people do. Their lines are routine, unless they have the priority of an error. */
 const EVERYDAY_PROGRAM = /^(?:sshd.*|login|systemd|\(.*\)|audit|dbus-daemon|pvefw-logger|spiceproxy|pveupdate|fstrim)$/i;
 
 const RUNS_COMMANDS = /^(?:cron|sudo|su)$/i;
@@ -63,7 +66,10 @@ const HARMLESS = anyOf(
   /^client \(PID \d+\) has disconnected cleanly/,
 );
 
-/** Proxmox VE ends a VM with the same signal, but from a task or from qmeventd. */
+/**
+ * Matches a VM that was killed from a shell or by a tool such as `kill`. Proxmox VE ends a VM with the same signal, but from
+ * a task or from qmeventd.
+ */
 const KILLED_BY_HAND = /terminating on signal \d+ from pid \d+ \((?:\S*\/)?-?(?:p?kill|killall|[a-z]{0,2}sh|[bh]?top|earlyoom)\)/;
 
 const DETAIL = anyOf(
@@ -106,25 +112,28 @@ const TRANSIENT = anyOf(
 /** AppArmor refuses something at every start of most containers. Only some refusals keep a program from working. */
 const REFUSAL = /apparmor="DENIED"/;
 const MOUNTS_SHARE = /fstype="(?:nfs|cifs|fuse(?!ctl))/;
-/** The other profiles each confine one program, which is written to do without. */
+/**
+ * Matches a container's AppArmor profile. The other profiles each confine one program, which is written to cope with
+ * denials.
+ */
 const BY_CONTAINERS_PROFILE = /profile="lxc-/;
 /** systemd tries to sandbox its services, and goes on if it can't. Its helpers have their names in brackets. */
 const FROM_SYSTEMD = /comm="(?:\(|systemd)/;
 const FROM_CONTAINER_RUNTIME = /comm="(?:runc|crun|dockerd|containerd|podman|snap-)/;
 const OFTEN_TRIED = /operation="(?:ptrace|signal|getattr|file_inherit|file_lock)"/;
-/** Only a runtime for nested containers can't do without these. */
+/** Operations that only a runtime for nested containers really needs. */
 const NESTING_OPERATION = /operation="(?:u?mount|change_profile)"/;
 
 const GOOD_NEWS = /\b(?:link (?:is |status definitely )?up|is up|recovered|restored|(?<!not )successful(?:ly)?)\b/i;
 
-/** That something optional isn't there, or that a feature goes unused. */
+/** Words that often mean only that something optional isn't there, or that a feature goes unused. */
 const ABSENCE = /\b(?:does(?: not|n't) exist|no such|missing|not (?:found|supported|available)|unsupported|unavailable)\b/gi;
 
 /** Many daemons announce themselves with a priority that is sure to be logged. */
 const START_MESSAGE =
   /(?<!not |n't |be )\b(?:start(?:ed|ing)(?: up)?|ready)[.!]*$|\bversion\b.*\bstart(?:ed|ing)\b|\blistening on\b|\bcopyright\b/i;
 
-/** Before 9.2.4, a line's priority is known only if its text repeats it, as that of pmxcfs does. */
+/** Before Proxmox VE 9.2.4, a line's priority is known only if its text repeats it, as that of pmxcfs does. */
 const SAYS_CRITICAL = /^\[\w+\] crit: /;
 
 const ERROR_PRIORITY = 3;
@@ -182,17 +191,23 @@ function toneOfWords(message: string): Tone {
   return SETBACK.test(words) ? 'warning' : 'plain';
 }
 
-/** The kernel and systemd choose each line's priority. Other programs' output gets `info` whatever it says. */
+/**
+ * Whether a line was logged as mere information on purpose. The kernel and systemd choose each line's priority. Other
+ * programs' output gets `info` whatever it says.
+ */
 function isDeliberateInfo(family: ProgramFamily | undefined, priority: number | undefined): boolean {
   return (family === 'kernel' || family === 'systemd') && priority !== undefined && priority >= INFO_PRIORITY;
 }
 
-/** Whether a line's words do, whatever its priority. */
+/** Whether a line's words report a problem, whatever its priority. */
 export function reportsProblem(message: string): boolean {
   return isProblem(toneOfWords(message));
 }
 
-/** Whether a line is trouble only if it comes again and again: a mistyped password, an agent that isn't up yet, a restart's echo. */
+/**
+ * Whether a line is a problem only if it keeps coming: a mistyped password, an agent that isn't up yet, a side effect of a
+ * restart.
+ */
 export function isTransient(message: string): boolean {
   return TRANSIENT.test(message);
 }

@@ -1,4 +1,7 @@
-/** A guest's configuration names a USB device by `vendor:product`, and the kernel names it by its port. */
+/**
+ * Maps USB devices to their ports. A guest's configuration names a USB device by `vendor:product`, and the kernel names it
+ * by its port.
+ */
 
 import { matchIn } from './guests-of-lines.ts';
 import type { Bucket } from './tally.ts';
