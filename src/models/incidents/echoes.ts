@@ -8,7 +8,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import type { TimelineEvent } from './timeline.ts';
 
 /** The records of one event, on any node, lie within this many seconds. */
-const SAME_MOMENT = 5;
+const SAME_MOMENT_SECONDS = 5;
 const GUEST_STARTED = /^Started (?:\d+\.scope|pve-container@)|^VM \d+ started with PID/;
 
 /** Whether a line of the journal only says that one of these tasks began or ended. One from in between can show that it hangs. */
@@ -19,7 +19,9 @@ export function isEchoOfTask(event: TimelineEvent, tasks: readonly Task[]): bool
   if (grade !== 'info') return lines.fault === undefined && tasks.some((task) => repeatsErrorOf(task, event, line));
   if (!GUEST_STARTED.test(line)) {
     const task = tasks.find(({ upid }) => line.includes(upid));
-    return [task?.start, task?.end].some((at) => at !== undefined && Math.abs(at - lines.first) <= SAME_MOMENT);
+    return [task?.start, task?.end].some(
+      (taskTime) => taskTime !== undefined && Math.abs(taskTime - lines.first) <= SAME_MOMENT_SECONDS,
+    );
   }
   const starts = tasks.filter((task) => isTaskType(task, 'start') && task.node === node && taskVmid(task) === vmid);
   return starts.map(timeOfTask).some(({ from, to }) => from <= time && time <= to);
@@ -27,7 +29,7 @@ export function isEchoOfTask(event: TimelineEvent, tasks: readonly Task[]): bool
 
 function repeatsErrorOf(task: Task, { node, time }: TimelineEvent, line: string): boolean {
   if (task.state !== 'failed' || task.node !== node || task.end === undefined || !task.status) return false;
-  if (Math.abs(task.end - time) > SAME_MOMENT) return false;
+  if (Math.abs(task.end - time) > SAME_MOMENT_SECONDS) return false;
   return line.replace(/^Starting (?:VM|CT) \d+ failed: /, '') === quotablePartOf('proxmox', task.status);
 }
 
@@ -38,14 +40,16 @@ function repeatsErrorOf(task: Task, { node, time }: TimelineEvent, line: string)
  */
 export function foldNodes(events: readonly TimelineEvent[]): readonly TimelineEvent[] {
   const quoted = events.filter(({ lines }) => lines?.example !== undefined);
-  const alike = groupBy(quoted, ({ what }) => what);
+  const byText = groupBy(quoted, ({ what }) => what);
   const folded = new Set<TimelineEvent>();
   return events.flatMap((event) => {
     if (folded.has(event)) return [];
     const { lines, node, time, what } = event;
-    const twins = (alike.get(what) ?? []).filter((other) => other.node !== node && Math.abs(other.time - time) <= SAME_MOMENT);
-    if (lines === undefined || twins.length === 0) return [event];
-    for (const twin of twins) folded.add(twin);
-    return [{ ...event, what: `${what} (also on ${shortList(twins.flatMap((twin) => twin.node ?? []))})` }];
+    const duplicates = (byText.get(what) ?? []).filter(
+      (other) => other.node !== node && Math.abs(other.time - time) <= SAME_MOMENT_SECONDS,
+    );
+    if (lines === undefined || duplicates.length === 0) return [event];
+    for (const duplicate of duplicates) folded.add(duplicate);
+    return [{ ...event, what: `${what} (also on ${shortList(duplicates.flatMap((duplicate) => duplicate.node ?? []))})` }];
   });
 }

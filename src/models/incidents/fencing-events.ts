@@ -7,7 +7,7 @@ import { isOfCorosync } from './shared-parts.ts';
 import type { TimelineEvent } from './timeline.ts';
 
 /** The nodes notice a lost link within this many seconds of each other. */
-const NOTICED_WITHIN = 10;
+const NOTICED_WITHIN_SECONDS = 10;
 
 export function fencingEvent(fencing: Fencing): TimelineEvent {
   const { node, time } = fencing;
@@ -18,7 +18,7 @@ export function fencingEvent(fencing: Fencing): TimelineEvent {
 /** What corosync, Ceph and HA logged about the loss of the node, and the failed starts of its guests. */
 export function isTraceOf({ node, from, time: fencedAt, recoveries }: Fencing, event: TimelineEvent): boolean {
   const { time, vmid, lines, source } = event;
-  if (time < from - NOTICED_WITHIN || time > fencedAt + FENCING_SPAN) return false;
+  if (time < from - NOTICED_WITHIN_SECONDS || time > fencedAt + FENCING_SPAN) return false;
   if (vmid !== undefined) return recoveries.some((recovery) => recovery.vmid === vmid);
   if (source === 'ha') return event.node === node;
   const isOfCluster = lines?.family === 'cluster' || isOfCorosync(lines) || lines?.program.startsWith('pve-ha-') === true;

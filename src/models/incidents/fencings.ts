@@ -22,8 +22,8 @@ export interface Fencing {
 /** From the loss of a node to the start of its last guest elsewhere, at most. */
 export const FENCING_SPAN = 10 * MINUTE;
 /** HA takes a node for fenced about two minutes after its loss. */
-const LEAD_UP = 4 * MINUTE;
-const MAX_GUESTS = 8;
+const LEAD_UP_SECONDS = 4 * MINUTE;
+const MAX_LISTED_GUESTS = 8;
 
 /**
  * Oldest first.
@@ -33,16 +33,16 @@ const MAX_GUESTS = 8;
 export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Fencing[] {
   const logged = digests.flatMap(({ cluster }) => cluster.recoveries);
   const isLogged = ({ vmid, time }: Recovery): boolean =>
-    logged.some((one) => one.vmid === vmid && one.time <= time + MINUTE && time - one.time < FENCING_SPAN);
+    logged.some((entry) => entry.vmid === vmid && entry.time <= time + MINUTE && time - entry.time < FENCING_SPAN);
   // If several nodes were lost together, the tasks don't tell which of them a guest came from.
   const isAmbiguous = ({ vmid, from, time }: Recovery): boolean =>
     takeovers.some((other) => other.vmid === vmid && other.time === time && other.from !== from);
   const signs = [
-    ...digests.flatMap(({ cluster }) => cluster.fenced.map((one) => ({ ...one, isLogged: true, recoveries: [] }))),
-    ...logged.map((one) => ({ node: one.from, time: one.time, isLogged: true, recoveries: [one] })),
+    ...digests.flatMap(({ cluster }) => cluster.fenced.map((entry) => ({ ...entry, isLogged: true, recoveries: [] }))),
+    ...logged.map((entry) => ({ node: entry.from, time: entry.time, isLogged: true, recoveries: [entry] })),
     ...takeovers
-      .filter((one) => !isLogged(one) && !isAmbiguous(one))
-      .map((one) => ({ node: one.from, time: one.time, isLogged: false, recoveries: [one] })),
+      .filter((entry) => !isLogged(entry) && !isAmbiguous(entry))
+      .map((entry) => ({ node: entry.from, time: entry.time, isLogged: false, recoveries: [entry] })),
   ].sort((a, b) => a.time - b.time);
   const firsts: typeof signs = [];
   const byFirst = groupBy(signs, (sign) => {
@@ -65,10 +65,11 @@ export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly R
 }
 
 function leadUpTo(time: number, digest: NodeDigest | undefined): Pick<Fencing, 'from' | 'steps'> {
-  const signs = digest?.cluster.isolation.filter((sign) => time - LEAD_UP <= sign.time && sign.time <= time) ?? [];
-  const isRead = signs.length > 0 || (digest !== undefined && Math.max(digest.from, digest.skippedUntil ?? 0) <= time - LEAD_UP);
+  const signs = digest?.cluster.isolation.filter((sign) => time - LEAD_UP_SECONDS <= sign.time && sign.time <= time) ?? [];
+  const isRead =
+    signs.length > 0 || (digest !== undefined && Math.max(digest.from, digest.skippedUntil ?? 0) <= time - LEAD_UP_SECONDS);
   const steps = ISOLATION.filter((step) => signs.some((sign) => sign.step === step));
-  return { from: signs[0]?.time ?? time - LEAD_UP, steps: isRead ? steps : undefined };
+  return { from: signs[0]?.time ?? time - LEAD_UP_SECONDS, steps: isRead ? steps : undefined };
 }
 
 /** @param when such as `5 min ago` */
@@ -76,13 +77,13 @@ export function fencingText({ node, isLogged, steps }: Fencing, when: string): s
   const fenced = isLogged ? `node ${node} was fenced ${when}` : `node ${node} was probably fenced ${when}, going by the tasks`;
   if (steps === undefined) return `${fenced} (its journal of that time wasn't read)`;
   if (steps.length === 0) return `${fenced}, and had logged no loss of links or quorum`;
-  const lost = [steps.includes('links') && 'corosync links', steps.includes('quorum') && 'quorum'].filter(Boolean);
-  const before = [
-    lost.length > 0 && `it lost ${lost.join(' and ')}`,
+  const losses = [steps.includes('links') && 'corosync links', steps.includes('quorum') && 'quorum'].filter(Boolean);
+  const causes = [
+    losses.length > 0 && `it lost ${losses.join(' and ')}`,
     steps.includes('watchdog') && 'its watchdog expired',
     steps.includes('shutdown') && 'it had been shut down cleanly',
   ];
-  return `${fenced}, after ${before.filter(Boolean).join(', and ')}`;
+  return `${fenced}, after ${causes.filter(Boolean).join(', and ')}`;
 }
 
 /** Like {@link fencingText}, and where each guest went. */
@@ -91,7 +92,7 @@ export function fencingStory(fencing: Fencing, when: string): readonly string[] 
     ([to, same]) =>
       `${shortList(
         same.map(({ vmid }) => vmid).sort((a, b) => a - b),
-        MAX_GUESTS,
+        MAX_LISTED_GUESTS,
       )} to ${to}`,
   );
   return [fencingText(fencing, when), ...(moves.length === 0 ? [] : [`HA moved ${moves.join(' and ')}`])];

@@ -23,12 +23,12 @@ export interface Incident extends Period {
   readonly rank: number;
 }
 
-interface Seen extends Symptom {
+interface EventSymptom extends Symptom {
   readonly event: TimelineEvent;
 }
 
 /** Trouble that begins this shortly before a node goes down belongs to its boot. An info as near belongs to an incident. */
-const NEAR = 15 * MINUTE;
+const NEAR_SECONDS = 15 * MINUTE;
 
 /** More than any `rankOfIncident`. A boot without a cause ranks so, and an abrupt one moves ahead of everything else. */
 const LAST_RANK = 100;
@@ -48,10 +48,10 @@ export function incidentsIn(events: readonly TimelineEvent[]): readonly Incident
           ({ node, fencing }) => fencing && (event.node !== node || event.source === 'ha') && isTraceOf(fencing, event),
         );
   const traces = groupBy(events, fencingOf);
-  const ofNodes = [...groupBy(traces.get(undefined) ?? [], ({ node }) => node).values()].flatMap(incidentsOfNode);
-  const ofFencings = fencings.map((event) => incidentOfFencing(event, traces.get(event) ?? [], events));
-  return groupBySharedPart([...ofFencings, ...ofNodes])
-    .map(joined)
+  const nodeIncidents = [...groupBy(traces.get(undefined) ?? [], ({ node }) => node).values()].flatMap(incidentsOfNode);
+  const fencingIncidents = fencings.map((event) => incidentOfFencing(event, traces.get(event) ?? [], events));
+  return groupBySharedPart([...fencingIncidents, ...nodeIncidents])
+    .map(mergeIncidents)
     .sort(byRank);
 }
 
@@ -70,11 +70,11 @@ function incidentOfFencing(event: TimelineEvent, traces: readonly TimelineEvent[
 }
 
 /** The most telling of the incidents of one cause leads them all. */
-function joined(incidents: readonly [Incident, ...Incident[]]): Incident {
+function mergeIncidents(incidents: readonly [Incident, ...Incident[]]): Incident {
   if (incidents.length === 1) return incidents[0];
   const ranked = incidents.toSorted(byRank);
   const { lead } = ranked.find(({ lead, boot }) => lead !== boot) ?? incidents[0];
-  const boot = incidents.find((one) => one.boot !== undefined)?.boot;
+  const boot = incidents.find((candidate) => candidate.boot !== undefined)?.boot;
   const span = spanOf(incidents);
   return {
     ...span,
@@ -117,65 +117,67 @@ function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] 
   const notable = events.filter(({ grade, outage }) => grade !== 'info' || outage !== undefined);
   const symptoms = notable.filter(({ after }) => after === undefined).flatMap(symptomsOf);
   const byNextBoot = groupBy(symptoms, ({ from }) => boots.find(({ time }) => from < time));
-  const found = new Map([...byNextBoot].map(([boot, before]) => [boot, groupIntoIncidents(before)]));
-  const causes = boots.map((boot) => causeOf(boot, found.get(boot) ?? []));
-  const others = [...found.values()].flat().filter((incident) => !causes.includes(incident));
+  const groupsByNextBoot = new Map([...byNextBoot].map(([boot, before]) => [boot, groupIntoIncidents(before)]));
+  const causes = boots.map((boot) => findCauseOfBoot(boot, groupsByNextBoot.get(boot) ?? []));
+  const others = [...groupsByNextBoot.values()].flat().filter((incident) => !causes.includes(incident));
   return [
-    ...boots.map((boot, at) => incidentOfBoot(boot, causes[at])),
-    ...[...groupBy(others, ([{ event }]) => event).values()].map(incidentOf),
+    ...boots.map((boot, index) => incidentOfBoot(boot, causes[index])),
+    ...[...groupBy(others, ([{ event }]) => event).values()].map(toIncident),
   ];
 }
 
 /** Each time that an event came can belong to another incident. */
-function symptomsOf(event: TimelineEvent): readonly Seen[] {
+function symptomsOf(event: TimelineEvent): readonly EventSymptom[] {
   const { time, grade: level, vmid, lines, source, outage, episodes = [{ from: time, to: time }] } = event;
   const isOfTask = lines?.isOfTask ?? ['task', 'replication', 'log'].includes(source);
   const kind = { isOfTask, isOfClusterLog: source === 'log', isOutage: outage !== undefined };
   return episodes.map((episode) => ({ ...episode, ...kind, level, vmid, lines, event }));
 }
 
-function causeOf(boot: TimelineEvent, before: readonly Symptoms<Seen>[]): Symptoms<Seen> | undefined {
+function findCauseOfBoot(boot: TimelineEvent, before: readonly Symptoms<EventSymptom>[]): Symptoms<EventSymptom> | undefined {
   const { after, wasQuiet, lastSeen } = boot;
   // Only the journal tells when a node went down, and the boot's own row says what asked for a clean shutdown.
   if (after === 'clean' || wasQuiet === true || lastSeen === undefined) return undefined;
-  const isLast = ({ lines, from, to }: Seen): boolean =>
-    lines !== undefined && canEndNode(lines) && lastSeen - (lines.fault === undefined ? from : to) <= NEAR;
+  const isLast = ({ lines, from, to }: EventSymptom): boolean =>
+    lines !== undefined && canEndNode(lines) && lastSeen - (lines.fault === undefined ? from : to) <= NEAR_SECONDS;
   const last = before.filter((incident) => incident[0].lines !== undefined && incident.some(isLast));
   return last.toSorted((a, b) => rankOfIncident(a) - rankOfIncident(b))[0];
 }
 
-function incidentOfBoot(boot: TimelineEvent, cause: Symptoms<Seen> | undefined): Incident {
-  const before = cause === undefined ? undefined : incidentOf([cause]);
-  const from = before?.from ?? boot.time;
-  const rank = before?.rank ?? LAST_RANK;
+function incidentOfBoot(boot: TimelineEvent, cause: Symptoms<EventSymptom> | undefined): Incident {
+  const causeIncident = cause === undefined ? undefined : toIncident([cause]);
+  const from = causeIncident?.from ?? boot.time;
+  const rank = causeIncident?.rank ?? LAST_RANK;
   return {
     from,
     to: boot.time,
-    grade: worstOf([boot.grade, before?.grade]),
-    lead: before?.lead ?? boot,
+    grade: worstOf([boot.grade, causeIncident?.grade]),
+    lead: causeIncident?.lead ?? boot,
     boot,
-    events: [...(before?.events ?? []), boot],
+    events: [...(causeIncident?.events ?? []), boot],
     episodes: [{ from, to: boot.time }],
     parts: [partOfBoot(boot)],
     rank: boot.after === 'abrupt' ? rank - 2 * LAST_RANK : rank,
   };
 }
 
-/** @param times the same incident, each time that it came, oldest first */
-function incidentOf(times: readonly [Symptoms<Seen>, ...Symptoms<Seen>[]]): Incident {
-  const events = [...new Set(times.flat().map(({ event }) => event))];
-  const onsets = events.flatMap(({ failingSince: at }) => (at === undefined ? [] : [{ from: at, to: at }]));
-  const own = times.map(spanOf);
-  const episodes = [...onsets.filter(({ from }) => from < spanOf(own).from), ...own];
+/** @param occurrences the same incident, each time that it came, oldest first */
+function toIncident(occurrences: readonly [Symptoms<EventSymptom>, ...Symptoms<EventSymptom>[]]): Incident {
+  const events = [...new Set(occurrences.flat().map(({ event }) => event))];
+  const onsets = events.flatMap(({ failingSince }) =>
+    failingSince === undefined ? [] : [{ from: failingSince, to: failingSince }],
+  );
+  const spans = occurrences.map(spanOf);
+  const episodes = [...onsets.filter(({ from }) => from < spanOf(spans).from), ...spans];
   return {
     ...spanOf(episodes),
     grade: worstOf(events.map(({ grade }) => grade)),
-    lead: times[0][0].event,
+    lead: occurrences[0][0].event,
     boot: undefined,
     events,
     episodes,
-    parts: times.flatMap((symptoms) => symptoms.flatMap((symptom) => partsOf(symptom, symptom === symptoms[0]))),
-    rank: Math.min(...times.map(rankOfIncident)),
+    parts: occurrences.flatMap((symptoms) => symptoms.flatMap((symptom) => partsOf(symptom, symptom === symptoms[0]))),
+    rank: Math.min(...occurrences.map(rankOfIncident)),
   };
 }
 
@@ -193,7 +195,7 @@ export function incidentByEvent(
   incidents: readonly Incident[],
 ): ReadonlyMap<TimelineEvent, Incident> {
   const ofInfos = events.flatMap((event) => {
-    const incident = event.grade === 'info' && !event.isRoutine && incidents.find((one) => isContextOf(event, one));
+    const incident = event.grade === 'info' && !event.isRoutine && incidents.find((candidate) => isContextOf(event, candidate));
     return incident ? [[event, incident] as const] : [];
   });
   const lastWins = incidents.toReversed();
@@ -206,5 +208,5 @@ function isContextOf({ node, vmid, time }: TimelineEvent, { lead, boot, episodes
   const starts = episodes.map(({ from }) => from);
   const isOfOtherGuest = vmid !== undefined && lead.vmid !== undefined && vmid !== lead.vmid && boot === undefined;
   const moments = boot === undefined ? starts : [...starts, boot.lastSeen ?? boot.time, boot.time];
-  return node === lead.node && !isOfOtherGuest && moments.some((moment) => Math.abs(moment - time) <= NEAR);
+  return node === lead.node && !isOfOtherGuest && moments.some((moment) => Math.abs(moment - time) <= NEAR_SECONDS);
 }

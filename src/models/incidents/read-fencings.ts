@@ -19,9 +19,9 @@ import { FENCING_SPAN, type Fencing, fencingsIn } from './fencings.ts';
 
 /** The fenced node, the master, and a few that can have been the master then. */
 const MAX_JOURNALS = 5;
-const MAX_LOGS = 4;
+const MAX_TASK_LOGS = 4;
 /** HA waits this long before it fences a node. What starts sooner, the node handed over as it shut down. */
-const FENCE_DELAY = MINUTE;
+const FENCE_DELAY_SECONDS = MINUTE;
 
 /**
  * The guests that HA started on another node without a migration. It does that only after a fencing.
@@ -34,31 +34,33 @@ export async function readTakeovers(
   tasks: readonly Task[],
   since: number,
 ): Promise<Reading<readonly Recovery[]>> {
-  const shown = takeoversIn(tasks);
-  const ofLost = await readTakeoversFromOffline(call, inventory, tasks);
-  const unseen = ofLost.data.filter(({ start }) => !shown.some((other) => other.start === start));
-  const all = [...shown, ...unseen]
+  const fromTasks = takeoversIn(tasks);
+  const fromOffline = await readTakeoversFromOffline(call, inventory, tasks);
+  const additional = fromOffline.data.filter(({ start }) => !fromTasks.some((other) => other.start === start));
+  const takeovers = [...fromTasks, ...additional]
     .filter(({ time, start }) => time >= since && canBeOfHa(start))
     .sort((a, b) => b.time - a.time);
   // One log speaks for the guests that left a node together.
   const batches = [
-    ...groupBy(all, ({ from, time }) => all.find((one) => one.from === from && one.time - time < FENCING_SPAN)).values(),
+    ...groupBy(takeovers, ({ from, time }) =>
+      takeovers.find((other) => other.from === from && other.time - time < FENCING_SPAN),
+    ).values(),
   ];
-  const byHa = await readRunByHa(
+  const wasRunByHa = await readRunByHa(
     call,
-    batches.slice(0, MAX_LOGS).map(([{ start }]) => start),
+    batches.slice(0, MAX_TASK_LOGS).map(([{ start }]) => start),
   );
   // If somebody moved a configuration and then asked HA for the start, that was no recovery.
-  const ofHa = batches.filter(([{ start }]) => byHa.data.get(start.upid) === true).flat();
+  const haTakeovers = batches.filter(([{ start }]) => wasRunByHa.data.get(start.upid) === true).flat();
   return withGaps(
-    ofHa.filter(({ start }) => !wasRequested(start, tasks)),
-    ofLost,
-    byHa,
+    haTakeovers.filter(({ start }) => !wasRequested(start, tasks)),
+    fromOffline,
+    wasRunByHa,
   );
 }
 
 function wasRequested({ id, start = 0 }: Task, tasks: readonly Task[]): boolean {
-  const isShortlyBefore = ({ start: asked = 0 }: Task): boolean => asked <= start && start - asked < MINUTE;
+  const isShortlyBefore = ({ start: requestedAt = 0 }: Task): boolean => requestedAt <= start && start - requestedAt < MINUTE;
   return tasks.some((task) => isTaskType(task, 'ha-start') && task.id === id && isShortlyBefore(task));
 }
 
@@ -68,12 +70,13 @@ async function readTakeoversFromOffline(
   inventory: Inventory,
   tasks: readonly Task[],
 ): Promise<Reading<readonly Takeover[]>> {
-  const isUsed = inventory.guests.some(({ haState }) => isManaged(haState));
-  const hasLoss = isUsed && inventory.nodes.some(({ status }) => status === 'offline');
+  const usesHa = inventory.guests.some(({ haState }) => isManaged(haState));
+  const hasLoss = usesHa && inventory.nodes.some(({ status }) => status === 'offline');
   const status = hasLoss ? await readStatus(call) : NOT_ASKED;
-  const lost = status.data?.managers.filter(({ role, node }) => role === 'lrm' && !isOnline(inventory.nodes, node)) ?? [];
-  const takeovers = lost.flatMap(({ node: from, heartbeat = 0 }) => {
-    const after = tasks.filter(({ start = 0 }) => heartbeat + FENCE_DELAY < start && start - heartbeat < FENCING_SPAN);
+  const offlineManagers =
+    status.data?.managers.filter(({ role, node }) => role === 'lrm' && !isOnline(inventory.nodes, node)) ?? [];
+  const takeovers = offlineManagers.flatMap(({ node: from, heartbeat = 0 }) => {
+    const after = tasks.filter(({ start = 0 }) => heartbeat + FENCE_DELAY_SECONDS < start && start - heartbeat < FENCING_SPAN);
     return [...groupBy(after, taskVmid)].flatMap(([vmid, own]) => {
       const start = own.at(-1);
       if (vmid === undefined || start === undefined || !isTaskType(start, 'start') || migrationBehind(start, tasks) !== undefined)
@@ -95,17 +98,17 @@ async function readTakeoversFromOffline(
  * Source: GET /nodes/{node}/journal, and one line of some tasks' logs.
  *
  * @param tasks of all nodes, newest first
- * @param lost the nodes that may have been fenced, whatever the tasks show
+ * @param lostNodes the nodes that may have been fenced, whatever the tasks show
  */
 export async function readFencings(
   call: Call,
   inventory: Inventory,
   tasks: readonly Task[],
-  lost: readonly string[],
+  lostNodes: readonly string[],
 ): Promise<Reading<readonly Fencing[]>> {
   const now = inventory.readAt;
   const takeovers = await readTakeovers(call, inventory, tasks, now - RECENT);
-  const suspects = [...takeovers.data.map(({ from }) => from), ...lost];
+  const suspects = [...takeovers.data.map(({ from }) => from), ...lostNodes];
   if (suspects.length === 0) return withGaps([], takeovers);
   const status = await readStatus(call);
   const masters = status.data?.managers.flatMap(({ role, node }) => (role === 'master' ? node : [])) ?? [];

@@ -33,10 +33,10 @@ export function isOfCorosync(lines: LineGroup | undefined): boolean {
   return ['corosync', 'pmxcfs'].includes(lines?.program ?? '') || lines?.example?.includes("cfs-lock '") === true;
 }
 
-/** @param leads whether the event leads its incident. A node's incident includes many guests, and isn't about any of them. */
-export function partsOf({ event, from, to }: Period & { readonly event: TimelineEvent }, leads: boolean): readonly PartInUse[] {
+/** @param isLead whether the event leads its incident. A node's incident includes many guests, and isn't about any of them. */
+export function partsOf({ event, from, to }: Period & { readonly event: TimelineEvent }, isLead: boolean): readonly PartInUse[] {
   const { node, vmid, lines, storages = [] } = event;
-  const ofStorages = storages.map(({ storage, shared, isOnlyNeeded }) => {
+  const storageParts = storages.map(({ storage, shared, isOnlyNeeded }) => {
     const key = shared ? `storage ${storage}` : `storage ${storage} on ${node}`;
     return { key, from, to, isOnlyNeeded };
   });
@@ -45,12 +45,12 @@ export function partsOf({ event, from, to }: Period & { readonly event: Timeline
     ...(isOfCorosync(lines) ? ['corosync'] : []),
   ];
   // A complaint that the cluster has lived with for days would take in all that happens to it meanwhile.
-  const ofDaemons = lines?.isOld === true ? [] : daemons.map((key) => ({ key, from, to }));
-  const ofGuest = leads && vmid !== undefined ? [{ key: `guest ${vmid}`, from, to: from }] : [];
+  const daemonParts = lines?.isOld === true ? [] : daemons.map((key) => ({ key, from, to }));
+  const guestParts = isLead && vmid !== undefined ? [{ key: `guest ${vmid}`, from, to: from }] : [];
   // Guests of one node that fail together, in the very same words, do so for one reason.
-  const isOfGuestLine = ofGuest.length > 0 && lines?.example !== undefined;
-  const ofWords = isOfGuestLine ? [{ key: `line on ${node}: ${lines.example}`, from, to: from }] : [];
-  return [...ofStorages, ...ofDaemons, ...ofGuest, ...ofWords];
+  const isOfGuestLine = guestParts.length > 0 && lines?.example !== undefined;
+  const messageParts = isOfGuestLine ? [{ key: `line on ${node}: ${lines.example}`, from, to: from }] : [];
+  return [...storageParts, ...daemonParts, ...guestParts, ...messageParts];
 }
 
 export function partOfBoot({ node, time }: TimelineEvent): PartInUse {
@@ -58,29 +58,31 @@ export function partOfBoot({ node, time }: TimelineEvent): PartInUse {
 }
 
 /** Each group keeps the order that its members were given in. */
-export function groupBySharedPart<T extends { readonly parts: readonly PartInUse[] }>(all: readonly T[]): readonly [T, ...T[]][] {
-  const joinedTo = new Map<T, T>();
-  function rootOf(one: T): T {
-    const next = joinedTo.get(one);
-    return next === undefined ? one : rootOf(next);
+export function groupBySharedPart<T extends { readonly parts: readonly PartInUse[] }>(
+  incidents: readonly T[],
+): readonly [T, ...T[]][] {
+  const parents = new Map<T, T>();
+  function rootOf(incident: T): T {
+    const parent = parents.get(incident);
+    return parent === undefined ? incident : rootOf(parent);
   }
-  const uses = all.flatMap((owner) => owner.parts.map((part) => ({ ...part, owner })));
-  for (const atOneTime of [...groupBy(uses, ({ key }) => key).values()].flatMap(overlapping)) {
-    const cause = atOneTime.find(({ isOnlyNeeded }) => isOnlyNeeded !== true);
+  const uses = incidents.flatMap((owner) => owner.parts.map((part) => ({ ...part, owner })));
+  for (const simultaneous of [...groupBy(uses, ({ key }) => key).values()].flatMap(groupOverlapping)) {
+    const cause = simultaneous.find(({ isOnlyNeeded }) => isOnlyNeeded !== true);
     if (cause === undefined) continue;
     const root = rootOf(cause.owner);
-    for (const { owner } of atOneTime) if (rootOf(owner) !== root) joinedTo.set(rootOf(owner), root);
+    for (const { owner } of simultaneous) if (rootOf(owner) !== root) parents.set(rootOf(owner), root);
   }
-  return [...groupBy(all, rootOf).values()];
+  return [...groupBy(incidents, rootOf).values()];
 }
 
 /** Oldest first. */
 export function withoutOverlaps(periods: readonly Period[]): readonly Period[] {
-  return overlapping(periods).map(spanOf);
+  return groupOverlapping(periods).map(spanOf);
 }
 
 /** Groups the periods that overlap, or nearly do. */
-function overlapping<T extends Period>(periods: readonly T[]): readonly [T, ...T[]][] {
+function groupOverlapping<T extends Period>(periods: readonly T[]): readonly [T, ...T[]][] {
   const groups: [T, ...T[]][] = [];
   let end = Number.NEGATIVE_INFINITY;
   for (const period of periods.toSorted((a, b) => a.from - b.from)) {

@@ -87,7 +87,7 @@ export function isStriking({ lines }: TimelineEvent): boolean {
 export function mergeEvents(span: Period, ...lists: readonly (readonly TimelineEvent[])[]): readonly TimelineEvent[] {
   return lists
     .flat()
-    .filter((e) => e.time >= span.from && e.time <= span.to)
+    .filter((event) => event.time >= span.from && event.time <= span.to)
     .sort(
       (a, b) =>
         a.time - b.time ||

@@ -8,49 +8,49 @@ import { isMeasured } from './gaps.ts';
 import { runsOf } from './shape/samples.ts';
 
 /** One earlier outage is no habit. */
-const MIN_RETURNS = 2;
+const MIN_EARLIER_ABSENCES = 2;
 /** An earlier absence counts while the present one is at most this many times as long. */
-const LEEWAY = 2;
+const MAX_LENGTH_FACTOR = 2;
 /** A storage that was away for less than this share of its history is meant to be on, and has had outages. */
-const MIN_ABSENCE = 0.1;
+const MIN_ABSENT_SHARE = 0.1;
 /** A storage that was there for less than a day, and less than this share of its history, only comes for its job. */
-const MAX_PRESENCE = 0.25;
+const MAX_PRESENT_SHARE = 0.25;
 /** A single stay that is longer than this looks like a new storage that has died. */
-const MAX_VISIT = 6 * HOUR;
+const MAX_VISIT_SECONDS = 6 * HOUR;
 
 /**
  * Whether a storage that is away now is often away for that long. Undefined if there is no history.
  *
- * @param ofNode the node's history of the same period: a gap that the node has too says nothing about the storage
+ * @param nodePoints the node's history of the same period: a gap that the node has too says nothing about the storage
  */
-export function isUsualAbsence(ofStorage: readonly Point[], ofNode: readonly Point[]): boolean | undefined {
-  const nodeDown = new Set(ofNode.filter((point) => !isMeasured(point)).map(({ time }) => time));
-  const intervals = intervalsOf(ofStorage)
+export function isUsualAbsence(storagePoints: readonly Point[], nodePoints: readonly Point[]): boolean | undefined {
+  const nodeDownTimes = new Set(nodePoints.filter((point) => !isMeasured(point)).map(({ time }) => time));
+  const intervals = intervalsOf(storagePoints)
     .slice(1)
-    .filter(({ to }) => !nodeDown.has(to));
+    .filter(({ to }) => !nodeDownTimes.has(to));
   if (intervals.length === 0) return undefined;
 
-  const present = secondsOf(intervals.filter(({ point }) => isMeasured(point)));
+  const presentSeconds = totalSeconds(intervals.filter(({ point }) => isMeasured(point)));
   const gaps = runsOf(intervals, ({ point }) => !isMeasured(point));
-  const current = gaps.find((gap) => gap.at(-1) === intervals.at(-1));
-  const away = secondsOf(current ?? []);
+  const currentGap = gaps.find((gap) => gap.at(-1) === intervals.at(-1));
+  const currentSeconds = totalSeconds(currentGap ?? []);
   // Before it was first there, the storage may not have existed.
-  const earlier = gaps.filter((gap) => gap !== current && gap[0] !== intervals[0]).map(secondsOf);
-  if (earlier.length >= MIN_RETURNS) {
-    const absent = sum(earlier);
-    const alike = earlier.filter((seconds) => away <= LEEWAY * seconds);
-    return alike.length >= MIN_RETURNS && absent >= (absent + present) * MIN_ABSENCE;
+  const earlierLengths = gaps.filter((gap) => gap !== currentGap && gap[0] !== intervals[0]).map(totalSeconds);
+  if (earlierLengths.length >= MIN_EARLIER_ABSENCES) {
+    const absentSeconds = sum(earlierLengths);
+    const comparable = earlierLengths.filter((seconds) => currentSeconds <= MAX_LENGTH_FACTOR * seconds);
+    return comparable.length >= MIN_EARLIER_ABSENCES && absentSeconds >= (absentSeconds + presentSeconds) * MIN_ABSENT_SHARE;
   }
-  if (earlier.length === 0 && present > MAX_VISIT) return false;
+  if (earlierLengths.length === 0 && presentSeconds > MAX_VISIT_SECONDS) return false;
   // Up to release 8 a point stands for twelve hours, and a visit of a few hours leaves none.
-  return present < Math.min(DAY, secondsOf(intervals) * MAX_PRESENCE);
+  return presentSeconds < Math.min(DAY, totalSeconds(intervals) * MAX_PRESENT_SHARE);
 }
 
 /** The newest point doesn't count, because it may be empty only for being unfinished. */
-export function awayFor(ofStorage: readonly Point[]): number {
-  return secondsOf(intervalsOf(ofStorage.slice(ofStorage.findLastIndex(isMeasured) + 1)).slice(1));
+export function awayFor(storagePoints: readonly Point[]): number {
+  return totalSeconds(intervalsOf(storagePoints.slice(storagePoints.findLastIndex(isMeasured) + 1)).slice(1));
 }
 
-function secondsOf(intervals: readonly Period[]): number {
+function totalSeconds(intervals: readonly Period[]): number {
   return sum(intervals.map(lengthOf));
 }

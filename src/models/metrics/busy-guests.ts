@@ -30,18 +30,18 @@ export interface GuestHistory {
 const MIB = 2 ** 20;
 
 /** The smallest rise of a guest that can move its node. Small random writes keep a disk busy at a few MiB/s. */
-const LEAST = { cpu: 0.3, mem: 512 * MIB, diskwrite: 2 * MIB, diskread: 2 * MIB, netin: 5 * MIB, netout: 5 * MIB };
-type GuestSeries = keyof typeof LEAST;
+const MIN_GUEST_RISE = { cpu: 0.3, mem: 512 * MIB, diskwrite: 2 * MIB, diskread: 2 * MIB, netin: 5 * MIB, netout: 5 * MIB };
+type GuestSeries = keyof typeof MIN_GUEST_RISE;
 
-const DISK: readonly GuestSeries[] = ['diskwrite', 'diskread'];
+const DISK_SERIES: readonly GuestSeries[] = ['diskwrite', 'diskread'];
 
 /** What a guest does to move each series of its node. */
-const DRIVERS: Readonly<Record<string, readonly GuestSeries[]>> = {
+const GUEST_SERIES_BEHIND: Readonly<Record<string, readonly GuestSeries[]>> = {
   cpu: ['cpu'],
   pressurecpusome: ['cpu'],
-  iowait: DISK,
-  pressureiosome: DISK,
-  loadavg: ['cpu', ...DISK],
+  iowait: DISK_SERIES,
+  pressureiosome: DISK_SERIES,
+  loadavg: ['cpu', ...DISK_SERIES],
   memused: ['mem'],
   swapused: ['mem'],
   pressurememorysome: ['mem'],
@@ -49,26 +49,27 @@ const DRIVERS: Readonly<Record<string, readonly GuestSeries[]>> = {
   netout: ['netout'],
 };
 
-const SPREADS = 3;
+const MIN_RISE_IN_SPREADS = 3;
 /** A guest that rose by less than this share of the largest rise is a bystander. */
 const MIN_SHARE = 0.2;
 export const MAX_BUSY_GUESTS = 4;
 /** A guest's usual level is taken from this far around the peak, since it may be new, or have had other work before. */
-const NEAR = 12 * HOUR;
+const BASELINE_SECONDS = 12 * HOUR;
 /** In a climb, this share of it at the end is compared with as much at the start. */
-const EDGE = 1 / 8;
+const CLIMB_EDGE_SHARE = 1 / 8;
 
 /** Whether guests can be behind an observation of their node. */
 export function isLoad(observation: Observation): observation is Extract<Observation, Change> {
   if (!('series' in observation)) return false;
   return (
-    DRIVERS[observation.series.name] !== undefined && (observation.kind !== 'step' || observation.after > observation.before)
+    GUEST_SERIES_BEHIND[observation.series.name] !== undefined &&
+    (observation.kind !== 'step' || observation.after > observation.before)
   );
 }
 
 /** A mild peak that a task accounts for isn't worth a request for each guest. */
-export function isWorthComparing(one: Explained): boolean {
-  return isLoad(one.observation) && (one.observation.isSevere || !isAccountedFor(one));
+export function isWorthComparing(explained: Explained): boolean {
+  return isLoad(explained.observation) && (explained.observation.isSevere || !isAccountedFor(explained));
 }
 
 /** Each guest once, with the series that best matches the node's, the largest rise first. */
@@ -76,73 +77,77 @@ export function busyGuestsOf(
   observation: Extract<Observation, Change>,
   histories: readonly GuestHistory[],
 ): readonly BusyGuest[] {
-  const times = timesOf(observation);
-  const drivers = new Set([observation, ...observation.along].flatMap(({ series }) => DRIVERS[series.name] ?? []));
-  const found = [...drivers].flatMap((series) => {
-    const least = LEAST[series] * Math.min(sizeOf(observation), 1);
+  const times = timesToCompare(observation);
+  const guestSeries = new Set(
+    [observation, ...observation.along].flatMap(({ series }) => GUEST_SERIES_BEHIND[series.name] ?? []),
+  );
+  const busyGuests = [...guestSeries].flatMap((series) => {
+    const minRise = MIN_GUEST_RISE[series] * Math.min(relativeSize(observation), 1);
     const risen = histories
-      .flatMap((history) => riseOf(history, series, times, least) ?? [])
+      .flatMap((history) => measureRise(history, series, times, minRise) ?? [])
       .sort((a, b) => gainOf(b) - gainOf(a));
     const largest = Math.max(...risen.map(gainOf));
-    return risen.filter((one) => gainOf(one) >= largest * MIN_SHARE);
+    return risen.filter((busy) => gainOf(busy) >= largest * MIN_SHARE);
   });
-  return found.filter((one) => found.find(({ guest }) => guest === one.guest) === one).slice(0, MAX_BUSY_GUESTS);
+  return busyGuests.filter((one) => busyGuests.find(({ guest }) => guest === one.guest) === one).slice(0, MAX_BUSY_GUESTS);
 }
 
 /** How a rise compares with a marked one. A faint one takes less of a guest. */
-function sizeOf(change: Change): number {
+function relativeSize(change: Change): number {
   if (change.kind === 'climb' || change.kind === 'plateau') return 1;
   const rise = change.kind === 'step' ? change.after - change.before : change.top - change.usual;
   return rise / change.series.least;
 }
 
 /** When the node's level was high, and the period from which a guest's usual level is taken. */
-interface Times {
+interface ComparedTimes {
   readonly moments: readonly Period[];
   readonly near: Period;
 }
 
-function timesOf(observation: Extract<Observation, Change>): Times {
+function timesToCompare(observation: Extract<Observation, Change>): ComparedTimes {
   if (observation.kind === 'climb') {
     const { from, to } = observation.highest;
-    const edge = (to - from) * EDGE;
+    const edge = (to - from) * CLIMB_EDGE_SHARE;
     return { moments: [{ from: to - edge, to }], near: { from, to: from + edge } };
   }
   const moments = observation.kind === 'step' ? [{ from: observation.to, to: Number.POSITIVE_INFINITY }] : momentsOf(observation);
-  return { moments, near: widened(periodOf(moments), NEAR) };
+  return { moments, near: widened(periodOf(moments), BASELINE_SECONDS) };
 }
 
 /** The time whose guests count: a rhythm's last peak, the top of a climb, or else the start. */
 export function loadedAt(observation: Observation): number {
-  return ('series' in observation ? timesOf(observation).moments.at(-1)?.from : undefined) ?? observation.from;
+  return ('series' in observation ? timesToCompare(observation).moments.at(-1)?.from : undefined) ?? observation.from;
 }
 
 export function gainOf({ level, usual }: BusyGuest): number {
   return level - usual;
 }
 
-function riseOf(
+function measureRise(
   { guest, points }: GuestHistory,
   series: GuestSeries,
-  { moments, near }: Times,
-  least: number,
+  { moments, near }: ComparedTimes,
+  minRise: number,
 ): BusyGuest | undefined {
   const samples = intervalsOf(points).map(({ from, to, point }) => ({ from, to, level: levelOf(point, series) }));
-  const met = moments.map((moment) => during(samples, moment)).filter((run) => run.length > 0);
-  const inside = new Set(met.flat());
-  const others = during(samples, near).flatMap((sample) => (inside.has(sample) ? [] : sample.level));
-  if (met.length === 0 || others.length === 0) return undefined;
+  const runs = moments.map((moment) => during(samples, moment)).filter((run) => run.length > 0);
+  const busySamples = new Set(runs.flat());
+  const baselineLevels = during(samples, near).flatMap((sample) => (busySamples.has(sample) ? [] : sample.level));
+  if (runs.length === 0 || baselineLevels.length === 0) return undefined;
   // The first and last intervals of a peak hold only a part of it.
   const level = median(
-    met.map((run) =>
+    runs.map((run) =>
       quantile(
         run.map((sample) => sample.level),
         0.75,
       ),
     ),
   );
-  const usual = median(others);
-  return level - usual >= Math.max(least, SPREADS * spreadOf(others)) ? { guest, series, level, usual } : undefined;
+  const usual = median(baselineLevels);
+  return level - usual >= Math.max(minRise, MIN_RISE_IN_SPREADS * spreadOf(baselineLevels))
+    ? { guest, series, level, usual }
+    : undefined;
 }
 
 /** A guest that is off uses nothing. */

@@ -45,12 +45,12 @@ export interface TasksAt {
 
 const MAX_TASKS = 3;
 /** A node goes on recording for this long after it has stopped its guests. */
-const LAG = 3 * MINUTE;
+const RECORDING_LAG_SECONDS = 3 * MINUTE;
 /** A node records again within this many seconds of its boot. */
 export const BOOT_TAKES = 10 * MINUTE;
 /** A task that didn't begin with a peak must have run for this share of it. */
-const MIN_COVER = 0.25;
-const MARGIN = 10 * MINUTE;
+const MIN_COVERED_SHARE = 0.25;
+const CLOSE_UP_MARGIN_SECONDS = 10 * MINUTE;
 
 /** The times at which something happened: a rhythm's peaks, a climb's resets, the start of a gap. */
 export function momentsOf(observation: Observation): readonly Period[] {
@@ -71,7 +71,7 @@ export function momentsOf(observation: Observation): readonly Period[] {
 /** A period that shows an observation, or the last time of a rhythm, with a little of what came before and after. */
 export function closeUpOf(observation: Observation): Period {
   const last = observation.kind === 'rhythm' ? observation.times.at(-1) : undefined;
-  return widened(last ?? observation, Math.max(observation.interval, MARGIN));
+  return widened(last ?? observation, Math.max(observation.interval, CLOSE_UP_MARGIN_SECONDS));
 }
 
 /** The tasks that ran at the time of an observation. Where it has several times, one task stands for each kind that ran at most of them. */
@@ -80,8 +80,8 @@ export function tasksAt(observation: Observation, target: MetricsTarget, tasks: 
   const matches = tasks
     .filter((task) => canAffect(task, target, observation))
     .flatMap((task) => {
-      const met = moments.filter((moment) => ranAt(task, moment, observation, target));
-      return met.map((moment) => ({ task, moment, overlap: overlapOf(runOf(task), moment) }));
+      const matchedMoments = moments.filter((moment) => ranAt(task, moment, observation, target));
+      return matchedMoments.map((moment) => ({ task, moment, overlap: overlapOf(runPeriodOf(task), moment) }));
     });
   return [...groupBy(matches, ({ task }) => `${task.type} ${task.id}`).values()]
     .filter((runs) => new Set(runs.map(({ moment }) => moment)).size >= moments.length / 2)
@@ -91,11 +91,12 @@ export function tasksAt(observation: Observation, target: MetricsTarget, tasks: 
     .map(({ task }) => task);
 }
 
-export function withTasks(found: Found, read: TasksAt | undefined): Explained {
-  const met = tasksAt(found.observation, found.target, read?.tasks ?? []);
-  const newest = momentsOf(found.observation).at(-1);
-  const isKnown = met.length > 0 || (read !== undefined && newest !== undefined && read.completeSince <= newest.from);
-  return { ...found, tasks: isKnown ? met : undefined };
+export function withTasks(observed: Found, taskList: TasksAt | undefined): Explained {
+  const matchingTasks = tasksAt(observed.observation, observed.target, taskList?.tasks ?? []);
+  const lastMoment = momentsOf(observed.observation).at(-1);
+  const isKnown =
+    matchingTasks.length > 0 || (taskList !== undefined && lastMoment !== undefined && taskList.completeSince <= lastMoment.from);
+  return { ...observed, tasks: isKnown ? matchingTasks : undefined };
 }
 
 /** The task to name beside an observation where there is room for only one. A new level outlasts any task. */
@@ -144,16 +145,16 @@ function canAffect(task: Task, target: MetricsTarget, observation: Observation):
 
 function ranAt(task: Task, moment: Period, observation: Observation, target: MetricsTarget): boolean {
   const { interval } = observation;
-  const run = runOf(task);
+  const run = runPeriodOf(task);
   if (covers(task, moment)) return true;
   if (isGap(observation)) {
     // Recording can have stopped in the last interval that has a measurement.
-    const from = moment.from - interval - (isTaskType(task, 'stop-all') ? LAG : 0);
+    const from = moment.from - interval - (isTaskType(task, 'stop-all') ? RECORDING_LAG_SECONDS : 0);
     return stops(task, target) && overlapOf(run, { from, to: moment.to }) >= 0;
   }
   // A change late in a long interval hardly moves its average, and shows only in the next.
   const from = moment.from - (interval > MINUTE ? interval : 0);
-  return run.to >= from && run.from >= moment.from - interval - LAG && run.from <= moment.from + interval;
+  return run.to >= from && run.from >= moment.from - interval - RECORDING_LAG_SECONDS && run.from <= moment.from + interval;
 }
 
 /** Whether a task is an order after which a node or guest records nothing, or next to nothing. */
@@ -162,41 +163,41 @@ export function stops(task: Task, target: MetricsTarget): boolean {
 }
 
 function covers(task: Task, moment: Period): boolean {
-  return overlapOf(runOf(task), moment) >= lengthOf(moment) * MIN_COVER;
+  return overlapOf(runPeriodOf(task), moment) >= lengthOf(moment) * MIN_COVERED_SHARE;
 }
 
-function runOf({ start = 0, end = start, state }: Task): Period {
+function runPeriodOf({ start = 0, end = start, state }: Task): Period {
   return { from: start, to: state === 'running' ? Number.POSITIVE_INFINITY : end };
 }
 
 /** What a node's history shows for the start of a gap in its own history, or in that of one of its guests. */
-export function hostAt(ofNode: readonly Point[], { from, to, interval }: Observation): Host | undefined {
-  const intervals = intervalsOf(ofNode);
-  const next = during(intervals, { from, to: Math.min(to, from + interval + LAG) });
-  if (next.length === 0) return undefined;
+export function hostAt(nodePoints: readonly Point[], { from, to, interval }: Observation): Host | undefined {
+  const intervals = intervalsOf(nodePoints);
+  const gapStart = during(intervals, { from, to: Math.min(to, from + interval + RECORDING_LAG_SECONDS) });
+  if (gapStart.length === 0) return undefined;
   // An average would hide a last spike, and the gap's first interval may hold it.
-  const around = during(intervals, { from: from - 2 * interval, to: from + interval });
-  const [fullest] = around
+  const aroundStart = during(intervals, { from: from - 2 * interval, to: from + interval });
+  const [fullest] = aroundStart
     .map(({ point }) => point.highest ?? point.values)
     .sort((a, b) => (b.get('memused') ?? 0) - (a.get('memused') ?? 0));
   const used = fullest?.get('memused');
   const total = fullest?.get('memtotal');
   return {
-    wasSilent: next.some(({ point }) => !isMeasured(point)),
+    wasSilent: gapStart.some(({ point }) => !isMeasured(point)),
     memory: used !== undefined && total ? used / total : undefined,
     cache: fullest === undefined ? 0 : zfsCacheAt(fullest),
   };
 }
 
 /** The daily rhythm that a peak is one time of, among the observations of a longer history. */
-export function rhythmOf(peak: Observation, longer: readonly Observation[]): (Observation & Rhythm) | undefined {
+export function rhythmOf(peak: Observation, longerHistory: readonly Observation[]): (Observation & Rhythm) | undefined {
   if (peak.kind !== 'peak') return undefined;
-  return longer
+  return longerHistory
     .filter((other) => other.kind === 'rhythm')
     .find(({ series, along, times, every }) => {
-      const isSameSeries = [series, ...along.map((one) => one.series)].includes(peak.series);
+      const isSameSeries = [series, ...along.map((change) => change.series)].includes(peak.series);
       // The longer history may end before the newest peak.
-      const next = times.slice(-1).map(({ from, to }) => ({ from: from + every, to: to + every }));
-      return isSameSeries && during([...times, ...next], peak).length > 0;
+      const expectedNext = times.slice(-1).map(({ from, to }) => ({ from: from + every, to: to + every }));
+      return isSameSeries && during([...times, ...expectedNext], peak).length > 0;
     });
 }

@@ -55,29 +55,29 @@ export function forecast(points: readonly FillPoint[], total: number, free: numb
   const days = mediansByDay(points);
   const first = days[0];
   const last = days.at(-1);
-  const span = first === undefined || last === undefined ? 0 : last.day - first.day;
-  const none = (trend: Trend): Forecast => ({
+  const spanDays = first === undefined || last === undefined ? 0 : last.day - first.day;
+  const withoutDate = (trend: Trend): Forecast => ({
     trend,
     perDay: undefined,
     fullIn: undefined,
     confidence: undefined,
   });
-  if (first === undefined || last === undefined || days.length < MIN_DAYS || span < MIN_DAYS - 1 || total <= 0)
-    return none('short-history');
-  const slope = median(slopes(days));
-  const offset = median(days.map((d) => d.used - slope * d.day));
+  if (first === undefined || last === undefined || days.length < MIN_DAYS || spanDays < MIN_DAYS - 1 || total <= 0)
+    return withoutDate('short-history');
+  const slope = median(pairwiseSlopes(days));
+  const offset = median(days.map((fill) => fill.used - slope * fill.day));
   const fit = rSquared(days, slope, offset);
   // If there is little change overall, the trend is flat, however badly the line fits.
-  if (Math.abs(slope) * 30 < total * FLAT_SHARE && range(days) < total * FLAT_SHARE * 4) return none('flat');
-  if (fit < MIN_FIT) return none('noisy');
-  if (slope <= 0) return { ...none('shrinking'), perDay: slope };
-  const left = free / slope;
-  if (left > HORIZON_DAYS) return { ...none('flat'), perDay: slope };
+  if (Math.abs(slope) * 30 < total * FLAT_SHARE && range(days) < total * FLAT_SHARE * 4) return withoutDate('flat');
+  if (fit < MIN_FIT) return withoutDate('noisy');
+  if (slope <= 0) return { ...withoutDate('shrinking'), perDay: slope };
+  const daysLeft = free / slope;
+  if (daysLeft > HORIZON_DAYS) return { ...withoutDate('flat'), perDay: slope };
   return {
     trend: 'growing',
     perDay: slope,
-    fullIn: left * DAY,
-    confidence: hasLevelledOff(days, slope) ? 'low' : confidenceOf(fit, span),
+    fullIn: daysLeft * DAY,
+    confidence: hasLevelledOff(days, slope) ? 'low' : confidenceOf(fit, spanDays),
   };
 }
 
@@ -107,20 +107,23 @@ export function forecastStorages(
   histories: readonly StorageHistory[],
   free: ReadonlyMap<Storage, number>,
 ): readonly StorageForecast[] {
-  const own = histories.map(({ storage, points }): StorageForecast => {
-    const left = free.get(storage);
-    const known = points !== undefined && storage.total !== undefined && left !== undefined;
+  const forecasts = histories.map(({ storage, points }): StorageForecast => {
+    const freeBytes = free.get(storage);
+    const isKnown = points !== undefined && storage.total !== undefined && freeBytes !== undefined;
     return {
       storage,
-      free: left,
-      forecast: known ? forecast(fillPoints(points), storage.total, left) : undefined,
+      free: freeBytes,
+      forecast: isKnown ? forecast(fillPoints(points), storage.total, freeBytes) : undefined,
       resized: lastSizeChange(points ?? []),
     };
   });
   const groups = byFileSystem(histories.map(({ storage }) => storage));
-  return own.map((one) => {
-    const group = groups.find((storages) => storages.includes(one.storage));
-    return { ...one, forecast: soonest(own.filter(({ storage }) => group?.includes(storage)))?.forecast ?? one.forecast };
+  return forecasts.map((storageForecast) => {
+    const group = groups.find((storages) => storages.includes(storageForecast.storage));
+    return {
+      ...storageForecast,
+      forecast: soonest(forecasts.filter(({ storage }) => group?.includes(storage)))?.forecast ?? storageForecast.forecast,
+    };
   });
 }
 
@@ -138,9 +141,9 @@ export function soonest(forecasts: readonly StorageForecast[]): StorageForecast 
     .sort((a, b) => uncertainty(a) - uncertainty(b) || (a.forecast?.fullIn ?? 0) - (b.forecast?.fullIn ?? 0))[0];
 }
 
-function confidenceOf(fit: number, span: number): Confidence {
-  if (fit >= 0.9 && span >= 21) return 'high';
-  return fit >= 0.7 && span >= 7 ? 'medium' : 'low';
+function confidenceOf(fit: number, spanDays: number): Confidence {
+  if (fit >= 0.9 && spanDays >= 21) return 'high';
+  return fit >= 0.7 && spanDays >= 7 ? 'medium' : 'low';
 }
 
 /** Whether the last week has hardly added anything, as after a large copy, or once a new backup job has reached its retention. */
@@ -158,23 +161,23 @@ interface DayFill {
 
 function mediansByDay(points: readonly FillPoint[]): readonly DayFill[] {
   return [...groupBy(points, ({ time }) => Math.floor(time / DAY))]
-    .map(([day, own]) => ({ day, used: median(own.map(({ used }) => used)) }))
+    .map(([day, dayPoints]) => ({ day, used: median(dayPoints.map(({ used }) => used)) }))
     .sort((a, b) => a.day - b.day);
 }
 
-function slopes(days: readonly DayFill[]): readonly number[] {
+function pairwiseSlopes(days: readonly DayFill[]): readonly number[] {
   return days.flatMap((a, index) => days.slice(index + 1).map((b) => (b.used - a.used) / (b.day - a.day)));
 }
 
 /** Coefficient of determination of a given line; 0 if the mean would fit better. */
 function rSquared(days: readonly DayFill[], slope: number, offset: number): number {
-  const mean = days.reduce((sum, d) => sum + d.used, 0) / days.length;
-  const all = days.reduce((sum, d) => sum + (d.used - mean) ** 2, 0);
-  const rest = days.reduce((sum, d) => sum + (d.used - slope * d.day - offset) ** 2, 0);
-  return all === 0 ? 0 : Math.max(0, 1 - rest / all);
+  const mean = days.reduce((sum, fill) => sum + fill.used, 0) / days.length;
+  const totalSquares = days.reduce((sum, fill) => sum + (fill.used - mean) ** 2, 0);
+  const residualSquares = days.reduce((sum, fill) => sum + (fill.used - slope * fill.day - offset) ** 2, 0);
+  return totalSquares === 0 ? 0 : Math.max(0, 1 - residualSquares / totalSquares);
 }
 
 function range(days: readonly DayFill[]): number {
-  const values = days.map((d) => d.used);
+  const values = days.map((fill) => fill.used);
   return Math.max(...values) - Math.min(...values);
 }

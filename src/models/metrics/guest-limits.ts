@@ -15,11 +15,11 @@ const THROTTLE = /^(m?)bps(_rd|_wr)?=([\d.]+)$/;
  * @param cpus the number of which its CPU usage is a share
  */
 export function ceilingsOf(config: GuestConfig, cpus: number | undefined): readonly Ceiling[] {
-  const all = [...config.disks.flatMap(throttlesOf), ...config.nics.flatMap(ratesOf), ...cpuCeilings(config, cpus)];
-  return all.filter(({ level }) => level > 0);
+  const ceilings = [...config.disks.flatMap(diskCeilings), ...config.nics.flatMap(networkCeilings), ...cpuCeilings(config, cpus)];
+  return ceilings.filter(({ level }) => level > 0);
 }
 
-function throttlesOf({ key, options }: GuestDisk): readonly Ceiling[] {
+function diskCeilings({ key, options }: GuestDisk): readonly Ceiling[] {
   return options.flatMap((value): readonly Ceiling[] => {
     const [, mega, direction, amount] = THROTTLE.exec(value) ?? [];
     if (amount === undefined) return [];
@@ -29,7 +29,7 @@ function throttlesOf({ key, options }: GuestDisk): readonly Ceiling[] {
   });
 }
 
-function ratesOf({ key, rate = 0 }: GuestNic): readonly Ceiling[] {
+function networkCeilings({ key, rate = 0 }: GuestNic): readonly Ceiling[] {
   return ['netin', 'netout'].map((name) => ({ of: [name], level: rate * MIB, setting: { key, value: `rate=${rate}` } }));
 }
 
@@ -42,12 +42,12 @@ function cpuCeilings(config: GuestConfig, cpus: number | undefined): readonly Ce
     level: cores / cpus,
     setting: { key: 'its CPU time', value },
   });
-  const limits = [limitOf(cpuLimit, `cpulimit=${cpuLimit}`), limitOf(coresIn(affinity), `affinity=${affinity}`)];
+  const limits = [limitOf(cpuLimit, `cpulimit=${cpuLimit}`), limitOf(countCores(affinity), `affinity=${affinity}`)];
   return cpus > 1 ? [...limits, { of: ['cpu'], level: 1 / cpus, setting: undefined }] : limits;
 }
 
 /** The size of a set such as `0,4-7`. */
-function coresIn(set: string): number {
+function countCores(set: string): number {
   const ranges = [...set.matchAll(/(\d+)(?:-(\d+))?/g)];
   return ranges.reduce((sum, [, low, high = low]) => sum + Number(high) - Number(low) + 1, 0);
 }

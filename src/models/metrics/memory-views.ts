@@ -7,25 +7,27 @@ import type { Point } from '../../pve/metrics/read-metrics.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 
 /** A point averages six readings, and only lacks its disk figures if most of them were missed. Lesser misses lie around it. */
-const NEAR_A_MISS = 5 * MINUTE;
+const NEAR_MISS_SECONDS = 5 * MINUTE;
 
 /** The points whose `mem` has one view throughout: the one that the history has most of. */
 export function inOneMemoryView(points: readonly Point[]): readonly Point[] {
   const measured = points.filter(({ values }) => values.has('mem'));
-  const ofHost = measured.filter(({ values }) => isHostView(values));
+  const hostViewPoints = measured.filter(({ values }) => isHostView(values));
   const switches = measured.filter(({ values, highest }) => holdsHostView(values) || holdsHostView(highest ?? values));
   // The driver is only loaded once the guest has booted.
-  const starts = points.filter(({ values }, at) => values.has('memhost') && points[at - 1]?.values.has('mem') === false);
+  const starts = points.filter(({ values }, index) => values.has('memhost') && points[index - 1]?.values.has('mem') === false);
   const unclear = [...switches, ...starts];
-  const misses = measured.some(({ values }) => values.has('diskread')) ? measured.filter(wasMissed) : [];
-  const ofGuest = measured.filter((point) => !isNear(point, unclear, MINUTE) && !isNear(point, misses, NEAR_A_MISS));
-  return ofHost.length > ofGuest.length ? ofHost : ofGuest;
+  const misses = measured.some(({ values }) => values.has('diskread')) ? measured.filter(lacksQemuFigures) : [];
+  const guestViewPoints = measured.filter(
+    (point) => !isNear(point, unclear, MINUTE) && !isNear(point, misses, NEAR_MISS_SECONDS),
+  );
+  return hostViewPoints.length > guestViewPoints.length ? hostViewPoints : guestViewPoints;
 }
 
 /** Whether a part of a history's `mem` is in another view than the rest. */
 export function hasMixedMemoryViews(points: readonly Point[]): boolean {
   const measured = points.filter(({ values }) => values.has('mem'));
-  const hasHostView = measured.some((point) => holdsHostView(point.values) || wasMissed(point));
+  const hasHostView = measured.some((point) => holdsHostView(point.values) || lacksQemuFigures(point));
   return hasHostView && inOneMemoryView(points).length < measured.length;
 }
 
@@ -41,7 +43,7 @@ function holdsHostView(values: Point['values']): boolean {
 }
 
 /** Disk figures come from QEMU too, and traffic comes from the host. */
-function wasMissed({ values }: Point): boolean {
+function lacksQemuFigures({ values }: Point): boolean {
   return values.has('netin') && !values.has('diskread');
 }
 

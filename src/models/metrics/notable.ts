@@ -14,17 +14,17 @@ import { median } from './shape/samples.ts';
 import { samplesOf } from './watched.ts';
 
 /** A shorter peak is ordinary work. */
-const MIN_PEAK = 10 * MINUTE;
+const MIN_PEAK_SECONDS = 10 * MINUTE;
 /** A guest's memory and CPU are there to be used, so it takes longer for that to be odd. */
-const MIN_GUEST_PEAK = 60 * MINUTE;
+const MIN_GUEST_PEAK_SECONDS = 60 * MINUTE;
 /** A peak must stay near the level that is noticeable, and not just touch it. */
-const HELD = 0.75;
+const MIN_HELD_SHARE = 0.75;
 /** A climb that ends above this share, again and again or still rising, is heading for trouble. */
-const HIGH = 0.85;
+const HIGH_USAGE = 0.85;
 /** From this share on, a guest's memory is full. */
-const FULL = 0.95;
+const FULL_MEMORY_USAGE = 0.95;
 /** From this IO delay on, guests stall. No backup makes that ordinary. */
-const STALLED = 0.5;
+const STALLING_IO_DELAY = 0.5;
 
 type Subject = Exclude<MetricsTarget, { kind: 'storage' }>;
 
@@ -43,22 +43,24 @@ export function notableIn(
   { ceilings, isSlowOrFrozen = false }: GuestNow = {},
 ): readonly Found[] {
   const ofWeek = observe(week, target.kind);
-  const lasting = ofWeek.filter((one) => isNotable(one, target) && stillHolds(one, ofWeek, day));
+  const lasting = ofWeek.filter((change) => isNotable(change, target) && stillHolds(change, ofWeek, day));
   const climbs = lasting.filter(({ kind }) => kind === 'climb');
   const recent = observe(day, target.kind, undefined, { ceilings })
     .filter(
-      (one) => (isNotable(one, target) && !isUsualPause(one, week)) || (goesOn(one) && (isSlowOrFrozen || mayBePaging(one, day))),
+      (change) =>
+        (isNotable(change, target) && !isUsualPause(change, week)) ||
+        (isOngoingPeak(change) && (isSlowOrFrozen || mayBePaging(change, day))),
     )
-    .filter((one) => !climbs.some((climb) => isSameSeries(one, climb)))
+    .filter((change) => !climbs.some((climb) => isSameSeries(change, climb)))
     .map((observation) => ({ observation, target, recurs: rhythmOf(observation, ofWeek) }))
     .filter((found) => !isDailyWork(found));
-  const isListed = (one: Observation): boolean =>
+  const isListed = (change: Observation): boolean =>
     recent.some(
-      ({ observation, recurs }) => recurs === one || (one.kind === observation.kind && overlapOf(one, observation) > 0),
+      ({ observation, recurs }) => recurs === change || (change.kind === observation.kind && overlapOf(change, observation) > 0),
     );
   return [
     ...recent,
-    ...lasting.filter((one) => !isListed(one)).map((observation): Found => ({ observation, target, isOfWeek: true })),
+    ...lasting.filter((change) => !isListed(change)).map((observation): Found => ({ observation, target, isOfWeek: true })),
   ];
 }
 
@@ -70,22 +72,24 @@ function isNotable(observation: Observation, target: Subject): boolean {
   );
 }
 
-function goesOn(observation: Observation): boolean {
-  return observation.kind === 'peak' && observation.isOngoing && lengthOf(observation) >= MIN_PEAK;
+function isOngoingPeak(observation: Observation): boolean {
+  return observation.kind === 'peak' && observation.isOngoing && lengthOf(observation) >= MIN_PEAK_SECONDS;
 }
 
 /** Full memory is ordinary for a guest, and so is work on its disks, but paging looks like both at once. */
 function mayBePaging(observation: Observation, day: readonly Point[]): boolean {
   const names = 'series' in observation ? [observation, ...observation.along].map(({ series }) => series.name) : [];
   if (!names.includes('diskread') || !names.includes('diskwrite')) return false;
-  return (samplesOf(day, 'guest', 'mem').at(-1)?.average ?? 0) >= FULL;
+  return (samplesOf(day, 'guest', 'mem').at(-1)?.average ?? 0) >= FULL_MEMORY_USAGE;
 }
 
 function isUsualPause(observation: Observation, week: readonly Point[]): boolean {
   if (observation.kind !== 'plateau') return false;
-  const isPause = (one: Change): boolean =>
-    one.kind === 'plateau' && one.ceiling === undefined && hasPausedBefore(one, samplesOf(week, 'guest', one.series.name));
-  return isPause(observation) && observation.along.every((one) => isPause(one) || !isNoticeableAlone(one));
+  const isPause = (change: Change): boolean =>
+    change.kind === 'plateau' &&
+    change.ceiling === undefined &&
+    hasPausedBefore(change, samplesOf(week, 'guest', change.series.name));
+  return isPause(observation) && observation.along.every((change) => isPause(change) || !isNoticeableAlone(change));
 }
 
 function isNoticeableAlone({ kind, isSevere }: Change): boolean {
@@ -93,7 +97,7 @@ function isNoticeableAlone({ kind, isSevere }: Change): boolean {
 }
 
 function isHeadingForProblem(climb: Extract<Observation, { kind: 'climb' }>, target: Subject): boolean {
-  if (climb.top < HIGH) return false;
+  if (climb.top < HIGH_USAGE) return false;
   if (climb.resets.length >= 2) return true;
   // In the hours after its start, a VM fills its memory with cache.
   const mayBeCache = target.kind === 'guest' && target.type === 'qemu' && lengthOf(climb.highest) < DAY;
@@ -115,11 +119,11 @@ function isNoticeable(change: Change, target: Subject): boolean {
   const isOwnWork = target.kind === 'guest' && stalls !== true;
   if (change.kind === 'rhythm') return !isOwnWork;
   if (change.kind !== 'peak') return true;
-  if (change.held < noticeable * HELD) return false;
-  return isOwnWork ? lengthOf(change) >= MIN_GUEST_PEAK : lengthOf(change) >= MIN_PEAK || change.alike > 0;
+  if (change.held < noticeable * MIN_HELD_SHARE) return false;
+  return isOwnWork ? lengthOf(change) >= MIN_GUEST_PEAK_SECONDS : lengthOf(change) >= MIN_PEAK_SECONDS || change.alike > 0;
 }
 
-function stillHolds(observation: Observation, all: readonly Observation[], day: readonly Point[]): boolean {
+function stillHolds(observation: Observation, weekObservations: readonly Observation[], day: readonly Point[]): boolean {
   const dayBegan = day[0]?.time ?? 0;
   switch (observation.kind) {
     case 'end':
@@ -128,7 +132,7 @@ function stillHolds(observation: Observation, all: readonly Observation[], day: 
       // The day's history shows a later one, and knows better whether it still goes on.
       return observation.from <= dayBegan + DAY / 2;
     case 'step': {
-      const later = all.filter((other) => other.kind === 'step' && other.from > observation.from);
+      const later = weekObservations.filter((other) => other.kind === 'step' && other.from > observation.from);
       return observation.to <= dayBegan && !later.some((step) => isSameSeries(step, observation));
     }
     case 'rhythm':
@@ -145,10 +149,10 @@ function isSameSeries(a: Observation, b: Observation): boolean {
 }
 
 /** Whether a guest had to wait during an observation of its node. A node that is merely full slows nobody. */
-export function slowedGuest(ofNode: Observation, ofGuest: readonly Point[]): boolean {
-  if (!('series' in ofNode)) return false;
-  const wasBusy = [ofNode, ...ofNode.along].some(({ isSevere, series }) => isSevere && series.fills !== true);
-  return wasBusy && during(intervalsOf(ofGuest), ofNode).some(({ point }) => isMeasured(point));
+export function slowedGuest(nodeObservation: Observation, guestPoints: readonly Point[]): boolean {
+  if (!('series' in nodeObservation)) return false;
+  const wasBusy = [nodeObservation, ...nodeObservation.along].some(({ isSevere, series }) => isSevere && series.fills !== true);
+  return wasBusy && during(intervalsOf(guestPoints), nodeObservation).some(({ point }) => isMeasured(point));
 }
 
 /**
@@ -169,18 +173,20 @@ export function isOrdinary({ observation, target, tasks = [] }: Explained, earli
     return tasks.some((task) => task.state === 'running' && isUsualBackup(task, earlier));
   }
   if (observation.kind !== 'peak' && observation.kind !== 'rhythm') return false;
-  if (observation.series.name === 'iowait' && observation.top >= STALLED) return false;
-  const [best] = tasks;
-  return best !== undefined && isUsualBackup(best, earlier);
+  if (observation.series.name === 'iowait' && observation.top >= STALLING_IO_DELAY) return false;
+  const [bestMatch] = tasks;
+  return bestMatch !== undefined && isUsualBackup(bestMatch, earlier);
 }
 
 function isUsualBackup(task: Task, tasks: readonly Task[]): boolean {
   if (!isTaskType(task, 'backup') || task.state === 'failed') return false;
   const { id, start = 0 } = task;
-  const before = tasks.filter((t) => t.type === task.type && t.id === id && hasSucceeded(t) && (t.start ?? 0) < start - DAY / 2);
+  const earlierRuns = tasks.filter(
+    (other) => other.type === task.type && other.id === id && hasSucceeded(other) && (other.start ?? 0) < start - DAY / 2,
+  );
   // Only a job's task names no guest. A single guest's first backup was somebody's idea.
-  if (before.length === 0) return id === undefined;
-  return durationOf(task) <= 2 * median(before.map(durationOf)) + MIN_PEAK;
+  if (earlierRuns.length === 0) return id === undefined;
+  return durationOf(task) <= 2 * median(earlierRuns.map(durationOf)) + MIN_PEAK_SECONDS;
 }
 
 function durationOf({ start = 0, end = start }: Task): number {

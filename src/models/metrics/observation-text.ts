@@ -25,7 +25,7 @@ import type { Peak } from './shape/peaks.ts';
 import type { Plateau } from './shape/plateaus.ts';
 import type { Rhythm } from './shape/rhythms.ts';
 
-const NAMES: Readonly<Record<string, string>> = {
+const SERIES_WORDS: Readonly<Record<string, string>> = {
   cpu: 'CPU',
   iowait: 'IO delay',
   pressurecpusome: 'CPU pressure',
@@ -44,16 +44,16 @@ const NAMES: Readonly<Record<string, string>> = {
   diskread: 'disk reads',
   diskwrite: 'disk writes',
 };
-const RATES = ['netin', 'netout', 'diskread', 'diskwrite'];
+const RATE_SERIES = ['netin', 'netout', 'diskread', 'diskwrite'];
 
-const MAX_ALONG = 3;
+const MAX_OTHER_SERIES = 3;
 
 function seriesWords(name: string): string {
-  return NAMES[name] ?? name;
+  return SERIES_WORDS[name] ?? name;
 }
 
 function levelText(name: string, level: number): string {
-  if (RATES.includes(name)) return formatRate(level);
+  if (RATE_SERIES.includes(name)) return formatRate(level);
   return name === 'loadavg' ? formatNumber(Number(level.toFixed(1))) : wholePercent(level);
 }
 
@@ -66,7 +66,7 @@ export function observationText(observation: Observation): string {
     if (observation.isFirst) return `the history has no measurements before ${minuteOf(observation.to)}`;
     return `nothing was recorded for ${formatDuration(lengthOf(observation))}`;
   }
-  const along = observation.along.slice(0, MAX_ALONG).map(alongText);
+  const along = observation.along.slice(0, MAX_OTHER_SERIES).map(alongText);
   return `${nameOf(observation)} ${shapeText(observation)}${along.length === 0 ? '' : `, with ${inSentence(along)}`}`;
 }
 
@@ -162,8 +162,8 @@ function rhythmText({ every, times, from, to }: Rhythm): string {
   // The history's ends may cut the first and the last time short.
   const typical = times[Math.floor(times.length / 2)] ?? { from, to };
   const days = Math.round((to - from) / DAY) + 1;
-  const often = times.length >= days ? `${times.length} days running` : `on ${times.length} of ${days} days`;
-  return `daily between ${clockOf(typical.from)} and ${clockOf(typical.to)}, ${often}`;
+  const frequency = times.length >= days ? `${times.length} days running` : `on ${times.length} of ${days} days`;
+  return `daily between ${clockOf(typical.from)} and ${clockOf(typical.to)}, ${frequency}`;
 }
 
 /** The time to the minute, such as `2026-11-29T02:00Z`. */
@@ -208,8 +208,10 @@ function explainedText({ observation, target, recurs, host }: Explained): string
 }
 
 /** The same, with the boot or start at which it began. */
-export function circumstancesText(one: Circumstances): string {
-  return one.beganAtStart ? `${explainedText(one)}; ${startText(one)}` : explainedText(one);
+export function circumstancesText(circumstances: Circumstances): string {
+  return circumstances.beganAtStart
+    ? `${explainedText(circumstances)}; ${startText(circumstances)}`
+    : explainedText(circumstances);
 }
 
 function startText({ target, observation }: Explained): string {
@@ -220,7 +222,7 @@ function startText({ target, observation }: Explained): string {
 /** Such as `at that time: backup (vzdump)`, or `within 3 h of that: qmstart 102` if the history is too coarse to tell. */
 export function tasksThenText(observation: Observation, tasks: readonly Task[]): string {
   const byTime = groupBy(tasks, (task) => (overlapsForSure(task, observation) ? 'at that time' : withinText(observation)));
-  return [...byTime].map(([when, some]) => `${when}: ${some.map(taskText).join('; ')}`).join('; ');
+  return [...byTime].map(([when, sameTime]) => `${when}: ${sameTime.map(taskText).join('; ')}`).join('; ');
 }
 
 /** The same for one task, under a heading that says "then". */
@@ -233,14 +235,14 @@ function withinText({ interval }: Observation): string {
 }
 
 /** For the headline of get_metrics. */
-export function leadClauses(one: Circumstances): readonly string[] {
-  const { observation, guests, beganAtStart, target, recurs } = one;
-  const task = leadingTask(one);
+export function leadClauses(circumstances: Circumstances): readonly string[] {
+  const { observation, guests, beganAtStart, target, recurs } = circumstances;
+  const task = leadingTask(circumstances);
   const isShortened = 'series' in observation;
   const what = observationText(isShortened ? { ...observation, along: [] } : observation);
   const parts = [observation.kind === 'rhythm' ? what : `at ${minuteOf(observation.from)}, ${what}`];
   if (recurs !== undefined) parts.push(`it peaks ${rhythmText(recurs)}`);
-  if (beganAtStart) parts.push(startText(one));
+  if (beganAtStart) parts.push(startText(circumstances));
   if (task !== undefined) parts.push(tasksThenText(observation, [task]));
   // Beside a task, it is no news that no guest rose.
   if (guests !== undefined && (guests.risen.length > 0 || task === undefined))

@@ -27,11 +27,11 @@ export interface Absence {
  */
 export async function readAbsences(
   call: Call,
-  away: readonly Storage[],
+  unavailable: readonly Storage[],
   { nodes }: Inventory,
 ): Promise<Reading<readonly Absence[]>> {
-  const places = away.flatMap(({ storage, nodes: homes }) => {
-    const node = homes.find((home) => isOnline(nodes, home));
+  const places = unavailable.flatMap(({ storage, nodes: storageNodes }) => {
+    const node = storageNodes.find((candidate) => isOnline(nodes, candidate));
     return node === undefined ? [] : [{ storage, node }];
   });
   const { results, gaps } = await fanOut(

@@ -39,7 +39,7 @@ export async function readCircumstances(
   const wantsWeek =
     target.kind !== 'storage' &&
     ['hour', 'day', 'month'].includes(timeframe) &&
-    observations.some((one) => one.kind === 'peak' || isLoad(one));
+    observations.some((observation) => observation.kind === 'peak' || isLoad(observation));
   const wantsHost = target.kind !== 'node' && observations.some(isGap);
   const { data, ...gaps } = await gather({
     tasks: readTasksAt(call, inventory, node, observations),
@@ -50,15 +50,15 @@ export async function readCircumstances(
     ),
   });
   const { tasks, week, host } = data;
-  const ofWeek: Week = { points: week ?? [], observations: observe(week ?? [], target.kind) };
+  const weekHistory: Week = { points: week ?? [], observations: observe(week ?? [], target.kind) };
   const explained = observations.map((observation) => ({
     ...withTasks({ observation, target }, tasks),
-    recurs: rhythmOf(observation, ofWeek.observations),
+    recurs: rhythmOf(observation, weekHistory.observations),
     host: isGap(observation) ? hostAt(host ?? [], observation) : undefined,
     beganAtStart: beganAt(observation, lastStartOf(target, inventory)),
   }));
   const oneOffsFirst = explained.toSorted((a, b) => Number(comesDaily(a)) - Number(comesDaily(b)));
-  const compared = await withGuests(call, inventory, history, ofWeek, oneOffsFirst);
+  const compared = await withGuests(call, inventory, history, weekHistory, oneOffsFirst);
   return withGaps(compared.data, gaps, compared);
 }
 
@@ -82,15 +82,15 @@ async function withGuests(
   inventory: Inventory,
   history: History,
   week: Week,
-  all: readonly Explained[],
+  entries: readonly Explained[],
 ): Promise<Reading<readonly Circumstances[]>> {
   const { target } = history;
-  if (target.kind === 'guest') return withGaps(all);
-  if (target.kind === 'node') return withBusyGuests(call, inventory, history, week, all);
-  const observations = all.map(({ observation }) => observation);
+  if (target.kind === 'guest') return withGaps(entries);
+  if (target.kind === 'node') return withBusyGuests(call, inventory, history, week, entries);
+  const observations = entries.map(({ observation }) => observation);
   const writers = await readWriters(call, inventory, target, history, observations);
   return withGaps(
-    all.map((one) => ({ ...one, guests: writers.data.get(one.observation) })),
+    entries.map((entry) => ({ ...entry, guests: writers.data.get(entry.observation) })),
     writers,
   );
 }
@@ -101,33 +101,34 @@ async function withBusyGuests(
   inventory: Inventory,
   history: History,
   week: Week,
-  all: readonly Explained[],
+  entries: readonly Explained[],
 ): Promise<Reading<readonly Circumstances[]>> {
-  const lead = all.find(isWorthComparing);
-  if (lead === undefined) return withGaps(all);
-  const usesWeek = week.points.length < history.points.length && shows(week, lead);
+  const lead = entries.find(isWorthComparing);
+  if (lead === undefined) return withGaps(entries);
+  const usesWeek = week.points.length < history.points.length && isVisibleInWeek(week, lead);
   const { timeframe, points } = usesWeek ? { timeframe: 'week' as const, points: week.points } : history;
-  const cf = needsMaximums(lead.observation, points) ? 'MAX' : 'AVERAGE';
-  const moves = await readMigrations(call, inventory, Math.min(...all.map(({ observation }) => observation.from)));
-  const wasThere = (guest: Guest, { observation }: Explained): boolean =>
-    nodeAt(guest, loadedAt(observation), moves.data) === history.target.node;
-  const guests = inventory.guests.filter((guest) => all.some((one) => wasThere(guest, one)));
-  const read = await readHistoriesOf(call, guests, { timeframe, cf, points: points.length });
-  const canCompare = (one: Explained): boolean =>
-    (!usesWeek || shows(week, one)) && (cf === 'MAX' || !needsMaximums(one.observation, points));
-  const compared = all.map((one) => {
-    const histories = read.data.filter(({ guest }) => wasThere(guest, one));
-    if (!isLoad(one.observation) || histories.length === 0 || !canCompare(one)) return one;
-    return { ...one, guests: { risen: busyGuestsOf(one.observation, histories), compared: histories.length } };
+  const consolidation = needsMaximums(lead.observation, points) ? 'MAX' : 'AVERAGE';
+  const migrations = await readMigrations(call, inventory, Math.min(...entries.map(({ observation }) => observation.from)));
+  const wasOnNode = (guest: Guest, { observation }: Explained): boolean =>
+    nodeAt(guest, loadedAt(observation), migrations.data) === history.target.node;
+  const guests = inventory.guests.filter((guest) => entries.some((entry) => wasOnNode(guest, entry)));
+  const guestHistories = await readHistoriesOf(call, guests, { timeframe, cf: consolidation, points: points.length });
+  const canCompare = (entry: Explained): boolean =>
+    (!usesWeek || isVisibleInWeek(week, entry)) && (consolidation === 'MAX' || !needsMaximums(entry.observation, points));
+  const compared = entries.map((entry) => {
+    const histories = guestHistories.data.filter(({ guest }) => wasOnNode(guest, entry));
+    if (!isLoad(entry.observation) || histories.length === 0 || !canCompare(entry)) return entry;
+    return { ...entry, guests: { risen: busyGuestsOf(entry.observation, histories), compared: histories.length } };
   });
-  return withGaps(compared, moves, read);
+  return withGaps(compared, migrations, guestHistories);
 }
 
-function shows(week: Week, { observation, recurs }: Explained): boolean {
+function isVisibleInWeek(week: Week, { observation, recurs }: Explained): boolean {
   if (observation.from >= (week.points.at(-1)?.time ?? 0)) return false;
   const atItsTime = during(week.observations, widened(observation, observation.interval));
   // A daily rhythm says nothing about one of minutes.
-  if (observation.kind === 'rhythm') return atItsTime.some((one) => one.kind === 'rhythm' && one.every === observation.every);
+  if (observation.kind === 'rhythm')
+    return atItsTime.some((other) => other.kind === 'rhythm' && other.every === observation.every);
   return recurs !== undefined || atItsTime.some(({ kind }) => kind === observation.kind);
 }
 

@@ -15,12 +15,12 @@ export async function readContainerOutlooks(
   containers: readonly Guest[],
 ): Promise<Reading<ReadonlyMap<number, Outlook>>> {
   const fullestFirst = containers.toSorted((a, b) => (shareOf(b.disk, b.maxDisk) ?? 0) - (shareOf(a.disk, a.maxDisk) ?? 0));
-  const asked = fullestFirst.slice(0, capFor(call, MAX_CONTAINER_HISTORIES));
-  const read = async ({ node, vmid, type, disk = 0, maxDisk = 0 }: Guest): Promise<Outlook> => {
+  const selected = fullestFirst.slice(0, capFor(call, MAX_CONTAINER_HISTORIES));
+  const readOutlook = async ({ node, vmid, type, disk = 0, maxDisk = 0 }: Guest): Promise<Outlook> => {
     const history = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'month');
     const points = history.flatMap(({ time, values }) => (values.has('disk') ? { time, used: values.get('disk') ?? 0 } : []));
     return { forecast: disk < maxDisk ? forecast(points, maxDisk, maxDisk - disk) : undefined };
   };
-  const { results, gaps } = await fanOut(call, asked, ({ node, vmid }) => ({ node, vmid }), read);
+  const { results, gaps } = await fanOut(call, selected, ({ node, vmid }) => ({ node, vmid }), readOutlook);
   return withGaps(new Map(results.map(({ item, data }) => [item.vmid, data])), gaps);
 }

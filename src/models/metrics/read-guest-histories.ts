@@ -9,7 +9,7 @@ import type { GuestHistory } from './busy-guests.ts';
 /** The budget of one call: a day of 9.x has 1,440 points, or half a megabyte, for each guest. */
 const MAX_GUESTS = 60;
 const MAX_POINTS = 30_000;
-const MAX_NAMED = 12;
+const MAX_NAMED_GUESTS = 12;
 
 export interface HistoryChoice {
   readonly timeframe: Timeframe;
@@ -30,17 +30,17 @@ export async function readHistoriesOf(
   { timeframe, cf, points }: HistoryChoice,
 ): Promise<Reading<readonly GuestHistory[]>> {
   const guests = candidates.filter(({ template }) => !template).sort(likeliestFirst);
-  const budget = Math.min(MAX_GUESTS, Math.floor(MAX_POINTS / points));
+  const maxGuests = Math.min(MAX_GUESTS, Math.floor(MAX_POINTS / points));
   const { data, ...gaps } = await gather({
-    read: eachGuest(call, guests.slice(0, budget), (_, { node, vmid, type }) =>
+    read: eachGuest(call, guests.slice(0, maxGuests), (_, { node, vmid, type }) =>
       readMetrics(call, { kind: 'guest', node, vmid, type }, timeframe, cf),
     ),
     coverage: guestCoverage(call),
   });
-  const left = [...data.read.left, ...guests.slice(budget)].map(({ vmid }) => vmid);
-  const why = `${left.length} of ${guests.length} guests weren't compared with the rise: ${shortList(left, MAX_NAMED)}`;
+  const skippedVmids = [...data.read.left, ...guests.slice(maxGuests)].map(({ vmid }) => vmid);
+  const why = `${skippedVmids.length} of ${guests.length} guests weren't compared with the rise: ${shortList(skippedVmids, MAX_NAMED_GUESTS)}`;
   const histories = data.read.results.map(({ item, data }) => ({ guest: item, points: data }));
-  return withGaps(histories, gaps, capGaps(left.length > 0, "some guests' usage", why));
+  return withGaps(histories, gaps, capGaps(skippedVmids.length > 0, "some guests' usage", why));
 }
 
 /** The same for the guests that are on a node now. */

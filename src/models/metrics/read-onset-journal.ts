@@ -35,17 +35,17 @@ export interface OnsetJournal {
 }
 
 /** A cause can be logged this long before its effect shows. */
-const LEAD_TIME = 15 * MINUTE;
+const LEAD_SECONDS = 15 * MINUTE;
 
 /** Whether the journal could add something. A mild peak of a guest's own, or one that a task or guest accounts for, is just work. */
-export function needsExplaining(one: Circumstances): boolean {
-  const { observation, target, guests } = one;
+export function needsExplaining(circumstances: Circumstances): boolean {
+  const { observation, target, guests } = circumstances;
   if (target.kind === 'storage') return false;
-  if (!('series' in observation)) return observation.isSevere && !isAccountedFor(one);
+  if (!('series' in observation)) return observation.isSevere && !isAccountedFor(circumstances);
   // What is logged every day isn't unusual, and a slow climb has no moment.
   if (observation.kind === 'climb' || (observation.kind === 'rhythm' && observation.every === DAY)) return false;
   if (observation.isSevere) return true;
-  return isLoad(observation) && guests?.risen.length === 0 && !isAccountedFor(one);
+  return isLoad(observation) && guests?.risen.length === 0 && !isAccountedFor(circumstances);
 }
 
 /** Its beginning and, for a gap, the boot that ends it. */
@@ -54,7 +54,7 @@ export function onsetOf(observation: Observation, now: number): Period {
   const firstHour = from + interval + HOUR;
   const end = kind === 'gap' ? Math.min(to + BOOT_TAKES, from + DAY) : firstHour;
   const isOverSooner = kind === 'peak' && to < end;
-  return { from: from - interval - LEAD_TIME, to: Math.min(isOverSooner ? to + MINUTE : end, Math.floor(now)) };
+  return { from: from - interval - LEAD_SECONDS, to: Math.min(isOverSooner ? to + MINUTE : end, Math.floor(now)) };
 }
 
 /** Undefined if the journal wasn't read. */
@@ -66,16 +66,16 @@ export async function readOnsetJournal(
   if (call.journal !== 'allowed') return NOT_ASKED;
   const { target, observation } = circumstances;
   const period = onsetOf(observation, call.now() / 1000);
-  const where = await readNodeAt(call, inventory, target, observation.from);
-  const node = where.data;
-  if (!isOnline(inventory.nodes, node)) return withGaps(undefined, where);
+  const location = await readNodeAt(call, inventory, target, observation.from);
+  const node = location.data;
+  if (!isOnline(inventory.nodes, node)) return withGaps(undefined, location);
   const digests = await readShortDigest(call, node, period);
   const [digest] = digests.data;
   // Without a journal, nothing rests on where the guest was.
   if (digest === undefined) return withGaps(undefined, digests);
   const isWhole = digest.isWhole && digest.from <= period.from;
   const lines = await readLines(call, inventory, digest, circumstances);
-  return withGaps({ node, period, isWhole, ...lines.data, boots: digest.boots }, where, digests, lines);
+  return withGaps({ node, period, isWhole, ...lines.data, boots: digest.boots }, location, digests, lines);
 }
 
 /** A migration resets a guest's uptime, so one that has run since then hasn't moved. */
@@ -83,8 +83,8 @@ async function readNodeAt(call: Call, inventory: Inventory, target: MetricsTarge
   if (target.kind !== 'guest') return withGaps(target.node);
   const uptime = inventory.guests.find(({ vmid }) => vmid === target.vmid)?.uptime ?? 0;
   if (inventory.readAt - uptime < time) return withGaps(target.node);
-  const moves = await readMigrations(call, inventory, time);
-  return withGaps(nodeAt(target, time, moves.data), moves);
+  const migrations = await readMigrations(call, inventory, time);
+  return withGaps(nodeAt(target, time, migrations.data), migrations);
 }
 
 /** A guest can be its node's victim, but not that of a storage that it doesn't use. */
@@ -96,16 +96,18 @@ async function readLines(
 ): Promise<Reading<Pick<OnsetJournal, 'lines' | 'chronic'>>> {
   if (target.kind !== 'guest') return withGaps({ lines: digest.news, chronic: problemLinesIn(digest.chronic) });
   const { node, vmid } = target;
-  const guest = inventory.guests.find((each) => each.vmid === vmid);
+  const guest = inventory.guests.find((candidate) => candidate.vmid === vmid);
   const needsConfig = guest !== undefined && digest.news.some(namesStorage);
-  const read = needsConfig ? await attempt({ node, vmid }, () => readGuestConfig(call, guest, { current: true })) : NOT_ASKED;
-  const config = read.data;
-  const { own, ofNode, chronic } = linesAboutGuest(digest, { vmid, config });
+  const configReading = needsConfig
+    ? await attempt({ node, vmid }, () => readGuestConfig(call, guest, { current: true }))
+    : NOT_ASKED;
+  const config = configReading.data;
+  const { own: guestLines, ofNode: nodeLines, chronic } = linesAboutGuest(digest, { vmid, config });
   // A bind mount, a backup or a move can reach a storage that the configuration doesn't name.
   const mayUseOthers = config === undefined || hostPaths(config).length > 0 || tasks === undefined || tasks.some(movesData);
-  const around = mayUseOthers ? ofNode : ofNode.filter((group) => !namesStorage(group));
-  const lines = [...new Set([...problemLinesIn(own), ...problemLinesIn(around), ...own])];
-  return withGaps({ lines, chronic }, deniedAsHidden(read, "the guest's configuration"));
+  const relevantNodeLines = mayUseOthers ? nodeLines : nodeLines.filter((group) => !namesStorage(group));
+  const lines = [...new Set([...problemLinesIn(guestLines), ...problemLinesIn(relevantNodeLines), ...guestLines])];
+  return withGaps({ lines, chronic }, deniedAsHidden(configReading, "the guest's configuration"));
 }
 
 function namesStorage({ example = '' }: LineGroup): boolean {
@@ -122,12 +124,12 @@ export function onsetJournalNotes(
   { node, period, isWhole, lines, boots }: OnsetJournal,
   target: MetricsTarget,
 ): readonly string[] {
-  const about = target.kind === 'guest' ? ' about this guest' : '';
+  const aboutGuest = target.kind === 'guest' ? ' about this guest' : '';
   const isQuiet = isWhole && lines.length === 0 && boots.length === 0;
   return [
     ...(node === target.node ? [] : [`The guest was on ${node} then, so the journal is that node's.`]),
     ...(isQuiet
-      ? [`The journal of ${node} has nothing unusual${about} from ${minuteOf(period.from)} to ${minuteOf(period.to)}.`]
+      ? [`The journal of ${node} has nothing unusual${aboutGuest} from ${minuteOf(period.from)} to ${minuteOf(period.to)}.`]
       : []),
   ];
 }

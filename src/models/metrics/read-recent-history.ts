@@ -19,7 +19,7 @@ import { readTasksAt } from './read-tasks-at.ts';
 
 const MAX_LINES = 2;
 /** How far back earlier backups are looked for, to know how long one takes. */
-const USUAL_DAYS = 8 * DAY;
+const BACKUP_LOOKBACK_SECONDS = 8 * DAY;
 
 /**
  * Reads what is worth saying of a node's last day and week. Costs two requests, and one for the tasks if something stands out.
@@ -60,19 +60,21 @@ export async function readGuestHistory(
   const stoppedLately = guest.status === 'stopped' && day.slice(-1).some(isMeasured);
   const hour = stoppedLately ? await readPoints(call, target, 'hour') : withGaps([]);
   const lateEnd = observe(hour.data, 'guest').filter(({ kind }) => kind === 'end');
-  const own = [...lateEnd.map((observation) => ({ observation, target })), ...notableIn(target, day, week, now)];
-  const shared = notableIn(host, hostDay, [])
+  const guestObservations = [...lateEnd.map((observation) => ({ observation, target })), ...notableIn(target, day, week, now)];
+  const hostObservations = notableIn(host, hostDay, [])
     .filter(({ observation }) => slowedGuest(observation, day))
-    .map((found) => ({ ...found, isOfHost: true as const }));
+    .map((candidate) => ({ ...candidate, isOfHost: true as const }));
 
   // A mild change of its own mustn't push out its node's trouble.
-  const found = [...own, ...shared].sort((a, b) => Number(b.observation.isSevere) - Number(a.observation.isSevere));
-  const notable = await readNotable(call, inventory, node, found);
+  const candidates = [...guestObservations, ...hostObservations].sort(
+    (a, b) => Number(b.observation.isSevere) - Number(a.observation.isSevere),
+  );
+  const notable = await readNotable(call, inventory, node, candidates);
   const lines = await withoutTimesElsewhere(call, inventory, guest, notable.data.slice(0, MAX_LINES));
-  const hosted = await Promise.all(lines.data.map((line) => (seesHost ? withHost(call, line) : withGaps(line))));
+  const withHostState = await Promise.all(lines.data.map((line) => (seesHost ? withHost(call, line) : withGaps(line))));
   return withGaps(
-    hosted.map(({ data }) => data),
-    ...[gaps, hour, notable, lines, ...hosted],
+    withHostState.map(({ data }) => data),
+    ...[gaps, hour, notable, lines, ...withHostState],
   );
 }
 
@@ -106,14 +108,14 @@ async function readNotable(
   call: Call,
   inventory: Inventory,
   node: string,
-  found: readonly Found[],
+  candidates: readonly Found[],
 ): Promise<Reading<readonly Explained[]>> {
-  const observations = found.map(({ observation }) => observation);
-  const read = await readTasksAt(call, inventory, node, observations, USUAL_DAYS);
-  const explained = found.map((one) => withTasks(one, read.data));
+  const observations = candidates.map(({ observation }) => observation);
+  const taskList = await readTasksAt(call, inventory, node, observations, BACKUP_LOOKBACK_SECONDS);
+  const explained = candidates.map((candidate) => withTasks(candidate, taskList.data));
   return withGaps(
-    explained.filter((one) => !isOrdinary(one, read.data?.tasks ?? [])),
-    read,
+    explained.filter((candidate) => !isOrdinary(candidate, taskList.data?.tasks ?? [])),
+    taskList,
   );
 }
 
@@ -124,22 +126,24 @@ async function withoutTimesElsewhere(
   guest: Guest,
   lines: readonly Explained[],
 ): Promise<Reading<readonly Explained[]>> {
-  const gaps = lines.filter(({ observation, tasks }) => isGap(observation) && tasks !== undefined);
-  const ofHost = lines.filter(({ isOfHost }) => isOfHost);
-  const doubtful = [...gaps, ...ofHost];
+  const gapLines = lines.filter(({ observation, tasks }) => isGap(observation) && tasks !== undefined);
+  const hostLines = lines.filter(({ isOfHost }) => isOfHost);
+  const doubtful = [...gapLines, ...hostLines];
   if (doubtful.length === 0 || inventory.nodes.length === 1) return withGaps(lines);
   const since = Math.min(...doubtful.map(({ observation }) => observation.from)) - DAY;
-  const read = await attemptReading(() => readTasks(call, inventory, { vmid: guest.vmid, completeSince: since, perNode: 50 }));
-  const tasks = read.data?.tasks ?? [];
-  const stopped = gaps.filter(({ observation, target }) => tasksAt(observation, target, tasks).some(stopsGuest));
-  const away = ofHost.filter(({ observation }) => nodeAt(guest, observation.to, tasks) !== guest.node);
-  const kept = lines.filter((line) => !stopped.includes(line) && !away.includes(line));
-  const onItsNode = (line: Explained): Explained => ({
+  const taskList = await attemptReading(() =>
+    readTasks(call, inventory, { vmid: guest.vmid, completeSince: since, perNode: 50 }),
+  );
+  const tasks = taskList.data?.tasks ?? [];
+  const stoppedByTask = gapLines.filter(({ observation, target }) => tasksAt(observation, target, tasks).some(stopsGuest));
+  const whileElsewhere = hostLines.filter(({ observation }) => nodeAt(guest, observation.to, tasks) !== guest.node);
+  const kept = lines.filter((line) => !stoppedByTask.includes(line) && !whileElsewhere.includes(line));
+  const withNodeAtTheTime = (line: Explained): Explained => ({
     ...line,
     target: { ...line.target, node: nodeAt(guest, line.observation.from, tasks) },
   });
   return withGaps(
-    kept.map((line) => (gaps.includes(line) ? onItsNode(line) : line)),
-    read,
+    kept.map((line) => (gapLines.includes(line) ? withNodeAtTheTime(line) : line)),
+    taskList,
   );
 }

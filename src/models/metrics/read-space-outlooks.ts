@@ -20,12 +20,12 @@ export async function readSpaceOutlooks(
   inventory: Inventory,
 ): Promise<Reading<readonly StorageForecast[]>> {
   const histories = await readStorageHistories(call, storages, inventory);
-  const unused = new Map(storages.map((s) => [s, (s.total ?? 0) - (s.used ?? 0)]));
-  const tight = forecastStorages(histories.data, unused)
+  const unusedBytes = new Map(storages.map((storage) => [storage, (storage.total ?? 0) - (storage.used ?? 0)]));
+  const atRisk = forecastStorages(histories.data, unusedBytes)
     .filter(
       ({ storage, forecast }) => forecast?.trend === 'growing' || (shareOf(storage.used, storage.total) ?? 0) >= NEARLY_FULL,
     )
     .map(({ storage }) => storage);
-  const space = await readFreeSpace(call, tight, inventory);
+  const space = await readFreeSpace(call, atRisk, inventory);
   return withGaps(forecastStorages(histories.data, space.data.free), space, histories);
 }

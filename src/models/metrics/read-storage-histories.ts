@@ -28,21 +28,24 @@ export async function readStorageHistories(
   const online = new Set(onlineNodes(inventory));
   const measured = storages
     .flatMap((storage) => {
-      const node = storage.nodes.find((n) => online.has(n) && !storage.unreachableFrom.includes(n));
+      const node = storage.nodes.find((candidate) => online.has(candidate) && !storage.unreachableFrom.includes(candidate));
       const { used, total } = storage;
-      const known = storage.state === 'available' && used !== undefined && total !== undefined;
-      return known && node !== undefined ? [{ storage, node, share: used / total }] : [];
+      const isMeasured = storage.state === 'available' && used !== undefined && total !== undefined;
+      return isMeasured && node !== undefined ? [{ storage, node, share: used / total }] : [];
     })
     .sort((a, b) => b.share - a.share);
-  const asked = measured.slice(0, capFor(call, MAX_HISTORIES));
-  const out = await fanOut(
+  const selected = measured.slice(0, capFor(call, MAX_HISTORIES));
+  const histories = await fanOut(
     call,
-    asked,
+    selected,
     ({ node, storage }) => ({ node, storage: storage.storage }),
     ({ node, storage }) => readMetrics(call, { kind: 'storage', node, storage: storage.storage }, 'month'),
   );
-  const found = new Map(out.results.map((r) => [r.item.storage, r.data]));
+  const pointsByStorage = new Map(histories.results.map((result) => [result.item.storage, result.data]));
   const why = `history was read only for the ${MAX_HISTORIES} fullest of ${measured.length} storages`;
-  const left = capGaps(measured.length > asked.length, 'the other storages', why);
-  return { data: storages.map((storage) => ({ storage, points: found.get(storage) })), ...mergeGaps(out.gaps, left) };
+  const limitGaps = capGaps(measured.length > selected.length, 'the other storages', why);
+  return {
+    data: storages.map((storage) => ({ storage, points: pointsByStorage.get(storage) })),
+    ...mergeGaps(histories.gaps, limitGaps),
+  };
 }

@@ -11,27 +11,33 @@ const MAX_TASKS = 1_000;
 /**
  * Reads a node's tasks around some observations, in one request. Sends none if they have no time, or the node is offline.
  *
- * @param before how many seconds of earlier tasks to include
+ * @param lookbackSeconds how many seconds of earlier tasks to include
  */
 export async function readTasksAt(
   call: Call,
   inventory: Inventory,
   node: string,
   observations: readonly Observation[],
-  before = HOUR,
+  lookbackSeconds = HOUR,
 ): Promise<Reading<TasksAt | undefined>> {
-  const moments = observations.flatMap((one) => momentsOf(one).map(({ from, to }) => ({ from: from - one.interval, to })));
+  const moments = observations.flatMap((observation) =>
+    momentsOf(observation).map(({ from, to }) => ({ from: from - observation.interval, to })),
+  );
   if (moments.length === 0 || !isOnline(inventory.nodes, node)) return NOT_ASKED;
-  const first = Math.min(...moments.map(({ from }) => from));
-  const since = first - before;
+  const firstMoment = Math.min(...moments.map(({ from }) => from));
+  const since = firstMoment - lookbackSeconds;
   const until = Math.max(...moments.map(({ to }) => to)) + HOUR;
-  const query = { node, since, until, completeSince: first, perNode: MAX_TASKS };
+  const query = { node, since, until, completeSince: firstMoment, perNode: MAX_TASKS };
   const { data, ...gaps } = await attemptReading(() => readTasks(call, inventory, query));
   if (data === undefined || data.answered === 0) return withGaps(undefined, gaps);
-  const oldest = data.tasks.at(-1)?.start ?? Number.POSITIVE_INFINITY;
-  const listedSince = data.more ? oldest : (data.keptSince.get(node) ?? 0);
-  const cut = capGaps(data.more && oldest > first, 'older tasks', `only the newest ${MAX_TASKS} tasks of ${node} were read`);
+  const oldestStart = data.tasks.at(-1)?.start ?? Number.POSITIVE_INFINITY;
+  const listedSince = data.more ? oldestStart : (data.keptSince.get(node) ?? 0);
+  const limitGaps = capGaps(
+    data.more && oldestStart > firstMoment,
+    'older tasks',
+    `only the newest ${MAX_TASKS} tasks of ${node} were read`,
+  );
   const completeSince =
     gaps.hidden.length + gaps.problems.length === 0 && gaps.coverage !== 'unknown' ? listedSince : Number.POSITIVE_INFINITY;
-  return withGaps({ tasks: data.tasks, completeSince }, gaps, cut);
+  return withGaps({ tasks: data.tasks, completeSince }, gaps, limitGaps);
 }

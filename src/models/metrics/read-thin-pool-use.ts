@@ -23,25 +23,27 @@ export async function readThinPoolUse(
   call: Call,
   inventory: Inventory,
   definitions: readonly StorageDefinition[],
-  only: string | undefined,
+  onlyNode: string | undefined,
 ): Promise<Reading<readonly ThinPoolUse[]>> {
-  const thin = definitions.filter((d) => d.plugin === 'lvmthin' && d.enabled);
-  const online = onlineNodes(inventory).filter((node) => only === undefined || node === only);
-  const nodes = online.filter((node) => thin.some((d) => d.nodes.length === 0 || d.nodes.includes(node)));
+  const thinStorages = definitions.filter((definition) => definition.plugin === 'lvmthin' && definition.enabled);
+  const online = onlineNodes(inventory).filter((node) => onlyNode === undefined || node === onlyNode);
+  const nodes = online.filter((node) =>
+    thinStorages.some((definition) => definition.nodes.length === 0 || definition.nodes.includes(node)),
+  );
   if (nodes.length === 0) return { data: [], ...NO_GAPS };
   if (!(await call.rights.has('Sys.Audit', '/'))) {
     const hidden = [{ what: 'thin pools and their metadata', privilege: 'Sys.Audit', path: '/' }];
     return withGaps([], hiddenGaps(hidden));
   }
-  const disks = await call.rights.canSeeAll({
+  const diskAccess = await call.rights.canSeeAll({
     privilege: 'VM.Config.Disk',
     under: '/vms',
     what: 'provisioned size of guest disks in thin pools',
   });
-  const seesDisks = disks.coverage === 'complete';
+  const seesDisks = diskAccess.coverage === 'complete';
   const pools = await eachNode(call, nodes, readThinPools);
   const items = pools.results.flatMap(({ item: node, data }) =>
-    data.map((pool) => ({ node, pool, on: storagesOn(pool, node, thin) })),
+    data.map((pool) => ({ node, pool, on: storagesOn(pool, node, thinStorages) })),
   );
   const promised = seesDisks
     ? await fanOut(
@@ -57,15 +59,20 @@ export async function readThinPoolUse(
     return { ...pool, node, storages: on, provisioned: known ? provisionedSize(lists.flat()) : undefined };
   });
   // Mention that some volumes are hidden from the token, but don't mark the whole answer as incomplete.
-  const unseen: Gaps = { ...NO_GAPS, hidden: disks.hidden };
+  const unseen: Gaps = { ...NO_GAPS, hidden: diskAccess.hidden };
   return { data, ...mergeGaps(pools.gaps, promised?.gaps ?? NO_GAPS, seesDisks ? NO_GAPS : unseen) };
 }
 
 /** The enabled storages that keep their volumes in a node's thin pool. */
 export function storagesOn(pool: ThinPool, node: string, definitions: readonly StorageDefinition[]): readonly string[] {
   return definitions
-    .filter((d) => d.enabled && `${d.vgname}/${d.thinpool}` === pool.name && (d.nodes.length === 0 || d.nodes.includes(node)))
-    .map((d) => d.storage);
+    .filter(
+      (definition) =>
+        definition.enabled &&
+        `${definition.vgname}/${definition.thinpool}` === pool.name &&
+        (definition.nodes.length === 0 || definition.nodes.includes(node)),
+    )
+    .map((definition) => definition.storage);
 }
 
 /** The total size of a thin pool's volumes. Storages that share a pool each list all of them, so each name counts once. */

@@ -15,7 +15,7 @@ import { type Growth, growthOf, writersOf } from './writers.ts';
 
 type StorageTarget = Extract<MetricsTarget, { kind: 'storage' }>;
 
-const WRITTEN: readonly DiskKind[] = ['disk', 'root', 'mount'];
+const WRITABLE_DISK_KINDS: readonly DiskKind[] = ['disk', 'root', 'mount'];
 /** The budget of one call, beside that for the histories. */
 const MAX_CONFIGS = 12;
 /** The week of 9.x has a quarter of the day's points, so more guests fit the budget. It shows a growth that lasts this long. */
@@ -41,17 +41,17 @@ export async function readWriters(
   const guests = guestsWithAccess(inventory, target);
   if (rises.length === 0 || guests.length === 0) return withGaps(new Map());
   const growths = rises.map(({ growth }) => growth);
-  const histories = await readHistoriesOf(call, guests, choiceFor(growths, timeframe, points.length));
+  const histories = await readHistoriesOf(call, guests, chooseHistory(growths, timeframe, points.length));
   if (histories.data.length === 0) return withGaps(new Map(), histories);
-  const found = rises.map(({ observation, growth }) => ({ observation, writers: writersOf(growth, histories.data) }));
-  const suspects = new Set(found.flatMap(({ writers }) => writers.map(({ guest }) => guest)));
-  const users = await readUsersOf(call, target.storage, [...suspects]);
-  const compared = found.flatMap(({ observation, writers }): [Observation, Compared][] => {
-    const risen = writers.filter(({ guest }) => users.data.get(guest) === true).slice(0, MAX_BUSY_GUESTS);
-    const isOpen = risen.length === 0 && writers.some(({ guest }) => !users.data.has(guest));
-    return isOpen ? [] : [[observation, { risen, compared: histories.data.length }]];
+  const writersByRise = rises.map(({ observation, growth }) => ({ observation, writers: writersOf(growth, histories.data) }));
+  const suspects = new Set(writersByRise.flatMap(({ writers }) => writers.map(({ guest }) => guest)));
+  const usesStorage = await readStorageUse(call, target.storage, [...suspects]);
+  const compared = writersByRise.flatMap(({ observation, writers }): [Observation, Compared][] => {
+    const risen = writers.filter(({ guest }) => usesStorage.data.get(guest) === true).slice(0, MAX_BUSY_GUESTS);
+    const isUndecided = risen.length === 0 && writers.some(({ guest }) => !usesStorage.data.has(guest));
+    return isUndecided ? [] : [[observation, { risen, compared: histories.data.length }]];
   });
-  return withGaps(new Map(compared), histories, users);
+  return withGaps(new Map(compared), histories, usesStorage);
 }
 
 function guestsWithAccess({ storages, guests }: Inventory, target: StorageTarget): readonly Guest[] {
@@ -62,19 +62,25 @@ function guestsWithAccess({ storages, guests }: Inventory, target: StorageTarget
   return guests.filter(({ node }) => nodes.includes(node));
 }
 
-function choiceFor(growths: readonly Growth[], timeframe: Timeframe, points: number): HistoryChoice {
+function chooseHistory(growths: readonly Growth[], timeframe: Timeframe, points: number): HistoryChoice {
   const usesWeek = timeframe === 'day' && points > WEEK.points && growths.every((growth) => lengthOf(growth) >= WEEK.shows);
   return usesWeek ? { timeframe: 'week', cf: 'AVERAGE', points: WEEK.points } : { timeframe, cf: 'AVERAGE', points };
 }
 
 /** Whether guests have a disk on a storage. Those whose configuration wasn't read are left out. */
-async function readUsersOf(call: Call, storage: string, guests: readonly Guest[]): Promise<Reading<ReadonlyMap<Guest, boolean>>> {
-  const out = await eachGuest(call, guests.slice(0, MAX_CONFIGS), (_, guest) => readGuestConfig(call, guest, { current: true }));
-  const users = out.results.map(({ item, data }): [Guest, boolean] => [
+async function readStorageUse(
+  call: Call,
+  storage: string,
+  guests: readonly Guest[],
+): Promise<Reading<ReadonlyMap<Guest, boolean>>> {
+  const configs = await eachGuest(call, guests.slice(0, MAX_CONFIGS), (_, guest) =>
+    readGuestConfig(call, guest, { current: true }),
+  );
+  const usesStorage = configs.results.map(({ item, data }): [Guest, boolean] => [
     item,
-    data.disks.some((disk) => disk.storage === storage && WRITTEN.includes(disk.kind)),
+    data.disks.some((disk) => disk.storage === storage && WRITABLE_DISK_KINDS.includes(disk.kind)),
   ]);
-  const left = [...out.left, ...guests.slice(MAX_CONFIGS)].map(({ vmid }) => vmid);
-  const why = `more guests wrote then, but weren't checked for disks on ${storage}: ${shortList(left, MAX_CONFIGS)}`;
-  return withGaps(new Map(users), out.gaps, capGaps(left.length > 0, 'other writers', why));
+  const skippedVmids = [...configs.left, ...guests.slice(MAX_CONFIGS)].map(({ vmid }) => vmid);
+  const why = `more guests wrote then, but weren't checked for disks on ${storage}: ${shortList(skippedVmids, MAX_CONFIGS)}`;
+  return withGaps(new Map(usesStorage), configs.gaps, capGaps(skippedVmids.length > 0, 'other writers', why));
 }

@@ -13,16 +13,16 @@ export interface SizeChange {
 }
 
 /** Sizes on ZFS drift as the pool fills, so only a step of this share between two samples counts. */
-const STEP = 0.2;
+const MIN_STEP_SHARE = 0.2;
 
 /** Finds the most recent sudden change in a storage's history. */
 export function lastSizeChange(points: readonly Point[]): SizeChange | undefined {
   const samples = points.filter((point) => totalAt(point) > 0);
-  const at = samples.findLastIndex((point, index) => isStep(totalAt(samples[index - 1] ?? point), totalAt(point)));
+  const stepIndex = samples.findLastIndex((point, index) => isStep(totalAt(samples[index - 1] ?? point), totalAt(point)));
   // The sample in which it happened is an average of both sizes, so look on either side of it.
-  const before = samples[at - 2] ?? samples[at - 1];
-  const after = samples[at + 1] ?? samples[at];
-  const time = samples[at]?.time;
+  const before = samples[stepIndex - 2] ?? samples[stepIndex - 1];
+  const after = samples[stepIndex + 1] ?? samples[stepIndex];
+  const time = samples[stepIndex]?.time;
   if (before === undefined || after === undefined || time === undefined) return undefined;
   if (!isStep(totalAt(before), totalAt(after))) return undefined;
   return { time, before: totalAt(before), after: totalAt(after), replaced: isStep(usedAt(before), usedAt(after)) };
@@ -38,7 +38,7 @@ export function sinceReplaced(points: readonly Point[]): readonly Point[] {
 }
 
 function isStep(a: number, b: number): boolean {
-  return Math.abs(a - b) > Math.max(a, b) * STEP;
+  return Math.abs(a - b) > Math.max(a, b) * MIN_STEP_SHARE;
 }
 
 /** For example, `its size fell from 1.8 TiB to 93.9 GiB by 2026-11-27`. */

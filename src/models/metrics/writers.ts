@@ -17,11 +17,11 @@ const MIN_SHARE = 0.1;
 export function growthOf(observation: Observation, points: readonly Point[]): Growth | undefined {
   if (!['step', 'climb', 'peak'].includes(observation.kind)) return undefined;
   const rise = observation.kind === 'climb' ? observation.highest : observation;
-  const around = during(intervalsOf(points), widened(rise, observation.interval));
-  const used = around.flatMap(({ point }) => point.values.get('used') ?? []);
-  const bytes = Math.max(...used) - (used[0] ?? 0);
+  const intervals = during(intervalsOf(points), widened(rise, observation.interval));
+  const usedBytes = intervals.flatMap(({ point }) => point.values.get('used') ?? []);
+  const bytes = Math.max(...usedBytes) - (usedBytes[0] ?? 0);
   const hasFallen = observation.kind === 'step' && observation.after < observation.before;
-  return bytes > 0 && !hasFallen ? { ...periodOf(around), bytes } : undefined;
+  return bytes > 0 && !hasFallen ? { ...periodOf(intervals), bytes } : undefined;
 }
 
 /** The guests that wrote more than they usually do, the most first. A guest's history sums all of its disks. */
@@ -31,13 +31,13 @@ export function writersOf(growth: Growth, histories: readonly GuestHistory[]): r
       const average = point.values.get('diskwrite') ?? 0;
       return { from, to, average, highest: average };
     });
-    const then = during(samples, growth);
-    const others = samples.filter((sample) => !then.includes(sample)).map(({ average }) => average);
-    const level = meanOf(then);
-    const writer: BusyGuest = { guest, series: 'diskwrite', level, usual: others.length === 0 ? level : median(others) };
+    const growthSamples = during(samples, growth);
+    const otherRates = samples.filter((sample) => !growthSamples.includes(sample)).map(({ average }) => average);
+    const level = meanOf(growthSamples);
+    const writer: BusyGuest = { guest, series: 'diskwrite', level, usual: otherRates.length === 0 ? level : median(otherRates) };
     // If the growth fills the history, so does the writing behind it.
-    const rate = others.length < then.length / 4 ? level : gainOf(writer);
-    const bytes = rate * lengthOf(periodOf(then));
+    const rate = otherRates.length < growthSamples.length / 4 ? level : gainOf(writer);
+    const bytes = rate * lengthOf(periodOf(growthSamples));
     return bytes >= growth.bytes * MIN_SHARE ? [{ writer, bytes }] : [];
   });
   return writers.sort((a, b) => b.bytes - a.bytes).map(({ writer }) => writer);

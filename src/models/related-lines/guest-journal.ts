@@ -28,37 +28,39 @@ export interface GuestPast {
   readonly isDueAtBoot: boolean;
 }
 
-export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPast) {
+export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPast) {
   const { guest, since, tasks } = past;
-  const own = complaintsIn(about.own).filter(({ last }) => last > since);
+  const guestComplaints = complaintsIn(lines.own).filter(({ last }) => last > since);
   // What every day has concerns a guest only if it is in trouble.
-  const below = complaintsIn(about.below).filter(({ category }) => category !== 'chronic' || past.problemTimes.length > 0);
+  const dependencyComplaints = complaintsIn(lines.below).filter(
+    ({ category }) => category !== 'chronic' || past.problemTimes.length > 0,
+  );
   const stoppedAt = digest.guestStops.get(guest.vmid);
   const change = digest.settingChanges.get(guest.vmid);
   const boot = digest.boots.at(-1);
 
-  const onsets = own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
-  const times = [...past.problemTimes, ...timeOfStop(stoppedAt, past), ...onsets];
-  const then = linesAtTheTime(about.ofNode, times).filter((group) => !echoes(group, tasks));
-  const ofAnyVm = guest.type === 'qemu' ? about.ofNode.filter(isOfUnknownVm) : [];
-  const ofAnyVmThen = ofAnyVm.filter((group) => times.some((time) => cameIn(group, time)));
-  const ofBoot = boot === undefined ? [] : linesOfBootThatHoldsIt(digest, boot.time, past);
-  const ofNode = distinctLines([...own, ...below, ...ofBoot, ...then, ...ofAnyVmThen]).filter(
-    (group) => ![...own, ...below].includes(group),
+  const errorOnsets = guestComplaints.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
+  const problemTimes = [...past.problemTimes, ...unexpectedStopPeriods(stoppedAt, past), ...errorOnsets];
+  const then = linesAtTheTime(lines.ofNode, problemTimes).filter((group) => !echoes(group, tasks));
+  const ofAnyVm = guest.type === 'qemu' ? lines.ofNode.filter(isOfUnknownVm) : [];
+  const ofAnyVmThen = ofAnyVm.filter((group) => problemTimes.some((time) => cameIn(group, time)));
+  const bootLines = boot === undefined ? [] : linesOfBlockingBoot(digest, boot.time, past);
+  const nodeLines = distinctLines([...guestComplaints, ...dependencyComplaints, ...bootLines, ...then, ...ofAnyVmThen]).filter(
+    (group) => ![...guestComplaints, ...dependencyComplaints].includes(group),
   );
   return {
     /** The complaints about the guest itself, its storages and the devices that it was given, without its tasks' statuses. */
-    own: own.filter((group) => !echoes(group, tasks)),
+    own: guestComplaints.filter((group) => !echoes(group, tasks)),
     /** The complaints about the pools, disks and links under those. */
-    below,
+    below: dependencyComplaints,
     /** What went wrong in the boot since which it hasn't started. These lines name nothing of the guest. */
-    ofBoot: ofNode.filter((group) => ofBoot.includes(group)),
+    ofBoot: nodeLines.filter((group) => bootLines.includes(group)),
     /** What its node logged while the guest was in trouble. These lines name nothing of the guest, and needn't be the cause. */
-    nearby: ofNode.filter((group) => !ofBoot.includes(group)),
+    nearby: nodeLines.filter((group) => !bootLines.includes(group)),
     /** The complaints that ordinary days have too. */
-    chronic: about.chronic.filter(({ last }) => last > since),
+    chronic: lines.chronic.filter(({ last }) => last > since),
     /** The last line that itself says that the guest was killed or crashed. */
-    end: own.filter((group) => endsIt(group, guest)).toSorted((a, b) => b.last - a.last)[0],
+    end: guestComplaints.filter((group) => showsGuestDied(group, guest)).toSorted((a, b) => b.last - a.last)[0],
     settingChange: change !== undefined && change.time > since ? change : undefined,
     /** Its node's last boot, if no shutdown came before it. */
     crash: boot?.after === 'abrupt' ? boot : undefined,
@@ -70,17 +72,17 @@ export function isSymptom({ level, isOfTask, isOld }: LineGroup): boolean {
   return !isOfTask && (isOld === true ? level === 'error' : level !== 'info');
 }
 
-function timeOfStop(stoppedAt: number | undefined, { isUnasked }: GuestPast): readonly Period[] {
+function unexpectedStopPeriods(stoppedAt: number | undefined, { isUnasked }: GuestPast): readonly Period[] {
   return isUnasked && stoppedAt !== undefined ? [{ from: stoppedAt - BEFORE_STOP_SECONDS, to: stoppedAt }] : [];
 }
 
-function linesOfBootThatHoldsIt(digest: Digest, boot: number, { guest, tasks, isDueAtBoot }: GuestPast): readonly LineGroup[] {
+function linesOfBlockingBoot(digest: Digest, boot: number, { guest, tasks, isDueAtBoot }: GuestPast): readonly LineGroup[] {
   const starts = guest.status === 'stopped' ? failedStartsSince(boot, tasks) : undefined;
   if (starts === undefined) return [];
   return starts.length > 0 || isDueAtBoot ? linesOfBoot(digest, boot, starts) : [];
 }
 
 /** A VM is one process. A container outlives the loss of one of its own. */
-function endsIt(group: LineGroup, { vmid, type }: GuestPast['guest']): boolean {
+function showsGuestDied(group: LineGroup, { vmid, type }: GuestPast['guest']): boolean {
   return type === 'qemu' && group.vmids.includes(vmid) && faultTypeOf(group)?.course === 'fatal';
 }

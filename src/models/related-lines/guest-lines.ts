@@ -35,13 +35,13 @@ export interface LoggedGuest extends Omit<HostNames, 'usbPorts'> {
 export type GuestLines = Readonly<ReturnType<typeof linesAboutGuest>>;
 
 export function linesAboutGuest(digest: Digest, guest: LoggedGuest) {
-  const relationOf = judgeOf(guest, { ...guest, usbPorts: digest.usbPorts });
+  const relationOf = createClassifier(guest, { ...guest, usbPorts: digest.usbPorts });
   const linesThatAre = (relation: Relation) => digest.linesAbout((group) => relationOf(group) === relation);
   const { news, chronic } = linesThatAre('own');
-  const named = news.map((group) => (isOfProcess(group, guest) ? { ...group, vmids: [guest.vmid] } : group));
+  const guestLines = news.map((group) => (isOfProcess(group, guest) ? { ...group, vmids: [guest.vmid] } : group));
   return {
     /** The news about the guest itself, its storages and the devices that it was given. */
-    own: [...new Set([...problemLinesIn(named), ...named])],
+    own: [...new Set([...problemLinesIn(guestLines), ...guestLines])],
     /** The news about what those stand on. */
     below: linesThatAre('below').news,
     /** The rest of the node's news, without that of other guests, of tasks and of requests. */
@@ -53,28 +53,28 @@ export function linesAboutGuest(digest: Digest, guest: LoggedGuest) {
 
 type Relation = 'own' | 'below' | 'node' | 'other';
 
-function judgeOf(guest: LoggedGuest, host: HostNames): (group: LineGroup) => Relation {
+function createClassifier(guest: LoggedGuest, host: HostNames): (group: LineGroup) => Relation {
   const { vmid, config, addresses = [], needs = [], links = [] } = guest;
-  const identity = anyOf(identityPatterns(config));
-  const address = anyOf(addressPatterns(config, addresses));
-  const used = anyOf(config === undefined ? [] : usedPatterns(config, host));
-  const below = anyOf([...needs.flatMap((need) => needPatterns(need, host)), ...links.map(exactly)]);
+  const identityPattern = anyOf(identityPatterns(config));
+  const addressPattern = anyOf(addressPatterns(config, addresses));
+  const resourcePattern = anyOf(config === undefined ? [] : usedPatterns(config, host));
+  const dependencyPattern = anyOf([...needs.flatMap((need) => needPatterns(need, host)), ...links.map(exactly)]);
   return (group) => {
     // A long example has lost its middle.
     const text = [group.example ?? '', ...group.names].join('\n');
     if (group.isOfTask && group.vmids.length > 0) return group.vmids.includes(vmid) ? 'own' : 'other';
-    if (group.vmids.includes(vmid) || isOfProcess(group, guest) || identity.test(text)) return 'own';
-    if (address.test(text) && !isOfClient(group)) return 'own';
+    if (group.vmids.includes(vmid) || isOfProcess(group, guest) || identityPattern.test(text)) return 'own';
+    if (addressPattern.test(text) && !isRoutineClientLine(group)) return 'own';
     // The node's want of memory is every guest's matter, whichever it kills.
     if (group.vmids.length > 0) return faultTypeOf(group)?.part === 'memory' ? 'node' : 'other';
-    if (used.test(text)) return 'own';
-    if (below.test(text)) return 'below';
+    if (resourcePattern.test(text)) return 'own';
+    if (dependencyPattern.test(text)) return 'below';
     return group.isOfTask || group.isProvoked ? 'other' : 'node';
   };
 }
 
 /** A guest that is a proxy, or sends mail, or mounts a share, is its node's client all day. Only an error says that it was refused. */
-function isOfClient({ level, example = '' }: LineGroup): boolean {
+function isRoutineClientLine({ level, example = '' }: LineGroup): boolean {
   return level !== 'error' && /(?:connect from|request from|with client|rhost=)/.test(example);
 }
 

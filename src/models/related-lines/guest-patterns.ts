@@ -56,7 +56,7 @@ export function usedPatterns(config: GuestConfig, host: HostNames): readonly Pat
   return [
     ...storages.map(storagePattern),
     ...claimedDevices(config).flatMap((claim) =>
-      placesOf(claim, host).flatMap((place) => devicePatterns(claim.key, place, host)),
+      hostAddressesOf(claim, host).flatMap((place) => devicePatterns(claim.key, place, host)),
     ),
     ...hostPaths(config).flatMap(({ device }) => pathPatterns(device, host)),
   ];
@@ -67,7 +67,7 @@ export function storagePattern(storage: string): Pattern {
   return `(?:storage '|/mnt/pve/|mnt-pve-)${escapedForPattern(storage)}(?![\\w-]|\\.(?!mount)\\w)`;
 }
 
-function placesOf({ device, mapping }: ClaimedDevice, { mappings = [] }: HostNames): readonly string[] {
+function hostAddressesOf({ device, mapping }: ClaimedDevice, { mappings = [] }: HostNames): readonly string[] {
   if (mapping !== undefined) return mappings.filter(({ id }) => id === mapping).flatMap(({ path, ids }) => path ?? ids ?? []);
   const properties = propertiesOf(device, 'host');
   return [properties.get('path') ?? properties.get('host') ?? ''];
@@ -85,18 +85,18 @@ function devicePatterns(key: string, place: string, host: HostNames): readonly P
 function usbPatterns(port: string): readonly Pattern[] {
   const [, hub, socket] = /^(\d+|\d+-[\d.]+)[-.](\d+)$/.exec(port) ?? [];
   if (hub === undefined) return [];
-  const ofHub = hub.includes('-') ? hub : `usb${hub}`;
-  return [String.raw`\busb ${escapedForPattern(port)}(?![\d-])`, exactly(`${ofHub}-port${socket}`)];
+  const hubName = hub.includes('-') ? hub : `usb${hub}`;
+  return [String.raw`\busb ${escapedForPattern(port)}(?![\d-])`, exactly(`${hubName}-port${socket}`)];
 }
 
 function pciPatterns(address: string): readonly Pattern[] {
   const [, domain = '0000', bus, slot = '', func] =
     /^(?:([\da-f]{4,}):)?([\da-f]{2}):([\da-f]{2})(?:\.(\d))?$/i.exec(address) ?? [];
   if (bus === undefined) return [];
-  const own = `${bus}:${slot}\\.${func ?? '\\d'}`;
+  const devicePattern = `${bus}:${slot}\\.${func ?? '\\d'}`;
   const physical = physicalPatterns(bus, slot, Number(func ?? 0));
   // The IOMMU leaves out the domain, and Nvidia's driver the function.
-  return [`(?:${domain}:|\\[)(?:${[own, ...physical].join('|')})`, `PCI:${domain}:${bus}:${slot}\\)`];
+  return [`(?:${domain}:|\\[)(?:${[devicePattern, ...physical].join('|')})`, `PCI:${domain}:${bus}:${slot}\\)`];
 }
 
 /** A card's first functions are its ports. */
@@ -132,7 +132,7 @@ function pathPatterns(path: string, host: HostNames): readonly Pattern[] {
 function folderPatterns(path: string): readonly Pattern[] {
   const parts = path.split('/').filter((part) => part !== '');
   if (parts.length === 0) return [];
-  const units = parts.map((_, at) => parts.slice(0, at + 1).map((part) => part.replaceAll('-', '\\x2d')));
+  const units = parts.map((_, depth) => parts.slice(0, depth + 1).map((part) => part.replaceAll('-', '\\x2d')));
   const folder = `/${parts.join('/')}`;
   // What lies below such a folder is mostly another mount, which a bind mount leaves out.
   const holdsMounts = parts.length === 1 || folder === '/mnt/pve';
@@ -154,14 +154,14 @@ function diskPatterns(device: string, { disks = [] }: HostNames): readonly Patte
 
 /** The pools, disks and Ceph cluster under a guest's storages. */
 export function needPatterns({ kind, name, devices = [] }: Need, host: HostNames): readonly Pattern[] {
-  const ofDisks = devices.flatMap((device) => diskPatterns(device, host));
+  const underlyingDisks = devices.flatMap((device) => diskPatterns(device, host));
   switch (kind) {
     case 'storage':
       return [storagePattern(name)];
     case 'ZFS pool':
-      return [`(?:pool[= ]'?|import '|zfs-import@)${escapedForPattern(name)}(?![\\w-])`, ...ofDisks];
+      return [`(?:pool[= ]'?|import '|zfs-import@)${escapedForPattern(name)}(?![\\w-])`, ...underlyingDisks];
     case 'volume group':
-      return ofDisks;
+      return underlyingDisks;
     case 'thin pool':
       return [exactly(name), exactly(`${name.replaceAll('-', '--').replace('/', '-')}-tpool`)];
     case 'Ceph':

@@ -9,12 +9,12 @@ import { MINUTE } from '../../util/time/durations.ts';
 import { lengthOf, type Period, widened } from '../../util/time/period.ts';
 
 /** A hang is logged minutes after it began, and a guest takes some time to feel a fault. */
-const AROUND_FAULT = 10 * MINUTE;
+const FAULT_MARGIN_SECONDS = 10 * MINUTE;
 /** In a longer time, a node complains of something or other. */
-const MAX_MOMENT = 5 * MINUTE;
+const MAX_MOMENT_SECONDS = 5 * MINUTE;
 export const BOOT_SECONDS = 5 * MINUTE;
 /** Enough of a task's status to know it again in a line that was shortened. */
-const ECHO_CHARS = 40;
+const STATUS_PREFIX_CHARS = 40;
 
 /** Of the lines between a group's first and last, only the number is known. */
 export function cameIn(group: LineGroup, period: Period): boolean {
@@ -24,11 +24,11 @@ export function cameIn(group: LineGroup, period: Period): boolean {
 }
 
 /** The unmistakable faults around these times, and then other trouble that began or ended in a short one. */
-export function linesAtTheTime(ofNode: readonly LineGroup[], times: readonly Period[]): readonly LineGroup[] {
-  const around = times.map((time) => widened(time, AROUND_FAULT));
-  const moments = times.filter((time) => lengthOf(time) <= MAX_MOMENT);
-  const faults = ofNode.filter((group) => isSeriousFault(group) && around.some((time) => cameIn(group, time)));
-  const others = problemLinesIn(ofNode).filter((group) => moments.some((time) => beginsOrEndsIn(group, time)));
+export function linesAtTheTime(nodeLines: readonly LineGroup[], times: readonly Period[]): readonly LineGroup[] {
+  const widenedTimes = times.map((time) => widened(time, FAULT_MARGIN_SECONDS));
+  const moments = times.filter((time) => lengthOf(time) <= MAX_MOMENT_SECONDS);
+  const faults = nodeLines.filter((group) => isSeriousFault(group) && widenedTimes.some((time) => cameIn(group, time)));
+  const others = problemLinesIn(nodeLines).filter((group) => moments.some((time) => beginsOrEndsIn(group, time)));
   return [...new Set([...faults, ...others])];
 }
 
@@ -43,7 +43,10 @@ export function isOfUnknownVm({ program, vmids, example = '' }: LineGroup): bool
 
 /** The worker of a task that fails writes its status to the journal too. */
 export function echoes({ example }: LineGroup, tasks: readonly Pick<Task, 'status'>[]): boolean {
-  return example !== undefined && tasks.some(({ status }) => status?.slice(0, ECHO_CHARS) === example.slice(0, ECHO_CHARS));
+  return (
+    example !== undefined &&
+    tasks.some(({ status }) => status?.slice(0, STATUS_PREFIX_CHARS) === example.slice(0, STATUS_PREFIX_CHARS))
+  );
 }
 
 /**

@@ -19,7 +19,7 @@ import { type LoggedGuest, linesAboutGuest } from './guest-lines.ts';
 import { isNamedById, type Need } from './guest-patterns.ts';
 
 /** The uptime is counted in whole seconds, by another clock. */
-const START_TOLERANCE = 60;
+const START_TOLERANCE_SECONDS = 60;
 const DISK_NAME = /^(?:sd[a-z]+|nvme\d+(?:n\d+)?)$/;
 
 interface GuestFacts {
@@ -33,11 +33,11 @@ interface GuestFacts {
 export async function readGuestLines(
   call: Call,
   digest: Digest,
-  known: GuestFacts,
+  facts: GuestFacts,
   past: GuestPast,
 ): Promise<Reading<GuestJournal>> {
-  const subject = await readLoggedGuest(call, digest, known);
-  return withGaps(guestJournalIn(digest, linesAboutGuest(digest, subject.data), past), subject);
+  const loggedGuest = await readLoggedGuest(call, digest, facts);
+  return withGaps(guestJournalIn(digest, linesAboutGuest(digest, loggedGuest.data), past), loggedGuest);
 }
 
 /**
@@ -46,8 +46,8 @@ export async function readGuestLines(
  *
  * Source: GET /cluster/mapping/*, /nodes/{node}/disks/list?skipsmart=1.
  */
-export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFacts): Promise<Reading<LoggedGuest>> {
-  const { guest, config, live, network, needs } = known;
+export async function readLoggedGuest(call: Call, digest: Digest, facts: GuestFacts): Promise<Reading<LoggedGuest>> {
+  const { guest, config, live, network, needs } = facts;
   const complaints = problemLinesIn([...digest.news, ...digest.chronic]).filter(({ vmids }) => vmids.length === 0);
   const isMapped = config !== undefined && claimedDevices(config).some(({ mapping }) => mapping !== undefined);
   const ownDisks = config === undefined ? [] : hostPaths(config).map(({ device }) => device);
@@ -62,17 +62,17 @@ export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFa
       'pools and disks',
       hasDiskById && namesDisk ? attempt({ node: guest.node }, () => readDisks(failingFast(call), guest.node, false)) : NOT_ASKED,
     ),
-    links: readLinks(call, known),
+    links: readLinks(call, facts),
   });
   const { mappings, disks, links } = data;
-  const since = call.now() / 1000 - (live?.uptime ?? 0) - START_TOLERANCE;
+  const startedAt = call.now() / 1000 - (live?.uptime ?? 0) - START_TOLERANCE_SECONDS;
   return withGaps(
     {
       vmid: guest.vmid,
       config,
       // Other guests have the same addresses on their inner bridges.
       addresses: network?.addresses.filter(({ nic }) => nic !== undefined).map(({ address }) => address),
-      process: guest.type === 'qemu' && live?.pid !== undefined ? { pid: live.pid, since } : undefined,
+      process: guest.type === 'qemu' && live?.pid !== undefined ? { pid: live.pid, since: startedAt } : undefined,
       needs,
       links,
       mappings: mappings?.filter(({ node }) => node === guest.node),
@@ -91,7 +91,7 @@ async function readLinks(call: Call, { guest: { node }, config, needs }: GuestFa
   });
   const interfaces = bridges.flatMap((bridge) => stackOf(bridge, data.network?.interfaces ?? []));
   const routes = needs.filter(({ kind }) => kind === 'interface');
-  const used = data.definitions?.filter(({ storage }) => storages.includes(storage)) ?? [];
-  const servers = used.flatMap(({ server }) => server ?? []);
+  const usedStorages = data.definitions?.filter(({ storage }) => storages.includes(storage)) ?? [];
+  const servers = usedStorages.flatMap(({ server }) => server ?? []);
   return withGaps([...bridges, ...[...interfaces, ...routes].map(({ name }) => name), ...servers], gaps);
 }

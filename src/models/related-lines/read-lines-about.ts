@@ -12,7 +12,7 @@ import { anyOf, exactly } from './guest-patterns.ts';
 const MAX_NODES = 2;
 const MAX_LINES = 5;
 /** How the kernel's lines about USB, disks and file systems begin. */
-const OF_DISKS = /^(?:usb|uas|xhci|sd |scsi|ata\d|nvme|mpt\dsas|megaraid|md\/|device-mapper|EXT4-fs|XFS|BTRFS|JBD2)/;
+const DISK_LINE = /^(?:usb|uas|xhci|sd |scsi|ata\d|nvme|mpt\dsas|megaraid|md\/|device-mapper|EXT4-fs|XFS|BTRFS|JBD2)/;
 
 /** A line that fits any of these is picked. */
 interface Topic {
@@ -53,11 +53,11 @@ export function pickLines(
   digests: readonly NodeDigest[],
   pick: (digest: NodeDigest) => readonly LineGroup[],
 ): readonly PickedLine[] {
-  const found = digests.flatMap((digest) =>
+  const candidates = digests.flatMap((digest) =>
     complaintsIn(pick(digest)).map((group, rank) => ({ node: digest.node, group, rank })),
   );
   // What both nodes have logged stands once.
-  const distinct = [...groupBy(found, ({ group }) => `${group.program} ${group.example}`).values()].map(([first]) => first);
+  const distinct = [...groupBy(candidates, ({ group }) => `${group.program} ${group.example}`).values()].map(([first]) => first);
   return distinct
     .sort((a, b) => a.rank - b.rank)
     .slice(0, MAX_LINES)
@@ -75,5 +75,5 @@ export function isAbout(group: LineGroup, { names = [], programs = [], hardware 
   if (programs.includes(program) || anyOf(names.map(exactly)).test(example)) return true;
   if (hardware !== undefined && faultTypeOf(group)?.part === hardware) return true;
   // A disk that drops off its bus needn't log an unmistakable fault, and the line that says why never is one.
-  return hardware === 'disk' && program === 'kernel' && category !== 'chronic' && OF_DISKS.test(example);
+  return hardware === 'disk' && program === 'kernel' && category !== 'chronic' && DISK_LINE.test(example);
 }

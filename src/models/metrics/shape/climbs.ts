@@ -19,24 +19,24 @@ interface Rise extends Period {
 }
 
 const MIN_SAMPLES = 6;
-const MIN_LENGTH = HOUR / 2;
+const MIN_RISE_SECONDS = HOUR / 2;
 /** Noise has short rises too, so together they must take this share of the series. */
 const MIN_SHARE = 0.06;
 /** A rise is steady if each of its quarters adds at least this share of it. */
-const QUARTER = 0.08;
+const MIN_GAIN_PER_QUARTER = 0.08;
 
 /** Finds the steady rises of a series that measures a fill level, such as memory. */
-export function climbOf(samples: readonly Sample[], least: number): Climb | undefined {
-  const stretches = cutAt(samples, fallsOf(averagesOf(samples), least));
+export function climbOf(samples: readonly Sample[], minChange: number): Climb | undefined {
+  const stretches = cutAt(samples, findFalls(averagesOf(samples), minChange));
   const climbing = stretches.flatMap((stretch, index) => {
-    const rise = riseOf(stretch, least);
+    const rise = findSteadyRise(stretch, minChange);
     const next = stretches[index + 1]?.[0];
     return rise === undefined ? [] : [{ rise, reset: next && { from: periodOf(stretch).to, to: next.to } }];
   });
   const rises = climbing.map(({ rise }) => rise);
   const [highest] = rises.toSorted((a, b) => b.top - a.top);
-  const climbed = rises.reduce((seconds, rise) => seconds + lengthOf(rise), 0);
-  if (highest === undefined || climbed < lengthOf(periodOf(samples)) * MIN_SHARE) return undefined;
+  const climbingSeconds = rises.reduce((seconds, rise) => seconds + lengthOf(rise), 0);
+  if (highest === undefined || climbingSeconds < lengthOf(periodOf(samples)) * MIN_SHARE) return undefined;
   const resets = climbing.flatMap(({ reset }) => reset ?? []);
   const { from, to } = periodOf(rises);
   const { low, top } = highest;
@@ -44,28 +44,28 @@ export function climbOf(samples: readonly Sample[], least: number): Climb | unde
 }
 
 /** The indexes at which the level has fallen. The interval of a fall averages both levels, so a fall may take two. */
-function fallsOf(values: readonly number[], least: number): readonly number[] {
+function findFalls(values: readonly number[], minChange: number): readonly number[] {
   return values.flatMap((value, at) => {
     const before = values[at - 1] ?? value;
-    const overTwo = Math.max((values[at - 2] ?? before) - value, before - (values[at + 1] ?? value));
+    const fallOverTwo = Math.max((values[at - 2] ?? before) - value, before - (values[at + 1] ?? value));
     const fall = before - value;
-    return fall >= least || (fall >= least / 2 && overTwo >= least) ? [at] : [];
+    return fall >= minChange || (fall >= minChange / 2 && fallOverTwo >= minChange) ? [at] : [];
   });
 }
 
-function riseOf(stretch: readonly Sample[], least: number): Rise | undefined {
+function findSteadyRise(stretch: readonly Sample[], minChange: number): Rise | undefined {
   const values = averagesOf(stretch);
   const low = median(values.slice(0, 3));
   const top = median(values.slice(-3));
   const height = top - low;
-  if (height < least) return undefined;
+  if (height < minChange) return undefined;
   // It may have been level before it began to rise, and since it hit a ceiling.
   const start = values.findLastIndex((value) => value <= low + height * 0.03);
   const topped = values.findIndex((value, at) => at > start && value >= top - height * 0.03) + 1;
   const end = values.length - topped <= Math.max(2, (topped - start) / 8) ? values.length : topped;
   const rising = values.slice(start, end);
   const period = periodOf(stretch.slice(start, end));
-  if (rising.length < MIN_SAMPLES || lengthOf(period) < MIN_LENGTH) return undefined;
+  if (rising.length < MIN_SAMPLES || lengthOf(period) < MIN_RISE_SECONDS) return undefined;
   const wasLevel = start === 0 || quantile(values.slice(0, start), 0.95) <= low + height / 4;
   const staysLevel = end === values.length || quantile(values.slice(end), 0.05) >= top - height / 4;
   if (!wasLevel || !staysLevel || !isSteady(rising, height)) return undefined;
@@ -73,13 +73,13 @@ function riseOf(stretch: readonly Sample[], least: number): Rise | undefined {
 }
 
 function isSteady(values: readonly number[], height: number): boolean {
-  const marks = [0, 1, 2, 3, 4].map((quarter) => Math.round(((values.length - 1) * quarter) / 4));
-  const levels = marks.map((at) => median(values.slice(Math.max(0, at - 1), at + 2)));
+  const quarterIndexes = [0, 1, 2, 3, 4].map((quarter) => Math.round(((values.length - 1) * quarter) / 4));
+  const levels = quarterIndexes.map((at) => median(values.slice(Math.max(0, at - 1), at + 2)));
   const gains = levels.slice(1).map((level, index) => level - (levels[index] ?? level));
-  let reached = Number.NEGATIVE_INFINITY;
+  let highestSoFar = Number.NEGATIVE_INFINITY;
   const setbacks = values.map((value) => {
-    reached = Math.max(reached, value);
-    return reached - value;
+    highestSoFar = Math.max(highestSoFar, value);
+    return highestSoFar - value;
   });
-  return gains.every((gain) => gain >= height * QUARTER) && quantile(setbacks, 0.9) <= height / 6;
+  return gains.every((gain) => gain >= height * MIN_GAIN_PER_QUARTER) && quantile(setbacks, 0.9) <= height / 6;
 }

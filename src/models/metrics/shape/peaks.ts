@@ -19,25 +19,25 @@ export interface Peak extends Period {
 }
 
 /** A peak rises by at least this many times the usual spread. */
-const SPREADS = 3;
+const MIN_RISE_IN_SPREADS = 3;
 /** It also towers over the tallest of the noise. A few samples are more often chance than many, so they must rise further. */
-const TOWERS = { short: 3, long: 2 };
-const SHORT_SAMPLES = 3;
+const MIN_RISE_OVER_NOISE = { short: 3, long: 2 };
+const MAX_SHORT_SAMPLES = 3;
 /** A lull of up to this length doesn't end a peak. */
-const LULL = 3 * MINUTE;
+const MAX_LULL_SECONDS = 3 * MINUTE;
 /** A peak this long has a level of its own, and a top that rises this many times as high is a spike on it. */
 const LONG_PEAK = { length: 2 * HOUR, samples: 4, spike: 1.5 };
 
 /**
  * Finds the peaks of a series that keeps to one level.
  *
- * @param least the smallest rise that matters
+ * @param minRise the smallest rise that matters
  */
-export function peaksOf(samples: readonly Sample[], least: number): readonly Peak[] {
+export function peaksOf(samples: readonly Sample[], minRise: number): readonly Peak[] {
   const usual = median(samples.map(({ average }) => average));
-  const lasting = excursions(samples, ({ average }) => average, least).map((run) => peakOf(run, usual));
+  const lasting = findHighRuns(samples, ({ average }) => average, minRise).map((run) => peakOf(run, usual));
   if (samples.every(({ average, highest }) => average === highest)) return lasting;
-  const brief = excursions(samples, ({ highest }) => highest, least)
+  const brief = findHighRuns(samples, ({ highest }) => highest, minRise)
     .map((run) => ({ ...peakOf(run, usual), hasSpike: false, isBrief: true }))
     .filter((peak) => during(lasting, peak).length === 0);
   return [...lasting, ...brief].sort((a, b) => a.from - b.from);
@@ -51,31 +51,33 @@ export function peakOf(run: readonly Sample[], usual: number): Peak {
   return { kind: 'peak', ...periodOf(run), usual, top, held, hasSpike, isBrief: false, alike: 0 };
 }
 
-function excursions(
+function findHighRuns(
   samples: readonly Sample[],
   levelOf: (sample: Sample) => number,
-  least: number,
+  minRise: number,
 ): readonly (readonly Sample[])[] {
   const levels = samples.map(levelOf);
   const usual = median(levels);
-  const needed = Math.max(least, SPREADS * spreadOf(levels));
+  const requiredRise = Math.max(minRise, MIN_RISE_IN_SPREADS * spreadOf(levels));
   const riseOf = (run: readonly Sample[]): number => Math.max(...run.map(levelOf)) - usual;
-  const above = runsOf(samples, (sample) => levelOf(sample) >= usual + needed * 0.6).flatMap(cutAtOutages);
-  const towering = (runs: readonly (readonly Sample[])[]): readonly (readonly Sample[])[] => {
+  const raisedRuns = runsOf(samples, (sample) => levelOf(sample) >= usual + requiredRise * 0.6).flatMap(cutAtOutages);
+  const withoutNoise = (runs: readonly (readonly Sample[])[]): readonly (readonly Sample[])[] => {
     const inPeaks = new Set(runs.flat());
     const noise = quantile(samples.filter((sample) => !inPeaks.has(sample)).map(levelOf), 0.99) - usual;
-    const kept = runs.filter((run) => riseOf(run) >= noise * (run.length <= SHORT_SAMPLES ? TOWERS.short : TOWERS.long));
+    const kept = runs.filter(
+      (run) => riseOf(run) >= noise * (run.length <= MAX_SHORT_SAMPLES ? MIN_RISE_OVER_NOISE.short : MIN_RISE_OVER_NOISE.long),
+    );
     // What doesn't tower is noise too, and raises the bar for the rest.
-    return kept.length === runs.length ? kept : towering(kept);
+    return kept.length === runs.length ? kept : withoutNoise(kept);
   };
-  return towering(acrossLulls(above.filter((run) => riseOf(run) >= needed)));
+  return withoutNoise(joinAcrossLulls(raisedRuns.filter((run) => riseOf(run) >= requiredRise)));
 }
 
-function acrossLulls(runs: readonly (readonly Sample[])[]): readonly (readonly Sample[])[] {
+function joinAcrossLulls(runs: readonly (readonly Sample[])[]): readonly (readonly Sample[])[] {
   const joined: Sample[][] = [];
   for (const run of runs) {
     const last = joined.at(-1);
-    if (last !== undefined && periodOf(run).from - periodOf(last).to <= LULL) last.push(...run);
+    if (last !== undefined && periodOf(run).from - periodOf(last).to <= MAX_LULL_SECONDS) last.push(...run);
     else joined.push([...run]);
   }
   return joined;

@@ -23,62 +23,62 @@ export interface Ceiling {
   readonly setting: { readonly key: string; readonly value: string } | undefined;
 }
 
-const MIN_PLATEAU = 10 * MINUTE;
+const MIN_PLATEAU_SECONDS = 10 * MINUTE;
 /** Much ordinary work keeps one core busy for a while. */
-const MIN_ONE_CORE = HOUR;
+const MIN_ONE_CORE_SECONDS = HOUR;
 /** Activity counts as steady after this long, and after this share of the series, which may begin in the middle of a job. */
-const STEADY = 3 * HOUR;
+const STEADY_SECONDS = 3 * HOUR;
 const STEADY_SHARE = 1 / 4;
 /** At this share of its usual level, activity has ceased. */
-const CEASED = 0.05;
+const CEASED_SHARE = 0.05;
 /** A halt is this many times as long as any pause before it. */
-const OUTLASTS = 4;
+const MIN_HALT_FACTOR = 4;
 /** How far a level may stray from its ceiling. Other disks and interfaces add a little to the same series. */
-const NEAR = 0.1;
+const CEILING_TOLERANCE = 0.1;
 /** A shorter dip doesn't end a plateau at a ceiling. */
-const DIP = 3 * MINUTE;
+const MIN_DIP_SECONDS = 3 * MINUTE;
 
 /**
  * Finds the end of an activity that was steady.
  *
- * @param least the smallest level that counts as activity
+ * @param minActiveLevel the smallest level that counts as activity
  */
-export function haltOf(samples: readonly Sample[], least: number): Plateau | undefined {
+export function haltOf(samples: readonly Sample[], minActiveLevel: number): Plateau | undefined {
   const whole = periodOf(samples);
-  const steadyAt = whole.from + Math.max(STEADY, lengthOf(whole) * STEADY_SHARE);
+  const steadyAt = whole.from + Math.max(STEADY_SECONDS, lengthOf(whole) * STEADY_SHARE);
   const usual = median(averagesOf(samples.filter(({ from }) => from < steadyAt)));
-  const pauses = pausesIn(samples, usual);
-  const last = pauses.at(-1) ?? [];
-  const halt = periodOf(last);
-  if (usual < least || halt.to < whole.to || halt.from < steadyAt) return undefined;
-  const earlier = pauses.slice(0, -1).map((pause) => lengthOf(periodOf(pause)));
-  const isNew = earlier.every((length) => length < STEADY && length * OUTLASTS <= lengthOf(halt));
-  return isNew && lengthOf(halt) >= MIN_PLATEAU ? plateauOf(last, samples) : undefined;
+  const pauses = findPauses(samples, usual);
+  const lastPause = pauses.at(-1) ?? [];
+  const halt = periodOf(lastPause);
+  if (usual < minActiveLevel || halt.to < whole.to || halt.from < steadyAt) return undefined;
+  const earlierLengths = pauses.slice(0, -1).map((pause) => lengthOf(periodOf(pause)));
+  const isNew = earlierLengths.every((length) => length < STEADY_SECONDS && length * MIN_HALT_FACTOR <= lengthOf(halt));
+  return isNew && lengthOf(halt) >= MIN_PLATEAU_SECONDS ? plateauOf(lastPause, samples) : undefined;
 }
 
 /** Whether a longer history has been as quiet before, as between two jobs or at weekends. */
-export function hasPausedBefore({ from, usual = 0 }: Plateau, longer: readonly Sample[]): boolean {
-  const before = longer.filter(({ to }) => to <= from);
-  return pausesIn(before, usual).some((pause) => lengthOf(periodOf(pause)) >= STEADY);
+export function hasPausedBefore({ from, usual = 0 }: Plateau, longerHistory: readonly Sample[]): boolean {
+  const before = longerHistory.filter(({ to }) => to <= from);
+  return findPauses(before, usual).some((pause) => lengthOf(periodOf(pause)) >= STEADY_SECONDS);
 }
 
-function pausesIn(samples: readonly Sample[], usual: number): readonly (readonly Sample[])[] {
-  return runsOf(samples, ({ average }) => average <= usual * CEASED);
+function findPauses(samples: readonly Sample[], usual: number): readonly (readonly Sample[])[] {
+  return runsOf(samples, ({ average }) => average <= usual * CEASED_SHARE);
 }
 
 export function plateauAt(samples: readonly Sample[], ceiling: Ceiling): Plateau | undefined {
-  const isAway = ({ average }: Sample): boolean => Math.abs(average / ceiling.level - 1) > NEAR;
-  const lastAway = runsOf(samples, isAway).findLast((run) => lengthOf(periodOf(run)) >= DIP) ?? [];
-  const since = samples.filter(({ from }) => from >= periodOf(lastAway).to);
-  const isHeld = since.filter(isAway).length <= since.length / 4;
-  if (!isHeld || lengthOf(periodOf(since)) < MIN_PLATEAU) return undefined;
-  const plateau = { ...plateauOf(since, samples), ceiling };
+  const isOffCeiling = ({ average }: Sample): boolean => Math.abs(average / ceiling.level - 1) > CEILING_TOLERANCE;
+  const lastDip = runsOf(samples, isOffCeiling).findLast((run) => lengthOf(periodOf(run)) >= MIN_DIP_SECONDS) ?? [];
+  const sinceDip = samples.filter(({ from }) => from >= periodOf(lastDip).to);
+  const isHeld = sinceDip.filter(isOffCeiling).length <= sinceDip.length / 4;
+  if (!isHeld || lengthOf(periodOf(sinceDip)) < MIN_PLATEAU_SECONDS) return undefined;
+  const plateau = { ...plateauOf(sinceDip, samples), ceiling };
   return ceiling.setting !== undefined || isStuckThread(plateau) ? plateau : undefined;
 }
 
 /** Any ordinary load can happen to add up to one core, so it takes a clear rise. */
 function isStuckThread(plateau: Plateau): boolean {
-  return lengthOf(plateau) >= MIN_ONE_CORE && plateau.usual !== undefined && plateau.usual <= plateau.held / 2;
+  return lengthOf(plateau) >= MIN_ONE_CORE_SECONDS && plateau.usual !== undefined && plateau.usual <= plateau.held / 2;
 }
 
 function plateauOf(run: readonly Sample[], samples: readonly Sample[]): Plateau {

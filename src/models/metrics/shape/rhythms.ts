@@ -19,25 +19,25 @@ export interface Rhythm extends Period {
 
 const MIN_DAYS = 3;
 /** Longer intervals don't show the time of day. */
-const MAX_INTERVAL = 3 * HOUR;
+const MAX_INTERVAL_SECONDS = 3 * HOUR;
 /** More busy times a day than this are a shorter rhythm, or noise. */
-const MAX_A_DAY = 3;
-const SPREADS = 4;
+const MAX_WINDOWS_PER_DAY = 3;
+const MIN_RISE_IN_SPREADS = 4;
 const MIN_BEATS = 4;
 /** Low peaks must come more often to be told from chance. */
 const MIN_LOW_BEATS = 8;
 
 /** Finds the times of day at which a series is high on most days. */
-export function dailyRhythmsOf(all: readonly Sample[], least: number): readonly Rhythm[] {
-  const samples = all.filter((sample) => lengthOf(sample) <= MAX_INTERVAL);
+export function dailyRhythmsOf(all: readonly Sample[], minRise: number): readonly Rhythm[] {
+  const samples = all.filter((sample) => lengthOf(sample) <= MAX_INTERVAL_SECONDS);
   if (lengthOf(periodOf(samples)) < MIN_DAYS * DAY) return [];
-  const lasting = dailyRhythms(samples, ({ average }) => average, least);
-  const brief = dailyRhythms(samples, ({ highest }) => highest, least).map((found) => ({ ...found, isBrief: true }));
-  const known = lasting.flatMap(({ times }) => times);
-  return [...lasting, ...brief.filter(({ times }) => times.every((time) => during(known, time).length === 0))];
+  const lasting = findDailyRhythms(samples, ({ average }) => average, minRise);
+  const brief = findDailyRhythms(samples, ({ highest }) => highest, minRise).map((daily) => ({ ...daily, isBrief: true }));
+  const lastingTimes = lasting.flatMap(({ times }) => times);
+  return [...lasting, ...brief.filter(({ times }) => times.every((time) => during(lastingTimes, time).length === 0))];
 }
 
-function dailyRhythms(samples: readonly Sample[], levelOf: (sample: Sample) => number, least: number): readonly Rhythm[] {
+function findDailyRhythms(samples: readonly Sample[], levelOf: (sample: Sample) => number, minRise: number): readonly Rhythm[] {
   const interval = median(samples.map(lengthOf));
   const slots = [...groupBy(samples, ({ from }) => Math.floor((from % DAY) / interval))]
     .filter(([, days]) => days.length >= MIN_DAYS)
@@ -46,40 +46,40 @@ function dailyRhythms(samples: readonly Sample[], levelOf: (sample: Sample) => n
   const levels = slots.map(({ level }) => level);
   const usual = quantile(levels, 0.25);
   const noise = spreadOf(slots.flatMap(({ days, level }) => days.map((sample) => levelOf(sample) - level)));
-  const needed = Math.max(least, SPREADS * noise);
-  const busy = usual + needed * 0.6;
+  const requiredRise = Math.max(minRise, MIN_RISE_IN_SPREADS * noise);
+  const busyLevel = usual + requiredRise * 0.6;
   // The day begins at its quietest, so that a peak around midnight stays in one piece.
   const quietest = levels.indexOf(Math.min(...levels));
-  const windows = runsOf([...slots.slice(quietest), ...slots.slice(0, quietest)], ({ level }) => level >= busy).filter((run) =>
-    run.some(({ level }) => level >= usual + needed),
+  const windows = runsOf([...slots.slice(quietest), ...slots.slice(0, quietest)], ({ level }) => level >= busyLevel).filter(
+    (run) => run.some(({ level }) => level >= usual + requiredRise),
   );
-  if (windows.length > MAX_A_DAY) return [];
+  if (windows.length > MAX_WINDOWS_PER_DAY) return [];
   // After a step in the middle of the history, some times of day are high on most days without ever peaking.
   const risesOverItsDay = (run: readonly Sample[]): boolean => {
-    const around = during(samples, widened(periodOf(run), DAY / 2));
-    return Math.max(...run.map(levelOf)) - quantile(around.map(levelOf), 0.1) >= busy - usual;
+    const surroundingDay = during(samples, widened(periodOf(run), DAY / 2));
+    return Math.max(...run.map(levelOf)) - quantile(surroundingDay.map(levelOf), 0.1) >= busyLevel - usual;
   };
   return windows.flatMap((window) => {
     const inWindow = new Set(window.flatMap(({ days }) => days));
     const times = runsOf(samples, (sample) => inWindow.has(sample))
-      .filter((run) => run.some((one) => levelOf(one) >= busy))
+      .filter((run) => run.some((sample) => levelOf(sample) >= busyLevel))
       .filter(risesOverItsDay);
     if (times.length < MIN_DAYS) return [];
-    const quiet = median(samples.filter((sample) => !inWindow.has(sample)).map(({ average }) => average));
-    return [rhythm(DAY, times.map(periodOf), quiet, times.map(topOf))];
+    const quietLevel = median(samples.filter((sample) => !inWindow.has(sample)).map(({ average }) => average));
+    return [toRhythm(DAY, times.map(periodOf), quietLevel, times.map(topOf))];
   });
 }
 
 /** A rhythm of minutes or hours. Its peaks needn't tower over the noise, and can follow each other closely. */
-export function shortBeatOf(samples: readonly Sample[], least: number): Rhythm | undefined {
+export function shortBeatOf(samples: readonly Sample[], minRise: number): Rhythm | undefined {
   const levels = averagesOf(samples);
   const usual = median(levels);
-  const needed = Math.max(least, SPREADS * spreadOf(levels));
-  const runs = runsOf(samples, ({ average }) => average >= usual + needed * 0.6);
-  const peaks = runs.filter((run) => run.some(({ average }) => average >= usual + needed)).map((run) => peakOf(run, usual));
+  const requiredRise = Math.max(minRise, MIN_RISE_IN_SPREADS * spreadOf(levels));
+  const runs = runsOf(samples, ({ average }) => average >= usual + requiredRise * 0.6);
+  const peaks = runs.filter((run) => run.some(({ average }) => average >= usual + requiredRise)).map((run) => peakOf(run, usual));
   if (peaks.length < MIN_LOW_BEATS) return undefined;
   const beat = beatOf(peaks, median(samples.map(lengthOf)));
-  return beat !== undefined && beat.every < DAY / MAX_A_DAY ? beat : undefined;
+  return beat !== undefined && beat.every < DAY / MAX_WINDOWS_PER_DAY ? beat : undefined;
 }
 
 /**
@@ -96,10 +96,10 @@ export function beatOf(peaks: readonly Peak[], grid = 0): Rhythm | undefined {
   const times = peaks.map(({ from, to }) => ({ from, to }));
   const tops = peaks.map(({ top }) => top);
   const usual = median(peaks.map((peak) => peak.usual));
-  return { ...rhythm(every, times, usual, tops), isBrief: peaks.every(({ isBrief }) => isBrief) };
+  return { ...toRhythm(every, times, usual, tops), isBrief: peaks.every(({ isBrief }) => isBrief) };
 }
 
-function rhythm(every: number, times: readonly Period[], usual: number, tops: readonly number[]): Rhythm {
+function toRhythm(every: number, times: readonly Period[], usual: number, tops: readonly number[]): Rhythm {
   return { kind: 'rhythm', ...periodOf(times), every, times, usual, top: median(tops), isBrief: false };
 }
 

@@ -24,43 +24,43 @@ export interface Scale {
 /** A series with more irregular peaks than this is restless by nature. */
 const MAX_PEAKS = 4;
 /** Among many, a peak stands out if it is this many times as large as the typical one. */
-const STANDS_OUT = 5;
+const OUTSTANDING_FACTOR = 5;
 
-function without(periods: readonly Period[], samples: readonly Sample[]): readonly Sample[] {
+function samplesOutside(periods: readonly Period[], samples: readonly Sample[]): readonly Sample[] {
   return samples.filter((sample) => during(periods, sample).length === 0);
 }
 
 export function shapesOf(samples: readonly Sample[], scale: Scale): readonly Shape[] {
-  const { least } = scale;
+  const { least: minChange } = scale;
   // In a measure of load, less counts too if it lasts for days or comes like clockwork.
-  const faint = scale.noticeable === undefined || scale.fills ? least : least / 3;
+  const faint = scale.noticeable === undefined || scale.fills ? minChange : minChange / 3;
   if (topOf(samples) - Math.min(...averagesOf(samples)) < faint) return [];
-  const climb = scale.fills ? climbOf(samples, least) : undefined;
-  if (climb !== undefined) return [climb, ...stepsOf(samples, least).filter((step) => isApart(step, climb))];
+  const climb = scale.fills ? climbOf(samples, minChange) : undefined;
+  if (climb !== undefined) return [climb, ...stepsOf(samples, minChange).filter((step) => isApart(step, climb))];
 
-  const marked = stepsOf(samples, least);
+  const marked = stepsOf(samples, minChange);
   const found = marked.length > 0 ? marked : lastingRiseOf(samples, faint);
   const steps = scale.fills ? found.map((step) => withRamp(step, samples)) : found;
   const ramps = steps.filter(({ isRamp }) => isRamp);
   const cuts = steps.map(({ from }) => samples.findIndex((sample) => sample.from === from));
-  const levels = cutAt(samples, cuts).map((level) => without(ramps, level));
-  const daily = dailyRhythmsOf(samples, least);
+  const levels = cutAt(samples, cuts).map((level) => samplesOutside(ramps, level));
+  const daily = dailyRhythmsOf(samples, minChange);
   const peaks = levels
-    .flatMap((level) => peaksOf(level, least))
+    .flatMap((level) => peaksOf(level, minChange))
     .filter((peak) => !daily.some((one) => isPartOf(peak, one)))
-    .filter((peak) => !steps.some((step) => isEdgeOf(step, peak, samples, least)));
-  const beat = (faint < least ? shortBeatOf(samples, least / 2) : undefined) ?? beatOf(peaks);
+    .filter((peak) => !steps.some((step) => isEdgeOf(step, peak, samples, minChange)));
+  const beat = (faint < minChange ? shortBeatOf(samples, minChange / 2) : undefined) ?? beatOf(peaks);
   const irregular = peaks.filter((peak) => beat === undefined || !isPartOf(peak, beat));
   const asLevel = scale.keeps ? asRise : asStep;
-  const single = notable(irregular, scale).map((peak) => asLevel(peak, samples) ?? peak);
+  const single = selectNotablePeaks(irregular, scale).map((peak) => asLevel(peak, samples) ?? peak);
   return [...withLongPeaks(steps, samples), ...daily, ...(beat === undefined ? [] : [beat]), ...single];
 }
 
 /** A step within a long interval lifts that interval's maximum to the higher level, while its average stays near the lower. */
-function isEdgeOf(step: Step, peak: Peak, samples: readonly Sample[], least: number): boolean {
+function isEdgeOf(step: Step, peak: Peak, samples: readonly Sample[], minChange: number): boolean {
   if (during(samples, peak).length > 1 || overlapOf(step, peak) < 0) return false;
-  const beside = without([peak], during(samples, widened(step, lengthOf(peak))));
-  return peak.top <= topOf(beside) + least / 2;
+  const neighbours = samplesOutside([peak], during(samples, widened(step, lengthOf(peak))));
+  return peak.top <= topOf(neighbours) + minChange / 2;
 }
 
 function isApart(step: Step, climb: Period): boolean {
@@ -78,15 +78,15 @@ function withLongPeaks(steps: readonly Step[], samples: readonly Sample[]): read
 }
 
 /** Of many peaks, those that stand out; and the largest of the rest for them all, if they are noticeable. */
-function notable(peaks: readonly Peak[], { noticeable = Number.POSITIVE_INFINITY }: Scale): readonly Peak[] {
+function selectNotablePeaks(peaks: readonly Peak[], { noticeable = Number.POSITIVE_INFINITY }: Scale): readonly Peak[] {
   if (peaks.length <= MAX_PEAKS) return peaks;
-  const typical = median(peaks.map(sizeOf));
-  const bySize = peaks.toSorted((a, b) => sizeOf(b) - sizeOf(a));
-  const outstanding = bySize.filter((peak) => sizeOf(peak) >= STANDS_OUT * typical).slice(0, MAX_PEAKS);
+  const typical = median(peaks.map(areaOf));
+  const bySize = peaks.toSorted((a, b) => areaOf(b) - areaOf(a));
+  const outstanding = bySize.filter((peak) => areaOf(peak) >= OUTSTANDING_FACTOR * typical).slice(0, MAX_PEAKS);
   const [largest, ...alike] = bySize.slice(outstanding.length).filter(({ top }) => top >= noticeable);
   return largest === undefined ? outstanding : [...outstanding, { ...largest, alike: alike.length }];
 }
 
-function sizeOf(peak: Peak): number {
+function areaOf(peak: Peak): number {
   return Math.max(0, peak.held - peak.usual) * lengthOf(peak);
 }

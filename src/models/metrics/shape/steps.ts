@@ -12,37 +12,37 @@ export interface Step extends Period {
 }
 
 /** A level must hold for this share of the series. What is shorter is a peak. */
-const HOLDS = 1 / 8;
+const MIN_LEVEL_SHARE = 1 / 8;
 const MIN_SAMPLES = 4;
 /** Within this share of a change, a series is on its old or its new level. */
-const ON_LEVEL = 0.05;
+const ON_LEVEL_SHARE = 0.05;
 /** No drift or noise takes it this far from both. */
-const UNDER_WAY = 0.2;
+const UNDER_WAY_SHARE = 0.2;
 
 /**
  * Finds the steps, oldest first.
  *
- * @param least the smallest change that matters
+ * @param minChange the smallest change that matters
  */
-export function stepsOf(samples: readonly Sample[], least: number): readonly Step[] {
+export function stepsOf(samples: readonly Sample[], minChange: number): readonly Step[] {
   const values = averagesOf(samples);
-  const width = Math.max(MIN_SAMPLES, Math.round(values.length * HOLDS));
-  const sudden = largestChanges(values, width, least).filter((at) => isSudden(values, at, width, least));
-  const levels = cutAt(values, sudden).map(median);
-  return sudden.flatMap((at, n) => {
+  const width = Math.max(MIN_SAMPLES, Math.round(values.length * MIN_LEVEL_SHARE));
+  const stepIndexes = largestChanges(values, width, minChange).filter((at) => isSudden(values, at, width, minChange));
+  const levels = cutAt(values, stepIndexes).map(median);
+  return stepIndexes.flatMap((at, stepNumber) => {
     const before = median(values.slice(Math.max(0, at - width), at));
     const after = median(values.slice(at, at + width));
-    const kept = ((levels[n + 1] ?? 0) - (levels[n] ?? 0)) / (after - before);
+    const keptShare = ((levels[stepNumber + 1] ?? 0) - (levels[stepNumber] ?? 0)) / (after - before);
     const sample = samples[at];
-    return sample === undefined || kept < 0.5 ? [] : [{ kind: 'step', from: sample.from, to: sample.to, before, after }];
+    return sample === undefined || keptShare < 0.5 ? [] : [{ kind: 'step', from: sample.from, to: sample.to, before, after }];
   });
 }
 
 /** The last step, if it at least doubled the level, and has held for a day or more. */
-export function lastingRiseOf(samples: readonly Sample[], least: number): readonly Step[] {
+export function lastingRiseOf(samples: readonly Sample[], minChange: number): readonly Step[] {
   const end = periodOf(samples).to;
   if (lengthOf(periodOf(samples)) <= DAY) return [];
-  return stepsOf(samples, least)
+  return stepsOf(samples, minChange)
     .slice(-1)
     .filter(({ from, before, after }) => after >= 2 * before && end - from >= DAY);
 }
@@ -68,30 +68,30 @@ export function asRise(peak: Peak, samples: readonly Sample[]): Step | undefined
 /** Widens a step to the intervals between its two levels. A sudden one has one of these too. */
 export function withRamp(step: Step, samples: readonly Sample[]): Step {
   const progressOf = ({ average }: Sample): number => (average - step.before) / (step.after - step.before);
-  const left = samples.findLastIndex((sample) => sample.from <= step.from && progressOf(sample) <= ON_LEVEL);
-  const arrived = samples.findIndex((sample, at) => at > left && progressOf(sample) >= 1 - ON_LEVEL);
-  const between = samples.slice(left + 1, arrived);
-  const middle = between.filter((sample) => progressOf(sample) > UNDER_WAY && progressOf(sample) < 1 - UNDER_WAY);
-  if (left < 0 || arrived < 0 || middle.length === 0) return step;
+  const lastOnOldLevel = samples.findLastIndex((sample) => sample.from <= step.from && progressOf(sample) <= ON_LEVEL_SHARE);
+  const firstOnNewLevel = samples.findIndex((sample, at) => at > lastOnOldLevel && progressOf(sample) >= 1 - ON_LEVEL_SHARE);
+  const between = samples.slice(lastOnOldLevel + 1, firstOnNewLevel);
+  const middle = between.filter((sample) => progressOf(sample) > UNDER_WAY_SHARE && progressOf(sample) < 1 - UNDER_WAY_SHARE);
+  if (lastOnOldLevel < 0 || firstOnNewLevel < 0 || middle.length === 0) return step;
   // What lies further out than the pace of the middle explains is drift.
   const moving = during(between, widened(periodOf(middle), lengthOf(periodOf(middle)) / 2));
   // A jump has one interval in the middle too, but doesn't show on both sides of it.
   if (middle.length === 1 && moving.length < 3) return step;
   const ramp = periodOf(moving);
   // The last interval is the new level by definition, but the ramp may go on.
-  const isOver = ramp.to < (samples.at(-1)?.from ?? 0) - lengthOf(ramp) * ON_LEVEL;
+  const isOver = ramp.to < (samples.at(-1)?.from ?? 0) - lengthOf(ramp) * ON_LEVEL_SHARE;
   return { ...step, from: ramp.from, to: isOver ? ramp.to : periodOf(samples).to, isRamp: true };
 }
 
 /** The places where the mean of what follows differs most from the mean of what went before, in ascending order. */
-function largestChanges(values: readonly number[], width: number, least: number): readonly number[] {
-  const sums = [0];
-  for (const value of values) sums.push((sums.at(-1) ?? 0) + value);
-  const mean = (from: number, to: number): number => ((sums[to] ?? 0) - (sums[from] ?? 0)) / (to - from);
+function largestChanges(values: readonly number[], width: number, minChange: number): readonly number[] {
+  const prefixSums = [0];
+  for (const value of values) prefixSums.push((prefixSums.at(-1) ?? 0) + value);
+  const mean = (from: number, to: number): number => ((prefixSums[to] ?? 0) - (prefixSums[from] ?? 0)) / (to - from);
   const changes: { at: number; size: number }[] = [];
   for (let at = MIN_SAMPLES; at <= values.length - MIN_SAMPLES; at += 1) {
     const size = Math.abs(mean(at, Math.min(values.length, at + width)) - mean(Math.max(0, at - width), at));
-    if (size >= least / 2) changes.push({ at, size });
+    if (size >= minChange / 2) changes.push({ at, size });
   }
   const largest: number[] = [];
   for (const { at } of changes.sort((a, b) => b.size - a.size))
@@ -99,7 +99,7 @@ function largestChanges(values: readonly number[], width: number, least: number)
   return largest.sort((a, b) => a - b);
 }
 
-function isSudden(values: readonly number[], at: number, width: number, least: number): boolean {
+function isSudden(values: readonly number[], at: number, width: number, minChange: number): boolean {
   const before = values.slice(Math.max(0, at - width), at);
   const after = values.slice(at, at + width);
   const [low, high] = median(before) < median(after) ? [before, after] : [after, before];
@@ -108,5 +108,5 @@ function isSudden(values: readonly number[], at: number, width: number, least: n
   const change = median(high) - median(low);
   // On a slope, or in noise, the two sides touch.
   const clearance = quantile(high, 0.1) - quantile(low, 0.9);
-  return change >= least && clearance >= change / 2;
+  return change >= minChange && clearance >= change / 2;
 }
