@@ -11,7 +11,8 @@ const NOTICED_WITHIN_SECONDS = 10;
 
 export function fencingEvent(fencing: Fencing): TimelineEvent {
   const { node, time } = fencing;
-  const what = fencingStory(fencing, `at ${minuteOf(time).slice(11)}`).join('; ');
+  const timeOfDay = minuteOf(time).slice('YYYY-MM-DDT'.length);
+  const what = fencingStory(fencing, `at ${timeOfDay}`).join('; ');
   return { time, source: 'ha', grade: 'error', node, vmid: undefined, what, name: 'fencing', fencing };
 }
 

@@ -25,43 +25,54 @@ export const FENCING_SPAN = 10 * MINUTE;
 const LEAD_UP_SECONDS = 4 * MINUTE;
 const MAX_LISTED_GUESTS = 8;
 
+/** One piece of evidence: HA's line that it fenced the node, which has no recoveries, or the move of one guest. */
+type Sign = Pick<Fencing, 'node' | 'time' | 'isLogged' | 'recoveries'>;
+
 /**
  * Oldest first.
  *
  * @param takeovers those that HA is known to have started
  */
 export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Fencing[] {
+  return [...groupByFencing(collectSigns(digests, takeovers))].map(([{ node, time }, signs]) => {
+    const nodeDigest = digests.find((digest) => digest.node === node);
+    return {
+      node,
+      time,
+      ...leadUpTo(time, nodeDigest),
+      isLogged: signs.some((sign) => sign.isLogged),
+      recoveries: signs.flatMap(({ recoveries }) => recoveries),
+    };
+  });
+}
+
+/** Returns the evidence from the journals, and what the tasks add to it, oldest first. */
+function collectSigns(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Sign[] {
   const logged = digests.flatMap(({ cluster }) => cluster.recoveries);
   const isLogged = ({ vmid, time }: Recovery): boolean =>
     logged.some((entry) => entry.vmid === vmid && entry.time <= time + MINUTE && time - entry.time < FENCING_SPAN);
   // If several nodes were lost together, the tasks don't tell which of them a guest came from.
   const isAmbiguous = ({ vmid, from, time }: Recovery): boolean =>
     takeovers.some((other) => other.vmid === vmid && other.time === time && other.from !== from);
-  const signs = [
+  return [
     ...digests.flatMap(({ cluster }) => cluster.fenced.map((entry) => ({ ...entry, isLogged: true, recoveries: [] }))),
     ...logged.map((entry) => ({ node: entry.from, time: entry.time, isLogged: true, recoveries: [entry] })),
     ...takeovers
       .filter((entry) => !isLogged(entry) && !isAmbiguous(entry))
       .map((entry) => ({ node: entry.from, time: entry.time, isLogged: false, recoveries: [entry] })),
   ].sort((a, b) => a.time - b.time);
-  const firsts: typeof signs = [];
-  const byFirst = groupBy(signs, (sign) => {
-    const first = firsts.findLast(({ node, time }) => node === sign.node && sign.time - time < FENCING_SPAN);
-    // Each time that HA takes a node for fenced is another fencing.
+}
+
+/** Groups the signs under the first sign of their fencing. */
+function groupByFencing(signs: readonly Sign[]): ReadonlyMap<Sign, readonly Sign[]> {
+  const firstSigns: Sign[] = [];
+  return groupBy(signs, (sign) => {
+    const first = firstSigns.findLast(({ node, time }) => node === sign.node && sign.time - time < FENCING_SPAN);
+    // Only a guest's move joins an earlier sign. Each time that HA declares a node fenced is another fencing.
     if (first !== undefined && sign.recoveries.length > 0) return first;
-    firsts.push(sign);
+    firstSigns.push(sign);
     return sign;
   });
-  return [...byFirst].map(([{ node, time }, all]) => ({
-    node,
-    time,
-    ...leadUpTo(
-      time,
-      digests.find((digest) => digest.node === node),
-    ),
-    isLogged: all.some((sign) => sign.isLogged),
-    recoveries: all.flatMap(({ recoveries }) => recoveries),
-  }));
 }
 
 function leadUpTo(time: number, digest: NodeDigest | undefined): Pick<Fencing, 'from' | 'steps'> {
@@ -88,12 +99,9 @@ export function fencingText({ node, isLogged, steps }: Fencing, when: string): s
 
 /** Like {@link fencingText}, and where each guest went. */
 export function fencingStory(fencing: Fencing, when: string): readonly string[] {
-  const moves = [...groupBy(fencing.recoveries, ({ to }) => to)].map(
-    ([to, same]) =>
-      `${shortList(
-        same.map(({ vmid }) => vmid).sort((a, b) => a - b),
-        MAX_LISTED_GUESTS,
-      )} to ${to}`,
-  );
+  const moves = [...groupBy(fencing.recoveries, ({ to }) => to)].map(([target, recoveries]) => {
+    const vmids = recoveries.map(({ vmid }) => vmid).sort((a, b) => a - b);
+    return `${shortList(vmids, MAX_LISTED_GUESTS)} to ${target}`;
+  });
   return [fencingText(fencing, when), ...(moves.length === 0 ? [] : [`HA moved ${moves.join(' and ')}`])];
 }

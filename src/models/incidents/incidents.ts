@@ -40,19 +40,25 @@ const LAST_RANK = 100;
  */
 export function incidentsIn(events: readonly TimelineEvent[]): readonly Incident[] {
   const fencings = events.filter(({ fencing }) => fencing !== undefined);
-  // What a node logged before it went down stays with its boot, as the likely cause.
-  const fencingOf = (event: TimelineEvent): TimelineEvent | undefined =>
-    event.grade === 'info' || event.after !== undefined
-      ? undefined
-      : fencings.findLast(
-          ({ node, fencing }) => fencing && (event.node !== node || event.source === 'ha') && isTraceOf(fencing, event),
-        );
-  const traces = groupBy(events, fencingOf);
+  const traces = groupBy(events, (event) => findFencingBehind(event, fencings));
   const nodeIncidents = [...groupBy(traces.get(undefined) ?? [], ({ node }) => node).values()].flatMap(incidentsOfNode);
   const fencingIncidents = fencings.map((event) => incidentOfFencing(event, traces.get(event) ?? [], events));
   return groupBySharedPart([...fencingIncidents, ...nodeIncidents])
     .map(mergeIncidents)
     .sort(byRank);
+}
+
+function findFencingBehind(event: TimelineEvent, fencings: readonly TimelineEvent[]): TimelineEvent | undefined {
+  if (event.grade === 'info' || isBoot(event)) return undefined;
+  return fencings.findLast(({ node, fencing }) => {
+    // What the fenced node logged before it went down stays with its boot, as the likely cause.
+    const isFromFencedNode = event.node === node && event.source !== 'ha';
+    return fencing !== undefined && !isFromFencedNode && isTraceOf(fencing, event);
+  });
+}
+
+function isBoot({ after }: TimelineEvent): boolean {
+  return after !== undefined;
 }
 
 function byRank(a: Incident, b: Incident): number {
@@ -62,7 +68,7 @@ function byRank(a: Incident, b: Incident): number {
 /** A fencing and its traces on the other nodes. It shares the node's next boot with that boot's own incident. */
 function incidentOfFencing(event: TimelineEvent, traces: readonly TimelineEvent[], all: readonly TimelineEvent[]): Incident {
   const from = event.fencing?.from ?? event.time;
-  const boot = all.find(({ after, node, time }) => after !== undefined && node === event.node && time > from);
+  const boot = all.find((other) => isBoot(other) && other.node === event.node && other.time > from);
   const events = [...new Set([event, ...traces])];
   const span = spanOf(events.map(({ time }) => ({ from: time, to: time })));
   const parts = boot === undefined || (boot.lastSeen ?? 0) > event.time ? [] : [partOfBoot(boot)];
@@ -113,9 +119,9 @@ export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefine
 }
 
 function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] {
-  const boots = events.filter(({ after }) => after !== undefined);
+  const boots = events.filter(isBoot);
   const notable = events.filter(({ grade, outage }) => grade !== 'info' || outage !== undefined);
-  const symptoms = notable.filter(({ after }) => after === undefined).flatMap(symptomsOf);
+  const symptoms = notable.filter((event) => !isBoot(event)).flatMap(symptomsOf);
   const byNextBoot = groupBy(symptoms, ({ from }) => boots.find(({ time }) => from < time));
   const groupsByNextBoot = new Map([...byNextBoot].map(([boot, before]) => [boot, groupIntoIncidents(before)]));
   const causes = boots.map((boot) => findCauseOfBoot(boot, groupsByNextBoot.get(boot) ?? []));
@@ -138,10 +144,14 @@ function findCauseOfBoot(boot: TimelineEvent, before: readonly Symptoms<EventSym
   const { after, wasQuiet, lastSeen } = boot;
   // Only the journal tells when a node went down, and the boot's own row says what asked for a clean shutdown.
   if (after === 'clean' || wasQuiet === true || lastSeen === undefined) return undefined;
-  const isLast = ({ lines, from, to }: EventSymptom): boolean =>
-    lines !== undefined && canEndNode(lines) && lastSeen - (lines.fault === undefined ? from : to) <= NEAR_SECONDS;
-  const last = before.filter((incident) => incident[0].lines !== undefined && incident.some(isLast));
-  return last.toSorted((a, b) => rankOfIncident(a) - rankOfIncident(b))[0];
+  const canBeCause = ({ lines, from, to }: EventSymptom): boolean => {
+    if (lines === undefined || !canEndNode(lines)) return false;
+    // A fault only has to last until near the end; any other line must have begun then.
+    const time = lines.fault === undefined ? from : to;
+    return lastSeen - time <= NEAR_SECONDS;
+  };
+  const candidates = before.filter((incident) => incident[0].lines !== undefined && incident.some(canBeCause));
+  return candidates.toSorted((a, b) => rankOfIncident(a) - rankOfIncident(b))[0];
 }
 
 function incidentOfBoot(boot: TimelineEvent, cause: Symptoms<EventSymptom> | undefined): Incident {
@@ -194,13 +204,19 @@ export function incidentByEvent(
   events: readonly TimelineEvent[],
   incidents: readonly Incident[],
 ): ReadonlyMap<TimelineEvent, Incident> {
-  const ofInfos = events.flatMap((event) => {
-    const incident = event.grade === 'info' && !event.isRoutine && incidents.find((candidate) => isContextOf(event, candidate));
-    return incident ? [[event, incident] as const] : [];
-  });
-  const lastWins = incidents.toReversed();
-  const ofMembers = lastWins.flatMap((incident) => incident.events.map((event) => [event, incident] as const));
-  return new Map([...ofInfos, ...ofMembers, ...lastWins.map((incident) => [incident.lead, incident] as const)]);
+  const byEvent = new Map<TimelineEvent, Incident>();
+  for (const event of events) {
+    if (event.grade !== 'info' || event.isRoutine) continue;
+    const incident = incidents.find((candidate) => isContextOf(event, candidate));
+    if (incident !== undefined) byEvent.set(event, incident);
+  }
+  // Later entries replace earlier ones.
+  const leastImportantFirst = incidents.toReversed();
+  for (const incident of leastImportantFirst) {
+    for (const event of incident.events) byEvent.set(event, incident);
+  }
+  for (const incident of leastImportantFirst) byEvent.set(incident.lead, incident);
+  return byEvent;
 }
 
 /** A cause needn't sound like trouble, and what people did just then is part of the story. */

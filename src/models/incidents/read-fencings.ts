@@ -75,21 +75,23 @@ async function readTakeoversFromOffline(
   const status = hasLoss ? await readStatus(call) : NOT_ASKED;
   const offlineManagers =
     status.data?.managers.filter(({ role, node }) => role === 'lrm' && !isOnline(inventory.nodes, node)) ?? [];
-  const takeovers = offlineManagers.flatMap(({ node: from, heartbeat = 0 }) => {
-    const after = tasks.filter(({ start = 0 }) => heartbeat + FENCE_DELAY_SECONDS < start && start - heartbeat < FENCING_SPAN);
-    return [...groupBy(after, taskVmid)].flatMap(([vmid, own]) => {
-      const start = own.at(-1);
-      if (vmid === undefined || start === undefined || !isTaskType(start, 'start') || migrationBehind(start, tasks) !== undefined)
-        return [];
-      // A guest that was already there has only been restarted.
-      const before = tasks
-        .slice(tasks.indexOf(start) + 1)
-        .find((task) => task.id === start.id && isTaskType(task, 'start', 'migrate'));
-      const wasThere = isTaskType(before, 'start') && before?.node !== from;
-      return wasThere ? [] : [{ vmid, from, to: start.node, time: start.start ?? heartbeat, start }];
-    });
-  });
+  const takeovers = offlineManagers.flatMap(({ node, heartbeat = 0 }) => findTakeoversAfter(node, heartbeat, tasks));
   return withGaps(takeovers, status);
+}
+
+/** Returns the guests whose first task after a node's last heartbeat is a start, without a migration behind it. */
+function findTakeoversAfter(lostNode: string, heartbeat: number, tasks: readonly Task[]): readonly Takeover[] {
+  const afterLoss = tasks.filter(({ start = 0 }) => heartbeat + FENCE_DELAY_SECONDS < start && start - heartbeat < FENCING_SPAN);
+  return [...groupBy(afterLoss, taskVmid)].flatMap(([vmid, guestTasks]) => {
+    const firstTask = guestTasks.at(-1);
+    if (vmid === undefined || firstTask === undefined) return [];
+    if (!isTaskType(firstTask, 'start') || migrationBehind(firstTask, tasks) !== undefined) return [];
+    const olderTasks = tasks.slice(tasks.indexOf(firstTask) + 1);
+    const previous = olderTasks.find((task) => task.id === firstTask.id && isTaskType(task, 'start', 'migrate'));
+    // A guest that was last started on another node than the lost one has only been restarted.
+    if (isTaskType(previous, 'start') && previous?.node !== lostNode) return [];
+    return [{ vmid, from: lostNode, to: firstTask.node, time: firstTask.start ?? heartbeat, start: firstTask }];
+  });
 }
 
 /**

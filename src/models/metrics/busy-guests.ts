@@ -89,7 +89,8 @@ export function busyGuestsOf(
     const largest = Math.max(...risen.map(gainOf));
     return risen.filter((busy) => gainOf(busy) >= largest * MIN_SHARE);
   });
-  return busyGuests.filter((one) => busyGuests.find(({ guest }) => guest === one.guest) === one).slice(0, MAX_BUSY_GUESTS);
+  const isFirstOfGuest = (busy: BusyGuest): boolean => busyGuests.find(({ guest }) => guest === busy.guest) === busy;
+  return busyGuests.filter(isFirstOfGuest).slice(0, MAX_BUSY_GUESTS);
 }
 
 /** How a rise compares with a marked one. A faint one takes less of a guest. */
@@ -117,7 +118,8 @@ function timesToCompare(observation: Extract<Observation, Change>): ComparedTime
 
 /** The time whose guests count: a rhythm's last peak, the top of a climb, or else the start. */
 export function loadedAt(observation: Observation): number {
-  return ('series' in observation ? timesToCompare(observation).moments.at(-1)?.from : undefined) ?? observation.from;
+  if (!('series' in observation)) return observation.from;
+  return timesToCompare(observation).moments.at(-1)?.from ?? observation.from;
 }
 
 export function gainOf({ level, usual }: BusyGuest): number {
@@ -135,15 +137,9 @@ function measureRise(
   const busySamples = new Set(runs.flat());
   const baselineLevels = during(samples, near).flatMap((sample) => (busySamples.has(sample) ? [] : sample.level));
   if (runs.length === 0 || baselineLevels.length === 0) return undefined;
-  // The first and last intervals of a peak hold only a part of it.
-  const level = median(
-    runs.map((run) =>
-      quantile(
-        run.map((sample) => sample.level),
-        0.75,
-      ),
-    ),
-  );
+  // Take each run's upper quartile, because the first and last intervals of a peak hold only a part of it.
+  const runLevels = runs.map((run) => run.map((sample) => sample.level));
+  const level = median(runLevels.map((levels) => quantile(levels, 0.75)));
   const usual = median(baselineLevels);
   return level - usual >= Math.max(minRise, MIN_RISE_IN_SPREADS * spreadOf(baselineLevels))
     ? { guest, series, level, usual }
@@ -153,5 +149,6 @@ function measureRise(
 /** A guest that is off uses nothing. */
 function levelOf({ values }: Point, series: GuestSeries): number {
   if (series === 'cpu') return (values.get('cpu') ?? 0) * (values.get('maxcpu') ?? 1);
-  return (series === 'mem' ? values.get('memhost') : undefined) || (values.get(series) ?? 0);
+  const hostMemory = series === 'mem' ? values.get('memhost') : undefined;
+  return hostMemory || (values.get(series) ?? 0);
 }

@@ -44,6 +44,8 @@ const LEVELLED_OFF = 0.2;
 /** If a storage would take more than this many days to fill up, its trend is `flat`. */
 const HORIZON_DAYS = 3_650;
 
+const DAYS_PER_MONTH = 30;
+
 /**
  * Forecasts when a storage will be full by fitting a Theil-Sen line to its daily medians, so spikes and clean-ups have little
  * effect. High confidence requires an R-squared of at least 0.9 and three weeks of data; medium requires 0.7 and one week.
@@ -68,7 +70,8 @@ export function forecast(points: readonly FillPoint[], total: number, free: numb
   const offset = median(days.map((fill) => fill.used - slope * fill.day));
   const fit = rSquared(days, slope, offset);
   // If there is little change overall, the trend is flat, however badly the line fits.
-  if (Math.abs(slope) * 30 < total * FLAT_SHARE && range(days) < total * FLAT_SHARE * 4) return withoutDate('flat');
+  const isNearlyLevel = Math.abs(slope) * DAYS_PER_MONTH < total * FLAT_SHARE;
+  if (isNearlyLevel && range(days) < total * FLAT_SHARE * 4) return withoutDate('flat');
   if (fit < MIN_FIT) return withoutDate('noisy');
   if (slope <= 0) return { ...withoutDate('shrinking'), perDay: slope };
   const daysLeft = free / slope;
@@ -120,10 +123,8 @@ export function forecastStorages(
   const groups = byFileSystem(histories.map(({ storage }) => storage));
   return forecasts.map((storageForecast) => {
     const group = groups.find((storages) => storages.includes(storageForecast.storage));
-    return {
-      ...storageForecast,
-      forecast: soonest(forecasts.filter(({ storage }) => group?.includes(storage)))?.forecast ?? storageForecast.forecast,
-    };
+    const sameFileSystem = forecasts.filter(({ storage }) => group?.includes(storage));
+    return { ...storageForecast, forecast: soonest(sameFileSystem)?.forecast ?? storageForecast.forecast };
   });
 }
 
@@ -135,7 +136,7 @@ export function reliablyFullIn({ free, forecast }: Outlook): number | undefined 
 
 /** The storage that will be full first. Low-confidence forecasts are used only if there are no others. */
 export function soonest(forecasts: readonly StorageForecast[]): StorageForecast | undefined {
-  const uncertainty = ({ forecast }: StorageForecast): number => Number(forecast?.confidence === 'low');
+  const uncertainty = ({ forecast }: StorageForecast): number => (forecast?.confidence === 'low' ? 1 : 0);
   return forecasts
     .filter(({ forecast }) => forecast?.fullIn !== undefined)
     .sort((a, b) => uncertainty(a) - uncertainty(b) || (a.forecast?.fullIn ?? 0) - (b.forecast?.fullIn ?? 0))[0];

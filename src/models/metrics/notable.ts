@@ -25,6 +25,7 @@ const HIGH_USAGE = 0.85;
 const FULL_MEMORY_USAGE = 0.95;
 /** From this IO delay on, guests stall. No backup makes that ordinary. */
 const STALLING_IO_DELAY = 0.5;
+const BACKUP_SLACK_SECONDS = 10 * MINUTE;
 
 type Subject = Exclude<MetricsTarget, { kind: 'storage' }>;
 
@@ -42,26 +43,29 @@ export function notableIn(
   week: readonly Point[],
   { ceilings, isSlowOrFrozen = false }: GuestNow = {},
 ): readonly Found[] {
-  const ofWeek = observe(week, target.kind);
-  const lasting = ofWeek.filter((change) => isNotable(change, target) && stillHolds(change, ofWeek, day));
+  const weekObservations = observe(week, target.kind);
+  const lasting = weekObservations.filter(
+    (observation) => isNotable(observation, target) && stillHolds(observation, weekObservations, day),
+  );
   const climbs = lasting.filter(({ kind }) => kind === 'climb');
+
+  function isNotableToday(observation: Observation): boolean {
+    if (isNotable(observation, target) && !isUsualPause(observation, week)) return true;
+    return isOngoingPeak(observation) && (isSlowOrFrozen || mayBePaging(observation, day));
+  }
   const recent = observe(day, target.kind, undefined, { ceilings })
-    .filter(
-      (change) =>
-        (isNotable(change, target) && !isUsualPause(change, week)) ||
-        (isOngoingPeak(change) && (isSlowOrFrozen || mayBePaging(change, day))),
-    )
-    .filter((change) => !climbs.some((climb) => isSameSeries(change, climb)))
-    .map((observation) => ({ observation, target, recurs: rhythmOf(observation, ofWeek) }))
-    .filter((found) => !isDailyWork(found));
-  const isListed = (change: Observation): boolean =>
-    recent.some(
-      ({ observation, recurs }) => recurs === change || (change.kind === observation.kind && overlapOf(change, observation) > 0),
-    );
-  return [
-    ...recent,
-    ...lasting.filter((change) => !isListed(change)).map((observation): Found => ({ observation, target, isOfWeek: true })),
-  ];
+    .filter(isNotableToday)
+    .filter((observation) => !climbs.some((climb) => isSameSeries(observation, climb)))
+    .map((observation) => ({ observation, target, recurs: rhythmOf(observation, weekObservations) }))
+    .filter((candidate) => !isDailyWork(candidate));
+
+  const onlyInWeek = lasting.filter((weekly) => !recent.some((daily) => isSameEvent(weekly, daily)));
+  return [...recent, ...onlyInWeek.map((observation): Found => ({ observation, target, isOfWeek: true }))];
+}
+
+/** Whether an observation of the week's history repeats one of the day's. */
+function isSameEvent(weekly: Observation, { observation, recurs }: Found): boolean {
+  return recurs === weekly || (weekly.kind === observation.kind && overlapOf(weekly, observation) > 0);
 }
 
 function isNotable(observation: Observation, target: Subject): boolean {
@@ -186,7 +190,7 @@ function isUsualBackup(task: Task, tasks: readonly Task[]): boolean {
   );
   // Only a job's task names no guest. A single guest's first backup was somebody's idea.
   if (earlierRuns.length === 0) return id === undefined;
-  return durationOf(task) <= 2 * median(earlierRuns.map(durationOf)) + MIN_PEAK_SECONDS;
+  return durationOf(task) <= 2 * median(earlierRuns.map(durationOf)) + BACKUP_SLACK_SECONDS;
 }
 
 function durationOf({ start = 0, end = start }: Task): number {

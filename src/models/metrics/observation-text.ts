@@ -89,39 +89,54 @@ function nameOf(change: Change): string {
 }
 
 function shapeText(change: Extract<Observation, Change>): string {
-  const level = (value: number): string => levelText(change.series.name, value);
+  const level: LevelText = (value) => levelText(change.series.name, value);
   switch (change.kind) {
-    case 'peak': {
-      const more = change.alike === 0 ? '' : `; ${counted(change.alike, 'more peak')} like it`;
-      if (hasSpikeOnTop(change))
-        return `was at about ${level(change.held)} ${lengthText(change)} (usually ${level(change.usual)}; at most ${level(change.top)}${more})`;
-      // What is still filling up has no peak yet.
-      const verb = change.isOngoing && change.series.fills ? 'has been at up to' : 'peaked at';
-      return `${verb} ${level(change.top)} ${lengthText(change)} (usually ${level(change.usual)}${more})`;
-    }
-    case 'plateau': {
-      const usually = change.usual === undefined ? '' : ` (usually ${level(change.usual)})`;
-      const verb = change.ceiling === undefined ? 'dropped to' : 'stayed at';
-      return `${verb} ${heldText(change)} for ${change.isFirst ? 'at least ' : ''}${formatDuration(lengthOf(change))} so far${usually}`;
-    }
-    case 'step': {
-      const step = `${change.after > change.before ? 'rose' : 'fell'} from ${level(change.before)} to ${level(change.after)}`;
-      if (change.isRamp !== true) return step;
-      return `${step} in ${formatDuration(lengthOf(change))}${change.isOngoing ? ' so far' : `, until ${minuteOf(change.to)}`}`;
-    }
+    case 'peak':
+      return peakText(change, level);
+    case 'plateau':
+      return plateauText(change, level);
+    case 'step':
+      return stepText(change, level);
     case 'rhythm':
       return `peaks at about ${level(change.top)} ${rhythmText(change)} (otherwise ${level(change.usual)})`;
-    case 'climb': {
-      const { low, top, highest, resets, isOngoing } = change;
-      const last = resets.at(-1);
-      const fell =
-        last === undefined
-          ? ''
-          : `; it fell back ${resets.length === 1 ? 'at' : `${resets.length} times, last at`} ${minuteOf(last.from)}`;
-      const still = isOngoing ? `, and is ${last === undefined ? 'still climbing' : 'climbing again'}` : '';
-      return `climbed steadily from ${level(low)} to ${level(top)} in ${formatDuration(lengthOf(highest))}${fell}${still}`;
-    }
+    case 'climb':
+      return climbText(change, level);
   }
+}
+
+/** Formats a level in the unit of its series. */
+type LevelText = (value: number) => string;
+
+function peakText(peak: Extract<Observation, { kind: 'peak' }>, level: LevelText): string {
+  const otherPeaks = peak.alike === 0 ? '' : `; ${counted(peak.alike, 'more peak')} like it`;
+  if (hasSpikeOnTop(peak))
+    return `was at about ${level(peak.held)} ${lengthText(peak)} (usually ${level(peak.usual)}; at most ${level(peak.top)}${otherPeaks})`;
+  // What is still filling up has no peak yet.
+  const verb = peak.isOngoing && peak.series.fills ? 'has been at up to' : 'peaked at';
+  return `${verb} ${level(peak.top)} ${lengthText(peak)} (usually ${level(peak.usual)}${otherPeaks})`;
+}
+
+function plateauText(plateau: Extract<Observation, { kind: 'plateau' }>, level: LevelText): string {
+  const usually = plateau.usual === undefined ? '' : ` (usually ${level(plateau.usual)})`;
+  const verb = plateau.ceiling === undefined ? 'dropped to' : 'stayed at';
+  const atLeast = plateau.isFirst ? 'at least ' : '';
+  return `${verb} ${heldText(plateau)} for ${atLeast}${formatDuration(lengthOf(plateau))} so far${usually}`;
+}
+
+function stepText(step: Extract<Observation, { kind: 'step' }>, level: LevelText): string {
+  const change = `${verbOf(step)} from ${level(step.before)} to ${level(step.after)}`;
+  if (step.isRamp !== true) return change;
+  const end = step.isOngoing ? ' so far' : `, until ${minuteOf(step.to)}`;
+  return `${change} in ${formatDuration(lengthOf(step))}${end}`;
+}
+
+function climbText({ low, top, highest, resets, isOngoing }: Extract<Observation, { kind: 'climb' }>, level: LevelText): string {
+  const climb = `climbed steadily from ${level(low)} to ${level(top)} in ${formatDuration(lengthOf(highest))}`;
+  const lastReset = resets.at(-1);
+  if (lastReset === undefined) return isOngoing ? `${climb}, and is still climbing` : climb;
+  const when = resets.length === 1 ? 'at' : `${resets.length} times, last at`;
+  const withResets = `${climb}; it fell back ${when} ${minuteOf(lastReset.from)}`;
+  return isOngoing ? `${withResets}, and is climbing again` : withResets;
 }
 
 function lowText({ series, held }: Change & Plateau): string {
@@ -179,7 +194,9 @@ function clockOf(epochSeconds: number): string {
 function taskText(task: Task): string {
   const { type, id, user, state } = task;
   const name = id === undefined ? type : `${type} ${id}`;
-  return `${movesData(task) ? `${actionName(task)} (${name})` : name}${user === undefined ? '' : ` by ${user}`}${state === 'failed' ? ', failed' : ''}`;
+  const action = movesData(task) ? `${actionName(task)} (${name})` : name;
+  const byUser = user === undefined ? '' : ` by ${user}`;
+  return `${action}${byUser}${state === 'failed' ? ', failed' : ''}`;
 }
 
 /** Such as `104 (db): disk writes 180 MiB/s, usually 1 MiB/s`. */

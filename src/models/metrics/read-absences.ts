@@ -38,14 +38,7 @@ export async function readAbsences(
     call,
     places.slice(0, capFor(call, MAX_ABSENCES)),
     (place) => place,
-    async ({ storage, node }) => {
-      const points = await readMetrics(call, { kind: 'storage', node, storage }, 'month');
-      const hasGaps = points.some(({ values }) => values.size === 0);
-      const ofNode = await attempt({ node }, async () => (hasGaps ? readMetrics(call, { kind: 'node', node }, 'month') : []));
-      // Without the node's history, its own downtime would pass for the storage's sleep.
-      const isUsual = ofNode.data && isUsualAbsence(points, ofNode.data);
-      return withGaps(isUsual === undefined ? undefined : { storage, node, isUsual, lasted: awayFor(points) }, ofNode);
-    },
+    ({ storage, node }) => readAbsence(call, storage, node),
   );
   return withGaps(
     results.flatMap(({ data }) => data.data ?? []),
@@ -59,8 +52,19 @@ export async function readAbsences(
   );
 }
 
+async function readAbsence(call: Call, storage: string, node: string): Promise<Reading<Absence | undefined>> {
+  const points = await readMetrics(call, { kind: 'storage', node, storage }, 'month');
+  const hasGaps = points.some(({ values }) => values.size === 0);
+  const nodeHistory = await attempt({ node }, async () => (hasGaps ? readMetrics(call, { kind: 'node', node }, 'month') : []));
+  // Without the node's history, the node's own downtime would look like an absence of the storage.
+  const isUsual = nodeHistory.data && isUsualAbsence(points, nodeHistory.data);
+  return withGaps(isUsual === undefined ? undefined : { storage, node, isUsual, lasted: awayFor(points) }, nodeHistory);
+}
+
 /** Whether a storage is often away, on all of the nodes that were asked, or only on the given ones. Undefined if that isn't known. */
 export function isOftenAway(absences: readonly Absence[] = [], storage: string, nodes?: readonly string[]): boolean | undefined {
-  const own = absences.filter((one) => one.storage === storage && (nodes?.includes(one.node) ?? true));
-  return own.length === 0 ? undefined : own.every(({ isUsual }) => isUsual);
+  const matches = absences.filter(
+    (absence) => absence.storage === storage && (nodes === undefined || nodes.includes(absence.node)),
+  );
+  return matches.length === 0 ? undefined : matches.every(({ isUsual }) => isUsual);
 }

@@ -57,7 +57,7 @@ export async function readCircumstances(
     host: isGap(observation) ? hostAt(host ?? [], observation) : undefined,
     beganAtStart: beganAt(observation, lastStartOf(target, inventory)),
   }));
-  const oneOffsFirst = explained.toSorted((a, b) => Number(comesDaily(a)) - Number(comesDaily(b)));
+  const oneOffsFirst = [...explained.filter((entry) => !comesDaily(entry)), ...explained.filter(comesDaily)];
   const compared = await withGuests(call, inventory, history, weekHistory, oneOffsFirst);
   return withGaps(compared.data, gaps, compared);
 }
@@ -113,8 +113,10 @@ async function withBusyGuests(
     nodeAt(guest, loadedAt(observation), migrations.data) === history.target.node;
   const guests = inventory.guests.filter((guest) => entries.some((entry) => wasOnNode(guest, entry)));
   const guestHistories = await readHistoriesOf(call, guests, { timeframe, cf: consolidation, points: points.length });
-  const canCompare = (entry: Explained): boolean =>
-    (!usesWeek || isVisibleInWeek(week, entry)) && (consolidation === 'MAX' || !needsMaximums(entry.observation, points));
+  const canCompare = (entry: Explained): boolean => {
+    if (usesWeek && !isVisibleInWeek(week, entry)) return false;
+    return consolidation === 'MAX' || !needsMaximums(entry.observation, points);
+  };
   const compared = entries.map((entry) => {
     const histories = guestHistories.data.filter(({ guest }) => wasOnNode(guest, entry));
     if (!isLoad(entry.observation) || histories.length === 0 || !canCompare(entry)) return entry;

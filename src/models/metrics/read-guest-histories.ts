@@ -55,6 +55,8 @@ export function readGuestHistories(
 }
 
 function likeliestFirst(a: Guest, b: Guest): number {
-  const isOff = ({ status }: Guest): number => Number(status === 'stopped');
-  return isOff(a) - isOff(b) || (b.maxCpu ?? 0) - (a.maxCpu ?? 0) || (b.maxMem ?? 0) - (a.maxMem ?? 0) || a.vmid - b.vmid;
+  const statusRank = ({ status }: Guest): number => (status === 'stopped' ? 1 : 0);
+  return (
+    statusRank(a) - statusRank(b) || (b.maxCpu ?? 0) - (a.maxCpu ?? 0) || (b.maxMem ?? 0) - (a.maxMem ?? 0) || a.vmid - b.vmid
+  );
 }

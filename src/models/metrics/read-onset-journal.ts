@@ -126,10 +126,11 @@ export function onsetJournalNotes(
 ): readonly string[] {
   const aboutGuest = target.kind === 'guest' ? ' about this guest' : '';
   const isQuiet = isWhole && lines.length === 0 && boots.length === 0;
-  return [
-    ...(node === target.node ? [] : [`The guest was on ${node} then, so the journal is that node's.`]),
-    ...(isQuiet
-      ? [`The journal of ${node} has nothing unusual${aboutGuest} from ${minuteOf(period.from)} to ${minuteOf(period.to)}.`]
-      : []),
-  ];
+  const notes: string[] = [];
+  if (node !== target.node) notes.push(`The guest was on ${node} then, so the journal is that node's.`);
+  if (isQuiet)
+    notes.push(
+      `The journal of ${node} has nothing unusual${aboutGuest} from ${minuteOf(period.from)} to ${minuteOf(period.to)}.`,
+    );
+  return notes;
 }

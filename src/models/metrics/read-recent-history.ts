@@ -14,7 +14,7 @@ import { isLoad } from './busy-guests.ts';
 import { type Explained, type Found, hostAt, tasksAt, withTasks } from './explain.ts';
 import { isMeasured } from './gaps.ts';
 import { type GuestNow, isOrdinary, notableIn, slowedGuest } from './notable.ts';
-import { isGap, observe } from './observe.ts';
+import { isGap, observe, severeFirst } from './observe.ts';
 import { readTasksAt } from './read-tasks-at.ts';
 
 const MAX_LINES = 2;
@@ -66,9 +66,7 @@ export async function readGuestHistory(
     .map((candidate) => ({ ...candidate, isOfHost: true as const }));
 
   // A mild change of its own mustn't push out its node's trouble.
-  const candidates = [...guestObservations, ...hostObservations].sort(
-    (a, b) => Number(b.observation.isSevere) - Number(a.observation.isSevere),
-  );
+  const candidates = [...guestObservations, ...hostObservations].sort((a, b) => severeFirst(a.observation, b.observation));
   const notable = await readNotable(call, inventory, node, candidates);
   const lines = await withoutTimesElsewhere(call, inventory, guest, notable.data.slice(0, MAX_LINES));
   const withHostState = await Promise.all(lines.data.map((line) => (seesHost ? withHost(call, line) : withGaps(line))));
@@ -119,6 +117,8 @@ async function readNotable(
   );
 }
 
+const MAX_GUEST_TASKS_PER_NODE = 50;
+
 /** A guest may have come from another node since: stopped there, or out of reach of this node's trouble. */
 async function withoutTimesElsewhere(
   call: Call,
@@ -132,7 +132,7 @@ async function withoutTimesElsewhere(
   if (doubtful.length === 0 || inventory.nodes.length === 1) return withGaps(lines);
   const since = Math.min(...doubtful.map(({ observation }) => observation.from)) - DAY;
   const taskList = await attemptReading(() =>
-    readTasks(call, inventory, { vmid: guest.vmid, completeSince: since, perNode: 50 }),
+    readTasks(call, inventory, { vmid: guest.vmid, completeSince: since, perNode: MAX_GUEST_TASKS_PER_NODE }),
   );
   const tasks = taskList.data?.tasks ?? [];
   const stoppedByTask = gapLines.filter(({ observation, target }) => tasksAt(observation, target, tasks).some(stopsGuest));

@@ -37,7 +37,7 @@ export async function readTasksAt(
     'older tasks',
     `only the newest ${MAX_TASKS} tasks of ${node} were read`,
   );
-  const completeSince =
-    gaps.hidden.length + gaps.problems.length === 0 && gaps.coverage !== 'unknown' ? listedSince : Number.POSITIVE_INFINITY;
+  const seesAllTasks = gaps.hidden.length === 0 && gaps.problems.length === 0 && gaps.coverage !== 'unknown';
+  const completeSince = seesAllTasks ? listedSince : Number.POSITIVE_INFINITY;
   return withGaps({ tasks: data.tasks, completeSince }, gaps, limitGaps);
 }

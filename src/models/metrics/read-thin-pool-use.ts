@@ -27,9 +27,7 @@ export async function readThinPoolUse(
 ): Promise<Reading<readonly ThinPoolUse[]>> {
   const thinStorages = definitions.filter((definition) => definition.plugin === 'lvmthin' && definition.enabled);
   const online = onlineNodes(inventory).filter((node) => onlyNode === undefined || node === onlyNode);
-  const nodes = online.filter((node) =>
-    thinStorages.some((definition) => definition.nodes.length === 0 || definition.nodes.includes(node)),
-  );
+  const nodes = online.filter((node) => thinStorages.some((definition) => appliesToNode(definition, node)));
   if (nodes.length === 0) return { data: [], ...NO_GAPS };
   if (!(await call.rights.has('Sys.Audit', '/'))) {
     const hidden = [{ what: 'thin pools and their metadata', privilege: 'Sys.Audit', path: '/' }];
@@ -42,36 +40,41 @@ export async function readThinPoolUse(
   });
   const seesDisks = diskAccess.coverage === 'complete';
   const pools = await eachNode(call, nodes, readThinPools);
-  const items = pools.results.flatMap(({ item: node, data }) =>
-    data.map((pool) => ({ node, pool, on: storagesOn(pool, node, thinStorages) })),
+  const nodePools = pools.results.flatMap(({ item: node, data }) =>
+    data.map((pool) => ({ node, pool, storages: storagesOn(pool, node, thinStorages) })),
   );
-  const promised = seesDisks
-    ? await fanOut(
-        call,
-        items.flatMap(({ node, on }) => on.map((storage) => ({ node, storage }))),
-        (at) => at,
-        async (at) => parseVolumes((await call.get('/nodes/{node}/storage/{storage}/content', at)).data),
-      )
-    : undefined;
-  const data = items.map(({ node, pool, on }): ThinPoolUse => {
-    const lists = on.map((s) => promised?.results.find((r) => r.item.node === node && r.item.storage === s)?.data);
-    const known = lists.length > 0 && lists.every((list) => list !== undefined);
-    return { ...pool, node, storages: on, provisioned: known ? provisionedSize(lists.flat()) : undefined };
+  const volumeLists = seesDisks ? await readVolumeLists(call, nodePools) : undefined;
+  const volumesOn = (node: string, storage: string): readonly Volume[] | undefined =>
+    volumeLists?.results.find(({ item }) => item.node === node && item.storage === storage)?.data;
+  const data = nodePools.map(({ node, pool, storages }): ThinPoolUse => {
+    const lists = storages.map((storage) => volumesOn(node, storage));
+    const areAllRead = lists.length > 0 && lists.every((list) => list !== undefined);
+    return { ...pool, node, storages, provisioned: areAllRead ? provisionedSize(lists.flat()) : undefined };
   });
   // Mention that some volumes are hidden from the token, but don't mark the whole answer as incomplete.
-  const unseen: Gaps = { ...NO_GAPS, hidden: diskAccess.hidden };
-  return { data, ...mergeGaps(pools.gaps, promised?.gaps ?? NO_GAPS, seesDisks ? NO_GAPS : unseen) };
+  const hiddenDisks: Gaps = seesDisks ? NO_GAPS : { ...NO_GAPS, hidden: diskAccess.hidden };
+  return { data, ...mergeGaps(pools.gaps, volumeLists?.gaps ?? NO_GAPS, hiddenDisks) };
+}
+
+function readVolumeLists(call: Call, pools: readonly Pick<ThinPoolUse, 'node' | 'storages'>[]) {
+  return fanOut(
+    call,
+    pools.flatMap(({ node, storages }) => storages.map((storage) => ({ node, storage }))),
+    (place) => place,
+    async (place) => parseVolumes((await call.get('/nodes/{node}/storage/{storage}/content', place)).data),
+  );
+}
+
+/** A storage that lists no nodes is defined for all of them. */
+function appliesToNode({ nodes }: StorageDefinition, node: string): boolean {
+  return nodes.length === 0 || nodes.includes(node);
 }
 
 /** The enabled storages that keep their volumes in a node's thin pool. */
 export function storagesOn(pool: ThinPool, node: string, definitions: readonly StorageDefinition[]): readonly string[] {
   return definitions
-    .filter(
-      (definition) =>
-        definition.enabled &&
-        `${definition.vgname}/${definition.thinpool}` === pool.name &&
-        (definition.nodes.length === 0 || definition.nodes.includes(node)),
-    )
+    .filter((definition) => definition.enabled && appliesToNode(definition, node))
+    .filter(({ vgname, thinpool }) => `${vgname}/${thinpool}` === pool.name)
     .map((definition) => definition.storage);
 }
 

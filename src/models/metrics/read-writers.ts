@@ -18,8 +18,10 @@ type StorageTarget = Extract<MetricsTarget, { kind: 'storage' }>;
 const WRITABLE_DISK_KINDS: readonly DiskKind[] = ['disk', 'root', 'mount'];
 /** The budget of one call, beside that for the histories. */
 const MAX_CONFIGS = 12;
-/** The week of 9.x has a quarter of the day's points, so more guests fit the budget. It shows a growth that lasts this long. */
-const WEEK = { points: 336, shows: 2 * HOUR };
+/** In Proxmox VE 9, the week's history has a quarter of the day's points, so more guests fit the budget. */
+const WEEK_POINTS = 336;
+/** The shortest growth that the week's history shows. */
+const MIN_GROWTH_IN_WEEK_SECONDS = 2 * HOUR;
 
 /**
  * Finds the guests behind each rise of a storage's used space. The histories come first, so that only the configurations of the few
@@ -63,8 +65,9 @@ function guestsWithAccess({ storages, guests }: Inventory, target: StorageTarget
 }
 
 function chooseHistory(growths: readonly Growth[], timeframe: Timeframe, points: number): HistoryChoice {
-  const usesWeek = timeframe === 'day' && points > WEEK.points && growths.every((growth) => lengthOf(growth) >= WEEK.shows);
-  return usesWeek ? { timeframe: 'week', cf: 'AVERAGE', points: WEEK.points } : { timeframe, cf: 'AVERAGE', points };
+  const usesWeek =
+    timeframe === 'day' && points > WEEK_POINTS && growths.every((growth) => lengthOf(growth) >= MIN_GROWTH_IN_WEEK_SECONDS);
+  return usesWeek ? { timeframe: 'week', cf: 'AVERAGE', points: WEEK_POINTS } : { timeframe, cf: 'AVERAGE', points };
 }
 
 /** Whether guests have a disk on a storage. Those whose configuration wasn't read are left out. */

@@ -35,8 +35,9 @@ export function writersOf(growth: Growth, histories: readonly GuestHistory[]): r
     const otherRates = samples.filter((sample) => !growthSamples.includes(sample)).map(({ average }) => average);
     const level = meanOf(growthSamples);
     const writer: BusyGuest = { guest, series: 'diskwrite', level, usual: otherRates.length === 0 ? level : median(otherRates) };
-    // If the growth fills the history, so does the writing behind it.
-    const rate = otherRates.length < growthSamples.length / 4 ? level : gainOf(writer);
+    // If the growth spans nearly the whole history, there is no usual rate to subtract.
+    const spansHistory = otherRates.length < growthSamples.length / 4;
+    const rate = spansHistory ? level : gainOf(writer);
     const bytes = rate * lengthOf(periodOf(growthSamples));
     return bytes >= growth.bytes * MIN_SHARE ? [{ writer, bytes }] : [];
   });

@@ -41,12 +41,12 @@ export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPas
 
   const errorOnsets = guestComplaints.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
   const problemTimes = [...past.problemTimes, ...unexpectedStopPeriods(stoppedAt, past), ...errorOnsets];
-  const then = linesAtTheTime(lines.ofNode, problemTimes).filter((group) => !echoes(group, tasks));
-  const ofAnyVm = guest.type === 'qemu' ? lines.ofNode.filter(isOfUnknownVm) : [];
-  const ofAnyVmThen = ofAnyVm.filter((group) => problemTimes.some((time) => cameIn(group, time)));
+  const coincidingLines = findCoincidingLines(lines.ofNode, problemTimes, past);
   const bootLines = boot === undefined ? [] : linesOfBlockingBoot(digest, boot.time, past);
-  const nodeLines = distinctLines([...guestComplaints, ...dependencyComplaints, ...bootLines, ...then, ...ofAnyVmThen]).filter(
-    (group) => ![...guestComplaints, ...dependencyComplaints].includes(group),
+  // The node's lines mustn't repeat those that are listed already.
+  const complaints = [...guestComplaints, ...dependencyComplaints];
+  const nodeLines = distinctLines([...complaints, ...bootLines, ...coincidingLines]).filter(
+    (group) => !complaints.includes(group),
   );
   return {
     /** The complaints about the guest itself, its storages and the devices that it was given, without its tasks' statuses. */
@@ -65,6 +65,17 @@ export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPas
     /** Its node's last boot, if no shutdown came before it. */
     crash: boot?.after === 'abrupt' ? boot : undefined,
   };
+}
+
+/** Returns the node's problems at these times and, for a VM, the kernel's lines about an unidentified VM. */
+function findCoincidingLines(
+  nodeLines: readonly LineGroup[],
+  times: readonly Period[],
+  { guest, tasks }: GuestPast,
+): readonly LineGroup[] {
+  const problems = linesAtTheTime(nodeLines, times).filter((group) => !echoes(group, tasks));
+  const unknownVmLines = guest.type === 'qemu' ? nodeLines.filter(isOfUnknownVm) : [];
+  return [...problems, ...unknownVmLines.filter((group) => times.some((time) => cameIn(group, time)))];
 }
 
 /** Whether a line shows that the guest has trouble. A task's outcome says that better than its lines; a daily warning is no news. */

@@ -81,17 +81,21 @@ function devicePatterns(key: string, place: string, host: HostNames): readonly P
   return usbPatterns(host.usbPorts.get(id) ?? id);
 }
 
+const USB_HUB_AND_SOCKET = /^(\d+|\d+-[\d.]+)[-.](\d+)$/;
+
 /** A hub is passed through with all that is behind it. */
 function usbPatterns(port: string): readonly Pattern[] {
-  const [, hub, socket] = /^(\d+|\d+-[\d.]+)[-.](\d+)$/.exec(port) ?? [];
+  const [, hub, socket] = USB_HUB_AND_SOCKET.exec(port) ?? [];
   if (hub === undefined) return [];
   const hubName = hub.includes('-') ? hub : `usb${hub}`;
   return [String.raw`\busb ${escapedForPattern(port)}(?![\d-])`, exactly(`${hubName}-port${socket}`)];
 }
 
+/** Captures the domain, bus, slot and function of `0000:01:00.0`. The first and the last are optional. */
+const PCI_ADDRESS = /^(?:([\da-f]{4,}):)?([\da-f]{2}):([\da-f]{2})(?:\.(\d))?$/i;
+
 function pciPatterns(address: string): readonly Pattern[] {
-  const [, domain = '0000', bus, slot = '', func] =
-    /^(?:([\da-f]{4,}):)?([\da-f]{2}):([\da-f]{2})(?:\.(\d))?$/i.exec(address) ?? [];
+  const [, domain = '0000', bus, slot = '', func] = PCI_ADDRESS.exec(address) ?? [];
   if (bus === undefined) return [];
   const devicePattern = `${bus}:${slot}\\.${func ?? '\\d'}`;
   const physical = physicalPatterns(bus, slot, Number(func ?? 0));
@@ -145,9 +149,12 @@ export function isNamedById(device: string): boolean {
   return device.startsWith('/dev/disk/');
 }
 
+/** Captures `sda` in `/dev/sda1`, or `nvme0` in `/dev/nvme0n1`. */
+const DISK_NAME = /^(?:\/dev\/)?(?:(sd[a-z]+)\d*$|(nvme\d+)n\d)/;
+
 function diskPatterns(device: string, { disks = [] }: HostNames): readonly Pattern[] {
   const path = diskNamed(device, disks)?.path ?? device;
-  const [, scsi, controller] = /^(?:\/dev\/)?(?:(sd[a-z]+)\d*$|(nvme\d+)n\d)/.exec(path) ?? [];
+  const [, scsi, controller] = DISK_NAME.exec(path) ?? [];
   if (scsi !== undefined) return [String.raw`\b${scsi}\d*\b`];
   return controller === undefined ? [] : [String.raw`\b${controller}(?:n\d+(?:p\d+)?)?\b`];
 }

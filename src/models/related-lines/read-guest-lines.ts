@@ -48,19 +48,13 @@ export async function readGuestLines(
  */
 export async function readLoggedGuest(call: Call, digest: Digest, facts: GuestFacts): Promise<Reading<LoggedGuest>> {
   const { guest, config, live, network, needs } = facts;
-  const complaints = problemLinesIn([...digest.news, ...digest.chronic]).filter(({ vmids }) => vmids.length === 0);
-  const isMapped = config !== undefined && claimedDevices(config).some(({ mapping }) => mapping !== undefined);
-  const ownDisks = config === undefined ? [] : hostPaths(config).map(({ device }) => device);
-  const hasDiskById = [...ownDisks, ...needs.flatMap(({ devices = [] }) => devices)].some(isNamedById);
-  const namesDisk = problemLinesIn(digest.news).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
   const { data, ...gaps } = await gather({
-    mappings: hiddenAs(
-      'resource mappings',
-      isMapped && complaints.some(({ program }) => program === 'kernel') ? attemptReading(() => readMappings(call)) : NOT_ASKED,
-    ),
+    mappings: hiddenAs('resource mappings', needsMappings(digest, facts) ? attemptReading(() => readMappings(call)) : NOT_ASKED),
     disks: hiddenAs(
       'pools and disks',
-      hasDiskById && namesDisk ? attempt({ node: guest.node }, () => readDisks(failingFast(call), guest.node, false)) : NOT_ASKED,
+      needsDiskList(digest, facts)
+        ? attempt({ node: guest.node }, () => readDisks(failingFast(call), guest.node, false))
+        : NOT_ASKED,
     ),
     links: readLinks(call, facts),
   });
@@ -80,6 +74,20 @@ export async function readLoggedGuest(call: Call, digest: Digest, facts: GuestFa
     },
     gaps,
   );
+}
+
+/** Whether the guest uses a resource mapping, and the kernel has logged a problem that names no guest. */
+function needsMappings(digest: Digest, { config }: GuestFacts): boolean {
+  const usesMapping = config !== undefined && claimedDevices(config).some(({ mapping }) => mapping !== undefined);
+  const problems = problemLinesIn([...digest.news, ...digest.chronic]);
+  return usesMapping && problems.some(({ program, vmids }) => program === 'kernel' && vmids.length === 0);
+}
+
+/** Whether the guest depends on a disk under `/dev/disk/`, and a problem in the journal names some disk. */
+function needsDiskList(digest: Digest, { config, needs }: GuestFacts): boolean {
+  const passedThrough = config === undefined ? [] : hostPaths(config).map(({ device }) => device);
+  const hasDiskById = [...passedThrough, ...needs.flatMap(({ devices = [] }) => devices)].some(isNamedById);
+  return hasDiskById && problemLinesIn(digest.news).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
 }
 
 async function readLinks(call: Call, { guest: { node }, config, needs }: GuestFacts): Promise<Reading<readonly string[]>> {

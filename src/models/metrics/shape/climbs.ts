@@ -24,6 +24,8 @@ const MIN_RISE_SECONDS = HOUR / 2;
 const MIN_SHARE = 0.06;
 /** A rise is steady if each of its quarters adds at least this share of it. */
 const MIN_GAIN_PER_QUARTER = 0.08;
+/** Within this share of a rise's height, a value counts as being at its bottom or its top. */
+const EDGE_SHARE = 0.03;
 
 /** Finds the steady rises of a series that measures a fill level, such as memory. */
 export function climbOf(samples: readonly Sample[], minChange: number): Climb | undefined {
@@ -59,10 +61,7 @@ function findSteadyRise(stretch: readonly Sample[], minChange: number): Rise | u
   const top = median(values.slice(-3));
   const height = top - low;
   if (height < minChange) return undefined;
-  // It may have been level before it began to rise, and since it hit a ceiling.
-  const start = values.findLastIndex((value) => value <= low + height * 0.03);
-  const topped = values.findIndex((value, at) => at > start && value >= top - height * 0.03) + 1;
-  const end = values.length - topped <= Math.max(2, (topped - start) / 8) ? values.length : topped;
+  const { start, end } = trimLevelEnds(values, low, top);
   const rising = values.slice(start, end);
   const period = periodOf(stretch.slice(start, end));
   if (rising.length < MIN_SAMPLES || lengthOf(period) < MIN_RISE_SECONDS) return undefined;
@@ -70,6 +69,15 @@ function findSteadyRise(stretch: readonly Sample[], minChange: number): Rise | u
   const staysLevel = end === values.length || quantile(values.slice(end), 0.05) >= top - height / 4;
   if (!wasLevel || !staysLevel || !isSteady(rising, height)) return undefined;
   return { ...period, low, top: Math.max(top, values.at(-1) ?? top) };
+}
+
+/** Returns the indexes of the rising part. The series may have been level before it began to rise, and since it hit a ceiling. */
+function trimLevelEnds(values: readonly number[], low: number, top: number): { readonly start: number; readonly end: number } {
+  const margin = (top - low) * EDGE_SHARE;
+  const start = values.findLastIndex((value) => value <= low + margin);
+  const afterTop = values.findIndex((value, index) => index > start && value >= top - margin) + 1;
+  const isTailShort = values.length - afterTop <= Math.max(2, (afterTop - start) / 8);
+  return { start, end: isTailShort ? values.length : afterTop };
 }
 
 function isSteady(values: readonly number[], height: number): boolean {

@@ -51,6 +51,10 @@ export function peakOf(run: readonly Sample[], usual: number): Peak {
   return { kind: 'peak', ...periodOf(run), usual, top, held, hasSpike, isBrief: false, alike: 0 };
 }
 
+/** A sample belongs to a peak from this share of the required rise on. */
+const FLANK_SHARE = 0.6;
+const NOISE_QUANTILE = 0.99;
+
 function findHighRuns(
   samples: readonly Sample[],
   levelOf: (sample: Sample) => number,
@@ -60,10 +64,10 @@ function findHighRuns(
   const usual = median(levels);
   const requiredRise = Math.max(minRise, MIN_RISE_IN_SPREADS * spreadOf(levels));
   const riseOf = (run: readonly Sample[]): number => Math.max(...run.map(levelOf)) - usual;
-  const raisedRuns = runsOf(samples, (sample) => levelOf(sample) >= usual + requiredRise * 0.6).flatMap(cutAtOutages);
+  const raisedRuns = runsOf(samples, (sample) => levelOf(sample) >= usual + requiredRise * FLANK_SHARE).flatMap(cutAtOutages);
   const withoutNoise = (runs: readonly (readonly Sample[])[]): readonly (readonly Sample[])[] => {
     const inPeaks = new Set(runs.flat());
-    const noise = quantile(samples.filter((sample) => !inPeaks.has(sample)).map(levelOf), 0.99) - usual;
+    const noise = quantile(samples.filter((sample) => !inPeaks.has(sample)).map(levelOf), NOISE_QUANTILE) - usual;
     const kept = runs.filter(
       (run) => riseOf(run) >= noise * (run.length <= MAX_SHORT_SAMPLES ? MIN_RISE_OVER_NOISE.short : MIN_RISE_OVER_NOISE.long),
     );

@@ -37,22 +37,21 @@ export function dailyRhythmsOf(all: readonly Sample[], minRise: number): readonl
   return [...lasting, ...brief.filter(({ times }) => times.every((time) => during(lastingTimes, time).length === 0))];
 }
 
+/** A sample belongs to a peak from this share of the required rise on. */
+const FLANK_SHARE = 0.6;
+
 function findDailyRhythms(samples: readonly Sample[], levelOf: (sample: Sample) => number, minRise: number): readonly Rhythm[] {
-  const interval = median(samples.map(lengthOf));
-  const slots = [...groupBy(samples, ({ from }) => Math.floor((from % DAY) / interval))]
-    .filter(([, days]) => days.length >= MIN_DAYS)
-    .sort(([a], [b]) => a - b)
-    .map(([, days]) => ({ days, level: median(days.map(levelOf)) }));
+  const slots = groupByTimeOfDay(samples).map((days) => ({ days, level: median(days.map(levelOf)) }));
   const levels = slots.map(({ level }) => level);
   const usual = quantile(levels, 0.25);
   const noise = spreadOf(slots.flatMap(({ days, level }) => days.map((sample) => levelOf(sample) - level)));
   const requiredRise = Math.max(minRise, MIN_RISE_IN_SPREADS * noise);
-  const busyLevel = usual + requiredRise * 0.6;
+  const busyLevel = usual + requiredRise * FLANK_SHARE;
   // The day begins at its quietest, so that a peak around midnight stays in one piece.
   const quietest = levels.indexOf(Math.min(...levels));
-  const windows = runsOf([...slots.slice(quietest), ...slots.slice(0, quietest)], ({ level }) => level >= busyLevel).filter(
-    (run) => run.some(({ level }) => level >= usual + requiredRise),
-  );
+  const fromQuietest = [...slots.slice(quietest), ...slots.slice(0, quietest)];
+  const busyRuns = runsOf(fromQuietest, ({ level }) => level >= busyLevel);
+  const windows = busyRuns.filter((run) => run.some(({ level }) => level >= usual + requiredRise));
   if (windows.length > MAX_WINDOWS_PER_DAY) return [];
   // After a step in the middle of the history, some times of day are high on most days without ever peaking.
   const risesOverItsDay = (run: readonly Sample[]): boolean => {
@@ -70,17 +69,28 @@ function findDailyRhythms(samples: readonly Sample[], levelOf: (sample: Sample) 
   });
 }
 
+/** Returns the samples of all days for each time of day, from midnight UTC on. Times with too few days are left out. */
+function groupByTimeOfDay(samples: readonly Sample[]): readonly (readonly Sample[])[] {
+  const interval = median(samples.map(lengthOf));
+  return [...groupBy(samples, ({ from }) => Math.floor((from % DAY) / interval))]
+    .filter(([, days]) => days.length >= MIN_DAYS)
+    .sort(([a], [b]) => a - b)
+    .map(([, days]) => days);
+}
+
 /** A rhythm of minutes or hours. Its peaks needn't tower over the noise, and can follow each other closely. */
 export function shortBeatOf(samples: readonly Sample[], minRise: number): Rhythm | undefined {
   const levels = averagesOf(samples);
   const usual = median(levels);
   const requiredRise = Math.max(minRise, MIN_RISE_IN_SPREADS * spreadOf(levels));
-  const runs = runsOf(samples, ({ average }) => average >= usual + requiredRise * 0.6);
+  const runs = runsOf(samples, ({ average }) => average >= usual + requiredRise * FLANK_SHARE);
   const peaks = runs.filter((run) => run.some(({ average }) => average >= usual + requiredRise)).map((run) => peakOf(run, usual));
   if (peaks.length < MIN_LOW_BEATS) return undefined;
   const beat = beatOf(peaks, median(samples.map(lengthOf)));
   return beat !== undefined && beat.every < DAY / MAX_WINDOWS_PER_DAY ? beat : undefined;
 }
+
+const MIN_ON_TIME_SHARE = 0.8;
 
 /**
  * The rhythm of peaks that come at a fixed interval, such as those of an hourly job.
@@ -92,7 +102,7 @@ export function beatOf(peaks: readonly Peak[], grid = 0): Rhythm | undefined {
   const every = median(intervals);
   const slack = Math.max(every / 10, every >= 5 * grid ? grid : 0);
   const onTime = intervals.filter((interval) => Math.abs(interval - every) <= slack);
-  if (onTime.length < Math.max(MIN_BEATS - 1, intervals.length * 0.8)) return undefined;
+  if (onTime.length < Math.max(MIN_BEATS - 1, intervals.length * MIN_ON_TIME_SHARE)) return undefined;
   const times = peaks.map(({ from, to }) => ({ from, to }));
   const tops = peaks.map(({ top }) => top);
   const usual = median(peaks.map((peak) => peak.usual));
@@ -103,8 +113,15 @@ function toRhythm(every: number, times: readonly Period[], usual: number, tops: 
   return { kind: 'rhythm', ...periodOf(times), every, times, usual, top: median(tops), isBrief: false };
 }
 
+const MAX_HEIGHT_FACTOR = 1.5;
+const MAX_LENGTH_FACTOR = 2.5;
+
 /** Whether a peak is just one of a rhythm's times, and neither much taller nor much longer than the others. */
 export function isPartOf(peak: Peak, { times, usual, top }: Rhythm): boolean {
   const length = median(times.map(lengthOf));
-  return during(times, peak).length > 0 && peak.top - usual <= 1.5 * (top - usual) && lengthOf(peak) <= 2.5 * length;
+  return (
+    during(times, peak).length > 0 &&
+    peak.top - usual <= MAX_HEIGHT_FACTOR * (top - usual) &&
+    lengthOf(peak) <= MAX_LENGTH_FACTOR * length
+  );
 }

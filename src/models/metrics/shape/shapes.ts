@@ -32,28 +32,44 @@ function samplesOutside(periods: readonly Period[], samples: readonly Sample[]):
 
 export function shapesOf(samples: readonly Sample[], scale: Scale): readonly Shape[] {
   const { least: minChange } = scale;
-  // In a measure of load, less counts too if it lasts for days or comes like clockwork.
-  const faint = scale.noticeable === undefined || scale.fills ? minChange : minChange / 3;
-  if (topOf(samples) - Math.min(...averagesOf(samples)) < faint) return [];
+  // In a measure of load, a smaller change counts too if it lasts for days or comes like clockwork.
+  const isLoad = scale.noticeable !== undefined && !scale.fills;
+  const minFaintChange = isLoad ? minChange / 3 : minChange;
+  if (topOf(samples) - Math.min(...averagesOf(samples)) < minFaintChange) return [];
+
   const climb = scale.fills ? climbOf(samples, minChange) : undefined;
   if (climb !== undefined) return [climb, ...stepsOf(samples, minChange).filter((step) => isApart(step, climb))];
 
-  const marked = stepsOf(samples, minChange);
-  const found = marked.length > 0 ? marked : lastingRiseOf(samples, faint);
-  const steps = scale.fills ? found.map((step) => withRamp(step, samples)) : found;
+  const steps = findSteps(samples, scale, minFaintChange);
+  const dailyRhythms = dailyRhythmsOf(samples, minChange);
+  const peaks = cutAtSteps(samples, steps)
+    .flatMap((stretch) => peaksOf(stretch, minChange))
+    .filter((peak) => !dailyRhythms.some((rhythm) => isPartOf(peak, rhythm)))
+    .filter((peak) => !steps.some((step) => isEdgeOf(step, peak, samples, minChange)));
+
+  // A beat is a rhythm with any fixed interval, such as that of an hourly job.
+  const faintBeat = minFaintChange < minChange ? shortBeatOf(samples, minChange / 2) : undefined;
+  const beat = faintBeat ?? beatOf(peaks);
+  const irregularPeaks = peaks.filter((peak) => beat === undefined || !isPartOf(peak, beat));
+
+  // A peak that hasn't ended may really be a step to a new level.
+  const toStep = scale.keeps ? asRise : asStep;
+  const oneOffs = selectNotablePeaks(irregularPeaks, scale).map((peak) => toStep(peak, samples) ?? peak);
+  return [...withLongPeaks(steps, samples), ...dailyRhythms, ...(beat === undefined ? [] : [beat]), ...oneOffs];
+}
+
+/** Returns the clear steps or, if there are none, a faint rise that has lasted. */
+function findSteps(samples: readonly Sample[], scale: Scale, minFaintChange: number): readonly Step[] {
+  const clearSteps = stepsOf(samples, scale.least);
+  const steps = clearSteps.length > 0 ? clearSteps : lastingRiseOf(samples, minFaintChange);
+  return scale.fills ? steps.map((step) => withRamp(step, samples)) : steps;
+}
+
+/** Returns the stretches in which the series keeps to one level, without the ramps between them. */
+function cutAtSteps(samples: readonly Sample[], steps: readonly Step[]): readonly (readonly Sample[])[] {
   const ramps = steps.filter(({ isRamp }) => isRamp);
   const cuts = steps.map(({ from }) => samples.findIndex((sample) => sample.from === from));
-  const levels = cutAt(samples, cuts).map((level) => samplesOutside(ramps, level));
-  const daily = dailyRhythmsOf(samples, minChange);
-  const peaks = levels
-    .flatMap((level) => peaksOf(level, minChange))
-    .filter((peak) => !daily.some((one) => isPartOf(peak, one)))
-    .filter((peak) => !steps.some((step) => isEdgeOf(step, peak, samples, minChange)));
-  const beat = (faint < minChange ? shortBeatOf(samples, minChange / 2) : undefined) ?? beatOf(peaks);
-  const irregular = peaks.filter((peak) => beat === undefined || !isPartOf(peak, beat));
-  const asLevel = scale.keeps ? asRise : asStep;
-  const single = selectNotablePeaks(irregular, scale).map((peak) => asLevel(peak, samples) ?? peak);
-  return [...withLongPeaks(steps, samples), ...daily, ...(beat === undefined ? [] : [beat]), ...single];
+  return cutAt(samples, cuts).map((stretch) => samplesOutside(ramps, stretch));
 }
 
 /** A step within a long interval lifts that interval's maximum to the higher level, while its average stays near the lower. */

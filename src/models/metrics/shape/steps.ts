@@ -19,6 +19,9 @@ const ON_LEVEL_SHARE = 0.05;
 /** No drift or noise takes it this far from both. */
 const UNDER_WAY_SHARE = 0.2;
 
+/** The whole stretches on either side of a step must differ by this share of it. */
+const MIN_KEPT_SHARE = 0.5;
+
 /**
  * Finds the steps, oldest first.
  *
@@ -34,7 +37,9 @@ export function stepsOf(samples: readonly Sample[], minChange: number): readonly
     const after = median(values.slice(at, at + width));
     const keptShare = ((levels[stepNumber + 1] ?? 0) - (levels[stepNumber] ?? 0)) / (after - before);
     const sample = samples[at];
-    return sample === undefined || keptShare < 0.5 ? [] : [{ kind: 'step', from: sample.from, to: sample.to, before, after }];
+    return sample === undefined || keptShare < MIN_KEPT_SHARE
+      ? []
+      : [{ kind: 'step', from: sample.from, to: sample.to, before, after }];
   });
 }
 
@@ -55,12 +60,14 @@ export function asStep(peak: Peak, samples: readonly Sample[]): Step | undefined
   return { kind: 'step', from: first.from, to: first.to, before: peak.usual, after: peak.held };
 }
 
+const STILL_HIGH_SHARE = 0.8;
+
 /** What is still high at the end of a series that keeps what it gains hasn't peaked: it has risen. */
 export function asRise(peak: Peak, samples: readonly Sample[]): Step | undefined {
   const run = during(samples, peak);
   const [first] = run;
   const after = run.at(-1)?.average ?? 0;
-  const hasKept = after - peak.usual >= (peak.top - peak.usual) * 0.8;
+  const hasKept = after - peak.usual >= (peak.top - peak.usual) * STILL_HIGH_SHARE;
   if (first === undefined || peak.to < periodOf(samples).to || !hasKept) return undefined;
   return withRamp({ kind: 'step', from: first.from, to: first.to, before: peak.usual, after }, samples);
 }
