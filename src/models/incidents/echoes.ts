@@ -11,7 +11,10 @@ import type { TimelineEvent } from './timeline.ts';
 const SAME_MOMENT_SECONDS = 5;
 const GUEST_STARTED = /^Started (?:\d+\.scope|pve-container@)|^VM \d+ started with PID/;
 
-/** Whether a line of the journal only says that one of these tasks began or ended. One from in between can show that it hangs. */
+/**
+ * Whether a journal line only says that one of these tasks began, ended or failed. A line from while it ran is kept, because
+ * it can show that the task hangs.
+ */
 export function isEchoOfTask(event: TimelineEvent, tasks: readonly Task[]): boolean {
   const { grade, lines, node, vmid, time } = event;
   const line = lines?.example;
@@ -34,7 +37,8 @@ function repeatsErrorOf(task: Task, { node, time }: TimelineEvent, line: string)
 }
 
 /**
- * A line that several nodes logged at one time stands once. Lines that aren't quoted only look alike.
+ * Merges a line that several nodes logged at the same time into one event. Lines whose text is withheld stay apart, because
+ * they only look alike.
  *
  * @param events in time order
  */

@@ -1,4 +1,4 @@
-/** A fencing leaves traces on every node. Here it gets an event of its own, and its traces are recognised. */
+/** Turns HA's fencing of a node into one timeline event, and recognises the other events that it causes on every node. */
 
 import { MINUTE } from '../../util/time/durations.ts';
 import { minuteOf } from '../metrics/observation-text.ts';
@@ -16,7 +16,10 @@ export function fencingEvent(fencing: Fencing): TimelineEvent {
   return { time, source: 'ha', grade: 'error', node, vmid: undefined, what, name: 'fencing', fencing };
 }
 
-/** What corosync, Ceph and HA logged about the loss of the node, and the failed starts of its guests. */
+/**
+ * Whether an event belongs to the fencing: what corosync, Ceph and HA logged about the loss of the node, or an event of a
+ * guest that HA moved, such as a failed start.
+ */
 export function isTraceOf({ node, from, time: fencedAt, recoveries }: Fencing, event: TimelineEvent): boolean {
   const { time, vmid, lines, source } = event;
   if (time < from - NOTICED_WITHIN_SECONDS || time > fencedAt + FENCING_SPAN) return false;

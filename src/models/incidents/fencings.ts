@@ -8,20 +8,21 @@ import { MINUTE } from '../../util/time/durations.ts';
 
 export interface Fencing {
   readonly node: string;
-  /** When it was first seen to be in trouble. */
+  /** When the node first showed a problem. */
   readonly from: number;
-  /** When HA took it for fenced or, if that wasn't read, the first sign of it. */
+  /** When HA declared it fenced or, if that wasn't read, the first sign of that. */
   readonly time: number;
   /** False if only the tasks show it. */
   readonly isLogged: boolean;
   /** What the node itself logged just before. Undefined if its journal of that time wasn't read. */
   readonly steps: readonly IsolationStep[] | undefined;
+  /** The guests that HA moved to other nodes. */
   readonly recoveries: readonly Recovery[];
 }
 
-/** From the loss of a node to the start of its last guest elsewhere, at most. */
+/** The longest time from the loss of a node to the start of its last guest elsewhere. */
 export const FENCING_SPAN = 10 * MINUTE;
-/** HA takes a node for fenced about two minutes after its loss. */
+/** How far before a fencing the node's own lines are searched. HA declares a node fenced about two minutes after its loss. */
 const LEAD_UP_SECONDS = 4 * MINUTE;
 const MAX_LISTED_GUESTS = 8;
 
@@ -29,9 +30,9 @@ const MAX_LISTED_GUESTS = 8;
 type Sign = Pick<Fencing, 'node' | 'time' | 'isLogged' | 'recoveries'>;
 
 /**
- * Oldest first.
+ * Returns the fencings, oldest first.
  *
- * @param takeovers those that HA is known to have started
+ * @param takeovers the guests that HA started on another node without a migration, going by the tasks
  */
 export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Fencing[] {
   return [...groupByFencing(collectSigns(digests, takeovers))].map(([{ node, time }, signs]) => {
@@ -75,6 +76,7 @@ function groupByFencing(signs: readonly Sign[]): ReadonlyMap<Sign, readonly Sign
   });
 }
 
+/** Returns what the node itself logged in the minutes before it was fenced. */
 function leadUpTo(time: number, digest: NodeDigest | undefined): Pick<Fencing, 'from' | 'steps'> {
   const signs = digest?.cluster.isolation.filter((sign) => time - LEAD_UP_SECONDS <= sign.time && sign.time <= time) ?? [];
   const isRead =

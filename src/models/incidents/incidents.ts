@@ -1,4 +1,7 @@
-/** Finds the incidents among a timeline's events. */
+/**
+ * Groups a timeline's events into incidents: first on each node, and then across nodes where they concern the same part,
+ * such as a storage.
+ */
 
 import { canEndNode, groupIntoIncidents, rankOfIncident, type Symptom, type Symptoms, spanOf } from '../../logs/incidents.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -11,15 +14,16 @@ import { GRADES, type Grade, type TimelineEvent } from './timeline.ts';
 /** The events that have one cause, on any node. Its period ends with the last time that it came back. */
 export interface Incident extends Period {
   readonly grade: Grade;
-  /** Its most telling event. For a boot, that is the trouble just before the node went down, or else the boot itself. */
+  /** Its most informative event. For a boot, that is the problem just before the node went down, or else the boot itself. */
   readonly lead: TimelineEvent;
   readonly boot: TimelineEvent | undefined;
-  /** Its errors, its warnings and its boot, most telling first. */
+  /** Its errors, its warnings and its boot, the most informative first. */
   readonly events: readonly TimelineEvent[];
   /** Each time that it came, oldest first. */
   readonly episodes: readonly Period[];
+  /** What it concerns, and when: storages, guests, OSDs and so on. */
   readonly parts: readonly PartInUse[];
-  /** Lower is more telling. */
+  /** A sort key: lower is more important. */
   readonly rank: number;
 }
 
@@ -27,14 +31,20 @@ interface EventSymptom extends Symptom {
   readonly event: TimelineEvent;
 }
 
-/** Trouble that begins this shortly before a node goes down belongs to its boot. An info as near belongs to an incident. */
+/**
+ * A problem that begins this shortly before a node goes down belongs to its boot. An `info` event this near to an incident
+ * belongs to that.
+ */
 const NEAR_SECONDS = 15 * MINUTE;
 
-/** More than any `rankOfIncident`. A boot without a cause ranks so, and an abrupt one moves ahead of everything else. */
+/**
+ * Higher than any `rankOfIncident`, and the rank of a boot without a known cause. Subtracting it moves fencings and abrupt
+ * boots ahead of all other incidents.
+ */
 const LAST_RANK = 100;
 
 /**
- * Most telling first.
+ * Returns the incidents, the most important first.
  *
  * @param events in time order
  */
@@ -65,7 +75,10 @@ function byRank(a: Incident, b: Incident): number {
   return a.rank - b.rank || a.from - b.from;
 }
 
-/** A fencing and its traces on the other nodes. It shares the node's next boot with that boot's own incident. */
+/**
+ * Builds the incident of a fencing and its traces on the other nodes. The node's next boot is one of its parts, so that it
+ * merges with that boot's incident.
+ */
 function incidentOfFencing(event: TimelineEvent, traces: readonly TimelineEvent[], all: readonly TimelineEvent[]): Incident {
   const from = event.fencing?.from ?? event.time;
   const boot = all.find((other) => isBoot(other) && other.node === event.node && other.time > from);
@@ -75,7 +88,7 @@ function incidentOfFencing(event: TimelineEvent, traces: readonly TimelineEvent[
   return { ...span, grade: 'error', lead: event, boot: undefined, events, episodes: [span], parts, rank: -LAST_RANK };
 }
 
-/** The most telling of the incidents of one cause leads them all. */
+/** Merges the incidents of one cause. The best-ranked one that is more than a bare boot provides the lead. */
 function mergeIncidents(incidents: readonly [Incident, ...Incident[]]): Incident {
   if (incidents.length === 1) return incidents[0];
   const ranked = incidents.toSorted(byRank);
@@ -94,7 +107,7 @@ function mergeIncidents(incidents: readonly [Incident, ...Incident[]]): Incident
   };
 }
 
-/** Sets apart, among the errors, those that took a node or a guest down, that are unmistakable faults, or that go on. */
+/** Whether an incident is an error that took a node or a guest down, is an unmistakable fault, or is still going on. */
 export function isSerious({ grade, events }: Incident): boolean {
   const goesOn = ({ keepsFailing, lines }: TimelineEvent): boolean => keepsFailing === true || lines?.isOngoingError === true;
   return grade === 'error' && events.some((event) => isOutage(event) || goesOn(event) || event.lines?.fault !== undefined);
@@ -104,7 +117,7 @@ function isOutage({ after, source, outage }: TimelineEvent): boolean {
   return after === 'abrupt' || source === 'ha' || outage !== undefined;
 }
 
-/** The incident that the headline names: the most telling, unless that passed and another took something down. */
+/** Returns the incident for the headline: the first problem, unless that isn't serious and another took something down. */
 export function worstIncident(incidents: readonly Incident[]): Incident | undefined {
   const problems = incidents.filter(({ lead, boot, grade }) => grade !== 'info' && (lead !== boot || boot.after === 'abrupt'));
   const [first] = problems;
@@ -112,7 +125,7 @@ export function worstIncident(incidents: readonly Incident[]): Incident | undefi
   return problems.find(({ grade, events }) => grade === 'error' && events.some(isOutage)) ?? first;
 }
 
-/** The most telling problem that isn't a boot. */
+/** Returns the most important problem that isn't a boot. */
 export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefined {
   const problem = worstIncident(incidents.filter(({ lead, boot }) => lead !== boot));
   return problem && [problem.lead, ...problem.events].find(({ grade }) => grade !== 'info');
@@ -132,7 +145,7 @@ function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] 
   ];
 }
 
-/** Each time that an event came can belong to another incident. */
+/** Returns a symptom for each time that an event came, because each can belong to another incident. */
 function symptomsOf(event: TimelineEvent): readonly EventSymptom[] {
   const { time, grade: level, vmid, lines, source, outage, episodes = [{ from: time, to: time }] } = event;
   const isOfTask = lines?.isOfTask ?? ['task', 'replication', 'log'].includes(source);
@@ -140,6 +153,7 @@ function symptomsOf(event: TimelineEvent): readonly EventSymptom[] {
   return episodes.map((episode) => ({ ...episode, ...kind, level, vmid, lines, event }));
 }
 
+/** Returns the symptoms just before the node went down that can be the reason. */
 function findCauseOfBoot(boot: TimelineEvent, before: readonly Symptoms<EventSymptom>[]): Symptoms<EventSymptom> | undefined {
   const { after, wasQuiet, lastSeen } = boot;
   // Only the journal tells when a node went down, and the boot's own row says what asked for a clean shutdown.
@@ -171,7 +185,7 @@ function incidentOfBoot(boot: TimelineEvent, cause: Symptoms<EventSymptom> | und
   };
 }
 
-/** @param occurrences the same incident, each time that it came, oldest first */
+/** @param occurrences the symptoms of each time that the same incident came, oldest first */
 function toIncident(occurrences: readonly [Symptoms<EventSymptom>, ...Symptoms<EventSymptom>[]]): Incident {
   const events = [...new Set(occurrences.flat().map(({ event }) => event))];
   const onsets = events.flatMap(({ failingSince }) =>
@@ -196,9 +210,10 @@ function worstOf(grades: readonly (Grade | undefined)[]): Grade {
 }
 
 /**
- * The incident of each event that has one. Trouble that came in several belongs to the one that it leads.
+ * Returns the incident of each event that has one. An event that is in several belongs to the one that it leads, or else to
+ * the most important.
  *
- * @param incidents most telling first
+ * @param incidents the most important first
  */
 export function incidentByEvent(
   events: readonly TimelineEvent[],
@@ -219,7 +234,10 @@ export function incidentByEvent(
   return byEvent;
 }
 
-/** A cause needn't sound like trouble, and what people did just then is part of the story. */
+/**
+ * Whether an `info` event happened close to an incident. A cause needn't sound like a problem, and what people did just then
+ * matters too.
+ */
 function isContextOf({ node, vmid, time }: TimelineEvent, { lead, boot, episodes }: Incident): boolean {
   const starts = episodes.map(({ from }) => from);
   const isOfOtherGuest = vmid !== undefined && lead.vmid !== undefined && vmid !== lead.vmid && boot === undefined;

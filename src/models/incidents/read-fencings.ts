@@ -17,16 +17,16 @@ import { unique } from '../../util/collections/unique.ts';
 import { DAY, MINUTE } from '../../util/time/durations.ts';
 import { FENCING_SPAN, type Fencing, fencingsIn } from './fencings.ts';
 
-/** The fenced node, the master, and a few that can have been the master then. */
+/** Enough journals for the fenced node, HA's master, and a few nodes that may have been the master then. */
 const MAX_JOURNALS = 5;
 const MAX_TASK_LOGS = 4;
-/** HA waits this long before it fences a node. What starts sooner, the node handed over as it shut down. */
+/** HA waits this long before it fences a node. A guest that starts elsewhere sooner was handed over in a shutdown. */
 const FENCE_DELAY_SECONDS = MINUTE;
 
 /**
- * The guests that HA started on another node without a migration. It does that only after a fencing.
+ * Reads the takeovers: the guests that HA started on another node without a migration. It does that only after a fencing.
  *
- * @param tasks of all nodes, newest first
+ * @param tasks those of all nodes, newest first
  */
 export async function readTakeovers(
   call: Call,
@@ -40,7 +40,7 @@ export async function readTakeovers(
   const takeovers = [...fromTasks, ...additional]
     .filter(({ time, start }) => time >= since && canBeOfHa(start))
     .sort((a, b) => b.time - a.time);
-  // One log speaks for the guests that left a node together.
+  // Guests that left a node together form a batch, and one task log shows whether HA started them.
   const batches = [
     ...groupBy(takeovers, ({ from, time }) =>
       takeovers.find((other) => other.from === from && other.time - time < FENCING_SPAN),
@@ -64,7 +64,10 @@ function wasRequested({ id, start = 0 }: Task, tasks: readonly Task[]): boolean 
   return tasks.some((task) => isTaskType(task, 'ha-start') && task.id === id && isShortlyBefore(task));
 }
 
-/** The tasks of a node that hasn't come back can't be read, but its last heartbeat tells when it was lost. */
+/**
+ * Reads the takeovers from nodes that are still offline. The tasks of a node that hasn't come back can't be read, but its
+ * last heartbeat tells when it was lost.
+ */
 async function readTakeoversFromOffline(
   call: Call,
   inventory: Inventory,
@@ -95,11 +98,11 @@ function findTakeoversAfter(lostNode: string, heartbeat: number, tasks: readonly
 }
 
 /**
- * The last week's fencings, oldest first.
+ * Reads the last week's fencings, oldest first.
  *
  * Source: GET /nodes/{node}/journal, and one line of some tasks' logs.
  *
- * @param tasks of all nodes, newest first
+ * @param tasks those of all nodes, newest first
  * @param lostNodes the nodes that may have been fenced, whatever the tasks show
  */
 export async function readFencings(
@@ -121,12 +124,12 @@ export async function readFencings(
   return withGaps(fencingsIn(digests.data, takeovers.data), takeovers, status, digests);
 }
 
-/** @param time undefined for the last day, which other parts of an answer read too */
 async function readStatus(call: Call): Promise<Reading<HaStatus | undefined>> {
   const status = await attempt({}, () => readHaStatus(call));
   return withGaps(status.data, deniedAsHidden(status, 'HA status'));
 }
 
+/** Reads the journals around a time. Without one, reads the last day, which other parts of an answer read too. */
 async function readJournals(
   call: Call,
   nodes: readonly string[],

@@ -11,11 +11,14 @@ import type { TimelineEvent } from './timeline.ts';
 /** A part, and when it had a problem. Its key is the same on every node that shares it. */
 export interface PartInUse extends Period {
   readonly key: string;
-  /** Two guests that hang needn't do so because of a storage that they share. Something else must report it. */
+  /**
+   * True if a guest only depends on this part. Two guests that hang are linked by a shared storage only if something else
+   * reports a problem with it.
+   */
   readonly isOnlyNeeded?: boolean | undefined;
 }
 
-/** Adds the name of its guest, and the storages that it reports a problem with. */
+/** Adds to an event the name of its guest, and the storages that it reports a problem with. */
 export function withNames(event: TimelineEvent, { guests, storages }: Inventory): TimelineEvent {
   if (event.grade === 'info' && event.outage === undefined) return event;
   const error = event.lines?.example ?? event.reason ?? '';
@@ -33,7 +36,12 @@ export function isOfCorosync(lines: LineGroup | undefined): boolean {
   return ['corosync', 'pmxcfs'].includes(lines?.program ?? '') || lines?.example?.includes("cfs-lock '") === true;
 }
 
-/** @param isLead whether the event leads its incident. A node's incident includes many guests, and isn't about any of them. */
+/**
+ * Returns the parts that an event concerns.
+ *
+ * @param isLead whether the event leads its incident. Only then does its guest count: a node's incident includes many
+ * guests, and isn't about any of them.
+ */
 export function partsOf({ event, from, to }: Period & { readonly event: TimelineEvent }, isLead: boolean): readonly PartInUse[] {
   const { node, vmid, lines, storages = [] } = event;
   const storageParts = storages.map(({ storage, shared, isOnlyNeeded }) => {
@@ -44,7 +52,7 @@ export function partsOf({ event, from, to }: Period & { readonly event: Timeline
     ...(lines?.names.filter((name) => name.startsWith('osd.')) ?? []),
     ...(isOfCorosync(lines) ? ['corosync'] : []),
   ];
-  // A complaint that the cluster has lived with for days would take in all that happens to it meanwhile.
+  // A complaint that has gone on for days would absorb everything that happens meanwhile.
   const daemonParts = lines?.isOld === true ? [] : daemons.map((key) => ({ key, from, to }));
   const guestParts = isLead && vmid !== undefined ? [{ key: `guest ${vmid}`, from, to: from }] : [];
   // Guests of one node that fail together, in the very same words, do so for one reason.
@@ -57,7 +65,10 @@ export function partOfBoot({ node, time }: TimelineEvent): PartInUse {
   return { key: `boot of ${node} at ${time}`, from: time, to: time };
 }
 
-/** Each group keeps the order that its members were given in. */
+/**
+ * Groups the incidents that share a part at the same time, directly or through others (union-find). Each group keeps the
+ * given order.
+ */
 export function groupBySharedPart<T extends { readonly parts: readonly PartInUse[] }>(
   incidents: readonly T[],
 ): readonly [T, ...T[]][] {
@@ -76,7 +87,7 @@ export function groupBySharedPart<T extends { readonly parts: readonly PartInUse
   return [...groupBy(incidents, rootOf).values()];
 }
 
-/** Oldest first. */
+/** Merges the periods that overlap, or nearly do. Oldest first. */
 export function withoutOverlaps(periods: readonly Period[]): readonly Period[] {
   return groupOverlapping(periods).map(spanOf);
 }

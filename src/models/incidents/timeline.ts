@@ -26,7 +26,7 @@ export type EventSource = (typeof EVENT_SOURCES)[number];
 interface StoragePart {
   readonly storage: string;
   readonly shared: boolean;
-  /** True if the event doesn't show that the storage has a problem. */
+  /** True if a guest depends on the storage, but the event doesn't show that it has a problem. */
   readonly isOnlyNeeded?: boolean;
 }
 
@@ -37,6 +37,7 @@ export interface TimelineEvent {
   readonly grade: Grade;
   readonly node: string | undefined;
   readonly vmid: number | undefined;
+  /** The text of the event's row. */
   readonly what: string;
   /** What kind of event it is, in words that quote no log. For a boot, what forced the shutdown. */
   readonly name?: string | undefined;
@@ -59,9 +60,9 @@ export interface TimelineEvent {
   readonly runs?: number;
   /** The lines of the journal that it stands for. */
   readonly lines?: LineGroup;
-  /** Their place in their node's digest: 0 is the most telling. */
+  /** The rank of those lines in their node's digest: 0 is the most important. */
   readonly place?: number;
-  /** Set if it is a node's boot. */
+  /** Set if the event is a node's boot: how the node had gone down. */
   readonly after?: 'clean' | 'abrupt' | 'unknown';
   /** For a boot, the time of the node's last line before it. */
   readonly lastSeen?: number | undefined;
@@ -73,12 +74,16 @@ export interface TimelineEvent {
   readonly isRoutine?: boolean;
 }
 
-/** Orders the events of one moment, causes first: the journal's lines as the digest ranks them, and then the other sources. */
+/**
+ * Returns a sort key for events of the same moment, causes first: the journal's lines as the digest ranks them, and then the
+ * other sources.
+ */
 export function turnOf({ source, place }: Pick<TimelineEvent, 'source' | 'place'>): number {
+  // The key of a journal line is negative, and rises with its place.
   return place === undefined ? EVENT_SOURCES.indexOf(source) : -1 / (place + 1);
 }
 
-/** Such lines can be a fault that doesn't sound like one. */
+/** Whether the lines are a burst, or new and unexplained. They can be a fault that doesn't sound like one. */
 export function isStriking({ lines }: TimelineEvent): boolean {
   return lines?.category === 'burst' || lines?.isUnexplained === true;
 }

@@ -1,4 +1,7 @@
-/** Tells a storage that sleeps from one that has died. A node records a storage only while it is active, so its history has gaps. */
+/**
+ * Distinguishes a storage that is regularly switched off from one that has failed. A node records a storage only while it is
+ * active, so each absence is a gap in its metrics.
+ */
 
 import { sum } from '../../answer/units.ts';
 import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
@@ -7,15 +10,15 @@ import { lengthOf, type Period } from '../../util/time/period.ts';
 import { isMeasured } from './gaps.ts';
 import { runsOf } from './shape/samples.ts';
 
-/** One earlier outage is no habit. */
+/** It takes this many earlier absences to make a pattern. */
 const MIN_EARLIER_ABSENCES = 2;
 /** An earlier absence counts while the present one is at most this many times as long. */
 const MAX_LENGTH_FACTOR = 2;
 /** A storage that was away for less than this share of its history is meant to be on, and has had outages. */
 const MIN_ABSENT_SHARE = 0.1;
-/** A storage that was there for less than a day, and less than this share of its history, only comes for its job. */
+/** A storage that was active for less than a day, and less than this share of its history, is switched on only for its job. */
 const MAX_PRESENT_SHARE = 0.25;
-/** A single stay that is longer than this looks like a new storage that has died. */
+/** A storage that was active only once, and for longer than this, looks like a new one that has failed. */
 const MAX_VISIT_SECONDS = 6 * HOUR;
 
 /**
@@ -46,7 +49,10 @@ export function isUsualAbsence(storagePoints: readonly Point[], nodePoints: read
   return presentSeconds < Math.min(DAY, totalSeconds(intervals) * MAX_PRESENT_SHARE);
 }
 
-/** The newest point doesn't count, because it may be empty only for being unfinished. */
+/**
+ * Returns for how many seconds a storage has been away. The newest point doesn't count, because it may be empty only for
+ * being unfinished.
+ */
 export function awayFor(storagePoints: readonly Point[]): number {
   return totalSeconds(intervalsOf(storagePoints.slice(storagePoints.findLastIndex(isMeasured) + 1)).slice(1));
 }

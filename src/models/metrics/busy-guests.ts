@@ -1,4 +1,4 @@
-/** Which of a node's guests rose when the node did. */
+/** Finds the guests whose load rose when their node's did. */
 
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
@@ -49,8 +49,9 @@ const GUEST_SERIES_BEHIND: Readonly<Record<string, readonly GuestSeries[]>> = {
   netout: ['netout'],
 };
 
+/** A guest must also rise by this many times its usual variation. */
 const MIN_RISE_IN_SPREADS = 3;
-/** A guest that rose by less than this share of the largest rise is a bystander. */
+/** A guest that rose by less than this share of the largest rise is left out. */
 const MIN_SHARE = 0.2;
 export const MAX_BUSY_GUESTS = 4;
 /** A guest's usual level is taken from this far around the peak, since it may be new, or have had other work before. */
@@ -67,12 +68,12 @@ export function isLoad(observation: Observation): observation is Extract<Observa
   );
 }
 
-/** A mild peak that a task accounts for isn't worth a request for each guest. */
+/** Whether to read the guests' histories. A mild peak that a task accounts for isn't worth a request for each guest. */
 export function isWorthComparing(explained: Explained): boolean {
   return isLoad(explained.observation) && (explained.observation.isSevere || !isAccountedFor(explained));
 }
 
-/** Each guest once, with the series that best matches the node's, the largest rise first. */
+/** Returns each guest that rose once, with the series that best matches the node's, the largest rise first. */
 export function busyGuestsOf(
   observation: Extract<Observation, Change>,
   histories: readonly GuestHistory[],
@@ -93,7 +94,7 @@ export function busyGuestsOf(
   return busyGuests.filter(isFirstOfGuest).slice(0, MAX_BUSY_GUESTS);
 }
 
-/** How a rise compares with a marked one. A faint one takes less of a guest. */
+/** Returns the node's rise as a multiple of the smallest that normally counts. Below 1, a guest needs to have risen less too. */
 function relativeSize(change: Change): number {
   if (change.kind === 'climb' || change.kind === 'plateau') return 1;
   const rise = change.kind === 'step' ? change.after - change.before : change.top - change.usual;
@@ -116,7 +117,10 @@ function timesToCompare(observation: Extract<Observation, Change>): ComparedTime
   return { moments, near: widened(periodOf(moments), BASELINE_SECONDS) };
 }
 
-/** The time whose guests count: a rhythm's last peak, the top of a climb, or else the start. */
+/**
+ * Returns the time at which a guest must have been on the node to count: a rhythm's last peak, the top of a climb, or else
+ * the start.
+ */
 export function loadedAt(observation: Observation): number {
   if (!('series' in observation)) return observation.from;
   return timesToCompare(observation).moments.at(-1)?.from ?? observation.from;
@@ -126,6 +130,7 @@ export function gainOf({ level, usual }: BusyGuest): number {
   return level - usual;
 }
 
+/** Returns a guest's level at those times, or undefined if it wasn't clearly above its usual level. */
 function measureRise(
   { guest, points }: GuestHistory,
   series: GuestSeries,
@@ -146,7 +151,7 @@ function measureRise(
     : undefined;
 }
 
-/** A guest that is off uses nothing. */
+/** Returns a guest's use at one point, or 0 if it was off. For memory, the host's figure is preferred. */
 function levelOf({ values }: Point, series: GuestSeries): number {
   if (series === 'cpu') return (values.get('cpu') ?? 0) * (values.get('maxcpu') ?? 1);
   const hostMemory = series === 'mem' ? values.get('memhost') : undefined;

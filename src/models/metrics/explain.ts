@@ -1,4 +1,7 @@
-/** Sets an observation beside what else went on at its time. Only the times are compared: none of this proves a cause. */
+/**
+ * Matches an observation (a peak, step or gap in the metrics, for example) with what else went on at its time. Only the
+ * times are compared: none of this proves a cause.
+ */
 
 import { intervalsOf, type MetricsTarget, type Point } from '../../pve/metrics/read-metrics.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
@@ -19,7 +22,7 @@ export interface Explained {
   readonly tasks: readonly Task[] | undefined;
   /** For a peak: the daily rhythm that a longer history shows it to be part of. */
   readonly recurs?: Rhythm | undefined;
-  /** For a gap or an end: the node just then. */
+  /** For a gap or an end: the state of the node at that time. */
   readonly host?: Host | undefined;
   /** Set if only the week's history shows it. */
   readonly isOfWeek?: true;
@@ -27,6 +30,7 @@ export interface Explained {
   readonly isOfHost?: true;
 }
 
+/** An observation whose tasks haven't been looked up yet. */
 export type Found = Omit<Explained, 'tasks'>;
 
 interface Host {
@@ -74,7 +78,10 @@ export function closeUpOf(observation: Observation): Period {
   return widened(last ?? observation, Math.max(observation.interval, CLOSE_UP_MARGIN_SECONDS));
 }
 
-/** The tasks that ran at the time of an observation. Where it has several times, one task stands for each kind that ran at most of them. */
+/**
+ * Returns the tasks that ran at the time of an observation, best match first. If it has several times, a kind of task must
+ * have run at half of them or more, and its newest run stands for it.
+ */
 export function tasksAt(observation: Observation, target: MetricsTarget, tasks: readonly Task[]): readonly Task[] {
   const moments = momentsOf(observation);
   const matches = tasks
@@ -99,7 +106,10 @@ export function withTasks(observed: Found, taskList: TasksAt | undefined): Expla
   return { ...observed, tasks: isKnown ? matchingTasks : undefined };
 }
 
-/** The task to name beside an observation where there is room for only one. A new level outlasts any task. */
+/**
+ * Returns the task to name beside an observation where there is room for only one. A step gets none: a new level outlasts
+ * any task.
+ */
 export function leadingTask({ observation, target, tasks = [] }: Explained): Task | undefined {
   if (observation.kind === 'step') return undefined;
   const isOwn = (task: Task): boolean => target.kind === 'guest' && taskVmid(task) === target.vmid;
@@ -110,7 +120,10 @@ export function isAccountedFor(explained: Explained): boolean {
   return leadingTask(explained) !== undefined;
 }
 
-/** A coarse history doesn't show when in an interval something happened, so a short task in it may have run hours apart. */
+/**
+ * Whether a task certainly ran during an observation. A coarse history doesn't show when in an interval something happened,
+ * so a short task in it may have run hours apart.
+ */
 export function overlapsForSure(task: Task, observation: Observation): boolean {
   return observation.interval <= MINUTE || ranThrough(task, observation);
 }
@@ -129,7 +142,7 @@ export function beganAt(observation: Observation, start: number | undefined): bo
   if (start === undefined || isGap(observation) || observation.isFirst) return false;
   const { kind, from, interval, isOngoing } = observation;
   const lasts = kind === 'step' || isOngoing;
-  // In a history of days, the same interval means nothing.
+  // With intervals longer than three hours, falling into the same one means nothing.
   return lasts && interval <= 3 * HOUR && Math.abs(start - from) <= interval;
 }
 
@@ -143,6 +156,7 @@ function canAffect(task: Task, target: MetricsTarget, observation: Observation):
   return task.id === undefined || taskVmid(task) === target.vmid;
 }
 
+/** Whether a task ran for much of a moment, or started close enough to its beginning to have set it off. */
 function ranAt(task: Task, moment: Period, observation: Observation, target: MetricsTarget): boolean {
   const { interval } = observation;
   const run = runPeriodOf(task);
@@ -189,7 +203,7 @@ export function hostAt(nodePoints: readonly Point[], { from, to, interval }: Obs
   };
 }
 
-/** The daily rhythm that a peak is one time of, among the observations of a longer history. */
+/** Returns the rhythm that a peak belongs to, among the observations of a longer history. */
 export function rhythmOf(peak: Observation, longerHistory: readonly Observation[]): (Observation & Rhythm) | undefined {
   if (peak.kind !== 'peak') return undefined;
   return longerHistory

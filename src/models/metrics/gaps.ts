@@ -9,7 +9,7 @@ export interface MetricsHole extends Period {
   readonly isFirst: boolean;
 }
 
-/** Finds all gaps, oldest first. A stopped guest's size is still recorded, so it is the load that counts, or a storage's use. */
+/** Finds all times without measurements, oldest first. */
 export function gapsOf(points: readonly Point[]): readonly MetricsHole[] {
   const intervals = intervalsOf(points);
   const whole = periodOf(intervals);
@@ -20,6 +20,7 @@ export function gapsOf(points: readonly Point[]): readonly MetricsHole[] {
   });
 }
 
+/** Whether a point has a figure for load or usage. Sizes don't count, because they are recorded for a stopped guest too. */
 export function isMeasured({ values }: Point): boolean {
   return MEASUREMENTS.some((name) => values.has(name));
 }

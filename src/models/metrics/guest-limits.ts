@@ -1,21 +1,24 @@
-/** The limits that a guest's configuration sets, in the levels of its metrics. */
+/** Converts the limits in a guest's configuration to the units of its metrics. */
 
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Ceiling } from './shape/plateaus.ts';
 
-/** What Proxmox VE calls MB/s. */
+/** The MB in Proxmox VE's MB/s. */
 const MIB = 2 ** 20;
+/** Matches a disk's bandwidth limit: `mbps_rd=60`, `bps=1000000`. */
 const THROTTLE = /^(m?)bps(_rd|_wr)?=([\d.]+)$/;
 
 /**
- * Limits on operations per second are left out, because the metrics count only bytes.
+ * Returns a guest's limits on disk, network and CPU use. Limits on operations per second are left out, because the metrics
+ * count only bytes.
  *
- * @param cpus the number of which its CPU usage is a share
+ * @param cpus the guest's number of CPUs; its CPU usage is a share of these
  */
 export function ceilingsOf(config: GuestConfig, cpus: number | undefined): readonly Ceiling[] {
   const ceilings = [...config.disks.flatMap(diskCeilings), ...config.nics.flatMap(networkCeilings), ...cpuCeilings(config, cpus)];
+  // A level of 0 means that no limit is set.
   return ceilings.filter(({ level }) => level > 0);
 }
 
@@ -43,6 +46,7 @@ function cpuCeilings(config: GuestConfig, cpus: number | undefined): readonly Ce
     setting: { key: 'its CPU time', value },
   });
   const limits = [limitOf(cpuLimit, `cpulimit=${cpuLimit}`), limitOf(countCores(affinity), `affinity=${affinity}`)];
+  // One core is a ceiling too: a single thread can use no more.
   return cpus > 1 ? [...limits, { of: ['cpu'], level: 1 / cpus, setting: undefined }] : limits;
 }
 

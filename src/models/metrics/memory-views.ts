@@ -6,10 +6,13 @@
 import type { Point } from '../../pve/metrics/read-metrics.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 
-/** A point averages six readings, and only lacks its disk figures if most of them were missed. Lesser misses lie around it. */
+/**
+ * Points this close to one for which QEMU didn't answer are dropped too. A point averages six polls, and lacks its disk
+ * figures only if most of them were missed, so its neighbours may have missed a few.
+ */
 const NEAR_MISS_SECONDS = 5 * MINUTE;
 
-/** The points whose `mem` has one view throughout: the one that the history has most of. */
+/** Returns only the points with the guest's figure, or only those with the host's, whichever the history has more of. */
 export function inOneMemoryView(points: readonly Point[]): readonly Point[] {
   const measured = points.filter(({ values }) => values.has('mem'));
   const hostViewPoints = measured.filter(({ values }) => isHostView(values));
@@ -31,18 +34,21 @@ export function hasMixedMemoryViews(points: readonly Point[]): boolean {
   return hasHostView && inOneMemoryView(points).length < measured.length;
 }
 
-/** Only 9.0 and later record the host's figure beside it. */
+/** Whether `mem` is the host's figure. Only Proxmox VE 9.0 and later record that separately, as `memhost`. */
 function isHostView(values: Point['values']): boolean {
   return values.has('memhost') && values.get('mem') === values.get('memhost');
 }
 
-/** A guest can't use more than it has, but its process on the host can. */
+/** Whether `mem` is at least partly the host's figure. A guest can't use more than it has, but its process on the host can. */
 function holdsHostView(values: Point['values']): boolean {
   const exceeds = values.has('memhost') && (values.get('mem') ?? 0) > (values.get('maxmem') ?? Number.POSITIVE_INFINITY);
   return exceeds || isHostView(values);
 }
 
-/** Disk figures come from QEMU too, and traffic comes from the host. */
+/**
+ * Whether QEMU didn't answer: the disk figures, which come from QEMU, are missing, while the host's traffic figures are
+ * there.
+ */
 function lacksQemuFigures({ values }: Point): boolean {
   return values.has('netin') && !values.has('diskread');
 }

@@ -1,4 +1,7 @@
-/** Which observations deserve a line in an answer that wasn't asked about the past. */
+/**
+ * Decides which observations in the metrics (peaks, steps, gaps and so on) deserve a line in an answer about a guest or
+ * node, where nobody asked about the past.
+ */
 
 import { intervalsOf, type MetricsTarget, type Point } from '../../pve/metrics/read-metrics.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
@@ -17,9 +20,9 @@ import { samplesOf } from './watched.ts';
 const MIN_PEAK_SECONDS = 10 * MINUTE;
 /** A guest's memory and CPU are there to be used, so it takes longer for that to be odd. */
 const MIN_GUEST_PEAK_SECONDS = 60 * MINUTE;
-/** A peak must stay near the level that is noticeable, and not just touch it. */
+/** A peak must hold this share of the noticeable level, and not just touch that level. */
 const MIN_HELD_SHARE = 0.75;
-/** A climb that ends above this share, again and again or still rising, is heading for trouble. */
+/** A climb that ends above this share, repeatedly or still rising, is heading for a problem. */
 const HIGH_USAGE = 0.85;
 /** From this share on, a guest's memory is full. */
 const FULL_MEMORY_USAGE = 0.95;
@@ -32,11 +35,14 @@ type Subject = Exclude<MetricsTarget, { kind: 'storage' }>;
 /** What is known of a guest apart from its history. */
 export interface GuestNow {
   readonly ceilings?: readonly Ceiling[] | undefined;
-  /** If so, whatever has changed and still goes on is worth a line, however mild. */
+  /** If true, any ongoing peak is worth a line, however mild. */
   readonly isSlowOrFrozen?: boolean;
 }
 
-/** What is worth a line, judged by the history alone: all that stands out in the day, and what takes a week to show and still holds. */
+/**
+ * Returns what is worth a line, judged by the history alone: all that stands out in the day, and what takes a week to show
+ * and still holds.
+ */
 export function notableIn(
   target: Subject,
   day: readonly Point[],
@@ -87,6 +93,7 @@ function mayBePaging(observation: Observation, day: readonly Point[]): boolean {
   return (samplesOf(day, 'guest', 'mem').at(-1)?.average ?? 0) >= FULL_MEMORY_USAGE;
 }
 
+/** Whether a guest has only gone quiet, as it did earlier in the week. */
 function isUsualPause(observation: Observation, week: readonly Point[]): boolean {
   if (observation.kind !== 'plateau') return false;
   const isPause = (change: Change): boolean =>
@@ -108,7 +115,7 @@ function isHeadingForProblem(climb: Extract<Observation, { kind: 'climb' }>, tar
   return climb.isOngoing && !mayBeCache;
 }
 
-/** A guest's own work that comes every day, such as a nightly job, once it is over. */
+/** Whether a peak is a guest's own daily work, such as a nightly job, and is over. */
 function isDailyWork({ observation, target, recurs }: Found): boolean {
   if (target.kind !== 'guest' || recurs === undefined || observation.kind !== 'peak' || observation.isOngoing) return false;
   const hadToWait = [observation, ...observation.along].some(({ series, isSevere }) => isSevere && series.stalls === true);
@@ -127,6 +134,7 @@ function isNoticeable(change: Change, target: Subject): boolean {
   return isOwnWork ? lengthOf(change) >= MIN_GUEST_PEAK_SECONDS : lengthOf(change) >= MIN_PEAK_SECONDS || change.alike > 0;
 }
 
+/** Whether an observation of the week's history still applies today. */
 function stillHolds(observation: Observation, weekObservations: readonly Observation[], day: readonly Point[]): boolean {
   const dayBegan = day[0]?.time ?? 0;
   switch (observation.kind) {
@@ -160,7 +168,8 @@ export function slowedGuest(nodeObservation: Observation, guestPoints: readonly 
 }
 
 /**
- * Whether an observation is just the trace of an order or a routine: a planned reboot, a guest that was stopped, or a backup as on other days.
+ * Whether an observation only reflects something intended: a planned reboot, a guest that was stopped, or a backup as on
+ * other days.
  *
  * @param earlier the node's tasks of the days before
  */
@@ -182,13 +191,14 @@ export function isOrdinary({ observation, target, tasks = [] }: Explained, earli
   return bestMatch !== undefined && isUsualBackup(bestMatch, earlier);
 }
 
+/** Whether a task is a backup that took not much more than twice as long as on earlier days. */
 function isUsualBackup(task: Task, tasks: readonly Task[]): boolean {
   if (!isTaskType(task, 'backup') || task.state === 'failed') return false;
   const { id, start = 0 } = task;
   const earlierRuns = tasks.filter(
     (other) => other.type === task.type && other.id === id && hasSucceeded(other) && (other.start ?? 0) < start - DAY / 2,
   );
-  // Only a job's task names no guest. A single guest's first backup was somebody's idea.
+  // Without earlier runs, only a backup job counts; its task names no guest. A single guest's first backup is a one-off.
   if (earlierRuns.length === 0) return id === undefined;
   return durationOf(task) <= 2 * median(earlierRuns.map(durationOf)) + BACKUP_SLACK_SECONDS;
 }

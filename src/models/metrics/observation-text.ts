@@ -1,4 +1,4 @@
-/** The one place that puts observations into words. */
+/** Puts observations into words: the peaks, steps, plateaus, rhythms, climbs and gaps that observe.ts finds in metrics. */
 
 import {
   counted,
@@ -46,6 +46,7 @@ const SERIES_WORDS: Readonly<Record<string, string>> = {
 };
 const RATE_SERIES = ['netin', 'netout', 'diskread', 'diskwrite'];
 
+/** How many of the series that changed at the same time are named. */
 const MAX_OTHER_SERIES = 3;
 
 function seriesWords(name: string): string {
@@ -167,7 +168,10 @@ function alongText(change: Change): string {
   return `${nameOf(change)} at ${level(change.kind === 'peak' && hasSpikeOnTop(change) ? change.held : change.top)}`;
 }
 
-/** In what fills up, the top is what counts, however short it was. */
+/**
+ * Whether to report a peak by the level that it held, and not by its top. For a fill level, the top counts, however short it
+ * was.
+ */
 function hasSpikeOnTop({ hasSpike, series }: Change & Peak): boolean {
   return hasSpike && series.fills !== true;
 }
@@ -224,7 +228,7 @@ function explainedText({ observation, target, recurs, host }: Explained): string
   return parts.join('; ');
 }
 
-/** The same, with the boot or start at which it began. */
+/** Like {@link explainedText}, with the boot or start at which the observation began. */
 export function circumstancesText(circumstances: Circumstances): string {
   return circumstances.beganAtStart
     ? `${explainedText(circumstances)}; ${startText(circumstances)}`
@@ -242,7 +246,7 @@ export function tasksThenText(observation: Observation, tasks: readonly Task[]):
   return [...byTime].map(([when, sameTime]) => `${when}: ${sameTime.map(taskText).join('; ')}`).join('; ');
 }
 
-/** The same for one task, under a heading that says "then". */
+/** Like {@link tasksThenText} for one task, under a heading that says "then". */
 export function taskThenText(observation: Observation, task: Task): string {
   return overlapsForSure(task, observation) ? taskText(task) : `${taskText(task)} (${withinText(observation)})`;
 }
@@ -251,7 +255,7 @@ function withinText({ interval }: Observation): string {
   return `within ${formatDuration(interval)} of that`;
 }
 
-/** For the headline of get_metrics. */
+/** Returns the clauses for the headline of get_metrics. They leave out the other series that changed. */
 export function leadClauses(circumstances: Circumstances): readonly string[] {
   const { observation, guests, beganAtStart, target, recurs } = circumstances;
   const task = leadingTask(circumstances);
@@ -261,13 +265,16 @@ export function leadClauses(circumstances: Circumstances): readonly string[] {
   if (recurs !== undefined) parts.push(`it peaks ${rhythmText(recurs)}`);
   if (beganAtStart) parts.push(startText(circumstances));
   if (task !== undefined) parts.push(tasksThenText(observation, [task]));
-  // Beside a task, it is no news that no guest rose.
+  // If a task is named, it isn't worth saying that no guest rose.
   if (guests !== undefined && (guests.risen.length > 0 || task === undefined))
     parts.push(target.kind === 'storage' ? writersText(guests) : `${risenText(guests)} rose with it`);
   return parts;
 }
 
-/** Behind a slow climb, even the busiest writer does little. And a guest can write much, but to another storage. */
+/**
+ * Names the guests that wrote to a storage. The wording is cautious: behind a slow climb, even the busiest writer does
+ * little, and a guest can write much, but to another storage.
+ */
 function writersText(guests: Compared): string {
   return guests.risen.length === 0
     ? `${risenText(guests)} wrote enough to it to explain that`

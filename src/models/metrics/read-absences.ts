@@ -14,14 +14,15 @@ export interface Absence {
   readonly storage: string;
   /** The node whose history was read. */
   readonly node: string;
+  /** Whether it is often away for this long, like a backup server that is switched on only for its job. */
   readonly isUsual: boolean;
   /** For at least how many seconds it has been away. */
   readonly lasted: number;
 }
 
 /**
- * Reads whether storages that are away now often are. One without a history is left out. The requests read files of the node, and
- * don't touch the storage.
+ * Reads, for each storage that is unavailable now, whether it often is. A storage without a history is left out. The
+ * requests read files of the node, and don't touch the storage.
  *
  * Source: GET /nodes/{node}/storage/{storage}/rrddata and, if that has gaps, /nodes/{node}/rrddata.
  */

@@ -1,4 +1,7 @@
-/** For get_metrics: what else went on at the time of each observation. Nothing is read for a history in which nothing stands out. */
+/**
+ * For get_metrics: reads what else went on at the time of each observation, such as a peak or a gap. Nothing is read for a
+ * history in which nothing stands out.
+ */
 
 import { attemptReading, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -27,7 +30,10 @@ export interface Circumstances extends Explained {
   readonly beganAtStart?: boolean;
 }
 
-/** Keeps the order of the observations, except that what comes every day goes last. */
+/**
+ * Adds to each observation its tasks, its daily rhythm, the state of the node and the busy guests. Keeps the order of the
+ * observations, except that what comes every day goes last.
+ */
 export async function readCircumstances(
   call: Call,
   inventory: Inventory,
@@ -62,7 +68,7 @@ export async function readCircumstances(
   return withGaps(compared.data, gaps, compared);
 }
 
-/** Undefined unless it is running. */
+/** Returns when a guest last started or a node last booted. Undefined unless it is running. */
 export function lastStartOf(target: MetricsTarget, { nodes, guests, readAt }: Inventory): number | undefined {
   if (target.kind === 'storage') return undefined;
   const subject =
@@ -105,6 +111,7 @@ async function withBusyGuests(
 ): Promise<Reading<readonly Circumstances[]>> {
   const lead = entries.find(isWorthComparing);
   if (lead === undefined) return withGaps(entries);
+  // Prefer the week's history if it has fewer points, so that more guests fit the budget.
   const usesWeek = week.points.length < history.points.length && isVisibleInWeek(week, lead);
   const { timeframe, points } = usesWeek ? { timeframe: 'week' as const, points: week.points } : history;
   const consolidation = needsMaximums(lead.observation, points) ? 'MAX' : 'AVERAGE';

@@ -9,7 +9,10 @@ import { forecast, type Outlook } from './forecast.ts';
 
 export const MAX_CONTAINER_HISTORIES = 5;
 
-/** Forecasts when the root disks of the fullest of these containers will be full, by vmid. The nodes' records answer, not the guests. */
+/**
+ * Forecasts when the root disks of the fullest of these containers will be full, by VMID. Reads only the nodes' metrics, and
+ * doesn't touch the guests.
+ */
 export async function readContainerOutlooks(
   call: Call,
   containers: readonly Guest[],

@@ -13,14 +13,15 @@ const MAX_NAMED_GUESTS = 12;
 
 export interface HistoryChoice {
   readonly timeframe: Timeframe;
+  /** Whether each point is the average or the maximum of its interval. */
   readonly cf: Consolidation;
   /** How many points such a history has. */
   readonly points: number;
 }
 
 /**
- * Reads the history of some guests, one request for each. The entry node answers from its own files, so
- * neither the guests nor a node in distress are touched. The running and the large come first, and the gaps name those left out.
+ * Reads the history of some guests, one request for each. The entry node answers from its own files, so neither the guests
+ * nor an overloaded node are touched. Running and large guests come first, and the gaps name those left out.
  *
  * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata.
  */
@@ -43,7 +44,7 @@ export async function readHistoriesOf(
   return withGaps(histories, gaps, capGaps(skippedVmids.length > 0, "some guests' usage", why));
 }
 
-/** The same for the guests that are on a node now. */
+/** Like {@link readHistoriesOf}, for the guests that are on a node now. */
 export function readGuestHistories(
   call: Call,
   inventory: Inventory,

@@ -1,4 +1,7 @@
-/** For get_metrics: what the journal has from the time of the first observation that needs explaining. */
+/**
+ * For get_metrics: reads the journal around the onset (the beginning) of a peak, gap or other observation that needs
+ * explaining.
+ */
 
 import { attempt, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Boot, LineGroup } from '../../logs/digest.ts';
@@ -25,7 +28,7 @@ import type { Circumstances } from './read-circumstances.ts';
 export interface OnsetJournal {
   readonly node: string;
   readonly period: Period;
-  /** Most telling first. */
+  /** The most important first. */
   readonly lines: readonly LineGroup[];
   /** The complaints that ordinary days have too. */
   readonly chronic: readonly LineGroup[];
@@ -42,13 +45,13 @@ export function needsExplaining(circumstances: Circumstances): boolean {
   const { observation, target, guests } = circumstances;
   if (target.kind === 'storage') return false;
   if (!('series' in observation)) return observation.isSevere && !isAccountedFor(circumstances);
-  // What is logged every day isn't unusual, and a slow climb has no moment.
+  // What is logged every day isn't unusual, and a slow climb has no clear beginning.
   if (observation.kind === 'climb' || (observation.kind === 'rhythm' && observation.every === DAY)) return false;
   if (observation.isSevere) return true;
   return isLoad(observation) && guests?.risen.length === 0 && !isAccountedFor(circumstances);
 }
 
-/** Its beginning and, for a gap, the boot that ends it. */
+/** Returns the period to read: the observation's beginning and, for a gap, the boot that ends it. */
 export function onsetOf(observation: Observation, now: number): Period {
   const { from, to, interval, kind } = observation;
   const firstHour = from + interval + HOUR;
@@ -71,14 +74,17 @@ export async function readOnsetJournal(
   if (!isOnline(inventory.nodes, node)) return withGaps(undefined, location);
   const digests = await readShortDigest(call, node, period);
   const [digest] = digests.data;
-  // Without a journal, nothing rests on where the guest was.
+  // Without a journal, it doesn't matter where the guest was, so those gaps are dropped.
   if (digest === undefined) return withGaps(undefined, digests);
   const isWhole = digest.isWhole && digest.from <= period.from;
   const lines = await readLines(call, inventory, digest, circumstances);
   return withGaps({ node, period, isWhole, ...lines.data, boots: digest.boots }, location, digests, lines);
 }
 
-/** A migration resets a guest's uptime, so one that has run since then hasn't moved. */
+/**
+ * Returns the node on which the target ran at that time. A migration resets a guest's uptime, so one that has run since then
+ * hasn't moved.
+ */
 async function readNodeAt(call: Call, inventory: Inventory, target: MetricsTarget, time: number): Promise<Reading<string>> {
   if (target.kind !== 'guest') return withGaps(target.node);
   const uptime = inventory.guests.find(({ vmid }) => vmid === target.vmid)?.uptime ?? 0;
@@ -87,7 +93,10 @@ async function readNodeAt(call: Call, inventory: Inventory, target: MetricsTarge
   return withGaps(nodeAt(target, time, migrations.data), migrations);
 }
 
-/** A guest can be its node's victim, but not that of a storage that it doesn't use. */
+/**
+ * Selects the lines that concern the target. For a guest, they include its node's problems, except those of storages that it
+ * doesn't use.
+ */
 async function readLines(
   call: Call,
   inventory: Inventory,

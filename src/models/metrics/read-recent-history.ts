@@ -1,4 +1,4 @@
-/** The line or two of recent history in the answer about one guest or node. */
+/** Reads the line or two about recent metrics, such as a peak or a gap, in the answer about one guest or node. */
 
 import { attempt, attemptReading, deniedAsHidden, gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -56,7 +56,7 @@ export async function readGuestHistory(
     hostDay: seesHost ? readPoints(call, host, 'day') : withGaps([]),
   });
   const { day, week, hostDay } = parts;
-  // Before 9.0, a day's history lags by up to an hour.
+  // Before Proxmox VE 9.0, a day's history lags by up to an hour, so a recent stop shows only in the hour's.
   const stoppedLately = guest.status === 'stopped' && day.slice(-1).some(isMeasured);
   const hour = stoppedLately ? await readPoints(call, target, 'hour') : withGaps([]);
   const lateEnd = observe(hour.data, 'guest').filter(({ kind }) => kind === 'end');
@@ -65,7 +65,7 @@ export async function readGuestHistory(
     .filter(({ observation }) => slowedGuest(observation, day))
     .map((candidate) => ({ ...candidate, isOfHost: true as const }));
 
-  // A mild change of its own mustn't push out its node's trouble.
+  // A mild change in the guest mustn't push out a severe one in its node.
   const candidates = [...guestObservations, ...hostObservations].sort((a, b) => severeFirst(a.observation, b.observation));
   const notable = await readNotable(call, inventory, node, candidates);
   const lines = await withoutTimesElsewhere(call, inventory, guest, notable.data.slice(0, MAX_LINES));
@@ -76,7 +76,7 @@ export async function readGuestHistory(
   );
 }
 
-/** Adds to a gap how the node was, from its finest history of that time. */
+/** Adds the node's state to a gap in a guest's metrics, from the node's finest history of that time. */
 async function withHost(call: Call, line: Explained): Promise<Reading<Explained>> {
   const { observation, target } = line;
   if (!isGap(observation)) return withGaps(line);
@@ -102,6 +102,7 @@ async function readPoints(call: Call, target: MetricsTarget, timeframe: Timefram
   return withGaps(data, deniedAsHidden(gaps, 'metrics'));
 }
 
+/** Adds the tasks to each observation, and drops those that a planned stop or a usual backup explains. */
 async function readNotable(
   call: Call,
   inventory: Inventory,
@@ -119,7 +120,10 @@ async function readNotable(
 
 const MAX_GUEST_TASKS_PER_NODE = 50;
 
-/** A guest may have come from another node since: stopped there, or out of reach of this node's trouble. */
+/**
+ * Allows for a guest that has migrated since. Drops the gaps that a stop task on another node explains, and this node's
+ * problems from when the guest was elsewhere.
+ */
 async function withoutTimesElsewhere(
   call: Call,
   inventory: Inventory,

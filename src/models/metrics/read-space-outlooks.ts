@@ -20,6 +20,7 @@ export async function readSpaceOutlooks(
   inventory: Inventory,
 ): Promise<Reading<readonly StorageForecast[]>> {
   const histories = await readStorageHistories(call, storages, inventory);
+  // A first forecast, with the unused space in place of the free space, picks the storages to ask about.
   const unusedBytes = new Map(storages.map((storage) => [storage, (storage.total ?? 0) - (storage.used ?? 0)]));
   const atRisk = forecastStorages(histories.data, unusedBytes)
     .filter(

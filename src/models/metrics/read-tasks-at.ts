@@ -9,9 +9,10 @@ import type { Observation } from './observe.ts';
 const MAX_TASKS = 1_000;
 
 /**
- * Reads a node's tasks around some observations, in one request. Sends none if they have no time, or the node is offline.
+ * Reads a node's tasks around some observations in its metrics, in one request. Sends none if they have no time, or the node
+ * is offline.
  *
- * @param lookbackSeconds how many seconds of earlier tasks to include
+ * @param lookbackSeconds how far before the first observation to begin
  */
 export async function readTasksAt(
   call: Call,
@@ -31,6 +32,7 @@ export async function readTasksAt(
   const { data, ...gaps } = await attemptReading(() => readTasks(call, inventory, query));
   if (data === undefined || data.answered === 0) return withGaps(undefined, gaps);
   const oldestStart = data.tasks.at(-1)?.start ?? Number.POSITIVE_INFINITY;
+  // A list that was cut reaches back to its oldest task, and a whole one as far as the node keeps tasks.
   const listedSince = data.more ? oldestStart : (data.keptSince.get(node) ?? 0);
   const limitGaps = capGaps(
     data.more && oldestStart > firstMoment,

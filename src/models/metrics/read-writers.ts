@@ -16,7 +16,7 @@ import { type Growth, growthOf, writersOf } from './writers.ts';
 type StorageTarget = Extract<MetricsTarget, { kind: 'storage' }>;
 
 const WRITABLE_DISK_KINDS: readonly DiskKind[] = ['disk', 'root', 'mount'];
-/** The budget of one call, beside that for the histories. */
+/** How many guest configurations one call reads, in addition to the histories. */
 const MAX_CONFIGS = 12;
 /** In Proxmox VE 9, the week's history has a quarter of the day's points, so more guests fit the budget. */
 const WEEK_POINTS = 336;
@@ -50,6 +50,7 @@ export async function readWriters(
   const usesStorage = await readStorageUse(call, target.storage, [...suspects]);
   const compared = writersByRise.flatMap(({ observation, writers }): [Observation, Compared][] => {
     const risen = writers.filter(({ guest }) => usesStorage.data.get(guest) === true).slice(0, MAX_BUSY_GUESTS);
+    // Don't claim that no guest wrote to the storage if a writer's configuration wasn't read.
     const isUndecided = risen.length === 0 && writers.some(({ guest }) => !usesStorage.data.has(guest));
     return isUndecided ? [] : [[observation, { risen, compared: histories.data.length }]];
   });

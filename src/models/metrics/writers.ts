@@ -10,10 +10,13 @@ export interface Growth extends Period {
   readonly bytes: number;
 }
 
-/** A guest that wrote less than this share of the growth is a bystander. */
+/** A guest that wrote less than this share of the growth is left out. */
 const MIN_SHARE = 0.1;
 
-/** When the used space rose, and by how much. Its share of the storage also rises when the storage shrinks. */
+/**
+ * Returns when the used space rose, and by how many bytes. Undefined if it didn't: the used share also rises when a storage
+ * shrinks.
+ */
 export function growthOf(observation: Observation, points: readonly Point[]): Growth | undefined {
   if (!['step', 'climb', 'peak'].includes(observation.kind)) return undefined;
   const rise = observation.kind === 'climb' ? observation.highest : observation;

@@ -9,18 +9,19 @@ import type { Period } from '../../util/time/period.ts';
 import type { GuestLines } from './guest-lines.ts';
 import { cameIn, distinctLines, echoes, failedStartsSince, isOfUnknownVm, linesAtTheTime, linesOfBoot } from './node-lines.ts';
 
+/** Lines from this long before an unexpected stop may explain it. */
 const BEFORE_STOP_SECONDS = 30;
 
-/** Each list has its most telling line first. */
+/** Each list has its most important line first. */
 export type GuestJournal = Readonly<ReturnType<typeof guestJournalIn>>;
 
 export interface GuestPast {
   readonly guest: Pick<Guest, 'vmid' | 'type' | 'status'>;
-  /** Earlier lines with its id are about another guest. */
+  /** Lines with its VMID from before this time are about an earlier guest. */
   readonly since: number;
   /** Its tasks on this node. */
   readonly tasks: readonly Task[];
-  /** When it was in trouble, going by anything but the journal. */
+  /** When it had problems, going by anything but the journal. */
   readonly problemTimes: readonly Period[];
   /** Whether it last went down without a task. */
   readonly isUnasked: boolean;
@@ -31,7 +32,7 @@ export interface GuestPast {
 export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPast) {
   const { guest, since, tasks } = past;
   const guestComplaints = complaintsIn(lines.own).filter(({ last }) => last > since);
-  // What every day has concerns a guest only if it is in trouble.
+  // Everyday complaints about its dependencies concern a guest only if it has a problem.
   const dependencyComplaints = complaintsIn(lines.below).filter(
     ({ category }) => category !== 'chronic' || past.problemTimes.length > 0,
   );
@@ -55,7 +56,7 @@ export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPas
     below: dependencyComplaints,
     /** What went wrong in the boot since which it hasn't started. These lines name nothing of the guest. */
     ofBoot: nodeLines.filter((group) => bootLines.includes(group)),
-    /** What its node logged while the guest was in trouble. These lines name nothing of the guest, and needn't be the cause. */
+    /** What its node logged while the guest had a problem. These lines name nothing of the guest, and needn't be the cause. */
     nearby: nodeLines.filter((group) => !bootLines.includes(group)),
     /** The complaints that ordinary days have too. */
     chronic: lines.chronic.filter(({ last }) => last > since),
@@ -78,7 +79,10 @@ function findCoincidingLines(
   return [...problems, ...unknownVmLines.filter((group) => times.some((time) => cameIn(group, time)))];
 }
 
-/** Whether a line shows that the guest has trouble. A task's outcome says that better than its lines; a daily warning is no news. */
+/**
+ * Whether a line shows that the guest has a problem. A task's lines don't count, because its outcome says that better, and
+ * nor does an everyday warning.
+ */
 export function isSymptom({ level, isOfTask, isOld }: LineGroup): boolean {
   return !isOfTask && (isOld === true ? level === 'error' : level !== 'info');
 }
@@ -87,13 +91,14 @@ function unexpectedStopPeriods(stoppedAt: number | undefined, { isUnasked }: Gue
   return isUnasked && stoppedAt !== undefined ? [{ from: stoppedAt - BEFORE_STOP_SECONDS, to: stoppedAt }] : [];
 }
 
+/** Returns the problems of the node's boot if the guest should have started since, and hasn't. */
 function linesOfBlockingBoot(digest: Digest, boot: number, { guest, tasks, isDueAtBoot }: GuestPast): readonly LineGroup[] {
   const starts = guest.status === 'stopped' ? failedStartsSince(boot, tasks) : undefined;
   if (starts === undefined) return [];
   return starts.length > 0 || isDueAtBoot ? linesOfBoot(digest, boot, starts) : [];
 }
 
-/** A VM is one process. A container outlives the loss of one of its own. */
+/** Whether the line reports a kill or a crash of the guest. Only a VM is one process; a container survives losing one. */
 function showsGuestDied(group: LineGroup, { vmid, type }: GuestPast['guest']): boolean {
   return type === 'qemu' && group.vmids.includes(vmid) && faultTypeOf(group)?.course === 'fatal';
 }

@@ -1,4 +1,4 @@
-/** The one judge of which lines of a node's journal concern a guest. */
+/** Decides which lines of a node's journal concern a guest. */
 
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { problemLinesIn } from '../../logs/digest-lines.ts';
@@ -16,22 +16,23 @@ import {
   usedPatterns,
 } from './guest-patterns.ts';
 
-/** A daily start or backup brings a few complaints on a healthy guest too. */
+/** Everyday complaints count only from this number on: a daily start or backup brings a few on a healthy guest too. */
 const MIN_CHRONIC_LINES = 10;
 
-/** The more of it is known, the more lines are found. */
+/** What identifies a guest in the journal. The more is known, the more lines are found. */
 export interface LoggedGuest extends Omit<HostNames, 'usbPorts'> {
   readonly vmid: number;
   readonly config?: GuestConfig | undefined;
   readonly addresses?: readonly string[] | undefined;
-  /** A VM's process. Before its start, the same id was another's. */
+  /** A VM's process. Before its start, the same PID belonged to another. */
   readonly process?: { readonly pid: number; readonly since: number } | undefined;
+  /** The storages, pools and disks that it depends on. */
   readonly needs?: readonly Need[] | undefined;
   /** The interfaces under its bridges, and the servers of its storages. */
   readonly links?: readonly string[] | undefined;
 }
 
-/** Each list has its most telling line first. */
+/** Each list has its most important line first. */
 export type GuestLines = Readonly<ReturnType<typeof linesAboutGuest>>;
 
 export function linesAboutGuest(digest: Digest, guest: LoggedGuest) {
@@ -40,17 +41,18 @@ export function linesAboutGuest(digest: Digest, guest: LoggedGuest) {
   const { news, chronic } = linesThatAre('own');
   const guestLines = news.map((group) => (isOfProcess(group, guest) ? { ...group, vmids: [guest.vmid] } : group));
   return {
-    /** The news about the guest itself, its storages and the devices that it was given. */
+    /** The unusual lines about the guest itself, its storages and the devices that it was given, problems first. */
     own: [...new Set([...problemLinesIn(guestLines), ...guestLines])],
-    /** The news about what those stand on. */
+    /** The unusual lines about the pools, disks and links under those. */
     below: linesThatAre('below').news,
-    /** The rest of the node's news, without that of other guests, of tasks and of requests. */
+    /** The node's other unusual lines, without those of other guests, of tasks and of requests. */
     ofNode: linesThatAre('node').news,
     /** The frequent complaints about the guest itself that ordinary days have too. */
     chronic: problemLinesIn(chronic).filter(({ count, example = '' }) => count >= MIN_CHRONIC_LINES && !isTransient(example)),
   };
 }
 
+/** Whether a line is about the guest, what it depends on, its node in general, or something unrelated. */
 type Relation = 'own' | 'below' | 'node' | 'other';
 
 function createClassifier(guest: LoggedGuest, host: HostNames): (group: LineGroup) => Relation {
@@ -60,12 +62,12 @@ function createClassifier(guest: LoggedGuest, host: HostNames): (group: LineGrou
   const resourcePattern = anyOf(config === undefined ? [] : usedPatterns(config, host));
   const dependencyPattern = anyOf([...needs.flatMap((need) => needPatterns(need, host)), ...links.map(exactly)]);
   return (group) => {
-    // A long example has lost its middle.
+    // Search the names too, because a long example has lost its middle.
     const text = [group.example ?? '', ...group.names].join('\n');
     if (group.isOfTask && group.vmids.length > 0) return group.vmids.includes(vmid) ? 'own' : 'other';
     if (group.vmids.includes(vmid) || isOfProcess(group, guest) || identityPattern.test(text)) return 'own';
     if (addressPattern.test(text) && !isRoutineClientLine(group)) return 'own';
-    // The node's want of memory is every guest's matter, whichever it kills.
+    // A node that runs out of memory concerns every guest, whichever it kills.
     if (group.vmids.length > 0) return faultTypeOf(group)?.part === 'memory' ? 'node' : 'other';
     if (resourcePattern.test(text)) return 'own';
     if (dependencyPattern.test(text)) return 'below';
@@ -73,7 +75,10 @@ function createClassifier(guest: LoggedGuest, host: HostNames): (group: LineGrou
   };
 }
 
-/** A guest that is a proxy, or sends mail, or mounts a share, is its node's client all day. Only an error says that it was refused. */
+/**
+ * Whether a line only mentions an address as that of a client. A guest that is a proxy, or sends mail, or mounts a share, is
+ * its node's client all day. Only an error says that it was refused.
+ */
 function isRoutineClientLine({ level, example = '' }: LineGroup): boolean {
   return level !== 'error' && /(?:connect from|request from|with client|rhost=)/.test(example);
 }

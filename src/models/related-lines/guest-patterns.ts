@@ -1,4 +1,7 @@
-/** The words by which a node's journal points at a guest without giving its id. */
+/**
+ * Builds patterns for the ways in which a node's journal refers to a guest without its VMID: by its addresses, volumes and
+ * devices.
+ */
 
 import { propertiesOf } from '../../api/lenient.ts';
 import { type ClaimedDevice, claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
@@ -13,25 +16,26 @@ export type Pattern = string;
 
 export type Need = Pick<Dependency, 'kind' | 'name' | 'devices'>;
 
-/** What tells how a node calls the things that a configuration names otherwise. */
+/** What is needed to translate the names in a guest's configuration into those that the kernel uses. */
 export interface HostNames {
-  /** By `vendor:product`. */
+  /** The port of each USB device, by `vendor:product`. */
   readonly usbPorts: ReadonlyMap<string, string>;
-  /** Those of this node. */
+  /** This node's resource mappings. */
   readonly mappings?: readonly MappingEntry[] | undefined;
   readonly disks?: readonly Disk[] | undefined;
 }
 
-/** `vmbr1` is not in `vmbr10`, nor `10.0.0.1` in `10.0.0.12`. */
+/** Matches a whole name: `vmbr1` is not in `vmbr10`, nor `10.0.0.1` in `10.0.0.12`. */
 export function exactly(name: string): Pattern {
   return String.raw`(?<![\w.-])${escapedForPattern(name)}(?![\w-]|\.\w)`;
 }
 
+/** Combines patterns, ignoring case. With none, the result matches nothing. */
 export function anyOf(patterns: readonly Pattern[]): RegExp {
   return new RegExp(patterns.length === 0 ? '(?!)' : patterns.join('|'), 'i');
 }
 
-/** What no other guest has. */
+/** Patterns for what no other guest has: its MAC addresses and volumes. */
 export function identityPatterns(config: GuestConfig | undefined): readonly Pattern[] {
   const { nics = [], disks = [] } = config ?? {};
   const macs = nics.flatMap(({ mac }) => mac ?? []);
@@ -50,7 +54,7 @@ function addressPattern(ip: string): Pattern {
   return ip.includes(':') ? String.raw`(?<![\w:])${escapedForPattern(ip)}(?![\w:])` : exactly(ip);
 }
 
-/** Its storages, and the node's devices and folders that it was given. */
+/** Patterns for a guest's storages, and for the node's devices and folders that it was given. */
 export function usedPatterns(config: GuestConfig, host: HostNames): readonly Pattern[] {
   const storages = config.disks.filter(({ kind }) => kind !== 'unused').flatMap(({ storage }) => storage ?? []);
   return [
@@ -62,11 +66,15 @@ export function usedPatterns(config: GuestConfig, host: HostNames): readonly Pat
   ];
 }
 
-/** A storage can be called `backup` or `data`, so its name alone means nothing. */
+/**
+ * Matches `storage 'nas'` and that storage's mount. A storage can be called `backup` or `data`, so its name alone means
+ * nothing.
+ */
 export function storagePattern(storage: string): Pattern {
   return `(?:storage '|/mnt/pve/|mnt-pve-)${escapedForPattern(storage)}(?![\\w-]|\\.(?!mount)\\w)`;
 }
 
+/** Returns the host's paths, PCI addresses or USB ids for a passed-through device. */
 function hostAddressesOf({ device, mapping }: ClaimedDevice, { mappings = [] }: HostNames): readonly string[] {
   if (mapping !== undefined) return mappings.filter(({ id }) => id === mapping).flatMap(({ path, ids }) => path ?? ids ?? []);
   const properties = propertiesOf(device, 'host');
@@ -83,7 +91,7 @@ function devicePatterns(key: string, place: string, host: HostNames): readonly P
 
 const USB_HUB_AND_SOCKET = /^(\d+|\d+-[\d.]+)[-.](\d+)$/;
 
-/** A hub is passed through with all that is behind it. */
+/** Matches a USB port such as `1-2.3` and the ports behind it, because a hub is passed through with all its devices. */
 function usbPatterns(port: string): readonly Pattern[] {
   const [, hub, socket] = USB_HUB_AND_SOCKET.exec(port) ?? [];
   if (hub === undefined) return [];
@@ -106,15 +114,15 @@ function pciPatterns(address: string): readonly Pattern[] {
 /** A card's first functions are its ports. */
 const MAX_PORTS = 4;
 
-/** A virtual function stops with its physical one, which is the first on its card. */
+/** Matches the physical function behind what may be a virtual one, since both stop together. It is the first on its card. */
 function physicalPatterns(bus: string, slot: string, func: number): readonly Pattern[] {
-  // The chipset's slots hold unrelated devices, but for the CPU's graphics.
+  // The chipset's slots hold unrelated devices, except for the CPU's graphics.
   if (bus === '00') return slot === '02' ? ['00:02\\.0'] : [];
   const isPort = slot === '00' && func < MAX_PORTS;
   return isPort ? [] : [`${bus}:00\\.0`];
 }
 
-/** The kernel speaks of a device file's driver, and seldom of the file. */
+/** The driver of each kind of device file. The kernel names the driver, and seldom the file. */
 const DRIVERS: readonly (readonly [file: RegExp, driver: Pattern])[] = [
   [/^\/dev\/(?:dri|kfd)\b/, String.raw`\b(?:i915|amdgpu|nouveau)\b|\[drm[\]:]`],
   [/^\/dev\/nvidia/, String.raw`\b(?:NVRM|nvidia)\b`],
@@ -132,7 +140,10 @@ function pathPatterns(path: string, host: HostNames): readonly Pattern[] {
   return tty === undefined ? diskPatterns(path, host) : [exactly(tty)];
 }
 
-/** A folder can lie below the mount that fails, and systemd names a mount after its path. */
+/**
+ * Matches a folder, and the mount units of it and its parents. A folder can lie below the mount that fails, and systemd
+ * names a mount after its path.
+ */
 function folderPatterns(path: string): readonly Pattern[] {
   const parts = path.split('/').filter((part) => part !== '');
   if (parts.length === 0) return [];
@@ -144,7 +155,7 @@ function folderPatterns(path: string): readonly Pattern[] {
   return [`(?<![\\w/])${escapedForPattern(folder)}${end}`, ...units.map((unit) => exactly(`${unit.join('-')}.mount`))];
 }
 
-/** Whether only the node's list of disks tells what the kernel calls this one. */
+/** Whether a disk is given as a link under `/dev/disk/`, so that only the node's list of disks has its kernel name. */
 export function isNamedById(device: string): boolean {
   return device.startsWith('/dev/disk/');
 }

@@ -1,4 +1,7 @@
-/** The lines of a node that name nothing of a guest, but came when it was in trouble. They needn't be the cause. */
+/**
+ * Finds the lines of a node's journal that name nothing of a guest, but came when it had a problem. They needn't be the
+ * cause.
+ */
 
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { beginsOrEndsIn, problemLinesIn } from '../../logs/digest-lines.ts';
@@ -8,22 +11,28 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { lengthOf, type Period, widened } from '../../util/time/period.ts';
 
-/** A hang is logged minutes after it began, and a guest takes some time to feel a fault. */
+/**
+ * How far from the guest's problem a fault still counts. A hang is logged minutes after it began, and a guest takes some
+ * time to feel a fault.
+ */
 const FAULT_MARGIN_SECONDS = 10 * MINUTE;
-/** In a longer time, a node complains of something or other. */
+/** Other problems count only in periods up to this long. In a longer one, a node always complains of something. */
 const MAX_MOMENT_SECONDS = 5 * MINUTE;
 export const BOOT_SECONDS = 5 * MINUTE;
-/** Enough of a task's status to know it again in a line that was shortened. */
+/** Enough of a task's status to recognise it in a line that was shortened. */
 const STATUS_PREFIX_CHARS = 40;
 
-/** Of the lines between a group's first and last, only the number is known. */
+/**
+ * Whether one of a group's lines probably came in the period. Only the first and the last have a time, so the others are
+ * assumed to be evenly spread.
+ */
 export function cameIn(group: LineGroup, period: Period): boolean {
   if (beginsOrEndsIn(group, period)) return true;
   const spansIt = group.first < period.from && period.to < group.last;
   return spansIt && (group.last - group.first) / group.count <= lengthOf(period);
 }
 
-/** The unmistakable faults around these times, and then other trouble that began or ended in a short one. */
+/** Returns the unmistakable faults around these times, and then the other problems that began or ended within a short one. */
 export function linesAtTheTime(nodeLines: readonly LineGroup[], times: readonly Period[]): readonly LineGroup[] {
   const widenedTimes = times.map((time) => widened(time, FAULT_MARGIN_SECONDS));
   const moments = times.filter((time) => lengthOf(time) <= MAX_MOMENT_SECONDS);
@@ -36,12 +45,18 @@ function isSeriousFault({ fault, level }: LineGroup): boolean {
   return fault !== undefined && level === 'error';
 }
 
-/** The kernel names a virtual CPU by its thread, and the API doesn't tell whose thread that is. */
+/**
+ * Whether a line is about a VM that can't be identified. The kernel names a virtual CPU by its thread, and the API doesn't
+ * tell whose thread that is.
+ */
 export function isOfUnknownVm({ program, vmids, example = '' }: LineGroup): boolean {
   return program === 'kernel' && vmids.length === 0 && /\bCPU \d+\/KVM\b/.test(example);
 }
 
-/** The worker of a task that fails writes its status to the journal too. */
+/**
+ * Whether a line only repeats the status of one of these tasks. The worker of a task that fails writes its status to the
+ * journal too.
+ */
 export function echoes({ example }: LineGroup, tasks: readonly Pick<Task, 'status'>[]): boolean {
   return (
     example !== undefined &&
@@ -59,7 +74,7 @@ export function failedStartsSince(boot: number, tasks: readonly Task[]): readonl
   return starts.every(({ state }) => state === 'failed') ? starts : undefined;
 }
 
-/** What went wrong in a boot. First come the units that the errors of the failed starts name. */
+/** Returns what went wrong in a boot. Lines about the systemd units that the failed starts' errors mention come first. */
 export function linesOfBoot(digest: Digest, boot: number, starts: readonly Task[]): readonly LineGroup[] {
   const errorWords = new Set(starts.flatMap(({ status = '' }) => status.toLowerCase().split(/[^a-z\d]+/)));
   const isNamed = ({ example = '' }: LineGroup): boolean => wordsOfUnitsIn(example).some((word) => errorWords.has(word));
@@ -70,12 +85,13 @@ export function linesOfBoot(digest: Digest, boot: number, starts: readonly Task[
   return problemLinesIn([...named.news, ...others.news]);
 }
 
+/** Splits the names of the systemd units in a line into words: `mnt-nas.mount` gives `mnt` and `nas`. */
 function wordsOfUnitsIn(line: string): readonly string[] {
   const units = line.toLowerCase().match(/[\w@-]+(?=\.(?:service|socket|mount)\b)/g) ?? [];
   return units.flatMap((unit) => unit.split(/[-@_]/)).filter((word) => word !== 'systemd' && word !== 'pve');
 }
 
-/** Lists that were folded apart can each have the same line. */
+/** Drops repeated lines, which occur when lists that were selected separately are joined. */
 export function distinctLines(lines: readonly LineGroup[]): readonly LineGroup[] {
   return [...groupBy(lines, ({ program, example }) => `${program} ${example}`).values()].map(([first]) => first);
 }

@@ -18,7 +18,10 @@ import { type GuestJournal, type GuestPast, guestJournalIn } from './guest-journ
 import { type LoggedGuest, linesAboutGuest } from './guest-lines.ts';
 import { isNamedById, type Need } from './guest-patterns.ts';
 
-/** The uptime is counted in whole seconds, by another clock. */
+/**
+ * How much earlier than its uptime suggests a VM's process may have started. The uptime is counted in whole seconds, by
+ * another clock.
+ */
 const START_TOLERANCE_SECONDS = 60;
 const DISK_NAME = /^(?:sd[a-z]+|nvme\d+(?:n\d+)?)$/;
 
@@ -64,7 +67,7 @@ export async function readLoggedGuest(call: Call, digest: Digest, facts: GuestFa
     {
       vmid: guest.vmid,
       config,
-      // Other guests have the same addresses on their inner bridges.
+      // Keep only the addresses of configured interfaces: other guests have the same ones on their inner bridges.
       addresses: network?.addresses.filter(({ nic }) => nic !== undefined).map(({ address }) => address),
       process: guest.type === 'qemu' && live?.pid !== undefined ? { pid: live.pid, since: startedAt } : undefined,
       needs,
@@ -90,6 +93,7 @@ function needsDiskList(digest: Digest, { config, needs }: GuestFacts): boolean {
   return hasDiskById && problemLinesIn(digest.news).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
 }
 
+/** Reads the names of the guest's bridges, of the interfaces that it depends on, and of its storages' servers. */
 async function readLinks(call: Call, { guest: { node }, config, needs }: GuestFacts): Promise<Reading<readonly string[]>> {
   const bridges = config?.nics.flatMap(({ bridge }) => bridge ?? []) ?? [];
   const storages = needs.filter(({ kind }) => kind === 'storage').map(({ name }) => name);

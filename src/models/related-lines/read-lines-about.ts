@@ -1,4 +1,4 @@
-/** The last day's few journal lines about storages, pools, disks, links or services that are in trouble. */
+/** Picks a few of the last day's journal lines about storages, pools, disks, links or services that have a problem. */
 
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { LineGroup } from '../../logs/digest.ts';
@@ -16,10 +16,10 @@ const DISK_LINE = /^(?:usb|uas|xhci|sd |scsi|ata\d|nvme|mpt\dsas|megaraid|md\/|d
 
 /** A line that fits any of these is picked. */
 interface Topic {
-  /** Of storages, pools, servers, nodes or units. */
+  /** Names of storages, pools, servers, nodes or units. */
   readonly names?: readonly string[];
   readonly programs?: readonly string[];
-  /** All trouble with these, because a device that has gone can't be told by its name. */
+  /** Picks every problem with this kind of hardware, because a device that has gone can't be found by its name. */
   readonly hardware?: 'disk' | 'network';
 }
 
@@ -29,10 +29,10 @@ export interface PickedLine {
 }
 
 /**
- * Returns the lines in the order of time. Errors of every day count too: the trouble may be old.
+ * Returns the lines, oldest first. Everyday errors count too, because the problem may be old.
  *
  * @param nodes the most important first
- * @param topics likewise
+ * @param topics the most important first
  */
 export async function readLinesAbout(
   call: Call,
@@ -48,7 +48,11 @@ export async function readLinesAbout(
   return withGaps(lines, digests);
 }
 
-/** @param pick gives a node's lines, most telling first */
+/**
+ * Returns the top few complaints of all nodes, oldest first.
+ *
+ * @param pick returns a node's lines, the most important first
+ */
 export function pickLines(
   digests: readonly NodeDigest[],
   pick: (digest: NodeDigest) => readonly LineGroup[],
@@ -56,7 +60,7 @@ export function pickLines(
   const candidates = digests.flatMap((digest) =>
     complaintsIn(pick(digest)).map((group, rank) => ({ node: digest.node, group, rank })),
   );
-  // What both nodes have logged stands once.
+  // A line that several nodes have logged is shown once.
   const distinct = [...groupBy(candidates, ({ group }) => `${group.program} ${group.example}`).values()].map(([first]) => first);
   return distinct
     .sort((a, b) => a.rank - b.rank)

@@ -55,6 +55,7 @@ function findFalls(values: readonly number[], minChange: number): readonly numbe
   });
 }
 
+/** Returns the rise in a stretch between two falls, if it is high, long and steady enough. */
 function findSteadyRise(stretch: readonly Sample[], minChange: number): Rise | undefined {
   const values = averagesOf(stretch);
   const low = median(values.slice(0, 3));
@@ -65,6 +66,7 @@ function findSteadyRise(stretch: readonly Sample[], minChange: number): Rise | u
   const rising = values.slice(start, end);
   const period = periodOf(stretch.slice(start, end));
   if (rising.length < MIN_SAMPLES || lengthOf(period) < MIN_RISE_SECONDS) return undefined;
+  // Apart from outliers, the values before and after the rise must stay within a quarter of its height.
   const wasLevel = start === 0 || quantile(values.slice(0, start), 0.95) <= low + height / 4;
   const staysLevel = end === values.length || quantile(values.slice(end), 0.05) >= top - height / 4;
   if (!wasLevel || !staysLevel || !isSteady(rising, height)) return undefined;
@@ -80,6 +82,7 @@ function trimLevelEnds(values: readonly number[], low: number, top: number): { r
   return { start, end: isTailShort ? values.length : afterTop };
 }
 
+/** Whether each quarter of a rise adds to it, and nine values in ten are within a sixth of its height of the highest so far. */
 function isSteady(values: readonly number[], height: number): boolean {
   const quarterIndexes = [0, 1, 2, 3, 4].map((quarter) => Math.round(((values.length - 1) * quarter) / 4));
   const levels = quarterIndexes.map((at) => median(values.slice(Math.max(0, at - 1), at + 2)));

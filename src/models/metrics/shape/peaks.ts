@@ -20,7 +20,10 @@ export interface Peak extends Period {
 
 /** A peak rises by at least this many times the usual spread. */
 const MIN_RISE_IN_SPREADS = 3;
-/** It also towers over the tallest of the noise. A few samples are more often chance than many, so they must rise further. */
+/**
+ * A peak also rises this many times as far as the highest noise. Short peaks are more often chance, so they must rise
+ * further.
+ */
 const MIN_RISE_OVER_NOISE = { short: 3, long: 2 };
 const MAX_SHORT_SAMPLES = 3;
 /** A lull of up to this length doesn't end a peak. */
@@ -55,6 +58,7 @@ export function peakOf(run: readonly Sample[], usual: number): Peak {
 const FLANK_SHARE = 0.6;
 const NOISE_QUANTILE = 0.99;
 
+/** Returns the runs of samples that rise clearly above both the usual level and the noise. */
 function findHighRuns(
   samples: readonly Sample[],
   levelOf: (sample: Sample) => number,
@@ -71,7 +75,7 @@ function findHighRuns(
     const kept = runs.filter(
       (run) => riseOf(run) >= noise * (run.length <= MAX_SHORT_SAMPLES ? MIN_RISE_OVER_NOISE.short : MIN_RISE_OVER_NOISE.long),
     );
-    // What doesn't tower is noise too, and raises the bar for the rest.
+    // A rejected run is noise too, and raises the threshold for the others.
     return kept.length === runs.length ? kept : withoutNoise(kept);
   };
   return withoutNoise(joinAcrossLulls(raisedRuns.filter((run) => riseOf(run) >= requiredRise)));

@@ -1,4 +1,7 @@
-/** What a series has been doing until now, where its size alone would never make it a peak or a step. */
+/**
+ * Finds a series that is stuck: it has dropped to almost nothing (a halt), or stays at a limit (a ceiling). Either can be
+ * too small a change to count as a peak or a step.
+ */
 
 import { HOUR, MINUTE } from '../../../util/time/durations.ts';
 import { lengthOf, type Period, periodOf } from '../../../util/time/period.ts';
@@ -7,6 +10,7 @@ import { averagesOf, median, runsOf, type Sample } from './samples.ts';
 /** A level that has been kept to the end of the series: next to nothing, or a ceiling. */
 export interface Plateau extends Period {
   readonly kind: 'plateau';
+  /** The median level of the plateau. */
   readonly held: number;
   /** The level before. Undefined if the series begins with the plateau. */
   readonly usual: number | undefined;
@@ -24,7 +28,7 @@ export interface Ceiling {
 }
 
 const MIN_PLATEAU_SECONDS = 10 * MINUTE;
-/** Much ordinary work keeps one core busy for a while. */
+/** A plateau at one full core must last longer, because much ordinary work keeps one core busy for a while. */
 const MIN_ONE_CORE_SECONDS = HOUR;
 /** Activity counts as steady after this long, and after this share of the series, which may begin in the middle of a job. */
 const STEADY_SECONDS = 3 * HOUR;
@@ -38,11 +42,7 @@ const CEILING_TOLERANCE = 0.1;
 /** A shorter dip doesn't end a plateau at a ceiling. */
 const MIN_DIP_SECONDS = 3 * MINUTE;
 
-/**
- * Finds the end of an activity that was steady.
- *
- * @param minActiveLevel the smallest level that counts as activity
- */
+/** Finds the end of an activity that was steady. */
 export function haltOf(samples: readonly Sample[], minActiveLevel: number): Plateau | undefined {
   const whole = periodOf(samples);
   const steadyAt = whole.from + Math.max(STEADY_SECONDS, lengthOf(whole) * STEADY_SHARE);
@@ -66,6 +66,7 @@ function findPauses(samples: readonly Sample[], usual: number): readonly (readon
   return runsOf(samples, ({ average }) => average <= usual * CEASED_SHARE);
 }
 
+/** Returns the plateau if the series has stayed at the ceiling since its last dip, in at least three samples out of four. */
 export function plateauAt(samples: readonly Sample[], ceiling: Ceiling): Plateau | undefined {
   const isOffCeiling = ({ average }: Sample): boolean => Math.abs(average / ceiling.level - 1) > CEILING_TOLERANCE;
   const lastDip = runsOf(samples, isOffCeiling).findLast((run) => lengthOf(periodOf(run)) >= MIN_DIP_SECONDS) ?? [];
@@ -76,7 +77,10 @@ export function plateauAt(samples: readonly Sample[], ceiling: Ceiling): Plateau
   return ceiling.setting !== undefined || isStuckThread(plateau) ? plateau : undefined;
 }
 
-/** Any ordinary load can happen to add up to one core, so it takes a clear rise. */
+/**
+ * Whether a plateau at one full core looks like a stuck thread. Any ordinary load can happen to add up to one core, so it
+ * takes a clear rise.
+ */
 function isStuckThread(plateau: Plateau): boolean {
   return lengthOf(plateau) >= MIN_ONE_CORE_SECONDS && plateau.usual !== undefined && plateau.usual <= plateau.held / 2;
 }

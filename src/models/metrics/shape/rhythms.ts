@@ -22,7 +22,9 @@ const MIN_DAYS = 3;
 const MAX_INTERVAL_SECONDS = 3 * HOUR;
 /** More busy times a day than this are a shorter rhythm, or noise. */
 const MAX_WINDOWS_PER_DAY = 3;
+/** A peak must rise by this many times the usual variation. */
 const MIN_RISE_IN_SPREADS = 4;
+/** How many peaks make a beat: a rhythm with any fixed interval, as opposed to one at a time of day. */
 const MIN_BEATS = 4;
 /** Low peaks must come more often to be told from chance. */
 const MIN_LOW_BEATS = 8;
@@ -78,7 +80,7 @@ function groupByTimeOfDay(samples: readonly Sample[]): readonly (readonly Sample
     .map(([, days]) => days);
 }
 
-/** A rhythm of minutes or hours. Its peaks needn't tower over the noise, and can follow each other closely. */
+/** Finds a rhythm of minutes or hours. Its peaks needn't stand far above the noise, and can follow each other closely. */
 export function shortBeatOf(samples: readonly Sample[], minRise: number): Rhythm | undefined {
   const levels = averagesOf(samples);
   const usual = median(levels);
@@ -93,13 +95,14 @@ export function shortBeatOf(samples: readonly Sample[], minRise: number): Rhythm
 const MIN_ON_TIME_SHARE = 0.8;
 
 /**
- * The rhythm of peaks that come at a fixed interval, such as those of an hourly job.
+ * Returns the rhythm of peaks that come at a fixed interval, such as those of an hourly job.
  *
- * @param grid the length of a sample: a period that isn't a multiple of it shows now shorter, now longer
+ * @param grid the length of a sample: an interval that isn't a multiple of it seems sometimes shorter and sometimes longer
  */
 export function beatOf(peaks: readonly Peak[], grid = 0): Rhythm | undefined {
   const intervals = peaks.slice(1).map(({ from }, index) => from - (peaks[index]?.from ?? from));
   const every = median(intervals);
+  // An interval can be off by a tenth or, if it spans at least five samples, by one sample.
   const slack = Math.max(every / 10, every >= 5 * grid ? grid : 0);
   const onTime = intervals.filter((interval) => Math.abs(interval - every) <= slack);
   if (onTime.length < Math.max(MIN_BEATS - 1, intervals.length * MIN_ON_TIME_SHARE)) return undefined;

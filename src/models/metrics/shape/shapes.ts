@@ -1,4 +1,7 @@
-/** Reads one series as a person reads its graph. A flat or merely noisy one has no shapes. */
+/**
+ * Finds the shapes that a person would see in the graph of one series: peaks, steps, rhythms and climbs. A flat or merely
+ * noisy series has none.
+ */
 
 import { during, lengthOf, overlapOf, type Period, widened } from '../../../util/time/period.ts';
 import { type Climb, climbOf } from './climbs.ts';
@@ -11,7 +14,7 @@ export type Shape = Peak | Step | Rhythm | Climb;
 
 /** What matters in a series. */
 export interface Scale {
-  /** The smallest change worth a word. */
+  /** The smallest change worth reporting. */
   readonly least: number;
   /** The level from which people notice it. Absent if no level is bad in itself. */
   readonly noticeable?: number;
@@ -21,7 +24,7 @@ export interface Scale {
   readonly keeps?: true;
 }
 
-/** A series with more irregular peaks than this is restless by nature. */
+/** A series with more irregular peaks than this is spiky by nature, so not all of them are listed. */
 const MAX_PEAKS = 4;
 /** Among many, a peak stands out if it is this many times as large as the typical one. */
 const OUTSTANDING_FACTOR = 5;
@@ -72,7 +75,10 @@ function cutAtSteps(samples: readonly Sample[], steps: readonly Step[]): readonl
   return cutAt(samples, cuts).map((stretch) => samplesOutside(ramps, stretch));
 }
 
-/** A step within a long interval lifts that interval's maximum to the higher level, while its average stays near the lower. */
+/**
+ * Whether a peak is only a side effect of a step. A step within a long interval lifts that interval's maximum to the higher
+ * level, while its average stays near the lower.
+ */
 function isEdgeOf(step: Step, peak: Peak, samples: readonly Sample[], minChange: number): boolean {
   if (during(samples, peak).length > 1 || overlapOf(step, peak) < 0) return false;
   const neighbours = samplesOutside([peak], during(samples, widened(step, lengthOf(peak))));
@@ -83,7 +89,7 @@ function isApart(step: Step, climb: Period): boolean {
   return overlapOf(widened(step, lengthOf(step)), climb) <= 0;
 }
 
-/** A step up, and then one back down, is a long peak. */
+/** Replaces each step up that is followed by a step back down with one long peak. */
 function withLongPeaks(steps: readonly Step[], samples: readonly Sample[]): readonly (Step | Peak)[] {
   const [up, down, ...later] = steps;
   if (up === undefined || down === undefined) return steps;
@@ -93,7 +99,10 @@ function withLongPeaks(steps: readonly Step[], samples: readonly Sample[]): read
   return [peakOf(during(samples, { from: up.from, to: down.from }), up.before), ...withLongPeaks(later, samples)];
 }
 
-/** Of many peaks, those that stand out; and the largest of the rest for them all, if they are noticeable. */
+/**
+ * Returns all peaks if they are few. Of many, returns those that stand out, and the largest of the other noticeable ones,
+ * which counts the rest in `alike`.
+ */
 function selectNotablePeaks(peaks: readonly Peak[], { noticeable = Number.POSITIVE_INFINITY }: Scale): readonly Peak[] {
   if (peaks.length <= MAX_PEAKS) return peaks;
   const typical = median(peaks.map(areaOf));

@@ -16,7 +16,7 @@ const MIN_LEVEL_SHARE = 1 / 8;
 const MIN_SAMPLES = 4;
 /** Within this share of a change, a series is on its old or its new level. */
 const ON_LEVEL_SHARE = 0.05;
-/** No drift or noise takes it this far from both. */
+/** Further than this share of a change from both levels, a series is really moving: no drift or noise takes it so far. */
 const UNDER_WAY_SHARE = 0.2;
 
 /** The whole stretches on either side of a step must differ by this share of it. */
@@ -52,7 +52,7 @@ export function lastingRiseOf(samples: readonly Sample[], minChange: number): re
     .filter(({ from, before, after }) => after >= 2 * before && end - from >= DAY);
 }
 
-/** A peak that has gone on for a day or more is a new level, however small a part of the history that is. */
+/** Turns a peak that has gone on for a day or more into a step, however small a part of the history that is. */
 export function asStep(peak: Peak, samples: readonly Sample[]): Step | undefined {
   const [first] = during(samples, peak);
   const isLasting = !peak.isBrief && peak.to >= periodOf(samples).to && lengthOf(peak) >= DAY;
@@ -62,7 +62,7 @@ export function asStep(peak: Peak, samples: readonly Sample[]): Step | undefined
 
 const STILL_HIGH_SHARE = 0.8;
 
-/** What is still high at the end of a series that keeps what it gains hasn't peaked: it has risen. */
+/** Turns a peak that is still high at the end into a step. For series that keep what they gain, such as used space. */
 export function asRise(peak: Peak, samples: readonly Sample[]): Step | undefined {
   const run = during(samples, peak);
   const [first] = run;
@@ -72,7 +72,7 @@ export function asRise(peak: Peak, samples: readonly Sample[]): Step | undefined
   return withRamp({ kind: 'step', from: first.from, to: first.to, before: peak.usual, after }, samples);
 }
 
-/** Widens a step to the intervals between its two levels. A sudden one has one of these too. */
+/** Widens a gradual step to the intervals between its two levels. Returns a sudden one unchanged. */
 export function withRamp(step: Step, samples: readonly Sample[]): Step {
   const progressOf = ({ average }: Sample): number => (average - step.before) / (step.after - step.before);
   const lastOnOldLevel = samples.findLastIndex((sample) => sample.from <= step.from && progressOf(sample) <= ON_LEVEL_SHARE);
@@ -80,7 +80,7 @@ export function withRamp(step: Step, samples: readonly Sample[]): Step {
   const between = samples.slice(lastOnOldLevel + 1, firstOnNewLevel);
   const middle = between.filter((sample) => progressOf(sample) > UNDER_WAY_SHARE && progressOf(sample) < 1 - UNDER_WAY_SHARE);
   if (lastOnOldLevel < 0 || firstOnNewLevel < 0 || middle.length === 0) return step;
-  // What lies further out than the pace of the middle explains is drift.
+  // Samples far from the middle part, compared with its length, are drift and not part of the ramp.
   const moving = during(between, widened(periodOf(middle), lengthOf(periodOf(middle)) / 2));
   // A jump has one interval in the middle too, but doesn't show on both sides of it.
   if (middle.length === 1 && moving.length < 3) return step;
@@ -106,6 +106,7 @@ function largestChanges(values: readonly number[], width: number, minChange: num
   return largest.sort((a, b) => a - b);
 }
 
+/** Whether the `width` values on either side of an index lie on clearly separate levels. */
 function isSudden(values: readonly number[], at: number, width: number, minChange: number): boolean {
   const before = values.slice(Math.max(0, at - width), at);
   const after = values.slice(at, at + width);
