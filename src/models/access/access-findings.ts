@@ -24,10 +24,10 @@ export function accessFindings(facts: AccessFacts, known: KnownObjects): readonl
  * Returns the ACL paths to check for a user or token: `/`, plus every path with an entry for the user, their groups or the token.
  */
 function pathsOf(facts: AccessFacts, user: AccessUser, token?: AccessToken): readonly string[] {
-  const mine = facts.acl.filter((row) =>
+  const entries = facts.acl.filter((row) =>
     row.type === 'group' ? user.groups.includes(row.ugid) : row.ugid === user.user || row.ugid === token?.id,
   );
-  return [...new Set(['/', ...mine.map((row) => row.path)])];
+  return [...new Set(['/', ...entries.map((row) => row.path)])];
 }
 
 /**
@@ -40,15 +40,15 @@ const FULL_CONTROL_PATHS = /^\/(?:$|access(?:\/|$)|nodes(?:\/|$))/;
  * Returns the highest access level on any path. Outside FULL_CONTROL_PATHS, for example on a pool, `has admin rights` is downgraded
  * to `can make changes`.
  */
-function levelIn(facts: AccessFacts, resolution: Resolution, user: AccessUser, token?: AccessToken): Level | undefined {
+function highestLevel(facts: AccessFacts, resolution: Resolution, user: AccessUser, token?: AccessToken): Level | undefined {
   const levels = pathsOf(facts, user, token).flatMap((path) => {
-    const level = levelOf(heldAt(resolution, token?.id ?? user.user, path));
+    const level = levelOf(relevantPrivileges(resolution, token?.id ?? user.user, path));
     return level === 'has admin rights' && !FULL_CONTROL_PATHS.test(path) ? 'can make changes' : (level ?? []);
   });
-  return levels.sort((one, other) => LEVEL_RANK[one] - LEVEL_RANK[other])[0];
+  return levels.sort((a, b) => LEVEL_RANK[a] - LEVEL_RANK[b])[0];
 }
 
-function heldAt(resolution: Resolution, id: string, path: string): readonly string[] {
+function relevantPrivileges(resolution: Resolution, id: string, path: string): readonly string[] {
   return [...resolution.privileges(id, path).keys()].filter((privilege) => isRelevant(privilege, path));
 }
 
@@ -60,10 +60,10 @@ function isServiceUser(facts: AccessFacts, resolution: Resolution, user: AccessU
   if (user.user === ROOT || user.name !== undefined || user.hasEmail === true) return false;
   // The users of any other realm come from a directory or an identity provider, where they have a login.
   if (user.realm !== 'pve' && user.realm !== 'pam') return false;
-  if (user.legacyKeys || facts.tfa?.some((own) => own.user === user.user && own.enabled.length > 0)) return false;
+  if (user.legacyKeys || facts.tfa?.some((entry) => entry.user === user.user && entry.enabled.length > 0)) return false;
   // Rights that no token has can only be used by logging in.
-  const level = levelIn(facts, resolution, user);
-  return user.tokens.some((token) => levelIn(facts, resolution, user, token) === level);
+  const level = highestLevel(facts, resolution, user);
+  return user.tokens.some((token) => highestLevel(facts, resolution, user, token) === level);
 }
 
 function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly AccessFinding[] {
@@ -79,8 +79,8 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
         return [{ ...about, severity: 'info', code: 'token-expired', what: `${evidence}, but still exists`, evidence, change }];
       }
       if (blockedUser(user, facts.now) !== undefined) return [];
-      const level = levelIn(facts, resolution, user, token);
-      const held = pathsOf(facts, user, token).flatMap((path) => heldAt(resolution, token.id, path));
+      const level = highestLevel(facts, resolution, user, token);
+      const held = pathsOf(facts, user, token).flatMap((path) => relevantPrivileges(resolution, token.id, path));
       const can = level === 'can use' ? describeUseLevel(held) : LEVEL_WORDS[level ?? 'read-only'];
       const onlyReads = level === undefined || level === 'read-only';
       const findings: AccessFinding[] = [];
@@ -121,12 +121,12 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
 }
 
 /** A token is reported this long before it stops working. */
-const EXPIRY_NOTICE = 14 * DAY;
+const EXPIRY_NOTICE_SECONDS = 14 * DAY;
 
 /** A token stops working when it expires or when its user does, whichever comes first. */
 function expiryFindings(user: AccessUser, token: AccessToken, now: number): readonly AccessFinding[] {
   const end = Math.min(...[token.expires, user.expires].filter((expires) => typeof expires === 'number'));
-  if (end - now > EXPIRY_NOTICE) return [];
+  if (end - now > EXPIRY_NOTICE_SECONDS) return [];
   const evidence = `${end === token.expires ? '' : 'its user '}expires on ${dayOf(end)}, in ${formatDuration(end - now)}`;
   const what = `${evidence}: whatever uses it will stop working`;
   const command = `pveum user token list ${shellWord(user.user)}`;
@@ -145,24 +145,24 @@ type Factor = 'yes' | 'none' | 'recovery-only' | 'legacy' | 'elsewhere' | 'unkno
 /** Whether the user needs a second factor to log in. */
 export function factorOf(facts: Pick<AccessData, 'tfa' | 'realms'>, user: AccessUser): Factor {
   if (facts.tfa === undefined || facts.realms === undefined) return 'unknown';
-  const realm = facts.realms.find((r) => r.realm === user.realm);
-  const own = facts.tfa.find((t) => t.user === user.user)?.enabled ?? [];
-  if (own.some((kind) => kind !== 'recovery') || realm?.tfa !== undefined) return 'yes';
+  const realm = facts.realms.find((candidate) => candidate.realm === user.realm);
+  const enabledFactors = facts.tfa.find((entry) => entry.user === user.user)?.enabled ?? [];
+  if (enabledFactors.some((kind) => kind !== 'recovery') || realm?.tfa !== undefined) return 'yes';
   if (realm?.type === 'openid') return 'elsewhere';
   if (user.legacyKeys) return 'legacy';
-  return own.length > 0 ? 'recovery-only' : 'none';
+  return enabledFactors.length > 0 ? 'recovery-only' : 'none';
 }
 
-function administeringPeople(facts: AccessFacts, resolution: Resolution): readonly AccessUser[] {
+function humanAdministrators(facts: AccessFacts, resolution: Resolution): readonly AccessUser[] {
   return (facts.users ?? []).filter((user) => {
     if (blockedUser(user, facts.now) !== undefined || isServiceUser(facts, resolution, user)) return false;
-    return user.user === ROOT || levelIn(facts, resolution, user) === 'has admin rights';
+    return user.user === ROOT || highestLevel(facts, resolution, user) === 'has admin rights';
   });
 }
 
 /** False if the users or their second factors can't be read. */
 export function allHaveSecondFactor(facts: AccessFacts): boolean {
-  const people = administeringPeople(facts, resolutionOf(facts));
+  const people = humanAdministrators(facts, resolutionOf(facts));
   return people.length > 0 && people.every((user) => factorOf(facts, user) === 'yes');
 }
 
@@ -179,11 +179,11 @@ function userDeletion({ user, realm }: AccessUser): Change | undefined {
 }
 
 function userFindings(facts: AccessFacts, resolution: Resolution): readonly AccessFinding[] {
-  const isRootAlone = administeringPeople(facts, resolution).every(({ user }) => user === ROOT);
+  const isRootAlone = humanAdministrators(facts, resolution).every(({ user }) => user === ROOT);
   return (facts.users ?? []).flatMap((user): AccessFinding[] => {
     const findings: AccessFinding[] = [];
     const blocked = blockedText(user, facts.now);
-    const level = levelIn(facts, resolution, user);
+    const level = highestLevel(facts, resolution, user);
     // Disabling root@pam is a way to harden the cluster, and its rights can't be taken away.
     if (blocked !== undefined && user.user === ROOT) return [];
     if (blocked !== undefined && level === undefined && user.tokens.length === 0)
@@ -257,10 +257,10 @@ function factorFindings(
   isRootAlone: boolean,
 ): readonly AccessFinding[] {
   const factor = factorOf(facts, user);
-  const level = levelIn(facts, resolution, user);
+  const level = highestLevel(facts, resolution, user);
   const isService = isServiceUser(facts, resolution, user);
   const person = personOf(user);
-  const who = person === undefined ? '' : ` (${person})`;
+  const personSuffix = person === undefined ? '' : ` (${person})`;
   const findings: AccessFinding[] = [];
   if (level === 'has admin rights' && factor === 'none')
     findings.push({
@@ -269,8 +269,8 @@ function factorFindings(
       code: PASSWORD_ONLY,
       subject: user.user,
       mayLackPassword: isService,
-      what: `is an administrator, and ${isService ? `has ${SERVICE_LOGIN}` : 'can log in with just a password'}${who}`,
-      evidence: `${isService ? SERVICE_LOGIN : 'password only'}${who}`,
+      what: `is an administrator, and ${isService ? `has ${SERVICE_LOGIN}` : 'can log in with just a password'}${personSuffix}`,
+      evidence: `${isService ? SERVICE_LOGIN : 'password only'}${personSuffix}`,
     });
   if (factor === 'recovery-only' && (level === 'has admin rights' || level === 'can make changes'))
     findings.push({
@@ -300,30 +300,33 @@ function groupDeletion(group: string, { acl }: AccessFacts): Change | undefined 
 function unusedFindings(facts: AccessFacts): readonly AccessFinding[] {
   const usedRoles = new Set(facts.acl.map((row) => row.role));
   const usedGroups = new Set(facts.acl.filter((row) => row.type === 'group').map((row) => row.ugid));
-  const roles = facts.roles.filter((r) => !r.builtIn && !usedRoles.has(r.role));
-  const groups = (facts.groups ?? []).filter((g) => !usedGroups.has(g.group));
+  const roles = facts.roles.filter((role) => !role.builtIn && !usedRoles.has(role.role));
+  const groups = (facts.groups ?? []).filter((group) => !usedGroups.has(group.group));
   return [
     ...roles.map(
-      (r): AccessFinding => ({
+      (role): AccessFinding => ({
         severity: 'info',
         code: 'unused-role',
-        subject: r.role,
+        subject: role.role,
         what: 'custom role that is not assigned to anyone',
         evidence: 'no permission uses it',
-        change: { steps: [`pveum role delete ${shellWord(r.role)}`], risk: 'This deletes the role and its list of privileges' },
+        change: {
+          steps: [`pveum role delete ${shellWord(role.role)}`],
+          risk: 'This deletes the role and its list of privileges',
+        },
       }),
     ),
     ...groups.map(
-      (g): AccessFinding => ({
+      (group): AccessFinding => ({
         severity: 'info',
         code: 'unused-group',
-        subject: g.group,
+        subject: group.group,
         what:
-          g.members.length === 0
+          group.members.length === 0
             ? 'group with no members and no permissions'
-            : `group without permissions (${counted(g.members.length, 'member')})`,
-        evidence: counted(g.members.length, 'member'),
-        change: groupDeletion(g.group, facts),
+            : `group without permissions (${counted(group.members.length, 'member')})`,
+        evidence: counted(group.members.length, 'member'),
+        change: groupDeletion(group.group, facts),
       }),
     ),
   ];
@@ -334,9 +337,9 @@ export function administrators(facts: AccessFacts): readonly string[] {
   const resolution = resolutionOf(facts);
   return (facts.users ?? []).flatMap((user) => {
     if (blockedUser(user, facts.now) !== undefined) return [];
-    const all = [undefined, ...user.tokens.filter((t) => blockedToken(t, facts.now) === undefined)];
-    return all.flatMap((token) =>
-      levelIn(facts, resolution, user, token) === 'has admin rights' ? [token?.id ?? user.user] : [],
+    const userAndTokens = [undefined, ...user.tokens.filter((token) => blockedToken(token, facts.now) === undefined)];
+    return userAndTokens.flatMap((token) =>
+      highestLevel(facts, resolution, user, token) === 'has admin rights' ? [token?.id ?? user.user] : [],
     );
   });
 }

@@ -38,7 +38,7 @@ const VERBS: Readonly<Record<string, string>> = {
 };
 
 /** Which privileges matter for an object, by ACL path prefix; the first match wins. */
-const RELEVANT: readonly (readonly [start: string, kinds: readonly string[]])[] = [
+const RELEVANT_BY_PATH: readonly (readonly [start: string, kinds: readonly string[]])[] = [
   ['/vms', ['VM.']],
   ['/storage', ['Datastore.']],
   ['/nodes', ['Sys.']],
@@ -52,24 +52,25 @@ const RELEVANT: readonly (readonly [start: string, kinds: readonly string[]])[] 
 /** Whether a privilege matters for the object at an ACL path. Permissions.Modify matters everywhere. */
 export function isRelevant(privilege: string, path: string): boolean {
   if (privilege === 'Permissions.Modify') return true;
-  const kinds = RELEVANT.find(([start]) => path === start || path.startsWith(`${start}/`))?.[1] ?? RELEVANT.at(-1)?.[1] ?? [];
+  const kinds =
+    RELEVANT_BY_PATH.find(([start]) => path === start || path.startsWith(`${start}/`))?.[1] ?? RELEVANT_BY_PATH.at(-1)?.[1] ?? [];
   return kinds.some((kind) => privilege.startsWith(kind));
 }
 
 /** Describes privileges as verbs, without duplicates: `view` for all audit privileges, then `configure`, `start and stop`, ... */
 export function verbsOf(privileges: Iterable<string>): readonly string[] {
-  const verbs = new Set<string>();
-  const rest = new Set<string>();
+  const viewVerbs = new Set<string>();
+  const otherVerbs = new Set<string>();
   for (const privilege of privileges) {
-    if (privilege.endsWith('.Audit')) verbs.add('view');
-    else if (privilege.startsWith('VM.Config.')) rest.add('configure');
-    else rest.add(VERBS[privilege] ?? privilege);
+    if (privilege.endsWith('.Audit')) viewVerbs.add('view');
+    else if (privilege.startsWith('VM.Config.')) otherVerbs.add('configure');
+    else otherVerbs.add(VERBS[privilege] ?? privilege);
   }
-  return [...verbs, ...[...rest].sort()];
+  return [...viewVerbs, ...[...otherVerbs].sort()];
 }
 
 /** Privileges that would let someone take over the cluster or lock others out. */
-const ADMINISTERS: ReadonlySet<string> = new Set([
+const ADMIN_PRIVILEGES: ReadonlySet<string> = new Set([
   'Permissions.Modify',
   'Realm.Allocate',
   'Sys.Console',
@@ -84,7 +85,7 @@ export type Level = 'has admin rights' | 'can make changes' | 'can use' | 'read-
 export function levelOf(privileges: Iterable<string>): Level | undefined {
   let level: Level | undefined;
   for (const privilege of privileges) {
-    if (ADMINISTERS.has(privilege)) return 'has admin rights';
+    if (ADMIN_PRIVILEGES.has(privilege)) return 'has admin rights';
     const effect = effectOf(privilege);
     if (effect === 'write') level = 'can make changes';
     else if (effect === 'use' && level !== 'can make changes') level = 'can use';
@@ -102,5 +103,5 @@ export const LEVEL_RANK: Readonly<Record<Level, number>> = {
 
 /** Describes what these privileges allow, e.g. `can use networks`. Only for the `can use` access level. */
 export function describeUseLevel(privileges: Iterable<string>): string {
-  return `can ${verbsOf([...privileges].filter((p) => effectOf(p) === 'use')).join(' and ')}`;
+  return `can ${verbsOf([...privileges].filter((privilege) => effectOf(privilege) === 'use')).join(' and ')}`;
 }

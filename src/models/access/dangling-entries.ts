@@ -47,12 +47,15 @@ export function aclArguments({ path, type, ugid, role }: AclRow): string {
 
 export function danglingEntries(facts: AccessFacts, known: KnownObjects): readonly AccessFinding[] {
   const { users, groups } = facts;
-  const roles = new Map(facts.roles.map((r) => [r.role, r.privileges]));
-  const ids = users === undefined ? undefined : new Set(users.flatMap((u) => [u.user, ...u.tokens.map((t) => t.id)]));
-  const groupIds = groups === undefined ? undefined : new Set(groups.map((g) => g.group));
+  const roles = new Map(facts.roles.map((role) => [role.role, role.privileges]));
+  const userAndTokenIds =
+    users === undefined ? undefined : new Set(users.flatMap((user) => [user.user, ...user.tokens.map((token) => token.id)]));
+  const groupIds = groups === undefined ? undefined : new Set(groups.map((group) => group.group));
   return facts.acl.flatMap((row): AccessFinding[] => {
     const gone =
-      row.type === 'group' ? groupIds !== undefined && !groupIds.has(row.ugid) : ids !== undefined && !ids.has(row.ugid);
+      row.type === 'group'
+        ? groupIds !== undefined && !groupIds.has(row.ugid)
+        : userAndTokenIds !== undefined && !userAndTokenIds.has(row.ugid);
     const entry = `${row.role} on ${row.path}`;
     if (gone) {
       const why = `entry for a ${row.type} that does not exist: ${entry}. A new ${row.type} with that name would get these permissions`;
@@ -82,7 +85,7 @@ export function danglingEntries(facts: AccessFacts, known: KnownObjects): readon
           evidence: `${entry}, a role that does not exist`,
         },
       ];
-    if (isGone(row.path, known)) {
+    if (isObjectMissing(row.path, known)) {
       const why = `entry for an object that does not exist: ${entry}. It would apply to a new object with that name`;
       const change: Change = {
         steps: [`pveum acl delete ${aclArguments(row)}`],
@@ -94,9 +97,9 @@ export function danglingEntries(facts: AccessFacts, known: KnownObjects): readon
   });
 }
 
-function isGone(path: string, known: KnownObjects): boolean {
-  const [kind, ...rest] = path.split('/').slice(1);
-  const name = rest.join('/');
+function isObjectMissing(path: string, known: KnownObjects): boolean {
+  const [kind, ...nameParts] = path.split('/').slice(1);
+  const name = nameParts.join('/');
   if (name === '') return false;
   if (kind === 'vms') return known.vmids !== undefined && /^\d+$/.test(name) && !known.vmids.has(Number(name));
   const set = kind === 'storage' ? known.storages : kind === 'nodes' ? known.nodes : kind === 'pool' ? known.pools : undefined;

@@ -24,18 +24,18 @@ export interface EffectiveRoles {
  * level, user entries override group entries. Ignores roles on pools.
  */
 export function effectiveRoles(acl: readonly AclRow[], principal: Principal, path: string): EffectiveRoles {
-  let found: EffectiveRoles = { roles: [], own: false };
+  let effective: EffectiveRoles = { roles: [], own: false };
   for (const level of levelsOf(path)) {
-    const here = acl.filter((row) => row.path === level && (row.propagate || level === path));
-    const direct = rolesOf(here.filter((row) => row.type === principal.type && row.ugid === principal.id));
+    const entries = acl.filter((row) => row.path === level && (row.propagate || level === path));
+    const direct = rolesOf(entries.filter((row) => row.type === principal.type && row.ugid === principal.id));
     if (direct.length > 0) {
-      found = { roles: direct, own: level === path };
+      effective = { roles: direct, own: level === path };
       continue;
     }
-    const byGroup = rolesOf(here.filter((row) => row.type === 'group' && principal.groups.includes(row.ugid)));
-    if (byGroup.length > 0) found = { roles: byGroup, own: false };
+    const byGroup = rolesOf(entries.filter((row) => row.type === 'group' && principal.groups.includes(row.ugid)));
+    if (byGroup.length > 0) effective = { roles: byGroup, own: false };
   }
-  return found;
+  return effective;
 }
 
 function rolesOf(rows: readonly AclRow[]): readonly string[] {

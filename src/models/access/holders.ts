@@ -44,9 +44,9 @@ export interface Holder {
 export function resolutionOf(facts: Pick<AccessFacts, 'acl' | 'roles' | 'users' | 'poolsOf'>): Resolution {
   return createResolution({
     acl: facts.acl,
-    roles: new Map(facts.roles.map((r) => [r.role, r.privileges])),
-    groupsOf: new Map((facts.users ?? []).map((u) => [u.user, u.groups])),
-    tokens: new Map((facts.users ?? []).flatMap((u) => u.tokens.map((t) => [t.id, t] as const))),
+    roles: new Map(facts.roles.map((role) => [role.role, role.privileges])),
+    groupsOf: new Map((facts.users ?? []).map((user) => [user.user, user.groups])),
+    tokens: new Map((facts.users ?? []).flatMap((user) => user.tokens.map((token) => [token.id, token] as const))),
     poolsOf: facts.poolsOf,
   });
 }
@@ -85,64 +85,66 @@ function principalsOf(user: AccessUser, now: number): readonly Principal[] {
 export function holdersOf(facts: AccessFacts, path: string, privilege?: string): readonly Holder[] {
   const resolution = resolutionOf(facts);
   const everybody = (facts.users ?? []).flatMap((user) => principalsOf(user, facts.now));
-  const rank = (h: Holder): number => (h.level === 'locked out' ? 9 : LEVEL_RANK[h.level]);
+  const rank = (holder: Holder): number => (holder.level === 'locked out' ? 9 : LEVEL_RANK[holder.level]);
   return everybody
-    .flatMap((who) => holderAt(resolution, who, path, privilege) ?? [])
+    .flatMap((principal) => holderAt(resolution, principal, path, privilege) ?? [])
     .sort((a, b) => rank(a) - rank(b) || b.privileges.length - a.privileges.length || byText(a.principal, b.principal));
 }
 
 /** Lists what a user and their tokens can do on each path where they have an ACL entry, either directly or through a group. */
 export function rightsOf(facts: AccessFacts, user: AccessUser): readonly Holder[] {
   const resolution = resolutionOf(facts);
-  const places = ({ asUser }: Principal): readonly string[] => {
+  const pathsWithEntries = ({ asUser }: Principal): readonly string[] => {
     if (asUser === ROOT) return ['/'];
-    const own = facts.acl.filter((row) =>
+    const entries = facts.acl.filter((row) =>
       row.type === 'group' ? asUser === user.user && user.groups.includes(row.ugid) : row.ugid === asUser,
     );
-    return [...new Set(own.map((row) => normalAclPath(row.path) ?? row.path))].sort(byText);
+    return [...new Set(entries.map((row) => normalAclPath(row.path) ?? row.path))].sort(byText);
   };
-  return principalsOf(user, facts.now).flatMap((who) => places(who).flatMap((path) => holderAt(resolution, who, path) ?? []));
+  return principalsOf(user, facts.now).flatMap((principal) =>
+    pathsWithEntries(principal).flatMap((path) => holderAt(resolution, principal, path) ?? []),
+  );
 }
 
-function holderAt(resolution: Resolution, who: Principal, path: string, privilege?: string): Holder | undefined {
-  const held = resolution.privileges(who.id, path);
-  const grants = who.asUser === ROOT ? [] : resolution.roles(who.asUser, path);
+function holderAt(resolution: Resolution, principal: Principal, path: string, privilege?: string): Holder | undefined {
+  const held = resolution.privileges(principal.id, path);
+  const grants = principal.asUser === ROOT ? [] : resolution.roles(principal.asUser, path);
   if (privilege !== undefined && !held.has(privilege)) return undefined;
-  const relevant = [...held.keys()].filter((p) => isRelevant(p, path) || p === privilege).sort(byText);
-  const closed = grants.some((g) => g.role === NO_ACCESS);
-  if (relevant.length === 0 && !closed) return undefined;
-  const all = [...resolution.privileges(ROOT, '/').keys()].filter((p) => isRelevant(p, path));
-  const through = describeGrantSource(who.asUser, grants);
+  const relevant = [...held.keys()].filter((name) => isRelevant(name, path) || name === privilege).sort(byText);
+  const hasNoAccess = grants.some((grant) => grant.role === NO_ACCESS);
+  if (relevant.length === 0 && !hasNoAccess) return undefined;
+  const possible = [...resolution.privileges(ROOT, '/').keys()].filter((name) => isRelevant(name, path));
+  const through = describeGrantSource(principal.asUser, grants);
   return {
-    principal: who.id,
-    kind: who.kind,
+    principal: principal.id,
+    kind: principal.kind,
     path,
     level: relevant.length === 0 ? 'locked out' : (levelOf(relevant) ?? 'read-only'),
-    roles: grants.map((g) => g.role).sort(byText),
-    through: who.asUser === who.id ? through : `same as its owner: ${through}`,
-    may: describeAbilities(relevant, all),
+    roles: grants.map((grant) => grant.role).sort(byText),
+    through: principal.asUser === principal.id ? through : `same as its owner: ${through}`,
+    may: describeAbilities(relevant, possible),
     privileges: relevant,
-    inherits: relevant.some((p) => held.get(p) === true),
-    blocked: who.blocked,
+    inherits: relevant.some((name) => held.get(name) === true),
+    blocked: principal.blocked,
   };
 }
 
 /** Maximum number of missing privileges to list as `everything except: ...`. */
 const MAX_EXCEPTIONS = 2;
 
-function describeAbilities(held: readonly string[], all: readonly string[]): readonly string[] {
-  const missing = all.filter((p) => !held.includes(p));
+function describeAbilities(held: readonly string[], possible: readonly string[]): readonly string[] {
+  const missing = possible.filter((name) => !held.includes(name));
   if (missing.length === 0 && held.length > 1) return ['everything'];
   // If all the privileges in a family (such as `VM.*`) are held, summarise them ("fully manage guests") instead of listing each
   // action.
-  const whole = PRIVILEGE_FAMILIES.filter(({ kind }) => {
-    const ofKind = (list: readonly string[]) => list.filter((p) => p.startsWith(kind)).length;
-    return ofKind(held) === ofKind(all) && ofKind(held) > MAX_EXCEPTIONS;
+  const wholeFamilies = PRIVILEGE_FAMILIES.filter(({ kind }) => {
+    const countInFamily = (list: readonly string[]) => list.filter((name) => name.startsWith(kind)).length;
+    return countInFamily(held) === countInFamily(possible) && countInFamily(held) > MAX_EXCEPTIONS;
   });
-  const rest = held.filter((p) => !whole.some(({ kind }) => p.startsWith(kind)));
-  const words = [...whole.map(({ what }) => `fully manage ${what}`), ...verbsOf(rest)];
-  const few = missing.length <= MAX_EXCEPTIONS && held.length > MAX_EXCEPTIONS * 3;
-  return few && words.length > 1 ? [`everything except: ${verbsOf(missing).join(', ')}`] : words;
+  const remaining = held.filter((name) => !wholeFamilies.some(({ kind }) => name.startsWith(kind)));
+  const words = [...wholeFamilies.map(({ what }) => `fully manage ${what}`), ...verbsOf(remaining)];
+  const lacksOnlyFew = missing.length <= MAX_EXCEPTIONS && held.length > MAX_EXCEPTIONS * 3;
+  return lacksOnlyFew && words.length > 1 ? [`everything except: ${verbsOf(missing).join(', ')}`] : words;
 }
 
 const PRIVILEGE_FAMILIES = [
@@ -153,10 +155,10 @@ const PRIVILEGE_FAMILIES = [
 
 function describeGrantSource(principal: string, grants: readonly RoleGrant[]): string {
   if (principal === ROOT) return 'root@pam can do everything';
-  const words = grants.map((g) => {
-    const source = g.group === undefined ? 'permission' : `group ${g.group}`;
-    const only = g.propagates || g.pool !== undefined ? '' : ', this path only';
-    return `${source} on ${g.from}${only}${g.pool === undefined || g.from === `/pool/${g.pool}` ? '' : `, via pool ${g.pool}`}`;
+  const words = grants.map((grant) => {
+    const source = grant.group === undefined ? 'permission' : `group ${grant.group}`;
+    const only = grant.propagates || grant.pool !== undefined ? '' : ', this path only';
+    return `${source} on ${grant.from}${only}${grant.pool === undefined || grant.from === `/pool/${grant.pool}` ? '' : `, via pool ${grant.pool}`}`;
   });
   return [...new Set(words)].join('; ');
 }

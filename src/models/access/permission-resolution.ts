@@ -53,46 +53,46 @@ const NOTHING: HeldPrivileges = new Map();
 
 export function createResolution(input: ResolutionInput): Resolution {
   const entries = indexEntries(input.acl);
-  const all: HeldPrivileges = new Map(
-    [...(input.roles.get('Administrator') ?? everyPrivilege(input.roles))].map((p) => [p, true]),
+  const rootPrivileges: HeldPrivileges = new Map(
+    [...(input.roles.get('Administrator') ?? everyPrivilege(input.roles))].map((privilege) => [privilege, true]),
   );
 
-  function ownRoles(principal: string, path: string): readonly RoleGrant[] {
+  function rolesWithoutPools(principal: string, path: string): readonly RoleGrant[] {
     let current: readonly RoleGrant[] = [];
     const groups = principal.includes('!') ? [] : (input.groupsOf.get(principal) ?? []);
     for (const level of levelsOf(path)) {
       const here = entries.get(level);
       if (here === undefined) continue;
-      const final = level === path;
+      const isRequestedPath = level === path;
       const direct = grantsOf(
         here.filter((row) => row.type !== 'group' && row.ugid === principal),
-        final,
+        isRequestedPath,
       );
       const found =
         direct.length > 0
           ? direct
           : grantsOf(
               here.filter((row) => row.type === 'group' && groups.includes(row.ugid)),
-              final,
+              isRequestedPath,
             );
       if (found.length > 0) current = found;
     }
-    const closed = current.filter((grant) => grant.role === NO_ACCESS);
-    return closed.length > 0 ? closed : current;
+    const noAccess = current.filter((grant) => grant.role === NO_ACCESS);
+    return noAccess.length > 0 ? noAccess : current;
   }
 
   function roles(principal: string, path: string): readonly RoleGrant[] {
-    const own = ownRoles(principal, path);
-    if (own.some((grant) => grant.role === NO_ACCESS)) return own;
-    const found = [...own];
+    const pathGrants = rolesWithoutPools(principal, path);
+    if (pathGrants.some((grant) => grant.role === NO_ACCESS)) return pathGrants;
+    const grants = [...pathGrants];
     for (const pool of input.poolsOf.get(path) ?? []) {
-      for (const grant of ownRoles(principal, `/pool/${pool}`)) {
-        const through = { ...grant, propagates: false, pool };
-        if (grant.role === NO_ACCESS) return [through];
-        if (!found.some((other) => other.role === grant.role)) found.push(through);
+      for (const grant of rolesWithoutPools(principal, `/pool/${pool}`)) {
+        const poolGrant = { ...grant, propagates: false, pool };
+        if (grant.role === NO_ACCESS) return [poolGrant];
+        if (!grants.some((other) => other.role === grant.role)) grants.push(poolGrant);
       }
     }
-    return found;
+    return grants;
   }
 
   function fromRoles(principal: string, path: string): HeldPrivileges {
@@ -106,11 +106,11 @@ export function createResolution(input: ResolutionInput): Resolution {
   }
 
   function privileges(principal: string, path: string): HeldPrivileges {
-    if (!principal.includes('!')) return principal === ROOT ? all : fromRoles(principal, path);
+    if (!principal.includes('!')) return principal === ROOT ? rootPrivileges : fromRoles(principal, path);
     const token = input.tokens.get(principal);
     if (token === undefined) return NOTHING;
-    const ofUser = privileges(token.user, path);
-    return token.privsep ? both(fromRoles(principal, path), ofUser) : ofUser;
+    const userPrivileges = privileges(token.user, path);
+    return token.privsep ? intersect(fromRoles(principal, path), userPrivileges) : userPrivileges;
   }
 
   return { roles, privileges };
@@ -136,12 +136,12 @@ function indexEntries(acl: readonly AclRow[]): ReadonlyMap<string, readonly AclR
 }
 
 /** Returns the distinct roles granted by one level's entries. Entries above the requested path count only if they propagate. */
-function grantsOf(rows: readonly AclRow[], final: boolean): readonly RoleGrant[] {
+function grantsOf(rows: readonly AclRow[], isRequestedPath: boolean): readonly RoleGrant[] {
   const grants = new Map<string, RoleGrant>();
   for (const row of rows) {
-    if (!final && !row.propagate) continue;
-    const known = grants.get(row.role);
-    if (known?.propagates === true) continue;
+    if (!isRequestedPath && !row.propagate) continue;
+    const earlier = grants.get(row.role);
+    if (earlier?.propagates === true) continue;
     grants.set(row.role, {
       role: row.role,
       propagates: row.propagate,
@@ -153,11 +153,11 @@ function grantsOf(rows: readonly AclRow[], final: boolean): readonly RoleGrant[]
   return [...grants.values()];
 }
 
-function both(token: HeldPrivileges, user: HeldPrivileges): HeldPrivileges {
+function intersect(token: HeldPrivileges, user: HeldPrivileges): HeldPrivileges {
   const held = new Map<string, boolean>();
   for (const [privilege, propagates] of token) {
-    const ofUser = user.get(privilege);
-    if (ofUser !== undefined) held.set(privilege, propagates && ofUser);
+    const propagatesForUser = user.get(privilege);
+    if (propagatesForUser !== undefined) held.set(privilege, propagates && propagatesForUser);
   }
   return held;
 }

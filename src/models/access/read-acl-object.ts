@@ -24,23 +24,23 @@ export async function objectPath(call: Call, on: string, inventory: Inventory): 
   const vmid = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i.exec(given)?.[1];
   if (vmid !== undefined) return `/vms/${vmid}`;
   const disabled = await readDisabledStorages(call);
-  const storages = new Set([...inventory.storages.map((s) => s.storage), ...disabled.data]);
+  const storages = new Set([...inventory.storages.map((entry) => entry.storage), ...disabled.data]);
   const names = [
-    ...inventory.guests.flatMap((g) => g.name ?? []),
-    ...inventory.nodes.map((n) => n.node),
+    ...inventory.guests.flatMap((guest) => guest.name ?? []),
+    ...inventory.nodes.map((entry) => entry.node),
     ...storages,
     ...inventory.pools,
   ];
   const name = speltAs(given, names);
   const candidates = [
-    ...inventory.guests.filter((g) => g.name === name).map((g) => `/vms/${g.vmid}`),
-    ...inventory.nodes.filter((n) => n.node === name).map((n) => `/nodes/${n.node}`),
+    ...inventory.guests.filter((guest) => guest.name === name).map((guest) => `/vms/${guest.vmid}`),
+    ...inventory.nodes.filter((entry) => entry.node === name).map((entry) => `/nodes/${entry.node}`),
     ...(storages.has(name) ? [`/storage/${name}`] : []),
-    ...inventory.pools.filter((p) => p === name).map((p) => `/pool/${p}`),
+    ...inventory.pools.filter((candidate) => candidate === name).map((candidate) => `/pool/${candidate}`),
   ];
-  const [only, ...others] = candidates;
-  if (only !== undefined && others.length === 0) return only;
-  if (only !== undefined)
+  const [first, ...others] = candidates;
+  if (first !== undefined && others.length === 0) return first;
+  if (first !== undefined)
     throw new ApiError('bad-argument', `on: ${JSON.stringify(given)} could be ${candidates.join(' or ')}.`, {
       hint: 'Give one of these paths.',
     });
@@ -57,7 +57,7 @@ export async function objectPath(call: Call, on: string, inventory: Inventory): 
  */
 export async function guestCoverageAt(call: Call, path: string, inventory: Inventory): Promise<Gaps> {
   const vmid = Number(/^\/vms\/(\d+)$/.exec(path)?.[1]);
-  if (Number.isNaN(vmid) || inventory.guests.some((g) => g.vmid === vmid)) return NO_GAPS;
+  if (Number.isNaN(vmid) || inventory.guests.some((guest) => guest.vmid === vmid)) return NO_GAPS;
   const coverage = await guestCoverage(call);
   if (coverage.coverage === 'complete') throw new ApiError('not-found', `There is no guest ${vmid} in this cluster.`);
   return mergeGaps(coverage, {
@@ -77,23 +77,25 @@ interface PoolMembership {
 export async function poolsOf(call: Call, path: string, inventory: Inventory): Promise<PoolMembership> {
   const vmid = /^\/vms\/(\d+)$/.exec(path)?.[1];
   if (vmid !== undefined) {
-    const pool = inventory.guests.find((g) => g.vmid === Number(vmid))?.pool;
+    const pool = inventory.guests.find((guest) => guest.vmid === Number(vmid))?.pool;
     return { poolsOf: new Map(pool === undefined ? [] : [[path, [pool]]]), gaps: NO_GAPS, unread: [] };
   }
-  const holds = membershipTest(path);
-  if (holds === undefined) return { poolsOf: new Map(), gaps: NO_GAPS, unread: [] };
+  const containsObject = membershipTest(path);
+  if (containsObject === undefined) return { poolsOf: new Map(), gaps: NO_GAPS, unread: [] };
   const pools = await readPools(call);
-  const asked = pools.data.slice(0, MAX_POOLS);
+  const selected = pools.data.slice(0, MAX_POOLS);
   const members = await Promise.all(
-    asked.map(async ({ pool }) => ({ pool, ...(await attempt({}, () => readPoolMembers(call, pool, pools.data))) })),
+    selected.map(async ({ pool }) => ({ pool, ...(await attempt({}, () => readPoolMembers(call, pool, pools.data))) })),
   );
-  const holding = members.filter((m) => m.data !== undefined && holds(m.data)).map((m) => m.pool);
+  const containing = members
+    .filter((result) => result.data !== undefined && containsObject(result.data))
+    .map((result) => result.pool);
   return {
-    poolsOf: new Map([[path, holding]]),
+    poolsOf: new Map([[path, containing]]),
     gaps: mergeGaps(pools, ...members),
     unread: [
-      ...pools.data.slice(MAX_POOLS).map((p) => p.pool),
-      ...members.filter((m) => m.data === undefined).map((m) => m.pool),
+      ...pools.data.slice(MAX_POOLS).map((candidate) => candidate.pool),
+      ...members.filter((result) => result.data === undefined).map((result) => result.pool),
     ],
   };
 }

@@ -22,7 +22,7 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
   const permissions = parsePermissions((await call.get('/access/permissions', {})).data);
   const reads = areasOf(release).flatMap((area) => area.reads);
   const [reaches, roles, seesAcl, owner, refusal] = await Promise.all([
-    Promise.all(reads.map(async (read) => [read, await reachOf(call, read, permissions)] as const)),
+    Promise.all(reads.map(async (read) => [read, await readWidestReach(call, read, permissions)] as const)),
     attempt({}, async () => parseRoles((await call.get('/access/roles', {})).data)),
     call.rights.has('Sys.Audit', '/access'),
     readOwner(call, user, name),
@@ -36,12 +36,12 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
       ])
     : [NOT_ASKED, NOT_ASKED];
   // Look up each `Read` by value rather than by identity, because `areasOf` creates new objects on every call.
-  const reach = new Map(reaches.map(([read, found]) => [keyOf(read), found]));
+  const reachByRead = new Map(reaches.map(([read, readReach]) => [keyOf(read), readReach]));
   const access = assessToken({
     identity,
     release,
     permissions,
-    reach: (read) => reach.get(keyOf(read)) ?? { held: 'unknown', paths: [], why: 'it was not requested' },
+    reach: (read) => reachByRead.get(keyOf(read)) ?? { held: 'unknown', paths: [], why: 'it was not requested' },
     owner: owner.data,
     isBackupListRefused: refusal.data,
     ownerPermissions: ownerPermissions.data,
@@ -56,19 +56,19 @@ function keyOf(read: Read): string {
 }
 
 /** Returns the widest access granted by any of the alternative privileges. */
-async function reachOf(call: Call, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Promise<Reach> {
-  const order: readonly Reach['held'][] = ['all', 'except', 'unknown', 'some', 'none'];
-  const found: Reach[] = [];
+async function readWidestReach(call: Call, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Promise<Reach> {
+  const widestFirst: readonly Reach['held'][] = ['all', 'except', 'unknown', 'some', 'none'];
+  const reaches: Reach[] = [];
   for (const privilege of read.any) {
-    const reach = await reachOfOne(call, { ...read, any: [privilege] }, permissions);
+    const reach = await readPrivilegeReach(call, { ...read, any: [privilege] }, permissions);
     if (reach.held === 'all') return reach;
-    found.push(reach);
+    reaches.push(reach);
   }
-  found.sort((a, b) => order.indexOf(a.held) - order.indexOf(b.held));
-  return found[0] ?? { held: 'none', paths: [], why: undefined };
+  reaches.sort((a, b) => widestFirst.indexOf(a.held) - widestFirst.indexOf(b.held));
+  return reaches[0] ?? { held: 'none', paths: [], why: undefined };
 }
 
-async function reachOfOne(call: Call, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Promise<Reach> {
+async function readPrivilegeReach(call: Call, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Promise<Reach> {
   const [privilege] = read.any;
   if (read.scope === 'path') {
     try {
@@ -87,14 +87,14 @@ async function reachOfOne(call: Call, read: Read, permissions: ReadonlyMap<strin
 export function reachFrom(gaps: Gaps, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Reach {
   if (gaps.coverage === 'complete') return { held: 'all', paths: [], why: undefined };
   if (gaps.coverage === 'unknown') return { held: 'unknown', paths: [], why: gaps.why?.join('; ') };
-  const missing = gaps.hidden.map((h) => h.path);
+  const missing = gaps.hidden.map((hidden) => hidden.path);
   if (!missing.includes(read.on)) return { held: 'except', paths: missing, why: undefined };
   const [privilege] = read.any;
-  const holding = [...permissions].flatMap(([path, held]) => (held.has(privilege) ? [path] : [])).sort(byText);
-  const inside = holding.filter((path) => path.startsWith(`${read.on}/`));
+  const grantedPaths = [...permissions].flatMap(([path, held]) => (held.has(privilege) ? [path] : [])).sort(byText);
+  const pathsBelow = grantedPaths.filter((path) => path.startsWith(`${read.on}/`));
   // Guests and storages inherit privileges from their pool, even if they have no ACL entries of their own.
-  const pools = read.on === '/vms' || read.on === '/storage' ? holding.filter((path) => path.startsWith('/pool/')) : [];
-  const paths = inside.length > 0 ? inside : pools;
+  const pools = read.on === '/vms' || read.on === '/storage' ? grantedPaths.filter((path) => path.startsWith('/pool/')) : [];
+  const paths = pathsBelow.length > 0 ? pathsBelow : pools;
   return { held: paths.length === 0 ? 'none' : 'some', paths, why: undefined };
 }
 

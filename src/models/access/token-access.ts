@@ -50,21 +50,21 @@ export function assessToken(facts: TokenFacts): TokenAccess {
     areas,
     excess,
     holdsAny: [...facts.permissions.values()].some((held) => held.size > 0),
-    canWrite: excess.some((e) => e.effect === 'write'),
+    canWrite: excess.some((entry) => entry.effect === 'write'),
     grants: grantsFor(areas, facts),
   };
 }
 
 function areaAccess({ area, reads }: Area, facts: TokenFacts): AreaAccess {
-  const all = reads.map((read): ReadAccess => ({ read, ...facts.reach(read) }));
-  const core = all.filter((r) => r.read.kind === 'core');
-  const incomplete = (r: ReadAccess): boolean => r.held !== 'all' && r.held !== 'unknown';
+  const accesses = reads.map((read): ReadAccess => ({ read, ...facts.reach(read) }));
+  const core = accesses.filter((entry) => entry.read.kind === 'core');
+  const isIncomplete = (entry: ReadAccess): boolean => entry.held !== 'all' && entry.held !== 'unknown';
   const access: AreaAccess = {
     area,
-    sees: combinedReach(core.length === 0 ? all : core),
-    reads: all,
-    lacks: core.filter(incomplete),
-    couldSee: all.filter((r) => r.read.kind !== 'core' && incomplete(r)),
+    sees: combinedReach(core.length === 0 ? accesses : core),
+    reads: accesses,
+    lacks: core.filter(isIncomplete),
+    couldSee: accesses.filter((entry) => entry.read.kind !== 'core' && isIncomplete(entry)),
   };
   if (area !== BACKUP_AREA || facts.isBackupListRefused !== true) return access;
   // The privileges that list backups can also delete them, so they aren't offered.
@@ -73,37 +73,37 @@ function areaAccess({ area, reads }: Area, facts: TokenFacts): AreaAccess {
 
 /** Combines the access levels of several reads into one. */
 function combinedReach(reads: readonly ReadAccess[]): AreaAccess['sees'] {
-  const kinds = new Set(reads.map((r) => r.held));
-  const [only] = kinds;
-  if (only !== undefined && only !== 'except' && kinds.size === 1) return only;
+  const kinds = new Set(reads.map((entry) => entry.held));
+  const [firstKind] = kinds;
+  if (firstKind !== undefined && firstKind !== 'except' && kinds.size === 1) return firstKind;
   if (kinds.has('none') || kinds.has('some')) return 'some';
   return kinds.has('except') ? 'all with exceptions' : 'unknown';
 }
 
 /** Lists the non-audit privileges, write privileges first, each with the topmost paths where it is held. */
 export function excessOf(permissions: ReadonlyMap<string, HeldPrivileges>, release: Release): readonly Excess[] {
-  const where = new Map<string, string[]>();
+  const pathsByPrivilege = new Map<string, string[]>();
   for (const [path, held] of permissions) {
     for (const privilege of held.keys()) {
       if (isAudit(privilege)) continue;
-      const paths = where.get(privilege) ?? [];
+      const paths = pathsByPrivilege.get(privilege) ?? [];
       paths.push(path);
-      where.set(privilege, paths);
+      pathsByPrivilege.set(privilege, paths);
     }
   }
   const reads = areasOf(release).flatMap((area) => area.reads);
-  const found = [...where].map(([privilege, paths]): Excess => {
-    const opened = reads.filter((r) => r.kind !== 'core' && r.any.some((p) => p === privilege));
+  const excess = [...pathsByPrivilege].map(([privilege, paths]): Excess => {
+    const enabledReads = reads.filter((entry) => entry.kind !== 'core' && entry.any.some((candidate) => candidate === privilege));
     return {
       privilege,
       effect: effectOf(privilege),
       paths: topmost(paths, privilege, permissions),
-      opens: [...new Set(opened.map((r) => r.opens))],
-      justified: opened.some((r) => r.kind === 'optional'),
+      opens: [...new Set(enabledReads.map((entry) => entry.opens))],
+      justified: enabledReads.some((entry) => entry.kind === 'optional'),
     };
   });
   const rank: Readonly<Record<Effect, number>> = { write: 0, use: 1, read: 2 };
-  return found.sort((a, b) => rank[a.effect] - rank[b.effect] || byText(a.privilege, b.privilege));
+  return excess.sort((a, b) => rank[a.effect] - rank[b.effect] || byText(a.privilege, b.privilege));
 }
 
 /** Omits paths that only inherit the privilege from a parent path. */

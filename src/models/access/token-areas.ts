@@ -37,7 +37,7 @@ const core = (opens: string, privilege: Privilege, on: string, scope: Read['scop
   kind: 'core',
 });
 
-const further = (
+const beyondAuditor = (
   kind: 'optional' | 'discouraged',
   opens: string,
   privilege: Privilege,
@@ -68,10 +68,10 @@ export function areasOf(release: Release): readonly Area[] {
         scope: 'below',
         kind: 'core',
       }
-    : further('discouraged', 'addresses, file systems and users inside guests', 'VM.Monitor', '/vms');
+    : beyondAuditor('discouraged', 'addresses, file systems and users inside guests', 'VM.Monitor', '/vms');
   const updates = atLeast(release, '9.2.31')
     ? core('pending updates of nodes that run 9.2.31 or later', 'Sys.Audit', '/nodes')
-    : further('discouraged', 'pending updates', 'Sys.Modify', '/nodes');
+    : beyondAuditor('discouraged', 'pending updates', 'Sys.Modify', '/nodes');
   return [
     { area: 'guests', reads: [core('guests, their configuration, state, snapshots and firewall', 'VM.Audit', '/vms')] },
     { area: 'guest agents', reads: [agent] },
@@ -86,7 +86,7 @@ export function areasOf(release: Release): readonly Area[] {
       area: 'storage',
       reads: [
         core('storages, their usage, ISO images and templates', 'Datastore.Audit', '/storage'),
-        further('optional', 'guest disks on storages', 'VM.Config.Disk', '/vms'),
+        beyondAuditor('optional', 'guest disks on storages', 'VM.Config.Disk', '/vms'),
       ],
     },
     {
@@ -94,8 +94,8 @@ export function areasOf(release: Release): readonly Area[] {
       reads: [
         core('backups and their age', 'Datastore.Audit', '/storage'),
         core('backup jobs and guests without one', 'Sys.Audit', '/', 'path'),
-        further('optional', 'backup size, notes and verification state', 'VM.Backup', '/vms'),
-        further('optional', 'backup size, notes and verification state', 'Datastore.AllocateSpace', '/storage'),
+        beyondAuditor('optional', 'backup size, notes and verification state', 'VM.Backup', '/vms'),
+        beyondAuditor('optional', 'backup size, notes and verification state', 'Datastore.AllocateSpace', '/storage'),
       ],
     },
     {
@@ -121,8 +121,8 @@ export function areasOf(release: Release): readonly Area[] {
     {
       area: LOG_AREA,
       reads: [
-        further('optional', 'node system logs', 'Sys.Syslog', '/nodes'),
-        further('optional', "all users' entries in the cluster log", 'Sys.Syslog', '/', 'path'),
+        beyondAuditor('optional', 'node system logs', 'Sys.Syslog', '/nodes'),
+        beyondAuditor('optional', "all users' entries in the cluster log", 'Sys.Syslog', '/', 'path'),
       ],
     },
     { area: 'updates', reads: [updates] },

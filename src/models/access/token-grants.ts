@@ -50,28 +50,28 @@ const ROLES: readonly { readonly role: string; readonly privileges: readonly str
 
 const AUDITOR = 'PVEAuditor';
 /** If at least this many areas aren't fully visible, a single grant on `/` is offered to cover them all. */
-const MANY_AREAS = 3;
-const MAX_PATHS = 4;
+const MIN_AREAS_FOR_CATCH_ALL = 3;
+const MAX_LISTED_PATHS = 4;
 
 /** Builds the grants for all missing privileges, starting with those that PVEAuditor covers (`core`). */
 export function grantsFor(areas: readonly AreaAccess[], facts: TokenFacts): readonly Grant[] {
   const lacking = areas.filter((a) => a.lacks.some((r) => r.held !== 'except'));
   const core = lacking.map((a) =>
-    grant(
+    buildGrant(
       [a.area],
       a.lacks.filter((r) => r.held !== 'except'),
       'core',
       facts,
     ),
   );
-  const everything = lacking.length >= MANY_AREAS ? [everythingGrant(lacking, facts)] : [];
+  const everything = lacking.length >= MIN_AREAS_FOR_CATCH_ALL ? [everythingGrant(lacking, facts)] : [];
   const optional = (['optional', 'discouraged'] as const).flatMap((kind) =>
     areas.flatMap((a) => {
       const reads = a.couldSee.filter((r) => r.read.kind === kind && r.held !== 'except');
-      return reads.length === 0 ? [] : [grant([a.area], reads, kind, facts)];
+      return reads.length === 0 ? [] : [buildGrant([a.area], reads, kind, facts)];
     }),
   );
-  return merged([...everything, ...core, ...areas.flatMap((a) => revokedBelow(a, facts)), ...optional]);
+  return mergeGrants([...everything, ...core, ...areas.flatMap((a) => revokedBelow(a, facts)), ...optional]);
 }
 
 /** The commands that let a new, privilege-separated token read the system log. For a token that exists, `grantsFor` knows better. */
@@ -85,33 +85,33 @@ export function logGrantLines(tokenId: string): readonly string[] {
 }
 
 /** Merges grants that have the same commands. */
-function merged(grants: readonly Grant[]): readonly Grant[] {
-  const found = new Map<string, Grant>();
+function mergeGrants(grants: readonly Grant[]): readonly Grant[] {
+  const byCommands = new Map<string, Grant>();
   const union = (a: readonly string[], b: readonly string[]): readonly string[] => [...new Set([...a, ...b])];
-  for (const each of grants) {
-    const key = each.lines.join('\n');
-    const same = found.get(key);
-    if (same === undefined || same.kind !== each.kind) {
-      found.set(same === undefined ? key : `${key} ${each.kind}`, each);
+  for (const next of grants) {
+    const key = next.lines.join('\n');
+    const same = byCommands.get(key);
+    if (same === undefined || same.kind !== next.kind) {
+      byCommands.set(same === undefined ? key : `${key} ${next.kind}`, next);
       continue;
     }
-    found.set(key, {
+    byCommands.set(key, {
       ...same,
-      areas: union(same.areas, each.areas),
+      areas: union(same.areas, next.areas),
       // The full PVEAuditor grant already includes what the other grants allow.
-      opens: same.everything ? same.opens : union(same.opens, each.opens),
-      needs: same.everything ? same.needs : union(same.needs, each.needs),
-      notes: union(same.notes, each.notes),
+      opens: same.everything ? same.opens : union(same.opens, next.opens),
+      needs: same.everything ? same.needs : union(same.needs, next.needs),
+      notes: union(same.notes, next.notes),
     });
   }
-  return [...found.values()];
+  return [...byCommands.values()];
 }
 
 function everythingGrant(lacking: readonly AreaAccess[], facts: TokenFacts): Grant {
   const { lines, notes } = aclLines(AUDITOR, [{ path: '/', privileges: [] }], facts);
   return {
     everything: true,
-    areas: lacking.map((a) => a.area),
+    areas: lacking.map((access) => access.area),
     opens: ['everything that PVEAuditor can see'],
     needs: [`${AUDITOR} on /`],
     kind: 'core',
@@ -120,7 +120,7 @@ function everythingGrant(lacking: readonly AreaAccess[], facts: TokenFacts): Gra
   };
 }
 
-function grant(areas: readonly string[], reads: readonly ReadAccess[], kind: Grant['kind'], facts: TokenFacts): Grant {
+function buildGrant(areas: readonly string[], reads: readonly ReadAccess[], kind: Grant['kind'], facts: TokenFacts): Grant {
   const needs = [...new Set(reads.map((r) => `${r.read.any[0]} on ${r.read.on}`))];
   const opens = [...new Set(reads.map((r) => r.read.opens))];
   // A grant on a path also covers its descendants, so only the topmost paths need a command.
@@ -159,11 +159,11 @@ function grant(areas: readonly string[], reads: readonly ReadAccess[], kind: Gra
 /** Warns that a role on `/vms` doesn't apply to guests that have their own ACL entries. */
 function overrideNotes({ on, any: [privilege] }: ReadAccess['read'], { permissions }: TokenFacts): readonly string[] {
   if (on === '/') return [];
-  const own = [...permissions].flatMap(([path, held]) =>
+  const overridingPaths = [...permissions].flatMap(([path, held]) =>
     isBelow(path, on) && !held.has(privilege) && !isDeepStrictEqual(held, permissions.get(on)) ? [path] : [],
   );
-  if (own.length === 0) return [];
-  const paths = own.length > MAX_PATHS ? `paths below ${on}` : own.sort().join(', ');
+  if (overridingPaths.length === 0) return [];
+  const paths = overridingPaths.length > MAX_LISTED_PATHS ? `paths below ${on}` : overridingPaths.sort().join(', ');
   return [`Any permissions set directly on ${paths} override those inherited from ${on}, so grant the role there too.`];
 }
 
@@ -219,11 +219,11 @@ function rolesToGrant(
 ): readonly string[] {
   const wanted = path === '/' ? [role] : [...new Set([AUDITOR, role])];
   if (facts.acl !== undefined) {
-    const now = effectiveRoles(facts.acl, principal, path);
-    if (now.own && now.roles.includes('NoAccess'))
+    const current = effectiveRoles(facts.acl, principal, path);
+    if (current.own && current.roles.includes('NoAccess'))
       notes.add(`NoAccess for ${principal.id} on ${path} must be removed first, because it overrides every other role.`);
-    if (now.own) return wanted.filter((r) => r === role || !now.roles.includes(r));
-    return [...new Set([...now.roles.filter((r) => r !== 'NoAccess'), ...wanted])];
+    if (current.own) return wanted.filter((name) => name === role || !current.roles.includes(name));
+    return [...new Set([...current.roles.filter((name) => name !== 'NoAccess'), ...wanted])];
   }
   const held = [...(facts.permissions.get(path)?.keys() ?? [])];
   if (path !== '/' && held.some((privilege) => !isAudit(privilege))) {
@@ -238,7 +238,8 @@ function revokedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
     .filter((r) => r.held === 'except')
     .map((r) => {
       const rows = (facts.acl ?? []).filter(
-        (row) => r.paths.includes(row.path) && isOurs(row, facts) && facts.roles.get(row.role)?.has(r.read.any[0]) !== true,
+        (row) =>
+          r.paths.includes(row.path) && appliesToToken(row, facts) && facts.roles.get(row.role)?.has(r.read.any[0]) !== true,
       );
       return {
         everything: false,
@@ -252,7 +253,7 @@ function revokedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
     });
 }
 
-function isOurs(row: AclRow, facts: TokenFacts): boolean {
+function appliesToToken(row: AclRow, facts: TokenFacts): boolean {
   const [user] = facts.identity.split('!');
   if (row.type === 'group') return facts.owner?.groups.includes(row.ugid) === true;
   return row.ugid === facts.identity || row.ugid === user;

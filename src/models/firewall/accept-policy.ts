@@ -27,18 +27,20 @@ export function useOfAcceptPolicy(
   entrances: readonly (readonly string[])[],
 ): PolicyUse {
   if (rules.some((rule) => rule.unknown !== undefined && dropsAnyPort(rule))) return 'unknown';
-  const closing = rules.filter((rule) => rule.action !== 'ACCEPT' && isFromEveryone(rule, names));
+  const dropsForEveryone = rules.filter((rule) => rule.action !== 'ACCEPT' && isFromEveryone(rule, names));
   const isClosed = (entrance: readonly string[]): boolean =>
-    coversEveryPort(closing.filter(({ iface }) => iface === undefined || entrance.includes(iface)));
+    coversEveryPort(dropsForEveryone.filter(({ iface }) => iface === undefined || entrance.includes(iface)));
   if (entrances.length === 0 ? isClosed([]) : entrances.every(isClosed)) return 'closed';
   const isPointless = (rule: FirewallRule, index: number): boolean => {
-    const later = rules.slice(index + 1).filter(({ action }) => action !== 'ACCEPT');
+    const laterDrops = rules.slice(index + 1).filter(({ action }) => action !== 'ACCEPT');
     // A rule for all of a source's traffic can exempt it from a block list.
-    if (isForAllTraffic(rule) && rule.source !== undefined) return later.length === 0;
-    return !later.some((drop) => overlaps(rule, drop, names) && (closing.includes(drop) || isExceptionTo(drop, rule, names)));
+    if (isForAllTraffic(rule) && rule.source !== undefined) return laterDrops.length === 0;
+    return !laterDrops.some(
+      (drop) => overlaps(rule, drop, names) && (dropsForEveryone.includes(drop) || isExceptionTo(drop, rule, names)),
+    );
   };
   if (rules.some((rule, index) => rule.action === 'ACCEPT' && isPointless(rule, index))) return 'mistaken';
-  return closing.length > 0 ? 'selective' : 'open';
+  return dropsForEveryone.length > 0 ? 'selective' : 'open';
 }
 
 export function dropsAnyPort(rule: FirewallRule): boolean {
@@ -46,8 +48,8 @@ export function dropsAnyPort(rule: FirewallRule): boolean {
 }
 
 function coversEveryPort(rules: readonly FirewallRule[]): boolean {
-  const whole = rules.filter((rule) => isForAllTraffic({ ...rule, proto: undefined }));
-  return ['tcp', 'udp'].every((wanted) => whole.some(({ proto }) => proto === undefined || protoName(proto) === wanted));
+  const unrestricted = rules.filter((rule) => isForAllTraffic({ ...rule, proto: undefined }));
+  return ['tcp', 'udp'].every((wanted) => unrestricted.some(({ proto }) => proto === undefined || protoName(proto) === wanted));
 }
 
 /** Whether `accept` is there to let some of the sources through that `drop` keeps out. */

@@ -67,7 +67,7 @@ interface Traffic {
 }
 
 /** A rule in its turn. A security group that can't be entered takes one turn, without an action. */
-interface Turn {
+interface Evaluation {
   readonly step: PathStep;
   readonly action: string | undefined;
   /** Set if the rule applies to a part of the source's addresses. */
@@ -79,63 +79,71 @@ interface Turn {
  * could change the result.
  */
 export function walk(chain: Chain, traffic: Traffic): LevelResult {
-  const passed: Turn[] = [];
+  const earlier: Evaluation[] = [];
   for (const rule of chain.rules) {
-    const at = rule.place ?? String(rule.pos);
-    const turns = rule.type === 'group' ? groupTurns(rule, at, chain, traffic) : ruleTurns(rule, at, chain, traffic);
-    for (const each of turns) {
-      const turn = afterParts(each, passed, traffic.packet);
-      if (turn.step.result === 'match') return settle(turn, passed);
-      passed.push(turn);
+    const position = rule.place ?? String(rule.pos);
+    const evaluations =
+      rule.type === 'group' ? evaluateGroup(rule, position, chain, traffic) : evaluateRule(rule, position, chain, traffic);
+    for (const candidate of evaluations) {
+      const evaluation = resolvePartialMatch(candidate, earlier, traffic.packet);
+      if (evaluation.step.result === 'match') return toLevelResult(evaluation, earlier);
+      earlier.push(evaluation);
     }
   }
   const { key, action } = chain.policy;
-  const isCertain = passed.every(({ step }) => step.result !== 'unknown' && step.result !== 'partly');
+  const isCertain = earlier.every(({ step }) => step.result !== 'unknown' && step.result !== 'partly');
   const why = isCertain ? 'no rule matched' : 'applies if no rule matches';
   const step: PathStep = { level: chain.level, rule: undefined, what: `${key} ${action}`, result: 'match', why, decides: true };
-  return settle({ step, action }, passed);
+  return toLevelResult({ step, action }, earlier);
 }
 
 /** Rules for other traffic directions take no turn. */
-function ruleTurns(rule: FirewallRule, at: string, chain: Chain, { packet }: Traffic): readonly Turn[] {
+function evaluateRule(rule: FirewallRule, position: string, chain: Chain, { packet }: Traffic): readonly Evaluation[] {
   if (!isForDirection(rule, chain.direction)) return [];
   const { result, why, part } = matchRule(rule, packet, chain.names, chain.direction, chain.nic);
-  const step = { level: chain.level, rule: at, what: ruleText(rule), result, why, decides: false };
+  const step = { level: chain.level, rule: position, what: ruleText(rule), result, why, decides: false };
   return [{ step, action: rule.action, part }];
 }
 
-function groupTurns(rule: FirewallRule, at: string, chain: Chain, traffic: Traffic): readonly Turn[] {
+function evaluateGroup(rule: FirewallRule, position: string, chain: Chain, traffic: Traffic): readonly Evaluation[] {
   const what = `group ${rule.action}`;
-  const note = (result: PathStep['result'], why: string | undefined): readonly Turn[] => [
-    { step: { level: chain.level, rule: at, what, result, why, decides: false }, action: undefined },
+  const note = (result: PathStep['result'], why: string | undefined): readonly Evaluation[] => [
+    { step: { level: chain.level, rule: position, what, result, why, decides: false }, action: undefined },
   ];
-  const off = unusable(rule, chain.direction, chain.nic);
-  if (off !== undefined) return note(off.result, off.why);
+  const unusableMatch = unusable(rule, chain.direction, chain.nic);
+  if (unusableMatch !== undefined) return note(unusableMatch.result, unusableMatch.why);
   const rules = traffic.groups.get(rule.action);
   if (rules === undefined) return note('ignored', 'invalid rule: there is no such group');
   if (rules === 'hidden') return note('unknown', "the group's rules can't be read");
   if (rules.length === 0) return note('no-match', 'the group is empty');
-  const inside = { ...chain, nic: undefined, names: datacenterOnly(chain.names) };
+  const groupChain = { ...chain, nic: undefined, names: datacenterOnly(chain.names) };
   return rules
-    .flatMap((inner) => ruleTurns({ ...inner, unknown: inner.unknown ?? rule.unknown }, `${at}.${inner.pos}`, inside, traffic))
-    .map((turn) =>
-      ['match', 'partly'].includes(turn.step.result)
-        ? { ...turn, step: { ...turn.step, what: `${what}: ${turn.step.what}` } }
-        : turn,
+    .flatMap((inner) =>
+      evaluateRule({ ...inner, unknown: inner.unknown ?? rule.unknown }, `${position}.${inner.pos}`, groupChain, traffic),
+    )
+    .map((evaluation) =>
+      ['match', 'partly'].includes(evaluation.step.result)
+        ? { ...evaluation, step: { ...evaluation.step, what: `${what}: ${evaluation.step.what}` } }
+        : evaluation,
     );
 }
 
 /** A rule for a part of the source may get nothing that earlier rules haven't taken, or all that they have left. */
-function afterParts(turn: Turn, earlier: readonly Turn[], { source }: Packet): Turn {
-  if (turn.part === undefined) return turn;
-  const taken = earlier.flatMap(({ part }) => certainRanges(part?.entries ?? []));
-  const asked = turn.part.entries.filter(({ range }) => source.some((own) => relationOf(range, own) !== 'outside'));
-  if (asked.every(({ range }) => relationToAny(range, taken) === 'inside'))
-    return { action: turn.action, step: { ...turn.step, result: 'no-match', why: 'an earlier rule takes these sources' } };
-  const all = [...taken, ...certainRanges(turn.part.entries)];
-  if (source.every((own) => relationToAny(own, all) === 'inside'))
-    return { action: turn.action, step: { ...turn.step, result: 'match', why: 'applies to all other sources' } };
-  return turn;
+function resolvePartialMatch(evaluation: Evaluation, earlier: readonly Evaluation[], { source }: Packet): Evaluation {
+  if (evaluation.part === undefined) return evaluation;
+  const takenRanges = earlier.flatMap(({ part }) => certainRanges(part?.entries ?? []));
+  const relevantEntries = evaluation.part.entries.filter(({ range }) =>
+    source.some((sourceRange) => relationOf(range, sourceRange) !== 'outside'),
+  );
+  if (relevantEntries.every(({ range }) => relationToAny(range, takenRanges) === 'inside'))
+    return {
+      action: evaluation.action,
+      step: { ...evaluation.step, result: 'no-match', why: 'an earlier rule takes these sources' },
+    };
+  const coveredRanges = [...takenRanges, ...certainRanges(evaluation.part.entries)];
+  if (source.every((sourceRange) => relationToAny(sourceRange, coveredRanges) === 'inside'))
+    return { action: evaluation.action, step: { ...evaluation.step, result: 'match', why: 'applies to all other sources' } };
+  return evaluation;
 }
 
 /** An entry with `nomatch` cuts a hole into the others. */
@@ -143,22 +151,22 @@ function certainRanges(entries: readonly SetEntry[]): readonly IpRange[] {
   return entries.some(({ nomatch }) => nomatch) ? [] : entries.map(({ range }) => range);
 }
 
-function settle(decision: Turn, passed: readonly Turn[]): LevelResult {
+function toLevelResult(decision: Evaluation, earlier: readonly Evaluation[]): LevelResult {
   const { step } = decision;
   const outcome = outcomeOf(decision.action ?? '');
-  const where = step.rule === undefined ? step.what : `rule ${step.rule} (${step.what})`;
-  const steps = [...passed.map((turn) => turn.step), { ...step, decides: true }];
-  const result = { level: step.level, outcome, by: where, steps };
-  if (outcome === 'unknown') return { ...result, by: `${where} has an unknown action` };
-  const opposed = passed.filter(
+  const decidedBy = step.rule === undefined ? step.what : `rule ${step.rule} (${step.what})`;
+  const steps = [...earlier.map((evaluation) => evaluation.step), { ...step, decides: true }];
+  const result = { level: step.level, outcome, by: decidedBy, steps };
+  if (outcome === 'unknown') return { ...result, by: `${decidedBy} has an unknown action` };
+  const opposed = earlier.filter(
     ({ action = '' }) => outcomeOf(action) === 'unknown' || (outcomeOf(action) === 'accept') !== (outcome === 'accept'),
   );
   const exceptions = opposed.flatMap(({ part, step: { rule } }) => (part === undefined ? [] : [`${part.name} (rule ${rule})`]));
-  const doubts = opposed.map((turn) => turn.step).filter((doubt) => doubt.result === 'unknown');
+  const doubts = opposed.map((evaluation) => evaluation.step).filter((doubt) => doubt.result === 'unknown');
   const except = exceptions.length === 0 ? '' : `, except from ${exceptions.join(', ')}`;
-  if (doubts.length === 0) return { ...result, by: `${where}${except}`, hasExceptions: exceptions.length > 0 };
+  if (doubts.length === 0) return { ...result, by: `${decidedBy}${except}`, hasExceptions: exceptions.length > 0 };
   const why = doubts.map((doubt) => `rule ${doubt.rule} (${doubt.what}): ${doubt.why}`).join('; ');
-  const unless = `if ${doubts.length === 1 ? "that rule doesn't" : "those rules don't"} match, ${where} applies${except}`;
+  const unless = `if ${doubts.length === 1 ? "that rule doesn't" : "those rules don't"} match, ${decidedBy} applies${except}`;
   return { ...result, outcome: 'unknown', by: `${why}; ${unless}`, steps: steps.map(undecided) };
 }
 

@@ -18,34 +18,41 @@ interface Traffic {
 }
 
 /** Empty if there are no forward rules, or if they neither apply to the packet nor would stop it. */
-export function forwardLevels({ node, own, datacenter, routes }: RouterSide, traffic: Traffic): readonly LevelResult[] {
+export function forwardLevels(
+  { node, own: nodeFirewall, datacenter, routes }: RouterSide,
+  traffic: Traffic,
+): readonly LevelResult[] {
   const level = `node ${node} forward`;
-  const isInert = own !== undefined && !appliesForwardRules(own);
-  if (own === undefined || datacenter === undefined) {
+  const ignoresForwardRules = nodeFirewall !== undefined && !appliesForwardRules(nodeFirewall);
+  if (nodeFirewall === undefined || datacenter === undefined) {
     const why = "the node may route this packet, and its own or the datacenter's forward rules can't be read";
-    return isInert || routes === 'no' ? [] : [single(level, 'rules', 'unknown', why)];
+    return ignoresForwardRules || routes === 'no' ? [] : [single(level, 'rules', 'unknown', why)];
   }
-  const rules = [...chainOf('node', own.rules, traffic.groups), ...chainOf('dc', datacenter.rules, traffic.groups)];
+  const rules = [
+    ...toForwardChain('node', nodeFirewall.rules, traffic.groups),
+    ...toForwardChain('dc', datacenter.rules, traffic.groups),
+  ];
   const policy = policyOf(datacenter.options, 'policy_forward', 'ACCEPT');
   if (policy.action === 'ACCEPT' && !rules.some(({ enabled }) => enabled)) return [];
   const result = walk({ level, rules, policy, direction: 'forward', nic: undefined, names: traffic.names }, traffic);
   const passes = result.outcome === 'accept' && !result.hasExceptions;
-  if (isInert || routes === 'no') return passes ? [] : [single(level, 'forward rules', 'unfiltered', whyUnused(own))];
+  if (ignoresForwardRules || routes === 'no')
+    return passes ? [] : [single(level, 'forward rules', 'unfiltered', whyUnused(nodeFirewall))];
   if (routes === 'yes') return [result];
   const by = `if the node routes this packet: ${result.by}`;
   return [passes ? { ...result, by } : { level, outcome: 'unknown', by, steps: result.steps.map(undecided) }];
 }
 
-function whyUnused(own: LevelRules): string {
-  if (appliesForwardRules(own)) return 'the node does not route this packet';
-  const reason = levelEnabled('node', own.options) ? 'the node does not use nftables' : "the node's firewall is off";
+function whyUnused(nodeFirewall: LevelRules): string {
+  if (appliesForwardRules(nodeFirewall)) return 'the node does not route this packet';
+  const reason = levelEnabled('node', nodeFirewall.options) ? 'the node does not use nftables' : "the node's firewall is off";
   return `${reason}, so forward rules have no effect`;
 }
 
 /** The forward chain skips every rule and group that names an interface. */
-function chainOf(list: string, rules: readonly FirewallRule[], groups: Groups): readonly ChainRule[] {
+function toForwardChain(listName: string, rules: readonly FirewallRule[], groups: Groups): readonly ChainRule[] {
   return rules.flatMap((rule): ChainRule[] => {
-    const placed = { ...rule, place: `${list}:${rule.pos}` };
+    const placed = { ...rule, place: `${listName}:${rule.pos}` };
     if (isForDirection(rule, 'forward'))
       return [rule.iface === undefined ? placed : { ...placed, errors: "a forward rule can't name an interface" }];
     const group = rule.type === 'group' && rule.iface === undefined ? groups.get(rule.action) : undefined;

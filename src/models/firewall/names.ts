@@ -38,7 +38,7 @@ export function scopesOf(reference: string): { readonly scopes: readonly Scope[]
 }
 
 /** Maximum number of IP sets to read per level (datacenter or guest). Also limits the number of security groups. */
-const MAX_OPENED = 40;
+const MAX_SETS_PER_LEVEL = 40;
 
 /** The aliases and IP set names defined for the datacenter or a guest; `undefined` if they can't be read. */
 export interface AliasesAndSets {
@@ -55,12 +55,14 @@ export async function readAliasesAndSets(call: Call, level: SetLevel): Promise<R
   return gather({
     aliases: attempt(
       where,
-      async () => new Map((await readFirewallAliases(call, level)).map((a) => [a.name.toLowerCase(), a.cidr])),
+      async () => new Map((await readFirewallAliases(call, level)).map((alias) => [alias.name.toLowerCase(), alias.cidr])),
     ),
     sets: attempt(
       where,
       async () =>
-        new Set(listOf((await getIpSets(call, level)).data, 'IP sets').flatMap((r) => textOf(r['name'])?.toLowerCase() ?? [])),
+        new Set(
+          listOf((await getIpSets(call, level)).data, 'IP sets').flatMap((row) => textOf(row['name'])?.toLowerCase() ?? []),
+        ),
     ),
   });
 }
@@ -69,15 +71,15 @@ export type SetContents = ReadonlyMap<string, readonly RawSetEntry[]>;
 
 /** Reads the entries of the given IP sets, with one request per set. Unreadable sets are omitted. */
 export async function readSets(call: Call, level: SetLevel, names: readonly string[]): Promise<Reading<SetContents>> {
-  const opened = await fanOut(
+  const contents = await fanOut(
     call,
-    names.slice(0, MAX_OPENED),
+    names.slice(0, MAX_SETS_PER_LEVEL),
     () => ('node' in level ? { node: level.node, vmid: level.vmid } : {}),
     async (name) => parseSetEntries((await getIpSet(call, level, name)).data),
   );
   return {
-    data: opened.byItem,
-    ...mergeGaps(opened.gaps, limitGaps(names.length, MAX_OPENED, 'IP sets')),
+    data: contents.byItem,
+    ...mergeGaps(contents.gaps, limitGaps(names.length, MAX_SETS_PER_LEVEL, 'IP sets')),
   };
 }
 
@@ -93,9 +95,9 @@ export async function readDatacenterNames(call: Call, rules: readonly FirewallRu
   const wanted = [...new Set([MANAGEMENT, ...referredSets(rules).dc, ...sets])].filter(
     (name) => sets.has(name) && name !== 'blacklist',
   );
-  const opened = await readSets(call, level, wanted.slice(0, MAX_DATACENTER_SETS));
+  const contents = await readSets(call, level, wanted.slice(0, MAX_DATACENTER_SETS));
   const limit = limitGaps(wanted.length, MAX_DATACENTER_SETS, 'IP sets');
-  return withGaps({ ...listed.data, contents: opened.data }, listed, opened, limit);
+  return withGaps({ ...listed.data, contents: contents.data }, listed, contents, limit);
 }
 
 export function parseSetEntries(data: unknown): readonly RawSetEntry[] {
@@ -115,9 +117,9 @@ export function parseSetEntries(data: unknown): readonly RawSetEntry[] {
 export async function readGroups(call: Call, names: readonly string[]): Promise<Reading<Groups>> {
   const groups = new Map<string, readonly FirewallRule[] | 'hidden'>();
   const gaps: Gaps[] = [];
-  for (const name of names.slice(MAX_OPENED)) groups.set(name, 'hidden');
+  for (const name of names.slice(MAX_SETS_PER_LEVEL)) groups.set(name, 'hidden');
   await Promise.all(
-    names.slice(0, MAX_OPENED).map(async (group) => {
+    names.slice(0, MAX_SETS_PER_LEVEL).map(async (group) => {
       try {
         groups.set(group, parseFirewallRules((await call.get('/cluster/firewall/groups/{group}', { group })).data));
       } catch (thrown) {
@@ -128,20 +130,20 @@ export async function readGroups(call: Call, names: readonly string[]): Promise<
       }
     }),
   );
-  return { data: groups, ...mergeGaps(...gaps, limitGaps(names.length, MAX_OPENED, 'security groups')) };
+  return { data: groups, ...mergeGaps(...gaps, limitGaps(names.length, MAX_SETS_PER_LEVEL, 'security groups')) };
 }
 
 /** Collects the IP sets that the rules refer to, by scope. An unprefixed name is added to both scopes. */
 export function referredSets(rules: readonly FirewallRule[]): Readonly<Record<Scope, ReadonlySet<string>>> {
-  const found: Record<Scope, Set<string>> = { dc: new Set(), guest: new Set() };
+  const byScope: Record<Scope, Set<string>> = { dc: new Set(), guest: new Set() };
   for (const rule of rules) {
     for (const spec of [rule.source, rule.dest]) {
       if (spec?.startsWith('+') !== true || spec.startsWith('+sdn/')) continue;
       const { scopes, name } = scopesOf(spec.slice(1));
-      for (const scope of scopes) found[scope].add(name);
+      for (const scope of scopes) byScope[scope].add(name);
     }
   }
-  return found;
+  return byScope;
 }
 
 /** The aliases and IP sets defined for the datacenter or a guest, including the entries of any sets that were read. */
@@ -170,15 +172,15 @@ export function datacenterOnly(names: FirewallNames): FirewallNames {
  * @param nodeNetwork the network of the node that applies the rules, if known
  */
 export function namesOf(datacenter: LoadedNames, guest: LoadedNames | undefined, nodeNetwork?: string): FirewallNames {
-  const of = (scope: Scope): LoadedNames => (scope === 'dc' ? datacenter : (guest ?? { ...NO_NAMES, contents: new Map() }));
+  const namesIn = (scope: Scope): LoadedNames => (scope === 'dc' ? datacenter : (guest ?? { ...NO_NAMES, contents: new Map() }));
   return {
     alias(scope, name) {
-      const { aliases } = of(scope);
+      const { aliases } = namesIn(scope);
       if (aliases === undefined) return 'hidden';
       return aliases.get(name) ?? (scope === 'dc' && name === LOCAL_NETWORK ? (nodeNetwork ?? 'hidden') : 'missing');
     },
     set(scope, name) {
-      const { sets, contents } = of(scope);
+      const { sets, contents } = namesIn(scope);
       if (sets === undefined) return 'hidden';
       const entries = contents.get(name);
       if (entries === undefined) return sets.has(name) ? 'hidden' : 'missing';

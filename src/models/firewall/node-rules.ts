@@ -13,23 +13,23 @@ const COROSYNC_PORTS = '5404:5405';
 
 /** Undefined if the node's or the datacenter's rules can't be read. Built-in rules for other protocols are left out. */
 export function nodeRules(firewall: NodeFirewall, names: FirewallNames, { proto }: Packet): readonly ChainRule[] | undefined {
-  const { own, datacenter, interfaces } = firewall;
-  if (own === undefined || datacenter === undefined) return undefined;
-  const listed = (list: string, rules: readonly FirewallRule[]): readonly ChainRule[] =>
+  const { own: nodeLevel, datacenter, interfaces } = firewall;
+  if (nodeLevel === undefined || datacenter === undefined) return undefined;
+  const toChainRules = (listName: string, rules: readonly FirewallRule[]): readonly ChainRule[] =>
     rules.map((rule) => {
       const iface = interfaces.find(({ altNames }) => altNames.includes(rule.iface ?? ''))?.name ?? rule.iface;
-      return { ...rule, iface, place: `${list}:${rule.pos}` };
+      return { ...rule, iface, place: `${listName}:${rule.pos}` };
     });
   const builtIn = (...rows: readonly Readonly<Record<string, string>>[]): readonly ChainRule[] =>
     parseFirewallRules(rows.map((row) => ({ ...row, action: 'ACCEPT' })))
       .filter((rule) => rule.proto === proto)
       .map((rule) => ({ ...rule, place: 'built-in' }));
-  const managers = names.set('dc', MANAGEMENT) === 'missing' ? `dc/${LOCAL_NETWORK}` : `+dc/${MANAGEMENT}`;
+  const managementSource = names.set('dc', MANAGEMENT) === 'missing' ? `dc/${LOCAL_NETWORK}` : `+dc/${MANAGEMENT}`;
   return [
     ...builtIn({ proto: 'igmp' }),
-    ...listed('node', own.rules),
-    ...listed('dc', datacenter.rules),
-    ...builtIn({ proto: 'tcp', dport: MANAGEMENT_PORTS, source: managers }, ...corosyncRules(firewall)),
+    ...toChainRules('node', nodeLevel.rules),
+    ...toChainRules('dc', datacenter.rules),
+    ...builtIn({ proto: 'tcp', dport: MANAGEMENT_PORTS, source: managementSource }, ...corosyncRules(firewall)),
   ];
 }
 

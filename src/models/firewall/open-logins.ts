@@ -18,20 +18,20 @@ export interface Defences {
 /** Returns their public addresses. A firewall that wasn't read is no evidence that it keeps anyone out. */
 export function openLogins(defences: Defences, port: number = WEB_PORT): readonly string[] {
   const addresses = [...(defences.networks ?? [])].flatMap(([node, network]) => {
-    const open = publicUplinks(network).find((uplink) => letsStrangersIn(defences, node, uplink, port));
-    return open?.address ?? [];
+    const openUplink = publicUplinks(network).find((uplink) => isOpenToEveryone(defences, node, uplink, port));
+    return openUplink?.address ?? [];
   });
   return [...new Set(addresses)];
 }
 
-function letsStrangersIn(defences: Defences, node: string, uplink: PublicUplink, port: number): boolean {
+function isOpenToEveryone(defences: Defences, node: string, uplink: PublicUplink, port: number): boolean {
   const { clusterFirewall, nodeFirewalls, securityGroups, firewallNames = UNREAD_NAMES } = defences;
-  const own = nodeFirewalls?.get(node) ?? { options: {}, rules: [] };
+  const nodeFirewall = nodeFirewalls?.get(node) ?? { options: {}, rules: [] };
   if (clusterFirewall === undefined || !levelEnabled('cluster', clusterFirewall.options)) return true;
-  if (!levelEnabled('node', own.options)) return true;
+  if (!levelEnabled('node', nodeFirewall.options)) return true;
   const names = namesOf(firewallNames, undefined);
-  const rules = inboundRules([...own.rules, ...clusterFirewall.rules], securityGroups);
-  const deciding = ruleForStrangers(rules, names, uplink, port);
-  if (deciding !== undefined) return deciding.action === 'ACCEPT';
+  const rules = inboundRules([...nodeFirewall.rules, ...clusterFirewall.rules], securityGroups);
+  const decidingRule = ruleForStrangers(rules, names, uplink, port);
+  if (decidingRule !== undefined) return decidingRule.action === 'ACCEPT';
   return isManagedByEveryone(names) || policies('cluster', clusterFirewall.options).in === 'ACCEPT';
 }

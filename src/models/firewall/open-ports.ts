@@ -17,7 +17,7 @@ const ADMIN_PORTS = [
 type Service = (typeof ADMIN_PORTS)[number];
 
 /** Addresses from all over the internet. A source that holds them all is everyone, whatever few it leaves out. */
-const STRANGERS: readonly { readonly family: Family; readonly addresses: readonly string[] }[] = [
+const INTERNET_SAMPLES: readonly { readonly family: Family; readonly addresses: readonly string[] }[] = [
   { family: 4, addresses: ['11.0.0.1', '61.0.0.1', '121.0.0.1', '151.0.0.1', '211.0.0.1'] },
   { family: 6, addresses: ['2001:200::1', '2600::1', '2a00::1', '2c00::1'] },
 ];
@@ -38,14 +38,16 @@ export function openingsIn(rules: readonly FirewallRule[], names: FirewallNames)
   const inbound = rules.filter((rule) => rule.enabled && isForDirection(rule, 'in'));
   return inbound.flatMap((rule, index): Opening[] => {
     if (rule.action !== 'ACCEPT') return [];
-    const open = ADMIN_PORTS.filter((service) => takesEveryone(rule, service, names));
+    const open = ADMIN_PORTS.filter((service) => matchesEveryone(rule, service, names));
     const namesPorts = (rule.dport ?? rule.macro) !== undefined;
-    return [...groupBy(open, ({ port }) => (namesPorts ? `port ${port}` : allOf(rule)))].flatMap(
+    return [...groupBy(open, ({ port }) => (namesPorts ? `port ${port}` : allPortsText(rule)))].flatMap(
       ([what, services]): Opening[] => {
         const concerns = (other: FirewallRule): boolean => services.some((service) => coversService(other, service, names));
         const blocking = inbound.slice(0, index).filter((other) => other.action !== 'ACCEPT' && concerns(other));
         const isBlocked = (service: Service): boolean =>
-          blocking.some((other) => other.iface === undefined && other.dest === undefined && takesEveryone(other, service, names));
+          blocking.some(
+            (other) => other.iface === undefined && other.dest === undefined && matchesEveryone(other, service, names),
+          );
         if (services.every(isBlocked)) return [];
         if (blocking.some(({ unknown }) => unknown !== undefined)) return [];
         const isLimit = (other: FirewallRule): boolean =>
@@ -61,11 +63,11 @@ export function openingsIn(rules: readonly FirewallRule[], names: FirewallNames)
 /** The inbound rules that are in force, with each group's rules in its place. A group that wasn't read has none. */
 export function inboundRules(rules: readonly FirewallRule[], groups: readonly SecurityGroup[] = []): readonly FirewallRule[] {
   const isInForce = ({ enabled, errors }: FirewallRule): boolean => enabled && errors === undefined;
-  const inserted = (rule: FirewallRule): readonly FirewallRule[] =>
+  const expandGroup = (rule: FirewallRule): readonly FirewallRule[] =>
     insertedBy(rule, groups.find(({ name }) => name === rule.action)?.rules ?? []);
   return rules
     .filter(isInForce)
-    .flatMap((rule) => (rule.type === 'group' ? inserted(rule) : [rule]))
+    .flatMap((rule) => (rule.type === 'group' ? expandGroup(rule) : [rule]))
     .filter((rule) => isInForce(rule) && isForDirection(rule, 'in'));
 }
 
@@ -76,8 +78,8 @@ export function ruleForStrangers(
   { iface, address }: PublicUplink,
   port: number,
 ): FirewallRule | undefined {
-  const dest = [address].flatMap((own) => parseIpRange(own) ?? []);
-  const packets = packetsFor({ proto: 'tcp', port }).filter(({ family }) => family === dest[0]?.family);
+  const dest = [address].flatMap((text) => parseIpRange(text) ?? []);
+  const packets = internetPackets({ proto: 'tcp', port }).filter(({ family }) => family === dest[0]?.family);
   return rules
     .filter((rule) => rule.iface === undefined || [iface.name, ...iface.altNames].includes(rule.iface))
     .find((rule) =>
@@ -89,13 +91,13 @@ export function ruleForStrangers(
 
 /** Whether a rule's source is the whole IPv4 internet, whatever traffic it is for. */
 export function isFromEveryone({ source }: FirewallRule, names: FirewallNames): boolean {
-  const packets = packetsFor({ proto: 'tcp', port: SSH_PORT }).filter(({ family }) => family === 4);
+  const packets = internetPackets({ proto: 'tcp', port: SSH_PORT }).filter(({ family }) => family === 4);
   return packets.every((packet) => matchAddress('source', source, packet, names).result === 'match');
 }
 
 /** Whether a rule is for this service, whatever its source. */
 export function coversService(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
-  return takesEveryone({ ...rule, source: undefined, unknown: undefined }, service, names);
+  return matchesEveryone({ ...rule, source: undefined, unknown: undefined }, service, names);
 }
 
 export function coversAdminPort(rule: FirewallRule): boolean {
@@ -104,11 +106,13 @@ export function coversAdminPort(rule: FirewallRule): boolean {
 
 /** Nodes always accept SSH and the web interface from the IP set `management`. */
 export function isManagedByEveryone(names: FirewallNames): boolean {
-  return packetsFor({ proto: 'tcp', port: SSH_PORT }).some((packet) => sourceInSet(packet, 'dc', MANAGEMENT, names) === 'yes');
+  return internetPackets({ proto: 'tcp', port: SSH_PORT }).some(
+    (packet) => sourceInSet(packet, 'dc', MANAGEMENT, names) === 'yes',
+  );
 }
 
-function packetsFor(service: Service): readonly Packet[] {
-  return STRANGERS.map(({ family, addresses }) => ({
+function internetPackets(service: Service): readonly Packet[] {
+  return INTERNET_SAMPLES.map(({ family, addresses }) => ({
     ...service,
     family,
     source: addresses.flatMap((address) => parseIpRange(address) ?? []),
@@ -116,13 +120,13 @@ function packetsFor(service: Service): readonly Packet[] {
   }));
 }
 
-function takesEveryone(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
+function matchesEveryone(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
   const anyTarget = { ...rule, dest: undefined };
   // Ports are much cheaper to compare than addresses.
-  const packets = derive(service, packetsFor).filter((packet) => trafficOf(rule, packet).result !== 'no-match');
+  const packets = derive(service, internetPackets).filter((packet) => trafficOf(rule, packet).result !== 'no-match');
   return packets.some((packet) => matchRule(anyTarget, packet, names, 'in', undefined).result === 'match');
 }
 
-function allOf({ proto }: FirewallRule): string {
+function allPortsText({ proto }: FirewallRule): string {
   return proto === undefined ? 'everything' : `all ${proto} ports`;
 }

@@ -81,7 +81,11 @@ export function tracePath(facts: PathFacts): PathResult {
     'node' in facts.to ? nodeLevel(facts.to, facts) : guestLevel(facts.to, 'in', facts),
   ];
   const verdict = verdictOf(levels);
-  if (facts.datacenterOn === undefined && verdict.verdict !== 'unknown' && levels.some((l) => blocks(l) || l.hasExceptions)) {
+  if (
+    facts.datacenterOn === undefined &&
+    verdict.verdict !== 'unknown' &&
+    levels.some((level) => blocks(level) || level.hasExceptions)
+  ) {
     const by = `can't tell whether the datacenter firewall is on; if it is: ${verdict.by}`;
     return { verdict: 'unknown', by, levels };
   }
@@ -97,16 +101,19 @@ function unpluggedLevel({ from, to }: PathFacts): LevelResult | undefined {
 }
 
 function verdictOf(levels: readonly LevelResult[]): Omit<PathResult, 'levels'> {
-  const by = (deciding: readonly LevelResult[]): string => deciding.map((l) => `${l.level}: ${l.by}`).join('; ');
-  const blocking = levels.find((l) => blocks(l) && !l.hasExceptions);
-  if (blocking !== undefined) return { verdict: 'blocked', by: by([blocking]) };
-  const limiting = levels.filter((l) => l.hasExceptions);
-  const unknown = levels.filter((l) => l.outcome === 'unknown');
-  if (unknown.length > 0) return { verdict: 'unknown', by: by([...unknown, ...limiting]) };
-  if (limiting.some(blocks)) return { verdict: 'blocked, except from some sources', by: by(limiting) };
-  if (limiting.length > 0) return { verdict: 'allowed, except from some sources', by: by(limiting) };
-  const accepting = levels.filter((l) => l.outcome === 'accept');
-  return accepting.length === 0 ? { verdict: 'not filtered', by: by(levels) } : { verdict: 'allowed', by: by(accepting) };
+  const describe = (deciding: readonly LevelResult[]): string =>
+    deciding.map((level) => `${level.level}: ${level.by}`).join('; ');
+  const blocking = levels.find((level) => blocks(level) && !level.hasExceptions);
+  if (blocking !== undefined) return { verdict: 'blocked', by: describe([blocking]) };
+  const limiting = levels.filter((level) => level.hasExceptions);
+  const unknown = levels.filter((level) => level.outcome === 'unknown');
+  if (unknown.length > 0) return { verdict: 'unknown', by: describe([...unknown, ...limiting]) };
+  if (limiting.some(blocks)) return { verdict: 'blocked, except from some sources', by: describe(limiting) };
+  if (limiting.length > 0) return { verdict: 'allowed, except from some sources', by: describe(limiting) };
+  const accepting = levels.filter((level) => level.outcome === 'accept');
+  return accepting.length === 0
+    ? { verdict: 'not filtered', by: describe(levels) }
+    : { verdict: 'allowed', by: describe(accepting) };
 }
 
 function guestLevel(side: GuestSide, direction: 'in' | 'out', facts: PathFacts): LevelResult {
@@ -118,24 +125,24 @@ function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFac
   const level = `node ${node}${nic === undefined ? '' : ` ${nic}`} inbound`;
   if (isOn === undefined) return single(level, 'firewall option', 'unknown', "the node's firewall options can't be read");
   if (!isOn) return single(level, 'firewall option', 'unfiltered', "the node's firewall is off");
-  const before = implicitInboundRules(level, facts);
-  if (before?.outcome === 'drop') return before;
+  const implicit = implicitInboundRules(level, facts);
+  if (implicit?.outcome === 'drop') return implicit;
   if (rules === undefined || options === undefined)
     return single(level, 'rules', 'unknown', "the node's or the datacenter's rules can't be read");
   if (nic === undefined && rules.some(({ enabled, type, iface }) => enabled && type !== 'out' && iface !== undefined))
     return single(level, 'rules', 'unknown', "some rules apply to one interface only, and the node's interfaces are not known");
   const policy = policyOf(options, 'policy_in', 'DROP');
   const result = walk({ level, rules, policy, direction: 'in', nic, names: facts.names }, facts);
-  return withBlacklistCaveat(afterImplicit(before, result), facts);
+  return withBlacklistCaveat(afterImplicit(implicit, result), facts);
 }
 
 function withBlacklistCaveat(result: LevelResult, facts: PathFacts): LevelResult {
-  if (!isPartlyListed(facts) || (blocks(result) && !result.hasExceptions)) return result;
+  if (!isPartlyBlacklisted(facts) || (blocks(result) && !result.hasExceptions)) return result;
   return { ...result, by: `${result.by}, but packets from addresses in the datacenter's blacklist IP set are dropped` };
 }
 
 /** True if the blacklist is readable but the match is inconclusive, e.g. because it lists only some of the source's addresses. */
-function isPartlyListed({ packet, names }: PathFacts): boolean {
+function isPartlyBlacklisted({ packet, names }: PathFacts): boolean {
   const content = names.set('dc', 'blacklist');
   return Array.isArray(content) && sourceInSet(packet, 'dc', 'blacklist', names) === 'unknown';
 }
@@ -144,38 +151,39 @@ function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   const level = `${side.label} ${side.nic} ${direction}bound`;
   if (side.nicFirewall === false) return single(level, "interface's firewall flag", 'unfiltered', `${side.nic} has firewall=0`);
   const { options } = side;
-  const before = direction === 'in' ? implicitInboundRules(level, facts) : implicitOutboundRules(level, side);
+  const implicit = direction === 'in' ? implicitInboundRules(level, facts) : implicitOutboundRules(level, side);
   // The blacklist applies to every interface with firewall=1, even if the guest's firewall is off.
-  if (direction === 'in' && side.nicFirewall === true && before?.outcome === 'drop') return before;
+  if (direction === 'in' && side.nicFirewall === true && implicit?.outcome === 'drop') return implicit;
   const on = options === undefined ? undefined : (boolOf(options['enable']) ?? false);
   if (on === false) {
     const off = single(level, 'firewall option', 'unfiltered', "the guest's firewall is off");
-    if (direction === 'out' || before === undefined) return off;
-    const by = side.nicFirewall === undefined ? `${before.by}, which applies if the interface has firewall=1` : before.by;
-    return { ...before, outcome: 'unknown', by: `${off.by}; ${by}`, steps: [...before.steps, ...off.steps].map(undecided) };
+    if (direction === 'out' || implicit === undefined) return off;
+    const by = side.nicFirewall === undefined ? `${implicit.by}, which applies if the interface has firewall=1` : implicit.by;
+    return { ...implicit, outcome: 'unknown', by: `${off.by}; ${by}`, steps: [...implicit.steps, ...off.steps].map(undecided) };
   }
   if (on === undefined || options === undefined)
     return single(level, 'firewall option', 'unknown', "the guest's firewall options can't be read");
   if (side.nicFirewall === undefined)
     return single(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
-  if (dhcp(options, direction, facts.packet)) return single(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
-  if (before !== undefined && before.outcome !== 'unknown') return before;
+  if (isAllowedDhcp(options, direction, facts.packet))
+    return single(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
+  if (implicit !== undefined && implicit.outcome !== 'unknown') return implicit;
   if (side.rules === undefined) return single(level, 'rules', 'unknown', "the guest's rules can't be read");
   const policy = policyOf(options, direction === 'in' ? 'policy_in' : 'policy_out', direction === 'in' ? 'DROP' : 'ACCEPT');
-  return afterImplicit(before, walk({ level, rules: side.rules, policy, direction, nic: side.nic, names: side.names }, facts));
+  return afterImplicit(implicit, walk({ level, rules: side.rules, policy, direction, nic: side.nic, names: side.names }, facts));
 }
 
 /** Combines the result of the rules with that of an earlier filter which may or may not have dropped the packet. */
-function afterImplicit(before: LevelResult | undefined, result: LevelResult): LevelResult {
-  if (before === undefined || (blocks(result) && !result.hasExceptions))
-    return { ...result, steps: [...(before?.steps ?? []), ...result.steps] };
-  const by = result.outcome === 'unknown' || result.hasExceptions ? `${result.by}; ${before.by}` : before.by;
-  return { ...before, by, steps: [...before.steps, ...result.steps].map(undecided) };
+function afterImplicit(implicit: LevelResult | undefined, result: LevelResult): LevelResult {
+  if (implicit === undefined || (blocks(result) && !result.hasExceptions))
+    return { ...result, steps: [...(implicit?.steps ?? []), ...result.steps] };
+  const by = result.outcome === 'unknown' || result.hasExceptions ? `${result.by}; ${implicit.by}` : implicit.by;
+  return { ...implicit, by, steps: [...implicit.steps, ...result.steps].map(undecided) };
 }
 
 /** Packets from addresses in the datacenter's `blacklist` IP set are dropped before the guest's rules are checked. */
 function implicitInboundRules(level: string, facts: PathFacts): LevelResult | undefined {
-  if (isPartlyListed(facts)) return undefined;
+  if (isPartlyBlacklisted(facts)) return undefined;
   const listed = sourceInSet(facts.packet, 'dc', 'blacklist', facts.names);
   const what = 'datacenter blacklist IP set';
   if (listed === 'yes') return single(level, what, 'drop', "the source is in the datacenter's blacklist IP set");
@@ -192,10 +200,10 @@ function implicitOutboundRules(level: string, side: GuestSide): LevelResult | un
   return single(level, 'IP filter', 'unknown', `it is not known whether the IP filter on ${side.nic} allows its address`);
 }
 
-function dhcp(options: FirewallOptions, direction: 'in' | 'out', packet: Packet): boolean {
+function isAllowedDhcp(options: FirewallOptions, direction: 'in' | 'out', packet: Packet): boolean {
   if (packet.proto !== 'udp' || boolOf(options['dhcp']) === false) return false;
-  const [server, client] = packet.family === 4 ? [67, 68] : [547, 546];
-  return packet.port === (direction === 'out' ? server : client);
+  const [serverPort, clientPort] = packet.family === 4 ? [67, 68] : [547, 546];
+  return packet.port === (direction === 'out' ? serverPort : clientPort);
 }
 
 function vnetLevel(side: VnetSide, facts: PathFacts): LevelResult {

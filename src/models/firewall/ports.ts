@@ -150,16 +150,16 @@ const SERVICES: ReadonlyMap<string, number> = new Map(
 export function portsRelation(spec: string, low: number, high: number): Relation {
   // The firewall leaves a lone port 0 out of the rule.
   if (spec === '0') return 'inside';
-  let touched = false;
+  let mayOverlap = false;
   for (const part of spec.split(',')) {
     const [from = '', to = from] = part.trim().split(':');
     const start = portOf(from);
     const end = portOf(to);
-    if (start === undefined || end === undefined) touched = true;
+    if (start === undefined || end === undefined) mayOverlap = true;
     else if (low >= start && high <= end) return 'inside';
-    else if (high >= start && low <= end) touched = true;
+    else if (high >= start && low <= end) mayOverlap = true;
   }
-  return touched ? 'partly' : 'outside';
+  return mayOverlap ? 'partly' : 'outside';
 }
 
 function portOf(text: string): number | undefined {

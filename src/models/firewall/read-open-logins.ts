@@ -10,21 +10,21 @@ import { publicUplinks } from './reach.ts';
 
 /** Takes one request per node. The firewall is read only if a node has a public address. */
 export async function readOpenLogins(call: Call, inventory: Inventory): Promise<Reading<readonly string[]>> {
-  const read = await eachNode(call, onlineNodes(inventory), readNodeNetwork);
-  const networks = new Map(read.results.map(({ item, data }) => [item, data.data]));
-  const gaps = [read.gaps, ...read.results.map(({ data }) => data)];
-  const exposed = [...networks.keys()].filter((node) => publicUplinks(networks.get(node)).length > 0);
-  if (exposed.length === 0) return withGaps([], ...gaps);
+  const nodeNetworks = await eachNode(call, onlineNodes(inventory), readNodeNetwork);
+  const networks = new Map(nodeNetworks.results.map(({ item, data }) => [item, data.data]));
+  const gaps = [nodeNetworks.gaps, ...nodeNetworks.results.map(({ data }) => data)];
+  const publicNodes = [...networks.keys()].filter((node) => publicUplinks(networks.get(node)).length > 0);
+  if (publicNodes.length === 0) return withGaps([], ...gaps);
 
   const datacenter = await attempt({}, () => readLevelRules(call, { scope: 'cluster' }));
   const clusterFirewall = datacenter.data;
   if (clusterFirewall === undefined || !levelEnabled('cluster', clusterFirewall.options))
     return withGaps(openLogins({ networks, clusterFirewall }), ...gaps, datacenter);
 
-  const { data, ...unread } = await gather({
-    nodeFirewalls: readByNode(call, exposed, (_, node) => readLevelRules(call, { scope: 'node', node })),
+  const { data, ...firewallGaps } = await gather({
+    nodeFirewalls: readByNode(call, publicNodes, (_, node) => readLevelRules(call, { scope: 'node', node })),
     securityGroups: attemptReading(() => readSecurityGroups(call)),
     firewallNames: readDatacenterNames(call, clusterFirewall.rules),
   });
-  return withGaps(openLogins({ networks, clusterFirewall, ...data }), ...gaps, unread);
+  return withGaps(openLogins({ networks, clusterFirewall, ...data }), ...gaps, firewallGaps);
 }

@@ -69,14 +69,17 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
   });
   const { datacenter, to, from } = parts;
   const ends = from === undefined ? [to] : [from, to];
-  const { data: way, ...ofWay } = await gather({ vnets: readVnets(call, ends), routing: readRoutingOf(call, datacenter, ends) });
-  const rules = [...[...ends, ...way.vnets].flatMap((level) => level.rules ?? []), ...forwardRulesOf(way.routing)];
+  const { data: transit, ...transitGaps } = await gather({
+    vnets: readVnets(call, ends),
+    routing: readRoutingOf(call, datacenter, ends),
+  });
+  const rules = [...[...ends, ...transit.vnets].flatMap((level) => level.rules ?? []), ...forwardRulesOf(transit.routing)];
   const groups = await readUsedGroups(call, datacenter, rules);
-  const all = withGroupRules(rules, groups.data);
-  const { data: sets, ...unopened } = await gather({
-    opened: openSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [...referredSets(all).dc, 'blacklist']),
-    ofTarget: openGuestSets(call, to, all),
-    ofSource: from === undefined ? NOT_ASKED : openGuestSets(call, from, all),
+  const allRules = withGroupRules(rules, groups.data);
+  const { data: sets, ...setGaps } = await gather({
+    opened: readNamedSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [...referredSets(allRules).dc, 'blacklist']),
+    ofTarget: readGuestSets(call, to, allRules),
+    ofSource: from === undefined ? NOT_ASKED : readGuestSets(call, from, allRules),
   });
   const { opened, ofTarget, ofSource } = sets;
   const needsNetwork = opened.contents.has(MANAGEMENT) && opened.aliases?.has(LOCAL_NETWORK) !== true;
@@ -89,15 +92,15 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
     datacenterOn: datacenter.on,
     groups: groups.data,
     names: namesOf(opened, undefined, toNetwork?.data),
-    ...way,
+    ...transit,
     to: { firewall: to, names: namesOf(opened, ofTarget, toNetwork?.data) },
     from:
       from === undefined || ofSource === undefined
         ? undefined
         : { firewall: from, names: namesOf(opened, ofSource, fromNetwork?.data) },
   };
-  const sides = [toNetwork, fromNetwork].map((reading) => reading ?? NO_GAPS);
-  return withGaps(data, gaps, ofWay, groups, unopened, ...sides);
+  const networkGaps = [toNetwork, fromNetwork].map((reading) => reading ?? NO_GAPS);
+  return withGaps(data, gaps, transitGaps, groups, setGaps, ...networkGaps);
 }
 
 /** The firewall of one node, with its interfaces. Parts that can't be read are `undefined`. */
@@ -128,24 +131,28 @@ export async function readNodePath(call: Call, node: string, source: Guest | und
   const ends = from === undefined ? [] : [from];
   // A guest reaches its own node without being forwarded.
   const remote = ends.filter(({ guest }) => guest.node !== node);
-  const { data: way, ...ofWay } = await gather({
+  const { data: transit, ...transitGaps } = await gather({
     vnets: readVnets(call, ends),
     routing: readRoutingOf(call, datacenter, remote),
   });
-  const levels = [own, shared, ...ends, ...way.vnets];
-  const rules = [...levels.flatMap((level) => level?.rules ?? []), ...forwardRulesOf(way.routing)];
+  const levels = [own, shared, ...ends, ...transit.vnets];
+  const rules = [...levels.flatMap((level) => level?.rules ?? []), ...forwardRulesOf(transit.routing)];
   const groups = await readUsedGroups(call, datacenter, rules);
-  const all = withGroupRules(rules, groups.data);
-  const { data: sets, ...unopened } = await gather({
-    opened: openSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [MANAGEMENT, 'blacklist', ...referredSets(all).dc]),
-    ofSource: from === undefined ? NOT_ASKED : openGuestSets(call, from, all),
+  const allRules = withGroupRules(rules, groups.data);
+  const { data: sets, ...setGaps } = await gather({
+    opened: readNamedSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [
+      MANAGEMENT,
+      'blacklist',
+      ...referredSets(allRules).dc,
+    ]),
+    ofSource: from === undefined ? NOT_ASKED : readGuestSets(call, from, allRules),
   });
   const data: NodePathReading = {
     datacenterOn: datacenter.on,
     groups: groups.data,
     names: namesOf(sets.opened, undefined, localNetwork),
-    vnets: way.vnets,
-    routing: { ...way.routing, routers: way.routing.routers.filter((router) => router.node !== node) },
+    vnets: transit.vnets,
+    routing: { ...transit.routing, routers: transit.routing.routers.filter((router) => router.node !== node) },
     to: {
       node,
       interfaces: network?.interfaces ?? [],
@@ -155,7 +162,7 @@ export async function readNodePath(call: Call, node: string, source: Guest | und
     },
     from: from && { firewall: from, names: namesOf(sets.opened, sets.ofSource, localNetwork) },
   };
-  return withGaps(data, gaps, ofWay, groups, unopened);
+  return withGaps(data, gaps, transitGaps, groups, setGaps);
 }
 
 async function readRoutingOf(call: Call, { on, visible }: Datacenter, ends: readonly GuestFirewall[]): Promise<Reading<Routing>> {
@@ -166,8 +173,10 @@ async function readRoutingOf(call: Call, { on, visible }: Datacenter, ends: read
 }
 
 async function readUsedGroups(call: Call, { visible }: Datacenter, rules: readonly FirewallRule[]): Promise<Reading<Groups>> {
-  const named = [...new Set(rules.filter((r) => r.type === 'group' && r.enabled).map((r) => r.action))];
-  return visible ? readGroups(call, named) : { data: new Map(named.map((name) => [name, 'hidden' as const])), ...NO_GAPS };
+  const groupNames = [...new Set(rules.filter((rule) => rule.type === 'group' && rule.enabled).map((rule) => rule.action))];
+  return visible
+    ? readGroups(call, groupNames)
+    : { data: new Map(groupNames.map((name) => [name, 'hidden' as const])), ...NO_GAPS };
 }
 
 function withGroupRules(rules: readonly FirewallRule[], groups: Groups): readonly FirewallRule[] {
@@ -177,10 +186,10 @@ function withGroupRules(rules: readonly FirewallRule[], groups: Groups): readonl
 /** The network that holds a node's cluster address. */
 async function readLocalNetwork(call: Call, node: string): Promise<Reading<string | undefined>> {
   const [{ members }, network] = await Promise.all([readClusterStatus(call), readNodeNetwork(call, node)]);
-  const own = parseIpRange(members.find((member) => member.node === node)?.ip ?? '');
+  const nodeAddress = parseIpRange(members.find((member) => member.node === node)?.ip ?? '');
   const holdsNode = (cidr: string): boolean => {
     const range = parseIpRange(cidr);
-    return own !== undefined && range !== undefined && relationOf(own, range) === 'inside';
+    return nodeAddress !== undefined && range !== undefined && relationOf(nodeAddress, range) === 'inside';
   };
   return withGaps(network.data.interfaces.flatMap(({ addresses }) => addresses).find(holdsNode), network);
 }
@@ -221,15 +230,17 @@ async function readGuestFirewall(call: Call, guest: Guest): Promise<Reading<Gues
       aliasesAndSets: readAliasesAndSets(call, level),
     }),
   ]);
-  const { data, ...missing } = network;
+  const { data, ...networkGaps } = network;
   // Always report errors. If the guest's live addresses were simply not queried, mention this only when it affects the verdict.
-  const failed = !data.nicsKnown || missing.problems.length > 0;
+  const failed = !data.nicsKnown || networkGaps.problems.length > 0;
   const addressGaps =
-    failed || missing.why === undefined ? NO_GAPS : { ...missing, why: missing.why.map((why) => `guest ${vmid}: ${why}`) };
-  return withGaps({ guest, network: data, ...firewall.data, addressGaps }, failed ? missing : NO_GAPS, firewall);
+    failed || networkGaps.why === undefined
+      ? NO_GAPS
+      : { ...networkGaps, why: networkGaps.why.map((why) => `guest ${vmid}: ${why}`) };
+  return withGaps({ guest, network: data, ...firewall.data, addressGaps }, failed ? networkGaps : NO_GAPS, firewall);
 }
 
-async function openSets(
+async function readNamedSets(
   call: Call,
   aliasesAndSets: AliasesAndSets,
   level: SetLevel,
@@ -240,10 +251,10 @@ async function openSets(
   return { data: { ...aliasesAndSets, contents: data }, ...gaps };
 }
 
-function openGuestSets(call: Call, firewall: GuestFirewall, rules: readonly FirewallRule[]): Promise<Reading<LoadedNames>> {
+function readGuestSets(call: Call, firewall: GuestFirewall, rules: readonly FirewallRule[]): Promise<Reading<LoadedNames>> {
   const { node, vmid, type } = firewall.guest;
   const filters = firewall.network.nics.map((nic) => `ipfilter-${nic.key}`);
-  return openSets(call, firewall.aliasesAndSets, { scope: 'guest', node, vmid, type }, [
+  return readNamedSets(call, firewall.aliasesAndSets, { scope: 'guest', node, vmid, type }, [
     ...referredSets(rules).guest,
     ...filters,
   ]);
@@ -282,7 +293,7 @@ async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<
     ),
     call.rights.canSeeAll({ privilege: 'SDN.Audit', under: '/sdn/zones', what: 'VNets and their firewalls' }),
   ]);
-  const sides: VnetFirewall[] = [];
+  const firewalls: VnetFirewall[] = [];
   const gaps: Gaps[] = [list];
   for (const { vnet, node } of bridges.values()) {
     const label = `VNet ${vnet}`;
@@ -290,23 +301,23 @@ async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<
       // If the VNet list is complete, any bridge not on it is an ordinary node bridge.
       if (list.data !== undefined && coverage.coverage === 'complete') continue;
       gaps.push(coverage);
-      sides.push({ vnet, node, label, options: undefined, rules: undefined, nftables: undefined });
+      firewalls.push({ vnet, node, label, options: undefined, rules: undefined, nftables: undefined });
       continue;
     }
     const level = { scope: 'vnet', vnet } as const;
-    const [options, rules, host] = await Promise.all([
+    const [options, rules, nodeOptions] = await Promise.all([
       attempt({}, () => readFirewallOptions(call, level)),
       attempt({}, () => readFirewallRules(call, level)),
       attempt({ node }, () => readFirewallOptions(call, { scope: 'node', node })),
     ]);
     // Releases before 8.3 have no firewall for VNets.
-    const old = options.problems.some((p) => p.kind === 'unsupported-by-this-release');
-    if (old) continue;
-    const nftables = host.data === undefined ? undefined : (boolOf(host.data['nftables']) ?? false);
-    gaps.push(options, rules, host);
-    sides.push({ vnet, node, label, options: options.data, rules: rules.data, nftables });
+    const isUnsupported = options.problems.some((problem) => problem.kind === 'unsupported-by-this-release');
+    if (isUnsupported) continue;
+    const nftables = nodeOptions.data === undefined ? undefined : (boolOf(nodeOptions.data['nftables']) ?? false);
+    gaps.push(options, rules, nodeOptions);
+    firewalls.push({ vnet, node, label, options: options.data, rules: rules.data, nftables });
   }
-  return { data: sides, ...mergeGaps(...gaps) };
+  return { data: firewalls, ...mergeGaps(...gaps) };
 }
 
 /** All the firewall settings that affect the packet. */

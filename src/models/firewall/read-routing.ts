@@ -42,33 +42,37 @@ export function appliesForwardRules({ options }: LevelRules): boolean {
  */
 export async function readRouting(call: Call, { nodes, hasVnets, seesDatacenter }: RoutingQuestion): Promise<Reading<Routing>> {
   if (!atLeast(await call.release(), '8.3')) return complete(NO_ROUTING);
-  const [datacenter, homes] = await Promise.all([
+  const [datacenter, guestNodes] = await Promise.all([
     seesDatacenter ? attempt({}, () => readLevelRules(call, { scope: 'cluster' })) : NOT_ASKED,
     Promise.all(nodes.map((node) => readRouter(call, node))),
   ]);
-  const isInUse = homes.flatMap(({ data }) => data).some(({ own }) => own !== undefined && appliesForwardRules(own));
+  const usesForwardRules = guestNodes
+    .flatMap(({ data }) => data)
+    .some(({ own }) => own !== undefined && appliesForwardRules(own));
   const [others, sdn] = await Promise.all([
-    isInUse ? readOtherRouters(call, nodes) : [],
-    isInUse && hasVnets ? readSdn(call, new Set(['zones', 'vnets', 'subnets'])) : NOT_ASKED,
+    usesForwardRules ? readOtherRouters(call, nodes) : [],
+    usesForwardRules && hasVnets ? readSdn(call, new Set(['zones', 'vnets', 'subnets'])) : NOT_ASKED,
   ]);
-  const routers = [...homes, ...others].flatMap(({ data }) => data).map((router) => ({ ...router, datacenter: datacenter.data }));
-  return withGaps({ routers, sdn: sdn.data }, datacenter, sdn, ...homes, ...others);
+  const routers = [...guestNodes, ...others]
+    .flatMap(({ data }) => data)
+    .map((router) => ({ ...router, datacenter: datacenter.data }));
+  return withGaps({ routers, sdn: sdn.data }, datacenter, sdn, ...guestNodes, ...others);
 }
 
 type RouterReading = Reading<readonly Omit<Router, 'datacenter'>[]>;
 
-async function readOtherRouters(call: Call, known: readonly string[]): Promise<readonly RouterReading[]> {
-  const others = onlineNodes(await readInventory(call)).filter((node) => !known.includes(node));
+async function readOtherRouters(call: Call, alreadyRead: readonly string[]): Promise<readonly RouterReading[]> {
+  const others = onlineNodes(await readInventory(call)).filter((node) => !alreadyRead.includes(node));
   return Promise.all(others.map((node) => readRouter(call, node)));
 }
 
 /** Empty for a node whose API has no firewall. */
 async function readRouter(call: Call, node: string): Promise<RouterReading> {
-  const own = await attempt({ node }, () => readLevelRules(call, { scope: 'node', node }));
-  if (own.problems.some(isNotApplicable)) return complete([]);
-  const mayFilter = own.data === undefined || appliesForwardRules(own.data);
+  const firewall = await attempt({ node }, () => readLevelRules(call, { scope: 'node', node }));
+  if (firewall.problems.some(isNotApplicable)) return complete([]);
+  const mayFilter = firewall.data === undefined || appliesForwardRules(firewall.data);
   const network = mayFilter ? await attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED;
-  return withGaps([{ node, own: own.data, network: network.data }], own, network);
+  return withGaps([{ node, own: firewall.data, network: network.data }], firewall, network);
 }
 
 /** The rules whose security groups and IP sets must be read to walk the forward chains. */

@@ -26,7 +26,7 @@ interface Path {
 }
 
 /** An address of a node. */
-interface Leg {
+interface NodeAddress {
   readonly iface: string;
   readonly cidr: string;
   /** `client`: that network has another router. `router`: the node is set up to route it. */
@@ -43,8 +43,8 @@ export function routersOn(path: Path, { routers, sdn }: Routing): readonly Route
   const { packet, from, to } = path;
   return routers.flatMap((router): RouterSide[] => {
     const answers = [
-      from && routesFor(router, from, packet.dest, packet, sdn),
-      to && routesFor(router, to, packet.source, packet, sdn),
+      from && judgeGateway(router, from, packet.dest, packet, sdn),
+      to && judgeGateway(router, to, packet.source, packet, sdn),
     ];
     const routes = isOneNetwork(path) ? 'no' : ((['yes', 'maybe'] as const).find((answer) => answers.includes(answer)) ?? 'no');
     return routes === 'no' && ![from?.node, to?.node].includes(router.node) ? [] : [{ ...router, routes }];
@@ -64,52 +64,52 @@ function liesIn(addresses: readonly IpRange[], subnets: readonly string[]): bool
 }
 
 /** Whether the node is the gateway between a guest and its peer. */
-function routesFor(
+function judgeGateway(
   { node, network }: Router,
   end: GuestEnd,
   peer: readonly IpRange[],
   { family }: Packet,
   sdn: Sdn | undefined,
 ): RouterSide['routes'] {
-  const isHome = node === end.node;
+  const isGuestsNode = node === end.node;
   const { nic } = end;
-  if (network === undefined || network.hidesBridges === true || nic?.bridge === undefined) return isHome ? 'maybe' : 'no';
+  if (network === undefined || network.hidesBridges === true || nic?.bridge === undefined) return isGuestsNode ? 'maybe' : 'no';
   const { interfaces } = network;
   const isListed = interfaces.some(({ name }) => name === nic.bridge);
   const zone = zoneOf(nic.bridge, sdn);
-  if (isHome && !isListed && zone === undefined) return 'maybe';
-  if (!isHome && commaList(zone?.settings.get('exitnodes')).includes(node)) return 'maybe';
-  const isRoutedZone = isHome && ROUTED_ZONES.includes(zone?.type);
-  const ofZone = isRoutedZone ? gatewaysOf(nic.bridge, sdn) : [];
+  if (isGuestsNode && !isListed && zone === undefined) return 'maybe';
+  if (!isGuestsNode && commaList(zone?.settings.get('exitnodes')).includes(node)) return 'maybe';
+  const isRoutedZone = isGuestsNode && ROUTED_ZONES.includes(zone?.type);
+  const zoneGateways = isRoutedZone ? gatewaysOf(nic.bridge, sdn) : [];
   // Its subnets may not have been read.
-  if (isRoutedZone && ofZone.length === 0) return 'maybe';
+  if (isRoutedZone && zoneGateways.length === 0) return 'maybe';
 
-  const reachable = interfaces.filter(({ name }) => isHome || leavesNode(name, interfaces));
-  const legs = [...reachable.flatMap(legsOf), ...ofZone];
+  const reachable = interfaces.filter(({ name }) => isGuestsNode || leavesNode(name, interfaces));
+  const legs = [...reachable.flatMap(addressesOfInterface), ...zoneGateways];
   const segment = nic.vlan === undefined ? nic.bridge : `${nic.bridge}.${nic.vlan}`;
   const beside = legs
     .filter(({ cidr }) => parseIpRange(cidr)?.family === family)
-    .filter(({ iface, cidr }) => (isHome && iface === segment) || end.cidrs.some((own) => isWithin(own, [cidr])));
+    .filter(({ iface, cidr }) => (isGuestsNode && iface === segment) || end.cidrs.some((own) => isWithin(own, [cidr])));
   if (end.cidrs.length === 0 && beside.some(({ cidr }) => liesIn(peer, [cidr]))) return 'no';
 
   const gateway = family === 4 ? nic.gateway : nic.gateway6;
   // A node's link-local addresses aren't listed.
   if (gateway !== undefined && !isWithin(gateway, ['fe80::/10']))
     return legs.some(({ cidr }) => isWithin(cidr, [gateway])) ? 'yes' : 'no';
-  if (isHome && beside.some(({ role }) => role === 'router')) return 'yes';
+  if (isGuestsNode && beside.some(({ role }) => role === 'router')) return 'yes';
   if (beside.length > 0) return beside.every(({ role }) => role === 'client') ? 'no' : 'maybe';
   const isEnclosed = isListed ? !leavesNode(nic.bridge, interfaces) : isRoutedZone;
-  return isHome && isEnclosed ? 'maybe' : 'no';
+  return isGuestsNode && isEnclosed ? 'maybe' : 'no';
 }
 
-function legsOf(iface: NodeInterface): readonly Leg[] {
+function addressesOfInterface(iface: NodeInterface): readonly NodeAddress[] {
   return iface.addresses.map((cidr) => ({ iface: iface.name, cidr, role: roleOf(iface) }));
 }
 
-function roleOf({ gateways, options }: NodeInterface): Leg['role'] {
-  const isSetUp = options.some((line) => ROUTING_OPTION.test(line));
-  if (gateways.length === 0) return isSetUp ? 'router' : 'unknown';
-  return isSetUp ? 'unknown' : 'client';
+function roleOf({ gateways, options }: NodeInterface): NodeAddress['role'] {
+  const hasRoutingOptions = options.some((line) => ROUTING_OPTION.test(line));
+  if (gateways.length === 0) return hasRoutingOptions ? 'router' : 'unknown';
+  return hasRoutingOptions ? 'unknown' : 'client';
 }
 
 function zoneOf(vnet: string, sdn: Sdn | undefined): SdnObject | undefined {
@@ -117,8 +117,8 @@ function zoneOf(vnet: string, sdn: Sdn | undefined): SdnObject | undefined {
   return sdn?.zones?.find(({ id }) => id === zone);
 }
 
-function gatewaysOf(vnet: string, sdn: Sdn | undefined): readonly Leg[] {
-  return (sdn?.subnets ?? []).flatMap((subnet): Leg[] => {
+function gatewaysOf(vnet: string, sdn: Sdn | undefined): readonly NodeAddress[] {
+  return (sdn?.subnets ?? []).flatMap((subnet): NodeAddress[] => {
     const gateway = subnet.settings.get('gateway');
     // A subnet's id ends in its prefix length.
     const cidr = `${gateway}/${subnet.id.split('-').at(-1)}`;

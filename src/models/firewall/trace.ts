@@ -51,14 +51,14 @@ export interface TracedPath {
 const MAX_NICS = 8;
 
 /** Traces the packet through each possible pair of interfaces, up to `MAX_NICS` on each side. */
-export function traceAll(question: PathQuestion, world: PathReading): TracedPath {
-  const target = world.to.firewall;
-  const family = 'range' in question.source ? question.source.range.family : familyOf(target, world.from?.firewall);
+export function traceAll(question: PathQuestion, firewalls: PathReading): TracedPath {
+  const target = firewalls.to.firewall;
+  const family = 'range' in question.source ? question.source.range.family : familyOf(target, firewalls.from?.firewall);
   const nics = nicsOf(target, question.nic).slice(0, MAX_NICS);
   const traces = nics.flatMap((nic) => {
-    const senders = world.from === undefined ? [undefined] : sendersFor(nic, world.from.firewall).slice(0, MAX_NICS);
+    const senders = firewalls.from === undefined ? [undefined] : sendersFor(nic, firewalls.from.firewall).slice(0, MAX_NICS);
     return senders.map((sender): TracedNic => {
-      const facts = factsFor(question, world, family, nic, sender);
+      const facts = factsFor(question, firewalls, family, nic, sender);
       return {
         nic: nic?.key ?? '?',
         bridge: nic?.bridge,
@@ -68,7 +68,7 @@ export function traceAll(question: PathQuestion, world: PathReading): TracedPath
       };
     });
   });
-  const sender = world.from?.firewall;
+  const sender = firewalls.from?.firewall;
   return {
     traces,
     family,
@@ -80,16 +80,16 @@ export function traceAll(question: PathQuestion, world: PathReading): TracedPath
 }
 
 /** Traces the packet to each of the node's interfaces that has an address, as if it arrived on that interface. */
-export function traceToNode(connection: TracedConnection, world: NodePathReading): TracedPath {
-  const { node, interfaces, own, datacenter } = world.to;
-  const sender = world.from?.firewall;
+export function traceToNode(connection: TracedConnection, firewalls: NodePathReading): TracedPath {
+  const { node, interfaces, own: nodeLevel, datacenter } = firewalls.to;
+  const sender = firewalls.from?.firewall;
   const family = 'range' in connection.source ? connection.source.range.family : 4;
   const senders = sender === undefined ? [undefined] : nicsOf(sender, undefined).slice(0, MAX_NICS);
-  const traces = entrancesOf(world.to, connection.nic, family).flatMap(({ nic, addresses }) =>
+  const traces = entrancesOf(firewalls.to, connection.nic, family).flatMap(({ nic, addresses }) =>
     senders.map((from): TracedNic => {
-      const facts = leaving(connection, world, family, from, addresses, undefined);
-      const isOn = own && levelEnabled('node', own.options);
-      const to = { node, nic, isOn, rules: nodeRules(world.to, world.names, facts.packet), options: datacenter?.options };
+      const facts = factsBeforeTarget(connection, firewalls, family, from, addresses, undefined);
+      const isOn = nodeLevel && levelEnabled('node', nodeLevel.options);
+      const to = { node, nic, isOn, rules: nodeRules(firewalls.to, firewalls.names, facts.packet), options: datacenter?.options };
       return { nic: nic ?? '?', bridge: undefined, addresses, from: from?.key, result: tracePath({ ...facts, to }) };
     }),
   );
@@ -110,23 +110,23 @@ interface Entrance {
 }
 
 function entrancesOf(
-  { interfaces, own, datacenter }: NodeFirewall,
-  only: string | undefined,
+  { interfaces, own: nodeLevel, datacenter }: NodeFirewall,
+  onlyNic: string | undefined,
   family: Family,
 ): readonly Entrance[] {
-  const all = interfaces.map(({ name, addresses, method }) => ({
+  const entrances = interfaces.map(({ name, addresses, method }) => ({
     nic: name,
-    addresses: addresses.map(plain).filter((address) => parseIpRange(address)?.family === family),
+    addresses: addresses.map(withoutPrefix).filter((address) => parseIpRange(address)?.family === family),
     usesDhcp: family === 4 && method === 'dhcp',
   }));
-  if (only === undefined) {
-    const addressed = all.filter(({ addresses, usesDhcp }) => addresses.length > 0 || usesDhcp);
+  if (onlyNic === undefined) {
+    const addressed = entrances.filter(({ addresses, usesDhcp }) => addresses.length > 0 || usesDhcp);
     return addressed.length > 0 ? addressed : [{ nic: undefined, addresses: [] }];
   }
-  const listed = all.filter(({ nic }) => nic === only);
+  const listed = entrances.filter(({ nic }) => nic === onlyNic);
   // The API doesn't list a VPN's interface, but a rule may name it.
-  const isNamed = [own, datacenter].some((level) => level?.rules.some(({ iface }) => iface === only));
-  return listed.length === 0 && isNamed ? [{ nic: only, addresses: [] }] : listed;
+  const isNamed = [nodeLevel, datacenter].some((level) => level?.rules.some(({ iface }) => iface === onlyNic));
+  return listed.length === 0 && isNamed ? [{ nic: onlyNic, addresses: [] }] : listed;
 }
 
 function sourceAddressesOf(sender: GuestFirewall | undefined, family: Family): readonly string[] {
@@ -135,22 +135,22 @@ function sourceAddressesOf(sender: GuestFirewall | undefined, family: Family): r
 
 /** IPv4, unless both ends are known to have only IPv6. */
 function familyOf(target: GuestFirewall, sender: GuestFirewall | undefined): Family {
-  const only6 = (g: GuestFirewall): boolean => {
-    const all = g.network.addresses.flatMap((a) => parseIpRange(plain(a.address)) ?? []);
-    return all.length > 0 && all.every((range) => range.family === 6);
+  const hasOnlyIpv6 = (firewall: GuestFirewall): boolean => {
+    const ranges = firewall.network.addresses.flatMap((entry) => parseIpRange(withoutPrefix(entry.address)) ?? []);
+    return ranges.length > 0 && ranges.every((range) => range.family === 6);
   };
-  return only6(target) && (sender === undefined || only6(sender)) ? 6 : 4;
+  return hasOnlyIpv6(target) && (sender === undefined || hasOnlyIpv6(sender)) ? 6 : 4;
 }
 
-function plain(address: string): string {
+function withoutPrefix(address: string): string {
   return address.split('/')[0] ?? address;
 }
 
 /** Returns the interfaces to check, or a single undefined entry if the configuration can't be read. */
-function nicsOf(firewall: GuestFirewall, only: string | undefined): readonly (GuestNic | undefined)[] {
+function nicsOf(firewall: GuestFirewall, onlyNic: string | undefined): readonly (GuestNic | undefined)[] {
   const { network } = firewall;
   if (!network.nicsKnown) return [undefined];
-  if (only !== undefined) return network.nics.filter((nic) => nic.key === only);
+  if (onlyNic !== undefined) return network.nics.filter((nic) => nic.key === onlyNic);
   const plugged = network.nics.filter((nic) => !nic.linkDown);
   return plugged.length > 0 ? plugged : network.nics;
 }
@@ -163,38 +163,40 @@ function unpluggedOf({ network }: GuestFirewall): readonly string[] {
 
 /** Returns the sender's interfaces on the same bridge and VLAN as `nic`, falling back to all of its interfaces. */
 function sendersFor(nic: GuestNic | undefined, sender: GuestFirewall): readonly (GuestNic | undefined)[] {
-  const all = nicsOf(sender, undefined);
-  const near = all.filter((s) => s !== undefined && nic !== undefined && s.bridge === nic.bridge && s.vlan === nic.vlan);
-  return near.length > 0 ? near : all;
+  const senderNics = nicsOf(sender, undefined);
+  const sameNetwork = senderNics.filter(
+    (candidate) => candidate !== undefined && nic !== undefined && candidate.bridge === nic.bridge && candidate.vlan === nic.vlan,
+  );
+  return sameNetwork.length > 0 ? sameNetwork : senderNics;
 }
 
 function addressesOf(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): readonly string[] {
-  return cidrsOf(firewall, nic, family).map(plain);
+  return cidrsOf(firewall, nic, family).map(withoutPrefix);
 }
 
 /** The addresses in use on an interface, or else the configured ones, with their prefix length if it is known. */
 function cidrsOf(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): readonly string[] {
-  const all = firewall.network.addresses.filter(
-    (a) => (nic === undefined || a.nic === nic.key) && parseIpRange(plain(a.address))?.family === family,
+  const addresses = firewall.network.addresses.filter(
+    (entry) => (nic === undefined || entry.nic === nic.key) && parseIpRange(withoutPrefix(entry.address))?.family === family,
   );
-  const live = all.filter(({ source }) => source !== 'config');
-  return (live.length > 0 ? live : all).map((a) => a.address);
+  const live = addresses.filter(({ source }) => source !== 'config');
+  return (live.length > 0 ? live : addresses).map((entry) => entry.address);
 }
 
-function endOf(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): GuestEnd {
+function toGuestEnd(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): GuestEnd {
   return { node: firewall.guest.node, nic, cidrs: cidrsOf(firewall, nic, family) };
 }
 
 function factsFor(
   question: PathQuestion,
-  world: PathReading,
+  firewalls: PathReading,
   family: Family,
   nic: GuestNic | undefined,
   sender: GuestNic | undefined,
 ): PathFacts {
-  const target = endOf(world.to.firewall, nic, family);
-  const facts = leaving(question, world, family, sender, target.cidrs.map(plain), target);
-  return { ...facts, to: sideOf(world.to, nic, facts.packet, false) };
+  const target = toGuestEnd(firewalls.to.firewall, nic, family);
+  const facts = factsBeforeTarget(question, firewalls, family, sender, target.cidrs.map(withoutPrefix), target);
+  return { ...facts, to: toGuestSide(firewalls.to, nic, facts.packet, false) };
 }
 
 /**
@@ -202,39 +204,39 @@ function factsFor(
  *
  * @param target undefined for a node
  */
-function leaving(
+function factsBeforeTarget(
   { source, proto, port }: TracedConnection,
-  world: Omit<PathReading, 'to'>,
+  firewalls: Omit<PathReading, 'to'>,
   family: Family,
   sender: GuestNic | undefined,
   destination: readonly string[],
   target: GuestEnd | undefined,
 ): Omit<PathFacts, 'to'> {
-  const ranges = (addresses: readonly string[]): readonly IpRange[] => addresses.flatMap((a) => parseIpRange(a) ?? []);
-  const { from, datacenterOn, groups, names } = world;
-  const origin = from && endOf(from.firewall, sender, family);
+  const ranges = (addresses: readonly string[]): readonly IpRange[] => addresses.flatMap((entry) => parseIpRange(entry) ?? []);
+  const { from, datacenterOn, groups, names } = firewalls;
+  const origin = from && toGuestEnd(from.firewall, sender, family);
   const packet: Packet = {
     family,
-    source: 'range' in source ? [source.range] : ranges(origin?.cidrs.map(plain) ?? []),
+    source: 'range' in source ? [source.range] : ranges(origin?.cidrs.map(withoutPrefix) ?? []),
     dest: ranges(destination),
     proto: proto === 'icmp' && family === 6 ? 'icmpv6' : proto,
     port,
   };
-  const passed = new Set([origin, target].flatMap((end) => (end === undefined ? [] : vnetsOf(world, end))));
-  const vnets = [...passed].map((vnet) => ({ ...vnet, names }));
-  const routers = routersOn({ packet, from: origin, to: target }, world.routing);
-  return { packet, datacenterOn, groups, names, from: from && sideOf(from, sender, packet, true), vnets, routers };
+  const crossedVnets = new Set([origin, target].flatMap((end) => (end === undefined ? [] : vnetsOf(firewalls, end))));
+  const vnets = [...crossedVnets].map((vnet) => ({ ...vnet, names }));
+  const routers = routersOn({ packet, from: origin, to: target }, firewalls.routing);
+  return { packet, datacenterOn, groups, names, from: from && toGuestSide(from, sender, packet, true), vnets, routers };
 }
 
 function vnetsOf({ vnets }: Pick<PathReading, 'vnets'>, end: GuestEnd): readonly VnetFirewall[] {
   return vnets.filter(({ vnet, node }) => vnet === end.nic?.bridge && node === end.node);
 }
 
-function sideOf(
+function toGuestSide(
   side: { readonly firewall: GuestFirewall; readonly names: FirewallNames },
   nic: GuestNic | undefined,
   packet: Packet,
-  sends: boolean,
+  isSender: boolean,
 ): GuestSide {
   const { firewall, names } = side;
   return {
@@ -245,7 +247,7 @@ function sideOf(
     options: firewall.options,
     rules: firewall.rules,
     names,
-    ipfilter: sends && nic !== undefined ? ipFilter(firewall, nic, packet, names) : undefined,
+    ipfilter: isSender && nic !== undefined ? ipFilter(firewall, nic, packet, names) : undefined,
   };
 }
 
@@ -258,11 +260,13 @@ function ipFilter(firewall: GuestFirewall, nic: GuestNic, packet: Packet, names:
   const set = names.set('guest', name);
   if (set === 'hidden' || (set === 'missing' && firewall.options === undefined)) return 'unknown';
   if (set === 'missing' && boolOf(firewall.options?.['ipfilter']) !== true) return undefined;
-  const configured = firewall.guest.type === 'lxc' ? [nic.ip, nic.ip6].map((address) => plain(address ?? '')) : [];
-  const own = configured.filter((cidr) => parseIpRange(cidr) !== undefined).map((cidr) => ({ cidr, nomatch: false }));
-  const allowed = [...(set === 'missing' ? [] : set), ...own];
+  const configured = firewall.guest.type === 'lxc' ? [nic.ip, nic.ip6].map((address) => withoutPrefix(address ?? '')) : [];
+  const configuredEntries = configured
+    .filter((cidr) => parseIpRange(cidr) !== undefined)
+    .map((cidr) => ({ cidr, nomatch: false }));
+  const allowed = [...(set === 'missing' ? [] : set), ...configuredEntries];
   // An empty filter drops everything, whichever address the guest has.
   if (allowed.length === 0) return 'no';
-  const found = sourceInSet(packet, 'guest', name, { ...names, set: () => allowed });
-  return found === 'missing' ? undefined : found;
+  const verdict = sourceInSet(packet, 'guest', name, { ...names, set: () => allowed });
+  return verdict === 'missing' ? undefined : verdict;
 }
