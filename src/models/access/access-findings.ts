@@ -70,54 +70,113 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
   return (facts.users ?? []).flatMap((user) => {
     const isService = isServiceUser(facts, resolution, user);
     return user.tokens.flatMap((token): AccessFinding[] => {
-      const words = `${shellWord(user.user)} ${shellQuoted(token.id.slice(user.user.length + 1))}`;
-      const about = { subject: token.id, command: `pveum user token permissions ${words}` };
-      const deletion = (risk: string): Change => ({ steps: [`pveum user token delete ${words}`], risk });
-      if (isPast(token.expires, facts.now)) {
-        const evidence = `expired on ${dayOf(token.expires)}`;
-        const change = deletion('This deletes its secret for good; if something still needs the token, extend it instead');
-        return [{ ...about, severity: 'info', code: 'token-expired', what: `${evidence}, but still exists`, evidence, change }];
-      }
+      if (isPast(token.expires, facts.now)) return [expiredTokenFinding(user, token, token.expires)];
       if (blockedUser(user, facts.now) !== undefined) return [];
-      const level = highestLevel(facts, resolution, user, token);
-      const held = pathsOf(facts, user, token).flatMap((path) => relevantPrivileges(resolution, token.id, path));
-      const can = level === 'can use' ? describeUseLevel(held) : LEVEL_WORDS[level ?? 'read-only'];
-      const onlyReads = level === undefined || level === 'read-only';
-      const findings: AccessFinding[] = [];
-      if (user.user === ROOT)
-        findings.push({
-          ...about,
-          severity: onlyReads ? 'info' : 'warning',
-          code: 'root-token',
-          what: `root@pam token${token.privsep ? '' : ' with full privileges'}: replace it with a token for a dedicated user, with only the privileges it needs`,
-          evidence: token.privsep ? 'privilege-separated' : 'with full privileges',
-          change: deletion(
-            "Whatever uses the token, perhaps this server, is cut off for good; first give it a dedicated user's token",
-          ),
-        });
-      if (!token.privsep && level !== undefined)
-        findings.push({
-          ...about,
-          // A user that was made for the token limits it as well as separation would.
-          severity: onlyReads || isService ? 'info' : 'warning',
-          code: 'token-not-separated',
-          what: `privilege separation is off: the token can do everything ${user.user} can (it ${can})`,
-          evidence: can,
-        });
-      if (token.expires === 'never' && !onlyReads) {
-        // Automation needs a token that lasts, and often a few privileges on nodes, but not the right to grant any others.
-        const isRoutine = isService && !held.includes('Permissions.Modify');
-        findings.push({
-          ...about,
-          severity: level === 'has admin rights' && !isRoutine ? 'warning' : 'info',
-          code: 'token-never-expires',
-          what: `never expires, and ${can}`,
-          evidence: can,
-        });
-      }
-      return [...findings, ...expiryFindings(user, token, facts.now)];
+      const active = { user, token, isService, ...assessPower(facts, resolution, user, token) };
+      return [
+        ...rootTokenFindings(active),
+        ...separationFindings(active),
+        ...neverExpiresFindings(active),
+        ...expiryFindings(user, token, facts.now),
+      ];
     });
   });
+}
+
+/** What a token can do. */
+interface TokenPower {
+  /** Undefined if the token has no privileges. */
+  readonly level: Level | undefined;
+  readonly privileges: readonly string[];
+  /** The level in words, such as `can make changes`. */
+  readonly ability: string;
+  readonly onlyReads: boolean;
+}
+
+/** A token that hasn't expired, of a user who can log in. */
+interface ActiveToken extends TokenPower {
+  readonly user: AccessUser;
+  readonly token: AccessToken;
+  /** Whether the user seems to exist only to own tokens. */
+  readonly isService: boolean;
+}
+
+function assessPower(facts: AccessFacts, resolution: Resolution, user: AccessUser, token: AccessToken): TokenPower {
+  const level = highestLevel(facts, resolution, user, token);
+  const privileges = pathsOf(facts, user, token).flatMap((path) => relevantPrivileges(resolution, token.id, path));
+  const ability = level === 'can use' ? describeUseLevel(privileges) : LEVEL_WORDS[level ?? 'read-only'];
+  return { level, privileges, ability, onlyReads: level === undefined || level === 'read-only' };
+}
+
+/** Returns the user and the token's name, as arguments of `pveum user token`. */
+function tokenArguments(user: AccessUser, token: AccessToken): string {
+  return `${shellWord(user.user)} ${shellQuoted(token.id.slice(user.user.length + 1))}`;
+}
+
+function aboutToken(user: AccessUser, token: AccessToken): Pick<AccessFinding, 'subject' | 'command'> {
+  return { subject: token.id, command: `pveum user token permissions ${tokenArguments(user, token)}` };
+}
+
+function tokenDeletion(user: AccessUser, token: AccessToken, risk: string): Change {
+  return { steps: [`pveum user token delete ${tokenArguments(user, token)}`], risk };
+}
+
+function expiredTokenFinding(user: AccessUser, token: AccessToken, expiredAt: number): AccessFinding {
+  const evidence = `expired on ${dayOf(expiredAt)}`;
+  const risk = 'This deletes its secret for good; if something still needs the token, extend it instead';
+  return {
+    ...aboutToken(user, token),
+    severity: 'info',
+    code: 'token-expired',
+    what: `${evidence}, but still exists`,
+    evidence,
+    change: tokenDeletion(user, token, risk),
+  };
+}
+
+function rootTokenFindings({ user, token, onlyReads }: ActiveToken): readonly AccessFinding[] {
+  if (user.user !== ROOT) return [];
+  const risk = "Whatever uses the token, perhaps this server, is cut off for good; first give it a dedicated user's token";
+  return [
+    {
+      ...aboutToken(user, token),
+      severity: onlyReads ? 'info' : 'warning',
+      code: 'root-token',
+      what: `root@pam token${token.privsep ? '' : ' with full privileges'}: replace it with a token for a dedicated user, with only the privileges it needs`,
+      evidence: token.privsep ? 'privilege-separated' : 'with full privileges',
+      change: tokenDeletion(user, token, risk),
+    },
+  ];
+}
+
+function separationFindings({ user, token, level, ability, onlyReads, isService }: ActiveToken): readonly AccessFinding[] {
+  if (token.privsep || level === undefined) return [];
+  return [
+    {
+      ...aboutToken(user, token),
+      // A user that was made for the token limits it as well as separation would.
+      severity: onlyReads || isService ? 'info' : 'warning',
+      code: 'token-not-separated',
+      what: `privilege separation is off: the token can do everything ${user.user} can (it ${ability})`,
+      evidence: ability,
+    },
+  ];
+}
+
+function neverExpiresFindings(active: ActiveToken): readonly AccessFinding[] {
+  const { user, token, level, privileges, ability, onlyReads, isService } = active;
+  if (token.expires !== 'never' || onlyReads) return [];
+  // Automation needs a token that lasts, and often a few privileges on nodes, but not the one to grant any others.
+  const isRoutine = isService && !privileges.includes('Permissions.Modify');
+  return [
+    {
+      ...aboutToken(user, token),
+      severity: level === 'has admin rights' && !isRoutine ? 'warning' : 'info',
+      code: 'token-never-expires',
+      what: `never expires, and ${ability}`,
+      evidence: ability,
+    },
+  ];
 }
 
 /** A token is reported this long before it stops working. */
@@ -180,42 +239,45 @@ function userDeletion({ user, realm }: AccessUser): Change | undefined {
 
 function userFindings(facts: AccessFacts, resolution: Resolution): readonly AccessFinding[] {
   const isRootAlone = humanAdministrators(facts, resolution).every(({ user }) => user === ROOT);
-  return (facts.users ?? []).flatMap((user): AccessFinding[] => {
-    const findings: AccessFinding[] = [];
+  return (facts.users ?? []).flatMap((user): readonly AccessFinding[] => {
     const blocked = blockedText(user, facts.now);
-    const level = highestLevel(facts, resolution, user);
-    // Disabling root@pam is a way to harden the cluster, and its rights can't be taken away.
-    if (blocked !== undefined && user.user === ROOT) return [];
-    if (blocked !== undefined && level === undefined && user.tokens.length === 0)
-      findings.push({
-        severity: 'info',
-        code: 'unused-user',
-        happened: `${user.enabled ? 'Expired' : 'Disabled'} user without permissions`,
-        subject: user.user,
-        what: `${blocked}, and has no permissions`,
-        evidence: blocked,
-        change: userDeletion(user),
-      });
-    else if (blocked !== undefined) {
-      const still = [
-        ...(user.groups.length > 0 ? [`membership in ${groupsText(user)}`] : []),
-        ...facts.acl.filter((row) => row.type !== 'group' && row.ugid === user.user).map((row) => `${row.role} on ${row.path}`),
-        ...(user.tokens.length > 0
-          ? [`${user.tokens.length === 1 ? 'token' : 'tokens'} ${user.tokens.map((t) => t.id).join(', ')}`]
-          : []),
-      ].join(' and ');
-      findings.push({
-        severity: 'info',
-        code: user.enabled ? 'expired-with-rights' : 'disabled-with-rights',
-        subject: user.user,
-        what: `${blocked}, but still has ${still}`,
-        evidence: user.enabled ? `${blocked}, but still has ${still}` : `still has ${still}`,
-        change: userDeletion(user),
-      });
-    }
-    if (blocked === undefined) findings.push(...factorFindings(facts, resolution, user, isRootAlone));
-    return findings;
+    if (blocked === undefined) return factorFindings(facts, resolution, user, isRootAlone);
+    // Disabling root@pam is a way to harden the cluster, and its privileges can't be taken away.
+    if (user.user === ROOT) return [];
+    const hasNothing = highestLevel(facts, resolution, user) === undefined && user.tokens.length === 0;
+    return [hasNothing ? unusedUserFinding(user, blocked) : leftoverAccessFinding(facts, user, blocked)];
   });
+}
+
+/** @param blocked why the user can't log in, such as `disabled` */
+function unusedUserFinding(user: AccessUser, blocked: string): AccessFinding {
+  return {
+    severity: 'info',
+    code: 'unused-user',
+    happened: `${user.enabled ? 'Expired' : 'Disabled'} user without permissions`,
+    subject: user.user,
+    what: `${blocked}, and has no permissions`,
+    evidence: blocked,
+    change: userDeletion(user),
+  };
+}
+
+/** Reports the groups, permissions and tokens that a disabled or expired user still has. */
+function leftoverAccessFinding({ acl }: AccessFacts, user: AccessUser, blocked: string): AccessFinding {
+  const tokenWord = user.tokens.length === 1 ? 'token' : 'tokens';
+  const leftovers = [
+    ...(user.groups.length > 0 ? [`membership in ${groupsText(user)}`] : []),
+    ...acl.filter((row) => row.type !== 'group' && row.ugid === user.user).map((row) => `${row.role} on ${row.path}`),
+    ...(user.tokens.length > 0 ? [`${tokenWord} ${user.tokens.map(({ id }) => id).join(', ')}`] : []),
+  ].join(' and ');
+  return {
+    severity: 'info',
+    code: user.enabled ? 'expired-with-rights' : 'disabled-with-rights',
+    subject: user.user,
+    what: `${blocked}, but still has ${leftovers}`,
+    evidence: user.enabled ? `${blocked}, but still has ${leftovers}` : `still has ${leftovers}`,
+    change: userDeletion(user),
+  };
 }
 
 /** Formats a user's groups: `group admins` or `groups admins, operators`. */

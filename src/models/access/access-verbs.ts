@@ -52,9 +52,10 @@ const RELEVANT_BY_PATH: readonly (readonly [start: string, kinds: readonly strin
 /** Whether a privilege matters for the object at an ACL path. Permissions.Modify matters everywhere. */
 export function isRelevant(privilege: string, path: string): boolean {
   if (privilege === 'Permissions.Modify') return true;
-  const kinds =
-    RELEVANT_BY_PATH.find(([start]) => path === start || path.startsWith(`${start}/`))?.[1] ?? RELEVANT_BY_PATH.at(-1)?.[1] ?? [];
-  return kinds.some((kind) => privilege.startsWith(kind));
+  const row = RELEVANT_BY_PATH.find(([start]) => path === start || path.startsWith(`${start}/`));
+  // An unlisted path is treated like `/`, the last row.
+  const prefixes = (row ?? RELEVANT_BY_PATH.at(-1))?.[1] ?? [];
+  return prefixes.some((prefix) => privilege.startsWith(prefix));
 }
 
 /** Describes privileges as verbs, without duplicates: `view` for all audit privileges, then `configure`, `start and stop`, ... */

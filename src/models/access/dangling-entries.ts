@@ -15,6 +15,9 @@ export interface KnownObjects {
   readonly pools: ReadonlySet<string> | undefined;
 }
 
+/** Separates the user from the name in `user@realm!token`. */
+const LAST_EXCLAMATION_MARK = /!(?=[^!]*$)/;
+
 /**
  * Builds the commands to remove an ACL entry left behind by a deleted user, group or token. `pveum acl delete` rejects such
  * entries, so a workaround is needed. A user is deleted again, which clears their entries. A group or token is temporarily
@@ -30,10 +33,7 @@ function deleteEntry(row: AclRow): Change {
     };
   if (type === 'group')
     return { steps: [`pveum group add ${shellQuoted(ugid)} && pveum group delete ${shellQuoted(ugid)}`], risk };
-  const token = ugid
-    .split(/!(?=[^!]*$)/)
-    .map(shellQuoted)
-    .join(' ');
+  const token = ugid.split(LAST_EXCLAMATION_MARK).map(shellQuoted).join(' ');
   return {
     steps: [`pveum user token add ${token} && pveum acl delete ${aclArguments(row)} && pveum user token delete ${token}`],
     risk,
@@ -52,49 +52,54 @@ export function danglingEntries(facts: AccessFacts, known: KnownObjects): readon
     users === undefined ? undefined : new Set(users.flatMap((user) => [user.user, ...user.tokens.map((token) => token.id)]));
   const groupIds = groups === undefined ? undefined : new Set(groups.map((group) => group.group));
   return facts.acl.flatMap((row): AccessFinding[] => {
-    const gone =
-      row.type === 'group'
-        ? groupIds !== undefined && !groupIds.has(row.ugid)
-        : userAndTokenIds !== undefined && !userAndTokenIds.has(row.ugid);
-    const entry = `${row.role} on ${row.path}`;
-    if (gone) {
-      const why = `entry for a ${row.type} that does not exist: ${entry}. A new ${row.type} with that name would get these permissions`;
-      return [
-        {
-          // It does nothing until somebody gets that name, and then the harm depends on the role.
-          severity: levelOf(roles.get(row.role) ?? []) === 'has admin rights' ? 'warning' : 'info',
-          code: 'dangling-entry',
-          subject: row.ugid,
-          fault: entry,
-          what: why,
-          happened: `Permission for a ${row.type} that doesn't exist`,
-          evidence: entry,
-          change: deleteEntry(row),
-        },
-      ];
-    }
-    if (!roles.has(row.role))
-      return [
-        {
-          severity: 'info',
-          code: 'dangling-entry',
-          subject: row.ugid,
-          fault: entry,
-          happened: "Permission with a role that doesn't exist",
-          what: `entry with a role that does not exist: ${entry}`,
-          evidence: `${entry}, a role that does not exist`,
-        },
-      ];
-    if (isObjectMissing(row.path, known)) {
-      const why = `entry for an object that does not exist: ${entry}. It would apply to a new object with that name`;
-      const change: Change = {
-        steps: [`pveum acl delete ${aclArguments(row)}`],
-        risk: 'This deletes the permission; keep it if the object is about to be created or restored',
-      };
-      return [{ severity: 'info', code: 'dangling-path', subject: row.ugid, what: why, evidence: entry, change }];
-    }
-    return [];
+    // Undefined if the list couldn't be read.
+    const existingIds = row.type === 'group' ? groupIds : userAndTokenIds;
+    if (existingIds !== undefined && !existingIds.has(row.ugid)) return [missingPrincipalFinding(row, roles.get(row.role) ?? [])];
+    if (!roles.has(row.role)) return [missingRoleFinding(row)];
+    return isObjectMissing(row.path, known) ? [missingObjectFinding(row)] : [];
   });
+}
+
+function entryText({ role, path }: AclRow): string {
+  return `${role} on ${path}`;
+}
+
+function missingPrincipalFinding(row: AclRow, privileges: Iterable<string>): AccessFinding {
+  const entry = entryText(row);
+  return {
+    // The entry does nothing until somebody gets that name, and then the harm depends on the role.
+    severity: levelOf(privileges) === 'has admin rights' ? 'warning' : 'info',
+    code: 'dangling-entry',
+    subject: row.ugid,
+    fault: entry,
+    what: `entry for a ${row.type} that does not exist: ${entry}. A new ${row.type} with that name would get these permissions`,
+    happened: `Permission for a ${row.type} that doesn't exist`,
+    evidence: entry,
+    change: deleteEntry(row),
+  };
+}
+
+function missingRoleFinding(row: AclRow): AccessFinding {
+  const entry = entryText(row);
+  return {
+    severity: 'info',
+    code: 'dangling-entry',
+    subject: row.ugid,
+    fault: entry,
+    happened: "Permission with a role that doesn't exist",
+    what: `entry with a role that does not exist: ${entry}`,
+    evidence: `${entry}, a role that does not exist`,
+  };
+}
+
+function missingObjectFinding(row: AclRow): AccessFinding {
+  const entry = entryText(row);
+  const what = `entry for an object that does not exist: ${entry}. It would apply to a new object with that name`;
+  const change: Change = {
+    steps: [`pveum acl delete ${aclArguments(row)}`],
+    risk: 'This deletes the permission; keep it if the object is about to be created or restored',
+  };
+  return { severity: 'info', code: 'dangling-path', subject: row.ugid, what, evidence: entry, change };
 }
 
 function isObjectMissing(path: string, known: KnownObjects): boolean {
@@ -102,6 +107,8 @@ function isObjectMissing(path: string, known: KnownObjects): boolean {
   const name = nameParts.join('/');
   if (name === '') return false;
   if (kind === 'vms') return known.vmids !== undefined && /^\d+$/.test(name) && !known.vmids.has(Number(name));
-  const set = kind === 'storage' ? known.storages : kind === 'nodes' ? known.nodes : kind === 'pool' ? known.pools : undefined;
-  return set !== undefined && !set.has(name);
+  const isMissingFrom = (names: ReadonlySet<string> | undefined): boolean => names !== undefined && !names.has(name);
+  if (kind === 'storage') return isMissingFrom(known.storages);
+  if (kind === 'nodes') return isMissingFrom(known.nodes);
+  return kind === 'pool' && isMissingFrom(known.pools);
 }

@@ -78,6 +78,9 @@ function principalsOf(user: AccessUser, now: number): readonly Principal[] {
   ];
 }
 
+/** Sorts after every `LEVEL_RANK`. */
+const LOCKED_OUT_RANK = 9;
+
 /**
  * Lists the users and tokens with privileges on a path, most privileged first, followed by those locked out by NoAccess. If
  * `privilege` is given, lists only those who hold it.
@@ -85,7 +88,7 @@ function principalsOf(user: AccessUser, now: number): readonly Principal[] {
 export function holdersOf(facts: AccessFacts, path: string, privilege?: string): readonly Holder[] {
   const resolution = resolutionOf(facts);
   const everybody = (facts.users ?? []).flatMap((user) => principalsOf(user, facts.now));
-  const rank = (holder: Holder): number => (holder.level === 'locked out' ? 9 : LEVEL_RANK[holder.level]);
+  const rank = (holder: Holder): number => (holder.level === 'locked out' ? LOCKED_OUT_RANK : LEVEL_RANK[holder.level]);
   return everybody
     .flatMap((principal) => holderAt(resolution, principal, path, privilege) ?? [])
     .sort((a, b) => rank(a) - rank(b) || b.privileges.length - a.privileges.length || byText(a.principal, b.principal));
@@ -131,6 +134,10 @@ function holderAt(resolution: Resolution, principal: Principal, path: string, pr
 
 /** Maximum number of missing privileges to list as `everything except: ...`. */
 const MAX_EXCEPTIONS = 2;
+/** That wording is used only for a holder of at least this many privileges. */
+const MIN_HELD_FOR_EXCEPTIONS = 7;
+/** A family with fewer privileges than this is listed action by action. */
+const MIN_FAMILY_PRIVILEGES = 3;
 
 function describeAbilities(held: readonly string[], possible: readonly string[]): readonly string[] {
   const missing = possible.filter((name) => !held.includes(name));
@@ -139,11 +146,11 @@ function describeAbilities(held: readonly string[], possible: readonly string[])
   // action.
   const wholeFamilies = PRIVILEGE_FAMILIES.filter(({ kind }) => {
     const countInFamily = (list: readonly string[]) => list.filter((name) => name.startsWith(kind)).length;
-    return countInFamily(held) === countInFamily(possible) && countInFamily(held) > MAX_EXCEPTIONS;
+    return countInFamily(held) === countInFamily(possible) && countInFamily(held) >= MIN_FAMILY_PRIVILEGES;
   });
   const remaining = held.filter((name) => !wholeFamilies.some(({ kind }) => name.startsWith(kind)));
   const words = [...wholeFamilies.map(({ what }) => `fully manage ${what}`), ...verbsOf(remaining)];
-  const lacksOnlyFew = missing.length <= MAX_EXCEPTIONS && held.length > MAX_EXCEPTIONS * 3;
+  const lacksOnlyFew = missing.length <= MAX_EXCEPTIONS && held.length >= MIN_HELD_FOR_EXCEPTIONS;
   return lacksOnlyFew && words.length > 1 ? [`everything except: ${verbsOf(missing).join(', ')}`] : words;
 }
 
@@ -157,8 +164,9 @@ function describeGrantSource(principal: string, grants: readonly RoleGrant[]): s
   if (principal === ROOT) return 'root@pam can do everything';
   const words = grants.map((grant) => {
     const source = grant.group === undefined ? 'permission' : `group ${grant.group}`;
-    const only = grant.propagates || grant.pool !== undefined ? '' : ', this path only';
-    return `${source} on ${grant.from}${only}${grant.pool === undefined || grant.from === `/pool/${grant.pool}` ? '' : `, via pool ${grant.pool}`}`;
+    const pathOnly = grant.propagates || grant.pool !== undefined ? '' : ', this path only';
+    const viaPool = grant.pool === undefined || grant.from === `/pool/${grant.pool}` ? '' : `, via pool ${grant.pool}`;
+    return `${source} on ${grant.from}${pathOnly}${viaPool}`;
   });
   return [...new Set(words)].join('; ');
 }

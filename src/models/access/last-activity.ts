@@ -14,12 +14,16 @@ export interface Activity {
   readonly since: number | undefined;
 }
 
+/** Matches the `!name` in `user@realm!name`. */
+const TOKEN_SUFFIX = /![^!]*$/;
+
 export async function readActivity(call: Call, inventory: Inventory): Promise<Reading<Activity>> {
   const { data, ...gaps } = await readTasks(call, inventory, { perNode: TASKS_PER_NODE });
   const newest = new Map<string, Task>();
   for (const task of data.tasks) {
     if (task.user === undefined) continue;
-    for (const who of [task.user, task.user.replace(/![^!]*$/, '')]) if (!newest.has(who)) newest.set(who, task);
+    const owner = task.user.replace(TOKEN_SUFFIX, '');
+    for (const id of [task.user, owner]) if (!newest.has(id)) newest.set(id, task);
   }
   return withGaps({ newest, since: data.tasks.at(-1)?.start }, gaps);
 }

@@ -61,21 +61,10 @@ export function createResolution(input: ResolutionInput): Resolution {
     let current: readonly RoleGrant[] = [];
     const groups = principal.includes('!') ? [] : (input.groupsOf.get(principal) ?? []);
     for (const level of levelsOf(path)) {
-      const here = entries.get(level);
-      if (here === undefined) continue;
-      const isRequestedPath = level === path;
-      const direct = grantsOf(
-        here.filter((row) => row.type !== 'group' && row.ugid === principal),
-        isRequestedPath,
-      );
-      const found =
-        direct.length > 0
-          ? direct
-          : grantsOf(
-              here.filter((row) => row.type === 'group' && groups.includes(row.ugid)),
-              isRequestedPath,
-            );
-      if (found.length > 0) current = found;
+      const rows = entries.get(level);
+      if (rows === undefined) continue;
+      const grants = grantsAtLevel(rows, principal, groups, level === path);
+      if (grants.length > 0) current = grants;
     }
     const noAccess = current.filter((grant) => grant.role === NO_ACCESS);
     return noAccess.length > 0 ? noAccess : current;
@@ -125,14 +114,26 @@ export function levelsOf(path: string): readonly string[] {
 /** Normalises an ACL path; undefined if it is invalid. */
 export function normalAclPath(text: string): string | undefined {
   if (!/^\/[A-Za-z0-9._/-]*$/.test(text)) return undefined;
-  return `/${text
-    .split('/')
-    .filter((part) => part !== '')
-    .join('/')}`;
+  const parts = text.split('/').filter((part) => part !== '');
+  return `/${parts.join('/')}`;
 }
 
 function indexEntries(acl: readonly AclRow[]): ReadonlyMap<string, readonly AclRow[]> {
   return groupBy(acl, (row) => normalAclPath(row.path) ?? row.path);
+}
+
+/** Returns what one level's entries grant to the principal itself or, failing that, to its groups. */
+function grantsAtLevel(
+  rows: readonly AclRow[],
+  principal: string,
+  groups: readonly string[],
+  isRequestedPath: boolean,
+): readonly RoleGrant[] {
+  const directRows = rows.filter((row) => row.type !== 'group' && row.ugid === principal);
+  const directGrants = grantsOf(directRows, isRequestedPath);
+  if (directGrants.length > 0) return directGrants;
+  const groupRows = rows.filter((row) => row.type === 'group' && groups.includes(row.ugid));
+  return grantsOf(groupRows, isRequestedPath);
 }
 
 /** Returns the distinct roles granted by one level's entries. Entries above the requested path count only if they propagate. */

@@ -13,6 +13,9 @@ import { normalAclPath } from './permission-resolution.ts';
 /** Maximum number of pools to read when working out which pools contain a storage or VNet. */
 const MAX_POOLS = 20;
 
+/** Matches `100`, `vm:100` or `qemu/100`. */
+const GUEST_ID = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i;
+
 /** Resolves a vmid, an exact name or a path to an ACL path. */
 export async function objectPath(call: Call, on: string, inventory: Inventory): Promise<string> {
   const given = on.trim();
@@ -21,7 +24,7 @@ export async function objectPath(call: Call, on: string, inventory: Inventory): 
     if (path === undefined) throw new ApiError('bad-argument', `on: ${JSON.stringify(given.slice(0, 60))} is not an ACL path.`);
     return path;
   }
-  const vmid = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i.exec(given)?.[1];
+  const vmid = GUEST_ID.exec(given)?.[1];
   if (vmid !== undefined) return `/vms/${vmid}`;
   const disabled = await readDisabledStorages(call);
   const storages = new Set([...inventory.storages.map((entry) => entry.storage), ...disabled.data]);
@@ -100,11 +103,14 @@ export async function poolsOf(call: Call, path: string, inventory: Inventory): P
   };
 }
 
+/** Captures `zone/vnet`, and the VLAN tag with its slash if there is one. */
+const VNET_PATH = /^\/sdn\/zones\/([^/]+\/[^/]+)(\/\d+)?$/;
+
 /** Returns undefined if `path` is neither a storage nor a VNet. */
 function membershipTest(path: string): ((pool: PoolMembers) => boolean) | undefined {
   const storage = /^\/storage\/([^/]+)$/.exec(path)?.[1];
   if (storage !== undefined) return (pool) => pool.storages.includes(storage);
-  const [, vnet, tag = ''] = /^\/sdn\/zones\/([^/]+\/[^/]+)(\/\d+)?$/.exec(path) ?? [];
+  const [, vnet, tag = ''] = VNET_PATH.exec(path) ?? [];
   if (vnet === undefined) return undefined;
   return (pool) => pool.networks.includes(`vnet/${vnet}${tag}`) || pool.networks.includes(`vnet/${vnet}/*`);
 }

@@ -10,22 +10,27 @@ import { LIMIT_MS } from '../../util/time/limits.ts';
  * the release doesn't show, so one storage is asked. Where it will probably be listed, that is only `local`, which wakes no disk.
  */
 export async function readIsListRefused(call: Call): Promise<Reading<boolean | undefined>> {
-  const isLikely = mayRefuseDryRun(await call.release());
-  const read = attemptReading(async () => {
-    const inventory = await readInventory(call);
-    const storages = queryableStorages(inventory).filter(({ content }) => content.includes('backup'));
-    const local = storages.filter(({ storage }) => storage === 'local');
-    for (const { node, storage, plugin } of isLikely ? [...local, ...storages] : local) {
-      if (await call.rights.has('Datastore.Allocate', `/storage/${storage}`)) continue;
-      const hasSpace = await call.rights.has('Datastore.AllocateSpace', `/storage/${storage}`);
-      if (hasSpace && (await call.rights.has('VM.Backup', '/vms'))) continue;
-      const listed = await listedGuests(call, storage, inventory.guests);
-      const guest = inventory.guests.find(({ vmid }) => !listed.has(vmid));
-      if (guest === undefined && listed.size > 0) continue;
-      const list = await readStorageBackups(call, { node, storage, plugin, vmid: guest?.vmid });
-      return list.problems.length > 0 ? { ...list, data: list.isRefused } : complete(list.isRefused === true);
-    }
-    return complete(false);
-  });
-  return attemptPart(withTimeoutUnlessReport(call, LIMIT_MS.optionalPart), 'a list of backups', read);
+  const isRefusalLikely = mayRefuseDryRun(await call.release());
+  const probe = attemptReading(() => tryOneList(call, isRefusalLikely));
+  return attemptPart(withTimeoutUnlessReport(call, LIMIT_MS.optionalPart), 'a list of backups', probe);
+}
+
+async function tryOneList(call: Call, isRefusalLikely: boolean): Promise<Reading<boolean | undefined>> {
+  const inventory = await readInventory(call);
+  const storages = queryableStorages(inventory).filter(({ content }) => content.includes('backup'));
+  const local = storages.filter(({ storage }) => storage === 'local');
+  const candidates = isRefusalLikely ? [...local, ...storages] : local;
+  for (const { node, storage, plugin } of candidates) {
+    // Skip a storage whose backups the token has the privileges to list: it can't show the refusal.
+    if (await call.rights.has('Datastore.Allocate', `/storage/${storage}`)) continue;
+    const canAllocateSpace = await call.rights.has('Datastore.AllocateSpace', `/storage/${storage}`);
+    if (canAllocateSpace && (await call.rights.has('VM.Backup', '/vms'))) continue;
+    // Likewise, ask about a guest for which the token lacks them.
+    const listableVmids = await listedGuests(call, storage, inventory.guests);
+    const guest = inventory.guests.find(({ vmid }) => !listableVmids.has(vmid));
+    if (guest === undefined && listableVmids.size > 0) continue;
+    const list = await readStorageBackups(call, { node, storage, plugin, vmid: guest?.vmid });
+    return list.problems.length > 0 ? { ...list, data: list.isRefused } : complete(list.isRefused === true);
+  }
+  return complete(false);
 }

@@ -120,19 +120,20 @@ export function parseOwner(data: unknown, tokenName: string): OwnerFacts {
   const row = rawOf(data);
   const tokens = rawOf(row['tokens']);
   const token = Object.hasOwn(tokens, tokenName) ? rawOf(tokens[tokenName]) : undefined;
-  const comment = token === undefined ? undefined : textOf(token['comment']);
   return {
     enabled: boolOf(row['enable']),
     expires: expiryOf(row['expire']),
     groups: commaList(row['groups']),
-    token:
-      token === undefined
-        ? undefined
-        : {
-            privsep: boolOf(token['privsep']),
-            expires: expiryOf(token['expire']),
-            comment: comment === undefined ? undefined : cleanText(comment),
-          },
+    token: token === undefined ? undefined : parseToken(token),
+  };
+}
+
+function parseToken(token: ReturnType<typeof rawOf>): OwnerFacts['token'] {
+  const comment = textOf(token['comment']);
+  return {
+    privsep: boolOf(token['privsep']),
+    expires: expiryOf(token['expire']),
+    comment: comment === undefined ? undefined : cleanText(comment),
   };
 }
 

@@ -55,23 +55,18 @@ const MAX_LISTED_PATHS = 4;
 
 /** Builds the grants for all missing privileges, starting with those that PVEAuditor covers (`core`). */
 export function grantsFor(areas: readonly AreaAccess[], facts: TokenFacts): readonly Grant[] {
-  const lacking = areas.filter((a) => a.lacks.some((r) => r.held !== 'except'));
-  const core = lacking.map((a) =>
-    buildGrant(
-      [a.area],
-      a.lacks.filter((r) => r.held !== 'except'),
-      'core',
-      facts,
-    ),
-  );
+  // A further role doesn't help where a deeper ACL entry takes the privilege away. `revokedBelow` handles those.
+  const isGrantable = ({ held }: ReadAccess): boolean => held !== 'except';
+  const lacking = areas.filter(({ lacks }) => lacks.some(isGrantable));
+  const core = lacking.map(({ area, lacks }) => buildGrant([area], lacks.filter(isGrantable), 'core', facts));
   const everything = lacking.length >= MIN_AREAS_FOR_CATCH_ALL ? [everythingGrant(lacking, facts)] : [];
   const optional = (['optional', 'discouraged'] as const).flatMap((kind) =>
-    areas.flatMap((a) => {
-      const reads = a.couldSee.filter((r) => r.read.kind === kind && r.held !== 'except');
-      return reads.length === 0 ? [] : [buildGrant([a.area], reads, kind, facts)];
+    areas.flatMap(({ area, couldSee }) => {
+      const reads = couldSee.filter((access) => access.read.kind === kind && isGrantable(access));
+      return reads.length === 0 ? [] : [buildGrant([area], reads, kind, facts)];
     }),
   );
-  return mergeGrants([...everything, ...core, ...areas.flatMap((a) => revokedBelow(a, facts)), ...optional]);
+  return mergeGrants([...everything, ...core, ...areas.flatMap((area) => revokedBelow(area, facts)), ...optional]);
 }
 
 /** The commands that let a new, privilege-separated token read the system log. For a token that exists, `grantsFor` knows better. */
@@ -121,39 +116,53 @@ function everythingGrant(lacking: readonly AreaAccess[], facts: TokenFacts): Gra
 }
 
 function buildGrant(areas: readonly string[], reads: readonly ReadAccess[], kind: Grant['kind'], facts: TokenFacts): Grant {
-  const needs = [...new Set(reads.map((r) => `${r.read.any[0]} on ${r.read.on}`))];
-  const opens = [...new Set(reads.map((r) => r.read.opens))];
-  // A grant on a path also covers its descendants, so only the topmost paths need a command.
-  const paths = [...new Set(reads.map((r) => r.read.on))];
-  const top = paths.filter((path) => !paths.some((above) => isBelow(path, above)));
-  const at = top.map((path) => ({
-    path,
-    privileges: reads.filter((r) => r.read.on === path || isBelow(r.read.on, path)).map((r) => r.read.any[0]),
-  }));
+  const needs = [...new Set(reads.map(({ read }) => `${read.any[0]} on ${read.on}`))];
+  const opens = [...new Set(reads.map(({ read }) => read.opens))];
+  const places = topmostPlaces(reads);
   const overridden = reads.flatMap(({ read }) => overrideNotes(read, facts));
   if (kind === 'core') {
-    const { lines, notes } = aclLines(AUDITOR, at, facts);
+    const { lines, notes } = aclLines(AUDITOR, places, facts);
     return { everything: false, areas, opens, needs, kind, lines, notes: [...notes, ...overridden] };
   }
-  const privileges = new Set<string>(reads.map((r) => r.read.any[0]));
-  const wanted = ROLES.find((r) => [...privileges].every((p) => r.privileges.includes(p)));
-  if (wanted === undefined) throw new Error(`no role is known for ${[...privileges].join(', ')}`);
-  const existing = [...facts.roles].find(
-    ([, held]) => held.size === wanted.privileges.length && wanted.privileges.every((p) => held.has(p)),
-  );
-  const role = existing?.[0] ?? wanted.role;
-  const acl = aclLines(role, at, facts);
-  const make = existing === undefined ? [`pveum role add ${role} --privs '${wanted.privileges.join(' ')}'`] : [];
+  const customRole = findCustomRole(reads);
+  const existingRole = findRoleWithExactly(customRole.privileges, facts);
+  const role = existingRole ?? customRole.role;
+  const acl = aclLines(role, places, facts);
+  const creation = existingRole === undefined ? [`pveum role add ${role} --privs '${customRole.privileges.join(' ')}'`] : [];
   return {
     everything: false,
     areas,
     opens,
     needs,
     kind,
-    risk: wanted.privileges.some(allowsChanges) ? `Someone who steals the token could then ${wanted.allows}.` : undefined,
-    lines: [...make, ...acl.lines],
+    risk: customRole.privileges.some(allowsChanges) ? `Someone who steals the token could then ${customRole.allows}.` : undefined,
+    lines: [...creation, ...acl.lines],
     notes: [...acl.notes, ...overridden],
   };
+}
+
+/** Returns the paths that need a command. A grant on a path also covers its descendants, so only the topmost do. */
+function topmostPlaces(reads: readonly ReadAccess[]): readonly PathPrivileges[] {
+  const paths = [...new Set(reads.map(({ read }) => read.on))];
+  const topmost = paths.filter((path) => !paths.some((above) => isBelow(path, above)));
+  return topmost.map((path) => ({
+    path,
+    privileges: reads.filter(({ read }) => read.on === path || isBelow(read.on, path)).map(({ read }) => read.any[0]),
+  }));
+}
+
+function findCustomRole(reads: readonly ReadAccess[]): (typeof ROLES)[number] {
+  const needed = [...new Set(reads.map(({ read }) => read.any[0]))];
+  const role = ROLES.find(({ privileges }) => needed.every((privilege) => privileges.includes(privilege)));
+  if (role === undefined) throw new Error(`no role is known for ${needed.join(', ')}`);
+  return role;
+}
+
+/** Returns the name of a role on the cluster that has these privileges and no others. */
+function findRoleWithExactly(privileges: readonly string[], { roles }: TokenFacts): string | undefined {
+  return [...roles].find(
+    ([, held]) => held.size === privileges.length && privileges.every((privilege) => held.has(privilege)),
+  )?.[0];
 }
 
 /** Warns that a role on `/vms` doesn't apply to guests that have their own ACL entries. */
@@ -182,7 +191,8 @@ function aclLines(
   facts: TokenFacts,
 ): { lines: readonly string[]; notes: readonly string[] } {
   const [user = ''] = facts.identity.split('!');
-  const privsep = facts.owner?.token?.privsep;
+  // If the setting is unknown, assume that the token is privilege-separated.
+  const isSeparated = facts.owner?.token?.privsep ?? true;
   const lines: string[] = [];
   const notes = new Set<string>();
   const add = (principal: Principal, path: string): void => {
@@ -190,12 +200,12 @@ function aclLines(
     lines.push(`pveum acl modify ${path} --${principal.type}s ${shellQuoted(principal.id)} --roles ${roles.join(',')}`);
   };
   for (const { path, privileges } of places) {
-    if (privsep !== false) add({ type: 'token', id: facts.identity, groups: [] }, path);
+    if (isSeparated) add({ type: 'token', id: facts.identity, groups: [] }, path);
     const wanted = privileges.length > 0 ? privileges : [...(facts.roles.get(role) ?? [])];
     const held = facts.ownerPermissions;
     const ownerHasIt = held !== undefined && wanted.length > 0 && wanted.every((p) => holds(held, p, path));
-    if (privsep === false || !ownerHasIt) add({ type: 'user', id: user, groups: facts.owner?.groups ?? [] }, path);
-    if (privsep !== false && !ownerHasIt) {
+    if (!isSeparated || !ownerHasIt) add({ type: 'user', id: user, groups: facts.owner?.groups ?? [] }, path);
+    if (isSeparated && !ownerHasIt) {
       notes.add(
         facts.ownerPermissions === undefined
           ? `A privilege-separated token never has more privileges than its user. This token can't read the user's permissions, so run the --users command above as well, unless ${user} already has the role there.`
@@ -235,17 +245,18 @@ function rolesToGrant(
 /** Handles ACL entries on deeper paths that revoke a privilege. These must be removed, since another grant wouldn't help. */
 function revokedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
   return area.lacks
-    .filter((r) => r.held === 'except')
-    .map((r) => {
+    .filter(({ held }) => held === 'except')
+    .map(({ read, paths }) => {
+      const [privilege] = read.any;
+      const grantsPrivilege = ({ role }: AclRow): boolean => facts.roles.get(role)?.has(privilege) === true;
       const rows = (facts.acl ?? []).filter(
-        (row) =>
-          r.paths.includes(row.path) && appliesToToken(row, facts) && facts.roles.get(row.role)?.has(r.read.any[0]) !== true,
+        (row) => paths.includes(row.path) && appliesToToken(row, facts) && !grantsPrivilege(row),
       );
       return {
         everything: false,
         areas: [area.area],
-        opens: r.paths.map((path) => `${r.read.opens} at ${path}`),
-        needs: r.paths.map((path) => `${r.read.any[0]} on ${path}`),
+        opens: paths.map((path) => `${read.opens} at ${path}`),
+        needs: paths.map((path) => `${privilege} on ${path}`),
         kind: 'core' as const,
         lines: rows.map((row) => `pveum acl delete ${aclArguments(row)}`),
         notes: ['These ACL entries hide objects that the token could otherwise see, which may be intentional.'],

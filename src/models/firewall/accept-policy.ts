@@ -67,7 +67,8 @@ function isForAllTraffic({ macro, proto, dport, sport, dest }: FirewallRule): bo
 
 /** Goes by the first port that `accept` names. Without one, the two are taken to overlap. */
 function overlaps(accept: FirewallRule, drop: FirewallRule, names: FirewallNames): boolean {
-  const { proto, dport } = (accept.macro === undefined ? accept : macroPatterns(accept.macro, 4)?.[0]) ?? {};
+  const service = accept.macro === undefined ? accept : macroPatterns(accept.macro, 4)?.[0];
+  const { proto, dport } = service ?? {};
   const port = Number.parseInt(dport ?? '', 10);
   return proto === undefined || Number.isNaN(port) || coversService(drop, { proto: protoName(proto), port }, names);
 }

@@ -158,9 +158,12 @@ function toLevelResult(decision: Evaluation, earlier: readonly Evaluation[]): Le
   const steps = [...earlier.map((evaluation) => evaluation.step), { ...step, decides: true }];
   const result = { level: step.level, outcome, by: decidedBy, steps };
   if (outcome === 'unknown') return { ...result, by: `${decidedBy} has an unknown action` };
-  const opposed = earlier.filter(
-    ({ action = '' }) => outcomeOf(action) === 'unknown' || (outcomeOf(action) === 'accept') !== (outcome === 'accept'),
-  );
+  const isAccepted = outcome === 'accept';
+  const opposed = earlier.filter(({ action = '' }) => {
+    const other = outcomeOf(action);
+    if (other === 'unknown') return true;
+    return isAccepted ? other !== 'accept' : other === 'accept';
+  });
   const exceptions = opposed.flatMap(({ part, step: { rule } }) => (part === undefined ? [] : [`${part.name} (rule ${rule})`]));
   const doubts = opposed.map((evaluation) => evaluation.step).filter((doubt) => doubt.result === 'unknown');
   const except = exceptions.length === 0 ? '' : `, except from ${exceptions.join(', ')}`;

@@ -37,8 +37,9 @@ export function scopesOf(reference: string): { readonly scopes: readonly Scope[]
   return { scopes: [match[1] === 'dc' ? 'dc' : 'guest'], name: (match[2] ?? '').toLowerCase() };
 }
 
-/** Maximum number of IP sets to read per level (datacenter or guest). Also limits the number of security groups. */
+/** How many IP sets are read for the datacenter, and for each guest. */
 const MAX_SETS_PER_LEVEL = 40;
+const MAX_GROUPS = 40;
 
 /** The aliases and IP set names defined for the datacenter or a guest; `undefined` if they can't be read. */
 export interface AliasesAndSets {
@@ -117,9 +118,9 @@ export function parseSetEntries(data: unknown): readonly RawSetEntry[] {
 export async function readGroups(call: Call, names: readonly string[]): Promise<Reading<Groups>> {
   const groups = new Map<string, readonly FirewallRule[] | 'hidden'>();
   const gaps: Gaps[] = [];
-  for (const name of names.slice(MAX_SETS_PER_LEVEL)) groups.set(name, 'hidden');
+  for (const name of names.slice(MAX_GROUPS)) groups.set(name, 'hidden');
   await Promise.all(
-    names.slice(0, MAX_SETS_PER_LEVEL).map(async (group) => {
+    names.slice(0, MAX_GROUPS).map(async (group) => {
       try {
         groups.set(group, parseFirewallRules((await call.get('/cluster/firewall/groups/{group}', { group })).data));
       } catch (thrown) {
@@ -130,7 +131,7 @@ export async function readGroups(call: Call, names: readonly string[]): Promise<
       }
     }),
   );
-  return { data: groups, ...mergeGaps(...gaps, limitGaps(names.length, MAX_SETS_PER_LEVEL, 'security groups')) };
+  return { data: groups, ...mergeGaps(...gaps, limitGaps(names.length, MAX_GROUPS, 'security groups')) };
 }
 
 /** Collects the IP sets that the rules refer to, by scope. An unprefixed name is added to both scopes. */
@@ -138,7 +139,7 @@ export function referredSets(rules: readonly FirewallRule[]): Readonly<Record<Sc
   const byScope: Record<Scope, Set<string>> = { dc: new Set(), guest: new Set() };
   for (const rule of rules) {
     for (const spec of [rule.source, rule.dest]) {
-      if (spec?.startsWith('+') !== true || spec.startsWith('+sdn/')) continue;
+      if (spec === undefined || !spec.startsWith('+') || spec.startsWith('+sdn/')) continue;
       const { scopes, name } = scopesOf(spec.slice(1));
       for (const scope of scopes) byScope[scope].add(name);
     }

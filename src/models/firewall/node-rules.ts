@@ -36,7 +36,8 @@ export function nodeRules(firewall: NodeFirewall, names: FirewallNames, { proto 
 /** On each link, a node accepts corosync from the other nodes' addresses on that link. */
 function corosyncRules({ node, corosync }: NodeFirewall): readonly Readonly<Record<string, string>>[] {
   const isAddress = (text: string): boolean => parseIpRange(text) !== undefined;
-  return [...(corosync.find((member) => member.node === node)?.links ?? [])].flatMap(([link, dest]) => {
+  const links = corosync.find((member) => member.node === node)?.links ?? [];
+  return [...links].flatMap(([link, dest]) => {
     const peers = corosync.flatMap((member) => (member.node === node ? [] : (member.links.get(link) ?? []))).filter(isAddress);
     return peers.length > 0 && isAddress(dest) ? [{ proto: 'udp', dport: COROSYNC_PORTS, source: peers.join(','), dest }] : [];
   });

@@ -38,26 +38,32 @@ export function openingsIn(rules: readonly FirewallRule[], names: FirewallNames)
   const inbound = rules.filter((rule) => rule.enabled && isForDirection(rule, 'in'));
   return inbound.flatMap((rule, index): Opening[] => {
     if (rule.action !== 'ACCEPT') return [];
-    const open = ADMIN_PORTS.filter((service) => matchesEveryone(rule, service, names));
-    const namesPorts = (rule.dport ?? rule.macro) !== undefined;
-    return [...groupBy(open, ({ port }) => (namesPorts ? `port ${port}` : allPortsText(rule)))].flatMap(
-      ([what, services]): Opening[] => {
-        const concerns = (other: FirewallRule): boolean => services.some((service) => coversService(other, service, names));
-        const blocking = inbound.slice(0, index).filter((other) => other.action !== 'ACCEPT' && concerns(other));
-        const isBlocked = (service: Service): boolean =>
-          blocking.some(
-            (other) => other.iface === undefined && other.dest === undefined && matchesEveryone(other, service, names),
-          );
-        if (services.every(isBlocked)) return [];
-        if (blocking.some(({ unknown }) => unknown !== undefined)) return [];
-        const isLimit = (other: FirewallRule): boolean =>
-          other.action === 'ACCEPT' && other.source !== undefined && other !== rule && (other.dport ?? other.macro) !== undefined;
-        const ports = [...new Set(services.map(({ port }) => port))];
-        const undoesLimit = inbound.some((other) => isLimit(other) && concerns(other));
-        return [{ rule, ports, what, hasExceptions: blocking.length > 0, undoesLimit }];
-      },
-    );
+    const openServices = ADMIN_PORTS.filter((service) => matchesEveryone(rule, service, names));
+    const byDescription = groupBy(openServices, ({ port }) => (namesPorts(rule) ? `port ${port}` : allPortsText(rule)));
+    return [...byDescription].flatMap(([what, services]): Opening[] => {
+      const isForServices = (other: FirewallRule): boolean => services.some((service) => coversService(other, service, names));
+      const earlierDrops = inbound.slice(0, index).filter((other) => other.action !== 'ACCEPT' && isForServices(other));
+      if (mayBlockEveryone(earlierDrops, services, names)) return [];
+      const ports = [...new Set(services.map(({ port }) => port))];
+      const undoesLimit = inbound.some((other) => other !== rule && opensPortsToSource(other) && isForServices(other));
+      return [{ rule, ports, what, hasExceptions: earlierDrops.length > 0, undoesLimit }];
+    });
   });
+}
+
+function namesPorts({ dport, macro }: FirewallRule): boolean {
+  return dport !== undefined || macro !== undefined;
+}
+
+function opensPortsToSource(rule: FirewallRule): boolean {
+  return rule.action === 'ACCEPT' && rule.source !== undefined && namesPorts(rule);
+}
+
+/** Whether these rules close all the services to everyone, or have unknown settings that might. */
+function mayBlockEveryone(drops: readonly FirewallRule[], services: readonly Service[], names: FirewallNames): boolean {
+  const isBlocked = (service: Service): boolean =>
+    drops.some((drop) => drop.iface === undefined && drop.dest === undefined && matchesEveryone(drop, service, names));
+  return services.every(isBlocked) || drops.some(({ unknown }) => unknown !== undefined);
 }
 
 /** The inbound rules that are in force, with each group's rules in its place. A group that wasn't read has none. */

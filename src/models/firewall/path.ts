@@ -154,23 +154,29 @@ function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   const implicit = direction === 'in' ? implicitInboundRules(level, facts) : implicitOutboundRules(level, side);
   // The blacklist applies to every interface with firewall=1, even if the guest's firewall is off.
   if (direction === 'in' && side.nicFirewall === true && implicit?.outcome === 'drop') return implicit;
-  const on = options === undefined ? undefined : (boolOf(options['enable']) ?? false);
-  if (on === false) {
-    const off = single(level, 'firewall option', 'unfiltered', "the guest's firewall is off");
-    if (direction === 'out' || implicit === undefined) return off;
-    const by = side.nicFirewall === undefined ? `${implicit.by}, which applies if the interface has firewall=1` : implicit.by;
-    return { ...implicit, outcome: 'unknown', by: `${off.by}; ${by}`, steps: [...implicit.steps, ...off.steps].map(undecided) };
-  }
-  if (on === undefined || options === undefined)
-    return single(level, 'firewall option', 'unknown', "the guest's firewall options can't be read");
+  if (options === undefined) return single(level, 'firewall option', 'unknown', "the guest's firewall options can't be read");
+  if (boolOf(options['enable']) !== true) return disabledGuestLevel(level, side, direction === 'in' ? implicit : undefined);
   if (side.nicFirewall === undefined)
     return single(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
   if (isAllowedDhcp(options, direction, facts.packet))
     return single(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
   if (implicit !== undefined && implicit.outcome !== 'unknown') return implicit;
   if (side.rules === undefined) return single(level, 'rules', 'unknown', "the guest's rules can't be read");
-  const policy = policyOf(options, direction === 'in' ? 'policy_in' : 'policy_out', direction === 'in' ? 'DROP' : 'ACCEPT');
+  const policy = direction === 'in' ? policyOf(options, 'policy_in', 'DROP') : policyOf(options, 'policy_out', 'ACCEPT');
   return afterImplicit(implicit, walk({ level, rules: side.rules, policy, direction, nic: side.nic, names: side.names }, facts));
+}
+
+/** Returns the result for a guest whose firewall is off. It is unknown if the blacklist may still drop the packet. */
+function disabledGuestLevel(level: string, side: GuestSide, blacklist: LevelResult | undefined): LevelResult {
+  const unfiltered = single(level, 'firewall option', 'unfiltered', "the guest's firewall is off");
+  if (blacklist === undefined) return unfiltered;
+  const caveat = side.nicFirewall === undefined ? `${blacklist.by}, which applies if the interface has firewall=1` : blacklist.by;
+  return {
+    ...blacklist,
+    outcome: 'unknown',
+    by: `${unfiltered.by}; ${caveat}`,
+    steps: [...blacklist.steps, ...unfiltered.steps].map(undecided),
+  };
 }
 
 /** Combines the result of the rules with that of an earlier filter which may or may not have dropped the packet. */

@@ -77,12 +77,16 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
   const groups = await readUsedGroups(call, datacenter, rules);
   const allRules = withGroupRules(rules, groups.data);
   const { data: sets, ...setGaps } = await gather({
-    opened: readNamedSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [...referredSets(allRules).dc, 'blacklist']),
-    ofTarget: readGuestSets(call, to, allRules),
-    ofSource: from === undefined ? NOT_ASKED : readGuestSets(call, from, allRules),
+    datacenterSets: readNamedSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [
+      ...referredSets(allRules).dc,
+      'blacklist',
+    ]),
+    targetSets: readGuestSets(call, to, allRules),
+    sourceSets: from === undefined ? NOT_ASKED : readGuestSets(call, from, allRules),
   });
-  const { opened, ofTarget, ofSource } = sets;
-  const needsNetwork = opened.contents.has(MANAGEMENT) && opened.aliases?.has(LOCAL_NETWORK) !== true;
+  const { datacenterSets, targetSets, sourceSets } = sets;
+  // The set `management` includes the node's own network, unless the alias `local_network` replaces that.
+  const needsNetwork = datacenterSets.contents.has(MANAGEMENT) && !datacenterSets.aliases?.has(LOCAL_NETWORK);
   const [toNetwork, fromNetwork] = await Promise.all(
     [target, source].map((guest) =>
       needsNetwork && guest ? attemptReading(() => readLocalNetwork(call, guest.node)) : undefined,
@@ -91,13 +95,13 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
   const data: PathReading = {
     datacenterOn: datacenter.on,
     groups: groups.data,
-    names: namesOf(opened, undefined, toNetwork?.data),
+    names: namesOf(datacenterSets, undefined, toNetwork?.data),
     ...transit,
-    to: { firewall: to, names: namesOf(opened, ofTarget, toNetwork?.data) },
+    to: { firewall: to, names: namesOf(datacenterSets, targetSets, toNetwork?.data) },
     from:
-      from === undefined || ofSource === undefined
+      from === undefined || sourceSets === undefined
         ? undefined
-        : { firewall: from, names: namesOf(opened, ofSource, fromNetwork?.data) },
+        : { firewall: from, names: namesOf(datacenterSets, sourceSets, fromNetwork?.data) },
   };
   const networkGaps = [toNetwork, fromNetwork].map((reading) => reading ?? NO_GAPS);
   return withGaps(data, gaps, transitGaps, groups, setGaps, ...networkGaps);
@@ -120,14 +124,14 @@ export interface NodePathReading extends Omit<PathReading, 'to'> {
 export async function readNodePath(call: Call, node: string, source: Guest | undefined): Promise<Reading<NodePathReading>> {
   const { data: parts, ...gaps } = await gather({
     datacenter: readDatacenter(call),
-    shared: attempt({}, () => readLevelRules(call, { scope: 'cluster' })),
-    own: attempt({ node }, () => readLevelRules(call, { scope: 'node', node })),
+    datacenterRules: attempt({}, () => readLevelRules(call, { scope: 'cluster' })),
+    nodeRules: attempt({ node }, () => readLevelRules(call, { scope: 'node', node })),
     network: attemptReading(() => readNodeNetwork(call, node), { node }),
     localNetwork: attemptReading(() => readLocalNetwork(call, node)),
     corosync: attempt({}, async () => parseCorosyncNodes((await call.get('/cluster/config/nodes', {})).data)),
     from: source === undefined ? NOT_ASKED : readGuestFirewall(call, source),
   });
-  const { datacenter, shared, own, network, localNetwork, corosync, from } = parts;
+  const { datacenter, datacenterRules, nodeRules, network, localNetwork, corosync, from } = parts;
   const ends = from === undefined ? [] : [from];
   // A guest reaches its own node without being forwarded.
   const remote = ends.filter(({ guest }) => guest.node !== node);
@@ -135,32 +139,32 @@ export async function readNodePath(call: Call, node: string, source: Guest | und
     vnets: readVnets(call, ends),
     routing: readRoutingOf(call, datacenter, remote),
   });
-  const levels = [own, shared, ...ends, ...transit.vnets];
+  const levels = [nodeRules, datacenterRules, ...ends, ...transit.vnets];
   const rules = [...levels.flatMap((level) => level?.rules ?? []), ...forwardRulesOf(transit.routing)];
   const groups = await readUsedGroups(call, datacenter, rules);
   const allRules = withGroupRules(rules, groups.data);
   const { data: sets, ...setGaps } = await gather({
-    opened: readNamedSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [
+    datacenterSets: readNamedSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [
       MANAGEMENT,
       'blacklist',
       ...referredSets(allRules).dc,
     ]),
-    ofSource: from === undefined ? NOT_ASKED : readGuestSets(call, from, allRules),
+    sourceSets: from === undefined ? NOT_ASKED : readGuestSets(call, from, allRules),
   });
   const data: NodePathReading = {
     datacenterOn: datacenter.on,
     groups: groups.data,
-    names: namesOf(sets.opened, undefined, localNetwork),
+    names: namesOf(sets.datacenterSets, undefined, localNetwork),
     vnets: transit.vnets,
     routing: { ...transit.routing, routers: transit.routing.routers.filter((router) => router.node !== node) },
     to: {
       node,
       interfaces: network?.interfaces ?? [],
-      own,
-      datacenter: shared,
+      own: nodeRules,
+      datacenter: datacenterRules,
       corosync: corosync ?? [],
     },
-    from: from && { firewall: from, names: namesOf(sets.opened, sets.ofSource, localNetwork) },
+    from: from && { firewall: from, names: namesOf(sets.datacenterSets, sets.sourceSets, localNetwork) },
   };
   return withGaps(data, gaps, transitGaps, groups, setGaps);
 }
@@ -286,11 +290,7 @@ async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<
   );
   if (bridges.size === 0) return { data: [], ...NO_GAPS };
   const [list, coverage] = await Promise.all([
-    attempt(
-      {},
-      async () =>
-        new Set(listOf((await call.get('/cluster/sdn/vnets', {})).data, 'VNets').flatMap((row) => textOf(row['vnet']) ?? [])),
-    ),
+    attempt({}, () => readVnetNames(call)),
     call.rights.canSeeAll({ privilege: 'SDN.Audit', under: '/sdn/zones', what: 'VNets and their firewalls' }),
   ]);
   const firewalls: VnetFirewall[] = [];
@@ -318,6 +318,11 @@ async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<
     firewalls.push({ vnet, node, label, options: options.data, rules: rules.data, nftables });
   }
   return { data: firewalls, ...mergeGaps(...gaps) };
+}
+
+async function readVnetNames(call: Call): Promise<ReadonlySet<string>> {
+  const { data } = await call.get('/cluster/sdn/vnets', {});
+  return new Set(listOf(data, 'VNets').flatMap((row) => textOf(row['vnet']) ?? []));
 }
 
 /** All the firewall settings that affect the packet. */

@@ -46,9 +46,15 @@ export function routersOn(path: Path, { routers, sdn }: Routing): readonly Route
       from && judgeGateway(router, from, packet.dest, packet, sdn),
       to && judgeGateway(router, to, packet.source, packet, sdn),
     ];
-    const routes = isOneNetwork(path) ? 'no' : ((['yes', 'maybe'] as const).find((answer) => answers.includes(answer)) ?? 'no');
-    return routes === 'no' && ![from?.node, to?.node].includes(router.node) ? [] : [{ ...router, routes }];
+    const routes = isOneNetwork(path) ? 'no' : mostCertain(answers);
+    const hostsGuest = router.node === from?.node || router.node === to?.node;
+    return routes === 'no' && !hostsGuest ? [] : [{ ...router, routes }];
   });
+}
+
+function mostCertain(answers: readonly (RouterSide['routes'] | undefined)[]): RouterSide['routes'] {
+  if (answers.includes('yes')) return 'yes';
+  return answers.includes('maybe') ? 'maybe' : 'no';
 }
 
 function isOneNetwork({ packet, from, to }: Path): boolean {
@@ -85,21 +91,37 @@ function judgeGateway(
   if (isRoutedZone && zoneGateways.length === 0) return 'maybe';
 
   const reachable = interfaces.filter(({ name }) => isGuestsNode || leavesNode(name, interfaces));
-  const legs = [...reachable.flatMap(addressesOfInterface), ...zoneGateways];
-  const segment = nic.vlan === undefined ? nic.bridge : `${nic.bridge}.${nic.vlan}`;
-  const beside = legs
-    .filter(({ cidr }) => parseIpRange(cidr)?.family === family)
-    .filter(({ iface, cidr }) => (isGuestsNode && iface === segment) || end.cidrs.some((own) => isWithin(own, [cidr])));
-  if (end.cidrs.length === 0 && beside.some(({ cidr }) => liesIn(peer, [cidr]))) return 'no';
+  const nodeAddresses = [...reachable.flatMap(addressesOfInterface), ...zoneGateways];
+  const verdict = judgeByAddresses(nodeAddresses, { nic, cidrs: end.cidrs, isGuestsNode }, peer, family);
+  if (verdict !== undefined) return verdict;
 
-  const gateway = family === 4 ? nic.gateway : nic.gateway6;
-  // A node's link-local addresses aren't listed.
-  if (gateway !== undefined && !isWithin(gateway, ['fe80::/10']))
-    return legs.some(({ cidr }) => isWithin(cidr, [gateway])) ? 'yes' : 'no';
-  if (isGuestsNode && beside.some(({ role }) => role === 'router')) return 'yes';
-  if (beside.length > 0) return beside.every(({ role }) => role === 'client') ? 'no' : 'maybe';
+  // If the guest's network doesn't leave its node, that node may be the way out.
   const isEnclosed = isListed ? !leavesNode(nic.bridge, interfaces) : isRoutedZone;
   return isGuestsNode && isEnclosed ? 'maybe' : 'no';
+}
+
+/** Compares a node's addresses with a guest's gateway and network. Undefined if they show nothing. */
+function judgeByAddresses(
+  nodeAddresses: readonly NodeAddress[],
+  { nic, cidrs, isGuestsNode }: { readonly nic: GuestNic; readonly cidrs: readonly string[]; readonly isGuestsNode: boolean },
+  peer: readonly IpRange[],
+  family: Packet['family'],
+): RouterSide['routes'] | undefined {
+  const segment = nic.vlan === undefined ? nic.bridge : `${nic.bridge}.${nic.vlan}`;
+  const onGuestNetwork = nodeAddresses
+    .filter(({ cidr }) => parseIpRange(cidr)?.family === family)
+    .filter(({ iface, cidr }) => (isGuestsNode && iface === segment) || cidrs.some((address) => isWithin(address, [cidr])));
+  // The guest's address isn't known, but the node's shows that the peer is on the same network.
+  if (cidrs.length === 0 && onGuestNetwork.some(({ cidr }) => liesIn(peer, [cidr]))) return 'no';
+
+  const gateway = family === 4 ? nic.gateway : nic.gateway6;
+  // A link-local gateway can't be compared, because a node's link-local addresses aren't listed.
+  if (gateway !== undefined && !isWithin(gateway, ['fe80::/10']))
+    return nodeAddresses.some(({ cidr }) => isWithin(cidr, [gateway])) ? 'yes' : 'no';
+
+  if (onGuestNetwork.length === 0) return undefined;
+  if (isGuestsNode && onGuestNetwork.some(({ role }) => role === 'router')) return 'yes';
+  return onGuestNetwork.every(({ role }) => role === 'client') ? 'no' : 'maybe';
 }
 
 function addressesOfInterface(iface: NodeInterface): readonly NodeAddress[] {
