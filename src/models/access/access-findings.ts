@@ -1,3 +1,5 @@
+/** The rules of an access review: finds risky or unused users, tokens, groups and roles. */
+
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import type { Change } from '../../findings/finding.ts';
 import type { AccessData, AccessToken, AccessUser } from '../../pve/access/read-access.ts';
@@ -53,15 +55,15 @@ function relevantPrivileges(resolution: Resolution, id: string, path: string): r
 }
 
 /**
- * Whether the user seems to exist only to own tokens, as the guides of Terraform and of monitoring tools have it. The API doesn't
- * show whether a user has a password, so any sign of a login counts against it.
+ * Whether the user seems to exist only to own tokens, as the guides of Terraform and of monitoring tools recommend. The API
+ * doesn't show whether a user has a password, so any sign of a login counts against it.
  */
 function isServiceUser(facts: AccessFacts, resolution: Resolution, user: AccessUser): boolean {
   if (user.user === ROOT || user.name !== undefined || user.hasEmail === true) return false;
   // The users of any other realm come from a directory or an identity provider, where they have a login.
   if (user.realm !== 'pve' && user.realm !== 'pam') return false;
   if (user.legacyKeys || facts.tfa?.some((entry) => entry.user === user.user && entry.enabled.length > 0)) return false;
-  // Rights that no token has can only be used by logging in.
+  // Privileges that no token has can only be used by logging in.
   const level = highestLevel(facts, resolution, user);
   return user.tokens.some((token) => highestLevel(facts, resolution, user, token) === level);
 }
@@ -182,7 +184,7 @@ function neverExpiresFindings(active: ActiveToken): readonly AccessFinding[] {
 /** A token is reported this long before it stops working. */
 const EXPIRY_NOTICE_SECONDS = 14 * DAY;
 
-/** A token stops working when it expires or when its user does, whichever comes first. */
+/** Reports a token that will soon stop working, because it or its user expires. */
 function expiryFindings(user: AccessUser, token: AccessToken, now: number): readonly AccessFinding[] {
   const end = Math.min(...[token.expires, user.expires].filter((expires) => typeof expires === 'number'));
   if (end - now > EXPIRY_NOTICE_SECONDS) return [];
@@ -219,15 +221,15 @@ function humanAdministrators(facts: AccessFacts, resolution: Resolution): readon
   });
 }
 
-/** False if the users or their second factors can't be read. */
+/** Whether every human administrator has a second factor. False if the users or their second factors can't be read. */
 export function allHaveSecondFactor(facts: AccessFacts): boolean {
   const people = humanAdministrators(facts, resolutionOf(facts));
   return people.length > 0 && people.every((user) => factorOf(facts, user) === 'yes');
 }
 
 /**
- * A directory's sync or an identity provider's next login can recreate a deleted user, enabled. So does Proxmox VE with root@pam,
- * without its second factors.
+ * Returns the command that deletes a user, unless deleting could backfire. A directory's sync or an identity provider's next
+ * login can recreate a deleted user, enabled. So does Proxmox VE with root@pam, without its second factors.
  */
 function userDeletion({ user, realm }: AccessUser): Change | undefined {
   if (user === ROOT || (realm !== 'pve' && realm !== 'pam')) return undefined;
@@ -285,6 +287,7 @@ export function groupsText({ groups }: AccessUser): string {
   return `${groups.length === 1 ? 'group' : 'groups'} ${groups.join(', ')}`;
 }
 
+/** The `code` of the finding about an administrator who has no second factor. */
 export const PASSWORD_ONLY = 'admin-without-second-factor';
 
 function hasOnlyPassword({ code, mayLackPassword }: AccessFinding): boolean {
@@ -296,7 +299,8 @@ export function passwordOnlyAdministrators(findings: readonly AccessFinding[]): 
 }
 
 /**
- * A password alone may be a choice behind a router or a firewall, but not where anyone can try it.
+ * Raises the findings about password-only administrators to warnings if the login faces the internet. A password alone may
+ * be a choice behind a router or a firewall, but not where anyone can try it.
  *
  * @param addresses the public addresses on which the web interface is open to everyone
  */
@@ -326,7 +330,7 @@ function factorFindings(
   const findings: AccessFinding[] = [];
   if (level === 'has admin rights' && factor === 'none')
     findings.push({
-      // Every installation starts out like this, and one with a single owner often stays so.
+      // Every installation starts out with only root@pam and a password, and one with a single owner often stays so.
       severity: isRootAlone || isService ? 'info' : 'warning',
       code: PASSWORD_ONLY,
       subject: user.user,
@@ -353,7 +357,10 @@ function factorFindings(
   return findings;
 }
 
-/** A permission on a group lets somebody manage its members, so the group has a use without permissions of its own. */
+/**
+ * Returns the command that deletes a group, unless somebody has a permission on it. That lets them manage its members, so
+ * the group has a use.
+ */
 function groupDeletion(group: string, { acl }: AccessFacts): Change | undefined {
   if (acl.some(({ path }) => path === `/access/groups/${group}`)) return undefined;
   return { steps: [`pveum group delete ${shellWord(group)}`], risk: 'This deletes the group and its list of members' };
@@ -399,6 +406,7 @@ export function administrators(facts: AccessFacts): readonly string[] {
   const resolution = resolutionOf(facts);
   return (facts.users ?? []).flatMap((user) => {
     if (blockedUser(user, facts.now) !== undefined) return [];
+    // `undefined` stands for the user itself.
     const userAndTokens = [undefined, ...user.tokens.filter((token) => blockedToken(token, facts.now) === undefined)];
     return userAndTokens.flatMap((token) =>
       highestLevel(facts, resolution, user, token) === 'has admin rights' ? [token?.id ?? user.user] : [],

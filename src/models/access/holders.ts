@@ -1,3 +1,5 @@
+/** Lists who can do what on an ACL path, and through which entries. */
+
 import { isoTime } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import type { AccessData, AccessToken, AccessUser } from '../../pve/access/read-access.ts';
@@ -9,6 +11,7 @@ import { createResolution, NO_ACCESS, normalAclPath, type Resolution, ROOT, type
 export interface AccessFacts extends AccessData {
   readonly acl: readonly AclRow[];
   readonly roles: NonNullable<AccessData['roles']>;
+  /** The pools of each object, by its ACL path. */
   readonly poolsOf: ReadonlyMap<string, readonly string[]>;
   /** In seconds since the epoch. */
   readonly now: number;

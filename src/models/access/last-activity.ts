@@ -6,9 +6,12 @@ import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 /** About as many tasks as a node keeps. */
 const TASKS_PER_NODE = 1_000;
 
-/** Tasks are the only trace of a user that an auditor can read: the API records no last login. */
+/**
+ * When users and tokens were last active. Tasks are the only trace of a user that an auditor can read: the API records no
+ * last login.
+ */
 export interface Activity {
-  /** The newest task of each user and token. That of a user can be one of their tokens'. */
+  /** The newest task of each user and token. A token's tasks count for its user too. */
   readonly newest: ReadonlyMap<string, Task>;
   /** The start of the oldest task that was read, in epoch seconds. */
   readonly since: number | undefined;

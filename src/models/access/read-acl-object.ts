@@ -73,6 +73,7 @@ export async function guestCoverageAt(call: Call, path: string, inventory: Inven
 interface PoolMembership {
   readonly poolsOf: ReadonlyMap<string, readonly string[]>;
   readonly gaps: Gaps;
+  /** The pools whose members weren't read. */
   readonly unread: readonly string[];
 }
 

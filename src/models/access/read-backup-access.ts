@@ -6,8 +6,9 @@ import { listedGuests, mayRefuseDryRun, readStorageBackups } from '../../pve/sto
 import { LIMIT_MS } from '../../util/time/limits.ts';
 
 /**
- * Whether the cluster refuses this token its lists of backups. That came with an update of 9.2's storage library, whose version
- * the release doesn't show, so one storage is asked. Where it will probably be listed, that is only `local`, which wakes no disk.
+ * Whether the cluster refuses to list backups for this token. The refusal came with an update of the storage library in
+ * Proxmox VE 9.2, whose version the release doesn't show, so this tries one storage. If a refusal is unlikely, it tries only
+ * `local`, which wakes no disk.
  */
 export async function readIsListRefused(call: Call): Promise<Reading<boolean | undefined>> {
   const isRefusalLikely = mayRefuseDryRun(await call.release());

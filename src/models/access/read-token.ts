@@ -83,7 +83,7 @@ async function readPrivilegeReach(call: Call, read: Read, permissions: ReadonlyM
   return reachFrom(gaps, read, permissions);
 }
 
-/** Uses the result of `rights.over` to work out which paths a privilege covers. */
+/** Uses the result of `rights.canSeeAll` to work out which paths a privilege covers. */
 export function reachFrom(gaps: Gaps, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Reach {
   if (gaps.coverage === 'complete') return { held: 'all', paths: [], why: undefined };
   if (gaps.coverage === 'unknown') return { held: 'unknown', paths: [], why: gaps.why?.join('; ') };

@@ -35,6 +35,7 @@ export interface TokenAccess {
   readonly holdsAny: boolean;
   /** True if the token has any write privilege. */
   readonly canWrite: boolean;
+  /** The commands that would give the token more access. */
   readonly grants: readonly Grant[];
 }
 

@@ -1,3 +1,8 @@
+/**
+ * The table of what this program reads and which privilege each part needs, and the types that describe a token's access to
+ * it.
+ */
+
 import { atLeast, type Release } from '../../api/release.ts';
 import type { Privilege } from '../../pve/api/privileges.ts';
 import type { AclRow, HeldPrivileges } from '../../pve/api/rights.ts';
@@ -169,6 +174,7 @@ export interface TokenFacts {
   /** Returns the paths on which the token has the privileges that `read` requires. */
   readonly reach: (read: Read) => Reach;
   readonly owner: OwnerFacts | undefined;
+  /** True if the cluster refuses to list backups for this token. */
   readonly isBackupListRefused?: boolean | undefined;
   readonly ownerPermissions: ReadonlyMap<string, HeldPrivileges> | undefined;
   readonly acl: readonly AclRow[] | undefined;
@@ -190,6 +196,6 @@ export interface AreaAccess {
   readonly lacks: readonly ReadAccess[];
   /** Data that requires more than PVEAuditor and that the token can't fully read. */
   readonly couldSee: readonly ReadAccess[];
-  /** Set for backups that only their tasks' logs show. */
+  /** Set if the token can't list backups, so that they are known only from the logs of backup tasks. */
   readonly isByLogs?: true;
 }

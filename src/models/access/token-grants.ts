@@ -69,7 +69,10 @@ export function grantsFor(areas: readonly AreaAccess[], facts: TokenFacts): read
   return mergeGrants([...everything, ...core, ...areas.flatMap((area) => revokedBelow(area, facts)), ...optional]);
 }
 
-/** The commands that let a new, privilege-separated token read the system log. For a token that exists, `grantsFor` knows better. */
+/**
+ * Returns the commands that let a new, privilege-separated token read the system log. For an existing token, use
+ * `grantsFor`.
+ */
 export function logGrantLines(tokenId: string): readonly string[] {
   const user = tokenId.slice(0, tokenId.lastIndexOf('!'));
   return [
@@ -178,6 +181,7 @@ function overrideNotes({ on, any: [privilege] }: ReadAccess['read'], { permissio
 
 interface PathPrivileges {
   readonly path: string;
+  /** Empty for all the privileges of the role. */
   readonly privileges: readonly string[];
 }
 

@@ -1,4 +1,7 @@
-/** What the rules make of the inbound policy ACCEPT. */
+/**
+ * Judges a firewall whose inbound policy is ACCEPT: its rules show whether all other traffic is really let in, and on
+ * purpose.
+ */
 
 import type { FirewallRule } from '../../pve/firewall/read-rules.ts';
 import { isPrivateRange, relationToAny } from '../../pve/inventory/ip-ranges.ts';
@@ -19,7 +22,7 @@ export type PolicyUse = 'closed' | 'mistaken' | 'selective' | 'open' | 'unknown'
 
 /**
  * @param rules the inbound rules in their order, with those of groups
- * @param entrances the interfaces that strangers can reach, each with all its names; empty if they are not known
+ * @param entrances the interfaces that can be reached from outside, each with all its names; empty if they are not known
  */
 export function useOfAcceptPolicy(
   rules: readonly FirewallRule[],
@@ -31,6 +34,7 @@ export function useOfAcceptPolicy(
   const isClosed = (entrance: readonly string[]): boolean =>
     coversEveryPort(dropsForEveryone.filter(({ iface }) => iface === undefined || entrance.includes(iface)));
   if (entrances.length === 0 ? isClosed([]) : entrances.every(isClosed)) return 'closed';
+  // An ACCEPT rule is pointless if no later rule would drop its traffic.
   const isPointless = (rule: FirewallRule, index: number): boolean => {
     const laterDrops = rules.slice(index + 1).filter(({ action }) => action !== 'ACCEPT');
     // A rule for all of a source's traffic can exempt it from a block list.
@@ -43,6 +47,7 @@ export function useOfAcceptPolicy(
   return dropsForEveryone.length > 0 ? 'selective' : 'open';
 }
 
+/** Whether a rule drops or rejects traffic whatever its port and destination. */
 export function dropsAnyPort(rule: FirewallRule): boolean {
   return rule.action !== 'ACCEPT' && isForAllTraffic({ ...rule, proto: undefined });
 }
@@ -65,7 +70,10 @@ function isForAllTraffic({ macro, proto, dport, sport, dest }: FirewallRule): bo
   return [macro, proto, dport, sport, dest].every((limit) => limit === undefined);
 }
 
-/** Goes by the first port that `accept` names. Without one, the two are taken to overlap. */
+/**
+ * Whether two rules are for the same service, going by the first port that `accept` names. Without one, they are taken to
+ * overlap.
+ */
 function overlaps(accept: FirewallRule, drop: FirewallRule, names: FirewallNames): boolean {
   const service = accept.macro === undefined ? accept : macroPatterns(accept.macro, 4)?.[0];
   const { proto, dport } = service ?? {};

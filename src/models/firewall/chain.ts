@@ -1,4 +1,4 @@
-/** Walks one list of rules. */
+/** Runs a packet through one chain of firewall rules, such as a guest's inbound rules, and records each step. */
 
 import { type FirewallOptions, type FirewallRule, isForDirection } from '../../pve/firewall/read-rules.ts';
 import { type IpRange, relationOf, relationToAny, type SetEntry } from '../../pve/inventory/ip-ranges.ts';
@@ -36,6 +36,7 @@ export interface LevelResult {
   readonly steps: readonly PathStep[];
 }
 
+/** Builds the result of a level that one setting decides, without any rule. */
 export function single(level: string, what: string, outcome: Outcome, why: string): LevelResult {
   return { level, outcome, by: why, steps: [{ level, rule: undefined, what, result: outcome, why, decides: true }] };
 }
@@ -66,7 +67,7 @@ interface Traffic {
   readonly groups: Groups;
 }
 
-/** A rule in its turn. A security group that can't be entered takes one turn, without an action. */
+/** How one rule matched. A security group that can't be entered gets one evaluation, without an action. */
 interface Evaluation {
   readonly step: PathStep;
   readonly action: string | undefined;
@@ -97,7 +98,7 @@ export function walk(chain: Chain, traffic: Traffic): LevelResult {
   return toLevelResult({ step, action }, earlier);
 }
 
-/** Rules for other traffic directions take no turn. */
+/** Returns nothing for a rule of another direction. */
 function evaluateRule(rule: FirewallRule, position: string, chain: Chain, { packet }: Traffic): readonly Evaluation[] {
   if (!isForDirection(rule, chain.direction)) return [];
   const { result, why, part } = matchRule(rule, packet, chain.names, chain.direction, chain.nic);
@@ -128,7 +129,10 @@ function evaluateGroup(rule: FirewallRule, position: string, chain: Chain, traff
     );
 }
 
-/** A rule for a part of the source may get nothing that earlier rules haven't taken, or all that they have left. */
+/**
+ * Refines a rule that matches a part of the source. It is no match if earlier rules have taken all of that part, and a full
+ * match if it covers all that they have left.
+ */
 function resolvePartialMatch(evaluation: Evaluation, earlier: readonly Evaluation[], { source }: Packet): Evaluation {
   if (evaluation.part === undefined) return evaluation;
   const takenRanges = earlier.flatMap(({ part }) => certainRanges(part?.entries ?? []));
@@ -146,11 +150,15 @@ function resolvePartialMatch(evaluation: Evaluation, earlier: readonly Evaluatio
   return evaluation;
 }
 
-/** An entry with `nomatch` cuts a hole into the others. */
+/** Returns the ranges that a set certainly covers: none if an entry with `nomatch` may cut a hole in the others. */
 function certainRanges(entries: readonly SetEntry[]): readonly IpRange[] {
   return entries.some(({ nomatch }) => nomatch) ? [] : entries.map(({ range }) => range);
 }
 
+/**
+ * Builds the result from the deciding rule. Earlier rules with the opposite effect add exceptions if they matched partly,
+ * and make the outcome unknown if they may have matched.
+ */
 function toLevelResult(decision: Evaluation, earlier: readonly Evaluation[]): LevelResult {
   const { step } = decision;
   const outcome = outcomeOf(decision.action ?? '');

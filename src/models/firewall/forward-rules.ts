@@ -17,7 +17,10 @@ interface Traffic {
   readonly names: FirewallNames;
 }
 
-/** Empty if there are no forward rules, or if they neither apply to the packet nor would stop it. */
+/**
+ * Returns the result of a node's forward chain. Empty if there are no forward rules, or if they neither apply to the packet
+ * nor would stop it.
+ */
 export function forwardLevels(
   { node, own: nodeFirewall, datacenter, routes }: RouterSide,
   traffic: Traffic,
@@ -39,6 +42,7 @@ export function forwardLevels(
   if (ignoresForwardRules || routes === 'no')
     return passes ? [] : [single(level, 'forward rules', 'unfiltered', whyUnused(nodeFirewall))];
   if (routes === 'yes') return [result];
+  // The node may or may not route the packet, so only a pass is certain.
   const by = `if the node routes this packet: ${result.by}`;
   return [passes ? { ...result, by } : { level, outcome: 'unknown', by, steps: result.steps.map(undecided) }];
 }
@@ -49,7 +53,10 @@ function whyUnused(nodeFirewall: LevelRules): string {
   return `${reason}, so forward rules have no effect`;
 }
 
-/** The forward chain skips every rule and group that names an interface. */
+/**
+ * Returns the forward rules, and the groups that have or may have some. The forward chain skips every rule and group that
+ * names an interface.
+ */
 function toForwardChain(listName: string, rules: readonly FirewallRule[], groups: Groups): readonly ChainRule[] {
   return rules.flatMap((rule): ChainRule[] => {
     const placed = { ...rule, place: `${listName}:${rule.pos}` };

@@ -1,3 +1,5 @@
+/** Reads and resolves the names that firewall rules refer to: aliases, IP sets and security groups. */
+
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, listOf, textOf } from '../../api/lenient.ts';
@@ -92,7 +94,7 @@ export async function readDatacenterNames(call: Call, rules: readonly FirewallRu
   const level = { scope: 'cluster' } as const;
   const listed = await readAliasesAndSets(call, level);
   const { sets = new Set<string>() } = listed.data;
-  // The blacklist opens nothing, and can be huge.
+  // Skip the blacklist: it lets nobody in, and can be huge.
   const wanted = [...new Set([MANAGEMENT, ...referredSets(rules).dc, ...sets])].filter(
     (name) => sets.has(name) && name !== 'blacklist',
   );
@@ -159,7 +161,10 @@ export const LOCAL_NETWORK = 'local_network';
 /** The datacenter's IP set that always holds the local network too. */
 export const MANAGEMENT = 'management';
 
-/** Security groups and the datacenter's IP sets don't see a guest's names, even if that guest uses them. */
+/**
+ * Hides a guest's names from a resolver. Security groups and the datacenter's IP sets don't see a guest's names, even if
+ * that guest uses them.
+ */
 export function datacenterOnly(names: FirewallNames): FirewallNames {
   return {
     alias: (scope, name) => (scope === 'dc' ? names.alias(scope, name) : 'missing'),

@@ -17,6 +17,7 @@ export function nodeRules(firewall: NodeFirewall, names: FirewallNames, { proto 
   if (nodeLevel === undefined || datacenter === undefined) return undefined;
   const toChainRules = (listName: string, rules: readonly FirewallRule[]): readonly ChainRule[] =>
     rules.map((rule) => {
+      // A rule can call an interface by one of its alternative names.
       const iface = interfaces.find(({ altNames }) => altNames.includes(rule.iface ?? ''))?.name ?? rule.iface;
       return { ...rule, iface, place: `${listName}:${rule.pos}` };
     });

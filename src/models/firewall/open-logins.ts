@@ -6,7 +6,7 @@ import { type LoadedNames, namesOf, UNREAD_NAMES } from './names.ts';
 import { inboundRules, isManagedByEveryone, ruleForStrangers, WEB_PORT } from './open-ports.ts';
 import { type PublicUplink, publicUplinks } from './reach.ts';
 
-/** What stands between a stranger and the nodes. Parts that weren't read are `undefined`. */
+/** The networks and firewalls between the internet and the nodes. Parts that weren't read are `undefined`. */
 export interface Defences {
   readonly networks: ReadonlyMap<string, NodeNetwork> | undefined;
   readonly clusterFirewall: LevelRules | undefined;
@@ -15,7 +15,10 @@ export interface Defences {
   readonly firewallNames?: LoadedNames | undefined;
 }
 
-/** Returns their public addresses. A firewall that wasn't read is no evidence that it keeps anyone out. */
+/**
+ * Returns a public address of each node whose port is open to everyone. A firewall that wasn't read isn't assumed to keep
+ * anyone out.
+ */
 export function openLogins(defences: Defences, port: number = WEB_PORT): readonly string[] {
   const addresses = [...(defences.networks ?? [])].flatMap(([node, network]) => {
     const openUplink = publicUplinks(network).find((uplink) => isOpenToEveryone(defences, node, uplink, port));

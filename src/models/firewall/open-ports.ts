@@ -16,12 +16,16 @@ const ADMIN_PORTS = [
 ];
 type Service = (typeof ADMIN_PORTS)[number];
 
-/** Addresses from all over the internet. A source that holds them all is everyone, whatever few it leaves out. */
+/**
+ * Addresses from all over the internet. A source that includes them all counts as everyone, even if it leaves out a few
+ * others.
+ */
 const INTERNET_SAMPLES: readonly { readonly family: Family; readonly addresses: readonly string[] }[] = [
   { family: 4, addresses: ['11.0.0.1', '61.0.0.1', '121.0.0.1', '151.0.0.1', '211.0.0.1'] },
   { family: 6, addresses: ['2001:200::1', '2600::1', '2a00::1', '2c00::1'] },
 ];
 
+/** A rule that opens ports for remote access or databases to everyone. */
 export interface Opening {
   readonly rule: FirewallRule;
   readonly ports: readonly number[];
@@ -77,7 +81,7 @@ export function inboundRules(rules: readonly FirewallRule[], groups: readonly Se
     .filter((rule) => isInForce(rule) && isForDirection(rule, 'in'));
 }
 
-/** The first rule that takes everyone's connections to a TCP port of this uplink, going by its known settings. */
+/** Returns the first rule that matches everyone's connections to a TCP port of this uplink, going by its known settings. */
 export function ruleForStrangers(
   rules: readonly FirewallRule[],
   names: FirewallNames,
@@ -110,7 +114,7 @@ export function coversAdminPort(rule: FirewallRule): boolean {
   return ADMIN_PORTS.some((service) => coversService(rule, service, namesOf(UNREAD_NAMES, undefined)));
 }
 
-/** Nodes always accept SSH and the web interface from the IP set `management`. */
+/** Whether the IP set `management` covers the whole internet. Nodes always accept SSH and the web interface from that set. */
 export function isManagedByEveryone(names: FirewallNames): boolean {
   return internetPackets({ proto: 'tcp', port: SSH_PORT }).some(
     (packet) => sourceInSet(packet, 'dc', MANAGEMENT, names) === 'yes',

@@ -1,3 +1,5 @@
+/** Decides whether a packet gets through. A level is one place that can filter it: a guest's interface, a VNet, or a node. */
+
 import { boolOf } from '../../api/lenient.ts';
 import type { FirewallOptions, FirewallRule } from '../../pve/firewall/read-rules.ts';
 import { blocks, type ChainRule, type LevelResult, policyOf, single, undecided, walk } from './chain.ts';
@@ -187,7 +189,10 @@ function afterImplicit(implicit: LevelResult | undefined, result: LevelResult): 
   return { ...implicit, by, steps: [...implicit.steps, ...result.steps].map(undecided) };
 }
 
-/** Packets from addresses in the datacenter's `blacklist` IP set are dropped before the guest's rules are checked. */
+/**
+ * Applies the datacenter's `blacklist` IP set, which comes before all rules. Undefined if it lets the packet pass, or lists
+ * only a part of the source.
+ */
 function implicitInboundRules(level: string, facts: PathFacts): LevelResult | undefined {
   if (isPartlyBlacklisted(facts)) return undefined;
   const listed = sourceInSet(facts.packet, 'dc', 'blacklist', facts.names);
@@ -198,7 +203,7 @@ function implicitInboundRules(level: string, facts: PathFacts): LevelResult | un
     : undefined;
 }
 
-/** With an IP filter, a guest can send only from its own addresses. */
+/** Applies the IP filter, with which a guest can send only from its own addresses. Undefined if the packet passes. */
 function implicitOutboundRules(level: string, side: GuestSide): LevelResult | undefined {
   if (side.ipfilter === 'no')
     return single(level, 'IP filter', 'drop', `the IP filter on ${side.nic} does not allow its address`);

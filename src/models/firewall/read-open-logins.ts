@@ -8,7 +8,10 @@ import { readDatacenterNames } from './names.ts';
 import { openLogins } from './open-logins.ts';
 import { publicUplinks } from './reach.ts';
 
-/** Takes one request per node. The firewall is read only if a node has a public address. */
+/**
+ * Reads the public addresses on which anyone can reach a node's web interface. Takes one request per node. The firewall is
+ * read only if a node has a public address.
+ */
 export async function readOpenLogins(call: Call, inventory: Inventory): Promise<Reading<readonly string[]>> {
   const nodeNetworks = await eachNode(call, onlineNodes(inventory), readNodeNetwork);
   const networks = new Map(nodeNetworks.results.map(({ item, data }) => [item, data.data]));

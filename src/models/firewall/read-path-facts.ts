@@ -111,6 +111,7 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
 export interface NodeFirewall {
   readonly node: string;
   readonly interfaces: readonly NodeInterface[];
+  /** The node's own options and rules. */
   readonly own: LevelRules | undefined;
   readonly datacenter: LevelRules | undefined;
   readonly corosync: readonly CorosyncNode[];
@@ -199,7 +200,9 @@ async function readLocalNetwork(call: Call, node: string): Promise<Reading<strin
 }
 
 interface Datacenter {
+  /** Whether the token can read the datacenter's firewall. */
   readonly visible: boolean;
+  /** Whether that firewall is enabled; undefined if unknown. */
   readonly on: boolean | undefined;
   readonly aliasesAndSets: AliasesAndSets;
 }

@@ -10,6 +10,7 @@ import { readSdn, type Sdn } from '../../pve/sdn/read-sdn.ts';
 /** A node that may route a packet. Parts that can't be read are `undefined`. */
 export interface Router {
   readonly node: string;
+  /** The node's own firewall options and rules. */
   readonly own: LevelRules | undefined;
   readonly datacenter: LevelRules | undefined;
   /** Not read if the node can't apply forward rules. */

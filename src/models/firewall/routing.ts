@@ -25,7 +25,6 @@ interface Path {
   readonly to: GuestEnd | undefined;
 }
 
-/** An address of a node. */
 interface NodeAddress {
   readonly iface: string;
   readonly cidr: string;
@@ -57,6 +56,7 @@ function mostCertain(answers: readonly (RouterSide['routes'] | undefined)[]): Ro
   return answers.includes('maybe') ? 'maybe' : 'no';
 }
 
+/** Whether both ends are in the same subnet or, if that isn't known, on the same bridge and VLAN. */
 function isOneNetwork({ packet, from, to }: Path): boolean {
   const subnets = (end: GuestEnd | undefined): readonly string[] => end?.cidrs.filter((cidr) => cidr.includes('/')) ?? [];
   if (subnets(to).length > 0 && packet.source.length > 0) return liesIn(packet.source, subnets(to));
@@ -87,7 +87,7 @@ function judgeGateway(
   if (!isGuestsNode && commaList(zone?.settings.get('exitnodes')).includes(node)) return 'maybe';
   const isRoutedZone = isGuestsNode && ROUTED_ZONES.includes(zone?.type);
   const zoneGateways = isRoutedZone ? gatewaysOf(nic.bridge, sdn) : [];
-  // Its subnets may not have been read.
+  // The zone's subnets may not have been read.
   if (isRoutedZone && zoneGateways.length === 0) return 'maybe';
 
   const reachable = interfaces.filter(({ name }) => isGuestsNode || leavesNode(name, interfaces));

@@ -1,3 +1,5 @@
+/** Traces a connection through the firewalls, once for each pair of interfaces that it could use. */
+
 import { boolOf } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { levelEnabled } from '../../pve/firewall/read-rules.ts';
@@ -15,6 +17,7 @@ import { type GuestEnd, routersOn } from './routing.ts';
 export interface TracedConnection {
   /** A guest in this cluster, or an address range. */
   readonly source: { readonly guest: Guest } | { readonly range: IpRange };
+  /** Limits the trace to this interface of the target. */
   readonly nic: string | undefined;
   readonly proto: string;
   readonly port: number | undefined;
@@ -103,7 +106,7 @@ export function traceToNode(connection: TracedConnection, firewalls: NodePathRea
   };
 }
 
-/** A way into a node. */
+/** An interface on which a packet can reach a node. `nic` is undefined if none is known. */
 interface Entrance {
   readonly nic: string | undefined;
   readonly addresses: readonly string[];
