@@ -36,7 +36,7 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
   definition: ClusterToolDefinition<S, O>,
 ): Tool {
   const { severalGuests = false, params, output } = definition;
-  const forOneGuest = z.strictObject(params);
+  const oneGuestSchema = z.strictObject(params);
   const filtersByVmid = 'vmid' in params && !('name' in params);
   return defineToolFor<z.ZodRawShape, OutputSpec>(pve, {
     ...definition,
@@ -47,27 +47,27 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
       const args = await withNamesSpelt(call, filtersByVmid ? await withNameResolved(call, typed, 'storage' in params) : typed);
       const guests = severalGuests && Array.isArray(args['vmid']) ? [...new Set<number>(args['vmid'])] : [];
       const runWith = (given: unknown): Promise<Answer> => {
-        const own = forOneGuest.parse(given);
+        const own = oneGuestSchema.parse(given);
         const run = () => definition.run(own, call, { ...page, isMultiGuest: guests.length > 1 });
-        return reachingNode(call, definition.nodeOf?.(own), run);
+        return runReachingNode(call, definition.nodeOf?.(own), run);
       };
       const runFor = (vmid: number | undefined): Promise<Answer> =>
         runWithGuestLocated(call, vmid === undefined ? args : { ...args, vmid }, definition.ifGuestElsewhere, runWith);
       const readAll = (wanted: readonly number[]) =>
         awaitAll(wanted.map(async (vmid) => ({ vmid, ...(await attempt({ vmid }, () => runFor(vmid))) })));
       const before = Number(page.after?.[0] ?? 0);
-      const answer = await followingMigration(call, async () => {
+      const answer = await retryIfGuestMoved(call, async () => {
         if (guests.length <= 1) return runFor(guests[0]);
         if (definition.resumable === true) return pageOfGuests(output, await readAll(guests.slice(before)), before);
         return mergeGuests(output, await readAll(guests));
       });
-      return withGrantedSteps(call, withRisks(answer));
+      return withGrantedSteps(call, markRiskyPrivileges(answer));
     },
   });
 }
 
 /** If the node is out of the cluster and responds, the tool reads it like any other, and the answer says so first. */
-async function reachingNode(call: Call, node: string | undefined, run: () => Promise<Answer>): Promise<Answer> {
+async function runReachingNode(call: Call, node: string | undefined, run: () => Promise<Answer>): Promise<Answer> {
   if (node === undefined || isOnline((await readInventory(call)).nodes, node)) return run();
   const outages = membershipOutages(await readInventoryAbout(call, node));
   const answer = await run();
@@ -75,18 +75,20 @@ async function reachingNode(call: Call, node: string | undefined, run: () => Pro
 }
 
 /** A missing privilege reads like advice to grant it, so the answer says if that would let the token change anything. */
-function withRisks(answer: Answer): Answer {
+function markRiskyPrivileges(answer: Answer): Answer {
   const gaps = deniedAsHidden(answer.gaps);
-  const placed = gaps.hidden.map((needs) => ({ ...needs, vmid: /^\/vms\/(\d+)$/.exec(needs.path)?.[1] }));
-  const hidden = placed.map((needs) =>
-    [needs.privilege, ...(needs.and ?? [])].some(allowsChanges) ? { ...needs, allowsChanges: true } : needs,
+  const withVmids = gaps.hidden.map((requirement) => ({ ...requirement, vmid: /^\/vms\/(\d+)$/.exec(requirement.path)?.[1] }));
+  const hidden = withVmids.map((requirement) =>
+    [requirement.privilege, ...(requirement.and ?? [])].some(allowsChanges)
+      ? { ...requirement, allowsChanges: true }
+      : requirement,
   );
   return { ...answer, gaps: { ...gaps, hidden } };
 }
 
 /** If a guest moved to another node during the call, reruns the tool against the new node. */
-async function followingMigration(call: Call, run: () => Promise<Answer>): Promise<Answer> {
-  const first = run();
-  await Promise.allSettled([first]);
-  return (await call.guestMoved().catch(() => false)) ? run() : first;
+async function retryIfGuestMoved(call: Call, run: () => Promise<Answer>): Promise<Answer> {
+  const firstAttempt = run();
+  await Promise.allSettled([firstAttempt]);
+  return (await call.guestMoved().catch(() => false)) ? run() : firstAttempt;
 }

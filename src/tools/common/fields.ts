@@ -36,16 +36,16 @@ export function resolveFields(rules: FieldRules, fields: readonly string[] = [])
   const names: string[] = [];
   const ofOwner: string[] = [];
   // The answer about several clusters adds `cluster`.
-  for (const field of fields.filter((one) => one !== 'cluster')) {
-    const own = nameMeant(rules, field);
-    if (own !== undefined) {
-      names.push(own);
-      columns[field] ??= extra({ from: own, ...(columns[own] ?? text()) });
+  for (const field of fields.filter((name) => name !== 'cluster')) {
+    const columnName = resolveName(rules, field);
+    if (columnName !== undefined) {
+      names.push(columnName);
+      columns[field] ??= extra({ from: columnName, ...(columns[columnName] ?? text()) });
       continue;
     }
-    const name = rules.owner && nameMeant(rules.owner, field);
-    if (name === undefined) throw unknownField(rules, field);
-    const { kind, from = name }: Column = rules.owner?.table.columns[name] ?? text();
+    const ownerColumnName = rules.owner && resolveName(rules.owner, field);
+    if (ownerColumnName === undefined) throw unknownField(rules, field);
+    const { kind, from = ownerColumnName }: Column = rules.owner?.table.columns[ownerColumnName] ?? text();
     ofOwner.push(from);
     columns[field] = extra({ kind, from: ownerKey(from) });
   }
@@ -58,11 +58,11 @@ export function withEarlierColumns(tool: string, section: string, table: TableSp
   return declared?.form === 'table' ? declared : table;
 }
 
-function nameMeant(rules: FieldRules, field: string): string | undefined {
+function resolveName(rules: FieldRules, field: string): string | undefined {
   const plain = field.trim().toLowerCase();
   const joined = plain.replace(/[-\s]+/g, '_');
   const spellings = [plain, joined, joined.replace(/_(?:bytes|pct|s)$/, ''), joined.replace(/s$/, ''), joined.replace(/es$/, '')];
-  return spellings.map((spelling) => lookUp(rules, spelling)).find((found) => found !== undefined);
+  return spellings.map((spelling) => lookUp(rules, spelling)).find((match) => match !== undefined);
 }
 
 function lookUp({ table, aliases, settings }: FieldRules, name: string): string | undefined {
@@ -77,9 +77,9 @@ function unknownField({ table, aliases, settings, owner }: FieldRules, field: st
       hint: suggestCall('check_health', 'check=G11 lists the guests that have some.'),
     });
   const columns = currentNames(table.columns);
-  const known = [...columns, ...(settings?.names ?? []), ...Object.values(aliases).flatMap((names) => names.split(' '))];
-  const near = nearest(field, known);
-  const guess = near.length === 0 ? '' : `Did you mean ${inSentence(near, 'or')}? `;
+  const knownNames = [...columns, ...(settings?.names ?? []), ...Object.values(aliases).flatMap((names) => names.split(' '))];
+  const similarNames = nearest(field, knownNames);
+  const guess = similarNames.length === 0 ? '' : `Did you mean ${inSentence(similarNames, 'or')}? `;
   return new ApiError('bad-argument', `fields: unknown field ${JSON.stringify(field.slice(0, 60))}`, {
     hint: `${guess}Allowed: ${columns.join(', ')}${owner === undefined ? '' : ", the guest's columns"}${settings === undefined ? '' : ', and settings by their Proxmox names'}.`,
   });

@@ -8,10 +8,10 @@ import { capitalise } from '../../util/words/capitalise.ts';
 /** Further news goes to the second line. */
 export const LINE_CHARS = 140;
 /** A longer line gives way to a shorter wording, if there is one. */
-const FIRST_LINE_CHARS = 160;
+const MAX_FULL_WORDING_CHARS = 160;
 
 /** The sections have the whole of a longer quote. */
-const QUOTED_CHARS = 180;
+const MAX_QUOTE_CHARS = 180;
 
 /**
  * One thing to say: in full, in short, and what the second line adds to the short wording. The last two are optional.
@@ -28,28 +28,28 @@ export interface FirstLines {
 }
 
 /**
- * @param news worst first. The first line takes the first sentence, and as many more as fit. It always takes `Clauses`, if need be
+ * @param statements worst first. The first line takes the first sentence, and as many more as fit. It always takes `Clauses`, if need be
  * in their short wording.
  * @param details end the second line
  */
-export function firstLines(news: readonly (Sentence | Clauses)[], ...details: readonly Sentence[]): FirstLines {
-  const first: Sentence[] = [];
-  const second: Sentence[] = [];
-  const lengthWith = (sentence: Sentence): number => sentences([...first, sentence]).length;
-  for (const item of news) {
+export function firstLines(statements: readonly (Sentence | Clauses)[], ...details: readonly Sentence[]): FirstLines {
+  const headline: Sentence[] = [];
+  const subline: Sentence[] = [];
+  const lengthWith = (sentence: Sentence): number => sentences([...headline, sentence]).length;
+  for (const item of statements) {
     if (!item) continue;
     if (typeof item === 'string') {
-      const fits = second.length === 0 && lengthWith(item) <= LINE_CHARS;
-      if (fits || first.length === 0) first.push(item);
-      else second.push(item);
+      const fits = subline.length === 0 && lengthWith(item) <= LINE_CHARS;
+      if (fits || headline.length === 0) headline.push(item);
+      else subline.push(item);
       continue;
     }
-    const [full, short = full, rest] = item.map(capitalise);
-    const isTooLong = lengthWith(full) > FIRST_LINE_CHARS;
-    first.push(isTooLong ? short : full);
-    if (isTooLong) second.push(rest);
+    const [full, short = full, remainder] = item.map(capitalise);
+    const isTooLong = lengthWith(full) > MAX_FULL_WORDING_CHARS;
+    headline.push(isTooLong ? short : full);
+    if (isTooLong) subline.push(remainder);
   }
-  return { headline: sentences(first), subline: sentences([...second, ...details]) || undefined };
+  return { headline: sentences(headline), subline: sentences([...subline, ...details]) || undefined };
 }
 
 /** The first of the candidates that has something to say. */
@@ -59,7 +59,7 @@ export function firstToSay(candidates: readonly Clauses[]): Clauses {
 
 /** @param label introduces the quote if it moves to the second line */
 export function withQuote(lead: string, label: string, quote: string): Clauses {
-  const text = shortenError(quote, QUOTED_CHARS);
+  const text = shortenError(quote, MAX_QUOTE_CHARS);
   return [`${lead}: ${text}`, lead, `${label}: ${text}`];
 }
 
@@ -75,14 +75,14 @@ export function asSentence(clause: string): string {
 /**
  * Undefined if there is nothing to say.
  *
- * @param said what the first line says, which is left out here
+ * @param headlineClauses what the first line says, which is left out here
  */
-export function asSentences(clauses: readonly (string | undefined)[], said: Clauses = []): string | undefined {
-  const unsaid = clauses.flatMap(toClauses).filter((clause) => clause !== said[0]);
-  return unsaid.map(asSentence).join(' ') || undefined;
+export function asSentences(clauses: readonly (string | undefined)[], headlineClauses: Clauses = []): string | undefined {
+  const remaining = clauses.flatMap(toClauses).filter((clause) => clause !== headlineClauses[0]);
+  return remaining.map(asSentence).join(' ') || undefined;
 }
 
 /** A few names with the verb that fits them: `pve1 needs`, `pve1 and pve2 need`. */
-export function namesThat(names: readonly string[], one: string, many: string): string {
-  return `${inSentence(names, 'and', 3)} ${names.length === 1 ? one : many}`;
+export function namesThat(names: readonly string[], singularVerb: string, pluralVerb: string): string {
+  return `${inSentence(names, 'and', 3)} ${names.length === 1 ? singularVerb : pluralVerb}`;
 }

@@ -18,20 +18,20 @@ export async function runWithGuestLocated(
   rule: IfGuestElsewhere | undefined,
   run: (args: Arguments) => Promise<Answer>,
 ): Promise<Answer> {
-  const { node: given, ...withoutNode } = args;
-  if (rule === undefined || given === undefined || args['vmid'] === undefined) return run(args);
+  const { node: requestedNode, ...withoutNode } = args;
+  if (rule === undefined || requestedNode === undefined || args['vmid'] === undefined) return run(args);
   const { guests, nodes } = await readInventory(call);
   const guest = guests.find(({ vmid }) => vmid === args['vmid']);
-  const isKnownNode = nodes.some(({ node }) => node === given);
-  if (guest === undefined || guest.node === given || !isKnownNode) return run(args);
+  const isKnownNode = nodes.some(({ node }) => node === requestedNode);
+  if (guest === undefined || guest.node === requestedNode || !isKnownNode) return run(args);
 
-  const follows = rule === 'follow the guest';
-  const answer = await run(follows ? withoutNode : args).catch((thrown: unknown) => {
-    if (follows || !(thrown instanceof ApiError) || thrown.kind !== 'node-unreachable') throw thrown;
+  const followsGuest = rule === 'follow the guest';
+  const answer = await run(followsGuest ? withoutNode : args).catch((thrown: unknown) => {
+    if (followsGuest || !(thrown instanceof ApiError) || thrown.kind !== 'node-unreachable') throw thrown;
     throw new ApiError(thrown.kind, phrase`Guest ${guest.vmid} is on ${guest.node}. ${thrown.words}`, {
       hint: 'Leave out node= to ask the other nodes.',
     });
   });
-  const contrast = follows ? `not on ${given}` : `but this covers only ${given}`;
+  const contrast = followsGuest ? `not on ${requestedNode}` : `but this covers only ${requestedNode}`;
   return { ...answer, headline: `Guest ${guest.vmid} is on ${guest.node}, ${contrast}. ${answer.headline}` };
 }

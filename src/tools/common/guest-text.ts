@@ -9,7 +9,7 @@ export function guestTitle(guest: Guest): string {
   return `${guest.name === undefined || guest.name === id ? id : `${guest.name} (${id})`} on ${guest.node}`;
 }
 
-const STATES: Readonly<Record<string, string>> = {
+const STATE_WORDS: Readonly<Record<string, string>> = {
   'io-error': 'paused by an I/O error',
   'internal-error': 'halted by an internal error of QEMU',
   'guest-panicked': 'halted by a kernel panic',
@@ -22,7 +22,7 @@ const STATES: Readonly<Record<string, string>> = {
 /** For example, `web-01 (VM 100) on pve1 is running and locked (backup)`. */
 export function guestAndState(guest: Guest): string {
   const { status, template, lock } = guest;
-  const state = template ? 'a template' : (STATES[status] ?? status);
+  const state = template ? 'a template' : (STATE_WORDS[status] ?? status);
   return `${guestTitle(guest)} is ${state}${lock === undefined ? '' : ` and locked (${lock})`}`;
 }
 

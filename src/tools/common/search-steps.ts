@@ -16,7 +16,7 @@ export interface Search {
 
 /** Such as `node=pve1 grep="link down" since=… until=…`. */
 export function searchArguments({ node, vmid, service, grep, severity, from = 0, to = 0 }: Search): string {
-  const given = Object.entries({
+  const entries = Object.entries({
     node,
     vmid: vmid?.toString(),
     service,
@@ -25,8 +25,8 @@ export function searchArguments({ node, vmid, service, grep, severity, from = 0,
     since: isoTime(from),
     until: isoTime(to),
   });
-  const quoted = (value: string): string => (/^[\w.:@/*-]+$/.test(value) ? value : JSON.stringify(value));
-  return given.flatMap(([name, value]) => (value === undefined ? [] : `${name}=${quoted(value)}`)).join(' ');
+  const quoteIfNeeded = (value: string): string => (/^[\w.:@/*-]+$/.test(value) ? value : JSON.stringify(value));
+  return entries.flatMap(([name, value]) => (value === undefined ? [] : `${name}=${quoteIfNeeded(value)}`)).join(' ');
 }
 
 export function searchStep(search: Search, effect: string): Phrase {

@@ -33,107 +33,116 @@ export function isNotable({ severity, check }: RankedFinding): boolean {
 type Findings = Pick<Examined, 'findings' | 'subject'>;
 
 export function worstFinding({ findings, subject }: Findings): RankedFinding | undefined {
-  return findings.find((found) => found.severity !== 'info' && !isBackground(found, subject));
+  return findings.find((ranked) => ranked.severity !== 'info' && !isBackground(ranked, subject));
 }
 
 /** The worst fault that is critical or that guests feel now. Other findings can be months old, and explain little. */
 export function urgentFault({ findings, subject }: Findings): RankedFinding | undefined {
-  const faults = findings.filter((found) => isFault(found) && !isBackground(found, subject));
-  return faults.find((found) => found.severity === 'critical' || hinders(found));
+  const faults = findings.filter((ranked) => isFault(ranked) && !isBackground(ranked, subject));
+  return faults.find((ranked) => ranked.severity === 'critical' || hinders(ranked));
 }
 
 /** For an answer without a table of findings: only what has a fault or is missing. */
-export function faultRows({ dependencies, findings, subject }: Examined, home?: string) {
-  const background = findings.filter((found) => isFault(found) && isBackground(found, subject));
-  const others = findings.filter((found) => isFault(found) && !background.includes(found));
+export function faultRows({ dependencies, findings, subject }: Examined, subjectNode?: string) {
+  const background = findings.filter((ranked) => isFault(ranked) && isBackground(ranked, subject));
+  const others = findings.filter((ranked) => isFault(ranked) && !background.includes(ranked));
   const rows = dependencies.flatMap((dependency) => {
     const isAllOfCeph = dependency.kind === 'Ceph' && dependency.storage === undefined;
-    const faults = [...others.filter((found) => isAbout(found, dependency)), ...(isAllOfCeph ? background : [])];
-    const [worst, ...rest] = faults;
-    if (worst === undefined) return dependency.isMissing === true ? [dependencyRow(dependency, home, dependency.figures)] : [];
-    const state = `${worst.severity}: ${whatHappened(worst)} (${worst.finding.evidence})${alsoText(worst, rest)}`;
-    return [dependencyRow(dependency, home, state)];
+    const faults = [...others.filter((ranked) => isAbout(ranked, dependency)), ...(isAllOfCeph ? background : [])];
+    const [worst, ...lesserFindings] = faults;
+    if (worst === undefined)
+      return dependency.isMissing === true ? [dependencyRow(dependency, subjectNode, dependency.figures)] : [];
+    const state = `${worst.severity}: ${whatHappened(worst)} (${worst.finding.evidence})${alsoText(worst, lesserFindings)}`;
+    return [dependencyRow(dependency, subjectNode, state)];
   });
   return nonEmpty(rows);
 }
 
-const MAX_FOLDED = 8;
+const MAX_TITLES_PER_CELL = 8;
 
 /** The evidence of several findings wouldn't fit into a cell. */
 function alsoText(
   worst: RankedFinding,
-  rest: readonly RankedFinding[],
-  nameOf: (found: RankedFinding) => string = whatHappened,
+  lesserFindings: readonly RankedFinding[],
+  nameOf: (ranked: RankedFinding) => string = whatHappened,
 ): string {
-  const titles = unique(rest.map(nameOf)).filter((title) => title !== nameOf(worst));
-  if (titles.length > 0) return `; also: ${shortList(titles, MAX_FOLDED)}`;
-  return rest.length === 0 ? '' : `; and ${rest.length} more`;
+  const titles = unique(lesserFindings.map(nameOf)).filter((title) => title !== nameOf(worst));
+  if (titles.length > 0) return `; also: ${shortList(titles, MAX_TITLES_PER_CELL)}`;
+  return lesserFindings.length === 0 ? '' : `; and ${lesserFindings.length} more`;
 }
 
 /** Programs get everything. The text has each fact once, and what the subject rests on only while something is wrong. */
 export function findingSections(examined: Examined) {
   const { dependencies, findings, isWrong } = examined;
-  const home = examined.subject.needs.node;
-  const findingsOn = (dependency: Dependency) => findings.filter((found) => isNotable(found) && isAbout(found, dependency));
-  const inData = dependencies.map((dependency) => {
-    const found = findingsOn(dependency).map((one) => `${whatHappened(one)} (${one.finding.evidence})`);
-    return dependencyRow(dependency, home, found.length === 0 ? dependency.figures : found.join('; '));
+  const subjectNode = examined.subject.needs.node;
+  const findingsOn = (dependency: Dependency) => findings.filter((ranked) => isNotable(ranked) && isAbout(ranked, dependency));
+  const dataRows = dependencies.map((dependency) => {
+    const descriptions = findingsOn(dependency).map((ranked) => `${whatHappened(ranked)} (${ranked.finding.evidence})`);
+    return dependencyRow(dependency, subjectNode, descriptions.length === 0 ? dependency.figures : descriptions.join('; '));
   });
   const inText = dependencies
     .filter(({ isBusy }) => isWrong || isBusy === true)
-    .map((one) => dependencyRow(one, home, findingsOn(one).length === 0 || one.isBusy ? one.figures : undefined))
+    .map((dependency) =>
+      dependencyRow(
+        dependency,
+        subjectNode,
+        findingsOn(dependency).length === 0 || dependency.isBusy ? dependency.figures : undefined,
+      ),
+    )
     .filter(({ current_state }) => current_state !== undefined);
-  const told = findings.filter((found) => isNotable(found) && !isRepeated(found, findings));
+  const textFindings = findings.filter((ranked) => isNotable(ranked) && !isRedundantCephHealth(ranked, findings));
   return {
-    sections: { findings: findingRows(findings, examined), depends_on: nonEmpty(inData) },
-    inText: { findings: rowsInText(told, examined), depends_on: nonEmpty(inText) },
+    sections: { findings: findingRows(findings, examined), depends_on: nonEmpty(dataRows) },
+    inText: { findings: rowsInText(textFindings, examined), depends_on: nonEmpty(inText) },
   };
 }
 
 /** The subject's own findings come first, and those that leave it alone share the last row. */
 function rowsInText(findings: readonly RankedFinding[], { subject, symptoms = [] }: Examined) {
-  const rowsOf = (some: readonly RankedFinding[]) => foldedRows(findingRows(some, { subject })) ?? [];
-  const own = findings.filter((found) => isOwn(found, subject));
+  const rowsOf = (group: readonly RankedFinding[]) => mergeSimilarRows(findingRows(group, { subject })) ?? [];
+  const ownFindings = findings.filter((ranked) => isOwn(ranked, subject));
   // Any flaw nearby may be the cause of a guest's own trouble.
-  const isWell =
+  const isHealthyGuest =
     subject.guest !== undefined && !symptoms.some((symptom) => symptom === 'unexplained' || symptom === 'infrastructure');
-  const isAside = (found: RankedFinding): boolean =>
-    isBackground(found, subject) || (isWell && found.severity === 'warning' && !isPressing(found, subject));
-  const others = findings.filter((found) => !own.includes(found));
-  const below = others.filter((found) => !isAside(found));
-  const [worst, ...rest] = others.filter(isAside);
-  const nameOf = (found: RankedFinding): string => (isBackground(found, subject) ? whatHappened(found) : sentenceOf([found]));
-  const last =
-    worst === undefined ? [] : rowsOf([worst]).map((row) => ({ ...row, evidence: row.evidence + alsoText(worst, rest, nameOf) }));
-  return nonEmpty([...rowsOf(own), ...rowsOf(below), ...last]);
+  const isIncidental = (ranked: RankedFinding): boolean =>
+    isBackground(ranked, subject) || (isHealthyGuest && ranked.severity === 'warning' && !isPressing(ranked, subject));
+  const others = findings.filter((ranked) => !ownFindings.includes(ranked));
+  const dependencyFindings = others.filter((ranked) => !isIncidental(ranked));
+  const [worst, ...lesserFindings] = others.filter(isIncidental);
+  const nameOf = (ranked: RankedFinding): string => (isBackground(ranked, subject) ? whatHappened(ranked) : sentenceOf([ranked]));
+  const incidentalRows =
+    worst === undefined
+      ? []
+      : rowsOf([worst]).map((row) => ({ ...row, evidence: row.evidence + alsoText(worst, lesserFindings, nameOf) }));
+  return nonEmpty([...rowsOf(ownFindings), ...rowsOf(dependencyFindings), ...incidentalRows]);
 }
 
 /** More objects than this share one row if their evidence is the same, as that of a dead node's OSDs is. */
-const MAX_ALIKE = 3;
+const MAX_UNMERGED_OBJECTS = 3;
 
-function foldedRows(rows: ReturnType<typeof findingRows>) {
+function mergeSimilarRows(rows: ReturnType<typeof findingRows>) {
   return rows?.flatMap((row) => {
-    const alike = rows.filter(
+    const similarRows = rows.filter(
       ({ severity, id, evidence }) => severity === row.severity && id === row.id && evidence === row.evidence,
     );
-    const names = alike.flatMap(({ on }) => on ?? []);
-    if (row.on === undefined || names.length <= MAX_ALIKE) return [row];
+    const names = similarRows.flatMap(({ on }) => on ?? []);
+    if (row.on === undefined || names.length <= MAX_UNMERGED_OBJECTS) return [row];
     return row.on === names[0] ? [{ ...row, on: shortList(names) }] : [];
   });
 }
 
 /** Ceph's own health repeats what other findings say. */
-function isRepeated({ check, severity, causes }: RankedFinding, all: readonly RankedFinding[]): boolean {
+function isRedundantCephHealth({ check, severity, causes }: RankedFinding, allFindings: readonly RankedFinding[]): boolean {
   return (
     check.id === 'PVE-E01' &&
     severity !== 'critical' &&
-    all.some((other) => isNotable(other) && causes.some(({ finding }) => finding === other.finding))
+    allFindings.some((other) => isNotable(other) && causes.some(({ finding }) => finding === other.finding))
   );
 }
 
-/** @param home the node that the answer is about; anything on another node is shown with that node's name */
-function dependencyRow({ kind, name, node, settings }: Dependency, home: string | undefined, state: string | undefined) {
-  const isElsewhere = kind !== 'node' && node !== undefined && node !== home;
+/** @param subjectNode the node that the answer is about; anything on another node is shown with that node's name */
+function dependencyRow({ kind, name, node, settings }: Dependency, subjectNode: string | undefined, state: string | undefined) {
+  const isElsewhere = kind !== 'node' && node !== undefined && node !== subjectNode;
   return {
     what: `${kind} ${name}${isElsewhere ? ` on ${node}` : ''}`,
     current_state: [state, settings].filter(Boolean).join(', ') || undefined,
@@ -142,14 +151,14 @@ function dependencyRow({ kind, name, node, settings }: Dependency, home: string 
 
 /** One row for each check and object, however many faults it has. */
 export function findingRows(findings: readonly RankedFinding[], { subject }: Pick<Examined, 'subject'>) {
-  const itself = subject.guest === undefined ? subject.isNode && subject.needs.node : String(subject.guest.vmid);
+  const subjectName = subject.guest === undefined ? subject.isNode && subject.needs.node : String(subject.guest.vmid);
   const rows = groupsOf(findings).flatMap(({ severity, check, members }) =>
     evidenceByObject(members.map(({ finding }) => finding)).map(({ on, evidence }) => ({
       severity,
       id: check.id,
       what: whatHappenedTo(members.filter(({ finding }) => finding.on.name === on.name)),
       evidence,
-      on: on.name === itself ? undefined : titleOf(on),
+      on: on.name === subjectName ? undefined : titleOf(on),
     })),
   );
   return nonEmpty(rows);
@@ -157,19 +166,21 @@ export function findingRows(findings: readonly RankedFinding[], { subject }: Pic
 
 /** Names the findings that have no row in the text. */
 export function infoNotes({ findings, subject }: Examined): readonly string[] {
-  const titles = unique(findings.filter((found) => !isNotable(found) && !isBackground(found, subject)).map(whatHappened));
+  const titles = unique(findings.filter((ranked) => !isNotable(ranked) && !isBackground(ranked, subject)).map(whatHappened));
   return titles.length === 0 ? [] : [`Minor findings: ${titles.join('; ')}.`];
 }
 
 const SUBJECT_NOUNS = ['Guest', 'VM', 'Container', 'Node'];
 
 /** For a first line, longest first: `Storage fast is running out of space: 99% of 96 GiB`. */
-export function findingClauses(found: RankedFinding | undefined, { subject }: Pick<Examined, 'subject'>): readonly string[] {
-  if (found === undefined) return [];
-  const { on, evidence } = found.finding;
-  const isItself =
+export function findingClauses(ranked: RankedFinding | undefined, { subject }: Pick<Examined, 'subject'>): readonly string[] {
+  if (ranked === undefined) return [];
+  const { on, evidence } = ranked.finding;
+  const isAboutSubject =
     subject.guest === undefined ? subject.isNode && on.name === subject.needs.node : on.vmid === subject.guest.vmid;
-  const title = isItself ? withPronoun(headlineOf(found, titleOf(on)) ?? whatHappened(found), titleOf(on)) : sentenceOf([found]);
+  const title = isAboutSubject
+    ? withPronoun(headlineOf(ranked, titleOf(on)) ?? whatHappened(ranked), titleOf(on))
+    : sentenceOf([ranked]);
   // Evidence with a colon of its own begins with the part or the state that the title has named.
   return subject.isNode === true && evidence.includes(': ') ? [title] : [`${title}: ${evidence}`, title];
 }
@@ -190,16 +201,20 @@ function restates({ finding, causes }: RankedFinding, other: RankedFinding | und
 }
 
 /** For a second line: the worst of the subject's own problems that the first leaves out, and the worst of what it depends on. */
-export function otherProblems({ findings, subject }: Findings, said: readonly (RankedFinding | undefined)[]): string {
+export function otherProblems({ findings, subject }: Findings, headlineFindings: readonly (RankedFinding | undefined)[]): string {
   const problems = findings.filter(
-    (found) => found.severity !== 'info' && !said.some((one) => one === found || restates(found, one)),
+    (ranked) =>
+      ranked.severity !== 'info' && !headlineFindings.some((mentioned) => mentioned === ranked || restates(ranked, mentioned)),
   );
-  const own = problems.filter((found) => isOwn(found, subject));
-  const below = problems.filter((found) => !own.includes(found));
-  const nearest = below.find(hinders) ?? below.find((found) => !isBackground(found, subject)) ?? below[0];
-  const named = [own[0], nearest].flatMap((found) => findingClauses(found, { subject }).slice(-1));
-  const more = problems.length - named.length;
-  return sentences([...named, more > 0 && counted(more, 'more finding follows', 'more findings follow')]);
+  const ownFindings = problems.filter((ranked) => isOwn(ranked, subject));
+  const dependencyFindings = problems.filter((ranked) => !ownFindings.includes(ranked));
+  const mostRelevant =
+    dependencyFindings.find(hinders) ??
+    dependencyFindings.find((ranked) => !isBackground(ranked, subject)) ??
+    dependencyFindings[0];
+  const clauses = [ownFindings[0], mostRelevant].flatMap((ranked) => findingClauses(ranked, { subject }).slice(-1));
+  const remainingCount = problems.length - clauses.length;
+  return sentences([...clauses, remainingCount > 0 && counted(remainingCount, 'more finding follows', 'more findings follow')]);
 }
 
 /** For a subject on which the checks have run, and that has no problem of its own. */
@@ -213,18 +228,18 @@ export function allClear({ findings }: Findings, gaps: Gaps, followsFlaw = false
  *
  * @param tool the tool that is answering
  */
-export function findingSteps(found: RankedFinding | undefined, tool: string): readonly Words[] {
-  return [...stepToDetails(found, tool), ...stepToAdvice(found)];
+export function findingSteps(ranked: RankedFinding | undefined, tool: string): readonly Words[] {
+  return [...stepToDetails(ranked, tool), ...stepToAdvice(ranked)];
 }
 
-export function stepToDetails(found: RankedFinding | undefined, tool: string): readonly Words[] {
-  const step = found && detailsCallFor(found);
+export function stepToDetails(ranked: RankedFinding | undefined, tool: string): readonly Words[] {
+  const step = ranked && detailsCallFor(ranked);
   return step === undefined || mentionsTool(step, tool) ? [] : [step];
 }
 
-export function stepToAdvice(found: RankedFinding | undefined): readonly Words[] {
-  if (found === undefined) return [];
-  const { check, finding } = found;
+export function stepToAdvice(ranked: RankedFinding | undefined): readonly Words[] {
+  if (ranked === undefined) return [];
+  const { check, finding } = ranked;
   const { vmid, node } = finding.on;
   const place = vmid === undefined ? node && `node=${node}` : `vmid=${vmid}`;
   const args = [`check=${shortId(check)}`, check.about !== 'cluster' && place].filter(Boolean).join(' ');

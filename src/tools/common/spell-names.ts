@@ -8,7 +8,7 @@ import { speltAs } from '../../util/words/spelt-as.ts';
 type Arguments = Readonly<Record<string, unknown>>;
 
 /** Arguments, and also fields of the resource list. */
-const NAMES = ['node', 'storage', 'pool'];
+const NAME_KEYS = ['node', 'storage', 'pool'];
 
 /**
  * Spells names as the cluster does. An unknown name, or a list that can't be read, is for the tool to report.
@@ -16,17 +16,17 @@ const NAMES = ['node', 'storage', 'pool'];
  * Source: GET /cluster/resources, which the tools read anyway.
  */
 export async function withNamesSpelt(call: Call, args: Arguments): Promise<Arguments> {
-  const given = NAMES.filter((key) => typeof args[key] === 'string');
-  if (given.length === 0) return args;
+  const givenKeys = NAME_KEYS.filter((key) => typeof args[key] === 'string');
+  if (givenKeys.length === 0) return args;
   const { data: rows = [] } = await attempt({}, async () => rowsOf((await call.get('/cluster/resources', {})).data));
-  const namesOf = (key: string) => rows.map((row) => textOf(row[key]));
+  const knownNames = (key: string) => rows.map((row) => textOf(row[key]));
   // Answers put the kind first, as in `node pve1`.
-  const typedAs = (key: string) =>
+  const bareName = (key: string) =>
     String(args[key])
       .trim()
       .replace(new RegExp(`^${key} `, 'i'), '');
-  const spelt = given.map((key) => [key, speltAs(typedAs(key), namesOf(key))]);
-  return { ...args, ...Object.fromEntries(spelt) };
+  const corrections = givenKeys.map((key) => [key, speltAs(bareName(key), knownNames(key))]);
+  return { ...args, ...Object.fromEntries(corrections) };
 }
 
 /**
@@ -39,7 +39,7 @@ export async function withNameResolved(call: Call, { name, ...args }: Arguments,
   if (takesStorage && args['storage'] === undefined) {
     const { storage } = await withNamesSpelt(call, { storage: name });
     const { storages } = await readInventory(call);
-    if (storages.some((one) => one.storage === storage)) return { ...args, storage };
+    if (storages.some((row) => row.storage === storage)) return { ...args, storage };
   }
   const vmid = typeof args['vmid'] === 'number' ? args['vmid'] : undefined;
   return { ...args, vmid: (await resolveGuest(call, { vmid, name })).guest.vmid };

@@ -3,7 +3,7 @@
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 
-const KEYS = {
+const START_KEYS = {
   lxc: ['hookscript', 'unprivileged', 'features', 'ostype'],
   qemu: ['hookscript', 'args', 'cpu', 'machine', 'memory', 'hugepages', 'affinity', 'vga', 'vmstate'],
 } as const;
@@ -11,14 +11,14 @@ const KEYS = {
 /** As `key: value`. What a guest takes from its node comes first, because that changes without a change of the guest. */
 export function startSettings(config: GuestConfig): readonly string[] {
   const { type, values, disks, rawLines } = config;
-  const ofNode = disks.filter(({ volume }) => volume.startsWith('/') || volume === 'cdrom');
-  const mounted = disks.filter(({ kind }) => kind === 'mount');
-  const textsOf = (keys: readonly string[]): readonly string[] =>
+  const hostDisks = disks.filter(({ volume }) => volume.startsWith('/') || volume === 'cdrom');
+  const mountPoints = disks.filter(({ kind }) => kind === 'mount');
+  const formatSettings = (keys: readonly string[]): readonly string[] =>
     [...new Set(keys)].filter((key) => values.has(key)).map((key) => `${key}: ${values.get(key)}`);
   const hooksFirst = rawLines.toSorted((a, b) => Number(b.key.startsWith('lxc.hook')) - Number(a.key.startsWith('lxc.hook')));
   return [
-    ...textsOf([...ofNode, ...claimedDevices(config), ...mounted].map(({ key }) => key)),
-    ...textsOf(KEYS[type]),
+    ...formatSettings([...hostDisks, ...claimedDevices(config), ...mountPoints].map(({ key }) => key)),
+    ...formatSettings(START_KEYS[type]),
     ...hooksFirst.map(({ key, value }) => `${key}: ${value}`),
   ];
 }

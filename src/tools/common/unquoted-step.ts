@@ -12,8 +12,8 @@ import { type Search, searchArguments, searchStep } from './search-steps.ts';
  * @param groups most telling first
  */
 export function unquotedStep(node: string, groups: readonly LineGroup[]): readonly Phrase[] {
-  const complaints = groups.filter((group) => group.level !== 'info' && hasOwnName(group));
-  const group = complaints.find(({ example }) => example === undefined) ?? complaints.find(({ cut }) => cut !== undefined);
+  const problems = groups.filter((group) => group.level !== 'info' && hasOwnName(group));
+  const group = problems.find(({ example }) => example === undefined) ?? problems.find(({ cut }) => cut !== undefined);
   if (group === undefined) return [];
   const search = { node, service: group.program, from: group.first };
   if (group.cut === 'shortened') return [searchStep({ ...search, to: group.first + 1 }, 'shows the whole of its shortened line')];

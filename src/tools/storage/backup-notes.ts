@@ -11,20 +11,22 @@ import type { Volume } from '../../pve/storage/read-storage-content.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
 /** Fewer rows speak for themselves. */
-const MANY_BACKUPS = 20;
+const MIN_BACKUPS_TO_SUMMARISE = 20;
 
 export function backupsByGuestNote(volumes: readonly Volume[]): readonly string[] {
   const backups = volumes.filter(({ content, vmid }) => content === 'backup' && vmid !== undefined);
-  const guests = [...groupBy(backups, ({ vmid }) => vmid)].map(([vmid, own]) => ({
+  const guests = [...groupBy(backups, ({ vmid }) => vmid)].map(([vmid, guestBackups]) => ({
     vmid,
-    count: own.length,
-    size: sum(own.map(({ size = 0 }) => size)),
+    count: guestBackups.length,
+    size: sum(guestBackups.map(({ size = 0 }) => size)),
   }));
-  if (backups.length < MANY_BACKUPS || guests.length < 2) return [];
+  if (backups.length < MIN_BACKUPS_TO_SUMMARISE || guests.length < 2) return [];
   const largestFirst = guests.toSorted((a, b) => b.size - a.size || b.count - a.count);
-  const alike = groupBy(largestFirst, ({ count, size }) => (size === 0 ? `${count}` : `${count} (${formatBytes(size)})`));
-  const amounts = [...alike].flatMap(([amount, same]) =>
-    same.length > 2 ? `${same.length} guests have ${amount} each` : same.map(({ vmid }) => `${vmid} has ${amount}`),
+  const byAmount = groupBy(largestFirst, ({ count, size }) => (size === 0 ? `${count}` : `${count} (${formatBytes(size)})`));
+  const amounts = [...byAmount].flatMap(([amount, sameAmount]) =>
+    sameAmount.length > 2
+      ? `${sameAmount.length} guests have ${amount} each`
+      : sameAmount.map(({ vmid }) => `${vmid} has ${amount}`),
   );
   return [`Backups by guest: ${shortList(amounts)}.`];
 }
@@ -35,15 +37,17 @@ export async function readRetentionNote(
   { storage, content = 'backup' }: Partial<Record<'storage' | 'content', string | undefined>>,
 ): Promise<Reading<readonly string[]>> {
   if (storage === undefined || content !== 'backup') return withGaps([]);
-  const definition = (await readStorageDefinitions(call)).data.find((one) => one.storage === storage);
+  const definition = (await readStorageDefinitions(call)).data.find((candidate) => candidate.storage === storage);
   if (definition?.content.includes('backup') !== true) return withGaps([]);
   if (!(await call.rights.has('Sys.Audit', '/'))) return withGaps([]);
   const { data: jobs = [], ...gaps } = await readVisibleJobs(call, await readInventory(call));
-  const writers = jobs.filter((job) => job.enabled && targetsOf(job).includes(storage));
+  const jobsOnStorage = jobs.filter((job) => job.enabled && targetsOf(job).includes(storage));
   const otherPruner = definition.plugin === 'pbs' ? 'the backup server' : '/etc/vzdump.conf';
-  const rules = [...groupBy(writers, (job) => retentionOf(job, storage, [definition]))].map(([retention, same]) => {
-    const rule = keepsAll(retention) ? `keeps every backup, unless ${otherPruner} prunes them` : `has ${retention}`;
-    return `job ${shortList(same.map(backupJobTitle))} ${rule}`;
-  });
+  const rules = [...groupBy(jobsOnStorage, (job) => retentionOf(job, storage, [definition]))].map(
+    ([retention, sameRetention]) => {
+      const rule = keepsAll(retention) ? `keeps every backup, unless ${otherPruner} prunes them` : `has ${retention}`;
+      return `job ${shortList(sameRetention.map(backupJobTitle))} ${rule}`;
+    },
+  );
   return withGaps(rules.length === 0 ? [] : [`Retention: ${rules.join('; ')}.`], gaps);
 }

@@ -26,19 +26,19 @@ export function backupsByGuest(
   now: number,
 ): readonly RowOf<typeof backupColumns>[] {
   const rows = [...groupBy(volumes, ({ backup, guest }) => `${backup?.vmid}\n${guest}`).values()].map((group) => {
-    const all = group.flatMap(({ backup }) => backup ?? []).sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
-    const flaws = all.flatMap((backup) => {
+    const newestFirst = group.flatMap(({ backup }) => backup ?? []).sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
+    const flaws = newestFirst.flatMap((backup) => {
       const flaw = flawOf(backup, now);
       return flaw === undefined ? [] : [`${flaw} (${backup.storage}, ${isoTime(backup.time ?? 0)?.slice(0, 10)})`];
     });
-    const finished = all.filter(({ unfinished }) => unfinished !== true);
+    const finished = newestFirst.filter(({ unfinished }) => unfinished !== true);
     return {
-      vmid: all[0]?.vmid,
+      vmid: newestFirst[0]?.vmid,
       guest: group[0].guest,
       backups: finished.length,
       newest: finished[0]?.time,
       newest_size: finished[0]?.size,
-      storages: [...new Set(all.map(({ storage }) => storage))].sort(),
+      storages: [...new Set(newestFirst.map(({ storage }) => storage))].sort(),
       issues: nonEmpty(flaws),
     };
   });

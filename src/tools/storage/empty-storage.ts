@@ -15,16 +15,16 @@ export interface MountDoubt {
 }
 
 /** For a storage on which nothing was found. Undefined unless it has the figures of the root file system. */
-export function mountDoubt(storage: Storage, all: readonly Storage[], nodes: readonly Node[]): MountDoubt | undefined {
-  const { storage: id, place = DEFAULT_DIRECTORY } = storage;
-  const onRoot = nodesWithItOnRoot(storage, nodes);
-  const [node] = onRoot;
-  if (node === undefined || place === DEFAULT_DIRECTORY) return undefined;
-  const pools = all.flatMap((one) => zfsPoolOf(one) ?? []);
+export function mountDoubt(storage: Storage, allStorages: readonly Storage[], nodes: readonly Node[]): MountDoubt | undefined {
+  const { storage: id, place: path = DEFAULT_DIRECTORY } = storage;
+  const affectedNodes = nodesWithItOnRoot(storage, nodes);
+  const [node] = affectedNodes;
+  if (node === undefined || path === DEFAULT_DIRECTORY) return undefined;
+  const pools = allStorages.flatMap((other) => zfsPoolOf(other) ?? []);
   const isLikely = nodesWithoutMount(storage, pools, nodes).length > 0;
   const verdict = isLikely ? 'it is probably not mounted' : 'if it has a disk or pool of its own, that is not mounted';
   return {
-    text: `${place} has the figures of the root file system of ${inSentence(onRoot)}: ${verdict}`,
+    text: `${path} has the figures of the root file system of ${inSentence(affectedNodes)}: ${verdict}`,
     next: suggestCall(
       'get_metrics',
       `storage=${id} node=${node} timeframe=month shows whether it used to be on another file system`,

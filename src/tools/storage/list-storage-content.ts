@@ -114,7 +114,7 @@ async function listVolumes(
   const asked = inventory.nodes.filter(({ node }) => node === place.node);
   // An update of 9.2 ended the listing by guest for auditors, and the release's number doesn't show whether a node has it.
   const byGuest =
-    args.vmid === undefined && !atLeast(await call.release(), '9.2') ? nextFor(place.storage, reading, inventory) : [];
+    args.vmid === undefined && !atLeast(await call.release(), '9.2') ? stepToGuestBackups(place.storage, reading, inventory) : [];
   const doubt = isEmpty ? mountDoubt(place.storage, all, asked) : undefined;
   const where = place.storage.shared ? args.storage : `${args.storage} (${place.node})`;
   const largest = backupsByGuestNote(reading.data);
@@ -125,14 +125,14 @@ async function listVolumes(
     largest.length > 0 &&
     reading.data.every(({ backup, size }) => backup !== undefined && size === undefined && backup.protected !== true);
   return {
-    ...firstLines([`${describe(reading, where)}${orphansClause(orphans)}`, toClauses(doubt?.text)]),
+    ...firstLines([`${describeVolumes(reading, where)}${orphansClause(orphans)}`, toClauses(doubt?.text)]),
     doubt: doubt?.text,
     subline: largest[0] ?? largestText(reading.data),
     sections: { volumes },
     inText: isCondensed ? { volumes: undefined, backups: backupsByGuest(volumes.rows, call.now() / 1000) } : undefined,
     essentialGaps: reading,
-    gaps: mergeGaps(reading, gaps, await detailsOf(call, reading.data)),
-    notes: notesFor(place, args),
+    gaps: mergeGaps(reading, gaps, await hiddenBackupDetails(call, reading.data)),
+    notes: configurationNotes(place, args),
     next: [
       ...(isCondensed ? [suggestCall('list_storage_content', `storage=${args.storage} content=backup lists each backup`)] : []),
       ...(doubt === undefined ? [] : [doubt.next]),
@@ -160,8 +160,8 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
   const headline =
     read === 0 && places > 0
       ? `None of ${counted(places, 'storage')} could be read`
-      : describe({ data: volumes, ...all }, args.storage ?? counted(holding || read, 'storage'));
-  const withDetails = mergeGaps(all, await detailsOf(call, volumes));
+      : describeVolumes({ data: volumes, ...all }, args.storage ?? counted(holding || read, 'storage'));
+  const withDetails = mergeGaps(all, await hiddenBackupDetails(call, volumes));
   if (args.storage === undefined && args.content === undefined && args.vmid === undefined)
     return {
       headline: `${headline}.`,
@@ -184,7 +184,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
   if (args.summed === true && args.content === 'backup' && (volumes.length > 0 || toCoverage.length === 0)) {
     const rows = backupsByGuest(table.rows, call.now() / 1000);
     const flawed = rows.reduce((sum, row) => sum + (row.issues?.length ?? 0), 0);
-    const judged = volumes.filter((v) => v.backup?.source === 'content').length;
+    const judged = volumes.filter((volume) => volume.backup?.source === 'content').length;
     return {
       headline: `${headline}.${judged === 0 ? ' Their size and verification state are hidden.' : ` Of the ${judged} that could be checked, ${flawed || 'none'} ${flawed > 1 ? 'are' : 'is'} empty or damaged.`}`,
       subline: backupsByGuestNote(volumes)[0],
@@ -238,7 +238,7 @@ async function readLocations(call: Call, args: Filters, inventory: Inventory, st
     const place = locateStorage(inventory, [s], s.storage, wanted, true);
     const { data, ...gaps } = await readLocation(call, place, args, inventory);
     const hidden = args.storage === undefined ? gaps.hidden.map(onEveryStorage) : gaps.hidden;
-    return { gaps: { ...gaps, hidden }, volumes: data.map((v) => ({ ...v, node: s.shared ? undefined : place.node })) };
+    return { gaps: { ...gaps, hidden }, volumes: data.map((volume) => ({ ...volume, node: s.shared ? undefined : place.node })) };
   });
   return {
     places: places.length,
@@ -283,15 +283,15 @@ function onEveryStorage(hidden: Hidden): Hidden {
 }
 
 function kindRows({ storage: id }: Storage, volumes: readonly PlacedVolume[]): readonly RowOf<typeof kindColumns>[] {
-  return [...new Set(volumes.map((v) => v.content))].map((content) => {
-    const own = volumes.filter((v) => v.content === content);
-    const times = own.flatMap((v) => v.time ?? []);
+  return [...new Set(volumes.map((volume) => volume.content))].map((content) => {
+    const sameKind = volumes.filter((volume) => volume.content === content);
+    const times = sameKind.flatMap((volume) => volume.time ?? []);
     return {
       storage: id,
-      node: own[0]?.node,
+      node: sameKind[0]?.node,
       content,
-      volumes: own.length,
-      size: own.reduce((sum, v) => sum + (v.size ?? 0), 0) || undefined,
+      volumes: sameKind.length,
+      size: sameKind.reduce((sum, volume) => sum + (volume.size ?? 0), 0) || undefined,
       newest: times.length === 0 ? undefined : Math.max(...times),
       oldest: times.length < 2 ? undefined : Math.min(...times),
     };
@@ -318,7 +318,7 @@ async function readLocation(
   return { ...listed, data: listed.data.map((volume): Volume => ({ ...volume, backup: marked.get(volume.volid) })) };
 }
 
-const NOUNS: Readonly<Record<string, string>> = {
+const CONTENT_NOUNS: Readonly<Record<string, string>> = {
   backup: 'backup',
   images: 'VM disk',
   rootdir: 'container volume',
@@ -328,13 +328,13 @@ const NOUNS: Readonly<Record<string, string>> = {
 };
 
 /** Counts the volumes of each kind, with their size if all have one. */
-function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>, where: string): string {
+function describeVolumes({ data: volumes, ...gaps }: Reading<readonly Volume[]>, where: string): string {
   const isPartial = visiblePrefix(gaps) !== '' || gaps.problems.length > 0;
-  const kinds = [...groupBy(volumes, ({ content }) => content)].map(([kind, same]) => {
-    const sizes = same.flatMap(({ size }) => size ?? []);
+  const kinds = [...groupBy(volumes, ({ content }) => content)].map(([kind, sameKind]) => {
+    const sizes = sameKind.flatMap(({ size }) => size ?? []);
     // Backups on a backup server share their chunks, so their sizes don't add up.
-    const addsUp = sizes.length === same.length && !same.some(({ format }) => format?.startsWith('pbs-'));
-    return `${counted(same.length, NOUNS[kind] ?? `${kind} file`)}${addsUp ? ` (${formatBytes(sum(sizes))})` : ''}`;
+    const addsUp = sizes.length === sameKind.length && !sameKind.some(({ format }) => format?.startsWith('pbs-'));
+    return `${counted(sameKind.length, CONTENT_NOUNS[kind] ?? `${kind} file`)}${addsUp ? ` (${formatBytes(sum(sizes))})` : ''}`;
   });
   if (kinds.length > 0) return `Found ${isPartial ? 'at least ' : ''}${inSentence(kinds)} on ${where}`;
   return isPartial ? `Can't tell whether there are matching volumes on ${where}` : `Found no volumes on ${where}`;
@@ -346,7 +346,10 @@ function largestText(volumes: readonly Volume[]): string | undefined {
   return largest && `The largest is ${largest.volid} (${formatBytes(largest.size ?? 0)}).`;
 }
 
-function notesFor({ storage: { storage: id, content: kinds, namespace } }: StorageLocation, { content }: Filters): string[] {
+function configurationNotes(
+  { storage: { storage: id, content: kinds, namespace } }: StorageLocation,
+  { content }: Filters,
+): string[] {
   const notes: string[] = [];
   if (content !== undefined && kinds.length > 0 && !kinds.includes(content))
     notes.push(`${id} is not configured for ${content} content, only for ${inSentence(kinds)}.`);
@@ -354,16 +357,16 @@ function notesFor({ storage: { storage: id, content: kinds, namespace } }: Stora
   return notes;
 }
 
-function detailsOf(call: Call, volumes: readonly Volume[]): Promise<Gaps> {
+function hiddenBackupDetails(call: Call, volumes: readonly Volume[]): Promise<Gaps> {
   return hiddenDetails(
     call,
-    volumes.flatMap((v) => v.backup ?? []),
+    volumes.flatMap((volume) => volume.backup ?? []),
   );
 }
 
 /** Suggests querying one guest at a time if a Proxmox Backup Server storage has backups that the token can't list. */
-function nextFor({ storage: id, plugin }: Storage, { hidden }: Gaps, { guests: [guest] }: Inventory): Words[] {
+function stepToGuestBackups({ storage: id, plugin }: Storage, { hidden }: Gaps, { guests: [guest] }: Inventory): Words[] {
   if (plugin !== 'pbs' || guest === undefined || hidden.length === 0) return [];
-  const one = suggestCall('list_storage_content', `storage=${id} vmid=${guest.vmid} finds that guest's backups`);
-  return [phrase`${one}${onlyWith('check_backup_coverage', '; check_backup_coverage checks all guests')}`];
+  const step = suggestCall('list_storage_content', `storage=${id} vmid=${guest.vmid} finds that guest's backups`);
+  return [phrase`${step}${onlyWith('check_backup_coverage', '; check_backup_coverage checks all guests')}`];
 }

@@ -41,7 +41,7 @@ import {
 import { countByName, isStorageOutage, storageHeadline } from './storage-headline.ts';
 import { copiesNotes } from './storage-on-ceph.ts';
 
-const WRITE_STOPS = [STOPPED_STATES.all, STOPPED_STATES.some] as const;
+const WRITE_FAILURE_STATES = [STOPPED_STATES.all, STOPPED_STATES.some] as const;
 const STATES = ['available', 'inactive', 'disabled', 'unknown'] as const;
 /** From here on, it matters that a storage shares the root file system. */
 const HALF_FULL = 0.5;
@@ -64,7 +64,7 @@ export const listStorage = defineTool({
       .meta({ enum: [...CONTENT_KINDS] })
       .optional(),
     state: z
-      .enum([...STATES, ...WRITE_STOPS])
+      .enum([...STATES, ...WRITE_FAILURE_STATES])
       .meta({ enum: [...STATES] })
       .optional(),
   },
@@ -187,7 +187,7 @@ function hasState(storage: Storage, state: Storage['state']): boolean {
 }
 
 /** Sort order of storage states. Within a state, the fullest storage comes first. */
-const ORDER: readonly string[] = ['inactive', ...WRITE_STOPS, 'available', 'unknown', 'disabled'];
+const STATE_ORDER: readonly string[] = ['inactive', ...WRITE_FAILURE_STATES, 'available', 'unknown', 'disabled'];
 
 interface Sortable {
   readonly state?: string | null | undefined;
@@ -197,7 +197,7 @@ interface Sortable {
 }
 
 function sortKey(row: Sortable): SortKey {
-  return [ORDER.indexOf(row.state ?? ''), -(row.used ?? 0), row.storage ?? '', (row.nodes ?? []).join()];
+  return [STATE_ORDER.indexOf(row.state ?? ''), -(row.used ?? 0), row.storage ?? '', (row.nodes ?? []).join()];
 }
 
 /** The table has a storage's figures. One that is away gets a row that says where it is, and how it is mounted. */

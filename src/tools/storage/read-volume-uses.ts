@@ -20,21 +20,21 @@ export async function readVolumeUses<V extends PlacedDisk>(
 ): Promise<Reading<ReadonlyMap<V, VolumeUse>>> {
   if (volumes.length === 0) return withGaps(new Map());
   const guests = readableGuests(inventory);
-  const named = new Set(volumes.map(({ vmid }) => vmid));
-  const owners = guests.filter(({ vmid }) => named.has(vmid));
-  if (owners.length > MAX_CONFIGS) return withGaps(new Map(), tooMany(true));
-  const homes = new Map(inventory.guests.map(({ vmid, node }) => [vmid, node]));
-  const hasCopies = volumes.some(({ vmid = 0, node }) => node !== undefined && (homes.get(vmid) ?? node) !== node);
-  const [first, seen, definitions, replication] = await Promise.all([
+  const ownerVmids = new Set(volumes.map(({ vmid }) => vmid));
+  const owners = guests.filter(({ vmid }) => ownerVmids.has(vmid));
+  if (owners.length > MAX_CONFIGS) return withGaps(new Map(), tooManyGuestsGaps(true));
+  const nodeByVmid = new Map(inventory.guests.map(({ vmid, node }) => [vmid, node]));
+  const mayHaveReplicas = volumes.some(({ vmid = 0, node }) => node !== undefined && (nodeByVmid.get(vmid) ?? node) !== node);
+  const [ownerScan, guestGaps, definitions, replication] = await Promise.all([
     scanGuestConfigs(call, owners),
     guestCoverage(call),
     readStorageDefinitions(call),
-    hasCopies ? attemptReading(() => readReplication(call, inventory, undefined)) : withGaps({ jobs: [] }),
+    mayHaveReplicas ? attemptReading(() => readReplication(call, inventory, undefined)) : withGaps({ jobs: [] }),
   ]);
-  const judge = (configs: typeof first.configs): ReadonlyMap<V, VolumeUse> => {
+  const findUses = (configs: typeof ownerScan.configs): ReadonlyMap<V, VolumeUse> => {
     const useOf = volumeJudge({
       guests: inventory.guests,
-      seesAll: seen.coverage === 'complete',
+      seesAll: guestGaps.coverage === 'complete',
       disks: new Map(configs.map(({ guest, config }) => [guest.vmid, config.disks])),
       replication: replication.coverage === 'complete' ? replication.data?.jobs.map(({ job }) => job) : undefined,
       definitions: definitions.data,
@@ -42,14 +42,22 @@ export async function readVolumeUses<V extends PlacedDisk>(
     return new Map(volumes.map((volume) => [volume, useOf(volume)]));
   };
   const places = new Set(
-    [...judge(first.configs)].flatMap(([{ node }, { kind }]) => (kind === 'unknown' || kind === 'elsewhere' ? [node] : [])),
+    [...findUses(ownerScan.configs)].flatMap(([{ node }, { kind }]) =>
+      kind === 'unknown' || kind === 'elsewhere' ? [node] : [],
+    ),
   );
-  const others = guests.filter((g) => !named.has(g.vmid) && (places.has(undefined) || places.has(g.node)));
-  const second = await scanGuestConfigs(call, others.length > MAX_CONFIGS ? [] : others);
-  const isCut = others.length > MAX_CONFIGS || first.stoppedAfter !== undefined || second.stoppedAfter !== undefined;
-  return withGaps(judge([...first.configs, ...second.configs]), first.gaps, second.gaps, replication, tooMany(isCut));
+  const otherGuests = guests.filter((g) => !ownerVmids.has(g.vmid) && (places.has(undefined) || places.has(g.node)));
+  const otherScan = await scanGuestConfigs(call, otherGuests.length > MAX_CONFIGS ? [] : otherGuests);
+  const isCut = otherGuests.length > MAX_CONFIGS || ownerScan.stoppedAfter !== undefined || otherScan.stoppedAfter !== undefined;
+  return withGaps(
+    findUses([...ownerScan.configs, ...otherScan.configs]),
+    ownerScan.gaps,
+    otherScan.gaps,
+    replication,
+    tooManyGuestsGaps(isCut),
+  );
 }
 
-function tooMany(isCut: boolean) {
+function tooManyGuestsGaps(isCut: boolean) {
   return capGaps(isCut, 'orphaned disks', 'too many guests to look for orphaned disks here: check_health check=S11 does');
 }

@@ -25,35 +25,35 @@ export function locateStorage(
   inventory: Inventory,
   candidates: readonly Storage[],
   id: string,
-  wanted: string | undefined,
-  visible: boolean,
+  requestedNode: string | undefined,
+  isVisible: boolean,
 ): StorageLocation {
   if (candidates.length === 0) {
-    if (!visible)
+    if (!isVisible)
       throw new ApiError('forbidden', `Storage ${id} does not exist, or this token can't see it.`, {
         needs: { privilege: 'Datastore.Audit', path: `/storage/${id}` },
       });
     throw noSuch(
       'storage',
       id,
-      inventory.storages.map((s) => s.storage),
+      inventory.storages.map((entry) => entry.storage),
     );
   }
-  if (wanted !== undefined) {
-    requireOnlineNode(inventory, wanted);
-    const storage = candidates.find((s) => s.nodes.includes(wanted));
+  if (requestedNode !== undefined) {
+    requireOnlineNode(inventory, requestedNode);
+    const storage = candidates.find((entry) => entry.nodes.includes(requestedNode));
     if (storage === undefined) {
-      throw new ApiError('not-found', `Storage ${id} is not on node ${wanted}.`, {
-        hint: `Use a node that has it: ${candidates.flatMap((s) => s.nodes).join(', ')}.`,
+      throw new ApiError('not-found', `Storage ${id} is not on node ${requestedNode}.`, {
+        hint: `Use a node that has it: ${candidates.flatMap((entry) => entry.nodes).join(', ')}.`,
       });
     }
-    requireAvailable(storage, id, wanted);
-    return { node: wanted, storage };
+    requireAvailable(storage, id, requestedNode);
+    return { node: requestedNode, storage };
   }
   for (const storage of candidates) {
     if (storage.state === 'disabled' || storage.state === 'inactive') continue;
-    const online = storage.nodes.find((n) => !storage.unreachableFrom.includes(n) && isOnline(inventory.nodes, n));
-    if (online !== undefined) return { node: online, storage };
+    const onlineNode = storage.nodes.find((node) => !storage.unreachableFrom.includes(node) && isOnline(inventory.nodes, node));
+    if (onlineNode !== undefined) return { node: onlineNode, storage };
   }
   const [first] = candidates;
   // Name only the nodes that reported a failure. We don't know whether offline nodes can reach the storage.
@@ -62,7 +62,7 @@ export function locateStorage(
       first,
       id,
       inSentence(
-        first.nodes.filter((n) => first.state !== 'inactive' || isOnline(inventory.nodes, n)),
+        first.nodes.filter((node) => first.state !== 'inactive' || isOnline(inventory.nodes, node)),
         'or',
       ),
     );

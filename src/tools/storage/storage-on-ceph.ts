@@ -12,7 +12,7 @@ export function copiesNotes(map: CephMap | undefined, definitions: readonly Stor
     return pool?.size === undefined ? [] : [{ storage, text: copiesOf(pool) }];
   });
   const texts = [...groupBy(copies, ({ text }) => text)].map(
-    ([text, same]) => `${text} on ${same.map(({ storage }) => storage).join(', ')}`,
+    ([text, group]) => `${text} on ${group.map(({ storage }) => storage).join(', ')}`,
   );
   if (texts.length === 0) return [];
   return [`Ceph keeps ${texts.join('; ')}. Sizes count the data once, and its pools share their free space.`];

@@ -29,61 +29,61 @@ export const volumeColumns = {
   notes: text(),
 };
 
-/** @param home the node of the volumes, if they are all on one local storage */
-export async function volumeTable(call: Call, volumes: readonly PlacedVolume[], inventory: Inventory, home?: string) {
-  const guests = new Map(inventory.guests.map((g) => [g.vmid, g]));
-  const unseen = volumes.flatMap(({ vmid: of }) => (of === undefined || guests.has(of) ? [] : [of]));
-  const absence = await absenceOf(call, unseen, unseen.length === 0 ? NO_GAPS : await guestCoverage(call));
+/** @param localNode the node of the volumes, if they are all on one local storage */
+export async function volumeTable(call: Call, volumes: readonly PlacedVolume[], inventory: Inventory, localNode?: string) {
+  const guests = new Map(inventory.guests.map((guest) => [guest.vmid, guest]));
+  const unlistedVmids = volumes.flatMap(({ vmid }) => (vmid === undefined || guests.has(vmid) ? [] : [vmid]));
+  const absence = await absenceOf(call, unlistedVmids, unlistedVmids.length === 0 ? NO_GAPS : await guestCoverage(call));
   const backups = volumes.flatMap(({ backup }) => backup ?? []);
-  const owners = [...new Set(backups.flatMap(({ vmid: of }) => guests.get(of ?? 0) ?? []))];
+  const owners = [...new Set(backups.flatMap(({ vmid }) => guests.get(vmid ?? 0) ?? []))];
   const disks = new Map(
     volumes
-      .filter(({ content, vmid: of }) => of !== undefined && (content === 'images' || content === 'rootdir'))
-      .map((v) => [v, { ...v, node: v.node ?? home }]),
+      .filter(({ content, vmid }) => vmid !== undefined && (content === 'images' || content === 'rootdir'))
+      .map((volume) => [volume, { ...volume, node: volume.node ?? localNode }]),
   );
   const { data, ...gaps } = await gather({
     creationTimes: readCreationTimes(call, inventory, owners, backups),
     uses: readVolumeUses(call, [...disks.values()], inventory),
   });
-  const useOf = (v: PlacedVolume): VolumeUse => {
-    const disk = disks.get(v);
+  const useOf = (volume: PlacedVolume): VolumeUse => {
+    const disk = disks.get(volume);
     return (disk === undefined ? undefined : data.uses.get(disk)) ?? { kind: 'unknown' };
   };
-  const nameOf = ({ vmid: of, backup }: Volume): string | undefined => {
-    const guest = guests.get(of ?? 0);
-    if (guest === undefined) return of === undefined ? undefined : ABSENCE_LABELS[absence(of)];
+  const guestLabel = ({ vmid, backup }: Volume): string | undefined => {
+    const guest = guests.get(vmid ?? 0);
+    if (guest === undefined) return vmid === undefined ? undefined : ABSENCE_LABELS[absence(vmid)];
     return backup === undefined || isCopyOf(backup, guest, data.creationTimes) ? guest.name : REUSED;
   };
   return {
     gaps,
-    orphans: volumes.filter((v) => isOrphan(useOf(v))),
-    rows: volumes.map((v) => toRow(v, nameOf(v), useOf(v))),
+    orphans: volumes.filter((volume) => isOrphan(useOf(volume))),
+    rows: volumes.map((volume) => toRow(volume, guestLabel(volume), useOf(volume))),
     key: (row: RowOf<typeof volumeColumns>): SortKey => [row.content ?? '', -(row.time ?? 0), row.volid ?? '', row.node ?? ''],
   };
 }
 
 export function orphansClause(orphans: readonly Volume[]): string {
-  const size = formatBytes(orphans.reduce((sum, v) => sum + (v.size ?? 0), 0));
+  const size = formatBytes(orphans.reduce((sum, volume) => sum + (volume.size ?? 0), 0));
   return orphans.length === 0 ? '' : `, including ${counted(orphans.length, 'orphaned disk')} (${size})`;
 }
 
 export type PlacedVolume = Volume & { readonly node?: string | undefined };
 
-function toRow(v: Volume, guest: string | undefined, use: VolumeUse) {
-  const used = useText(use, v);
+function toRow(volume: Volume, guest: string | undefined, use: VolumeUse) {
+  const used = useText(use, volume);
   const flags = [
     ...(used === undefined ? [] : [isOrphan(use) ? `orphaned: ${used}` : used]),
-    ...(v.backup?.unfinished === true ? ['unfinished'] : []),
-    ...(v.backup?.mayBeUnfinished === true ? ['may be unfinished'] : []),
-    ...(v.backup?.protected === true ? ['protected'] : []),
-    ...(v.parent === undefined ? [] : [`clone of ${v.parent}`]),
+    ...(volume.backup?.unfinished === true ? ['unfinished'] : []),
+    ...(volume.backup?.mayBeUnfinished === true ? ['may be unfinished'] : []),
+    ...(volume.backup?.protected === true ? ['protected'] : []),
+    ...(volume.parent === undefined ? [] : [`clone of ${volume.parent}`]),
   ];
   return {
-    ...v,
+    ...volume,
     guest,
-    verified: v.backup?.verification,
-    encrypted: v.backup?.encrypted,
+    verified: volume.backup?.verification,
+    encrypted: volume.backup?.encrypted,
     flags: nonEmpty(flags),
-    notes: v.backup?.notes,
+    notes: volume.backup?.notes,
   };
 }

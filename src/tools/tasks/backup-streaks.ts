@@ -17,8 +17,8 @@ const MAX_STREAKS = 10;
 /** The runs for several guests that end a guest's streak of failures, also if they failed on others. */
 export function successesFor(events: BackupEvents | undefined, tasks: readonly Task[]): readonly Task[] {
   if (events === undefined) return [];
-  const partly = events.runs.filter(({ ok }) => ok).map(({ task }): Task => ({ ...task, state: 'ok' }));
-  return [...partly, ...tasks.filter((task) => isMultiGuestBackup(task) && task.state === 'ok')];
+  const runsThatSavedGuest = events.runs.filter(({ ok }) => ok).map(({ task }): Task => ({ ...task, state: 'ok' }));
+  return [...runsThatSavedGuest, ...tasks.filter((task) => isMultiGuestBackup(task) && task.state === 'ok')];
 }
 
 /** A backup task doesn't name its job, so only the history of backups knows which run made up for it. */
@@ -27,14 +27,19 @@ export async function withBackupRecoveries(
   inventory: Inventory,
   streaks: readonly Streak[],
 ): Promise<Reading<readonly Streak[]>> {
-  const failed = streaks.filter(({ last }) => isTaskType(last, 'backup') && last.state === 'failed');
+  const failedBackups = streaks.filter(({ last }) => isTaskType(last, 'backup') && last.state === 'failed');
   // A run with errors can only be a recovery because its log shows that it saved the guest in question.
-  const ofBackups = failed.filter(({ recovery }) => recovery?.status !== 'job errors').slice(0, MAX_STREAKS);
-  if (ofBackups.length === 0) return withGaps(streaks);
-  const nodes = ofBackups.map(({ last }) => last.node);
-  const { data, problems } = await readBackupHistory(call, inventory, { guests: [], also: ofBackups.map(repeatsOf) }, nodes);
-  const judged = streaks.map((streak) =>
-    ofBackups.includes(streak) ? { ...streak, recovery: recoveryOf(data, streak) } : streak,
+  const streaksToLookUp = failedBackups.filter(({ recovery }) => recovery?.status !== 'job errors').slice(0, MAX_STREAKS);
+  if (streaksToLookUp.length === 0) return withGaps(streaks);
+  const nodes = streaksToLookUp.map(({ last }) => last.node);
+  const { data, problems } = await readBackupHistory(
+    call,
+    inventory,
+    { guests: [], also: streaksToLookUp.map(repeatsOf) },
+    nodes,
   );
-  return withGaps(judged, problemGaps(problems));
+  const updatedStreaks = streaks.map((streak) =>
+    streaksToLookUp.includes(streak) ? { ...streak, recovery: recoveryOf(data, streak) } : streak,
+  );
+  return withGaps(updatedStreaks, problemGaps(problems));
 }

@@ -25,19 +25,21 @@ export async function examineTask(
   log: string,
 ): Promise<Reading<Examined>> {
   const nodes = target === undefined ? [node] : [node, target];
-  const { data: definitions = [], ...defined } = await attemptReading(() => readStorageDefinitions(call));
-  const placed = definitions.filter(
-    (one) => candidates.some(({ storage }) => storage === one.storage) && (mentionsPlace(log, one) || mentionsServer(log, one)),
+  const { data: definitions = [], ...definitionGaps } = await attemptReading(() => readStorageDefinitions(call));
+  const mentionedByLocation = definitions.filter(
+    (definition) =>
+      candidates.some(({ storage }) => storage === definition.storage) &&
+      (mentionsPlace(log, definition) || mentionsServer(log, definition)),
   );
-  const named = [...storages, ...placed].map(({ storage }) => storage);
+  const storageNames = [...storages, ...mentionedByLocation].map(({ storage }) => storage);
   const operations: Operation[] = [
-    { node, storages: named },
+    { node, storages: storageNames },
     ...guests.flatMap((guest) =>
       nodes.map((name) => ({ node: name, guest, usesNetwork: isTaskType({ type }, ...USES_NETWORK) })),
     ),
   ];
   const examined = await examineOperations(call, inventory, operations, { home: node });
-  return withGaps(examined.data, defined, examined);
+  return withGaps(examined.data, definitionGaps, examined);
 }
 
 /** The same for a task whose log isn't at hand. */

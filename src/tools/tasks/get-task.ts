@@ -107,7 +107,7 @@ export const getTask = defineTool({
     const inventory = await readInventory(call);
     const node = requireOnlineNode(inventory, parts.node);
     const where = { node };
-    const status = await statusOf(call, node, args.upid);
+    const status = await readStatusOrExplain(call, node, args.upid);
     const ending = { state: status.state, status: status.exitStatus };
     const failed = FAILURES.includes(status.state);
     const whole =
@@ -156,7 +156,10 @@ export const getTask = defineTool({
       ? await readTaskJournal(call, inventory, task, involved, config.data, before.data?.listed)
       : NOT_ASKED;
     const outcome = isHaRequest(parts) && status.state === 'ok' ? await readRequestOutcome(call, inventory, task) : NOT_ASKED;
-    const ofHook = hookStatusMeaning(logText, call.guestSettings ? config.data : config.data && { ...config.data, disks: [] });
+    const hookMeaning = hookStatusMeaning(
+      logText,
+      call.guestSettings ? config.data : config.data && { ...config.data, disks: [] },
+    );
     const found = examined.data && examinedSections(examined.data, failed ? guestRows(involved) : []);
     const failure = failed ? explainFailure(searched, ending) : undefined;
     const fault = examined.data && urgentFault(examined.data);
@@ -177,7 +180,7 @@ export const getTask = defineTool({
         logged_errors: underOk.length || undefined,
         running_for: status.state === 'running' ? call.now() / 1000 - start : undefined,
       },
-      why: failure && whyOf(failure, status, ofHook, call.missing),
+      why: failure && whySection(failure, status, hookMeaning, call.missing),
       guests: nonEmpty(
         outcomes.map((outcome) => ({
           ...outcome,
@@ -240,14 +243,14 @@ export const getTask = defineTool({
 });
 
 /** The text has only what the log names, and what the findings don't say. */
-function examinedSections(examined: Examined, ofGuests: ReturnType<typeof guestRows>) {
-  const isTelling = ({ settings, isBusy, isMissing }: Dependency): boolean =>
+function examinedSections(examined: Examined, involvedGuestRows: ReturnType<typeof guestRows>) {
+  const isInformative = ({ settings, isBusy, isMissing }: Dependency): boolean =>
     settings !== undefined || isBusy === true || isMissing === true;
   const { sections } = findingSections(examined);
-  const { inText } = findingSections({ ...examined, dependencies: examined.dependencies.filter(isTelling) });
+  const { inText } = findingSections({ ...examined, dependencies: examined.dependencies.filter(isInformative) });
   const withGuests = ({ findings, depends_on: rows }: typeof sections) => ({
     findings,
-    related_objects: nonEmpty([...ofGuests, ...(rows ?? [])]),
+    related_objects: nonEmpty([...involvedGuestRows, ...(rows ?? [])]),
   });
   return { sections: withGuests(sections), inText: withGuests(inText) };
 }
@@ -281,13 +284,13 @@ function cutTo(chars: number): (line: LogLine) => LogLine {
   return ({ n, text }) => ({ n, text: text.length > chars ? shortenError(text, chars) : text });
 }
 
-function whyOf(
+function whySection(
   { reason, stopsAt, explanations }: FailureReading,
   { exitStatus }: TaskStatus,
-  ofHook: string | undefined,
+  hookMeaning: string | undefined,
   missing: MissingTools | undefined,
 ) {
-  const causes = ofHook === undefined ? explanations : [...explanations, ofHook];
+  const causes = hookMeaning === undefined ? explanations : [...explanations, hookMeaning];
   return unlessEmpty({
     reason: reason === exitStatus ? undefined : reason,
     log_stops_at: stopsAt,
@@ -300,7 +303,7 @@ function unlessEmpty<T extends object>(values: T): T | undefined {
 }
 
 /** A node returns the same error for a task that never existed and a task whose log has been deleted. */
-async function statusOf(call: Call, node: string, upid: string): Promise<TaskStatus> {
+async function readStatusOrExplain(call: Call, node: string, upid: string): Promise<TaskStatus> {
   try {
     return await readTaskStatus(call, node, upid);
   } catch (thrown) {

@@ -4,7 +4,7 @@ import { inSentence } from '../../answer/units.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 
 /** LXC runs a hook through the shell. */
-const OF_SHELL: ReadonlyMap<number, string> = new Map([
+const SHELL_STATUSES: ReadonlyMap<number, string> = new Map([
   [126, "can't be executed"],
   [127, "wasn't found, or calls a program that wasn't"],
 ]);
@@ -13,7 +13,7 @@ const OF_SHELL: ReadonlyMap<number, string> = new Map([
  * Proxmox VE's own hook is written in Perl, which dies with the number of the last system error, or else with the status of the last
  * program. Numbers that are mostly left over from an earlier call, such as 25, aren't listed.
  */
-const OF_PERL: ReadonlyMap<number, string> = new Map([
+const PERL_STATUSES: ReadonlyMap<number, string> = new Map([
   [2, 'a file or folder that is missing'],
   [5, 'an input/output error'],
   [13, 'a permission that was denied'],
@@ -30,21 +30,23 @@ const OF_PERL: ReadonlyMap<number, string> = new Map([
   [122, 'a quota that was reached'],
 ]);
 
-const MAX_MOUNTS = 3;
+const MAX_NAMED_MOUNTS = 3;
 
 /** @param config the container's; undefined if it wasn't read */
 export function hookStatusMeaning(log: string, config: Pick<GuestConfig, 'rawLines' | 'disks'> | undefined): string | undefined {
   const [, digits, hook = ''] = /Script exited with status (\d+)\n.*Failed to run (lxc\.hook\.[\w-]+|\w+ hooks)/.exec(log) ?? [];
   if (digits === undefined) return undefined;
   const status = Number(digits);
-  const ofShell = OF_SHELL.get(status);
-  if (ofShell !== undefined) return `Status ${status} means that the hook ${ofShell}`;
+  const shellMeaning = SHELL_STATUSES.get(status);
+  if (shellMeaning !== undefined) return `Status ${status} means that the hook ${shellMeaning}`;
   // A hook that the configuration adds can exit with any status.
   const isProxmoxHook = hook === 'lxc.hook.pre-start' && config?.rawLines.every(({ key }) => key !== hook) === true;
-  const ofPerl = isProxmoxHook ? OF_PERL.get(status) : undefined;
-  if (ofPerl === undefined) return undefined;
-  const meaning = `Status ${status} usually stands for ${ofPerl}, met while mounting the container's volumes or preparing its files`;
+  const perlMeaning = isProxmoxHook ? PERL_STATUSES.get(status) : undefined;
+  if (perlMeaning === undefined) return undefined;
+  const meaning = `Status ${status} usually stands for ${perlMeaning}, met while mounting the container's volumes or preparing its files`;
   // Proxmox VE checks a storage's volumes before the hook runs, but not the node's own paths.
   const binds = (config?.disks ?? []).filter(({ kind }) => kind === 'bind').map(({ key, volume }) => `${key} (${volume})`);
-  return binds.length === 0 ? meaning : `${meaning}. Look at its bind mounts first: ${inSentence(binds, 'and', MAX_MOUNTS)}`;
+  return binds.length === 0
+    ? meaning
+    : `${meaning}. Look at its bind mounts first: ${inSentence(binds, 'and', MAX_NAMED_MOUNTS)}`;
 }

@@ -7,7 +7,7 @@ import { readTasks, type Task, type TaskList } from '../../pve/tasks/read-tasks.
 import { DAY } from '../../util/time/durations.ts';
 import { type FailedTask, readLockHolder } from './read-lock-holder.ts';
 
-const TASKS_SEARCHED = 200;
+const MAX_EARLIER_TASKS = 200;
 
 interface BeforeTask {
   /** Its node's tasks, up to itself. */
@@ -18,9 +18,9 @@ interface BeforeTask {
 /** Source: GET /nodes/{node}/tasks. */
 export async function readBeforeTask(call: Call, inventory: Inventory, task: FailedTask): Promise<Reading<BeforeTask>> {
   const { node, start } = task;
-  const query = { node, since: start - 7 * DAY, until: start + 1, perNode: TASKS_SEARCHED };
-  const listed = await attemptReading(() => readTasks(call, inventory, query), { node });
-  const tasks = listed.data?.tasks;
+  const query = { node, since: start - 7 * DAY, until: start + 1, perNode: MAX_EARLIER_TASKS };
+  const taskList = await attemptReading(() => readTasks(call, inventory, query), { node });
+  const tasks = taskList.data?.tasks;
   const lockHolder = tasks === undefined ? NOT_ASKED : await readLockHolder(call, task, tasks);
-  return withGaps({ listed: listed.data, lockHolder: lockHolder.data }, deniedAsHidden(listed, 'earlier tasks'), lockHolder);
+  return withGaps({ listed: taskList.data, lockHolder: lockHolder.data }, deniedAsHidden(taskList, 'earlier tasks'), lockHolder);
 }

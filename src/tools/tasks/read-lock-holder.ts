@@ -30,13 +30,13 @@ export function metLock(status = ''): boolean {
 export async function readLockHolder(call: Call, failed: FailedTask, tasks: readonly Task[]): Promise<Reading<Task | undefined>> {
   const backup = tasks.findLast((task) => isTaskType(task, 'backup') && wasRunningAt(task, failed));
   if (BACKUP_LOCK.test(failed.status ?? '')) return withGaps(backup);
-  const own = lockHolderOf(failed, tasks);
-  if (own !== undefined) return withGaps(own);
+  const sameGuestTask = lockHolderOf(failed, tasks);
+  if (sameGuestTask !== undefined) return withGaps(sameGuestTask);
   if (backup === undefined || backup.id !== undefined || !LOCKED_BY_BACKUP.test(failed.status ?? '')) return NOT_ASKED;
   const log = await attempt({ node: failed.node }, () => readBackupLog(call, backup));
-  const part = log.data?.guests.find(({ vmid }) => vmid === taskVmid(failed));
+  const guestOutcome = log.data?.guests.find(({ vmid }) => vmid === taskVmid(failed));
   // A job that met the lock too didn't hold it.
-  return withGaps(part === undefined || metLock(part.why) ? undefined : backup, log);
+  return withGaps(guestOutcome === undefined || metLock(guestOutcome.why) ? undefined : backup, log);
 }
 
 /** The oldest among the tasks of the same guest. */
@@ -44,8 +44,8 @@ export function lockHolderOf(failed: FailedTask, tasks: readonly Task[]): Task |
   const vmid = taskVmid(failed);
   if (vmid === undefined) return undefined;
   // A request to HA only waits for the task that HA starts.
-  const others = tasks.filter((task) => !isTaskType(task, 'console') && !isHaRequest(task));
-  return others.findLast((task) => taskVmid(task) === vmid && wasRunningAt(task, failed));
+  const candidates = tasks.filter((task) => !isTaskType(task, 'console') && !isHaRequest(task));
+  return candidates.findLast((task) => taskVmid(task) === vmid && wasRunningAt(task, failed));
 }
 
 function wasRunningAt({ upid, state, start, end }: Task, failed: FailedTask): boolean {

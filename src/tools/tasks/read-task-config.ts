@@ -10,7 +10,7 @@ import { shorten } from '../../util/words/cut.ts';
 import { startSettings } from '../common/start-settings.ts';
 
 const MAX_SETTINGS = 16;
-const MAX_CHARS = 200;
+const MAX_SETTING_CHARS = 200;
 
 /** Undefined unless the task has one guest. What the task needs is read from the same response. */
 export async function readTaskConfig(
@@ -18,15 +18,15 @@ export async function readTaskConfig(
   { nodes }: Inventory,
   { guests }: Involved,
 ): Promise<Reading<GuestConfig | undefined>> {
-  const [guest, another] = guests;
-  if (guest === undefined || another !== undefined || !isOnline(nodes, guest.node)) return NOT_ASKED;
+  const [guest, secondGuest] = guests;
+  if (guest === undefined || secondGuest !== undefined || !isOnline(nodes, guest.node)) return NOT_ASKED;
   return attempt({ node: guest.node, vmid: guest.vmid }, () => readGuestConfig(call, guest, { current: true }));
 }
 
 /** Undefined for a guest that has started since: its settings are then no longer those that failed, or weren't the reason. */
 export function startSettingsText(config: GuestConfig | undefined, { guests }: Involved): string | undefined {
   if (config === undefined || guests.some(isActive)) return undefined;
-  const settings = startSettings(config).map((line) => shorten(line, MAX_CHARS));
+  const settings = startSettings(config).map((line) => shorten(line, MAX_SETTING_CHARS));
   const more = settings.length > MAX_SETTINGS ? [`and ${settings.length - MAX_SETTINGS} more`] : [];
   return [...settings.slice(0, MAX_SETTINGS), ...more].join('\n') || undefined;
 }

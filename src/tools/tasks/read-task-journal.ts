@@ -19,7 +19,7 @@ import type { FailedTask } from './read-lock-holder.ts';
  * Undefined if there are no such lines, or the task is older than a day, or the caller may not read the journal.
  *
  * @param config that of the task's only guest
- * @param listed its node's tasks, up to itself
+ * @param nodeTasks its node's tasks, up to itself
  */
 export async function readTaskJournal(
   call: Call,
@@ -27,7 +27,7 @@ export async function readTaskJournal(
   { upid, node, start }: FailedTask,
   { guests, target = node }: Involved,
   config: GuestConfig | undefined,
-  listed: TaskList | undefined,
+  nodeTasks: TaskList | undefined,
 ): Promise<Reading<string | undefined>> {
   if (call.journal !== 'allowed' || guests.length === 0 || start < call.now() / 1000 - DAY) return NOT_ASKED;
   const nodes = [...new Set([target, node])].filter((name) => isOnline(inventory.nodes, name));
@@ -36,33 +36,33 @@ export async function readTaskJournal(
   if (digests.data.length === 0) return digests.hidden.length > 0 ? NOT_ASKED : withGaps(undefined, digests);
 
   // Only the list of tasks says when one ended.
-  const task = listed?.tasks.find((each) => each.upid === upid);
-  if (listed === undefined || task?.end === undefined)
+  const task = nodeTasks?.tasks.find((each) => each.upid === upid);
+  if (nodeTasks === undefined || task?.end === undefined)
     return withGaps(
       undefined,
       capGaps(true, "the task's journal lines", "the journal wasn't searched, because the task's end isn't known"),
     );
   const subjects = guests.map(({ vmid }) => ({ vmid, config }));
-  const lines = pickLines(digests.data, (digest) => linesOfTask(digest, task, subjects, listed));
+  const lines = pickLines(digests.data, (digest) => linesOfTask(digest, task, subjects, nodeTasks));
   return withGaps(pickedText(lines, call.now()), digests);
 }
 
-/** @param listed its node's tasks, up to itself */
+/** @param nodeTasks its node's tasks, up to itself */
 export function linesOfTask(
   digest: Digest,
   task: Task,
   guests: readonly LoggedGuest[],
-  listed: Pick<TaskList, 'tasks' | 'more'>,
+  nodeTasks: Pick<TaskList, 'tasks' | 'more'>,
 ): readonly LineGroup[] {
   const period = timeOfTask(task);
-  const about = guests.map((guest) => linesAboutGuest(digest, guest));
-  const during = about.flatMap(({ own }) => own).filter((group) => !group.isProvoked && cameIn(group, period));
-  const ofNode = linesAtTheTime(about[0]?.ofNode ?? [], [period]);
-  const boot = isTaskType(task, 'start') ? digest.boots.findLast(({ time }) => time <= period.from)?.time : undefined;
-  const earlier = listed.tasks.filter(({ id }) => id === task.id);
+  const linesByGuest = guests.map((guest) => linesAboutGuest(digest, guest));
+  const guestLines = linesByGuest.flatMap(({ own }) => own).filter((group) => !group.isProvoked && cameIn(group, period));
+  const nodeLines = linesAtTheTime(linesByGuest[0]?.ofNode ?? [], [period]);
+  const bootTime = isTaskType(task, 'start') ? digest.boots.findLast(({ time }) => time <= period.from)?.time : undefined;
+  const guestTasks = nodeTasks.tasks.filter(({ id }) => id === task.id);
   // A start that worked can be missing from a list that was cut.
-  const knownSince = listed.more ? reachesBackTo(listed.tasks) : 0;
-  const starts = boot === undefined || boot < knownSince ? undefined : failedStartsSince(boot, earlier);
-  const ofBoot = boot === undefined || starts === undefined ? [] : linesOfBoot(digest, boot, starts);
-  return [...during, ...ofBoot, ...ofNode].filter((group) => !echoes(group, [task]));
+  const knownSince = nodeTasks.more ? reachesBackTo(nodeTasks.tasks) : 0;
+  const failedStarts = bootTime === undefined || bootTime < knownSince ? undefined : failedStartsSince(bootTime, guestTasks);
+  const bootLines = bootTime === undefined || failedStarts === undefined ? [] : linesOfBoot(digest, bootTime, failedStarts);
+  return [...guestLines, ...bootLines, ...nodeLines].filter((group) => !echoes(group, [task]));
 }

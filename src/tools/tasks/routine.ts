@@ -7,10 +7,10 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 
 /** Up to this length of a period, in seconds, every run is worth a row. */
-const UNFOLDED_SPAN_S = 2 * DAY;
+const MAX_UNFOLDED_PERIOD_S = 2 * DAY;
 
 /** Any other task of root@pam or of a token counts as a script's if it ran on this many days. */
-const RECURRING_DAYS = 4;
+const MIN_RECURRING_DAYS = 4;
 
 /** One task, or the runs of a recurring task that ended alike. */
 export interface Runs extends Streak {
@@ -25,8 +25,8 @@ export interface Runs extends Streak {
  * @param span the length of the period in seconds
  */
 export function foldRoutine(tasks: readonly Task[], span: number): readonly Runs[] {
-  const ended = span > UNFOLDED_SPAN_S ? tasks.filter(({ state }) => state !== 'running') : [];
-  const recurring = [...groupBy(ended, ({ node, type, id, user }) => [node, type, id, user].join(' ')).values()].filter(
+  const foldable = span > MAX_UNFOLDED_PERIOD_S ? tasks.filter(({ state }) => state !== 'running') : [];
+  const recurring = [...groupBy(foldable, ({ node, type, id, user }) => [node, type, id, user].join(' ')).values()].filter(
     isRoutine,
   );
   const routine = recurring.flatMap((runs) => {
@@ -49,5 +49,5 @@ function isRoutine(runs: readonly [Task, ...Task[]]): boolean {
   const isScheduled = isTaskType({ type }, 'backup', 'update-packages', 'renew-certificate');
   if (user === 'root@pam' && isScheduled && id === undefined) return true;
   const days = new Set(runs.map(({ start = 0 }) => Math.floor(start / DAY)));
-  return (user === 'root@pam' || user.includes('!')) && !isTaskType({ type }, 'console') && days.size >= RECURRING_DAYS;
+  return (user === 'root@pam' || user.includes('!')) && !isTaskType({ type }, 'console') && days.size >= MIN_RECURRING_DAYS;
 }

@@ -38,17 +38,17 @@ const ENDINGS: Readonly<Record<TaskState, string>> = {
 export const IGNORES_RESULTS: ReadonlySet<string> = new Set(['migrateall', 'stopall', 'suspendall']);
 
 /** The sections have the whole of a quote that is shortened. */
-const QUOTED_CHARS = 180;
+const MAX_QUOTE_CHARS = 180;
 /** A longer reason gets the second line. */
-const SHORT_REASON_CHARS = 100;
+const MAX_HEADLINE_REASON_CHARS = 100;
 
 export function taskHeadline(task: TaskFacts): { readonly headline: string; readonly subline?: string } {
   const { isOfHa, outcome, guests } = task;
-  const { ending, quote } = outcome === undefined ? resultOf(task) : resultOfRequest(outcome);
+  const { ending, quote } = outcome === undefined ? describeResult(task) : describeHaRequest(outcome);
   const verdict = `The ${taskTitle(task, guests)}${isOfHa ? ', run by HA,' : ''} ${ending}`;
   if (quote === undefined) return { headline: `${verdict}.` };
-  const reason = sentences([shortenError(quote, QUOTED_CHARS)]);
-  if (reason.length <= SHORT_REASON_CHARS) return { headline: `${verdict}: ${reason}` };
+  const reason = sentences([shortenError(quote, MAX_QUOTE_CHARS)]);
+  if (reason.length <= MAX_HEADLINE_REASON_CHARS) return { headline: `${verdict}: ${reason}` };
   return { headline: `${verdict}.`, subline: `Reason: ${reason}` };
 }
 
@@ -60,28 +60,28 @@ export function taskTitle(task: Pick<Task, 'type' | 'id' | 'node'>, guests: read
   return `${action}${object ? ` of ${object}` : ''} on ${task.node}`;
 }
 
-function resultOfRequest({ task, cause }: RequestOutcome): { ending: string; quote: string | undefined } {
+function describeHaRequest({ task, cause }: RequestOutcome): { ending: string; quote: string | undefined } {
   if (task === undefined)
     return { ending: 'only passed a request to HA, and no task was seen to carry it out', quote: undefined };
   const ending = `only passed a request to HA, whose ${actionName(task)} on ${task.node} ${ENDINGS[task.state]}`;
   return { ending, quote: task.state === 'ok' ? undefined : (cause ?? task.status) };
 }
 
-function resultOf({ type, status, cause, errors, guests }: TaskFacts): { ending: string; quote: string | undefined } {
+function describeResult({ type, status, cause, errors, guests }: TaskFacts): { ending: string; quote: string | undefined } {
   const { state, exitStatus = '' } = status;
   const warnings = state === 'warning' ? /^WARNINGS: (\d+)$/.exec(exitStatus)?.[1] : undefined;
   const ending = warnings === undefined ? ENDINGS[state] : `ended with ${counted(Number(warnings), 'warning')}`;
   const [worst] = errors;
   // A harmless error matters less than the warning that the status counts.
   if (worst !== undefined && (cause === undefined || isHarmful(worst))) {
-    const whose = worst.vmid === undefined ? '' : `${labelled(worst.vmid, guests)}: `;
+    const guestPrefix = worst.vmid === undefined ? '' : `${labelled(worst.vmid, guests)}: `;
     return {
       ending: `${state === 'ok' ? 'ended OK' : ending}, but logged ${counted(errors.length, 'error')}`,
-      quote: `${whose}${describeError(worst)}`,
+      quote: `${guestPrefix}${describeError(worst)}`,
     };
   }
   if (state === 'ok' && IGNORES_RESULTS.has(type))
     return { ending: "finished, and each guest's own task has its result", quote: cause };
-  const saysMore = warnings === undefined && exitStatus !== '' && exitStatus !== 'OK';
-  return { ending, quote: cause ?? (saysMore ? exitStatus.replace(/^\d+$/, 'exit status $&') : undefined) };
+  const isStatusInformative = warnings === undefined && exitStatus !== '' && exitStatus !== 'OK';
+  return { ending, quote: cause ?? (isStatusInformative ? exitStatus.replace(/^\d+$/, 'exit status $&') : undefined) };
 }

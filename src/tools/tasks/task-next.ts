@@ -10,7 +10,7 @@ import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { onlyGranted, suggestCall, type Words } from '../../util/words/phrase.ts';
 import { OPTIONAL_STEPS } from '../common/details-call.ts';
 
-const MAX_GUESTS = 2;
+const MAX_SUGGESTED_GUESTS = 2;
 
 /** @param config that of its guest, if it has only one */
 export function subjectSteps(
@@ -20,16 +20,16 @@ export function subjectSteps(
   config: GuestConfig | undefined,
 ): readonly Words[] {
   const { node } = task;
-  const vmids = guests.slice(0, MAX_GUESTS).map(({ vmid }) => vmid);
+  const vmids = guests.slice(0, MAX_SUGGESTED_GUESTS).map(({ vmid }) => vmid);
   const isMigration = isTaskType(task, 'migrate', 'ha-migrate');
-  const ends = target === undefined ? [] : [target, node].filter((name) => isOnline(nodes, name));
+  const migrationNodes = target === undefined ? [] : [target, node].filter((name) => isOnline(nodes, name));
   const usesDevices = isTaskType(task, 'start') && config !== undefined && claimedDevices(config).length > 0;
   const steps = [
     ...vmids.map(
       (vmid) => isMigration && suggestCall('get_guest', `vmid=${vmid} sections=migration shows what keeps it from each node.`),
     ),
     ...vmids.map((vmid) => suggestCall('get_guest', `vmid=${vmid} shows its settings, and what it depends on.`)),
-    ...ends.map((name) => nodeStep(name, 'status,versions', 'shows that end of the migration')),
+    ...migrationNodes.map((name) => nodeStep(name, 'status,versions', 'shows that end of the migration')),
     isTaskType(task, 'backup') && nodeStep(node, 'backup_defaults', 'shows the settings that its backups start from'),
     isTaskType(task, 'update-packages', 'renew-certificate', 'transfer') &&
       nodeStep(node, 'dns,hosts', 'shows how it resolves names'),
