@@ -17,6 +17,9 @@ import { type IfGuestElsewhere, runWithGuestLocated } from './guest-elsewhere.ts
 import { guestName, vmids } from './params.ts';
 import { withNameResolved, withNamesSpelt } from './spell-names.ts';
 
+/** The validated arguments of a tool with these parameters. */
+export type ArgsOf<S extends z.ZodRawShape> = z.output<z.ZodObject<S>>;
+
 export interface PageRequest extends Page {
   /** True if the answer covers several guests, in which case each guest's section must be short. */
   readonly isMultiGuest: boolean;
@@ -28,42 +31,54 @@ interface ClusterToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> e
   /** What to do if `vmid` is on another node than `node`. A tool whose first line names the guest's node needs no rule. */
   readonly ifGuestElsewhere?: IfGuestElsewhere;
   /** Names the one node that a call is about, if any. That node is asked even if it is out of the cluster. */
-  nodeOf?(args: z.output<z.ZodObject<S>>): string | undefined;
+  nodeOf?(args: ArgsOf<S>): string | undefined;
 }
 
 /** Defines a tool that runs on one Proxmox VE cluster. If it filters by `vmid`, it takes the guest's `name` too. */
 export function defineTool<const S extends z.ZodRawShape, const O extends OutputSpec>(
   definition: ClusterToolDefinition<S, O>,
 ): Tool {
-  const { severalGuests = false, params, output } = definition;
+  const { severalGuests = false, params } = definition;
   const oneGuestSchema = z.strictObject(params);
   const filtersByVmid = 'vmid' in params && !('name' in params);
   return defineToolFor<z.ZodRawShape, OutputSpec>(pve, {
     ...definition,
     filtersByVmid,
     params: { ...params, ...(severalGuests && { vmid: vmids }), ...(filtersByVmid && { name: guestName.optional() }) },
-    async run(typed, context, page) {
+    async run(givenArgs, context, page) {
       const call = clusterCallIn(context);
-      const args = await withNamesSpelt(call, filtersByVmid ? await withNameResolved(call, typed, 'storage' in params) : typed);
+      const argsWithVmid = filtersByVmid ? await withNameResolved(call, givenArgs, 'storage' in params) : givenArgs;
+      const args = await withNamesSpelt(call, argsWithVmid);
       const guests = severalGuests && Array.isArray(args['vmid']) ? [...new Set<number>(args['vmid'])] : [];
-      const runWith = (given: unknown): Promise<Answer> => {
-        const own = oneGuestSchema.parse(given);
-        const run = () => definition.run(own, call, { ...page, isMultiGuest: guests.length > 1 });
-        return runReachingNode(call, definition.nodeOf?.(own), run);
+
+      const runOnce = (rawArgs: unknown): Promise<Answer> => {
+        const toolArgs = oneGuestSchema.parse(rawArgs);
+        const run = () => definition.run(toolArgs, call, { ...page, isMultiGuest: guests.length > 1 });
+        return runReachingNode(call, definition.nodeOf?.(toolArgs), run);
       };
-      const runFor = (vmid: number | undefined): Promise<Answer> =>
-        runWithGuestLocated(call, vmid === undefined ? args : { ...args, vmid }, definition.ifGuestElsewhere, runWith);
-      const readAll = (wanted: readonly number[]) =>
-        awaitAll(wanted.map(async (vmid) => ({ vmid, ...(await attempt({ vmid }, () => runFor(vmid))) })));
-      const before = Number(page.after?.[0] ?? 0);
-      const answer = await retryIfGuestMoved(call, async () => {
-        if (guests.length <= 1) return runFor(guests[0]);
-        if (definition.resumable === true) return pageOfGuests(output, await readAll(guests.slice(before)), before);
-        return mergeGuests(output, await readAll(guests));
-      });
+      const runForGuest = (vmid: number | undefined): Promise<Answer> =>
+        runWithGuestLocated(call, vmid === undefined ? args : { ...args, vmid }, definition.ifGuestElsewhere, runOnce);
+
+      const answer = await retryIfGuestMoved(call, () => runPerGuest(definition, guests, page, runForGuest));
       return withGrantedSteps(call, markRiskyPrivileges(answer));
     },
   });
+}
+
+/** Runs the tool for each guest and combines the answers. With one guest or none, returns the tool's own answer. */
+async function runPerGuest(
+  { output, resumable }: { readonly output: OutputSpec; readonly resumable?: boolean },
+  guests: readonly number[],
+  page: Page,
+  runForGuest: (vmid: number | undefined) => Promise<Answer>,
+): Promise<Answer> {
+  if (guests.length <= 1) return runForGuest(guests[0]);
+  const runAll = (pageGuests: readonly number[]) =>
+    awaitAll(pageGuests.map(async (vmid) => ({ vmid, ...(await attempt({ vmid }, () => runForGuest(vmid))) })));
+  if (resumable !== true) return mergeGuests(output, await runAll(guests));
+  // The cursor holds the number of guests on earlier pages.
+  const shownCount = Number(page.after?.[0] ?? 0);
+  return pageOfGuests(output, await runAll(guests.slice(shownCount)), shownCount);
 }
 
 /** If the node is out of the cluster and responds, the tool reads it like any other, and the answer says so first. */

@@ -82,13 +82,10 @@ export function findingSections(examined: Examined) {
   });
   const inText = dependencies
     .filter(({ isBusy }) => isWrong || isBusy === true)
-    .map((dependency) =>
-      dependencyRow(
-        dependency,
-        subjectNode,
-        findingsOn(dependency).length === 0 || dependency.isBusy ? dependency.figures : undefined,
-      ),
-    )
+    .map((dependency) => {
+      const showsFigures = findingsOn(dependency).length === 0 || dependency.isBusy;
+      return dependencyRow(dependency, subjectNode, showsFigures ? dependency.figures : undefined);
+    })
     .filter(({ current_state }) => current_state !== undefined);
   const textFindings = findings.filter((ranked) => isNotable(ranked) && !isRedundantCephHealth(ranked, findings));
   return {

@@ -15,7 +15,8 @@ export function startSettings(config: GuestConfig): readonly string[] {
   const mountPoints = disks.filter(({ kind }) => kind === 'mount');
   const formatSettings = (keys: readonly string[]): readonly string[] =>
     [...new Set(keys)].filter((key) => values.has(key)).map((key) => `${key}: ${values.get(key)}`);
-  const hooksFirst = rawLines.toSorted((a, b) => Number(b.key.startsWith('lxc.hook')) - Number(a.key.startsWith('lxc.hook')));
+  const isHook = ({ key }: { readonly key: string }): boolean => key.startsWith('lxc.hook');
+  const hooksFirst = [...rawLines.filter(isHook), ...rawLines.filter((line) => !isHook(line))];
   return [
     ...formatSettings([...hostDisks, ...claimedDevices(config), ...mountPoints].map(({ key }) => key)),
     ...formatSettings(START_KEYS[type]),

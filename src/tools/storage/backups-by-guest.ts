@@ -42,5 +42,6 @@ export function backupsByGuest(
       issues: nonEmpty(flaws),
     };
   });
-  return rows.sort((a, b) => Number(b.issues !== undefined) - Number(a.issues !== undefined) || (a.vmid ?? 0) - (b.vmid ?? 0));
+  rows.sort((a, b) => (a.vmid ?? 0) - (b.vmid ?? 0));
+  return [...rows.filter(({ issues }) => issues !== undefined), ...rows.filter(({ issues }) => issues === undefined)];
 }

@@ -4,6 +4,7 @@ import { bytes, int, type RowOf, table, text } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { guestCoverage, type Inventory, offlineGaps } from '../../pve/inventory/read-inventory.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
@@ -51,60 +52,85 @@ export interface ConfiguredDisks {
 
 export const NO_CONFIGURED_DISKS: ConfiguredDisks = { sections: {}, gaps: NO_GAPS, notes: [], next: [] };
 
-/** Reads nothing unless the listing has hidden disks, and the caller can see guests' settings. */
+/** The most guests that list_snapshots accepts in one call. */
+const MAX_SUGGESTED_VMIDS = 30;
+
+/**
+ * Lists the disks that match the query, largest first. Reads nothing unless the storage's own listing hid disks, and the caller
+ * can see guests' settings.
+ */
 export async function readConfiguredDisks(
   call: Call,
   inventory: Inventory,
   query: ContentQuery,
-  listing: Gaps,
+  listingGaps: Gaps,
 ): Promise<ConfiguredDisks> {
-  if (!call.guestSettings || !listing.hidden.some(({ privilege }) => privilege === 'VM.Config.Disk')) return NO_CONFIGURED_DISKS;
-  const { storage, node, content, vmid } = query;
+  if (!call.guestSettings || !listingGaps.hidden.some(({ privilege }) => privilege === 'VM.Config.Disk'))
+    return NO_CONFIGURED_DISKS;
+  const { storage, content, vmid } = query;
   // The overview of all storages only counts, and isn't worth a request for each guest.
-  if ((storage ?? content ?? vmid) === undefined)
+  if (storage === undefined && content === undefined && vmid === undefined)
     return { ...NO_CONFIGURED_DISKS, next: [suggestCall('list_guests', "list=disks adds up the guests' disks by storage")] };
-  const places = inventory.storages.filter((row) => (storage ?? row.storage) === row.storage);
-  const home = storage !== undefined && places.some(({ shared }) => shared) ? undefined : node;
-  const nodes = new Set(home === undefined ? places.map((row) => row.node) : [home]);
-  const type = content === undefined ? undefined : content === 'rootdir' ? 'lxc' : 'qemu';
-  const guests = inventory.guests.filter(
-    (guest) => nodes.has(guest.node) && (vmid ?? guest.vmid) === guest.vmid && (type ?? guest.type) === guest.type,
-  );
-  const quiet = withoutProgress(call);
-  const scan = await scanGuests(call, inventory, guests, MAX_GUESTS, (guest) => readDiskRows(quiet, guest));
+
+  const { guests, node } = selectGuests(inventory, query);
+  const quietCall = withoutProgress(call);
+  const scan = await scanGuests(call, inventory, guests, MAX_GUESTS, (guest) => readDiskRows(quietCall, guest));
   const disks = [...scan.data.values()]
-    .flatMap((own = []) => own)
-    .filter((row) => row.holdsData && row.storage !== undefined && (storage ?? row.storage) === row.storage)
+    .flatMap((guestDisks) => guestDisks ?? [])
+    .filter((row) => row.holdsData && row.storage !== undefined)
+    .filter((row) => storage === undefined || row.storage === storage)
     .sort((a, b) => (b.size ?? 0) - (a.size ?? 0));
-  const withSnapshots = unique(disks.flatMap((row) => (row.snapshot === undefined ? [] : [row.vmid]))).toSorted((a, b) => a - b);
-  const read = readCount(scan);
-  const snapshots = withSnapshots.length === 0 ? '' : `. Guests with snapshots: ${shortList(withSnapshots)}`;
-  const filter = [storage === undefined ? 'list=disks' : `storage=${storage}`, ...(home === undefined ? [] : [`node=${home}`])];
+  const vmidsWithSnapshots = unique(disks.flatMap((row) => (row.snapshot === undefined ? [] : [row.vmid]))).toSorted(
+    (a, b) => a - b,
+  );
+  const configCount = readCount(scan);
+  const holder = storage === undefined ? 'the storages hold' : `${storage} holds`;
+  const snapshots = vmidsWithSnapshots.length === 0 ? '' : `. Guests with snapshots: ${shortList(vmidsWithSnapshots)}`;
   return {
     summary:
-      read === 0
+      configCount === 0
         ? undefined
-        : `Going by ${counted(read, 'guest configuration')}, ${storage === undefined ? 'the storages hold' : `${storage} holds`} ${disksText(disks)}${snapshots}.`,
+        : `Going by ${counted(configCount, 'guest configuration')}, ${holder} ${disksText(disks)}${snapshots}.`,
     sections: disks.length === 0 ? {} : { configured_totals: totalsOf(disks, inventory), configured_disks: disks },
     gaps: mergeGaps(
       await guestCoverage(call),
       scan.gaps,
       offlineGaps(inventory, new Set(guests.map((guest) => guest.node))),
-      unreadGaps(read < guests.length, `the configured disks of ${counted(guests.length - read, 'guest')} are missing`),
+      unreadGaps(
+        configCount < guests.length,
+        `the configured disks of ${counted(guests.length - configCount, 'guest')} are missing`,
+      ),
     ),
     notes: disks.length === 0 ? [] : [CONFIGURED_SIZES_NOTE],
     next: [
-      ...(withSnapshots.length === 0
-        ? []
-        : [
-            suggestCall(
-              'list_snapshots',
-              `vmid=${withSnapshots.slice(0, 30).join(',')} shows their snapshots, which take space too`,
-            ),
-          ]),
-      ...(disks.length === 0 || vmid !== undefined
-        ? []
-        : [suggestCall('list_guests', `${filter.join(' ')} lists all the disks`)]),
+      ...stepToSnapshots(vmidsWithSnapshots),
+      ...(disks.length > 0 && vmid === undefined ? [stepToAllDisks(storage, node)] : []),
     ],
   };
+}
+
+/** Returns the guests that may have a matching disk, and the node filter that applied. A shared storage ignores that filter. */
+function selectGuests(inventory: Inventory, query: ContentQuery): { guests: readonly Guest[]; node: string | undefined } {
+  const { storage, content, vmid } = query;
+  const storageRows = inventory.storages.filter((row) => storage === undefined || row.storage === storage);
+  const isShared = storage !== undefined && storageRows.some(({ shared }) => shared);
+  const node = isShared ? undefined : query.node;
+  const nodes = new Set(node === undefined ? storageRows.map((row) => row.node) : [node]);
+  const guestType = content === 'rootdir' ? 'lxc' : 'qemu';
+  const guests = inventory.guests
+    .filter((guest) => nodes.has(guest.node))
+    .filter((guest) => vmid === undefined || guest.vmid === vmid)
+    .filter((guest) => content === undefined || guest.type === guestType);
+  return { guests, node };
+}
+
+function stepToSnapshots(vmids: readonly number[]): readonly Words[] {
+  if (vmids.length === 0) return [];
+  const vmidList = vmids.slice(0, MAX_SUGGESTED_VMIDS).join(',');
+  return [suggestCall('list_snapshots', `vmid=${vmidList} shows their snapshots, which take space too`)];
+}
+
+function stepToAllDisks(storage: string | undefined, node: string | undefined): Words {
+  const filter = [storage === undefined ? 'list=disks' : `storage=${storage}`, ...(node === undefined ? [] : [`node=${node}`])];
+  return suggestCall('list_guests', `${filter.join(' ')} lists all the disks`);
 }

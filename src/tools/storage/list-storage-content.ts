@@ -2,17 +2,15 @@ import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, type RowOf, table, text, time } from '../../answer/spec.ts';
 import { counted, formatBytes, inSentence, sum } from '../../answer/units.ts';
-import { fanOut } from '../../api/fan-out.ts';
-import { capGaps, type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
-import { withCompletion } from '../../models/backups/mark-unfinished.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
-import { type Inventory, isOnline, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
-import { CONTENT_KINDS, readStorageContent, type Volume } from '../../pve/storage/read-storage-content.ts';
+import { CONTENT_KINDS, type Volume } from '../../pve/storage/read-storage-content.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { onlyWith, phrase, suggestCall, type Words } from '../../util/words/phrase.ts';
@@ -22,8 +20,12 @@ import { node, storage, vmid } from '../common/params.ts';
 import { totalsTable } from '../guest-list/disk-rows.ts';
 import { backupsByGuestNote, readRetentionNote } from './backup-notes.ts';
 import { backupColumns, backupsByGuest } from './backups-by-guest.ts';
+import type { ConfiguredDisks } from './configured-disks.ts';
 import { type ContentQuery, configuredDiskTable, NO_CONFIGURED_DISKS, readConfiguredDisks } from './configured-disks.ts';
 import { mountDoubt } from './empty-storage.ts';
+import type { StorageVolumes } from './read-volumes.ts';
+import { readVolumes, readVolumesByStorage } from './read-volumes.ts';
+import { countByName } from './storage-headline.ts';
 import { locateStorage, type StorageLocation, seesStorage } from './storage-location.ts';
 import { orphansClause, type PlacedVolume, volumeColumns, volumeTable } from './volume-table.ts';
 
@@ -64,113 +66,143 @@ export const listStorageContent = defineTool({
   nodeOf: (args) => args.node,
   ifGuestElsewhere: 'keep the node',
   async run(args, call, page) {
-    const { doubt, ...listing } = await listVolumes(call, args, page);
-    const disks =
-      page.after === undefined
-        ? await readConfiguredDisks(call, await readInventory(call), args, listing.gaps)
-        : NO_CONFIGURED_DISKS;
-    const retention = await readRetentionNote(call, page.after === undefined ? args : {});
-    const { volumes } = listing.sections;
-    const isListEmpty = volumes !== undefined && 'rows' in volumes && volumes.rows.length === 0;
-    const leadsWithDisks = isListEmpty && disks.sections.configured_disks !== undefined;
-    const [headline = listing.headline, second] = leadsWithDisks ? [disks.summary, doubt] : [listing.headline, disks.summary];
-    return {
-      ...listing,
-      headline,
-      subline: asSentences([second, page.after === undefined ? listing.subline : undefined, ...retention.data]),
-      sections: { ...listing.sections, ...disks.sections },
-      gaps: mergeGaps(listing.gaps, disks.gaps, retention),
-      notes: [...(listing.notes ?? []), ...disks.notes],
-      next: [...(listing.next ?? []), ...disks.next],
-    };
+    const isFirstPage = page.after === undefined;
+    const listing = await listVolumes(call, args, page);
+    const disks = isFirstPage
+      ? await readConfiguredDisks(call, await readInventory(call), args, listing.gaps)
+      : NO_CONFIGURED_DISKS;
+    const retention = await readRetentionNote(call, isFirstPage ? args : {});
+    return combineAnswer(listing, disks, retention, isFirstPage);
   },
 });
 
-async function listVolumes(
+interface Filters extends ContentQuery {
+  /** Allows one row per guest instead of one per backup, because there may be hundreds of backups. */
+  readonly canGroupBackups?: boolean;
+}
+
+/** The part of the answer that comes from the storages' own lists. */
+interface Listing extends Answer<typeof output> {
+  /** Set if the storage is empty and may not be mounted. */
+  readonly mountWarning?: string | undefined;
+}
+
+/** Adds the disks from the guests' configurations and the retention. The disks take the headline if no volume was listed. */
+function combineAnswer(
+  { mountWarning, ...listing }: Listing,
+  disks: ConfiguredDisks,
+  retention: Reading<readonly string[]>,
+  isFirstPage: boolean,
+): Answer<typeof output> {
+  const { volumes } = listing.sections;
+  const isListEmpty = volumes !== undefined && 'rows' in volumes && volumes.rows.length === 0;
+  const leadsWithDisks = isListEmpty && disks.sections.configured_disks !== undefined;
+  return {
+    ...listing,
+    headline: leadsWithDisks ? (disks.summary ?? listing.headline) : listing.headline,
+    subline: asSentences([
+      leadsWithDisks ? mountWarning : disks.summary,
+      isFirstPage ? listing.subline : undefined,
+      ...retention.data,
+    ]),
+    sections: { ...listing.sections, ...disks.sections },
+    gaps: mergeGaps(listing.gaps, disks.gaps, retention),
+    notes: [...(listing.notes ?? []), ...disks.notes],
+    next: [...(listing.next ?? []), ...disks.next],
+  };
+}
+
+async function listVolumes(call: Call, args: ContentQuery, page: PageRequest): Promise<Listing> {
+  const [inventory, definitions] = await Promise.all([readInventory(call), readStorageDefinitions(call)]);
+  const allStorages = mergeStorages(inventory, definitions.data);
+  const canGroupBackups = [page.limit, page.fields, page.after, args.vmid].every((option) => option === undefined);
+  const filters = { ...args, canGroupBackups };
+  if (args.storage === undefined) return listSeveralStorages(call, filters, inventory, withGaps(allStorages, definitions));
+
+  checkSegment('storage', args.storage);
+  const candidates = allStorages.filter(({ storage }) => storage === args.storage);
+  const isReachable = candidates.some(
+    ({ state, nodes }) => state === 'available' && nodes.some((name) => isOnline(inventory.nodes, name)),
+  );
+  // If there are several candidates, this is a local storage that exists on several nodes, so read it on each one.
+  if (candidates.length > 1 && args.node === undefined && isReachable)
+    return listSeveralStorages(call, args, inventory, withGaps(candidates, NO_GAPS));
+  const location = locateStorage(inventory, candidates, args.storage, args.node, await seesStorage(call, args.storage));
+  return listOneStorage(call, filters, inventory, location, allStorages);
+}
+
+async function listOneStorage(
   call: Call,
   args: Filters,
-  page: PageRequest,
-): Promise<Answer<typeof output> & { doubt?: string | undefined }> {
-  const [inventory, definitions] = await Promise.all([readInventory(call), readStorageDefinitions(call)]);
-  const all = mergeStorages(inventory, definitions.data);
-  const summed = [page.limit, page.fields, page.after, args.vmid].every((given) => given === undefined);
-  if (args.storage === undefined) return listAllContent(call, { ...args, summed }, inventory, withGaps(all, definitions));
-  checkSegment('storage', args.storage);
-  const candidates = all.filter((s) => s.storage === args.storage);
-  // If there are several candidates, this is a local storage that exists on several nodes, so read it on each one.
-  const answers = candidates.some((s) => s.state === 'available' && s.nodes.some((n) => isOnline(inventory.nodes, n)));
-  if (candidates.length > 1 && args.node === undefined && answers)
-    return listAllContent(call, args, inventory, withGaps(candidates, NO_GAPS));
-  const place = locateStorage(inventory, candidates, args.storage, args.node, await seesStorage(call, args.storage));
-  const reading = await readLocation(call, place, args, inventory);
-  const { gaps, orphans, ...volumes } = await volumeTable(
-    call,
-    reading.data,
-    inventory,
-    place.storage.shared ? undefined : place.node,
-  );
+  inventory: Inventory,
+  location: StorageLocation,
+  allStorages: readonly Storage[],
+): Promise<Listing> {
+  const { storage, node } = location;
+  const reading = await readVolumes(call, location, args, inventory);
+  const { gaps, orphans, ...volumes } = await volumeTable(call, reading.data, inventory, storage.shared ? undefined : node);
+  // An update of 9.2 ended the listing by guest for auditors, and the release's number doesn't show whether a node has it.
+  const suggestsOneGuest = args.vmid === undefined && !atLeast(await call.release(), '9.2');
+  const guestSteps = suggestsOneGuest ? stepToGuestBackups(storage, reading, inventory) : [];
+
   const isFiltered = args.content !== undefined || args.vmid !== undefined;
   const isEmpty = !isFiltered && reading.data.length === 0 && reading.problems.length === 0;
-  const asked = inventory.nodes.filter(({ node }) => node === place.node);
-  // An update of 9.2 ended the listing by guest for auditors, and the release's number doesn't show whether a node has it.
-  const byGuest =
-    args.vmid === undefined && !atLeast(await call.release(), '9.2') ? stepToGuestBackups(place.storage, reading, inventory) : [];
-  const doubt = isEmpty ? mountDoubt(place.storage, all, asked) : undefined;
-  const where = place.storage.shared ? args.storage : `${args.storage} (${place.node})`;
-  const largest = backupsByGuestNote(reading.data);
+  const queriedNodes = inventory.nodes.filter((row) => row.node === node);
+  const warning = isEmpty ? mountDoubt(storage, allStorages, queriedNodes) : undefined;
+  const where = storage.shared ? storage.storage : `${storage.storage} (${node})`;
+  const [backupSummary] = backupsByGuestNote(reading.data);
   // Without sizes, a row for each of many backups says little more than their number.
   const isCondensed =
-    summed &&
-    !isFiltered &&
-    largest.length > 0 &&
-    reading.data.every(({ backup, size }) => backup !== undefined && size === undefined && backup.protected !== true);
+    args.canGroupBackups && !isFiltered && backupSummary !== undefined && reading.data.every(isBackupWithoutDetails);
   return {
-    ...firstLines([`${describeVolumes(reading, where)}${orphansClause(orphans)}`, toClauses(doubt?.text)]),
-    doubt: doubt?.text,
-    subline: largest[0] ?? largestText(reading.data),
+    ...firstLines([`${describeVolumes(reading, where)}${orphansClause(orphans)}`, toClauses(warning?.text)]),
+    mountWarning: warning?.text,
+    subline: backupSummary ?? largestText(reading.data),
     sections: { volumes },
     inText: isCondensed ? { volumes: undefined, backups: backupsByGuest(volumes.rows, call.now() / 1000) } : undefined,
     essentialGaps: reading,
     gaps: mergeGaps(reading, gaps, await hiddenBackupDetails(call, reading.data)),
-    notes: configurationNotes(place, args),
+    notes: configurationNotes(location, args),
     next: [
       ...(isCondensed ? [suggestCall('list_storage_content', `storage=${args.storage} content=backup lists each backup`)] : []),
-      ...(doubt === undefined ? [] : [doubt.next]),
-      ...(byGuest.length > 0 ? byGuest : stepsPastHiddenBackups(args, reading)),
+      ...(warning === undefined ? [] : [warning.next]),
+      ...(guestSteps.length > 0 ? guestSteps : stepsPastHiddenBackups(args, reading)),
     ],
   };
 }
 
-interface Filters extends ContentQuery {
-  /** Shows one row per guest instead of one per backup, because there may be hundreds of backups. */
-  readonly summed?: boolean;
+function isBackupWithoutDetails({ backup, size }: Volume): boolean {
+  return backup !== undefined && size === undefined && backup.protected !== true;
 }
 
-/** Maximum number of storages read in one call. A local storage counts once per node. */
-const MAX_LOCATIONS = 60;
-
-/** Lists the content of several storages. An unreachable storage doesn't affect the others. */
-async function listAllContent(call: Call, args: Filters, inventory: Inventory, storages: Reading<readonly Storage[]>) {
+/** Answers in one of three forms: totals for each kind of content if there is no filter, backups by guest, or every volume. */
+async function listSeveralStorages(
+  call: Call,
+  args: Filters,
+  inventory: Inventory,
+  storages: Reading<readonly Storage[]>,
+): Promise<Listing> {
   if (args.node !== undefined) requireOnlineNode(inventory, args.node);
-  const { places, results, ...gaps } = await readLocations(call, args, inventory, storages.data);
-  const volumes = results.flatMap((r) => r.volumes);
-  const all = mergeGaps(storages, gaps);
-  const read = new Set(results.filter((r) => r.isRead).map(({ storage: { storage: id } }) => id)).size;
-  const holding = new Set(results.filter((r) => r.volumes.length > 0).map(({ storage: { storage: id } }) => id)).size;
+  const reading = await readVolumesByStorage(call, args, inventory, storages.data);
+  const { storageCount, results } = reading.data;
+  const volumes = results.flatMap((result) => result.volumes);
+  const essentialGaps = mergeGaps(storages, reading);
+  const readCount = countStorages(results.filter(({ isRead }) => isRead));
+  const nonEmptyResults = results.filter((result) => result.volumes.length > 0);
+  const where = args.storage ?? counted(countStorages(nonEmptyResults) || readCount, 'storage');
   const headline =
-    read === 0 && places > 0
-      ? `None of ${counted(places, 'storage')} could be read`
-      : describeVolumes({ data: volumes, ...all }, args.storage ?? counted(holding || read, 'storage'));
-  const withDetails = mergeGaps(all, await hiddenBackupDetails(call, volumes));
+    readCount === 0 && storageCount > 0
+      ? `None of ${counted(storageCount, 'storage')} could be read`
+      : describeVolumes({ data: volumes, ...essentialGaps }, where);
+  const gaps = mergeGaps(essentialGaps, await hiddenBackupDetails(call, volumes));
   if (args.storage === undefined && args.content === undefined && args.vmid === undefined)
     return {
       headline: `${headline}.`,
       subline: largestText(volumes),
-      essentialGaps: all,
-      sections: { kinds: results.flatMap((r) => kindRows(r.storage, r.volumes)) },
-      gaps: withDetails,
-      next: results
-        .filter((r) => r.volumes.length > 0)
+      essentialGaps,
+      sections: { kinds: results.flatMap((result) => kindRows(result.storage, result.volumes)) },
+      gaps,
+      next: nonEmptyResults
         .slice(0, 1)
         .map(({ storage }) =>
           suggestCall(
@@ -179,18 +211,18 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
           ),
         ),
     };
-  const toCoverage = stepsPastHiddenBackups(args, all);
-  const { gaps: owners, orphans, ...table } = await volumeTable(call, volumes, inventory);
-  if (args.summed === true && args.content === 'backup' && (volumes.length > 0 || toCoverage.length === 0)) {
+
+  const coverageSteps = stepsPastHiddenBackups(args, essentialGaps);
+  const { gaps: ownerGaps, orphans, ...table } = await volumeTable(call, volumes, inventory);
+  const areAllBackupsHidden = volumes.length === 0 && coverageSteps.length > 0;
+  if (args.canGroupBackups === true && args.content === 'backup' && !areAllBackupsHidden) {
     const rows = backupsByGuest(table.rows, call.now() / 1000);
-    const flawed = rows.reduce((sum, row) => sum + (row.issues?.length ?? 0), 0);
-    const judged = volumes.filter((volume) => volume.backup?.source === 'content').length;
     return {
-      headline: `${headline}.${judged === 0 ? ' Their size and verification state are hidden.' : ` Of the ${judged} that could be checked, ${flawed || 'none'} ${flawed > 1 ? 'are' : 'is'} empty or damaged.`}`,
+      headline: `${headline}. ${damagedBackupsText(volumes, rows)}`,
       subline: backupsByGuestNote(volumes)[0],
-      essentialGaps: all,
+      essentialGaps,
       sections: { backups: rows },
-      gaps: mergeGaps(withDetails, owners),
+      gaps: mergeGaps(gaps, ownerGaps),
       next: rows
         .flatMap(({ vmid }) => vmid ?? [])
         .slice(0, 1)
@@ -200,12 +232,24 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
   return {
     headline: `${headline}${orphansClause(orphans)}.`,
     subline: backupsByGuestNote(volumes)[0] ?? largestText(volumes),
-    essentialGaps: all,
+    essentialGaps,
     sections: { volumes: table },
-    gaps: mergeGaps(withDetails, owners),
+    gaps: mergeGaps(gaps, ownerGaps),
     notes: emptyNotes(results),
-    next: toCoverage,
+    next: coverageSteps,
   };
+}
+
+/** Counts by name, so a local storage on several nodes counts once. */
+function countStorages(results: readonly StorageVolumes[]): number {
+  return countByName(results.map(({ storage }) => storage));
+}
+
+function damagedBackupsText(volumes: readonly Volume[], rows: readonly RowOf<typeof backupColumns>[]): string {
+  const checkedCount = volumes.filter(({ backup }) => backup?.source === 'content').length;
+  if (checkedCount === 0) return 'Their size and verification state are hidden.';
+  const damagedCount = sum(rows.map((row) => row.issues?.length));
+  return `Of the ${checkedCount} that could be checked, ${damagedCount || 'none'} ${damagedCount > 1 ? 'are' : 'is'} empty or damaged.`;
 }
 
 function stepsPastHiddenBackups({ vmid }: Filters, { hidden }: Gaps): readonly Words[] {
@@ -215,71 +259,11 @@ function stepsPastHiddenBackups({ vmid }: Filters, { hidden }: Gaps): readonly W
 }
 
 /** Lists the storages with no matches. Skips those with hidden content, which may include a match. */
-function emptyNotes(
-  results: readonly { readonly storage: Storage; readonly volumes: readonly unknown[]; readonly isWhole: boolean }[],
-) {
-  const empty = results.filter((r) => r.isWhole && r.volumes.length === 0).map(({ storage }) => storageLabel(storage));
+function emptyNotes(results: readonly StorageVolumes[]): readonly string[] {
+  const empty = results
+    .filter(({ isComplete, volumes }) => isComplete && volumes.length === 0)
+    .map(({ storage }) => storageLabel(storage));
   return empty.length === 0 ? [] : [`No matching volumes on ${inSentence(empty, 'or', 8)}.`];
-}
-
-async function readLocations(call: Call, args: Filters, inventory: Inventory, storages: readonly Storage[]) {
-  const { node: wanted, content } = args;
-  const matching = storages.filter(
-    (s) =>
-      s.state !== 'disabled' &&
-      (wanted === undefined || s.nodes.includes(wanted)) &&
-      (content === undefined ? !s.content.includes('none') : s.content.includes(content)),
-  );
-  const places = matching.filter((s) => s.nodes.some((n) => isOnline(inventory.nodes, n)));
-  const offline = matching.filter((s) => !places.includes(s)).flatMap((s) => s.nodes);
-  const dead = places.filter((s) => s.state === 'inactive');
-  const alive = places.filter((s) => s.state !== 'inactive');
-  const out = await fanOut(call, alive.slice(0, MAX_LOCATIONS), whereOf, async (s) => {
-    const place = locateStorage(inventory, [s], s.storage, wanted, true);
-    const { data, ...gaps } = await readLocation(call, place, args, inventory);
-    const hidden = args.storage === undefined ? gaps.hidden.map(onEveryStorage) : gaps.hidden;
-    return { gaps: { ...gaps, hidden }, volumes: data.map((volume) => ({ ...volume, node: s.shared ? undefined : place.node })) };
-  });
-  return {
-    places: places.length,
-    results: out.results.map(({ item, data }) => ({
-      storage: item,
-      volumes: data.volumes,
-      isRead: data.gaps.problems.length === 0,
-      isWhole: data.gaps.coverage === 'complete',
-    })),
-    ...mergeGaps(
-      out.gaps,
-      ...out.results.map(({ data }) => data.gaps),
-      {
-        ...NO_GAPS,
-        coverage: dead.length === 0 ? 'complete' : 'partial',
-        problems: dead.map((s) => ({
-          where: whereOf(s),
-          kind: 'unreachable',
-          message: "The storage is not active, so its content can't be read.",
-        })),
-      },
-      offlineGaps(inventory, new Set(offline)),
-      capGaps(
-        alive.length > MAX_LOCATIONS,
-        'the other storages',
-        `${alive.length - MAX_LOCATIONS} storages were not read: give storage= or node=`,
-      ),
-    ),
-  };
-}
-
-function whereOf({ storage: id, shared, nodes: [home] }: Storage) {
-  return { storage: id, ...(shared || home === undefined ? {} : { node: home }) };
-}
-
-/**
- * A missing privilege on /vms hides guest volumes on every storage, so in that case don't name a particular storage in the message.
- */
-function onEveryStorage(hidden: Hidden): Hidden {
-  if (hidden.path !== '/vms') return hidden;
-  return { ...hidden, what: hidden.privilege === 'VM.Backup' ? 'backups' : 'guest disks' };
 }
 
 function kindRows({ storage: id }: Storage, volumes: readonly PlacedVolume[]): readonly RowOf<typeof kindColumns>[] {
@@ -296,26 +280,6 @@ function kindRows({ storage: id }: Storage, volumes: readonly PlacedVolume[]): r
       oldest: times.length < 2 ? undefined : Math.min(...times),
     };
   });
-}
-
-async function readLocation(
-  call: Call,
-  { node: at, storage: s }: StorageLocation,
-  { content, vmid: of }: Filters,
-  { guests }: Inventory,
-) {
-  const listed = await readStorageContent(call, {
-    node: at,
-    storage: s.storage,
-    plugin: s.plugin,
-    kinds: s.content,
-    content,
-    vmid: of,
-    type: of === undefined ? undefined : guests.find((g) => g.vmid === of)?.type,
-  });
-  const backups = listed.data.flatMap(({ backup }) => backup ?? []);
-  const marked = new Map((await withCompletion(call, backups)).map((backup) => [backup.volid, backup]));
-  return { ...listed, data: listed.data.map((volume): Volume => ({ ...volume, backup: marked.get(volume.volid) })) };
 }
 
 const CONTENT_NOUNS: Readonly<Record<string, string>> = {

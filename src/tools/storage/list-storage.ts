@@ -1,19 +1,23 @@
 import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
 import { bytes, extra, list, percent, prose, type SortKey, table, text } from '../../answer/spec.ts';
 import { counted, inSentence, shareOf } from '../../answer/units.ts';
-import { mergeGaps, withGaps } from '../../api/reading.ts';
+import type { Gaps, Reading } from '../../api/reading.ts';
+import { mergeGaps } from '../../api/reading.ts';
 import { examineStorages } from '../../health/subject/examine-storages.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
-import { isAbout, isBackground } from '../../health/subject/subject.ts';
 import type { Dependency } from '../../models/needs/dependencies.ts';
-import { isAbout as isLineAbout, pickedText, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
 import { STOPPED_STATES, stateAndRoom } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
+import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readInventory, staleInventoryGaps } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
+import type { LiveState } from '../../pve/storage/read-space.ts';
 import { readVerifiedState, withLiveState } from '../../pve/storage/read-space.ts';
+import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import {
   mergeStorages,
   notableOptions,
@@ -25,6 +29,7 @@ import {
 import { CONTENT_KINDS } from '../../pve/storage/read-storage-content.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
+import type { ArgsOf, PageRequest } from '../common/define-tool.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { optionalSteps } from '../common/details-call.ts';
 import { node } from '../common/params.ts';
@@ -38,15 +43,50 @@ import {
   stepToDetails,
   worstFinding,
 } from '../common/show-findings.ts';
+import type { OutageLines } from './read-outage-lines.ts';
+import { readOutageLines } from './read-outage-lines.ts';
 import { countByName, isStorageOutage, storageHeadline } from './storage-headline.ts';
 import { copiesNotes } from './storage-on-ceph.ts';
 
-const WRITE_FAILURE_STATES = [STOPPED_STATES.all, STOPPED_STATES.some] as const;
 const STATES = ['available', 'inactive', 'disabled', 'unknown'] as const;
-/** From here on, it matters that a storage shares the root file system. */
-const HALF_FULL = 0.5;
-/** The errors of Ceph's clients name no storage. */
-const CEPH_CLIENT_ERRORS = ['rados_connect', 'rbd error'];
+/** The states shown instead of `available` if all writes to a storage fail (`unwritable`), or some do (`impaired`). */
+const WRITE_FAILURE_STATES = [STOPPED_STATES.all, STOPPED_STATES.some] as const;
+/** From this usage on, a note warns that a storage shares its node's root file system. */
+const MIN_USAGE_FOR_ROOT_NOTE = 0.5;
+
+// Each `meta` lists fewer values to the client than the parameter accepts.
+const params = {
+  node: node.optional(),
+  // `none` is what an iSCSI storage holds if only LVM uses it: accepted, but too rare to list.
+  content: z
+    .enum([...CONTENT_KINDS, 'none'])
+    .meta({ enum: [...CONTENT_KINDS] })
+    .optional(),
+  state: z
+    .enum([...STATES, ...WRITE_FAILURE_STATES])
+    .meta({ enum: [...STATES] })
+    .optional(),
+};
+
+const output = {
+  storages: table({
+    storage: text(),
+    type: text(),
+    nodes: list('its nodes; "shared" means all'),
+    state: text("inactive: enabled, but its node can't reach it; unwritable, impaired: all or some writes fail"),
+    used: percent(),
+    free: bytes('some of the unused space may be reserved'),
+    total: bytes(),
+    content: list(),
+    options: list('settings for mounting and writing'),
+    retention: extra(text('backup retention')),
+    unreachable_from: list("online nodes that can't reach it"),
+    location: text('server, path or pool'),
+  }),
+  findings: findingsTable,
+  depends_on: table(dependencyColumns, 'what the storages with a finding lie on'),
+  journal: prose('lines of the last day about the storages that are away'),
+};
 
 export const listStorage = defineTool({
   name: 'list_storage',
@@ -56,134 +96,145 @@ export const listStorage = defineTool({
     'How much free space is left on each storage (local, local-lvm, NFS, PBS), and which datastore is almost full, offline or not mounted?',
   searchHint:
     'disk space free full usage datastore datastores storages nfs smb cifs ceph lvm local-lvm zfs local offline inactive mounted capacity',
-  params: {
-    node: node.optional(),
-    // `none` is what an iSCSI storage holds if only LVM uses it: accepted, but too rare to list.
-    content: z
-      .enum([...CONTENT_KINDS, 'none'])
-      .meta({ enum: [...CONTENT_KINDS] })
-      .optional(),
-    state: z
-      .enum([...STATES, ...WRITE_FAILURE_STATES])
-      .meta({ enum: [...STATES] })
-      .optional(),
-  },
+  params,
   paged: true,
-  output: {
-    storages: table({
-      storage: text(),
-      type: text(),
-      nodes: list('its nodes; "shared" means all'),
-      state: text("inactive: enabled, but its node can't reach it; unwritable, impaired: all or some writes fail"),
-      used: percent(),
-      free: bytes('some of the unused space may be reserved'),
-      total: bytes(),
-      content: list(),
-      options: list('settings for mounting and writing'),
-      retention: extra(text('backup retention')),
-      unreachable_from: list("online nodes that can't reach it"),
-      location: text('server, path or pool'),
-    }),
-    findings: findingsTable,
-    depends_on: table(dependencyColumns, 'what the storages with a finding lie on'),
-    journal: prose('lines of the last day about the storages that are away'),
-  },
+  output,
   async run(args, call, page) {
-    const [inventory, definitions] = await Promise.all([readInventory(call), readStorageDefinitions(call)]);
-    const { node } = args;
-    if (node !== undefined) requireNode(inventory, node);
-    const all = mergeStorages(inventory, definitions.data);
-    const here = node === undefined ? all : storagesOf(node, all);
-    const reported = here.filter((s) => args.content === undefined || s.content.includes(args.content));
-    // In a search for storages that are out of order, free space doesn't count, and local storages would cost a request per node.
-    const wanted = args.state === 'unwritable' || args.state === 'impaired' ? 'available' : args.state;
-    const wantsSpace = wanted === undefined || wanted === 'available';
-    const defined = wantsSpace ? definitions.data.filter(({ storage }) => reported.some((s) => s.storage === storage)) : [];
-    const shared = reported.filter((s) => s.shared);
-    const measured = wantsSpace ? await readFreeSpace(call, reported, inventory) : undefined;
-    const live = measured ?? (await readVerifiedState(call, shared, inventory));
-    const { silent, isConfirmed } = live.data;
-    const matching = reported.map((s) => withLiveState(s, silent));
-    const candidates = matching.filter((s) => wanted === undefined || hasState(s, wanted));
-    const listed = { ...live.data, storages: candidates, node };
-    const { data: examined, ...unexamined } = await examineStorages(call, inventory, listed, 'causes');
-    const stateOf = (storage: Storage): string => stateAndRoom(storage, examined.stops, live.data.free.get(storage)).state;
-    const found = candidates.filter((s) => wanted !== 'available' || stateOf(s) === args.state);
-    const free = new Map(found.map((s) => [s, stateAndRoom(s, examined.stops, live.data.free.get(s)).free]));
-    const unsure =
-      args.state === undefined || args.state === 'disabled'
-        ? []
-        : matching.filter((s) => s.state === 'unknown' && !found.includes(s));
-    const asked = new Set(node === undefined ? found.flatMap((s) => (s.shared ? [] : s.nodes)) : [node]);
-    const everyNode = inventory.nodes.length;
-    const sharing = byFileSystem(found).flatMap((group) => (group.length < 2 ? [] : group.map(storageLabel).join(', ')));
-    const onRoot = found.filter((s) => isOnRoot(s, inventory.nodes) && (shareOf(s.used, s.total) ?? 0) >= HALF_FULL);
-    const away = found.filter((s) => hasState(s, 'inactive'));
-    const lost = examined.dependencies.filter(({ kind, name }) => kind === 'storage' && away.some((s) => s.storage === name));
-    const journal = await readStorageLines(call, away, lost, examined);
-    const gaps = mergeGaps(definitions, live, staleInventoryGaps(inventory, asked), unexamined, journal);
-    const worst = worstFinding(examined);
-    const shown = examinedSections(examined, lost);
-    const rows = found.map((s) => ({
-      ...s,
-      type: s.plugin,
-      state: stateOf(s),
-      nodes: s.shared && s.nodes.length === everyNode ? ['shared'] : s.nodes,
-      used: shareOf(s.used, s.total),
-      free: free.get(s),
-      location: s.namespace === undefined ? s.place : `${s.place ?? ''} namespace ${s.namespace}`.trim(),
-      options: nonEmpty(definitions.data.find(({ storage }) => storage === s.storage)?.options ?? []),
-      unreachable_from: nonEmpty(s.unreachableFrom),
-    }));
-    const briefRows = rows.map((row) => ({
-      ...row,
-      options: nonEmpty(notableOptions(row.options)),
-    }));
-    return {
-      ...storageHeadline({
-        found,
-        all,
-        stateOf,
-        free,
-        examined,
-        isConfirmed,
-        definitions,
-        state: args.state,
-        error: journal.data.error,
-      }),
-      sections: { storages: { rows, key: sortKey }, ...shown.sections, journal: journal.data.text },
-      inText: { ...(page.fields === undefined && { storages: { rows: briefRows, key: sortKey } }), ...shown.inText },
-      gaps,
-      next: [
-        ...stepToDetails(worst, 'list_storage'),
-        // The outage of an unused storage has no row, but its finding says what is missing.
-        ...stepToAdvice(examined.findings.find((one) => isStorageOutage(one) && !isNotable(one))),
-        ...outageStep(lost),
-        ...stepToAdvice(worst),
-        ...optionalSteps(examined.findings),
-      ],
-      notes: [
-        ...copiesNotes(measured?.data.map, defined),
-        ...infoNotes(examined),
-        ...(sharing.length === 0
-          ? []
-          : [`These storages share a file system, so their free space is counted once: ${sharing.join('; ')}.`]),
-        ...(onRoot.length === 0
-          ? []
-          : [`Filling up ${inSentence(onRoot.map(storageLabel), 'or')} would also fill the node's root file system.`]),
-        ...(unsure.length === 0
-          ? []
-          : [
-              `The state of ${counted(countByName(unsure), 'more storage')} is currently unknown; use state=unknown to list them.`,
-            ]),
-      ],
-    };
+    const state = await readStorageState(call, args);
+    const selection = await selectAndExamine(call, args, state);
+    const journal = await readOutageLines(call, selection.unreachable, selection.outages, selection.examined);
+    return buildAnswer(args, page, state, selection, journal);
   },
 });
+
+type Args = ArgsOf<typeof params>;
+
+interface StorageState {
+  readonly inventory: Inventory;
+  readonly definitions: Reading<readonly StorageDefinition[]>;
+  readonly allStorages: readonly Storage[];
+  /** The storages that match `node` and `content`, whatever their state. */
+  readonly candidates: readonly Storage[];
+  /** What the nodes report now. The inventory can be minutes behind. */
+  readonly live: Reading<LiveState>;
+  /** Undefined if Ceph wasn't read. */
+  readonly cephMap: CephMap | undefined;
+}
+
+async function readStorageState(call: Call, { node, content, state }: Args): Promise<StorageState> {
+  const [inventory, definitions] = await Promise.all([readInventory(call), readStorageDefinitions(call)]);
+  if (node !== undefined) requireNode(inventory, node);
+  const allStorages = mergeStorages(inventory, definitions.data);
+  const nodeStorages = node === undefined ? allStorages : storagesOf(node, allStorages);
+  const storages = nodeStorages.filter((storage) => content === undefined || storage.content.includes(content));
+
+  // A search for unavailable storages needs no free space, and verifies only shared ones: local ones cost a request per node.
+  const needsFreeSpace = state === undefined || toInventoryState(state) === 'available';
+  const sharedStorages = storages.filter(({ shared }) => shared);
+  const freeSpace = needsFreeSpace ? await readFreeSpace(call, storages, inventory) : undefined;
+  const live = freeSpace ?? (await readVerifiedState(call, sharedStorages, inventory));
+  const candidates = storages.map((storage) => withLiveState(storage, live.data.silent));
+  return { inventory, definitions, allStorages, candidates, live, cephMap: freeSpace?.data.map };
+}
+
+/** Returns the inventory's name for a state. It calls a storage available even if writes to it fail. */
+function toInventoryState(state: Args['state']): Storage['state'] | undefined {
+  return state === 'unwritable' || state === 'impaired' ? 'available' : state;
+}
+
+interface Selection {
+  /** The storages that match every filter. */
+  readonly storages: readonly Storage[];
+  /** Returns the state to show, which takes failing writes into account. */
+  stateOf(storage: Storage): string;
+  readonly freeBytes: ReadonlyMap<Storage, number | undefined>;
+  /** The checks' findings, and the pools, disks and links that the storages depend on. */
+  readonly examined: Examined;
+  /** The storages that at least one node can't reach. */
+  readonly unreachable: readonly Storage[];
+  /** The entries of `examined.dependencies` for the unreachable storages. */
+  readonly outages: readonly Dependency[];
+  readonly gaps: Gaps;
+}
+
+/** Runs the health checks and applies the `state` filter. The two go together, because only the checks detect failing writes. */
+async function selectAndExamine(call: Call, args: Args, { inventory, candidates, live }: StorageState): Promise<Selection> {
+  const inventoryState = toInventoryState(args.state);
+  const preselected = candidates.filter((storage) => inventoryState === undefined || hasState(storage, inventoryState));
+  const toExamine = { ...live.data, storages: preselected, node: args.node };
+  const { data: examined, ...gaps } = await examineStorages(call, inventory, toExamine, 'causes');
+
+  const assess = (storage: Storage) => stateAndRoom(storage, examined.stops, live.data.free.get(storage));
+  const stateOf = (storage: Storage): string => assess(storage).state;
+  const storages =
+    inventoryState === 'available' ? preselected.filter((storage) => stateOf(storage) === args.state) : preselected;
+  const freeBytes = new Map(storages.map((storage) => [storage, assess(storage).free]));
+  const unreachable = storages.filter((storage) => hasState(storage, 'inactive'));
+  const outages = examined.dependencies.filter(
+    ({ kind, name }) => kind === 'storage' && unreachable.some(({ storage }) => storage === name),
+  );
+  return { storages, stateOf, freeBytes, examined, unreachable, outages, gaps };
+}
 
 /** A shared storage can be available on some nodes, and inactive on others. */
 function hasState(storage: Storage, state: Storage['state']): boolean {
   return storage.state === state || (state === 'inactive' && storage.unreachableFrom.length > 0);
+}
+
+function buildAnswer(
+  args: Args,
+  page: PageRequest,
+  state: StorageState,
+  selection: Selection,
+  journal: Reading<OutageLines>,
+): Answer<typeof output> {
+  const { inventory, definitions, live } = state;
+  const { storages, examined } = selection;
+  const rows = storages.map((storage) => toRow(storage, state, selection));
+  // The text shows only notable options, unless the caller chose the columns.
+  const textRows = rows.map((row) => ({ ...row, options: nonEmpty(notableOptions(row.options)) }));
+  const findings = examinedSections(selection);
+  const nodesWithLocalStorage = storages.filter(({ shared }) => !shared).flatMap(({ nodes }) => nodes);
+  const relevantNodes = new Set(args.node === undefined ? nodesWithLocalStorage : [args.node]);
+  return {
+    ...storageHeadline({
+      storages,
+      allStorages: state.allStorages,
+      stateOf: selection.stateOf,
+      free: selection.freeBytes,
+      examined,
+      isConfirmed: live.data.isConfirmed,
+      definitions,
+      state: args.state,
+      error: journal.data.error,
+    }),
+    sections: { storages: { rows, key: sortKey }, ...findings.sections, journal: journal.data.text },
+    inText: { ...(page.fields === undefined && { storages: { rows: textRows, key: sortKey } }), ...findings.inText },
+    gaps: mergeGaps(definitions, live, staleInventoryGaps(inventory, relevantNodes), selection.gaps, journal),
+    next: nextSteps(selection),
+    notes: [
+      ...cephNotes(state),
+      ...infoNotes(examined),
+      ...fileSystemNotes(storages, inventory),
+      ...unknownStateNotes(args, state, selection),
+    ],
+  };
+}
+
+function toRow(storage: Storage, { inventory, definitions }: StorageState, { stateOf, freeBytes }: Selection) {
+  const { nodes, place, namespace } = storage;
+  const definition = definitions.data.find((candidate) => candidate.storage === storage.storage);
+  return {
+    ...storage,
+    type: storage.plugin,
+    state: stateOf(storage),
+    nodes: storage.shared && nodes.length === inventory.nodes.length ? ['shared'] : nodes,
+    used: shareOf(storage.used, storage.total),
+    free: freeBytes.get(storage),
+    location: namespace === undefined ? place : `${place ?? ''} namespace ${namespace}`.trim(),
+    options: nonEmpty(definition?.options ?? []),
+    unreachable_from: nonEmpty(storage.unreachableFrom),
+  };
 }
 
 /** Sort order of storage states. Within a state, the fullest storage comes first. */
@@ -200,39 +251,65 @@ function sortKey(row: Sortable): SortKey {
   return [STATE_ORDER.indexOf(row.state ?? ''), -(row.used ?? 0), row.storage ?? '', (row.nodes ?? []).join()];
 }
 
-/** The table has a storage's figures. One that is away gets a row that says where it is, and how it is mounted. */
-function examinedSections(examined: Examined, lost: readonly Dependency[]) {
-  const dependencies = examined.dependencies.flatMap((one) => {
-    if (one.kind === 'storage') return lost.includes(one) ? [{ ...one, figures: undefined }] : [];
-    return one.kind === 'interface' && lost.length === 0 ? [] : [one];
+/**
+ * Builds the `findings` and `depends_on` sections. The main table has each storage's figures, so `depends_on` repeats only an
+ * unreachable storage, to say where it is and how it is mounted. Network interfaces are shown only during an outage.
+ */
+function examinedSections({ examined, outages }: Selection) {
+  const dependencies = examined.dependencies.flatMap((dependency) => {
+    if (dependency.kind === 'storage') return outages.includes(dependency) ? [{ ...dependency, figures: undefined }] : [];
+    return dependency.kind === 'interface' && outages.length === 0 ? [] : [dependency];
   });
   return findingSections({ ...examined, dependencies });
 }
 
-/** A task that has failed on a storage often says why it is away. */
-function outageStep([first]: readonly Dependency[]): readonly Words[] {
-  return first === undefined
-    ? []
-    : [suggestCall('get_incident_timeline', `node=${first.node} since=24h shows what else failed there.`)];
+function nextSteps({ examined, outages }: Selection): readonly Words[] {
+  const worst = worstFinding(examined);
+  // The outage of an unused storage has no row among the findings in the text, but its advice says what is missing.
+  const minorOutage = examined.findings.find((finding) => isStorageOutage(finding) && !isNotable(finding));
+  return [
+    ...stepToDetails(worst, 'list_storage'),
+    ...stepToAdvice(minorOutage),
+    ...stepToTimeline(outages[0]),
+    ...stepToAdvice(worst),
+    ...optionalSteps(examined.findings),
+  ];
 }
 
-/** What the nodes have logged about the storages that they can't reach, and about the pools, disks and links under those. */
-async function readStorageLines(
-  call: Call,
-  away: readonly Storage[],
-  lost: readonly Dependency[],
-  { dependencies, findings, subject }: Examined,
-) {
-  const near = findings.filter((found) => !isBackground(found, subject));
-  const below = dependencies.filter(
-    (one) => one.kind !== 'storage' && (one.isMissing === true || near.some((found) => isAbout(found, one))),
+/** Suggests the node's timeline, because a task that failed on a storage often says why the storage is unreachable. */
+function stepToTimeline(outage: Dependency | undefined): readonly Words[] {
+  if (outage === undefined) return [];
+  return [suggestCall('get_incident_timeline', `node=${outage.node} since=24h shows what else failed there.`)];
+}
+
+function cephNotes({ cephMap, definitions, candidates }: StorageState): readonly string[] {
+  if (cephMap === undefined) return [];
+  const names = new Set(candidates.map(({ storage }) => storage));
+  return copiesNotes(
+    cephMap,
+    definitions.data.filter(({ storage }) => names.has(storage)),
   );
-  const servers = away.flatMap(({ shared, place }) => (shared ? (place?.split(':')[0] ?? []) : []));
-  const isOnCeph = away.some(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
-  const own = { names: [...lost.map(({ name }) => name), ...servers, ...(isOnCeph ? CEPH_CLIENT_ERRORS : [])] };
-  const nodes = lost.flatMap(({ node }) => node ?? []);
-  const hardware = away.every(({ shared }) => shared) ? 'network' : 'disk';
-  const lines = await readLinesAbout(call, nodes, own, { names: below.map(({ name }) => name), hardware });
-  const [error] = lines.data.filter(({ group }) => isLineAbout(group, own)).sort((a, b) => b.group.last - a.group.last);
-  return withGaps({ text: pickedText(lines.data, call.now()), error }, lines);
+}
+
+function fileSystemNotes(storages: readonly Storage[], { nodes }: Inventory): readonly string[] {
+  const notes: string[] = [];
+  const groups = byFileSystem(storages)
+    .filter((group) => group.length > 1)
+    .map((group) => group.map(storageLabel).join(', '));
+  if (groups.length > 0)
+    notes.push(`These storages share a file system, so their free space is counted once: ${groups.join('; ')}.`);
+  const rootStorages = storages
+    .filter((storage) => isOnRoot(storage, nodes))
+    .filter(({ used, total }) => (shareOf(used, total) ?? 0) >= MIN_USAGE_FOR_ROOT_NOTE);
+  if (rootStorages.length > 0)
+    notes.push(`Filling up ${inSentence(rootStorages.map(storageLabel), 'or')} would also fill the node's root file system.`);
+  return notes;
+}
+
+/** Counts the storages that the `state` filter left out although they may match it, because their state is unknown. */
+function unknownStateNotes(args: Args, { candidates }: StorageState, { storages }: Selection): readonly string[] {
+  if (args.state === undefined || args.state === 'disabled') return [];
+  const omitted = candidates.filter((storage) => storage.state === 'unknown' && !storages.includes(storage));
+  if (omitted.length === 0) return [];
+  return [`The state of ${counted(countByName(omitted), 'more storage')} is currently unknown; use state=unknown to list them.`];
 }

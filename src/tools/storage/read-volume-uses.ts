@@ -24,7 +24,10 @@ export async function readVolumeUses<V extends PlacedDisk>(
   const owners = guests.filter(({ vmid }) => ownerVmids.has(vmid));
   if (owners.length > MAX_CONFIGS) return withGaps(new Map(), tooManyGuestsGaps(true));
   const nodeByVmid = new Map(inventory.guests.map(({ vmid, node }) => [vmid, node]));
-  const mayHaveReplicas = volumes.some(({ vmid = 0, node }) => node !== undefined && (nodeByVmid.get(vmid) ?? node) !== node);
+  const mayHaveReplicas = volumes.some(({ vmid, node }) => {
+    const guestNode = nodeByVmid.get(vmid ?? 0);
+    return node !== undefined && guestNode !== undefined && guestNode !== node;
+  });
   const [ownerScan, guestGaps, definitions, replication] = await Promise.all([
     scanGuestConfigs(call, owners),
     guestCoverage(call),
@@ -41,12 +44,11 @@ export async function readVolumeUses<V extends PlacedDisk>(
     });
     return new Map(volumes.map((volume) => [volume, useOf(volume)]));
   };
-  const places = new Set(
-    [...findUses(ownerScan.configs)].flatMap(([{ node }, { kind }]) =>
-      kind === 'unknown' || kind === 'elsewhere' ? [node] : [],
-    ),
-  );
-  const otherGuests = guests.filter((g) => !ownerVmids.has(g.vmid) && (places.has(undefined) || places.has(g.node)));
+  const unexplained = [...findUses(ownerScan.configs)].filter(([, { kind }]) => kind === 'unknown' || kind === 'elsewhere');
+  const diskNodes = new Set(unexplained.map(([{ node }]) => node));
+  // A disk without a node is on shared storage, where any guest could use it.
+  const hasSharedDisk = diskNodes.has(undefined);
+  const otherGuests = guests.filter(({ vmid, node }) => !ownerVmids.has(vmid) && (hasSharedDisk || diskNodes.has(node)));
   const otherScan = await scanGuestConfigs(call, otherGuests.length > MAX_CONFIGS ? [] : otherGuests);
   const isCut = otherGuests.length > MAX_CONFIGS || ownerScan.stoppedAfter !== undefined || otherScan.stoppedAfter !== undefined;
   return withGaps(

@@ -13,8 +13,9 @@ import { asSentences, firstLines, firstToSay, toClauses } from '../common/first-
 import { findingClauses, otherProblems, worstFinding } from '../common/show-findings.ts';
 
 interface StorageFacts {
-  readonly found: readonly Storage[];
-  readonly all: readonly Storage[];
+  /** The storages that match the filters. */
+  readonly storages: readonly Storage[];
+  readonly allStorages: readonly Storage[];
   stateOf(storage: Storage): string;
   readonly free: ReadonlyMap<Storage, number | undefined>;
   readonly examined: Examined;
@@ -27,27 +28,28 @@ interface StorageFacts {
   readonly error: PickedLine | undefined;
 }
 
+/** Leads with an outage, or else the worst finding, or else a count of the storages. */
 export function storageHeadline(facts: StorageFacts) {
-  const { found, examined, isConfirmed, error } = facts;
+  const { storages, examined, isConfirmed, error } = facts;
   const outages = [
-    ...['inactive', STOPPED_STATES.all, STOPPED_STATES.some].flatMap((state) => inState(state, facts)),
-    ...found.flatMap(({ storage, unreachableFrom: nodes }) =>
+    ...['inactive', STOPPED_STATES.all, STOPPED_STATES.some].flatMap((state) => stateClauses(state, facts)),
+    ...storages.flatMap(({ storage, unreachableFrom: nodes }) =>
       nodes.length === 0 ? [] : `storage ${storage} can't be reached from ${inSentence(nodes, 'or', 3)}`,
     ),
   ];
-  // These only repeat the outages.
-  const findings = examined.findings.filter((found) => !isStorageOutage(found));
+  // Findings about outages would only repeat the clauses above.
+  const findings = examined.findings.filter((finding) => !isStorageOutage(finding));
   const worst = worstFinding({ ...examined, findings });
-  const ofWorst = findingClauses(worst, examined);
-  const [opening = stateText(facts), ...rest] = outages;
+  const worstClauses = findingClauses(worst, examined);
+  const opening = outages[0] ?? countText(facts);
   const isFindingFirst = outages.length === 0 && worst !== undefined;
-  const doubt = isConfirmed ? undefined : "some states couldn't be confirmed";
-  const lead = firstToSay([ofWorst, toClauses(doubt), toClauses(fullestText(facts))]);
+  const caveat = isConfirmed ? undefined : "some states couldn't be confirmed";
+  const lead = firstToSay([worstClauses, toClauses(caveat), toClauses(fullestText(facts))]);
   return firstLines(
     [!isFindingFirst && capitalise(opening), lead],
-    asSentences([error?.group.example && `node ${error.node} logged: ${error.group.example}`, ...rest, doubt], lead),
+    asSentences([error?.group.example && `node ${error.node} logged: ${error.group.example}`, ...outages.slice(1), caveat], lead),
     otherProblems({ ...examined, findings }, [worst]),
-    asSentences([...inState('unknown', facts), ...inState('disabled', facts), roomText(facts)]),
+    asSentences([...stateClauses('unknown', facts), ...stateClauses('disabled', facts), freeSpaceText(facts)]),
   );
 }
 
@@ -60,42 +62,48 @@ export function countByName(storages: readonly Storage[]): number {
   return new Set(storages.map(({ storage }) => storage)).size;
 }
 
-function inState(state: string, { found, stateOf }: StorageFacts): readonly string[] {
-  const labels = found.filter((storage) => stateOf(storage) === state).map(storageLabel);
+/** Names the storages in a state, if there are any: `storage nas is inactive`. */
+function stateClauses(state: string, { storages, stateOf }: StorageFacts): readonly string[] {
+  const labels = storages.filter((storage) => stateOf(storage) === state).map(storageLabel);
   if (labels.length === 0) return [];
   const subject = labels.length === 1 ? `storage ${labels[0]} is` : `storages ${inSentence(labels, 'and', 3)} are`;
   return [`${subject} ${state === 'unknown' ? 'in an unknown state' : state}`];
 }
 
-function stateText({ found, all, stateOf, state, definitions, isConfirmed }: StorageFacts): string {
+/** For example, `all 4 storages are available` or `3 of 4 storages are available`. */
+function countText({ storages, allStorages, stateOf, state, definitions, isConfirmed }: StorageFacts): string {
   const noun = `${visiblePrefix(definitions)}storage`;
-  if (found.length === 0) return state === undefined ? `no ${noun} was found` : `no ${noun} was found to be ${state}`;
-  const wanted = state ?? 'available';
-  const total = countByName(found);
-  const count = total - countByName(found.filter((storage) => stateOf(storage) !== wanted));
-  const predicate = `${count === 1 ? 'is' : 'are'} ${isConfirmed ? '' : 'listed as '}${wanted}`;
+  if (storages.length === 0) return state === undefined ? `no ${noun} was found` : `no ${noun} was found to be ${state}`;
+  const wantedState = state ?? 'available';
+  const total = countByName(storages);
+  const count = total - countByName(storages.filter((storage) => stateOf(storage) !== wantedState));
+  const predicate = `${count === 1 ? 'is' : 'are'} ${isConfirmed ? '' : 'listed as '}${wantedState}`;
   if (count < total) return `${count} of ${counted(total, noun)} ${predicate}`;
-  return `${found.length === all.length && total > 1 ? 'all ' : ''}${counted(total, noun)} ${predicate}`;
+  const isEveryStorage = storages.length === allStorages.length && total > 1;
+  return `${isEveryStorage ? 'all ' : ''}${counted(total, noun)} ${predicate}`;
 }
 
-function fullestText({ found, free }: StorageFacts): string | undefined {
+function fullestText({ storages, free }: StorageFacts): string | undefined {
   const usage = ({ used, total }: Storage): number => shareOf(used, total) ?? 0;
-  const [fullest] = found
+  const [fullest] = storages
     .filter((storage) => storage.state === 'available' && usage(storage) > 0)
     .sort((a, b) => usage(b) - usage(a));
   if (fullest === undefined) return undefined;
-  const left = free.get(fullest);
-  return `the fullest is ${storageLabel(fullest)}, at ${wholePercent(usage(fullest))}${left === undefined ? '' : ` with ${formatBytes(left)} free`}`;
+  const freeBytes = free.get(fullest);
+  return `the fullest is ${storageLabel(fullest)}, at ${wholePercent(usage(fullest))}${freeBytes === undefined ? '' : ` with ${formatBytes(freeBytes)} free`}`;
 }
 
 /** The free space, with each file system counted once; nothing if there is none or it is unknown. */
-function roomText({ found, free, definitions }: StorageFacts): string | undefined {
-  const sum = (of: readonly Storage[]): number => byFileSystem(of).reduce((total, [first]) => total + (free.get(first) ?? 0), 0);
-  const left = sum(found);
-  if (left === 0) return undefined;
-  const forBackups = sum(found.filter((s) => s.content.includes('backup')));
-  const least = found.some((s) => s.state === 'available' && free.get(s) === undefined) ? 'at least ' : '';
-  const backups = forBackups === left ? '' : `, ${formatBytes(forBackups)} of it usable for backups`;
+function freeSpaceText({ storages, free, definitions }: StorageFacts): string | undefined {
+  const sumFree = (group: readonly Storage[]): number =>
+    byFileSystem(group).reduce((total, [first]) => total + (free.get(first) ?? 0), 0);
+  const freeBytes = sumFree(storages);
+  if (freeBytes === 0) return undefined;
+  const forBackups = sumFree(storages.filter((storage) => storage.content.includes('backup')));
+  const qualifier = storages.some((storage) => storage.state === 'available' && free.get(storage) === undefined)
+    ? 'at least '
+    : '';
+  const backups = forBackups === freeBytes ? '' : `, ${formatBytes(forBackups)} of it usable for backups`;
   const where = visiblePrefix(definitions) === '' ? 'in total' : 'on the visible storages';
-  return `${least}${formatBytes(left)} is free ${where}${backups}`;
+  return `${qualifier}${formatBytes(freeBytes)} is free ${where}${backups}`;
 }

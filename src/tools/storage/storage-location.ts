@@ -56,16 +56,11 @@ export function locateStorage(
     if (onlineNode !== undefined) return { node: onlineNode, storage };
   }
   const [first] = candidates;
-  // Name only the nodes that reported a failure. We don't know whether offline nodes can reach the storage.
-  if (first !== undefined)
-    requireAvailable(
-      first,
-      id,
-      inSentence(
-        first.nodes.filter((node) => first.state !== 'inactive' || isOnline(inventory.nodes, node)),
-        'or',
-      ),
-    );
+  if (first !== undefined) {
+    // Name only the nodes that reported a failure. We don't know whether offline nodes can reach the storage.
+    const nodes = first.state === 'inactive' ? first.nodes.filter((node) => isOnline(inventory.nodes, node)) : first.nodes;
+    requireAvailable(first, id, inSentence(nodes, 'or'));
+  }
   throw new ApiError('node-unreachable', `No online node has storage ${id}.`);
 }
 

@@ -70,14 +70,13 @@ export function orphansClause(orphans: readonly Volume[]): string {
 export type PlacedVolume = Volume & { readonly node?: string | undefined };
 
 function toRow(volume: Volume, guest: string | undefined, use: VolumeUse) {
-  const used = useText(use, volume);
-  const flags = [
-    ...(used === undefined ? [] : [isOrphan(use) ? `orphaned: ${used}` : used]),
-    ...(volume.backup?.unfinished === true ? ['unfinished'] : []),
-    ...(volume.backup?.mayBeUnfinished === true ? ['may be unfinished'] : []),
-    ...(volume.backup?.protected === true ? ['protected'] : []),
-    ...(volume.parent === undefined ? [] : [`clone of ${volume.parent}`]),
-  ];
+  const flags: string[] = [];
+  const usage = useText(use, volume);
+  if (usage !== undefined) flags.push(isOrphan(use) ? `orphaned: ${usage}` : usage);
+  if (volume.backup?.unfinished === true) flags.push('unfinished');
+  if (volume.backup?.mayBeUnfinished === true) flags.push('may be unfinished');
+  if (volume.backup?.protected === true) flags.push('protected');
+  if (volume.parent !== undefined) flags.push(`clone of ${volume.parent}`);
   return {
     ...volume,
     guest,

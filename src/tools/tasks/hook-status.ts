@@ -31,10 +31,12 @@ const PERL_STATUSES: ReadonlyMap<number, string> = new Map([
 ]);
 
 const MAX_NAMED_MOUNTS = 3;
+/** Captures the status and the hook from `Script exited with status 2`, followed by `Failed to run lxc.hook.pre-start`. */
+const HOOK_FAILURE = /Script exited with status (\d+)\n.*Failed to run (lxc\.hook\.[\w-]+|\w+ hooks)/;
 
 /** @param config the container's; undefined if it wasn't read */
 export function hookStatusMeaning(log: string, config: Pick<GuestConfig, 'rawLines' | 'disks'> | undefined): string | undefined {
-  const [, digits, hook = ''] = /Script exited with status (\d+)\n.*Failed to run (lxc\.hook\.[\w-]+|\w+ hooks)/.exec(log) ?? [];
+  const [, digits, hook] = HOOK_FAILURE.exec(log) ?? [];
   if (digits === undefined) return undefined;
   const status = Number(digits);
   const shellMeaning = SHELL_STATUSES.get(status);

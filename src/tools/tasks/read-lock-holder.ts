@@ -32,7 +32,8 @@ export async function readLockHolder(call: Call, failed: FailedTask, tasks: read
   if (BACKUP_LOCK.test(failed.status ?? '')) return withGaps(backup);
   const sameGuestTask = lockHolderOf(failed, tasks);
   if (sameGuestTask !== undefined) return withGaps(sameGuestTask);
-  if (backup === undefined || backup.id !== undefined || !LOCKED_BY_BACKUP.test(failed.status ?? '')) return NOT_ASKED;
+  const wasJobRunning = backup !== undefined && backup.id === undefined;
+  if (!wasJobRunning || !LOCKED_BY_BACKUP.test(failed.status ?? '')) return NOT_ASKED;
   const log = await attempt({ node: failed.node }, () => readBackupLog(call, backup));
   const guestOutcome = log.data?.guests.find(({ vmid }) => vmid === taskVmid(failed));
   // A job that met the lock too didn't hold it.

@@ -49,5 +49,6 @@ function isRoutine(runs: readonly [Task, ...Task[]]): boolean {
   const isScheduled = isTaskType({ type }, 'backup', 'update-packages', 'renew-certificate');
   if (user === 'root@pam' && isScheduled && id === undefined) return true;
   const days = new Set(runs.map(({ start = 0 }) => Math.floor(start / DAY)));
-  return (user === 'root@pam' || user.includes('!')) && !isTaskType({ type }, 'console') && days.size >= MIN_RECURRING_DAYS;
+  const isRootOrToken = user === 'root@pam' || user.includes('!');
+  return isRootOrToken && !isTaskType({ type }, 'console') && days.size >= MIN_RECURRING_DAYS;
 }

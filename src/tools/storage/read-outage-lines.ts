@@ -1,0 +1,51 @@
+import type { Reading } from '../../api/reading.ts';
+import { withGaps } from '../../api/reading.ts';
+import type { Examined } from '../../health/subject/examine-subject.ts';
+import { isAbout, isBackground } from '../../health/subject/subject.ts';
+import type { Dependency } from '../../models/needs/dependencies.ts';
+import type { PickedLine } from '../../models/related-lines/read-lines-about.ts';
+import { isAbout as isLineAbout, pickedText, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Storage } from '../../pve/storage/read-storage.ts';
+
+/** Errors of Ceph's clients, which are searched for by their text because they name no storage. */
+const CEPH_CLIENT_ERRORS = ['rados_connect', 'rbd error'];
+
+export interface OutageLines {
+  readonly text: string | undefined;
+  /** The latest line about one of the storages themselves. */
+  readonly error: PickedLine | undefined;
+}
+
+/**
+ * Reads what the nodes have logged about the storages that they can't reach, and about the pools, disks and links under those.
+ *
+ * @param outages the unreachable storages as the checks examined them, each from a node whose journal is searched
+ */
+export async function readOutageLines(
+  call: Call,
+  unreachable: readonly Storage[],
+  outages: readonly Dependency[],
+  examined: Examined,
+): Promise<Reading<OutageLines>> {
+  // The place of a network storage begins with its server, as in `nas:/export`.
+  const servers = unreachable.flatMap(({ shared, place }) => (shared ? (place?.split(':')[0] ?? []) : []));
+  const isOnCeph = unreachable.some(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
+  const storageTopic = { names: [...outages.map(({ name }) => name), ...servers, ...(isOnCeph ? CEPH_CLIENT_ERRORS : [])] };
+  const nodes = outages.flatMap(({ node }) => node ?? []);
+  const hardware = unreachable.every(({ shared }) => shared) ? 'network' : 'disk';
+  const lines = await readLinesAbout(call, nodes, storageTopic, {
+    names: faultyParts(examined).map(({ name }) => name),
+    hardware,
+  });
+  const [error] = lines.data.filter(({ group }) => isLineAbout(group, storageTopic)).sort((a, b) => b.group.last - a.group.last);
+  return withGaps({ text: pickedText(lines.data, call.now()), error }, lines);
+}
+
+/** Returns the pools, disks and links under the storages that are missing or have a finding. */
+function faultyParts({ dependencies, findings, subject }: Examined): readonly Dependency[] {
+  const relevantFindings = findings.filter((finding) => !isBackground(finding, subject));
+  return dependencies
+    .filter(({ kind }) => kind !== 'storage')
+    .filter((part) => part.isMissing === true || relevantFindings.some((finding) => isAbout(finding, part)));
+}

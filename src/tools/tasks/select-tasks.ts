@@ -1,0 +1,120 @@
+import { ApiError } from '../../api/errors.ts';
+import { errorOf, type Gaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
+import type { BackupEvents } from '../../models/backups/history/read-guest-events.ts';
+import { readBackupEvents, tasksOfEvents } from '../../models/backups/history/read-guest-events.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { readPeriod } from '../../pve/inventory/read-zone.ts';
+import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
+import { ALL_TASKS } from '../../pve/tasks/read-kept-since.ts';
+import {
+  FAILURES,
+  readTasks,
+  type Task,
+  type TaskList,
+  type TaskState,
+  taskVmid,
+  wasActiveAfter,
+} from '../../pve/tasks/read-tasks.ts';
+import type { AskedPeriod } from '../../toolkit/time-param.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { typesMeant } from './type-filter.ts';
+
+/** How far back to look for consecutive failures, in seconds. */
+const STREAK_LOOKBACK_S = 30 * DAY;
+export const STATE_FILTERS = ['running', 'ok', 'warning', 'failed', 'unknown', 'problem'] as const;
+
+export type StateFilter = (typeof STATE_FILTERS)[number];
+
+export interface TaskFilters {
+  readonly node?: string | undefined;
+  readonly state?: StateFilter | undefined;
+  readonly type?: string | undefined;
+  readonly user?: string | undefined;
+  readonly vmid?: number | undefined;
+  readonly since?: string | undefined;
+  readonly until?: string | undefined;
+}
+
+export interface TaskSelection {
+  readonly args: TaskFilters;
+  readonly inventory: Inventory;
+  readonly period: AskedPeriod;
+  /** Every task that the nodes returned. */
+  readonly reading: Reading<TaskList>;
+  /** With `vmid`: the backup runs and deletions that concerned the guest. Their tasks need not name it. */
+  readonly backupEvents: Reading<BackupEvents | undefined>;
+  /** The tasks that match `vmid`, `type` and `user`, in any state. Some may be older than the period. */
+  readonly candidates: readonly Task[];
+  /** The tasks that match every filter. */
+  readonly tasks: readonly Task[];
+  /** True if none of `state`, `type` and `vmid` was given. */
+  readonly isOverview: boolean;
+  isInPeriod(task: Task): boolean;
+}
+
+/** @param now when the first page was requested, in seconds since the epoch */
+export async function selectTasks(call: Call, args: TaskFilters, now: number): Promise<TaskSelection> {
+  const { node, state, vmid } = args;
+  const inventory = await readInventory(call);
+  if (node !== undefined) requireOnlineNode(inventory, node);
+  const period = await readPeriod(call, args, now);
+  const { from, to } = period;
+  // Look further back for problems, because a run of failures may have begun before the requested time span.
+  const since = from !== undefined && asksForProblems(state) ? from - STREAK_LOOKBACK_S : from;
+  // Without a period, the answer is about all that the nodes have kept.
+  const completeSince = state === 'running' ? Number.POSITIVE_INFINITY : (from ?? 0);
+  // A lower limit wouldn't be faster, because a node scans its whole list anyway.
+  const reading = await readTasks(call, inventory, { node, since, until: to, completeSince, perNode: ALL_TASKS });
+  if (reading.data.answered === 0) throw noResponseError(reading, inventory);
+
+  const wantsBackups = ['vzdump', 'imgdel', 'prunebackups'].some((type) => matchesType(type, args.type));
+  const backupEvents =
+    vmid !== undefined && wantsBackups ? await readBackupEvents(call, inventory, { vmid, node, from, to }) : NOT_ASKED;
+  const backupUpids = new Set(tasksOfEvents(backupEvents.data).map(({ upid }) => upid));
+  const concernsGuest = (task: Task): boolean => vmid === undefined || taskVmid(task) === vmid || backupUpids.has(task.upid);
+  const candidates = reading.data.tasks.filter(concernsGuest).filter(taskMatcher({ ...args, state: undefined }));
+  const isInPeriod = (task: Task): boolean => from === undefined || wasActiveAfter(task, from);
+  const tasks = candidates.filter(taskMatcher(args)).filter(isInPeriod);
+  const isOverview = [state, args.type, vmid].every((filter) => filter === undefined);
+  return { args, inventory, period, reading, backupEvents, candidates, tasks, isOverview, isInPeriod };
+}
+
+/** Builds the error for when no node responded, since an empty list would suggest that there were no tasks. */
+function noResponseError({ problems, why }: Gaps, { nodes }: Inventory): ApiError {
+  const problem =
+    problems.find((candidate) => nodes.some((row) => row.status === 'online' && row.node === candidate.where.node)) ??
+    problems[0];
+  if (problem !== undefined)
+    return errorOf(problem, problem.where.node === undefined ? undefined : `The tasks of ${problem.where.node}`);
+  return new ApiError('timeout', `No node returned its tasks${why === undefined ? '' : `: ${why}`}.`);
+}
+
+/** Returns a test for `state`, `type` and `user`. The API's own filters don't support token names, and drop running tasks. */
+export function taskMatcher({ state, type, user }: TaskFilters): (task: Task) => boolean {
+  const states = statesMeant(state);
+  const types = type === undefined ? undefined : typesMeant(type);
+  return (task) =>
+    (states === undefined || states.includes(task.state)) &&
+    (types === undefined || types.has(task.type)) &&
+    (user === undefined || task.user?.toLowerCase().includes(user.toLowerCase()) === true);
+}
+
+export function statesMeant(state: StateFilter | undefined): readonly TaskState[] | undefined {
+  if (state === undefined) return undefined;
+  return state === 'problem' ? FAILURES : [state];
+}
+
+export function asksForProblems(state: StateFilter | undefined): boolean {
+  return state !== undefined && state !== 'running' && state !== 'ok';
+}
+
+export function matchesType(type: string, typeFilter: string | undefined): boolean {
+  return typeFilter === undefined || typesMeant(typeFilter).has(type);
+}
+
+/** Whether the caller asked for a guest's backups, and would miss the successful runs for several guests, which aren't listed. */
+export function omitsJobRuns({ vmid, type, state }: TaskFilters): boolean {
+  const asksForBackups = vmid !== undefined && type !== undefined && matchesType('vzdump', type);
+  return asksForBackups && !asksForProblems(state);
+}

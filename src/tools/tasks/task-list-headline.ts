@@ -1,0 +1,138 @@
+import { counted, formatAge, formatDuration, inSentence } from '../../answer/units.ts';
+import { visiblePrefix } from '../../api/reading.ts';
+import { shortenError } from '../../logs/error-line.ts';
+import { hasProblem } from '../../pve/tasks/read-causes.ts';
+import { FAILURES, newestTaskFirst, type Task } from '../../pve/tasks/read-tasks.ts';
+import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
+import type { PageRequest } from '../common/define-tool.ts';
+import type { FirstLines } from '../common/first-lines.ts';
+import { asSentences, firstLines, firstToSay, toClauses } from '../common/first-lines.ts';
+import type { StateFilter, TaskFilters, TaskSelection } from './select-tasks.ts';
+import { omitsJobRuns, taskMatcher } from './select-tasks.ts';
+import { taskTitle } from './task-headline.ts';
+import { isKnownType } from './type-filter.ts';
+
+const MAX_REASON_CHARS = 140;
+
+interface StateWords {
+  /** Follows "Found no". */
+  readonly none: string;
+  /** Follows "1 task". */
+  readonly one: string;
+  /** Follows "2 tasks", if that needs other words. */
+  readonly many?: string;
+}
+
+const STATE_WORDS: Readonly<Record<StateFilter, StateWords>> = {
+  running: { none: 'running tasks', one: 'is running', many: 'are running' },
+  ok: { none: 'successful tasks', one: 'succeeded' },
+  warning: { none: 'tasks with warnings', one: 'had warnings' },
+  failed: { none: 'failed tasks', one: 'failed' },
+  unknown: { none: 'tasks with an unknown result', one: 'ended without a result' },
+  problem: { none: 'tasks with problems', one: 'had a problem', many: 'had problems' },
+};
+
+/** What is known about the listed tasks beyond their status. */
+export interface TaskListFacts {
+  /** Returns the cause that a task's log gives, if the log was read. */
+  causeOf(task: Task): string | undefined;
+  /** Maps the last run of a streak of failures to the later run that succeeded. */
+  readonly recoveries: ReadonlyMap<Task, Task | undefined>;
+  /** Tasks that have run for suspiciously long. Only a search for failures reports them. */
+  readonly stuckTasks: readonly Task[];
+  readonly lockHolderClause: string | undefined;
+  /** True if a row stands for several runs. */
+  readonly hasMergedRows: boolean;
+}
+
+export function taskListHeadline(selection: TaskSelection, facts: TaskListFacts, page: PageRequest, nowMs: number): FirstLines {
+  const { args, tasks } = selection;
+  const { stuckTasks, recoveries } = facts;
+  const newestFirst = tasks.toSorted(newestTaskFirst);
+  const featuredTask = newestFirst.find((task) => FAILURES.includes(task.state)) ?? newestFirst[0];
+  const latestClause = featuredTask && latestText(featuredTask, selection, nowMs);
+  const showsReason = featuredTask !== undefined && hasProblem(featuredTask) && page.after === undefined;
+  const reason = showsReason ? (facts.causeOf(featuredTask) ?? featuredTask.status) : undefined;
+  const stuckClause = stuckTasks.length === 0 ? undefined : `${counted(stuckTasks.length, 'running task')} may be stuck`;
+  const caveat = omitsJobRuns(args) ? 'runs for several guests are left out, unless they failed for this one' : undefined;
+  const lead = firstToSay([toClauses(latestClause), toClauses(stuckClause)]);
+  const details = [
+    reason && `reason: ${shortenError(reason, MAX_REASON_CHARS)}`,
+    featuredTask && recoveries.get(featuredTask) && 'a later run succeeded',
+    facts.lockHolderClause,
+    stuckClause,
+    args.user === undefined ? undefined : "most changes of settings are not tasks, so they aren't listed",
+    facts.hasMergedRows ? 'repeats share a row' : undefined,
+  ];
+  return firstLines([openingSentence(selection, page.asked), toClauses(caveat), lead], asSentences(details, lead));
+}
+
+/** Counts the tasks, and adds whatever would make the bare count misleading. */
+function openingSentence(selection: TaskSelection, now: number): string {
+  const { args, reading, tasks, period, candidates, isInPeriod } = selection;
+  const { state } = args;
+  const total =
+    describeUnknownFilter(args, reading.data.tasks) ?? countText(tasks, visiblePrefix(reading), state, period.to ?? now);
+  const caveat = reading.problems.length === 0 ? '' : ' on the nodes that responded';
+  const needsBreakdown = state === undefined || (state === 'problem' && tasks.some((task) => task.state !== 'failed'));
+  const breakdown = needsBreakdown ? countsByState(tasks) : '';
+  const nearMiss = tasks.length === 0 ? nearMissClause(args, candidates.filter(isInPeriod)) : '';
+  const conjunction = nearMiss === '' ? 'but' : 'and';
+  const droppedClause = hasDroppedTasks(selection) ? `, ${conjunction} older tasks of this period are no longer listed` : '';
+  return `${total}${caveat}${breakdown}${nearMiss}${droppedClause}`;
+}
+
+/** Whether a node's task list no longer reaches back to the start of the requested period. */
+function hasDroppedTasks({ args, reading, period: { from } }: TaskSelection): boolean {
+  if (args.state === 'running' || from === undefined) return false;
+  return [...reading.data.keptSince.values()].some((oldest) => (oldest ?? 0) > from);
+}
+
+/** For example, `34 tasks had problems in 11 d`, counted from the oldest to the `end` of the period. */
+function countText(tasks: readonly Task[], visible: string, state: TaskFilters['state'], end: number): string {
+  const words = state && STATE_WORDS[state];
+  if (tasks.length === 0) return `Found no ${visible}${words?.none ?? 'tasks'}`;
+  const count = counted(tasks.length, `${visible}task`);
+  const oldest = tasks.length > 1 ? tasks.toSorted(newestTaskFirst).at(-1)?.start : undefined;
+  const span = state === 'running' || oldest === undefined ? '' : ` in ${formatDuration(Math.max(1, end - oldest))}`;
+  if (words === undefined) return `Found ${count}${span}`;
+  const predicate = tasks.length === 1 ? words.one : (words.many ?? words.one);
+  return `${count} ${predicate}${span}`;
+}
+
+function latestText(task: Task, { args: { vmid }, tasks, inventory: { guests } }: TaskSelection, nowMs: number): string {
+  // A run for several guests is listed under one guest only if it failed for that guest.
+  if (vmid !== undefined && isMultiGuestBackup(task)) {
+    const failedRuns = tasks.filter((run) => isMultiGuestBackup(run));
+    return `${counted(failedRuns.length, 'backup run')} failed for ${vmid}, most recently ${formatAge(task.start ?? 0, nowMs)}`;
+  }
+  const when = task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`;
+  if (FAILURES.includes(task.state)) return `the latest to fail was the ${taskTitle(task, guests)}${when && `,${when}`}`;
+  return `the latest is the ${taskTitle(task, guests)}, begun${when} by ${task.user ?? 'an unknown user'}`;
+}
+
+/** Mentions the tasks that ended without a result, which "no failed tasks" would seem to deny. */
+function nearMissClause(filters: TaskFilters, tasks: readonly Task[]): string {
+  if (filters.state !== 'failed' && filters.state !== 'problem') return '';
+  const withoutResult = tasks.filter(taskMatcher({ ...filters, state: 'unknown' }));
+  return withoutResult.length === 0 ? '' : `, but ${withoutResult.length} ended without a result (state=problem)`;
+}
+
+/** Says that a filter matches nothing at all, where "no failed tasks" would read as good news. */
+function describeUnknownFilter({ type, user }: TaskFilters, listed: readonly Task[]): string | undefined {
+  if (type !== undefined && !isKnownType(type) && !listed.some(taskMatcher({ type })))
+    return `The type ${JSON.stringify(type)} wasn't recognised, and no listed task has it`;
+  if (user !== undefined && !listed.some(taskMatcher({ user }))) return `No listed task was started by ${JSON.stringify(user)}`;
+  return undefined;
+}
+
+const COUNTED_AS = { failed: 'failed', unknown: 'without a result', warning: 'with warnings', running: 'running' };
+
+function countsByState(tasks: readonly Task[]): string {
+  const parts = Object.entries(COUNTED_AS).flatMap(([state, words]) => {
+    const { length } = tasks.filter((task) => task.state === state);
+    return length === 0 ? [] : [`${length} ${words}`];
+  });
+  if (parts.length > 0) return `: ${inSentence(parts)}`;
+  return tasks.length === 0 ? '' : ', with no failures';
+}
