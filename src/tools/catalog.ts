@@ -85,6 +85,7 @@ export const catalog: readonly Tool[] = [
   listBackupServerTasks,
 ];
 
+/** Returns the tools that are switched on. */
 export function toolsOf(choice: ToolChoice): readonly Tool[] {
   return catalog.filter((tool) => isChosen(choice, tool));
 }

@@ -81,7 +81,10 @@ async function runPerGuest(
   return pageOfGuests(output, await runAll(guests.slice(shownCount)), shownCount);
 }
 
-/** If the node is out of the cluster and responds, the tool reads it like any other, and the answer says so first. */
+/**
+ * Runs a tool that is about one node. A node that is listed as offline but responds is read like any other, and the answer
+ * first says that it is out of the cluster.
+ */
 async function runReachingNode(call: Call, node: string | undefined, run: () => Promise<Answer>): Promise<Answer> {
   if (node === undefined || isOnline((await readInventory(call)).nodes, node)) return run();
   const outages = membershipOutages(await readInventoryAbout(call, node));
@@ -89,7 +92,10 @@ async function runReachingNode(call: Call, node: string | undefined, run: () => 
   return { ...answer, outages: [...outages, ...(answer.outages ?? brokenIn(answer.gaps.problems))] };
 }
 
-/** A missing privilege reads like advice to grant it, so the answer says if that would let the token change anything. */
+/**
+ * Marks the missing privileges that would let the token change anything, because naming one reads like advice to grant it.
+ * Also adds the VMID to those whose path is one guest's, such as `/vms/100`.
+ */
 function markRiskyPrivileges(answer: Answer): Answer {
   const gaps = deniedAsHidden(answer.gaps);
   const withVmids = gaps.hidden.map((requirement) => ({ ...requirement, vmid: /^\/vms\/(\d+)$/.exec(requirement.path)?.[1] }));

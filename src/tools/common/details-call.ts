@@ -1,4 +1,4 @@
-/** Leads from a finding to the facts behind it. */
+/** Chooses the tool call, or step, that an answer's `Next:` line suggests for a finding. */
 
 import { adviceFor } from '../../findings/advice.ts';
 import { type Problem, relationsOf } from '../../findings/causes.ts';
@@ -9,23 +9,24 @@ import type { Dependency } from '../../models/needs/dependencies.ts';
 import { TO_SDN } from '../../pve/inventory/steps.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 
-/** The finding that the most severe problem starts from. */
+/** Returns the cause of the most severe problem, or that problem if it has none. */
 export function worstCause([worst]: readonly FindingGroup<Problem>[]): RankedFinding | undefined {
   const [problem] = worst?.members ?? [];
   return problem && (relationsOf(problem).causes[0] ?? problem);
 }
 
-/** The finding's own step, or else the tool that shows its object. */
+/** Returns the call in the finding's advice, or else one that shows the affected object. */
 export function detailsCallFor({ check, finding }: Pick<RankedFinding, 'check' | 'finding'>): Words | undefined {
   const { on } = finding;
   const { next } = adviceFor(check, finding);
   if (next !== undefined) return next;
   if (on.server !== undefined) return suggestCall('get_backup_server', 'shows its datastores and jobs.');
+  // PVE-S03: a storage is full or nearly full.
   if (check.id === 'PVE-S03') return historyStep(on);
   return STEPS[check.area]?.(on);
 }
 
-/** Of the default tools. An area is missing if its findings say all that those have. */
+/** The default tool to suggest for each area. An area is absent if no default tool adds to its findings. */
 const STEPS: Partial<Record<Area, (on: FindingTarget) => Words | undefined>> = {
   cluster: nodeStep,
   nodes: nodeStep,
@@ -34,7 +35,7 @@ const STEPS: Partial<Record<Area, (on: FindingTarget) => Words | undefined>> = {
     vmid === undefined
       ? suggestCall('list_backup_jobs', 'shows how the jobs are set up.')
       : suggestCall('check_backup_coverage', `vmid=${vmid} shows its newest backup, and any failed run.`),
-  // Without a storage, it is about a thin pool.
+  // A finding that names no storage is about a thin pool.
   storage: (on) => (on.storage === undefined ? diskStep(on) : suggestCall('list_storage', 'shows what is under each storage.')),
   disks: diskStep,
   network: ({ node }) => node && suggestCall('list_node_network', `node=${node} shows its interfaces.`),
@@ -65,7 +66,7 @@ function diskStep({ node, object }: FindingTarget): Words | undefined {
 
 const TO_CEPH = suggestCall('get_ceph_status', 'adds details.');
 
-/** The areas whose facts are in a tool that is off by default. */
+/** The tool to suggest for each area whose details need an optional toolset. */
 export const OPTIONAL_STEPS: Partial<Record<Area, Words>> = {
   ceph: TO_CEPH,
   cluster: suggestCall('get_cluster_config', 'sections=corosync shows the votes and links.'),
@@ -75,12 +76,14 @@ export const OPTIONAL_STEPS: Partial<Record<Area, Words>> = {
 };
 
 /**
- * Only for Ceph and SDN: findings about updates and the like stay for months, and so would a note on the tool.
+ * Suggests the Ceph or SDN tool if the problem involves either. No other optional tool is suggested, because findings about
+ * updates and the like last for months, and so would the note that their tool is switched off.
  *
- * @param dependencies of a subject that is in trouble
+ * @param dependencies those of the guest, node or storage that has the problem
  */
 export function optionalSteps(findings: readonly RankedFinding[], dependencies: readonly Dependency[] = []): readonly Words[] {
   const checks = findings.filter(({ severity }) => severity !== 'info').map(({ check }) => check);
   if (checks.some(({ area }) => area === 'ceph') || dependencies.some(({ kind }) => kind === 'Ceph')) return [TO_CEPH];
+  // PVE-W03: an SDN zone has an error on a node.
   return checks.some(({ id }) => id === 'PVE-W03') ? [TO_SDN] : [];
 }

@@ -1,4 +1,4 @@
-/** Finds the columns that `fields` means, before anything is read for them. */
+/** Resolves the names in the `fields` argument to columns, so that a tool knows what to read before it sends a request. */
 
 import { type Column, type Columns, extra, type TableSpec, text } from '../../answer/spec.ts';
 import { inSentence } from '../../answer/units.ts';
@@ -13,24 +13,28 @@ export interface FieldRules {
   readonly aliases: Readonly<Record<string, string>>;
   /** Settings that become a column under their Proxmox name. */
   readonly settings?: { readonly names: readonly string[]; has(name: string): boolean };
-  /** For a table of devices: the columns of their guests. The device's own come first. */
+  /** For a table of devices: the rules for the columns of their guests. If both have a name, the device's column wins. */
   readonly owner?: FieldRules;
 }
 
 export interface Fields {
   /** The table, with a column for each alias and setting that was asked for. */
   readonly table: TableSpec;
-  /** The columns and settings that were meant, by their own names. */
+  /** The requested columns and settings, with aliases resolved. */
   readonly names: readonly string[];
-  /** Those that were meant of the owner. A row has them under `ownerKey`. */
+  /** The requested columns of the owner. A row holds each under `ownerKey(name)`. */
   readonly ofOwner: readonly string[];
 }
 
-/** A guest and its device can have columns of the same name. */
+/** Prefixes the name of a guest's column, because its device can have a column of the same name. */
 export function ownerKey(name: string): string {
   return `owner.${name}`;
 }
 
+/**
+ * Throws if a field is unknown. Each added column has the caller's spelling, and its `from` names the row's property to
+ * show.
+ */
 export function resolveFields(rules: FieldRules, fields: readonly string[] = []): Fields {
   const columns: Record<string, Column> = { ...rules.table.columns };
   const names: string[] = [];
@@ -58,6 +62,7 @@ export function withEarlierColumns(tool: string, section: string, table: TableSp
   return declared?.form === 'table' ? declared : table;
 }
 
+/** Returns the column or setting that a field means, tolerating case, hyphens, a unit suffix such as `_bytes`, and plurals. */
 function resolveName(rules: FieldRules, field: string): string | undefined {
   const plain = field.trim().toLowerCase();
   const joined = plain.replace(/[-\s]+/g, '_');

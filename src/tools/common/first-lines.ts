@@ -1,21 +1,22 @@
-/** Lays out an answer's first two lines. The tools decide what they say. */
+/** Lays out an answer's first two lines, the headline and the subline. The tools decide what they say. */
 
 import { sentences } from '../../answer/summary.ts';
 import { inSentence } from '../../answer/units.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 
-/** Further news goes to the second line. */
+/** A sentence that would make the headline longer than this goes to the subline. */
 export const LINE_CHARS = 140;
-/** A longer line gives way to a shorter wording, if there is one. */
+/** If the full wording of `Clauses` would make the headline longer than this, the short one is used. */
 const MAX_FULL_WORDING_CHARS = 160;
 
-/** The sections have the whole of a longer quote. */
+/** A longer quote is shortened. The answer's sections have all of it. */
 const MAX_QUOTE_CHARS = 180;
 
 /**
- * One thing to say: in full, in short, and what the second line adds to the short wording. The last two are optional.
- * Empty if there is nothing to say. A clause never begins with a name.
+ * The wordings of one statement: `[full, short, remainder]`. If the headline has room only for `short`, the subline gets
+ * `remainder`. The last two are optional, and an empty list means that there is nothing to say. A clause is capitalised, so
+ * it must not begin with a name.
  */
 export type Clauses = readonly string[];
 
@@ -28,9 +29,11 @@ export interface FirstLines {
 }
 
 /**
- * @param statements worst first. The first line takes the first sentence, and as many more as fit. It always takes `Clauses`, if need be
- * in their short wording.
- * @param details end the second line
+ * Distributes statements over the headline and the subline.
+ *
+ * @param statements worst first. The headline takes the first sentence, and as many more as fit. It always takes `Clauses`,
+ * if need be in their short wording.
+ * @param details sentences for the end of the subline
  */
 export function firstLines(statements: readonly (Sentence | Clauses)[], ...details: readonly Sentence[]): FirstLines {
   const headline: Sentence[] = [];
@@ -57,13 +60,13 @@ export function firstToSay(candidates: readonly Clauses[]): Clauses {
   return candidates.find(({ length }) => length > 0) ?? [];
 }
 
-/** @param label introduces the quote if it moves to the second line */
+/** Words `lead: quote`. If that is too long for the headline, the subline gets `label: quote`. */
 export function withQuote(lead: string, label: string, quote: string): Clauses {
   const text = shortenError(quote, MAX_QUOTE_CHARS);
   return [`${lead}: ${text}`, lead, `${label}: ${text}`];
 }
 
-/** For a thing that has only one wording. */
+/** Wraps a statement that has only one wording. */
 export function toClauses(clause: string | undefined): Clauses {
   return clause === undefined ? [] : [clause];
 }
@@ -72,11 +75,7 @@ export function asSentence(clause: string): string {
   return sentences([capitalise(clause)]);
 }
 
-/**
- * Undefined if there is nothing to say.
- *
- * @param headlineClauses what the first line says, which is left out here
- */
+/** Joins the clauses as sentences, without the one that the headline has. Returns undefined if none is left. */
 export function asSentences(clauses: readonly (string | undefined)[], headlineClauses: Clauses = []): string | undefined {
   const remaining = clauses.flatMap(toClauses).filter((clause) => clause !== headlineClauses[0]);
   return remaining.map(asSentence).join(' ') || undefined;

@@ -6,7 +6,10 @@ import type { Call } from '../../pve/api/call.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { phrase } from '../../util/words/phrase.ts';
 
-/** A question about the past, or about files, may really mean the guest's former node, so those tools keep the node. */
+/**
+ * Whether to drop the `node` argument or keep it. A question about the past, or about files, may really mean the guest's
+ * former node, so those tools keep the node.
+ */
 export type IfGuestElsewhere = 'follow the guest' | 'keep the node';
 
 type Arguments = Readonly<Record<string, unknown>>;

@@ -30,14 +30,17 @@ export function onOfflineNode(guest: Guest): string {
   return `The state of ${guestTitle(guest)} is unknown, because ${guest.node} is offline`;
 }
 
-/** In guest lists, Proxmox VE caps a guest's CPU count at that of its node, even if more are configured. */
+/**
+ * Explains a CPU count that differs from the configuration. In guest lists, Proxmox VE caps a guest's CPU count at that of
+ * its node, even if more are configured.
+ */
 export function cpuNotes({ maxCpu, node }: Guest, config: GuestConfig | undefined): readonly string[] {
   const cpus = config === undefined ? undefined : summarizeConfig(config).cpus;
   if (cpus === undefined || maxCpu === undefined || cpus <= maxCpu) return [];
   return [`${cpus} CPUs are configured; guest lists show ${maxCpu} because ${node} has only ${maxCpu}.`];
 }
 
-/** Stands in for a count of 0, which would read as if there were none. */
+/** Returns the words to use instead of "0 guests" if guests may be hidden from the token. */
 export function noGuestsVisible({ guests }: Inventory, { coverage }: Gaps): string | undefined {
   return guests.length === 0 && coverage !== 'complete' ? "This token can't see any guests" : undefined;
 }

@@ -1,4 +1,4 @@
-/** Steps that lead to a search of the journal. Offer one only if that journal could be read. */
+/** Suggests calls that search the journal. Offer one only if that journal could be read. */
 
 import { isoTime } from '../../answer/units.ts';
 import { MINUTE } from '../../util/time/durations.ts';
@@ -10,11 +10,12 @@ export interface Search {
   readonly grep?: string | undefined;
   readonly service?: string | undefined;
   readonly severity?: string | undefined;
+  /** The period to search, in seconds since the epoch. */
   readonly from?: number | undefined;
   readonly to?: number | undefined;
 }
 
-/** Such as `node=pve1 grep="link down" since=… until=…`. */
+/** Formats a search as tool arguments: `node=pve1 grep="link down" since=… until=…`. */
 export function searchArguments({ node, vmid, service, grep, severity, from = 0, to = 0 }: Search): string {
   const entries = Object.entries({
     node,
@@ -33,7 +34,7 @@ export function searchStep(search: Search, effect: string): Phrase {
   return suggestCall('get_incident_timeline', `${searchArguments(search)} ${effect}.`);
 }
 
-/** A cause comes before its effect, so the period reaches further back than ahead. */
+/** Suggests reading every line around a time. A cause comes before its effect, so the period reaches further back than ahead. */
 export function linesAroundStep(node: string, time: number): Phrase {
   return searchStep({ node, grep: '*', from: time - MINUTE, to: time + MINUTE / 2 }, 'shows every line logged around then');
 }

@@ -1,4 +1,7 @@
-/** Shows what the checks have found about one thing: as sections, in the first line and as next steps. */
+/**
+ * Shows what the checks found about one subject (a guest, node, task or storage) and its dependencies: as sections, in the
+ * headline and as next steps. A background finding is one about Ceph that doesn't affect the subject's I/O.
+ */
 
 import { long, table, text } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
@@ -25,7 +28,7 @@ export const findingsTable = table(
 
 export const dependencyColumns = { what: text(), current_state: text() };
 
-/** An info finding gets a row in the text only if it can be why something doesn't work. */
+/** Whether a finding gets a row in the text. An info finding does only if it can be why something doesn't work. */
 export function isNotable({ severity, check }: RankedFinding): boolean {
   return severity !== 'info' || check.affectsRunningGuest === true;
 }
@@ -36,13 +39,16 @@ export function worstFinding({ findings, subject }: Findings): RankedFinding | u
   return findings.find((ranked) => ranked.severity !== 'info' && !isBackground(ranked, subject));
 }
 
-/** The worst fault that is critical or that guests feel now. Other findings can be months old, and explain little. */
+/**
+ * Returns the worst fault that is critical, or that stops or slows guests now. Other findings can be months old, and explain
+ * little.
+ */
 export function urgentFault({ findings, subject }: Findings): RankedFinding | undefined {
   const faults = findings.filter((ranked) => isFault(ranked) && !isBackground(ranked, subject));
   return faults.find((ranked) => ranked.severity === 'critical' || hinders(ranked));
 }
 
-/** For an answer without a table of findings: only what has a fault or is missing. */
+/** Returns a row for each dependency that has a fault or is missing, for an answer without a table of findings. */
 export function faultRows({ dependencies, findings, subject }: Examined, subjectNode?: string) {
   const background = findings.filter((ranked) => isFault(ranked) && isBackground(ranked, subject));
   const others = findings.filter((ranked) => isFault(ranked) && !background.includes(ranked));
@@ -60,7 +66,7 @@ export function faultRows({ dependencies, findings, subject }: Examined, subject
 
 const MAX_TITLES_PER_CELL = 8;
 
-/** The evidence of several findings wouldn't fit into a cell. */
+/** Names further findings by title only (`; also: …`), because the evidence of several wouldn't fit into a cell. */
 function alsoText(
   worst: RankedFinding,
   lesserFindings: readonly RankedFinding[],
@@ -71,7 +77,10 @@ function alsoText(
   return lesserFindings.length === 0 ? '' : `; and ${lesserFindings.length} more`;
 }
 
-/** Programs get everything. The text has each fact once, and what the subject rests on only while something is wrong. */
+/**
+ * Builds the `findings` and `depends_on` sections. The structured form is complete. The text says each thing once, and shows
+ * a dependency only if it is busy or something is wrong.
+ */
 export function findingSections(examined: Examined) {
   const { dependencies, findings, isWrong } = examined;
   const subjectNode = examined.subject.needs.node;
@@ -94,11 +103,11 @@ export function findingSections(examined: Examined) {
   };
 }
 
-/** The subject's own findings come first, and those that leave it alone share the last row. */
+/** Orders the findings for the text: the subject's own, then its dependencies', then one row for all that don't affect it. */
 function rowsInText(findings: readonly RankedFinding[], { subject, symptoms = [] }: Examined) {
   const rowsOf = (group: readonly RankedFinding[]) => mergeSimilarRows(findingRows(group, { subject })) ?? [];
   const ownFindings = findings.filter((ranked) => isOwn(ranked, subject));
-  // Any flaw nearby may be the cause of a guest's own trouble.
+  // Warnings count as incidental only for a healthy guest: otherwise any of them may be the cause of its problem.
   const isHealthyGuest =
     subject.guest !== undefined && !symptoms.some((symptom) => symptom === 'unexplained' || symptom === 'infrastructure');
   const isIncidental = (ranked: RankedFinding): boolean =>
@@ -128,7 +137,7 @@ function mergeSimilarRows(rows: ReturnType<typeof findingRows>) {
   });
 }
 
-/** Ceph's own health repeats what other findings say. */
+/** Whether a finding is a warning from Ceph's own health check (PVE-E01) whose cause has a row already. */
 function isRedundantCephHealth({ check, severity, causes }: RankedFinding, allFindings: readonly RankedFinding[]): boolean {
   return (
     check.id === 'PVE-E01' &&
@@ -137,7 +146,7 @@ function isRedundantCephHealth({ check, severity, causes }: RankedFinding, allFi
   );
 }
 
-/** @param subjectNode the node that the answer is about; anything on another node is shown with that node's name */
+/** @param subjectNode anything on another node is shown with that node's name */
 function dependencyRow({ kind, name, node, settings }: Dependency, subjectNode: string | undefined, state: string | undefined) {
   const isElsewhere = kind !== 'node' && node !== undefined && node !== subjectNode;
   return {
@@ -169,7 +178,7 @@ export function infoNotes({ findings, subject }: Examined): readonly string[] {
 
 const SUBJECT_NOUNS = ['Guest', 'VM', 'Container', 'Node'];
 
-/** For a first line, longest first: `Storage fast is running out of space: 99% of 96 GiB`. */
+/** Words a finding for a headline, with its evidence and then without: `Storage fast is running out of space: 99% of 96 GiB`. */
 export function findingClauses(ranked: RankedFinding | undefined, { subject }: Pick<Examined, 'subject'>): readonly string[] {
   if (ranked === undefined) return [];
   const { on, evidence } = ranked.finding;
@@ -182,7 +191,7 @@ export function findingClauses(ranked: RankedFinding | undefined, { subject }: P
   return subject.isNode === true && evidence.includes(': ') ? [title] : [`${title}: ${evidence}`, title];
 }
 
-/** For a line that has just named its subject: `It has a stale lock`, `Its newest backup failed verification`. */
+/** Replaces the subject's name with a pronoun: `It has a stale lock`, `Its newest backup failed verification`. */
 function withPronoun(sentence: string, title: string): string {
   const name = SUBJECT_NOUNS.map((noun) => `${noun} ${title} `).find((words) => sentence.startsWith(words));
   if (name !== undefined) return sentence.replace(name, 'It ');
@@ -190,14 +199,20 @@ function withPronoun(sentence: string, title: string): string {
   return isOfPart ? sentence.replace('The ', 'Its ').replace(` of ${title} `, ' ') : sentence;
 }
 
-/** Two checks can see one fault: a dead pve-ha-lrm is a service that is down, and an LRM without a heartbeat. */
+/**
+ * Whether a finding only repeats `other`, its cause. Two checks can see one fault: a dead pve-ha-lrm is a service that is
+ * down, and an LRM without a heartbeat.
+ */
 function restates({ finding, causes }: RankedFinding, other: RankedFinding | undefined): boolean {
   if (other === undefined || !causes.some((cause) => cause.finding === other.finding)) return false;
   const isOnSamePart = finding.on.vmid === undefined && finding.on.name === other.finding.on.name;
   return isOnSamePart || finding.causedBy?.some(({ check, isSameFault }) => isSameFault && check === other.check.id) === true;
 }
 
-/** For a second line: the worst of the subject's own problems that the first leaves out, and the worst of what it depends on. */
+/**
+ * Words for the subline what the headline leaves out: the subject's worst other problem, one of its dependencies', and a
+ * count of the rest.
+ */
 export function otherProblems({ findings, subject }: Findings, headlineFindings: readonly (RankedFinding | undefined)[]): string {
   const problems = findings.filter(
     (ranked) =>
@@ -214,16 +229,20 @@ export function otherProblems({ findings, subject }: Findings, headlineFindings:
   return sentences([...clauses, remainingCount > 0 && counted(remainingCount, 'more finding follows', 'more findings follow')]);
 }
 
-/** For a subject on which the checks have run, and that has no problem of its own. */
+/**
+ * Words "no problems found" for a subject on which the checks have run, and that has no problem of its own.
+ *
+ * @param followsFlaw true if the answer has just named a flaw, which makes it "no other problems"
+ */
 export function allClear({ findings }: Findings, gaps: Gaps, followsFlaw = false): string {
   const problems = findings.some(({ severity }) => severity !== 'info') ? 'problems of its own' : 'problems';
   return `no ${followsFlaw ? 'other ' : ''}${problems} found${hasNews(gaps) ? ' in what could be read' : ''}`;
 }
 
 /**
- * The step to the facts behind a finding, unless that leads back here, and then the call that says what to do about it.
+ * Suggests the call that shows a finding's details, and then the one that says what to do about it.
  *
- * @param tool the tool that is answering
+ * @param tool the tool that is answering, which isn't suggested for the details
  */
 export function findingSteps(ranked: RankedFinding | undefined, tool: string): readonly Words[] {
   return [...stepToDetails(ranked, tool), ...stepToAdvice(ranked)];

@@ -7,7 +7,7 @@ import { speltAs } from '../../util/words/spelt-as.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
 
-/** Arguments, and also fields of the resource list. */
+/** The arguments that hold a name. The resource list has fields with the same keys. */
 const NAME_KEYS = ['node', 'storage', 'pool'];
 
 /**
@@ -20,7 +20,7 @@ export async function withNamesSpelt(call: Call, args: Arguments): Promise<Argum
   if (givenKeys.length === 0) return args;
   const { data: rows = [] } = await attempt({}, async () => rowsOf((await call.get('/cluster/resources', {})).data));
   const knownNames = (key: string) => rows.map((row) => textOf(row[key]));
-  // Answers put the kind first, as in `node pve1`.
+  // Drop a leading kind, which a caller may have copied from an answer: `node pve1`.
   const bareName = (key: string) =>
     String(args[key])
       .trim()

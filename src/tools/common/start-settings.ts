@@ -8,7 +8,10 @@ const START_KEYS = {
   qemu: ['hookscript', 'args', 'cpu', 'machine', 'memory', 'hugepages', 'affinity', 'vga', 'vmstate'],
 } as const;
 
-/** As `key: value`. What a guest takes from its node comes first, because that changes without a change of the guest. */
+/**
+ * Returns the settings as `key: value`. The node's paths and devices come first, because they can change while the guest
+ * doesn't.
+ */
 export function startSettings(config: GuestConfig): readonly string[] {
   const { type, values, disks, rawLines } = config;
   const hostDisks = disks.filter(({ volume }) => volume.startsWith('/') || volume === 'cdrom');

@@ -1,4 +1,7 @@
-/** A digest names a program that isn't quoted, and cuts the lines of others, so the answer must say where the whole lines are. */
+/**
+ * A summary of the journal withholds the text of some programs' lines, and cuts that of others. These steps say where to
+ * read the whole lines.
+ */
 
 import type { LineGroup } from '../../logs/digest.ts';
 import { isPostfix } from '../../logs/postfix-lines.ts';
@@ -7,9 +10,9 @@ import { shellWord } from '../../util/words/shell-word.ts';
 import { type Search, searchArguments, searchStep } from './search-steps.ts';
 
 /**
- * For the first complaint that isn't quoted, or else the first that is cut.
+ * Suggests how to read the first warning or error whose text is withheld, or else the first that is cut.
  *
- * @param groups most telling first
+ * @param groups most relevant first
  */
 export function unquotedStep(node: string, groups: readonly LineGroup[]): readonly Phrase[] {
   const problems = groups.filter((group) => group.level !== 'info' && hasOwnName(group));
@@ -21,12 +24,15 @@ export function unquotedStep(node: string, groups: readonly LineGroup[]): readon
   return [ownersStep(search, lines)];
 }
 
-/** A name with spaces only describes a program that has none of its own. */
+/**
+ * Whether the journal can be searched by this program name. A name with spaces only describes a program that has none of its
+ * own.
+ */
 export function hasOwnName({ program }: Pick<LineGroup, 'program'>): boolean {
   return !program.includes(' ');
 }
 
-/** The command is for callers who lack `get_node_log`. */
+/** Suggests a `journalctl` command, and the equivalent `get_node_log` call for callers who have that tool. */
 export function ownersStep(
   { node, service, grep, from, to }: Search & { readonly node: string; readonly from: number },
   shows: string,

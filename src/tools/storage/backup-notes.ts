@@ -1,4 +1,4 @@
-/** Why the backups on a storage take the space that they do. */
+/** Notes that explain the space that backups take on a storage: whose they are, and how long they are kept. */
 
 import { formatBytes, shortList, sum } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
@@ -10,9 +10,9 @@ import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import type { Volume } from '../../pve/storage/read-storage-content.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
-/** Fewer rows speak for themselves. */
 const MIN_BACKUPS_TO_SUMMARISE = 20;
 
+/** Sums up a long list of backups, largest first: `Backups by guest: 100 has 14 (80 GiB), …`. */
 export function backupsByGuestNote(volumes: readonly Volume[]): readonly string[] {
   const backups = volumes.filter(({ content, vmid }) => content === 'backup' && vmid !== undefined);
   const guests = [...groupBy(backups, ({ vmid }) => vmid)].map(([vmid, guestBackups]) => ({
@@ -31,7 +31,10 @@ export function backupsByGuestNote(volumes: readonly Volume[]): readonly string[
   return [`Backups by guest: ${shortList(amounts)}.`];
 }
 
-/** A job's retention overrides its storage's, so nothing is said to a token that can't see the jobs. */
+/**
+ * Describes the retention of the jobs that back up to the storage. A job's retention overrides its storage's, so nothing is
+ * said to a token that can't see the jobs.
+ */
 export async function readRetentionNote(
   call: Call,
   { storage, content = 'backup' }: Partial<Record<'storage' | 'content', string | undefined>>,

@@ -1,4 +1,7 @@
-/** What fills a storage, for a token that can't list guests' disks there: the guests' configurations name them too. */
+/**
+ * A fallback for a token that can't list the guests' disks on a storage: finds the disks in the guests' configurations
+ * instead.
+ */
 
 import { bytes, int, type RowOf, table, text } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';

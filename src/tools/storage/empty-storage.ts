@@ -1,4 +1,4 @@
-/** A directory whose disk isn't mounted is listed as empty, with no error. */
+/** Warns that an empty storage may not be mounted: the API lists a directory without its disk as empty, with no error. */
 
 import { inSentence } from '../../answer/units.ts';
 import { nodesWithItOnRoot, nodesWithoutMount, zfsPoolOf } from '../../models/storage/storage-health.ts';
@@ -14,7 +14,7 @@ export interface MountDoubt {
   readonly next: Words;
 }
 
-/** For a storage on which nothing was found. Undefined unless it has the figures of the root file system. */
+/** Returns the warning if the empty storage reports the same size and usage as its node's root file system. */
 export function mountDoubt(storage: Storage, allStorages: readonly Storage[], nodes: readonly Node[]): MountDoubt | undefined {
   const { storage: id, place: path = DEFAULT_DIRECTORY } = storage;
   const affectedNodes = nodesWithItOnRoot(storage, nodes);

@@ -252,6 +252,7 @@ function damagedBackupsText(volumes: readonly Volume[], rows: readonly RowOf<typ
   return `Of the ${checkedCount} that could be checked, ${damagedCount || 'none'} ${damagedCount > 1 ? 'are' : 'is'} empty or damaged.`;
 }
 
+/** Suggests check_backup_coverage if the token lacks a privilege that listing backups needs. */
 function stepsPastHiddenBackups({ vmid }: Filters, { hidden }: Gaps): readonly Words[] {
   if (!hidden.some(({ privilege }) => privilege === 'VM.Backup' || privilege === 'Datastore.AllocateSpace')) return [];
   const shows = vmid === undefined ? "shows each guest's last backup" : `vmid=${vmid} shows its last backup`;

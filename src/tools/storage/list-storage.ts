@@ -176,7 +176,7 @@ async function selectAndExamine(call: Call, args: Args, { inventory, candidates,
   return { storages, stateOf, freeBytes, examined, unreachable, outages, gaps };
 }
 
-/** A shared storage can be available on some nodes, and inactive on others. */
+/** Whether a storage is in a state. A shared storage that only some nodes can reach is both available and inactive. */
 function hasState(storage: Storage, state: Storage['state']): boolean {
   return storage.state === state || (state === 'inactive' && storage.unreachableFrom.length > 0);
 }

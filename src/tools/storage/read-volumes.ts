@@ -1,3 +1,5 @@
+/** Reads the volumes (backups, disks, ISO images and so on) of one storage or of several. */
+
 import { fanOut } from '../../api/fan-out.ts';
 import type { Where } from '../../api/reading.ts';
 import { capGaps, type Hidden, problemGaps, type Reading, withGaps } from '../../api/reading.ts';

@@ -19,12 +19,15 @@ interface StorageFacts {
   stateOf(storage: Storage): string;
   readonly free: ReadonlyMap<Storage, number | undefined>;
   readonly examined: Examined;
-  /** The inventory goes on calling a storage available for five minutes after it has stopped answering. */
+  /**
+   * True if the nodes have just confirmed the states. The inventory goes on calling a storage available for five minutes
+   * after it has stopped answering.
+   */
   readonly isConfirmed: boolean;
   readonly definitions: Gaps;
   /** The state that was asked for. */
   readonly state: string | undefined;
-  /** The latest line about a storage that is away. */
+  /** The latest journal line about an unreachable storage. */
   readonly error: PickedLine | undefined;
 }
 
@@ -53,6 +56,7 @@ export function storageHeadline(facts: StorageFacts) {
   );
 }
 
+/** Whether a finding says that a storage is unreachable (PVE-S01), or a shared one is from some nodes (PVE-S02). */
 export function isStorageOutage({ check }: RankedFinding): boolean {
   return check.id === 'PVE-S01' || check.id === 'PVE-S02';
 }

@@ -20,7 +20,12 @@ export async function seesStorage(call: Call, id: string): Promise<boolean> {
   );
 }
 
-/** Picks the node to query: the requested node, or else the first online node that can reach the storage. */
+/**
+ * Picks the node to query: the requested node, or else the first online node that can reach the storage.
+ *
+ * @param candidates the storages called `id`: one if it is shared, otherwise one per node
+ * @param isVisible true if the token would see the storage, should it exist
+ */
 export function locateStorage(
   inventory: Inventory,
   candidates: readonly Storage[],

@@ -6,6 +6,7 @@ import { type CephMap, dataPoolOf } from '../../pve/ceph-map/ceph-map.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
+/** Says how many copies of the data the cluster's own Ceph keeps for each of the storages. */
 export function copiesNotes(map: CephMap | undefined, definitions: readonly StorageDefinition[]): readonly string[] {
   const copies = onOwnCeph(definitions).flatMap(({ storage, ceph }) => {
     const pool = map && dataPoolOf(map, ceph);

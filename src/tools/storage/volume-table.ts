@@ -29,7 +29,11 @@ export const volumeColumns = {
   notes: text(),
 };
 
-/** @param localNode the node of the volumes, if they are all on one local storage */
+/**
+ * Returns the rows with their sort key, and the orphans: the disks that no guest uses.
+ *
+ * @param localNode the node of the volumes, if they are all on one local storage
+ */
 export async function volumeTable(call: Call, volumes: readonly PlacedVolume[], inventory: Inventory, localNode?: string) {
   const guests = new Map(inventory.guests.map((guest) => [guest.vmid, guest]));
   const unlistedVmids = volumes.flatMap(({ vmid }) => (vmid === undefined || guests.has(vmid) ? [] : [vmid]));
@@ -52,6 +56,7 @@ export async function volumeTable(call: Call, volumes: readonly PlacedVolume[], 
   const guestLabel = ({ vmid, backup }: Volume): string | undefined => {
     const guest = guests.get(vmid ?? 0);
     if (guest === undefined) return vmid === undefined ? undefined : ABSENCE_LABELS[absence(vmid)];
+    // A backup can belong to an earlier guest that had the same VMID.
     return backup === undefined || isCopyOf(backup, guest, data.creationTimes) ? guest.name : REUSED;
   };
   return {
@@ -67,6 +72,7 @@ export function orphansClause(orphans: readonly Volume[]): string {
   return orphans.length === 0 ? '' : `, including ${counted(orphans.length, 'orphaned disk')} (${size})`;
 }
 
+/** A volume with its node, if it is on a local storage. */
 export type PlacedVolume = Volume & { readonly node?: string | undefined };
 
 function toRow(volume: Volume, guest: string | undefined, use: VolumeUse) {

@@ -1,4 +1,4 @@
-/** What ends a streak of failed backups. */
+/** Finds the recovery of a streak of failed backups: the later run that succeeded. */
 
 import { problemGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { recoveryOf } from '../../models/backups/history/job-results.ts';
@@ -14,21 +14,27 @@ import { isMultiGuestBackup, isTaskType } from '../../pve/tasks/task-types.ts';
 /** Maximum number of streaks that are looked up in the history. */
 const MAX_STREAKS = 10;
 
-/** The runs for several guests that end a guest's streak of failures, also if they failed on others. */
+/**
+ * Returns the multi-guest runs that end a guest's streak of failures. A run that failed only for other guests is returned as
+ * `ok`.
+ */
 export function successesFor(events: BackupEvents | undefined, tasks: readonly Task[]): readonly Task[] {
   if (events === undefined) return [];
   const runsThatSavedGuest = events.runs.filter(({ ok }) => ok).map(({ task }): Task => ({ ...task, state: 'ok' }));
   return [...runsThatSavedGuest, ...tasks.filter((task) => isMultiGuestBackup(task) && task.state === 'ok')];
 }
 
-/** A backup task doesn't name its job, so only the history of backups knows which run made up for it. */
+/**
+ * Corrects the `recovery` of the streaks of failed backups. A backup task doesn't name its job, so only the history of
+ * backups knows which run made up for it.
+ */
 export async function withBackupRecoveries(
   call: Call,
   inventory: Inventory,
   streaks: readonly Streak[],
 ): Promise<Reading<readonly Streak[]>> {
   const failedBackups = streaks.filter(({ last }) => isTaskType(last, 'backup') && last.state === 'failed');
-  // A run with errors can only be a recovery because its log shows that it saved the guest in question.
+  // A recovery with "job errors" needs no look-up: it was chosen because its log shows that it saved the guest.
   const streaksToLookUp = failedBackups.filter(({ recovery }) => recovery?.status !== 'job errors').slice(0, MAX_STREAKS);
   if (streaksToLookUp.length === 0) return withGaps(streaks);
   const nodes = streaksToLookUp.map(({ last }) => last.node);

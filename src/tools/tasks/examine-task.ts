@@ -1,4 +1,4 @@
-/** What the health checks find now about what a task needed, whether or not its log names it. */
+/** Runs the health checks on the nodes, storages and guests that a task needed, whether or not its log names them. */
 
 import { attempt, attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import { examineOperations, type Operation } from '../../health/subject/examine-operations.ts';
@@ -42,7 +42,7 @@ export async function examineTask(
   return withGaps(examined.data, definitionGaps, examined);
 }
 
-/** The same for a task whose log isn't at hand. */
+/** Like `examineTask`, but reads the task's log first. */
 export async function examineListedTask(call: Call, inventory: Inventory, task: Task): Promise<Reading<Examined>> {
   const log = await attempt({ node: task.node }, () => readTaskLogForSearch(sharingLogOf(call, task), task.node, task.upid));
   const lines = log.data?.lines ?? [];
@@ -52,7 +52,7 @@ export async function examineListedTask(call: Call, inventory: Inventory, task: 
   return withGaps(examined.data, log, examined);
 }
 
-/** A short host name can be any word, so only an address or a full name counts. */
+/** Whether the log names the storage's server. A short host name can be any word, so only an address or a full name counts. */
 export function mentionsServer(log: string, { server = '' }: Pick<StorageDefinition, 'server'>): boolean {
   return /[.:]/.test(server) && new RegExp(exactly(server)).test(log);
 }
@@ -60,5 +60,6 @@ export function mentionsServer(log: string, { server = '' }: Pick<StorageDefinit
 /** True if the log names something in the storage's directory, dataset or volume group, as the programs under a task do. */
 function mentionsPlace(log: string, { plugin, path, place, vgname }: StorageDefinition): boolean {
   const parents = [path, plugin === 'zfspool' ? place : undefined, vgname].filter((parent) => parent !== undefined);
+  // For the parent `tank`, this matches ` tank/vm-100-disk-0` and `/dev/zvol/tank/vm-100-disk-0`.
   return parents.some((parent) => new RegExp(`(?:^|[\\s'"(=]|/dev/(?:zvol/)?)${escapedForPattern(parent)}/\\w`, 'm').test(log));
 }

@@ -307,7 +307,10 @@ function backupRows({ inventory, status, log, allLines, outcomes }: TaskDetails)
   }));
 }
 
-/** The text has only what the log names, and what the findings don't say. */
+/**
+ * Builds `findings` and `related_objects`. The text lists only the dependencies that have settings to show, are busy or are
+ * missing.
+ */
 function examinedSections(examined: Examined, involvedGuestRows: ReturnType<typeof guestRows>) {
   const isInformative = ({ settings, isBusy, isMissing }: Dependency): boolean =>
     settings !== undefined || isBusy === true || isMissing === true;
@@ -320,7 +323,7 @@ function examinedSections(examined: Examined, involvedGuestRows: ReturnType<type
   return { sections: withGuests(sections), inText: withGuests(inText) };
 }
 
-/** A cause that the log leaves open can be in what else happened on the node at the time. */
+/** Suggests the node's timeline around the task, where a cause may show that the log doesn't give. */
 function timelineAround(node: string, start: number, nowMs: number): Words {
   const end = start + DAY / 2;
   const until = end < nowMs / 1000 ? ` until=${isoTime(end)}` : '';
@@ -352,7 +355,10 @@ function unlessEmpty<T extends object>(values: T): T | undefined {
   return Object.values(values).some((value) => value !== undefined) ? values : undefined;
 }
 
-/** A node returns the same error for a task that never existed and a task whose log has been deleted. */
+/**
+ * Reads the status, and rewords "not found". A node returns the same error for a task that never existed and a task whose
+ * log has been deleted.
+ */
 async function readStatusOrExplain(call: Call, node: string, upid: string): Promise<TaskStatus> {
   try {
     return await readTaskStatus(call, node, upid);

@@ -3,7 +3,7 @@
 import { inSentence } from '../../answer/units.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 
-/** LXC runs a hook through the shell. */
+/** The shell's own exit statuses. LXC runs a hook through the shell. */
 const SHELL_STATUSES: ReadonlyMap<number, string> = new Map([
   [126, "can't be executed"],
   [127, "wasn't found, or calls a program that wasn't"],

@@ -1,4 +1,7 @@
-/** What came before a failed task on its node: another task on its guest. It need not be the cause. */
+/**
+ * Reads the tasks that preceded a failed task on its node, and finds one that may have held its lock. That need not be the
+ * cause.
+ */
 
 import { attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -10,7 +13,7 @@ import { type FailedTask, readLockHolder } from './read-lock-holder.ts';
 const MAX_EARLIER_TASKS = 200;
 
 interface BeforeTask {
-  /** Its node's tasks, up to itself. */
+  /** The node's tasks of the week up to the failed one. Undefined if they couldn't be read. */
   readonly listed: TaskList | undefined;
   readonly lockHolder: Task | undefined;
 }

@@ -1,4 +1,4 @@
-/** The task that was at work when another began, and so may have held the lock that it needed. */
+/** Finds the task that was running when a failed one began, and so may have held the lock that it needed. */
 
 import { formatDuration } from '../../answer/units.ts';
 import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
@@ -12,10 +12,11 @@ export interface FailedTask extends Pick<Task, 'upid' | 'node' | 'type' | 'id'> 
   readonly status?: string | undefined;
 }
 
+/** Matches `VM is locked (backup)` and `can't lock file '/var/lock/qemu-server/lock-100.conf'`. */
 const GUEST_LOCK = /is locked \(|can't lock file '\S*(?:lock|pve-config)-\d/;
 /** The locks that a backup holds. A container's backup takes the snapshot's lock for a while. */
 const LOCKED_BY_BACKUP = /is locked \(backup\)|CT is locked \(snapshot/;
-/** A node runs one backup at a time. */
+/** The lock that lets a node run only one backup at a time. */
 const BACKUP_LOCK = /\/vzdump\.lock\b/;
 
 export function metLock(status = ''): boolean {
@@ -23,9 +24,10 @@ export function metLock(status = ''): boolean {
 }
 
 /**
- * A backup job names no guest, so its log is read if the task met a lock that backups hold.
+ * Returns the likely holder, if any. The task of a backup job names no guest, so its log is read if the lock is one that
+ * backups hold.
  *
- * @param tasks its node's, newest first
+ * @param tasks those of the failed task's node, newest first
  */
 export async function readLockHolder(call: Call, failed: FailedTask, tasks: readonly Task[]): Promise<Reading<Task | undefined>> {
   const backup = tasks.findLast((task) => isTaskType(task, 'backup') && wasRunningAt(task, failed));
@@ -36,11 +38,11 @@ export async function readLockHolder(call: Call, failed: FailedTask, tasks: read
   if (!wasJobRunning || !LOCKED_BY_BACKUP.test(failed.status ?? '')) return NOT_ASKED;
   const log = await attempt({ node: failed.node }, () => readBackupLog(call, backup));
   const guestOutcome = log.data?.guests.find(({ vmid }) => vmid === taskVmid(failed));
-  // A job that met the lock too didn't hold it.
+  // A job that also failed on the lock didn't hold it.
   return withGaps(guestOutcome === undefined || metLock(guestOutcome.why) ? undefined : backup, log);
 }
 
-/** The oldest among the tasks of the same guest. */
+/** Returns the oldest task of the same guest that was running when the failed one began. */
 export function lockHolderOf(failed: FailedTask, tasks: readonly Task[]): Task | undefined {
   const vmid = taskVmid(failed);
   if (vmid === undefined) return undefined;

@@ -12,7 +12,10 @@ import { startSettings } from '../common/start-settings.ts';
 const MAX_SETTINGS = 16;
 const MAX_SETTING_CHARS = 200;
 
-/** Undefined unless the task has one guest. What the task needs is read from the same response. */
+/**
+ * Reads the configuration if the task has exactly one guest, on an online node. The checks on the task use the same
+ * response.
+ */
 export async function readTaskConfig(
   call: Call,
   { nodes }: Inventory,
@@ -23,7 +26,10 @@ export async function readTaskConfig(
   return attempt({ node: guest.node, vmid: guest.vmid }, () => readGuestConfig(call, guest, { current: true }));
 }
 
-/** Undefined for a guest that has started since: its settings are then no longer those that failed, or weren't the reason. */
+/**
+ * Lists the settings that a start can fail on. Undefined for a guest that has started since: its settings are then no longer
+ * those that failed, or weren't the reason.
+ */
 export function startSettingsText(config: GuestConfig | undefined, { guests }: Involved): string | undefined {
   if (config === undefined || guests.some(isActive)) return undefined;
   const settings = startSettings(config).map((line) => shorten(line, MAX_SETTING_CHARS));

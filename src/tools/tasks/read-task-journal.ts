@@ -16,10 +16,11 @@ import { DAY } from '../../util/time/durations.ts';
 import type { FailedTask } from './read-lock-holder.ts';
 
 /**
- * Undefined if there are no such lines, or the task is older than a day, or the caller may not read the journal.
+ * Returns the lines as text. Undefined if there are none, or the task is older than a day, or the caller can't read the
+ * journal.
  *
  * @param config that of the task's only guest
- * @param nodeTasks its node's tasks, up to itself
+ * @param nodeTasks the tasks of its node, up to and including this one
  */
 export async function readTaskJournal(
   call: Call,
@@ -32,7 +33,7 @@ export async function readTaskJournal(
   if (call.journal !== 'allowed' || guests.length === 0 || start < call.now() / 1000 - DAY) return NOT_ASKED;
   const nodes = [...new Set([target, node])].filter((name) => isOnline(inventory.nodes, name));
   const digests = await readLastDayDigests(call, nodes);
-  // Most failures are explained without the journal, so a token that lacks it isn't told so at each of them.
+  // Most failures are explained without the journal, so a missing privilege isn't reported as a gap.
   if (digests.data.length === 0) return digests.hidden.length > 0 ? NOT_ASKED : withGaps(undefined, digests);
 
   // Only the list of tasks says when one ended.
@@ -47,7 +48,12 @@ export async function readTaskJournal(
   return withGaps(pickedText(lines, call.now()), digests);
 }
 
-/** @param nodeTasks its node's tasks, up to itself */
+/**
+ * Picks the lines about the task's guests and node while it ran, except those that only repeat its result. If every start
+ * has failed since the node booted, adds lines from that boot.
+ *
+ * @param nodeTasks the tasks of its node, up to and including this one
+ */
 export function linesOfTask(
   digest: Digest,
   task: Task,

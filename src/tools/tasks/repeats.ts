@@ -1,4 +1,4 @@
-/** Finds the tasks that ran again and again in a period, and their rhythm. */
+/** Finds the tasks that ran repeatedly in a period, and the guests that keep restarting. */
 
 import { formatDuration } from '../../answer/units.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
@@ -10,9 +10,9 @@ import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 
-/** Fewer runs are each worth a row. */
+/** Fewer runs than this don't count as repeating. */
 const MIN_REPEATS = 5;
-/** Runs have a rhythm if this share of their intervals is within a quarter of the usual one. */
+/** Runs are regular if this share of their intervals is within a quarter of the median. */
 const MIN_REGULAR_SHARE = 0.75;
 /** A guest that is started more rarely may only be following a nightly backup, or its user's day. */
 const MAX_RESTART_INTERVAL_S = 2 * HOUR;
@@ -22,7 +22,10 @@ type Run = Pick<Task, 'start'>;
 /** Newest first. */
 export type Repeats = readonly [Task, ...Task[]];
 
-/** The many runs of one task that ended alike. A vague status can hide a different reason each time. */
+/**
+ * Groups the repeated runs of a task that ended alike. Failures with a vague status are left out: each may have a different
+ * reason.
+ */
 export function repeatsIn(tasks: readonly Task[]): readonly Repeats[] {
   const comparable = tasks.filter(
     (task) => task.state === 'ok' || task.state === 'closed' || (task.state === 'failed' && !isVague(task)),
@@ -31,7 +34,7 @@ export function repeatsIn(tasks: readonly Task[]): readonly Repeats[] {
   return [...groups.values()].filter((runs) => runs.length >= MIN_REPEATS);
 }
 
-/** The starts of each guest that was started unusually often, the most restless guest first. */
+/** Returns the starts of each guest that was started unusually often, the guest with the most starts first. */
 export function restartsIn(tasks: readonly Task[]): readonly Repeats[] {
   const migrations = tasks.filter((task) => isTaskType(task, 'migrate'));
   // The reboot of a VM has a start task of its own, and that of a container doesn't.
@@ -49,13 +52,14 @@ function isFrequent(runs: readonly Run[]): boolean {
 export interface StartLoop {
   readonly starts: readonly Run[];
   readonly since: number;
+  /** True if the starts themselves fail. Otherwise the guest starts, and goes down again. */
   readonly hasFailed: boolean;
-  /** The one user whose tasks stopped it between the starts. Then it doesn't crash. */
+  /** The one user whose tasks stopped the guest between the starts. If set, the guest isn't crashing. */
   readonly stoppedBy: string | undefined;
 }
 
 /**
- * A guest's starts of the last day, if they still follow one another closely, however long that has gone on.
+ * Returns a guest's starts of the last day, if they still follow one another closely, however long that has gone on.
  *
  * @param tasks the guest's, newest first
  * @param journalStarts the times of its starts in the journal. A container that reboots itself leaves no task
@@ -87,7 +91,10 @@ export function startLoopIn(
   return { starts, since, hasFailed, stoppedBy: isStoppedByOneUser ? user : undefined };
 }
 
-/** A desktop or a build machine is started and stopped to order, and at no fixed times. */
+/**
+ * Whether the starts are irregular, and stop tasks or people explain nearly all of them, as with a desktop or a build
+ * machine.
+ */
 function isStartedOnDemand(starts: readonly Run[], tasks: readonly Task[]): boolean {
   if (isRegular(starts)) return false;
   const knownSince = tasks.length < MAX_GUEST_TASKS ? 0 : Math.min(...sortedStartTimes(tasks));
@@ -97,12 +104,12 @@ function isStartedOnDemand(starts: readonly Run[], tasks: readonly Task[]): bool
   return knownStarts.length - Math.max(stops.length, manualStarts.length) < MIN_REPEATS;
 }
 
-/** HA and cron work as root, and a monitor with a token. */
+/** Whether a user is neither root, as HA and cron are, nor an API token (`user@realm!name`), as a monitor is. */
 function isPerson(user: string | undefined): boolean {
   return user !== undefined && user !== 'root@pam' && !user.includes('!');
 }
 
-/** One turn can be late, but two that are missed end a loop. */
+/** Whether frequent runs continue until now. One run can be late, but two that are missed end a loop. */
 function isStillRepeating(runs: readonly Run[], now: number): boolean {
   return isFrequent(runs) && now - Math.max(...sortedStartTimes(runs)) <= 3 * median(intervalsOf(runs)) + MINUTE;
 }

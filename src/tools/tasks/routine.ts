@@ -1,4 +1,4 @@
-/** Tells what a cluster does by itself from what people did, so that routine doesn't drown the changes in a long period. */
+/** Merges a cluster's automatic, recurring tasks into a few rows, so that what people did stands out in a long period. */
 
 import { FAILURES, type Task } from '../../pve/tasks/read-tasks.ts';
 import { type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
@@ -9,7 +9,7 @@ import { DAY } from '../../util/time/durations.ts';
 /** Up to this length of a period, in seconds, every run is worth a row. */
 const MAX_UNFOLDED_PERIOD_S = 2 * DAY;
 
-/** Any other task of root@pam or of a token counts as a script's if it ran on this many days. */
+/** A task of root@pam or of an API token counts as scripted if it ran on this many days. */
 const MIN_RECURRING_DAYS = 4;
 
 /** One task, or the runs of a recurring task that ended alike. */
@@ -44,6 +44,7 @@ export function foldRoutine(tasks: readonly Task[], span: number): readonly Runs
   ];
 }
 
+/** Whether the runs of one task come from Proxmox VE's own schedule, or from a script. */
 function isRoutine(runs: readonly [Task, ...Task[]]): boolean {
   const [{ type, id, user = '' }] = runs;
   const isScheduled = isTaskType({ type }, 'backup', 'update-packages', 'renew-certificate');

@@ -1,3 +1,5 @@
+/** Reads the nodes' task lists for list_recent_tasks, and applies its filters. */
+
 import { ApiError } from '../../api/errors.ts';
 import { errorOf, type Gaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
 import type { BackupEvents } from '../../models/backups/history/read-guest-events.ts';

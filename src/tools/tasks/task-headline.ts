@@ -17,11 +17,12 @@ interface TaskFacts {
   readonly status: TaskStatus;
   /** What its log adds to its status. */
   readonly cause: string | undefined;
-  /** Those of a task that succeeded, most severe first. */
+  /** The errors that a successful task logged, most severe first. */
   readonly errors: readonly SurvivedError[];
   readonly guests: readonly Guest[];
+  /** True if HA ran the task. */
   readonly isOfHa?: boolean;
-  /** Set for a request that HA was handed. */
+  /** Set if the task only passed a request to HA. */
   readonly outcome?: RequestOutcome | undefined;
 }
 
@@ -34,10 +35,10 @@ const ENDINGS: Readonly<Record<TaskState, string>> = {
   closed: 'ended when its console was closed',
 };
 
-/** These end with OK whatever became of the tasks that they started, and don't log it. */
+/** The bulk actions that end with OK whatever became of the tasks that they started, and don't log it. */
 export const IGNORES_RESULTS: ReadonlySet<string> = new Set(['migrateall', 'stopall', 'suspendall']);
 
-/** The sections have the whole of a quote that is shortened. */
+/** A longer quote is shortened. The answer's sections have all of it. */
 const MAX_QUOTE_CHARS = 180;
 /** A longer reason gets the second line. */
 const MAX_HEADLINE_REASON_CHARS = 100;
@@ -52,7 +53,7 @@ export function taskHeadline(task: TaskFacts): { readonly headline: string; read
   return { headline: `${verdict}.`, subline: `Reason: ${reason}` };
 }
 
-/** Follows "the": `migration of 107 terminal on hv1`. */
+/** Names a task, to follow "the": `migration of 107 terminal on hv1`. */
 export function taskTitle(task: Pick<Task, 'type' | 'id' | 'node'>, guests: readonly Guest[]): string {
   const vmid = taskVmid(task);
   const object = vmid === undefined ? task.id : labelled(vmid, guests);

@@ -1,3 +1,5 @@
+/** The first two lines of list_recent_tasks' answer: how many tasks match, and which was the latest to fail. */
+
 import { counted, formatAge, formatDuration, inSentence } from '../../answer/units.ts';
 import { visiblePrefix } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';

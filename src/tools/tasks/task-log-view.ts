@@ -1,3 +1,5 @@
+/** Reads a task's log for get_task, and chooses what to show: an excerpt, the head or tail, or the matches of a search. */
+
 import { counted } from '../../answer/units.ts';
 import { attempt, type Reading } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';

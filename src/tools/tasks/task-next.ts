@@ -1,4 +1,4 @@
-/** Leads from a failed task to the settings of what it worked on. */
+/** The calls that get_task suggests next. */
 
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -12,7 +12,11 @@ import { OPTIONAL_STEPS } from '../common/details-call.ts';
 
 const MAX_SUGGESTED_GUESTS = 2;
 
-/** @param config that of its guest, if it has only one */
+/**
+ * Suggests the calls that show the settings of the guests and nodes that a failed task worked on.
+ *
+ * @param config that of the task's guest, if it has only one
+ */
 export function subjectSteps(
   task: Pick<Task, 'node' | 'type'>,
   { guests, target }: Involved,
@@ -40,6 +44,7 @@ export function subjectSteps(
   return steps.filter((step) => step !== undefined && step !== false);
 }
 
+/** Suggests how to follow up a request to HA: the task that carried it out, or else HA's status. */
 export function outcomeSteps(outcome: RequestOutcome | undefined): readonly Words[] {
   if (outcome === undefined) return [];
   if (outcome.task === undefined)

@@ -2,6 +2,7 @@
 
 import { typesCalled } from '../../pve/tasks/task-types.ts';
 
+/** The prefixes of task types, as in `qmstart`, `vzstart` and `qmigrate`. */
 const PREFIXES = ['', 'qm', 'vz', 'q'];
 
 /** Returns the types that a word can mean: `start`, `Starts` and `qmstart` all include qmstart. Some of them may not exist. */
