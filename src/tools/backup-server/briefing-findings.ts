@@ -47,25 +47,25 @@ export async function judgeReports(
 }
 
 /** Beyond this many findings of one check and severity, those that add no other reason share a row. */
-const MAX_ALIKE = 6;
+const MAX_ROWS_PER_CHECK = 6;
 const MAX_NAMES = 30;
 
 /** The problems of one check and severity on one object. They make one row, and count once. */
-type OnObject = readonly [Problem, ...Problem[]];
+type ObjectProblems = readonly [Problem, ...Problem[]];
 
-export function byObject(problems: readonly Problem[]): readonly OnObject[] {
+export function byObject(problems: readonly Problem[]): readonly ObjectProblems[] {
   return [...groupBy(problems, ({ check, severity, finding }) => `${check.id} ${severity} ${finding.on.name}`).values()];
 }
 
-function reasonOf([{ finding, cause, consequences }]: OnObject): string {
+function reasonKey([{ finding, cause, consequences }]: ObjectProblems): string {
   const related = new Set([cause, ...consequences].map((other) => other?.check.id));
   return `${finding.reason} ${[...related]}`;
 }
 
-function withOwnRow(alike: readonly OnObject[]): readonly OnObject[] {
-  if (alike.length <= MAX_ALIKE) return alike;
-  const firsts = new Set([...groupBy(alike, reasonOf).values()].map(([first]) => first));
-  return alike.filter((object, index) => index < MAX_ALIKE - 1 || firsts.has(object));
+function selectForOwnRow(objects: readonly ObjectProblems[]): readonly ObjectProblems[] {
+  if (objects.length <= MAX_ROWS_PER_CHECK) return objects;
+  const firstOfEachReason = new Set([...groupBy(objects, reasonKey).values()].map(([first]) => first));
+  return objects.filter((object, index) => index < MAX_ROWS_PER_CHECK - 1 || firstOfEachReason.has(object));
 }
 
 interface Naming {
@@ -86,33 +86,39 @@ export const IN_WORDS: Naming = {
   findings: ({ what }, objects) => [`${what}: ${objects.join(', ')}`],
 };
 
-export function findingRows(problems: readonly Problem[], several: boolean, naming: Naming) {
+export function findingRows(problems: readonly Problem[], hasSeveralServers: boolean, naming: Naming) {
   return groupsOf(problems).flatMap(({ check, severity, members }) => {
     const common = { severity, id: check.id, what: check.what };
-    const alike = byObject(members);
-    const shown = withOwnRow(alike);
-    const rest = alike.filter((object) => !shown.includes(object)).map(([{ finding }]) => naming.object(finding.on));
-    const rows = shown.map((object) => ({ ...common, what: naming.what(check, object), ...cellsOf(object, several, naming) }));
-    return rest.length === 0 ? rows : [...rows, { ...common, on: `${rest.length} more`, evidence: shortList(rest, MAX_NAMES) }];
+    const objects = byObject(members);
+    const shown = selectForOwnRow(objects);
+    const otherNames = objects.filter((object) => !shown.includes(object)).map(([{ finding }]) => naming.object(finding.on));
+    const rows = shown.map((object) => ({
+      ...common,
+      what: naming.what(check, object),
+      ...cellsOf(object, hasSeveralServers, naming),
+    }));
+    return otherNames.length === 0
+      ? rows
+      : [...rows, { ...common, on: `${otherNames.length} more`, evidence: shortList(otherNames, MAX_NAMES) }];
   });
 }
 
-function cellsOf(problems: OnObject, several: boolean, naming: Naming) {
+function cellsOf(problems: ObjectProblems, hasSeveralServers: boolean, naming: Naming) {
   const { on } = problems[0].finding;
   const relations = problems.map(relationsOf);
   const [cause] = relations.flatMap(({ causes }) => causes);
-  const listed = (others: readonly RankedFinding[]): readonly string[] | undefined =>
+  const nameFindings = (others: readonly RankedFinding[]): readonly string[] | undefined =>
     nonEmpty(
-      [...groupBy(others, ({ check }) => check)].flatMap(([check, same]) =>
-        naming.findings(check, [...new Set(same.map(({ finding }) => naming.object(finding.on)))]),
+      [...groupBy(others, ({ check }) => check)].flatMap(([check, sameCheck]) =>
+        naming.findings(check, [...new Set(sameCheck.map(({ finding }) => naming.object(finding.on)))]),
       ),
     );
   return {
-    server: several ? on.server : undefined,
+    server: hasSeveralServers ? on.server : undefined,
     on: naming.object(on) || 'host',
     evidence: evidenceByObject(problems.map(({ finding }) => finding))[0]?.evidence,
     caused_by: cause && `${whatHappened(cause)}: ${naming.object(cause.finding.on)} (${cause.finding.evidence})`,
-    leads_to: listed(relations.flatMap(({ effects }) => effects)),
-    related: listed(relations.flatMap(({ related }) => related)),
+    leads_to: nameFindings(relations.flatMap(({ effects }) => effects)),
+    related: nameFindings(relations.flatMap(({ related }) => related)),
   };
 }

@@ -19,8 +19,8 @@ const PART_NAMES: readonly (readonly [ReportPart, string])[] = [
   ['host', 'host data'],
 ];
 
-export function briefingLines(read: Reports, found: readonly Problem[], accepted: number) {
-  const { survey, reports, unread, gaps } = read;
+export function briefingLines(serverData: Reports, findings: readonly Problem[], acceptedCount: number) {
+  const { survey, reports, unread, gaps } = serverData;
   // A server that stops partway has shown some datastores.
   const isPartlyRead = (name: string): boolean =>
     reports.some((report) => report.survey.server === name && report.datastores.length > 0);
@@ -28,64 +28,64 @@ export function briefingLines(read: Reports, found: readonly Problem[], accepted
     ({ server, reason }) => `${server} could not be read${isPartlyRead(server) ? ' in full' : ''} (${asClause(reason)})`,
   );
   const isUnread = ({ survey: { server } }: ServerReport): boolean =>
-    !isPartlyRead(server) && unread.some((one) => one.server === server);
+    !isPartlyRead(server) && unread.some((failure) => failure.server === server);
   if (reports.every(isUnread)) return { headline: `Backup server ${inSentence(unreadTexts)}, so no backup was checked.` };
-  const missing = [...unreadTexts.map((text) => `backup server ${text}`), ...missingClauses(read)];
-  const stores = reports.flatMap(({ datastores }) => datastores).length;
-  const lacking = notLookedAt(read);
-  const isBlind = stores === 0 && gaps.datastores.coverage !== 'complete';
+  const gapClauses = [...unreadTexts.map((text) => `backup server ${text}`), ...missingClauses(serverData)];
+  const datastoreCount = reports.flatMap(({ datastores }) => datastores).length;
+  const uncheckedParts = listUncheckedParts(serverData);
+  const seesNoDatastore = datastoreCount === 0 && gaps.datastores.coverage !== 'complete';
   const servers = `backup server ${inSentence(reports.map((report) => report.survey.server))}`;
-  const [worst] = groupsOf(found).filter(({ severity }) => severity !== 'info');
-  const isWhole = missing.length + lacking.length === 0;
-  const clean = isBlind
+  const [worst] = groupsOf(findings).filter(({ severity }) => severity !== 'info');
+  const isComplete = gapClauses.length + uncheckedParts.length === 0;
+  const allClear = seesNoDatastore
     ? `No datastore is visible on ${servers}, so no backup was checked`
-    : `No problems found ${isWhole ? 'on' : 'in what was read of'} ${servers}`;
-  const verdict = worst === undefined ? clean : sentenceOf(worst.members);
-  const size = `${counted(stores, `${visiblePrefix(gaps.datastores)}datastore`)}, ${counted(countOf(survey.groups), 'snapshot')} listed`;
+    : `No problems found ${isComplete ? 'on' : 'in what was read of'} ${servers}`;
+  const verdict = worst === undefined ? allClear : sentenceOf(worst.members);
+  const size = `${counted(datastoreCount, `${visiblePrefix(gaps.datastores)}datastore`)}, ${counted(countOf(survey.groups), 'snapshot')} listed`;
   return {
     // A critical finding is worth hearing first.
-    headline: worst?.severity === 'critical' ? sentences([verdict, ...missing.map(capitalise)]) : ledBy(missing, verdict),
+    headline: worst?.severity === 'critical' ? sentences([verdict, ...gapClauses.map(capitalise)]) : ledBy(gapClauses, verdict),
     subline:
       sentences([
-        found.length > 0 && `${countsOf(found)} on ${servers}`,
-        accepted > 0 && `${counted(accepted, 'finding is', 'findings are')} accepted, and left out`,
-        !isBlind && size,
-        !isBlind && lacking.length > 0 && `Couldn't check ${inSentence(lacking)}`,
+        findings.length > 0 && `${countsBySeverity(findings)} on ${servers}`,
+        acceptedCount > 0 && `${counted(acceptedCount, 'finding is', 'findings are')} accepted, and left out`,
+        !seesNoDatastore && size,
+        !seesNoDatastore && uncheckedParts.length > 0 && `Couldn't check ${inSentence(uncheckedParts)}`,
       ]) || undefined,
   };
 }
 
 /** Leaves out the datastores that failed, which have a clause of their own. */
-function notLookedAt({ gaps }: Reports): readonly string[] {
-  const partly = PART_NAMES.filter(([part]) => {
+function listUncheckedParts({ gaps }: Reports): readonly string[] {
+  const incompleteParts = PART_NAMES.filter(([part]) => {
     const { coverage, problems, hidden, why, whyAt } = gaps[part];
-    const isPlaced =
+    const concernsOnlyNamedDatastores =
       problems.every(({ where, kind }) => where.datastore !== undefined && kind !== 'forbidden') &&
       (why === undefined || whyAt !== undefined);
-    return coverage === 'partial' && (hidden.length > 0 || !isPlaced);
+    return coverage === 'partial' && (hidden.length > 0 || !concernsOnlyNamedDatastores);
   }).map(([, name]) => name);
-  const away = [
+  const uncheckedDatastores = [
     ...new Set(Object.values(gaps).flatMap(({ whyAt = [] }) => whyAt.map(({ datastore }) => `datastore ${datastore}`))),
   ];
-  return [...away, ...(partly.length === 0 ? [] : [`part of the ${inSentence(partly)}`])];
+  return [...uncheckedDatastores, ...(incompleteParts.length === 0 ? [] : [`part of the ${inSentence(incompleteParts)}`])];
 }
 
 /** What the servers that responded left unanswered. */
 function missingClauses({ survey, reports, unread, gaps }: Reports): readonly string[] {
-  const all = mergeGaps(...Object.values(gaps));
-  const problems = all.problems.filter(({ where }) => unread.every(({ server }) => server !== where.server));
+  const allGaps = mergeGaps(...Object.values(gaps));
+  const problems = allGaps.problems.filter(({ where }) => unread.every(({ server }) => server !== where.server));
   const groups = reports.flatMap((report) => report.groups);
-  const unopened = groups.filter(({ snapshots }) => snapshots === undefined).length;
+  const unreadGroupCount = groups.filter(({ snapshots }) => snapshots === undefined).length;
   return [
     ...unansweredClauses({ problems }, survey.identities.length > 1),
-    ...(unopened === 0
+    ...(unreadGroupCount === 0
       ? []
-      : [`${unopened} of ${counted(groups.length, 'backup group')} ${unopened === 1 ? 'was' : 'were'} not read`]),
+      : [`${unreadGroupCount} of ${counted(groups.length, 'backup group')} ${unreadGroupCount === 1 ? 'was' : 'were'} not read`]),
   ];
 }
 
-function countsOf(found: readonly Problem[]): string {
-  const objects = byObject(found);
+function countsBySeverity(findings: readonly Problem[]): string {
+  const objects = byObject(findings);
   const counts = SEVERITIES.flatMap((severity) => {
     const count = objects.filter(([problem]) => problem.severity === severity).length;
     if (count === 0) return [];

@@ -43,7 +43,7 @@ export function datastoreRows(report: ServerReport, now: number): RowOf<typeof d
   const { datastores, groups, survey } = report;
   return datastores.map((store) => {
     const { datastore, state, space, collection, namespaces } = store;
-    const held = groups.filter(({ group }) => group.datastore === datastore);
+    const ownGroups = groups.filter(({ group }) => group.datastore === datastore);
     const isListed = namespaces?.some((namespace) => survey.listed.has(placeText({ datastore, namespace }))) === true;
     const { figures, last, nextRun, schedule } = collection?.job ?? {};
     return {
@@ -53,36 +53,37 @@ export function datastoreRows(report: ServerReport, now: number): RowOf<typeof d
       free: space?.free,
       total: space?.total,
       full_in: space?.fullAt && space.fullAt - now,
-      snapshots: isListed ? countOf(held.map(({ group }) => group)) : undefined,
-      unverified: isListed ? unverifiedIn(held) : undefined,
+      snapshots: isListed ? countOf(ownGroups.map(({ group }) => group)) : undefined,
+      unverified: isListed ? countUnverified(ownGroups) : undefined,
       dedup: shareOf(figures?.logical, figures?.onDisk),
       backup_data: figures?.onDisk,
-      gc: collection?.state === 'never-ran' && schedule === undefined ? 'no-schedule' : collection && stateOf(collection, survey),
+      gc:
+        collection?.state === 'never-ran' && schedule === undefined ? 'no-schedule' : collection && jobState(collection, survey),
       gc_last: last?.end ?? figures?.time,
       gc_next: nextRun,
       gc_freed: figures?.removed,
       gc_pending: figures?.pending,
-      largest: isListed ? largestOf(held, 2, true) : undefined,
+      largest: isListed ? largestGroups(ownGroups, 2, true) : undefined,
     };
   });
 }
 
-function stateOf({ job, state }: JobVerdict, survey: ServerSurvey): string {
+function jobState({ job, state }: JobVerdict, survey: ServerSurvey): string {
   return hangOfJob(job, survey)?.silence === undefined ? state : 'stuck';
 }
 
 /** Undefined unless all snapshots were read. */
-function unverifiedIn(groups: readonly GroupVerdict[]): number | undefined {
+function countUnverified(groups: readonly GroupVerdict[]): number | undefined {
   return groups.every(({ snapshots }) => snapshots !== undefined)
     ? countMarks(groups, 'never', 'elsewhere', 'not-yet')
     : undefined;
 }
 
-function largestOf(groups: readonly GroupVerdict[], most: number, withNamespace: boolean): readonly string[] {
+function largestGroups(groups: readonly GroupVerdict[], limit: number, withNamespace: boolean): readonly string[] {
   return groups
     .flatMap(({ group, usable }) => (usable?.size === undefined ? [] : [{ group, size: usable.size }]))
     .sort((a, b) => b.size - a.size)
-    .slice(0, most)
+    .slice(0, limit)
     .map(({ group, size }) => `${withNamespace ? group.namespace : ''} ${groupName(group)} ${formatBytes(size)}`.trim());
 }
 
@@ -101,20 +102,20 @@ export const namespacesTable = table(
 );
 
 export function namespaceRows({ groups, jobs }: ServerReport): RowOf<typeof namespacesTable.columns>[] {
-  return [...groupBy(groups, ({ group }) => placeText(group)).values()].map((held) => {
-    const [{ group: place }] = held;
+  return [...groupBy(groups, ({ group }) => placeText(group)).values()].map((ownGroups) => {
+    const [{ group: place }] = ownGroups;
     const scopeOf = (job: Job) =>
       job.kind === 'sync' && job.source.remote === undefined && job.source.datastore === place.datastore
         ? { ...job, ...job.source }
         : job;
     return {
       namespace: place.namespace || '/',
-      groups: held.length,
-      snapshots: countOf(held.map(({ group }) => group)),
-      unverified: unverifiedIn(held),
-      owners: [...new Set(held.flatMap(({ group }) => group.owner ?? []))],
+      groups: ownGroups.length,
+      snapshots: countOf(ownGroups.map(({ group }) => group)),
+      unverified: countUnverified(ownGroups),
+      owners: [...new Set(ownGroups.flatMap(({ group }) => group.owner ?? []))],
       jobs: jobs.flatMap(({ job }) => (isScheduled(job) && covers(scopeOf(job), place) ? [job.id] : [])),
-      largest: largestOf(held, 5, false),
+      largest: largestGroups(ownGroups, 5, false),
     };
   });
 }
@@ -146,7 +147,7 @@ export function jobRows({ jobs, groups, survey }: ServerReport): RowOf<typeof jo
         kind: job.kind,
         job: job.id,
         on: job.kind === 'sync' ? `${syncEndText(job.source)} > ${syncEndText(job.target)}` : placeText(job),
-        state: stateOf(verdict, survey),
+        state: jobState(verdict, survey),
         last_run: job.last?.end ?? job.last?.start,
         next_run: isScheduled(job) ? job.nextRun : undefined,
         schedule: job.schedule ?? 'none',
@@ -185,10 +186,10 @@ function remarkOn({ job, state, reasons, damaged }: JobVerdict, groups: readonly
   if (state === 'misleading-ok')
     return `says OK, but skips the failed backup of ${shortList(damaged.map(({ group }) => groupName(group)))}`;
   const covered = job.kind === 'verify' ? groups.filter(({ group }) => covers(job, group)) : [];
-  const missed = isScheduled(job) && job.last !== undefined ? countMarks(covered, 'never') : 0;
+  const missedCount = isScheduled(job) && job.last !== undefined ? countMarks(covered, 'never') : 0;
   const remarks = [
     reasonText(job.last?.status, reasons),
-    missed > 0 && `${counted(missed, 'snapshot')} older than its last run never verified`,
+    missedCount > 0 && `${counted(missedCount, 'snapshot')} older than its last run never verified`,
     state === 'unconfirmed-ok' && 'an unread snapshot may have failed even so',
   ];
   return remarks.filter(Boolean).join('; ') || undefined;

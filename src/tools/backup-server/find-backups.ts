@@ -61,9 +61,9 @@ const GROUP_FILTERS: Partial<Record<State, (verdict: GroupVerdict, survey: Surve
 };
 
 /** Without a search, a page needs no more snapshots than this. */
-const PAGE_BUDGET = 3_000;
+const MAX_SNAPSHOTS_PER_PAGE = 3_000;
 /** Sorts after every snapshot of a group. */
-const END = Number.MAX_VALUE;
+const END_OF_GROUP = Number.MAX_VALUE;
 
 export function isOneGuest({ vmid, name }: Wanted): boolean {
   return vmid !== undefined || name !== undefined;
@@ -81,8 +81,10 @@ export async function findBackups(
   const [snapshotFilter, groupFilter] = [state && SNAPSHOT_FILTERS[state], state && GROUP_FILTERS[state]];
   const candidates = survey.groups.filter(({ type, id }) => vmid === undefined || (type !== 'host' && id === String(vmid)));
   const isSearch = name !== undefined || (state ?? 'any') !== 'any';
-  const rest = candidates.filter((group) => after === undefined || compareSortKeys([...groupSortKey(group), END], after) > 0);
-  const planned = withinBudget(rest, isSearch ? SNAPSHOT_BUDGET : PAGE_BUDGET);
+  const remaining = candidates.filter(
+    (group) => after === undefined || compareSortKeys([...groupSortKey(group), END_OF_GROUP], after) > 0,
+  );
+  const planned = withinBudget(remaining, isSearch ? SNAPSHOT_BUDGET : MAX_SNAPSHOTS_PER_PAGE);
   const relatives = snapshotFilter ? relativesOf(survey, planned) : [];
   const { data, ...gaps } = await readVerdicts(survey, planned, [...planned, ...relatives]);
   // What time didn't reach is left to the next page, which wouldn't help against an error.
@@ -104,26 +106,26 @@ export async function findBackups(
         ? verdicts
         : [...new Set(matches.map(({ verdict }) => verdict))],
     matches,
-    unfinished: unfinishedAfter(groups, rest),
+    unfinished: unfinishedAfter(groups, remaining),
     partOf: groups.length < candidates.length ? countOf(candidates) : undefined,
   };
   return withGaps(found, gaps);
 }
 
-/** @param rest the groups from the cursor on, of which the page has the first */
-function unfinishedAfter(groups: readonly ServerGroup[], rest: readonly ServerGroup[]): FoundBackups['unfinished'] {
+/** @param remaining the groups from the cursor on, of which the page has the first */
+function unfinishedAfter(groups: readonly ServerGroup[], remaining: readonly ServerGroup[]): FoundBackups['unfinished'] {
   const last = groups.at(-1);
-  const left = rest.slice(groups.length);
-  if (last === undefined || left.length === 0) return undefined;
-  const why = `${counted(countOf(left), 'snapshot')} in ${counted(left.length, 'group')} not read yet`;
-  return { after: [...groupSortKey(last), END], why };
+  const unreadGroups = remaining.slice(groups.length);
+  if (last === undefined || unreadGroups.length === 0) return undefined;
+  const why = `${counted(countOf(unreadGroups), 'snapshot')} in ${counted(unreadGroups.length, 'group')} not read yet`;
+  return { after: [...groupSortKey(last), END_OF_GROUP], why };
 }
 
 /** The copies and originals of these groups, as far as the budget allows. */
 function relativesOf(survey: Survey, groups: readonly ServerGroup[]): readonly ServerGroup[] {
   const copiesOf = createCopyFinder(knownGroupsOf(survey), new Map());
   return withinBudget(
-    groups.map(copiesOf).flatMap(({ synced, origin }) => [...synced, origin].flatMap((one) => one?.group ?? [])),
+    groups.map(copiesOf).flatMap(({ synced, origin }) => [...synced, origin].flatMap((relative) => relative?.group ?? [])),
   );
 }
 
@@ -134,15 +136,15 @@ function selectByName(
   claimsOn: ClaimsOn,
   namesakes: readonly Guest[],
 ): readonly GroupVerdict[] {
-  const wanted = name.trim().toLowerCase();
-  const names = [wanted, ...namesakes.flatMap((guest) => guest.name?.toLowerCase() ?? [])];
-  const described = verdicts.map((verdict) => {
+  const searchTerm = name.trim().toLowerCase();
+  const names = [searchTerm, ...namesakes.flatMap((guest) => guest.name?.toLowerCase() ?? [])];
+  const comparisons = verdicts.map((verdict) => {
     const { group, snapshots = [], copies } = verdict;
     const guests = claimsOn(copies.origin?.group ?? group).map((claim) => claim.name);
     const texts = [group.comment, ...guests, ...snapshots.map(({ comment }) => comment)].flatMap(
       (text) => text?.toLowerCase() ?? [],
     );
-    const isMentioned = texts.some((text) => text.includes(wanted));
+    const isMentioned = texts.some((text) => text.includes(searchTerm));
     // Once a guest has the name, a comment with it may be from before another guest was renamed.
     const labels = [group.id, groupName(group), ...guests, ...(namesakes.length === 0 ? texts : [])];
     const hasName = labels.some((label) => label !== undefined && names.includes(label.toLowerCase()));
@@ -150,8 +152,8 @@ function selectByName(
     const isOfNamesake = isMentioned && namesakes.some(({ vmid }) => String(vmid) === group.id);
     return { verdict, isMentioned, isExact: hasName || isOfNamesake };
   });
-  const exact = described.filter(({ isExact }) => isExact);
-  const chosen = exact.length + namesakes.length > 0 ? exact : described.filter(({ isMentioned }) => isMentioned);
+  const exact = comparisons.filter(({ isExact }) => isExact);
+  const chosen = exact.length + namesakes.length > 0 ? exact : comparisons.filter(({ isMentioned }) => isMentioned);
   return chosen.map(({ verdict }) => verdict);
 }
 
@@ -172,9 +174,9 @@ export async function readIdsNamed(
   if (vmids.length > 0) return withGaps(vmids, guests);
   const survey = await readSurvey(backupServersOf(context), selection);
   await requireAnswer(chosenServers(context, selection.server), survey.servers.keys(), survey.gaps.servers);
-  const found = await findBackups(survey, { name }, undefined, () => []);
-  const ids = found.data.verdicts.map(({ group }) => group.id);
-  if (ids.length > 0) return withGaps(ids, found, guests);
+  const backups = await findBackups(survey, { name }, undefined, () => []);
+  const ids = backups.data.verdicts.map(({ group }) => group.id);
+  if (ids.length > 0) return withGaps(ids, backups, guests);
   throw new ApiError('not-found', `No guest or host named ${JSON.stringify(name)} was found.`, {
     hint: suggestCall('list_backup_snapshots', 'shows the ids of the backups; give one as vmid=.'),
   });

@@ -29,7 +29,7 @@ import { sharedChunkNotes } from './shared-chunks.ts';
 /** On a backup server, those requests can change its state or wake its disks. */
 const NEVER_READ: Gaps = { ...NO_GAPS, limits: [{ what: "the server's updates and SMART data" }] };
 
-const withDetails = {
+const detailedOutput = {
   findings: findingsTable,
   datastores: datastoresTable,
   namespaces: namespacesTable,
@@ -39,7 +39,7 @@ const withDetails = {
 
 /** Without `datastore=`, the text leaves out what only a question about one datastore needs. */
 const output = {
-  ...withDetails,
+  ...detailedOutput,
   datastores: withoutInText(datastoresTable, ['total', 'snapshots', 'backup_data', 'gc_next', 'gc_freed', 'largest']),
   jobs: withoutInText(jobsTable, ['next_run']),
 };
@@ -72,7 +72,7 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
     const said = mergeGaps(...Object.values(read.gaps));
     const isShortOfSpace = judgement.findings.some(({ check }) => check.id === 'PBS-D03' || check.id === 'PBS-D04');
     return {
-      output: selection.datastore === undefined ? undefined : withDetails,
+      output: selection.datastore === undefined ? undefined : detailedOutput,
       ...briefingLines(read, found, judgement.accepted.length),
       sections: {
         findings: findingRows(found, several, BY_ID),

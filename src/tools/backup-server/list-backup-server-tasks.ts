@@ -134,14 +134,14 @@ export const listBackupServerTasks = defineToolFor(pbs, {
     const total = rows.reduce((sum, { times = 1 }) => sum + times, 0);
     const noun = `${visiblePrefix(gaps)}matching task`;
     return {
-      headline: ledBy(unansweredClauses(gaps, several), total === 0 ? `Found no ${noun}s${period}` : verdictOn(rows)),
+      headline: ledBy(unansweredClauses(gaps, several), total === 0 ? `Found no ${noun}s${period}` : describeWorstTask(rows)),
       subline:
         total === 0 ? undefined : sentences([`${counted(total, noun)}${period}: ${counts.join(', ')}`, failuresByType(rows)]),
       sections: { tasks: paged(rows), log_excerpt: newest?.excerpt },
       inExport: { tasks: paged(lists.flatMap(({ everyRun }) => everyRun)) },
       gaps,
       gapsInHeadline: { ...gaps, why: undefined },
-      notes: [...ofPeriod, ...(args.state === 'running' ? [] : [NO_TASK])],
+      notes: [...ofPeriod, ...(args.state === 'running' ? [] : [NO_TASK_NOTE])],
       next: newest && [
         suggestCall(
           'list_backup_server_tasks',
@@ -153,7 +153,7 @@ export const listBackupServerTasks = defineToolFor(pbs, {
 });
 
 /** Names the newest task that hangs or failed, or else warned. */
-function verdictOn(rows: readonly TaskRow[]): string {
+function describeWorstTask(rows: readonly TaskRow[]): string {
   const newestFirst = rows.toSorted((a, b) => b.start - a.start);
   const running = newestFirst.filter(({ state }) => state === 'running');
   const worst =
@@ -169,12 +169,12 @@ function verdictOn(rows: readonly TaskRow[]): string {
 /** The first line names only the newest failure. */
 function failuresByType(rows: readonly TaskRow[]): string | false {
   const failed = rows.filter(({ state }) => state === 'failed');
-  const types = [...groupBy(failed, ({ type }) => type)].map(([type, same]) => ({
+  const types = [...groupBy(failed, ({ type }) => type)].map(([type, sameType]) => ({
     type,
-    runs: same.reduce((sum, { times = 1 }) => sum + times, 0),
+    runs: sameType.reduce((sum, { times = 1 }) => sum + times, 0),
   }));
-  const named = types.sort((a, b) => b.runs - a.runs).map(({ type, runs }) => `${type} (${runs})`);
-  return types.length > 1 && `Failures by type: ${inSentence(named, 'and', 4)}`;
+  const labels = types.sort((a, b) => b.runs - a.runs).map(({ type, runs }) => `${type} (${runs})`);
+  return types.length > 1 && `Failures by type: ${inSentence(labels, 'and', 4)}`;
 }
 
 const OUTCOMES = { ok: 'succeeded', warning: 'ended with warnings', failed: 'failed', running: 'is running' };
@@ -190,14 +190,14 @@ async function readPeriod([call]: readonly ServerCall[], since: string, now: num
   return parsePeriod({ since }, { now, zone: zone?.data, of: call?.session.name ?? 'the server' });
 }
 
-const NO_TASK =
+const NO_TASK_NOTE =
   "A refused backup and a job that can't start leave no task, and a verify job is OK again once it skips the failed snapshot. get_backup_server finds those.";
 
 /** A misspelt name would otherwise read as a datastore without tasks. */
 async function requireDatastore(servers: readonly ServerCall[], name: string): Promise<void> {
   const lists = await Promise.all(servers.map((call) => attempt({}, () => readDatastoreNames(call))));
-  const known = lists.flatMap(({ data = [] }) => data);
-  if (known.length > 0 && !known.includes(name)) throw noSuch('datastore', name, known, { coverage: 'unknown' });
+  const knownNames = lists.flatMap(({ data = [] }) => data);
+  if (knownNames.length > 0 && !knownNames.includes(name)) throw noSuch('datastore', name, knownNames, { coverage: 'unknown' });
 }
 
 function rowOf(task: Task, call: ServerCall, log: TaskLog | undefined) {

@@ -37,10 +37,10 @@ import { snapshotLines } from './snapshots-headline.ts';
 import { ledBy, unansweredClauses } from './unanswered.ts';
 
 /** Up to this many groups are summed up above their snapshots. */
-const MAX_SUMMARIES = 12;
+const MAX_GROUP_SUMMARIES = 12;
 
 type SnapshotColumn = keyof typeof snapshotsTable.columns;
-const SNAPSHOT_DETAILS: Readonly<Record<NonNullable<Wanted['state']>, readonly SnapshotColumn[]>> = {
+const OMITTED_SNAPSHOT_COLUMNS: Readonly<Record<NonNullable<Wanted['state']>, readonly SnapshotColumn[]>> = {
   failed: ['state', 'encryption', 'protected', 'size', 'duration', 'retention'],
   unverified: ['state', 'encryption', 'protected', 'size', 'duration', 'copies', 'retention'],
   unfinished: ['verified', 'verified_at', 'encryption', 'protected', 'size', 'duration', 'copies', 'retention'],
@@ -89,7 +89,7 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
     }));
     const paged = <R extends { readonly key: SortKey }>(rows: readonly R[]) => ({ rows, key: (row: R) => row.key, unfinished });
     const hasOwnNotes = matches?.some(({ verdict, snapshot: { comment = verdict.name } }) => comment !== verdict.name) === true;
-    const isSummedUp = after === undefined && fields === undefined && groups.length > 0 && groups.length <= MAX_SUMMARIES;
+    const isSummedUp = after === undefined && fields === undefined && groups.length > 0 && groups.length <= MAX_GROUP_SUMMARIES;
     const losses = await Promise.all([...survey.servers.values()].map(readLossGaps));
     const backupGaps = mergeGaps(survey.gaps.servers, survey.gaps.datastores, survey.gaps.groups, snapshotGaps, ...losses);
     const unanswered = unansweredClauses(backupGaps, survey.identities.length > 1);
@@ -105,7 +105,7 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
           : { groups: isSummedUp ? groups : undefined, snapshots: paged(snapshots), log_excerpt: excerpt.data },
       gaps: mergeGaps(backupGaps, survey.gaps.jobs, details, claims, excerpt),
       gapsInHeadline: { ...backupGaps, why: undefined },
-      notes: [...noRightsNotes(survey), ...notesOn(verdicts, around)],
+      notes: [...noRightsNotes(survey), ...explainValues(verdicts, around)],
     };
   },
 });
@@ -119,34 +119,34 @@ async function readNamesakes(context: CallContext, { name }: Wanted): Promise<re
 }
 
 /** The text shows the columns that answer the question which the arguments ask. */
-function tablesFor(wanted: Wanted, hasOwnNotes: boolean) {
+function tablesFor(filters: Wanted, hasOwnNotes: boolean) {
   return {
-    groups: withoutInText(groupsTable, groupDetails(wanted)),
-    snapshots: withoutInText(snapshotsTable, snapshotDetails(wanted, hasOwnNotes)),
+    groups: withoutInText(groupsTable, omittedGroupColumns(filters)),
+    snapshots: withoutInText(snapshotsTable, omittedSnapshotColumns(filters, hasOwnNotes)),
     log_excerpt: prose('for one guest, of a backup that failed or may be stuck'),
   };
 }
 
-function snapshotDetails(wanted: Wanted, hasOwnNotes: boolean): readonly SnapshotColumn[] {
-  if (!isOneGuest(wanted)) return SNAPSHOT_DETAILS[wanted.state ?? 'any'];
+function omittedSnapshotColumns(filters: Wanted, hasOwnNotes: boolean): readonly SnapshotColumn[] {
+  if (!isOneGuest(filters)) return OMITTED_SNAPSHOT_COLUMNS[filters.state ?? 'any'];
   // The group's row above them has the usual name.
   return hasOwnNotes ? ['verified_at', 'encryption'] : ['name', 'verified_at', 'encryption'];
 }
 
-function groupDetails(wanted: Wanted): readonly (keyof typeof groupsTable.columns)[] {
-  if (isOneGuest(wanted)) return ['size'];
-  if (wanted.state === 'uncopied') return ['usable_verified', 'snapshots', 'restorable_days', 'size', 'encryption', 'owner'];
-  if (wanted.state === 'stale') return ['usable_verified', 'restorable_days', 'encryption', 'second_copy', 'copies'];
+function omittedGroupColumns(filters: Wanted): readonly (keyof typeof groupsTable.columns)[] {
+  if (isOneGuest(filters)) return ['size'];
+  if (filters.state === 'uncopied') return ['usable_verified', 'snapshots', 'restorable_days', 'size', 'encryption', 'owner'];
+  if (filters.state === 'stale') return ['usable_verified', 'restorable_days', 'encryption', 'second_copy', 'copies'];
   return ['restorable_days', 'size', 'copies', 'owner'];
 }
 
-function notesOn(verdicts: readonly GroupVerdict[], { survey, claimsOn }: RowContext): readonly string[] {
+function explainValues(verdicts: readonly GroupVerdict[], { survey, claimsOn }: RowContext): readonly string[] {
   const guests = verdicts.filter(({ copies, group }) => copies.origin === undefined && group.type !== 'host');
-  const claimed = guests.map(({ group }) => claimsOn(group).length);
+  const clusterCounts = guests.map(({ group }) => claimsOn(group).length);
   return [
-    claimed.includes(0) &&
+    clusterCounts.includes(0) &&
       "Without a cluster's name under guest, only namespace and owner show whose a group is, and the guest may be gone.",
-    claimed.some((count) => count > 1) &&
+    clusterCounts.some((count) => count > 1) &&
       'Where guest names several clusters, they share a namespace and a user, so it is unknown whose backups those are.',
     verdicts.some(({ copies }) => secondCopyOf(copies, survey) === 'none') &&
       "second_copy=none doesn't count a cluster's other storages, or a server that pulls and isn't configured here.",

@@ -28,11 +28,16 @@ export async function readSnapshotDetails(
   withDurations: boolean,
 ): Promise<Reading<SnapshotDetails>> {
   const byServer = groupBy(verdicts, ({ group }) => group.server);
-  const readEach = <T>(read: (server: ServerSurvey, own: readonly GroupVerdict[]) => Promise<Reading<readonly T[]>>) =>
+  const readOnEachServer = <T>(
+    read: (server: ServerSurvey, serverVerdicts: readonly GroupVerdict[]) => Promise<Reading<readonly T[]>>,
+  ) =>
     Promise.all(
       [...survey.servers.values()].map((server) => onServer(server.call, () => read(server, byServer.get(server.server) ?? []))),
     );
-  const [outcomes, durations] = await Promise.all([readEach(readRetention), withDurations ? readEach(readDurations) : []]);
+  const [outcomes, durations] = await Promise.all([
+    readOnEachServer(readRetention),
+    withDurations ? readOnEachServer(readDurations) : [],
+  ]);
   const details = {
     retention: new Map(outcomes.flatMap(({ data = [] }) => data)),
     durations: new Map(durations.flatMap(({ data = [] }) => data)),
@@ -44,12 +49,12 @@ async function readRetention(
   { call, pruneJobs = [] }: ServerSurvey,
   verdicts: readonly GroupVerdict[],
 ): Promise<Reading<readonly (readonly [Snapshot, Retention])[]>> {
-  const pruned = verdicts.flatMap(({ group, snapshots = [] }) =>
+  const jobsWithSnapshots = verdicts.flatMap(({ group, snapshots = [] }) =>
     pruneJobs.filter((job) => isScheduled(job) && covers(job, group)).map((job) => ({ job, snapshots })),
   );
-  if (pruned.length === 0) return complete([]);
+  if (jobsWithSnapshots.length === 0) return complete([]);
   const localTime = await readLocalTime(call);
-  const outcomes = pruned.flatMap(({ job, snapshots }) => [...retentionOf(job, snapshots, localTime)]);
+  const outcomes = jobsWithSnapshots.flatMap(({ job, snapshots }) => [...retentionOf(job, snapshots, localTime)]);
   // Later entries win, and one job that removes a snapshot is enough.
   return complete([...outcomes, ...outcomes.filter(([, outcome]) => outcome === 'removed')]);
 }
@@ -66,10 +71,10 @@ async function readDurations(
   );
   const durations = verdicts.flatMap(({ group, snapshots = [] }) =>
     snapshots.flatMap((snapshot) => {
-      const own = tasks.get(`${group.datastore} ${groupName(group)} ${group.owner}`) ?? [];
+      const groupTasks = tasks.get(`${group.datastore} ${groupName(group)} ${group.owner}`) ?? [];
       // A task names no namespace, so two that fit leave it open which is this snapshot's.
-      const [task, another] = own.filter(({ start }) => Math.abs(start - snapshot.time) <= SAME_RUN);
-      return task?.end === undefined || another !== undefined ? [] : [[snapshot, task.end - task.start] as const];
+      const [task, secondMatch] = groupTasks.filter(({ start }) => Math.abs(start - snapshot.time) <= SAME_RUN);
+      return task?.end === undefined || secondMatch !== undefined ? [] : [[snapshot, task.end - task.start] as const];
     }),
   );
   return withGaps(durations, gaps);

@@ -21,14 +21,14 @@ export const vmid = z.number().int().min(1).max(999_999_999).optional();
 
 /** The servers that a call is about. */
 export function chosenServers(context: CallContext, name: string | undefined): readonly [ServerCall, ...ServerCall[]] {
-  const all = backupServersOf(context);
-  const [first, ...others] = all.filter(({ session }) => session.name === (name ?? session.name));
+  const allServers = backupServersOf(context);
+  const [first, ...others] = allServers.filter(({ session }) => session.name === (name ?? session.name));
   if (first !== undefined) return [first, ...others];
-  if (name !== undefined && all.length > 0)
+  if (name !== undefined && allServers.length > 0)
     throw noSuch(
       'backup server',
       name,
-      all.map(({ session }) => session.name),
+      allServers.map(({ session }) => session.name),
     );
   throw new ApiError('not-configured', 'No backup server is configured.', { hint: 'Set PBS_URL and its token.' });
 }
@@ -53,21 +53,21 @@ export async function requireAnswer(chosen: readonly ServerCall[], answered: Ite
     error?.kind ?? problems[0]?.kind ?? 'upstream',
     message || (error?.message ?? 'The backup server could not be read.'),
     {
-      hint: error && adviceOn(error),
+      hint: error && adviceText(error),
       needs: error?.needs,
     },
   );
 }
 
-function adviceOn({ kind, hint = '' }: ApiError): string | undefined {
-  const isOff = kind === 'unreachable' ? ' A server that is switched on only for backups can be read only then.' : '';
-  return `${hint}${isOff}`.trim() || undefined;
+function adviceText({ kind, hint = '' }: ApiError): string | undefined {
+  const switchedOffHint = kind === 'unreachable' ? ' A server that is switched on only for backups can be read only then.' : '';
+  return `${hint}${switchedOffHint}`.trim() || undefined;
 }
 
 /** What to do about the servers that couldn't be read. */
 export async function readFailureNotes(chosen: readonly ServerCall[]): Promise<readonly string[]> {
   const errors = await Promise.all(chosen.map(readFailureOf));
-  return [...new Set(errors.flatMap((error) => (error && adviceOn(error)) ?? []))];
+  return [...new Set(errors.flatMap((error) => (error && adviceText(error)) ?? []))];
 }
 
 async function readFailureOf(call: ServerCall): Promise<ApiError | undefined> {
@@ -83,13 +83,16 @@ async function readFailureOf(call: ServerCall): Promise<ApiError | undefined> {
 /** Throws if the selection names something that isn't there, or that the token can't see. */
 export function requireSelected(survey: Survey, selection: Selection): void {
   const { datastore: store, namespace } = selection;
-  const servers = [...survey.servers.values()].filter((one) => one.server === (selection.server ?? one.server));
+  const servers = [...survey.servers.values()].filter(
+    (serverSurvey) => serverSurvey.server === (selection.server ?? serverSurvey.server),
+  );
   // A server that didn't respond may have it.
   if (survey.gaps.servers.problems.some(({ where }) => where.server === (selection.server ?? where.server))) return;
   const names = servers.flatMap(({ datastores }) => datastores);
   if (store !== undefined && !names.includes(store))
-    throw missing('datastore', store, names, servers, () => [`/datastore/${store}`]);
-  const stores = ({ stores: all }: ServerSurvey) => all.filter((one) => one.datastore === (store ?? one.datastore));
+    throw notFoundError('datastore', store, names, servers, () => [`/datastore/${store}`]);
+  const stores = ({ stores: allServers }: ServerSurvey) =>
+    allServers.filter((serverSurvey) => serverSurvey.datastore === (store ?? serverSurvey.datastore));
   const listed = servers.flatMap(stores);
   const known = listed.flatMap(({ namespaces = [] }) => namespaces);
   // So may a datastore that couldn't be opened, but only one that was asked for by name makes that likely.
@@ -99,9 +102,9 @@ export function requireSelected(survey: Survey, selection: Selection): void {
     (store !== undefined && listed.some(({ namespaces }) => namespaces === undefined))
   )
     return;
-  const paths = (one: ServerSurvey) =>
-    stores(one).length === 0 ? ['/datastore'] : stores(one).map((each) => aclPathOf({ ...each, namespace }));
-  const error = missing(
+  const paths = (serverSurvey: ServerSurvey) =>
+    stores(serverSurvey).length === 0 ? ['/datastore'] : stores(serverSurvey).map((each) => aclPathOf({ ...each, namespace }));
+  const error = notFoundError(
     'namespace',
     namespace || '/',
     known.map((name) => name || '/'),
@@ -111,7 +114,7 @@ export function requireSelected(survey: Survey, selection: Selection): void {
   if (error.kind === 'forbidden' || listed.every(({ namespaces }) => namespaces !== undefined)) throw error;
 }
 
-function missing(
+function notFoundError(
   what: string,
   given: string,
   known: readonly string[],
@@ -119,7 +122,9 @@ function missing(
   paths: (server: ServerSurvey) => readonly string[],
 ): ApiError {
   const gaps = mergeGaps(
-    ...servers.flatMap((one) => paths(one).map((path) => one.rights.canSeeAll(what, 'Datastore.Audit', path))),
+    ...servers.flatMap((serverSurvey) =>
+      paths(serverSurvey).map((path) => serverSurvey.rights.canSeeAll(what, 'Datastore.Audit', path)),
+    ),
   );
   const [needs] = gaps.hidden;
   if (needs === undefined && known.length > 0) return noSuch(what, given, known, gaps);
@@ -132,9 +137,9 @@ function missing(
 
 /** The headline of a list, if no chosen server lets its token see anything. */
 export function noRightsHeadline(survey: Survey, { server: name }: Selection): string | undefined {
-  const chosen = [...survey.servers.values()].filter((one) => one.server === (name ?? one.server));
+  const chosen = [...survey.servers.values()].filter((serverSurvey) => serverSurvey.server === (name ?? serverSurvey.server));
   if (chosen.some(({ rights }) => rights.granted.size > 0)) return undefined;
-  return `The token has no privileges on backup server ${inSentence(chosen.map((one) => one.server))}, so no backup can be listed.`;
+  return `The token has no privileges on backup server ${inSentence(chosen.map((serverSurvey) => serverSurvey.server))}, so no backup can be listed.`;
 }
 
 /** Explains empty lists, which is all that the server gives a token without privileges. */

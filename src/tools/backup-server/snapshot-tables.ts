@@ -74,7 +74,7 @@ export interface RowContext extends SnapshotDetails {
   readonly claimsOn: ClaimsOn;
 }
 
-function identityOf({ group, name }: GroupVerdict, { survey }: RowContext) {
+function identityCells({ group, name }: GroupVerdict, { survey }: RowContext) {
   const { server, datastore, namespace, owner } = group;
   return {
     server: survey.identities.length > 1 ? server : undefined,
@@ -92,13 +92,13 @@ export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<type
   const pruneJobs = context.survey.servers.get(group.server)?.pruneJobs ?? [];
   const claims = context.claimsOn(verdict.copies.origin?.group ?? group);
   const hasBackup = snapshots?.some(({ finished }) => finished) ?? group.count > 0;
-  const [copy, copies] = [secondCopyOf(verdict.copies, context.survey), copiesOf(verdict, context.survey.now)];
+  const [copy, copies] = [secondCopyOf(verdict.copies, context.survey), describeCopies(verdict, context.survey.now)];
   return {
-    ...identityOf(verdict, context),
+    ...identityCells(verdict, context),
     guest: claims.length === 0 ? undefined : claims.map(claimText),
     state,
     last_usable: usable?.time,
-    usable_verified: usable && markOf(usable, verdict),
+    usable_verified: usable && verificationLabel(usable, verdict),
     snapshots: group.count,
     restorable_days: oldest && Math.floor((context.survey.now - oldest) / DAY),
     size: usable?.size,
@@ -116,7 +116,7 @@ export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<type
 }
 
 /** Damage and doubt say more about a snapshot than that nobody has verified it here. */
-function markOf(snapshot: Snapshot, { doubtful, verified: marks }: GroupVerdict): string | undefined {
+function verificationLabel(snapshot: Snapshot, { doubtful, verified: marks }: GroupVerdict): string | undefined {
   if (snapshot.hasDamagedManifest) return 'damaged';
   return doubtful.has(snapshot) ? 'doubtful' : marks.get(snapshot);
 }
@@ -125,8 +125,9 @@ function lastVerified({ snapshots, verified: marks }: GroupVerdict): Snapshot | 
   return snapshots?.find((snapshot) => marks.get(snapshot) === 'ok' || marks.get(snapshot) === 'outdated');
 }
 
-function copiesOf({ group, copies: { synced, tapes, origin } }: GroupVerdict, now: number): readonly string[] {
-  const result = (status: string | undefined, ran: boolean): string => (ran ? `job ${outcomeOf(status)}` : 'job never ran');
+function describeCopies({ group, copies: { synced, tapes, origin } }: GroupVerdict, now: number): readonly string[] {
+  const jobResult = (status: string | undefined, hasRun: boolean): string =>
+    hasRun ? `job ${outcomeOf(status)}` : 'job never ran';
   const describe = ({ route: { job }, place, state, newest, isFiltered, obstacle }: SyncedCopy): readonly string[] => {
     const where = endText(place, group.server);
     if (state === 'current') return [where];
@@ -134,7 +135,7 @@ function copiesOf({ group, copies: { synced, tapes, origin } }: GroupVerdict, no
     const why = obstacle === undefined ? skipped : `, as job ${serverJobTitle(job)} skips ${obstacle} backups`;
     const age = newest === undefined ? 'behind' : `${formatDuration(now - newest)} old`;
     if (state === 'behind') return [`${where} (${age}${why})`];
-    if (state === 'unseen') return [`${where} (unseen, ${result(job.last?.status, job.last !== undefined)})`];
+    if (state === 'unseen') return [`${where} (unseen, ${jobResult(job.last?.status, job.last !== undefined)})`];
     if (!isScheduled(job)) return [];
     if (state === 'filtered') return [`${where} (skipped by the filter of job ${serverJobTitle(job)})`];
     return [`${where} (${state === 'waiting' ? 'not yet' : state})`];
@@ -142,44 +143,44 @@ function copiesOf({ group, copies: { synced, tapes, origin } }: GroupVerdict, no
   return [
     ...(origin === undefined ? [] : [`copy of ${endText(origin.place, group.server)}`]),
     ...synced.flatMap(describe),
-    ...tapes.map(({ pool, last }) => `tape ${pool} (${result(last?.status, last !== undefined)})`),
+    ...tapes.map(({ pool, last }) => `tape ${pool} (${jobResult(last?.status, last !== undefined)})`),
   ];
 }
 
 function remarksOn(verdict: GroupVerdict, now: number): readonly string[] {
   const { group, snapshots, failed, damaged, newestWritten, writing, hasOtherOwner, failedTask, longTask, usable } = verdict;
-  const days = (some: readonly Snapshot[]): string =>
+  const listDates = (selected: readonly Snapshot[]): string =>
     shortList(
-      some.map((snapshot) => isoTime(snapshot.time)?.slice(0, 10) ?? ''),
+      selected.map((snapshot) => isoTime(snapshot.time)?.slice(0, 10) ?? ''),
       3,
     );
-  const broken = snapshots?.filter((snapshot) => isUnfinished(snapshot) && snapshot !== writing?.snapshot) ?? [];
-  const lacking = damaged.filter((snapshot) => damageOf(snapshot) === 'chunk');
-  const unreadable = damaged.filter((snapshot) => damageOf(snapshot) === 'manifest');
-  const inherited = snapshots?.filter((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere') ?? [];
-  const kept = snapshots?.filter((snapshot) => snapshot.protected) ?? [];
-  const checked = lastVerified(verdict);
+  const unfinished = snapshots?.filter((snapshot) => isUnfinished(snapshot) && snapshot !== writing?.snapshot) ?? [];
+  const withMissingChunk = damaged.filter((snapshot) => damageOf(snapshot) === 'chunk');
+  const withDamagedManifest = damaged.filter((snapshot) => damageOf(snapshot) === 'manifest');
+  const failedElsewhere = snapshots?.filter((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere') ?? [];
+  const protectedSnapshots = snapshots?.filter((snapshot) => snapshot.protected) ?? [];
+  const newestVerified = lastVerified(verdict);
   return [
-    failed.length > 0 && `failed verification: ${days(failed)}`,
-    inherited.length > 0 && `only its original failed verification, so verify this copy: ${days(inherited)}`,
-    lacking.length > 0 && `may need a chunk that garbage collection misses: ${days(lacking)}`,
-    unreadable.length > 0 && `damaged manifest: ${days(unreadable)}`,
+    failed.length > 0 && `failed verification: ${listDates(failed)}`,
+    failedElsewhere.length > 0 && `only its original failed verification, so verify this copy: ${listDates(failedElsewhere)}`,
+    withMissingChunk.length > 0 && `may need a chunk that garbage collection misses: ${listDates(withMissingChunk)}`,
+    withDamagedManifest.length > 0 && `damaged manifest: ${listDates(withDamagedManifest)}`,
     newestWritten?.hasDamagedManifest === true && 'backups are refused until that snapshot is removed',
     usable !== undefined &&
       verdict.doubtful.has(usable) &&
       !damaged.includes(usable) &&
       'the others share its chunks, so they are in doubt',
-    broken.length > 0 && `unfinished: ${days(broken)}`,
+    unfinished.length > 0 && `unfinished: ${listDates(unfinished)}`,
     writing !== undefined && (writing.maybe ? 'its newest is unfinished or still running' : 'a backup is running'),
     longTask !== undefined && `may be stuck: its task has been running for ${formatDuration(now - longTask.start)}`,
-    failedTask !== undefined && broken.length === 0 && `last backup failed: ${reasonText(failedTask.status)}`,
+    failedTask !== undefined && unfinished.length === 0 && `last backup failed: ${reasonText(failedTask.status)}`,
     verdict.state === 'ok' &&
       verdict.interval === undefined &&
       now - (usable?.time ?? now) > 2 * DAY &&
       'too few backups to tell if one is overdue',
     hasOtherOwner && "another owner than the namespace's current backups",
-    checked !== undefined && checked !== usable && `newest verified: ${days([checked])}`,
-    kept.length > 0 && `protected: ${days(kept)}`,
+    newestVerified !== undefined && newestVerified !== usable && `newest verified: ${listDates([newestVerified])}`,
+    protectedSnapshots.length > 0 && `protected: ${listDates(protectedSnapshots)}`,
     snapshots === undefined &&
       group.lastFinished !== undefined &&
       `its newest is ${formatDuration(now - group.lastFinished)} old`,
@@ -191,13 +192,13 @@ export function snapshotRow(
   snapshot: Snapshot,
   context: RowContext,
 ): RowOf<typeof snapshotsTable.columns> {
-  const copies = snapshot.finished ? sameSnapshotIn(verdict, snapshot, context) : [];
+  const copies = snapshot.finished ? placesWithSnapshot(verdict, snapshot, context) : [];
   return {
     ...snapshot,
-    ...identityOf(verdict, context),
+    ...identityCells(verdict, context),
     name: snapshot.comment ?? verdict.name,
     state: snapshotStateOf(snapshot, verdict),
-    verified: markOf(snapshot, verdict),
+    verified: verificationLabel(snapshot, verdict),
     verified_at: snapshot.verification?.time,
     retention: context.retention.get(snapshot),
     duration: context.durations.get(snapshot),
@@ -212,18 +213,18 @@ function snapshotStateOf(snapshot: Snapshot, { writing }: GroupVerdict): string 
   return snapshot === writing?.snapshot && !writing.maybe ? 'running' : 'unfinished';
 }
 
-function sameSnapshotIn(
+function placesWithSnapshot(
   { group, copies: { synced, origin, tapes } }: GroupVerdict,
-  { time: at }: Snapshot,
+  { time: snapshotTime }: Snapshot,
   context: RowContext,
 ): readonly string[] {
   const relatives = [...synced, ...(origin === undefined ? [] : [{ ...origin, state: 'unseen' }])];
-  const places = relatives.flatMap(({ place, group: other, state }) => {
+  const places = relatives.flatMap(({ place, group: otherGroup, state }) => {
     const where = endText(place, group.server);
-    const there = other && context.snapshots.get(other);
-    if (there === undefined) return other !== undefined || state === 'unseen' ? [`${where} (unseen)`] : [];
-    const same = there.find((one) => one.time === at && one.finished);
+    const otherSnapshots = otherGroup && context.snapshots.get(otherGroup);
+    if (otherSnapshots === undefined) return otherGroup !== undefined || state === 'unseen' ? [`${where} (unseen)`] : [];
+    const same = otherSnapshots.find((one) => one.time === snapshotTime && one.finished);
     return same === undefined ? [] : [isUsable(same) ? where : `${where} (failed)`];
   });
-  return [...places, ...tapes.flatMap(({ pool, last }) => ((last?.start ?? 0) > at ? [`tape ${pool} (unseen)`] : []))];
+  return [...places, ...tapes.flatMap(({ pool, last }) => ((last?.start ?? 0) > snapshotTime ? [`tape ${pool} (unseen)`] : []))];
 }

@@ -8,7 +8,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type FoundBackups, isOneGuest, type Wanted } from './find-backups.ts';
 
-const MAX_NAMED = 3;
+const MAX_NAMED_GROUPS = 3;
 
 /** Worst first. */
 const PROBLEMS: readonly (readonly [GroupVerdict['state'], (groups: string) => string])[] = [
@@ -24,32 +24,32 @@ const PROBLEMS: readonly (readonly [GroupVerdict['state'], (groups: string) => s
 ];
 
 /** @param now seconds since the epoch */
-export function snapshotLines({ verdicts, matches, partOf }: FoundBackups, wanted: Wanted, gaps: Gaps, now: number) {
-  const { state = 'any' } = wanted;
-  const kind = `${visiblePrefix(gaps)}${state === 'any' ? '' : `${state} `}`;
+export function snapshotLines({ verdicts, matches, partOf }: FoundBackups, filters: Wanted, gaps: Gaps, now: number) {
+  const { state = 'any' } = filters;
+  const adjectives = `${visiblePrefix(gaps)}${state === 'any' ? '' : `${state} `}`;
   const inGroups = verdicts.length === 0 ? '' : ` in ${counted(verdicts.length, 'group')}`;
-  const found =
+  const countText =
     matches === undefined
-      ? counted(verdicts.length, `${kind}backup group`)
-      : counted(matches.length, `${kind}snapshot`) + inGroups;
-  const where = gaps.problems.length > 0 ? ' where they could be read' : '';
-  const part = partOf === undefined ? '' : `In this part of ${partOf} snapshots: `;
-  if (verdicts.length === 0) return { verdict: `${part}Found ${found}${where}` };
-  if (state !== 'any') return { verdict: `${part}Found ${found}${where}: ${namesOf(verdicts)}` };
+      ? counted(verdicts.length, `${adjectives}backup group`)
+      : counted(matches.length, `${adjectives}snapshot`) + inGroups;
+  const caveat = gaps.problems.length > 0 ? ' where they could be read' : '';
+  const pagePrefix = partOf === undefined ? '' : `In this part of ${partOf} snapshots: `;
+  if (verdicts.length === 0) return { verdict: `${pagePrefix}Found ${countText}${caveat}` };
+  if (state !== 'any') return { verdict: `${pagePrefix}Found ${countText}${caveat}: ${namesOf(verdicts)}` };
   const byState = groupBy(verdicts, (verdict) => verdict.state);
   const [problem] = PROBLEMS.filter(([name]) => byState.has(name)).map(([name, words]) =>
     words(namesOf(byState.get(name) ?? [])),
   );
-  const verdict = sentences([problem, isOneGuest(wanted) && usableText(verdicts, now)]);
+  const verdict = sentences([problem, isOneGuest(filters) && usableText(verdicts, now)]);
   const states = [...byState].map(([name, { length }]) => `${length} ${name}`);
   return {
-    verdict: `${part}${verdict || `No backups are overdue or known to be damaged${where}`}`,
-    subline: `${found}: ${states.join(', ')}.`,
+    verdict: `${pagePrefix}${verdict || `No backups are overdue or known to be damaged${caveat}`}`,
+    subline: `${countText}: ${states.join(', ')}.`,
   };
 }
 
 function namesOf(verdicts: readonly GroupVerdict[]): string {
-  return inSentence(unique(verdicts.map(({ group }) => `${group.type}/${group.id}`)), 'and', MAX_NAMED);
+  return inSentence(unique(verdicts.map(({ group }) => `${group.type}/${group.id}`)), 'and', MAX_NAMED_GROUPS);
 }
 
 /** It names the place, because the same id can be different guests. */

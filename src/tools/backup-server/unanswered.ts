@@ -10,18 +10,18 @@ const MAX_NAMED = 3;
 /**
  * Says what didn't answer, such as `datastore nas did not respond`. A missing privilege is an answer.
  *
- * @param several whether there are several servers, which a datastore's name doesn't tell apart
+ * @param hasSeveralServers whether there are several servers, which a datastore's name doesn't tell apart
  */
-export function unansweredClauses({ problems }: Pick<Gaps, 'problems'>, several: boolean): readonly string[] {
+export function unansweredClauses({ problems }: Pick<Gaps, 'problems'>, hasSeveralServers: boolean): readonly string[] {
   const failed = problems.filter((problem) => problem.kind !== 'forbidden' && !isNotApplicable(problem));
-  const datastoreOf = ({ where: { server, datastore } }: ReadProblem): readonly string[] =>
-    datastore === undefined ? [] : [`${datastore.split('/')[0]}${several ? ` on ${server}` : ''}`];
+  const datastoreLabel = ({ where: { server, datastore } }: ReadProblem): readonly string[] =>
+    datastore === undefined ? [] : [`${datastore.split('/')[0]}${hasSeveralServers ? ` on ${server}` : ''}`];
   const servers = new Set(failed.flatMap(({ where }) => (where.datastore === undefined ? (where.server ?? []) : [])));
-  const silent = new Set(failed.filter(({ kind }) => kind === 'timeout').flatMap(datastoreOf));
-  const unread = new Set(failed.flatMap(datastoreOf).filter((name) => !silent.has(name)));
+  const timedOut = new Set(failed.filter(({ kind }) => kind === 'timeout').flatMap(datastoreLabel));
+  const partlyRead = new Set(failed.flatMap(datastoreLabel).filter((name) => !timedOut.has(name)));
   return [
-    ...clauseOf('datastore', silent, 'did not respond'),
-    ...clauseOf('datastore', unread, 'could not be read in full'),
+    ...clauseOf('datastore', timedOut, 'did not respond'),
+    ...clauseOf('datastore', partlyRead, 'could not be read in full'),
     ...clauseOf('backup server', servers, 'left requests unanswered'),
   ];
 }

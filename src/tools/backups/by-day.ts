@@ -27,7 +27,7 @@ export const DAYS_VERIFIED_ABOUT =
 export const DAYS_COPIES_ABOUT =
   'with a backup server, how many storages or datastores keep a usable backup of each of those days; ? unknown';
 
-const TODAY: Readonly<Record<Restorable, string>> = { fresh: 'f', old: 'o', none: 'n', unseen: '?' };
+const TODAY_LETTERS: Readonly<Record<Restorable, string>> = { fresh: 'f', old: 'o', none: 'n', unseen: '?' };
 
 /**
  * Returns one letter per day, oldest first, for a guest's backup status at the end of that day. Only the task logs show backups
@@ -35,29 +35,37 @@ const TODAY: Readonly<Record<Restorable, string>> = { fresh: 'f', old: 'o', none
  *
  * @param now seconds since the epoch
  */
-export function daysOf(c: GuestCoverage, today: Restorable, history: BackupHistory, now: number): string {
-  const counted = c.isByLogs ? c.runs.filter((run) => isToKnownStorage(run, c)) : c.runs;
-  const made = counted.flatMap(({ time, ok, fate = 'kept' }) => (ok && fate === 'kept' ? [time] : []));
-  const unconfirmed = c.good.filter(({ mayBeUnfinished }) => mayBeUnfinished);
-  const times = [...c.good.flatMap(({ time, mayBeUnfinished }) => (mayBeUnfinished ? [] : (time ?? []))), ...made];
-  const allowed = c.allowed ?? UNKNOWN_SCHEDULE;
-  const known = knownSince(history, c.guest.node);
-  return eachDay(now, (begin) => {
-    const end = Math.min(now, begin + DAY);
-    const last = Math.max(...times.filter((time) => time <= end));
-    if (last >= begin) return 'b';
-    if (end === now) return TODAY[today];
-    if (end - last <= allowed) return 'f';
-    if (known > end - allowed || isUnread(begin, c.good) || madeOn(begin, unconfirmed).length > 0) return '?';
-    if (Number.isFinite(last)) return 'o';
-    return mayHaveUnseen(c) ? '?' : 'n';
+export function daysOf(coverage: GuestCoverage, today: Restorable, history: BackupHistory, now: number): string {
+  const countedRuns = coverage.isByLogs ? coverage.runs.filter((run) => isToKnownStorage(run, coverage)) : coverage.runs;
+  const loggedTimes = countedRuns.flatMap(({ time, ok, fate = 'kept' }) => (ok && fate === 'kept' ? [time] : []));
+  const unconfirmed = coverage.good.filter(({ mayBeUnfinished }) => mayBeUnfinished);
+  const backupTimes = [
+    ...coverage.good.flatMap(({ time, mayBeUnfinished }) => (mayBeUnfinished ? [] : (time ?? []))),
+    ...loggedTimes,
+  ];
+  const maxAge = coverage.allowed ?? UNKNOWN_SCHEDULE;
+  const historyStart = knownSince(history, coverage.guest.node);
+  return eachDay(now, (dayStart) => {
+    const dayEnd = Math.min(now, dayStart + DAY);
+    const lastBackupAt = Math.max(...backupTimes.filter((time) => time <= dayEnd));
+    if (lastBackupAt >= dayStart) return 'b';
+    if (dayEnd === now) return TODAY_LETTERS[today];
+    if (dayEnd - lastBackupAt <= maxAge) return 'f';
+    if (
+      historyStart > dayEnd - maxAge ||
+      mayHaveUnreadSnapshot(dayStart, coverage.good) ||
+      madeOn(dayStart, unconfirmed).length > 0
+    )
+      return '?';
+    if (Number.isFinite(lastBackupAt)) return 'o';
+    return mayHaveUnseen(coverage) ? '?' : 'n';
   });
 }
 
 /** From when all of a node's runs are known. Only its log says which guests a run for several backed up. */
 function knownSince(history: BackupHistory, node: string): number {
-  const unread = runsOn(history, node).find((run) => isMultiGuestBackup(run.task) && lacksWholeLog(run));
-  const oldest = unread?.task ?? history.tasks.findLast((task) => task.node === node);
+  const unreadRun = runsOn(history, node).find((run) => isMultiGuestBackup(run.task) && lacksWholeLog(run));
+  const oldest = unreadRun?.task ?? history.tasks.findLast((task) => task.node === node);
   return Math.max(history.listedSince.get(node) ?? 0, oldest?.end ?? Number.POSITIVE_INFINITY);
 }
 
@@ -69,59 +77,61 @@ function isToKnownStorage({ isOutside, storage }: GuestRun, { good }: GuestCover
 /** Returns one letter per day for the verification of that day's backups. A failure outweighs the other results. */
 export function daysVerifiedOf({ copies, safety }: GuestCoverage, now: number): string | undefined {
   if (safety === undefined) return undefined;
-  const all = [...copies, ...safety.mirrors.flatMap((mirror) => mirror.copies)];
-  return eachDay(now, (begin) => {
-    const own = madeOn(begin, all);
-    if (own.some(({ verification }) => verification === 'failed')) return 'x';
-    if (own.some(({ verification, isDoubtful }) => verification === 'ok' && isDoubtful !== true)) return 'v';
-    if (isUnread(begin, all) || (own.length > 0 && safety.verified === 'unseen')) return '?';
-    return own.length === 0 ? '-' : 'n';
+  const allCopies = [...copies, ...safety.mirrors.flatMap((mirror) => mirror.copies)];
+  return eachDay(now, (dayStart) => {
+    const dayCopies = madeOn(dayStart, allCopies);
+    if (dayCopies.some(({ verification }) => verification === 'failed')) return 'x';
+    if (dayCopies.some(({ verification, isDoubtful }) => verification === 'ok' && isDoubtful !== true)) return 'v';
+    if (mayHaveUnreadSnapshot(dayStart, allCopies) || (dayCopies.length > 0 && safety.verified === 'unseen')) return '?';
+    return dayCopies.length === 0 ? '-' : 'n';
   });
 }
 
 /** Returns one digit per day for the number of places that keep a good backup of that day. */
 export function daysCopiesOf({ safety }: GuestCoverage, now: number): string | undefined {
   if (safety === undefined) return undefined;
-  return eachDay(now, (begin) => {
-    const sites = new Set(madeOn(begin, safety.everywhere).map(siteOf)).size;
-    return sites < 2 && (safety.mayHaveMore || isUnread(begin, safety.everywhere)) ? '?' : String(Math.min(9, sites));
+  return eachDay(now, (dayStart) => {
+    const siteCount = new Set(madeOn(dayStart, safety.everywhere).map(siteOf)).size;
+    return siteCount < 2 && (safety.mayHaveMore || mayHaveUnreadSnapshot(dayStart, safety.everywhere))
+      ? '?'
+      : String(Math.min(9, siteCount));
   });
 }
 
-function eachDay(now: number, letterFor: (begin: number) => string): string {
+function eachDay(now: number, letterFor: (dayStart: number) => string): string {
   const midnight = Math.floor(now / DAY) * DAY;
   return Array.from({ length: DAYS }, (_, index) => letterFor(midnight - (DAYS - 1 - index) * DAY)).join('');
 }
 
-function madeOn(begin: number, copies: readonly BackupCopy[]): readonly BackupCopy[] {
-  return copies.filter(({ time = 0 }) => time >= begin && time < begin + DAY);
+function madeOn(dayStart: number, copies: readonly BackupCopy[]): readonly BackupCopy[] {
+  return copies.filter(({ time = 0 }) => time >= dayStart && time < dayStart + DAY);
 }
 
 /** Whether a group whose snapshots weren't read may have one of this day. */
-function isUnread(begin: number, copies: readonly BackupCopy[]): boolean {
-  return copies.some(({ source, time = begin }) => source === 'group' && time >= begin);
+function mayHaveUnreadSnapshot(dayStart: number, copies: readonly BackupCopy[]): boolean {
+  return copies.some(({ source, time = dayStart }) => source === 'group' && time >= dayStart);
 }
 
 /** Briefly explains why a guest has no fresh backup, or what its backup excludes. */
-export function reasonOf(c: GuestCoverage, today: Restorable): string | undefined {
-  if (c.state === 'incomplete') return lossText(c.leftOut);
-  if (c.state === 'doubtful' || (c.isRecent && c.state === 'hidden'))
-    return [...c.flaws, ...doubtsOn(c.judged)][0] ?? loggedErrorsText(c) ?? lossText(c.leftOut);
-  if (c.errors.some(isHarmful) && today === 'fresh') return loggedErrorsText(c);
-  if (today === 'fresh' && c.isRecent) return c.safety && [...c.flaws, ...safetyIssues(c.safety)][0];
-  const { last, count, mayBeMore } = failureStreak(c);
+export function reasonOf(coverage: GuestCoverage, today: Restorable): string | undefined {
+  if (coverage.state === 'incomplete') return lossText(coverage.leftOut);
+  if (coverage.state === 'doubtful' || (coverage.isRecent && coverage.state === 'hidden'))
+    return [...coverage.flaws, ...doubtsOn(coverage.judged)][0] ?? loggedErrorsText(coverage) ?? lossText(coverage.leftOut);
+  if (coverage.errors.some(isHarmful) && today === 'fresh') return loggedErrorsText(coverage);
+  if (today === 'fresh' && coverage.isRecent) return coverage.safety && [...coverage.flaws, ...safetyIssues(coverage.safety)][0];
+  const { last, count, mayBeMore } = failureStreak(coverage);
   if (last !== undefined) {
-    const times = count === 1 ? 'failed' : `failed ${mayBeMore ? 'at least ' : ''}${count} times`;
-    return last.why === undefined ? times : `${times}: ${last.why}`;
+    const backupTimes = count === 1 ? 'failed' : `failed ${mayBeMore ? 'at least ' : ''}${count} times`;
+    return last.why === undefined ? backupTimes : `${backupTimes}: ${last.why}`;
   }
-  if (c.targets?.length === 0) return 'not in any job';
-  if (c.guest.lock !== undefined) return `locked (${c.guest.lock})`;
+  if (coverage.targets?.length === 0) return 'not in any job';
+  if (coverage.guest.lock !== undefined) return `locked (${coverage.guest.lock})`;
   // A damaged backup says more about why there is no fresh one than what all backups lack.
-  const [issue] = c.copies[0] === c.good[0] ? issuesOf(c) : c.flaws;
+  const [issue] = coverage.copies[0] === coverage.good[0] ? issuesOf(coverage) : coverage.flaws;
   if (issue !== undefined) return issue;
-  const job = c.targets?.map((target) => backupJobTitle(target.job)).join(', ');
+  const job = coverage.targets?.map((target) => backupJobTitle(target.job)).join(', ');
   if (job === undefined) return undefined;
-  return c.age === undefined
+  return coverage.age === undefined
     ? `never backed up by job ${job}`
-    : `no recent backup from job ${job}; the last backup is ${formatDuration(c.age)} old`;
+    : `no recent backup from job ${job}; the last backup is ${formatDuration(coverage.age)} old`;
 }

@@ -64,14 +64,14 @@ export const checkBackupCoverage = defineTool({
   },
   ifGuestElsewhere: 'follow the guest',
   async run(args, call, page) {
-    const maxAge = args.max_age === undefined ? undefined : ageOf(args.max_age);
+    const maxAge = args.max_age === undefined ? undefined : parseMaxAge(args.max_age);
     const inventory = await readInventory(call);
     if (args.node !== undefined) requireNode(inventory, args.node);
     if (args.pool !== undefined) await requirePool(call, args.pool, inventory);
     const ofRemoved = args.vmid === undefined ? undefined : await answerIfRemoved(call, inventory, args.vmid);
     if (ofRemoved !== undefined) return ofRemoved;
-    const matching = inventory.guests.filter((g) => matches(g, args));
-    if (args.vmid !== undefined && matching.length === 0) return outsidePool(args);
+    const matching = inventory.guests.filter((g) => matchesFilters(g, args));
+    if (args.vmid !== undefined && matching.length === 0) return outsidePoolAnswer(args);
     const { data: chosen, ...unreported } = await withTemplatesKnown(call, inventory, matching);
     const judged = chosen.filter((g) => !g.template);
     if (args.state === 'no-job') return guestsWithoutJob(call, judged, unreported, args);
@@ -97,7 +97,7 @@ export const checkBackupCoverage = defineTool({
     const templates = chosen.length - asked.length;
     const ofAll = firstLines(
       [isOnePage ? verdict : `On this page: ${verdict}`, ...news],
-      !isOnePage && wholeText(counted(judged.length, noun), data.withoutJob),
+      !isOnePage && totalsText(counted(judged.length, noun), data.withoutJob),
       maxAge !== undefined && `Fresh means at most ${formatDuration(maxAge)} old`,
       orphansText(orphans),
       templates > 0 && `${counted(templates, 'template is', 'templates are')} not counted`,
@@ -133,7 +133,7 @@ export const checkBackupCoverage = defineTool({
   },
 });
 
-function outsidePool({ vmid, pool }: Filters) {
+function outsidePoolAnswer({ vmid, pool }: Filters) {
   return {
     headline: `Guest ${vmid} is not in pool ${pool}, so its backups weren't checked.`,
     sections: { guests: { rows: [], key: () => [] } },
@@ -144,11 +144,11 @@ function outsidePool({ vmid, pool }: Filters) {
 
 async function stepsToFailure(call: Call, shown: readonly GuestCoverage[]): Promise<readonly Words[]> {
   const failed = shown.flatMap(({ lastRun }) => (lastRun?.ok === false ? [lastRun.task] : []));
-  const toLog = failed.slice(0, 1).map(({ upid }) => suggestCall('get_task', `upid=${upid} shows the log of a failed run.`));
-  return [...(await readServerSideSteps(call, failed)), ...toLog];
+  const logSteps = failed.slice(0, 1).map(({ upid }) => suggestCall('get_task', `upid=${upid} shows the log of a failed run.`));
+  return [...(await readServerSideSteps(call, failed)), ...logSteps];
 }
 
-function matches(guest: Guest, filters: Filters): boolean {
+function matchesFilters(guest: Guest, filters: Filters): boolean {
   return (
     (filters.node === undefined || guest.node === filters.node) &&
     (filters.pool === undefined || isInPool(guest, filters.pool)) &&
@@ -157,7 +157,7 @@ function matches(guest: Guest, filters: Filters): boolean {
 }
 
 /** Parses `max_age` into seconds. */
-function ageOf(given: string): number {
+function parseMaxAge(given: string): number {
   const seconds = secondsIn(given);
   if (seconds === undefined)
     throw new ApiError('bad-argument', `max_age: ${JSON.stringify(given)} is not an age.`, { hint: 'Use 36h, 2d or 1w.' });
@@ -165,21 +165,24 @@ function ageOf(given: string): number {
 }
 
 /** What is known of all guests if a page judges only some of them. */
-function wholeText(guests: string, withoutJob: number | undefined): string {
+function totalsText(guests: string, withoutJob: number | undefined): string {
   return `There are ${guests} in all${withoutJob === undefined ? '' : `, ${withoutJob} in no backup job`}`;
 }
 
 function notesOf({ everywhere, covered, scan }: CoveragePage, orphans: readonly LabelledOrphan[]): readonly string[] {
   const notes: string[] = [];
-  const servers = everywhere.byGuest.map((s) => s.storage).join(', ');
+  const servers = everywhere.byGuest.map((server) => server.storage).join(', ');
   if (covered.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);
   if (covered.some(restsOnLogs)) notes.push(BY_LOGS_NOTE);
-  const asleep = unique(everywhere.places.filter(({ standIn }) => standIn === 'asleep').map(({ storage }) => storage));
-  if (asleep.length > 0) notes.push(`${inSentence(asleep)} ${asleep.length === 1 ? 'is' : 'are'} off now, as usual.`);
+  const switchedOff = unique(everywhere.places.filter(({ standIn }) => standIn === 'asleep').map(({ storage }) => storage));
+  if (switchedOff.length > 0)
+    notes.push(`${inSentence(switchedOff)} ${switchedOff.length === 1 ? 'is' : 'are'} off now, as usual.`);
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
   if (servers !== '' && !scan.continued && covered.length > 1)
     notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);
-  const shared = orphans.some((o) => everywhere.places.some((p) => p.storage === o.storage && p.node === undefined));
-  if (shared) notes.push('On shared storage, backups with no matching guest may belong to another cluster.');
+  const hasSharedOrphans = orphans.some((orphan) =>
+    everywhere.places.some((place) => place.storage === orphan.storage && place.node === undefined),
+  );
+  if (hasSharedOrphans) notes.push('On shared storage, backups with no matching guest may belong to another cluster.');
   return notes;
 }

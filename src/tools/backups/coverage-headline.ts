@@ -27,29 +27,31 @@ const STATE_WORDS: Readonly<Record<Exclude<CoverageState, 'template'>, string>> 
 };
 
 /** Answers "Can I restore it?". */
-export function guestLines(c: GuestCoverage, now: number) {
-  const copy = c.best && bestCopyText(c.best, now);
-  const concerns = concernsOf(c).slice(0, 2).join(', and ');
-  if (c.restorable === 'fresh' && c.isRecent && concerns === '')
-    return { headline: `Guest ${labelInSentence(c.guest)} has a fresh backup: ${copy}.` };
-  return { headline: sentences([verdictText(c, concerns)]), subline: copy && sentences([capitalise(copy)]) };
+export function guestLines(coverage: GuestCoverage, now: number) {
+  const copy = coverage.best && bestCopyText(coverage.best, now);
+  const concerns = concernsOf(coverage).slice(0, 2).join(', and ');
+  if (coverage.restorable === 'fresh' && coverage.isRecent && concerns === '')
+    return { headline: `Guest ${labelInSentence(coverage.guest)} has a fresh backup: ${copy}.` };
+  return { headline: sentences([verdictText(coverage, concerns)]), subline: copy && sentences([capitalise(copy)]) };
 }
 
-function verdictText(c: GuestCoverage, concerns: string): string {
-  const guest = labelInSentence(c.guest);
+function verdictText(coverage: GuestCoverage, concerns: string): string {
+  const guest = labelInSentence(coverage.guest);
   const because = (reason: string | undefined): string => (reason ? `: ${reason}` : '');
-  const [issue] = issuesOf(c);
-  if (c.state === 'template' && c.restorable === 'unseen') return `Can't tell whether template ${guest} has a backup`;
-  if (c.state === 'template') return c.best ? `Template ${guest} has a backup` : `No backup of template ${guest} was found`;
-  if (isMissingWhereRead(c))
-    return `No usable backup of guest ${guest} was found in what could be read${because(concerns || (c.isByLogs ? issue : undefined))}`;
-  const hasLostBackups = c.vanished !== undefined || (c.good.length === 0 && c.others.length > 0);
-  const doubt = hasLostBackups || (c.state === 'no-job' && c.hasUnreadStorage) ? concerns : (issue ?? concerns);
-  if (c.restorable === 'unseen') return `Can't tell whether guest ${guest} can be restored${because(doubt)}`;
-  if (c.restorable === 'none') return `No usable backup of guest ${guest} was found${because(concerns || issue)}`;
-  const where = c.hasUnreadStorage ? ' in what could be read' : '';
-  if (c.restorable === 'old') return `Guest ${guest} has only an old backup${where}${because(concerns || issue)}`;
-  if (c.leftOut.loss !== 'nothing') return `Guest ${guest} can't be restored in full: ${concerns}`;
+  const [issue] = issuesOf(coverage);
+  if (coverage.state === 'template' && coverage.restorable === 'unseen')
+    return `Can't tell whether template ${guest} has a backup`;
+  if (coverage.state === 'template')
+    return coverage.best ? `Template ${guest} has a backup` : `No backup of template ${guest} was found`;
+  if (isMissingWhereRead(coverage))
+    return `No usable backup of guest ${guest} was found in what could be read${because(concerns || (coverage.isByLogs ? issue : undefined))}`;
+  const hasLostBackups = coverage.vanished !== undefined || (coverage.good.length === 0 && coverage.others.length > 0);
+  const doubt = hasLostBackups || (coverage.state === 'no-job' && coverage.hasUnreadStorage) ? concerns : (issue ?? concerns);
+  if (coverage.restorable === 'unseen') return `Can't tell whether guest ${guest} can be restored${because(doubt)}`;
+  if (coverage.restorable === 'none') return `No usable backup of guest ${guest} was found${because(concerns || issue)}`;
+  const where = coverage.hasUnreadStorage ? ' in what could be read' : '';
+  if (coverage.restorable === 'old') return `Guest ${guest} has only an old backup${where}${because(concerns || issue)}`;
+  if (coverage.leftOut.loss !== 'nothing') return `Guest ${guest} can't be restored in full: ${concerns}`;
   return `Guest ${guest} has a fresh backup, but ${concerns || 'its job is overdue'}`;
 }
 
@@ -59,21 +61,22 @@ function isMissingWhereRead({ state, restorable }: GuestCoverage): boolean {
 }
 
 /** Worst first. */
-function concernsOf(c: GuestCoverage): readonly string[] {
-  const error = c.errors.find(isHarmful);
-  const [flaw] = c.copies[0] === c.good[0] ? [] : c.flaws;
+function concernsOf(coverage: GuestCoverage): readonly string[] {
+  const error = coverage.errors.find(isHarmful);
+  const [flaw] = coverage.copies[0] === coverage.good[0] ? [] : coverage.flaws;
   const concerns = [
-    (c.isRecent || c.restorable === 'fresh') && lossText(c.leftOut),
-    failedNewest(c.copies) === undefined ? flaw : 'the newest backup failed verification',
-    ...doubtsOn(c.judged),
+    (coverage.isRecent || coverage.restorable === 'fresh') && lossText(coverage.leftOut),
+    failedNewest(coverage.copies) === undefined ? flaw : 'the newest backup failed verification',
+    ...doubtsOn(coverage.judged),
     error && `its last backup logged an error: ${error.means}`,
-    !c.isRecent && c.vanished && vanishedText(c.vanished, c.runs),
-    c.good.length === 0 && othersText(c.others),
-    comingLossText(c.leftOut),
-    overdueText(c),
-    !c.isRecent && waitingText(c),
-    c.state === 'no-job' && 'it is in no enabled backup job',
-    c.lastRun?.ok === false && `its last backup run failed${c.lastRun.why === undefined ? '' : ` (${c.lastRun.why})`}`,
+    !coverage.isRecent && coverage.vanished && vanishedText(coverage.vanished, coverage.runs),
+    coverage.good.length === 0 && othersText(coverage.others),
+    comingLossText(coverage.leftOut),
+    overdueText(coverage),
+    !coverage.isRecent && waitingText(coverage),
+    coverage.state === 'no-job' && 'it is in no enabled backup job',
+    coverage.lastRun?.ok === false &&
+      `its last backup run failed${coverage.lastRun.why === undefined ? '' : ` (${coverage.lastRun.why})`}`,
   ];
   return concerns.filter((concern) => typeof concern === 'string');
 }
@@ -82,44 +85,53 @@ function concernsOf(c: GuestCoverage): readonly string[] {
  * Worst first.
  *
  * @param noun such as `visible guest`
- * @param asked the `state` that the caller asked for
+ * @param requestedState the `state` that the caller asked for
  */
-export function coverageNews(covered: readonly GuestCoverage[], noun: string, asked: CoverageState | undefined): Sentence[] {
-  const judged = covered.filter(({ state }) => state !== 'template');
-  const those = (test: (c: GuestCoverage) => boolean) => covered.filter(test).map(({ guest }) => guest);
-  const matching = those(({ state }) => state === asked);
-  if (asked === 'template') {
-    const unsaved = those(({ state, restorable }) => state === asked && restorable === 'none');
-    const unseen = those(({ state, restorable }) => state === asked && restorable === 'unseen');
+export function coverageNews(
+  covered: readonly GuestCoverage[],
+  noun: string,
+  requestedState: CoverageState | undefined,
+): Sentence[] {
+  const nonTemplates = covered.filter(({ state }) => state !== 'template');
+  const guestsWhere = (test: (coverage: GuestCoverage) => boolean) => covered.filter(test).map(({ guest }) => guest);
+  const matching = guestsWhere(({ state }) => state === requestedState);
+  if (requestedState === 'template') {
+    const withoutBackup = guestsWhere(({ state, restorable }) => state === requestedState && restorable === 'none');
+    const unconfirmed = guestsWhere(({ state, restorable }) => state === requestedState && restorable === 'unseen');
     return [
       `Found ${counted(matching.length, 'template')}`,
-      unsaved.length > 0 && `No backup was found of ${vmidsText(unsaved)}`,
-      unseen.length > 0 && `Can't tell whether there is a backup of ${vmidsText(unseen)}`,
+      withoutBackup.length > 0 && `No backup was found of ${vmidsText(withoutBackup)}`,
+      unconfirmed.length > 0 && `Can't tell whether there is a backup of ${vmidsText(unconfirmed)}`,
     ];
   }
-  if (judged.length === 0) return [`There are no ${noun}s to check`];
-  const rows = judged.map(({ guest, state, restorable, source }) => ({ vmid: guest.vmid, state, today: restorable, source }));
+  if (nonTemplates.length === 0) return [`There are no ${noun}s to check`];
+  const rows = nonTemplates.map(({ guest, state, restorable, source }) => ({
+    vmid: guest.vmid,
+    state,
+    today: restorable,
+    source,
+  }));
   const freshness = freshnessText(rows, noun);
-  if (asked === 'covered' && matching.length > 1) return [coveredText(judged, noun)];
-  if (asked !== undefined)
-    return [guestsHave(matching, STATE_WORDS[asked]) || `Found no guest with ${STATE_WORDS[asked]}`, freshness];
-  const failed = those(({ copies }) => failedNewest(copies) !== undefined);
-  const withErrors = those(({ errors }) => errors.some(isHarmful));
-  const failing = those(({ lastRun }) => lastRun?.ok === false);
-  const single = those(({ good, safety }) => good.length > 0 && safety?.hasSecond === 'no');
+  if (requestedState === 'covered' && matching.length > 1) return [coveredText(nonTemplates, noun)];
+  if (requestedState !== undefined)
+    return [guestsHave(matching, STATE_WORDS[requestedState]) || `Found no guest with ${STATE_WORDS[requestedState]}`, freshness];
+  const failedVerification = guestsWhere(({ copies }) => failedNewest(copies) !== undefined);
+  const withErrors = guestsWhere(({ errors }) => errors.some(isHarmful));
+  const failedLastRun = guestsWhere(({ lastRun }) => lastRun?.ok === false);
+  const withoutSecondCopy = guestsWhere(({ good, safety }) => good.length > 0 && safety?.hasSecond === 'no');
   return [
     freshness,
-    failed.length > 0 && `The newest backup of ${vmidsText(failed)} failed verification`,
+    failedVerification.length > 0 && `The newest backup of ${vmidsText(failedVerification)} failed verification`,
     withErrors.length > 0 && `The last backup of ${vmidsText(withErrors)} logged errors`,
-    failing.length > 0 && `The last run failed for ${vmidsText(failing)}`,
-    single.length > 0 && `${counted(single.length, 'guest has', 'guests have')} no second copy`,
+    failedLastRun.length > 0 && `The last run failed for ${vmidsText(failedLastRun)}`,
+    withoutSecondCopy.length > 0 && `${counted(withoutSecondCopy.length, 'guest has', 'guests have')} no second copy`,
   ];
 }
 
-function coveredText(judged: readonly GuestCoverage[], noun: string): string {
-  const covered = judged.filter(({ state }) => state === 'covered');
+function coveredText(nonTemplates: readonly GuestCoverage[], noun: string): string {
+  const covered = nonTemplates.filter(({ state }) => state === 'covered');
   const evidence = covered.some(({ source }) => source === 'task-logs') ? ', going by the task logs' : '';
-  const have = `${counted(judged.length, noun)} have ${STATE_WORDS.covered}${evidence}`;
-  if (covered.length === judged.length) return `All ${have}`;
-  return `${covered.length} of ${have}: ${vmidsText(covered.map(({ guest }) => guest))}`;
+  const predicate = `${counted(nonTemplates.length, noun)} have ${STATE_WORDS.covered}${evidence}`;
+  if (covered.length === nonTemplates.length) return `All ${predicate}`;
+  return `${covered.length} of ${predicate}: ${vmidsText(covered.map(({ guest }) => guest))}`;
 }

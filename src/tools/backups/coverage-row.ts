@@ -52,41 +52,41 @@ export const guestColumns = {
  * @param history given if the columns about the last days are wanted
  */
 export function guestRow(
-  c: GuestCoverage,
+  coverage: GuestCoverage,
   definitions: readonly StorageDefinition[],
   now: number,
   history: BackupHistory | undefined,
 ): RowOf<typeof guestColumns> {
-  const { guest, copies, best, restorable: today, targets = [] } = c;
-  const [last = c.lastLogged] = c.good;
-  const isUncounted = (copies.length === 0 && !c.isAllRead) || copies.some(({ source }) => source === 'log');
-  const rules = new Set(targets.flatMap(({ job, storage }) => retentionOf(job, storage, definitions) ?? []));
+  const { guest, copies, best, restorable: today, targets = [] } = coverage;
+  const [lastBackup = coverage.lastLogged] = coverage.good;
+  const isCountUnknown = (copies.length === 0 && !coverage.isAllRead) || copies.some(({ source }) => source === 'log');
+  const retentionRules = new Set(targets.flatMap(({ job, storage }) => retentionOf(job, storage, definitions) ?? []));
   return {
     // Spread `guest` last, because Node 20 is slow to add properties after a spread.
-    state: c.state,
+    state: coverage.state,
     today,
-    source: c.source,
-    days: history && daysOf(c, today, history, now),
-    days_verified: history && daysVerifiedOf(c, now),
-    days_copies: history && daysCopiesOf(c, now),
-    reason: history && reasonOf(c, today),
-    last_backup: last?.time,
-    max_age: c.allowed,
-    backup_storage: last?.storage,
-    size: last?.size,
-    verified: last?.verification,
-    encrypted: last?.encrypted,
+    source: coverage.source,
+    days: history && daysOf(coverage, today, history, now),
+    days_verified: history && daysVerifiedOf(coverage, now),
+    days_copies: history && daysCopiesOf(coverage, now),
+    reason: history && reasonOf(coverage, today),
+    last_backup: lastBackup?.time,
+    max_age: coverage.allowed,
+    backup_storage: lastBackup?.storage,
+    size: lastBackup?.size,
+    verified: lastBackup?.verification,
+    encrypted: lastBackup?.encrypted,
     best_copy: best?.time,
     best_copy_on: best?.storage,
     best_copy_verified: best && verificationOf(best),
-    backups: isUncounted ? undefined : countOfCopies(copies.filter(({ unfinished }) => !unfinished)),
+    backups: isCountUnknown ? undefined : countOfCopies(copies.filter(({ unfinished }) => !unfinished)),
     protected: copies.filter((copy) => copy.protected === true).length || undefined,
     jobs: nonEmpty(targets.map(({ job }) => job.id)),
     job_titles: nonEmpty(targets.map(({ job }) => backupJobTitle(job))),
-    excluded: nonEmpty(c.leftOut.volumes.map(({ key }) => key)),
-    retention: [...rules].join('; ') || undefined,
-    issues: nonEmpty(issuesOf(c)),
-    ...(c.safety && safetyRow(c.safety, last)),
+    excluded: nonEmpty(coverage.leftOut.volumes.map(({ key }) => key)),
+    retention: [...retentionRules].join('; ') || undefined,
+    issues: nonEmpty(issuesOf(coverage)),
+    ...(coverage.safety && safetyRow(coverage.safety, lastBackup)),
     ...guest,
   };
 }

@@ -30,17 +30,17 @@ export function backupRows(backups: GuestBackups | undefined, nowMs: number): re
   const mirrors = new Map(backups.safety?.mirrors.map(({ label, copies }) => [label, copies]));
   const mirrored = [...mirrors].map(([storage, copies]) => summarize({ storage, node: undefined, copies }, nowMs / 1000));
   return [...backups.storages, ...mirrored]
-    .filter((s) => s.count > 0)
-    .map((s) => ({
-      ...s,
-      backups: s.isByLogs ? undefined : s.count,
-      source: s.newest && sourceOf(s.newest),
-      newest: s.newest?.time,
-      oldest: s.count > 1 && !s.isByLogs ? s.oldest : undefined,
-      protected: s.protectedCount === 0 ? undefined : s.protectedCount,
-      newest_size: s.newest?.size,
-      verified: s.newest?.isDoubtful && !s.newest.mayBeUnfinished ? 'doubtful' : s.newest?.verification,
-      verified_elsewhere: s.newest?.isVerifiedHere === false || undefined,
+    .filter((place) => place.count > 0)
+    .map((place) => ({
+      ...place,
+      backups: place.isByLogs ? undefined : place.count,
+      source: place.newest && sourceOf(place.newest),
+      newest: place.newest?.time,
+      oldest: place.count > 1 && !place.isByLogs ? place.oldest : undefined,
+      protected: place.protectedCount === 0 ? undefined : place.protectedCount,
+      newest_size: place.newest?.size,
+      verified: place.newest?.isDoubtful && !place.newest.mayBeUnfinished ? 'doubtful' : place.newest?.verification,
+      verified_elsewhere: place.newest?.isVerifiedHere === false || undefined,
     }));
 }
 
@@ -85,7 +85,7 @@ function describeNewest(backups: GuestBackups, nowMs: number): string {
     return `its last logged backup, made ${formatAge(run.time, nowMs)}, can't be confirmed on ${run.storage ?? 'any storage'}`;
   if (backups.storages.length === 0) return 'its backups are unknown';
   const good = backups.flaws.length > 0 ? 'good ' : '';
-  const newest = backups.storages.find((s) => s.newest?.time !== undefined);
+  const newest = backups.storages.find((place) => place.newest?.time !== undefined);
   if (newest?.newest?.time !== undefined) {
     // The storages that were not read may hold a newer backup.
     const left = backups.notAsked.length + backups.unread;
@@ -95,36 +95,36 @@ function describeNewest(backups: GuestBackups, nowMs: number): string {
   }
   if (backups.storages.some(({ isByLogs }) => isByLogs)) return "its backups can't all be listed, and the logs read show none";
   // The storages that couldn't be read may hold a good backup.
-  if (backups.unread > 0 && (good !== '' || backups.storages.every((s) => s.count === 0))) {
+  if (backups.unread > 0 && (good !== '' || backups.storages.every((place) => place.count === 0))) {
     const read =
       backups.storages.length > 3
         ? `the ${backups.storages.length} storages checked`
-        : inSentence(backups.storages.map(placeOf), 'or');
+        : inSentence(backups.storages.map(placeLabel), 'or');
     return `no ${good}backup found on ${read} (${counted(backups.unread, 'other storage')} couldn't be read)`;
   }
   if (good !== '') return 'it has no good backup on the storages checked';
-  if (backups.storages.some((s) => s.count > 0)) return 'its backups are of unknown age';
+  if (backups.storages.some((place) => place.count > 0)) return 'its backups are of unknown age';
   return backups.hidden ? 'no backup found on the storages this token can see' : 'it has no backup on the storages checked';
 }
 
-function placeOf({ storage, node }: StorageBackups): string {
+function placeLabel({ storage, node }: StorageBackups): string {
   return node === undefined ? storage : `${storage} (${node})`;
 }
 
 export function backupSourceNotes(backups: GuestBackups | undefined): readonly string[] {
-  const isByLogs = backups?.storages.some((s) => s.isByLogs && (s.count > 0 || backups.best === undefined));
+  const isByLogs = backups?.storages.some((place) => place.isByLogs && (place.count > 0 || backups.best === undefined));
   return isByLogs ? [BY_LOGS_NOTE] : [];
 }
 
-export function backupNotes(backups: GuestBackups | undefined, thorough: boolean): readonly string[] {
-  const without = backups?.storages.filter((s) => s.count === 0 && !s.isByLogs).map(placeOf) ?? [];
+export function backupNotes(backups: GuestBackups | undefined, areAllStoragesAsked: boolean): readonly string[] {
+  const emptyStorages = backups?.storages.filter((place) => place.count === 0 && !place.isByLogs).map(placeLabel) ?? [];
   const issues = [...(backups?.flaws ?? []), ...doubtsOn(backups?.storages[0]?.newest), ...safetyIssues(backups?.safety)];
   const flaws = [
     ...issues.map((issue) => `${capitalise(issue)}.`),
     ...(backups?.safety?.hasSecond === 'no' ? [NO_SECOND_COPY_NOTE] : []),
   ];
-  if (backups === undefined || without.length === 0) return flaws;
-  if (thorough) return [...flaws, `No backups of this guest on ${inSentence(without, 'or', 8)}.`];
+  if (backups === undefined || emptyStorages.length === 0) return flaws;
+  if (areAllStoragesAsked) return [...flaws, `No backups of this guest on ${inSentence(emptyStorages, 'or', 8)}.`];
   return hasNoBackup(backups) && backups.notAsked.length > 0 ? [...flaws, 'sections=backups checks all storages.'] : flaws;
 }
 

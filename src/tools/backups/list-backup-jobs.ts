@@ -22,7 +22,7 @@ import { firstLines } from '../common/first-lines.ts';
 import { withoutJobText } from './guests-without-job.ts';
 import { describeFailures, describeUnproven, readJobResults } from './read-job-results.ts';
 
-const MAX_NAMED = 30;
+const MAX_NAMED_GUESTS = 30;
 
 export const listBackupJobs = defineTool({
   name: 'list_backup_jobs',
@@ -63,16 +63,16 @@ export const listBackupJobs = defineTool({
     });
     const { jobs, notifications, definitions = [] } = data;
     const [targets, results] = await Promise.all([
-      readTargets(call, inventory, jobs, definitions),
+      readTargetOutages(call, inventory, jobs, definitions),
       readJobResults(call, inventory, jobs),
     ]);
     const { byJob, failures } = results.data;
-    const unusable = data.definitions === undefined ? [] : await readUnusableTargets(call, jobs, definitions);
+    const unusable = data.definitions === undefined ? [] : await readMisconfiguredTargets(call, jobs, definitions);
     const { uncovered, templates, missing } = jobCoverage(jobs, inventory.guests);
     const undecided = selectionGaps(jobs, inventory.guests);
     const enabled = jobs.filter((j) => j.enabled);
     const [nextRun] = enabled.flatMap((job) => job.nextRun ?? []).sort((a, b) => a - b);
-    const total = inventory.guests.filter((g) => !g.template).length;
+    const total = inventory.guests.filter((guest) => !guest.template).length;
     return {
       ...firstLines(
         [
@@ -128,7 +128,7 @@ function toRow(job: BackupJob, guests: readonly Guest[]) {
     next_run: job.enabled ? job.nextRun : undefined,
     storage: job.storage ?? job.directory ?? `default (${targetsOf(job).join(', ') || 'not known'})`,
     selection: selectionText(job),
-    guests: job.unknown === undefined ? guests.filter((g) => jobSelects(job, g) === true).length : undefined,
+    guests: job.unknown === undefined ? guests.filter((guest) => jobSelects(job, guest) === true).length : undefined,
   };
 }
 
@@ -153,7 +153,7 @@ function recipientsOf(job: BackupJob, notifications: Notifications | undefined):
 }
 
 /** Names the jobs whose storage is gone or takes no backups. One that is disabled may be enabled for each run. */
-async function readUnusableTargets(
+async function readMisconfiguredTargets(
   call: Call,
   jobs: readonly BackupJob[],
   definitions: readonly StorageDefinition[],
@@ -169,40 +169,40 @@ async function readUnusableTargets(
 }
 
 /** Names the jobs whose storage is unreachable or takes no writes. */
-async function readTargets(
+async function readTargetOutages(
   call: Call,
   inventory: Inventory,
   jobs: readonly BackupJob[],
   definitions: readonly StorageDefinition[],
 ): Promise<Reading<readonly string[]>> {
   // A job runs on the nodes that host its guests, so only those nodes need access to the storage.
-  const writers = (storage: Storage): readonly BackupJob[] => {
+  const jobsWritingTo = (storage: Storage): readonly BackupJob[] => {
     const guests = inventory.guests.filter(({ node }) => storage.nodes.includes(node));
     return jobs.filter(
       (job) => job.enabled && targetsOf(job).includes(storage.storage) && guests.some((guest) => jobSelects(job, guest) === true),
     );
   };
-  const targets = mergeStorages(inventory, definitions).filter((s) => writers(s).length > 0);
-  const full = targets.filter((s) => (shareOf(s.used, s.total) ?? 0) >= NEARLY_FULL);
-  const space = await readFreeSpace(call, full, inventory);
+  const targets = mergeStorages(inventory, definitions).filter((target) => jobsWritingTo(target).length > 0);
+  const nearlyFull = targets.filter((target) => (shareOf(target.used, target.total) ?? 0) >= NEARLY_FULL);
+  const space = await readFreeSpace(call, nearlyFull, inventory);
   const stops = await readWriteStops(call, inventory, { storages: targets, ...space.data });
   const absences = await readAbsences(
     call,
     targets.filter(({ state }) => state === 'inactive'),
     inventory,
   );
-  const messages = targets.flatMap((s) => {
-    const titles = writers(s).map(backupJobTitle);
-    const failing = `${titles.length === 1 ? 'Job' : 'Jobs'} ${inSentence(titles)}`;
-    const where = s.shared ? s.storage : `${s.storage} on ${s.nodes[0]}`;
-    if (isOftenAway(absences.data, s.storage, s.nodes)) return [`Storage ${where} is off now, as it often is`];
-    if (s.state === 'inactive') return [`${failing} will fail: ${where} can't be reached`];
-    const stop = stopOf(s, stops.data);
-    return stop === undefined ? [] : [`${failing} ${stop.extent === 'all' ? 'will' : 'may'} fail: ${where} ${stopText(stop)}`];
+  const messages = targets.flatMap((target) => {
+    const titles = jobsWritingTo(target).map(backupJobTitle);
+    const jobNames = `${titles.length === 1 ? 'Job' : 'Jobs'} ${inSentence(titles)}`;
+    const where = target.shared ? target.storage : `${target.storage} on ${target.nodes[0]}`;
+    if (isOftenAway(absences.data, target.storage, target.nodes)) return [`Storage ${where} is off now, as it often is`];
+    if (target.state === 'inactive') return [`${jobNames} will fail: ${where} can't be reached`];
+    const stop = stopOf(target, stops.data);
+    return stop === undefined ? [] : [`${jobNames} ${stop.extent === 'all' ? 'will' : 'may'} fail: ${where} ${stopText(stop)}`];
   });
   return withGaps(messages, space, stops, absences);
 }
 
 function guestList(guests: readonly Guest[]): string {
-  return shortList(guests.map(labelOf), MAX_NAMED);
+  return shortList(guests.map(labelOf), MAX_NAMED_GUESTS);
 }

@@ -14,29 +14,29 @@ export interface LabelledOrphan extends OrphanGroup {
 /**
  * Labels orphaned backups with the reason, such as a deleted guest or a reused VMID. Drops backups that belong to hidden guests.
  */
-export async function labelled(call: Call, orphans: readonly OrphanGroup[], guests: Gaps): Promise<readonly LabelledOrphan[]> {
-  const numbers = orphans.filter((o) => !o.numberReused).flatMap((o) => o.vmid ?? []);
-  const absence = await absenceOf(call, numbers, guests);
+export async function labelled(call: Call, orphans: readonly OrphanGroup[], guestGaps: Gaps): Promise<readonly LabelledOrphan[]> {
+  const missingVmids = orphans.filter((orphan) => !orphan.numberReused).flatMap((orphan) => orphan.vmid ?? []);
+  const absence = await absenceOf(call, missingVmids, guestGaps);
   return orphans
-    .map((o): LabelledOrphan => ({ ...o, absence: o.numberReused ? undefined : absence(o.vmid) }))
+    .map((orphan): LabelledOrphan => ({ ...orphan, absence: orphan.numberReused ? undefined : absence(orphan.vmid) }))
     .filter(({ absence }) => absence !== 'hidden');
 }
 
 export function orphansText(orphans: readonly LabelledOrphan[]): string | false {
-  const vmids = new Set(orphans.map(({ vmid }) => vmid)).size;
+  const vmidCount = new Set(orphans.map(({ vmid }) => vmid)).size;
   const whose = orphans.some(({ absence }) => absence === 'unknown')
     ? 'whose guest is deleted or hidden'
     : 'with no matching guest';
-  return vmids > 0 && `There are also backups of ${counted(vmids, 'VMID')} ${whose}`;
+  return vmidCount > 0 && `There are also backups of ${counted(vmidCount, 'VMID')} ${whose}`;
 }
 
-export function orphanRow(o: LabelledOrphan) {
+export function orphanRow(orphan: LabelledOrphan) {
   return {
-    ...o,
-    backups: o.count,
-    newest: o.newest.time,
-    protected: o.protectedCount === 0 ? undefined : o.protectedCount,
-    guest: o.absence === undefined ? REUSED : ABSENCE_LABELS[o.absence],
-    other_owner: o.newest.otherOwner,
+    ...orphan,
+    backups: orphan.count,
+    newest: orphan.newest.time,
+    protected: orphan.protectedCount === 0 ? undefined : orphan.protectedCount,
+    guest: orphan.absence === undefined ? REUSED : ABSENCE_LABELS[orphan.absence],
+    other_owner: orphan.newest.otherOwner,
   };
 }

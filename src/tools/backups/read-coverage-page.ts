@@ -78,7 +78,7 @@ export async function readCoveragePage(
   const logged = await withLogs(call, inventory, listed.data, scan.server, {
     guests: wanted,
     maxAge,
-    also: byDay ? [lastDaysOf(wanted)] : [],
+    also: byDay ? [recentRunsSearch(wanted)] : [],
   });
   const { history, historyGaps } = logged.data;
   const rearranged = await readRearrangedGuests(call, inventory, wanted, history, leftOut.data);
@@ -91,7 +91,7 @@ export async function readCoveragePage(
     nodes: inventory.nodes,
   };
   const byGroups = { ...known, everywhere: { ...logged.data, listing: undefined }, creationTimes: NO_CREATION_TIMES };
-  const keysByGroups = () => keysOf(wanted.map(backupJudge(byGroups, options)), scan);
+  const keysByGroups = () => sortKeysByVmid(wanted.map(backupJudge(byGroups, options)), scan);
   const { data: read, ...unread } = await readPageSnapshots(
     call,
     logged.data,
@@ -106,7 +106,7 @@ export async function readCoveragePage(
   const covered = wanted.map(backupJudge({ ...known, everywhere, creationTimes: creationTimes.data, undated }, options));
   const data = {
     ...{ covered, part, scan, everywhere, found, history },
-    keys: part?.keys ?? keysOf(covered, scan),
+    keys: part?.keys ?? sortKeysByVmid(covered, scan),
     withoutJob: jobs.data && jobCoverage(jobs.data, guests).uncovered.length,
     creationTimes: creationTimes.data,
     definitions: known.definitions,
@@ -133,7 +133,7 @@ export async function readCoveragePage(
 }
 
 /** Each node's newest run comes before any node's second, so that one with an hourly job doesn't take all the requests. */
-function lastDaysOf(guests: readonly Guest[]): Search {
+function recentRunsSearch(guests: readonly Guest[]): Search {
   return ({ tasks, now }) => {
     const runs = tasks.filter((task) => isMultiGuestBackup(task) && wasActiveAfter(task, now - RUNS_SPAN));
     const relevant = runs.filter((task) => guests.some((guest) => mayHaveSaved(task, guest, now)));
@@ -141,8 +141,11 @@ function lastDaysOf(guests: readonly Guest[]): Search {
   };
 }
 
-function keysOf(covered: readonly GuestCoverage[], { byNumber }: ServerScan): ReadonlyMap<number, SortKey> {
+function sortKeysByVmid(covered: readonly GuestCoverage[], { byNumber }: ServerScan): ReadonlyMap<number, SortKey> {
   return new Map(
-    covered.map((c) => [c.guest.vmid, byNumber ? [SCAN, c.guest.vmid] : [coverageRank(c), c.good[0]?.time ?? 0, c.guest.vmid]]),
+    covered.map((coverage) => [
+      coverage.guest.vmid,
+      byNumber ? [SCAN, coverage.guest.vmid] : [coverageRank(coverage), coverage.good[0]?.time ?? 0, coverage.guest.vmid],
+    ]),
   );
 }

@@ -30,9 +30,9 @@ interface JobResults {
 export async function readJobResults(call: Call, inventory: Inventory, jobs: readonly BackupJob[]): Promise<Reading<JobResults>> {
   const enabled = jobs.filter((job) => job.enabled);
   if (enabled.length === 0) return withGaps({ byJob: new Map(), failures: [] });
-  const also = enabled.flatMap((job) => nodesWithGuestsOf(job, inventory).map((node) => lastRunOf(job, node)));
+  const lastRunSearches = enabled.flatMap((job) => nodesWithGuestsOf(job, inventory).map((node) => lastRunOf(job, node)));
   const nodes = unique([...onlineNodes(inventory), ...enabled.flatMap((job) => nodesWithGuestsOf(job, inventory))]);
-  const { data: history, ...gaps } = await readBackupHistory(call, inventory, { guests: [], nodes, also });
+  const { data: history, ...gaps } = await readBackupHistory(call, inventory, { guests: [], nodes, also: lastRunSearches });
   const failures = failedRunsIn(history);
   const results = history.jobs.filter((job) => job.enabled).map((job) => [job.id, judgeJob(job, history, failures)] as const);
   return withGaps({ byJob: new Map(results), failures }, gaps);
@@ -44,19 +44,19 @@ function nodesWithGuestsOf(job: BackupJob, { guests }: Pick<Inventory, 'guests'>
 
 /** A job runs once on each node that has its guests. It is `ok` only if each of those runs was on time, and succeeded. */
 function judgeJob(job: BackupJob, history: BackupHistory, failures: readonly FailedRuns[]): LastResult {
-  const failure = failures.find((one) => one.job === job);
+  const failure = failures.find((candidate) => candidate.job === job);
   if (failure !== undefined) return { last_run: failure.last.start, last_result: 'failed' };
   const tasks = lastRunsOf(history, job).map(({ task }) => task);
   const last_run = tasks[0]?.start;
   const guests = history.guests.filter((guest) => !awaitsFirstRun(history, job, guest));
-  const withoutRun = nodesWithGuestsOf(job, { guests }).filter((node) => tasks.every((task) => task.node !== node));
-  const isUnread = (node: string): boolean =>
+  const nodesWithoutRun = nodesWithGuestsOf(job, { guests }).filter((node) => tasks.every((task) => task.node !== node));
+  const mayHaveUnreadRun = (node: string): boolean =>
     (history.listedSince.get(node) ?? 0) > history.now - allowedAge(job) ||
     runsOn(history, node).some((run) => run.jobs.includes(job) && wasActiveAfter(run.task, history.now - allowedAge(job)));
-  if (!tasks.every(hasSucceeded) || withoutRun.some(isUnread)) return { last_run, last_result: 'unknown' };
+  if (!tasks.every(hasSucceeded) || nodesWithoutRun.some(mayHaveUnreadRun)) return { last_run, last_result: 'unknown' };
   if (tasks.length === 0) return { last_run, last_result: 'no recent run' };
   // It may have stopped on that node, or a guest may just have moved there.
-  if (withoutRun.length > 0) return { last_run, last_result: 'unknown' };
+  if (nodesWithoutRun.length > 0) return { last_run, last_result: 'unknown' };
   return { last_run, last_result: tasks.some(({ state }) => state === 'warning') ? 'warning' : 'ok' };
 }
 

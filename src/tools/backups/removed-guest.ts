@@ -21,11 +21,11 @@ import { orphanRow } from './orphan-rows.ts';
 
 /** Returns undefined if the guest exists. Throws if it may only be hidden from the token, or has left no trace. */
 export async function answerIfRemoved(call: Call, inventory: Inventory, vmid: number) {
-  if (await exists(call, vmid)) return undefined;
+  if (await guestExists(call, vmid)) return undefined;
   const { data: guest, ...gaps } = await readRemovedGuest(call, inventory, vmid);
   if (guest === undefined) {
-    const unread = gaps.problems.length === 0 ? '' : ` ${unreadSentence(unreadText(gaps.problems), 'failed')}.`;
-    const message = phrase`There is no guest ${variable('vmid', vmid)} in this cluster. No backup of one was found in what could be read.${unread}`;
+    const gapSentence = gaps.problems.length === 0 ? '' : ` ${unreadSentence(unreadText(gaps.problems), 'failed')}.`;
+    const message = phrase`There is no guest ${variable('vmid', vmid)} in this cluster. No backup of one was found in what could be read.${gapSentence}`;
     throw new ApiError('not-found', message, { hint: suggestCall('list_guests', 'shows every guest this token can see.') });
   }
   const { copies, isByLogs } = guest;
@@ -43,7 +43,7 @@ export async function answerIfRemoved(call: Call, inventory: Inventory, vmid: nu
   };
 }
 
-async function exists(call: Call, vmid: number): Promise<boolean> {
+async function guestExists(call: Call, vmid: number): Promise<boolean> {
   try {
     await resolveGuest(call, { vmid });
     return true;
@@ -60,8 +60,8 @@ function describeRemoval(vmid: number, { name, removal }: RemovedGuest, nowMs: n
 }
 
 function describeBackup({ best, excluded, outOfReach, isByLogs }: RemovedGuest, gaps: Gaps, nowMs: number): string {
-  const lack = excluded.length === 0 ? '' : `, but it lacks ${inSentence(excluded)}`;
-  if (best !== undefined) return capitalise(bestCopyText(best, nowMs / 1000)) + lack;
+  const exclusionClause = excluded.length === 0 ? '' : `, but it lacks ${inSentence(excluded)}`;
+  if (best !== undefined) return capitalise(bestCopyText(best, nowMs / 1000)) + exclusionClause;
   if (outOfReach !== undefined) return `${capitalise(bestCopyText(outOfReach, nowMs / 1000))}, which can't be reached now`;
   if (isByLogs)
     return "The logs that were read show no backup that is left, but this token can't list them all, so one may exist";

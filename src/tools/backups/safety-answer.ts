@@ -37,24 +37,24 @@ export function safetyRow(safety: Safety, newest: BackupCopy | undefined): RowOf
  * @param now seconds since the epoch
  */
 export function describeSafety({ verified, hasSecond, second }: Safety, newest: BackupCopy | undefined, now: number): string {
-  const since = (at: number): string => formatDuration(Math.max(0, now - at));
-  const when = newest?.verifiedAt === undefined ? '' : ` ${since(newest.verifiedAt)} ago`;
+  const ageOf = (time: number): string => formatDuration(Math.max(0, now - time));
+  const when = newest?.verifiedAt === undefined ? '' : ` ${ageOf(newest.verifiedAt)} ago`;
   const hasOriginalFailed = newest?.verification === 'failed-elsewhere';
   const isSynced = hasOriginalFailed || newest?.isVerifiedHere === false;
   const outcome = hasOriginalFailed ? 'failed verification' : 'was verified';
-  const verification = {
+  const verificationTexts = {
     yes: `verified${when}`,
     no: isSynced ? `only the copy that it was synced from ${outcome}${when}` : 'not verified',
     doubtful: 'in doubt',
     unseen:
       newest?.verification === 'ok' ? `verified${when}, but perhaps only another copy` : "can't see whether it was verified",
   };
-  const found = `second copy on ${second?.storage}${second?.time === undefined ? '' : `, ${since(second.time)} old`}`;
-  const copy = {
-    yes: found,
-    behind: `outdated ${found}`,
+  const secondCopyText = `second copy on ${second?.storage}${second?.time === undefined ? '' : `, ${ageOf(second.time)} old`}`;
+  const copyTexts = {
+    yes: secondCopyText,
+    behind: `outdated ${secondCopyText}`,
     no: 'no second copy',
     unseen: "can't see whether a second copy exists",
   };
-  return [...(verified === undefined ? [] : [verification[verified]]), copy[hasSecond]].join('; ');
+  return [...(verified === undefined ? [] : [verificationTexts[verified]]), copyTexts[hasSecond]].join('; ');
 }

@@ -65,14 +65,14 @@ export const listReplication = defineTool({
     const wanted = args.job === undefined ? reading.data.jobs : reading.data.jobs.filter(({ job }) => job.id === args.job);
     if (args.job !== undefined && wanted.length === 0) throw noSuchJob(args.job, reading.data.jobs, mergeGaps(reading, coverage));
     const logs = await readReplicationLogs(call, args.job === undefined ? wanted.filter(failsVaguely) : wanted);
-    const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
+    const lateAfterIntervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
     const rows = wanted.map((r) => ({
-      ...toRow(r, inventory, now, intervals),
+      ...toRow(r, inventory, now, lateAfterIntervals),
       why: logs.data.get(r.job.id)?.reason,
     }));
     const never = wanted.filter(({ job, state }) => !job.disabled && neverSynced(state)).map(({ job }) => job.id);
     const log = args.job === undefined ? undefined : logs.data.get(args.job);
-    const operations = rows.flatMap((row) => operationsOf(row, inventory));
+    const operations = rows.flatMap((row) => operationsToExamine(row, inventory));
     const examined = await examineOperations(call, inventory, operations);
     const cramped = rows.find(({ state, error }) => state === 'failing' && lacksRoomOnSource(error));
     const full = examined.data.findings.find(
@@ -86,7 +86,9 @@ export const listReplication = defineTool({
     const details = [overrunClause(rows) ?? cause, jobCounts(rows, visible)];
     return {
       headline:
-        rows.length === 0 ? noJobs(visible, args.node, reading.problems.length > 0) : replicationVerdict(rows, inventory.nodes),
+        rows.length === 0
+          ? noJobsText(visible, args.node, reading.problems.length > 0)
+          : replicationVerdict(rows, inventory.nodes),
       subline: details.flatMap((clause) => (clause === undefined ? [] : asSentence(clause))).join(' ') || undefined,
       sections: {
         jobs: {
@@ -135,9 +137,9 @@ type JobState = Pick<JobRow, 'job' | 'state' | 'source' | 'target' | 'interval' 
 /** A long run is ordinary for a first copy, so it is only worth a word if a late job of its node was due meanwhile. */
 function longestOverrun(rows: readonly JobState[]): JobState | undefined {
   const late = rows.filter(({ state }) => state === 'late');
-  const overrunning = rows.filter(({ source, running_for: running }) => {
-    if (running === undefined) return false;
-    return late.some((job) => job.source === source && running > (job.interval ?? Number.POSITIVE_INFINITY));
+  const overrunning = rows.filter(({ source, running_for: runningSeconds }) => {
+    if (runningSeconds === undefined) return false;
+    return late.some((job) => job.source === source && runningSeconds > (job.interval ?? Number.POSITIVE_INFINITY));
   });
   return overrunning.toSorted((a, b) => (b.running_for ?? 0) - (a.running_for ?? 0))[0];
 }
@@ -155,45 +157,45 @@ export function nextForJobs(rows: readonly JobState[], showsLog: boolean): reado
     return [suggestCall('list_replication', `job=${failing.job} shows the log of its last run.`)];
   const overrunning = longestOverrun(rows);
   if (overrunning?.target !== undefined) {
-    const toLog = suggestCall('list_replication', `job=${overrunning.job} shows how far its run has come.`);
-    const toTarget = suggestCall(
+    const logStep = suggestCall('list_replication', `job=${overrunning.job} shows how far its run has come.`);
+    const targetStep = suggestCall(
       'get_incident_timeline',
       `node=${overrunning.target} since=24h shows what happened on the target.`,
     );
-    return showsLog ? [toTarget] : [toLog, toTarget];
+    return showsLog ? [targetStep] : [logStep, targetStep];
   }
   const source = (failing ?? rows.find(({ state }) => state === 'late'))?.source;
   if (source === undefined) return [];
-  const toTimeline = suggestCall('get_incident_timeline', `node=${source} since=24h shows what else happened on the source.`);
+  const timelineStep = suggestCall('get_incident_timeline', `node=${source} since=24h shows what else happened on the source.`);
   return failing === undefined
-    ? [toTimeline]
-    : [suggestCall('check_health', `check=R01 node=${source} says what to do.`), toTimeline];
+    ? [timelineStep]
+    : [suggestCall('check_health', `check=R01 node=${source} says what to do.`), timelineStep];
 }
 
 /** The cure for a full source depends on its storage, whose finding has it. */
 function adviceNotes(rows: readonly (JobRow & { readonly why: string | undefined })[]): readonly string[] {
   const failing = rows.filter(({ state, error }) => state === 'failing' && !lacksRoomOnSource(error));
-  return [...groupBy(failing, (row) => failureAdvice(row, row.why ?? row.error).remark)].flatMap(([remark, same]) =>
-    remark === undefined ? [] : `For ${shortList(same.map(({ job }) => job))}, ${remark}.`,
+  return [...groupBy(failing, (row) => failureAdvice(row, row.why ?? row.error).remark)].flatMap(([remark, group]) =>
+    remark === undefined ? [] : `For ${shortList(group.map(({ job }) => job))}, ${remark}.`,
   );
 }
 
 /** A job that is behind needs its guest's ZFS storages at both ends. */
-function operationsOf({ state, vmid, target, error }: JobRow, { guests }: Inventory): readonly Operation[] {
-  const guest = guests.find((one) => one.vmid === vmid);
+function operationsToExamine({ state, vmid, target, error }: JobRow, { guests }: Inventory): readonly Operation[] {
+  const guest = guests.find((candidate) => candidate.vmid === vmid);
   if (guest === undefined || !['failing', 'late', 'never ran'].includes(state)) return [];
-  const ends = lacksRoomOnSource(error) ? [guest.node] : [target, guest.node];
-  return ends.flatMap((name) => (name === undefined ? [] : [{ node: name, guest, isZfsOnly: true }]));
+  const nodes = lacksRoomOnSource(error) ? [guest.node] : [target, guest.node];
+  return nodes.flatMap((name) => (name === undefined ? [] : [{ node: name, guest, isZfsOnly: true }]));
 }
 
-function toRow({ job, state, interval }: Replication, inventory: Inventory, now: number, intervals: number) {
-  const name = inventory.guests.find((g) => g.vmid === job.vmid)?.name;
+function toRow({ job, state, interval }: Replication, inventory: Inventory, now: number, lateAfterIntervals: number) {
+  const name = inventory.guests.find((guest) => guest.vmid === job.vmid)?.name;
   const lag = state?.lastSync === undefined ? undefined : Math.max(0, now - state.lastSync);
   return {
     ...job,
     job: job.id,
     guest: [job.vmid, name].filter((part) => part !== undefined).join(' '),
-    state: replicationStatus({ job, state, interval }, now, intervals),
+    state: replicationStatus({ job, state, interval }, now, lateAfterIntervals),
     lag,
     interval,
     last_sync: state?.lastSync,
@@ -205,7 +207,7 @@ function toRow({ job, state, interval }: Replication, inventory: Inventory, now:
   };
 }
 
-function noJobs(visible: string, source: string | undefined, failed: boolean): string {
+function noJobsText(visible: string, source: string | undefined, failed: boolean): string {
   const where = source === undefined ? '' : ` from ${source}`;
   return failed ? `Can't tell whether there are replication jobs${where}.` : `There are no ${visible}replication jobs${where}.`;
 }

@@ -22,39 +22,39 @@ import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { readTasks } from '../../pve/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
-const REASON_CHARS = 160;
+const MAX_REASON_CHARS = 160;
 
-const UNDER_HA: ReadonlySet<string> = new Set([...HA_SERVICES, 'corosync', 'pve-cluster']);
+const REQUIRED_SERVICES: ReadonlySet<string> = new Set([...HA_SERVICES, 'corosync', 'pve-cluster']);
 
 const HA_PROGRAMS = [...HA_SERVICES, 'watchdog-mux', 'corosync', 'pmxcfs'];
 
 /** @param nodes the most important first */
 export function readHaLines(call: Call, inventory: Inventory, nodes: readonly string[]): Promise<Reading<readonly PickedLine[]>> {
   const online = onlineNodes(inventory);
-  const asked = [...nodes, ...online].filter((node) => online.includes(node));
-  return readLinesAbout(call, asked, { programs: HA_PROGRAMS, names: HA_PROGRAMS.map((program) => `${program}.service`) });
+  const nodesToRead = [...nodes, ...online].filter((node) => online.includes(node));
+  return readLinesAbout(call, nodesToRead, { programs: HA_PROGRAMS, names: HA_PROGRAMS.map((program) => `${program}.service`) });
 }
 
 /**
  * For the headline: the first new error that says more than what became of a guest.
  *
  * @param lines in the order of time
- * @param ailing the tasks of other guests explain nothing
+ * @param failingGuests the tasks of other guests explain nothing
  */
-export function reasonClause(lines: readonly PickedLine[], ailing: readonly Guest[], nowMs: number): readonly string[] {
-  const isOfGuest = (group: LineGroup): boolean =>
-    isHaReport(group) || (group.isOfTask && !ailing.some(({ vmid }) => group.vmids.includes(vmid)));
+export function reasonClause(lines: readonly PickedLine[], failingGuests: readonly Guest[], nowMs: number): readonly string[] {
+  const isOnlyAboutGuest = (group: LineGroup): boolean =>
+    isHaReport(group) || (group.isOfTask && !failingGuests.some(({ vmid }) => group.vmids.includes(vmid)));
   // Its reason was in the part that is withheld.
-  const isStump = ({ example = '…' }: LineGroup): boolean => example.endsWith('…');
+  const isTruncated = ({ example = '…' }: LineGroup): boolean => example.endsWith('…');
   const errors = lines.filter(({ group }) => group.level === 'error' && group.category !== 'chronic');
-  const reason = errors.find(({ group }) => !isOfGuest(group) && !isStump(group));
+  const reason = errors.find(({ group }) => !isOnlyAboutGuest(group) && !isTruncated(group));
   if (reason === undefined) return [];
   const { node, group } = reason;
-  return [`node ${node} logged ${formatAge(group.first, nowMs)}: ${shortenError(groupText(group), REASON_CHARS)}`];
+  return [`node ${node} logged ${formatAge(group.first, nowMs)}: ${shortenError(groupText(group), MAX_REASON_CHARS)}`];
 }
 
 /** About as many as a node keeps. */
-const MAX_TASKS = 1_000;
+const MAX_TASKS_PER_NODE = 1_000;
 
 /** The last week's, oldest first. Beyond the tasks of nodes that have booted in that time, it reads nothing unless one was lost. */
 export async function readRecentFencings(
@@ -64,40 +64,41 @@ export async function readRecentFencings(
 ): Promise<Reading<readonly Fencing[]>> {
   const isLongGone = (node: string): boolean =>
     managers.some(
-      (one) => one.role === 'lrm' && one.node === node && inventory.readAt - (one.heartbeat ?? inventory.readAt) > RECENT,
+      (manager) =>
+        manager.role === 'lrm' && manager.node === node && inventory.readAt - (manager.heartbeat ?? inventory.readAt) > RECENT,
     );
   const crashes = await readCrashes(call, inventory, onlineNodes(inventory));
-  const lost = inventory.nodes.filter(
+  const lostNodes = inventory.nodes.filter(
     ({ node, status }) => (status === 'offline' && !isLongGone(node)) || (crashes.data.get(node) ?? []).length > 0,
   );
-  if (lost.length === 0) return withGaps([], crashes);
-  const tasks = await attemptReading(() => readTasks(call, inventory, { perNode: MAX_TASKS }));
+  if (lostNodes.length === 0) return withGaps([], crashes);
+  const tasks = await attemptReading(() => readTasks(call, inventory, { perNode: MAX_TASKS_PER_NODE }));
   const fencings = await readFencings(
     call,
     inventory,
     tasks.data?.tasks ?? [],
-    lost.map(({ node }) => node),
+    lostNodes.map(({ node }) => node),
   );
   return withGaps(fencings.data, crashes, tasks, fencings);
 }
 
-/** @param ailing the guests with a problem in HA */
+/** @param failingGuests the guests with a problem in HA */
 export function fencingClauses(
   fencing: Fencing,
-  ailing: readonly Guest[],
+  failingGuests: readonly Guest[],
   model: Model | undefined,
   nowMs: number,
 ): readonly string[] {
-  const stranded = ailing.filter(
+  const stranded = failingGuests.filter(
     ({ vmid, node, status }) =>
       status === 'stopped' &&
       node !== fencing.node &&
-      fencing.recoveries.some((one) => one.vmid === vmid) &&
+      fencing.recoveries.some((recovery) => recovery.vmid === vmid) &&
       model !== undefined &&
       localDisksOf(model.facts.configs?.get(vmid), model.facts.inventory).length > 0,
   );
-  const left = `the local disks of ${inSentence(stranded.map(({ vmid }) => vmid))} should still be on ${fencing.node}`;
-  return [...fencingStory(fencing, formatAge(fencing.time, nowMs)), ...(stranded.length === 0 ? [] : [left])];
+  const disksClause = `the local disks of ${inSentence(stranded.map(({ vmid }) => vmid))} should still be on ${fencing.node}`;
+  return [...fencingStory(fencing, formatAge(fencing.time, nowMs)), ...(stranded.length === 0 ? [] : [disksClause])];
 }
 
 /** A service under HA that isn't running. */
@@ -116,23 +117,27 @@ interface HaCauses {
 
 export async function readHaCauses(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<Reading<HaCauses>> {
   const operations = guests.map((guest) => ({ node: guest.node, guest, usesNetwork: true }));
-  const [listed, examined] = await Promise.all([
+  const [serviceLists, examined] = await Promise.all([
     eachNode(call, onlineNodes(inventory), readServices),
     examineOperations(call, inventory, operations),
   ]);
   const use = { isClustered: inventory.nodes.length > 1, usesHa: true };
-  const down = listed.results.flatMap(({ item: node, data }) =>
+  const downServices = serviceLists.results.flatMap(({ item: node, data }) =>
     downCoreServices(data, use)
-      .filter(({ service }) => UNDER_HA.has(service))
-      .map((one) => ({ node, service: one.service, verdict: serviceVerdict(one) })),
+      .filter(({ service }) => REQUIRED_SERVICES.has(service))
+      .map((unit) => ({ node, service: unit.service, verdict: serviceVerdict(unit) })),
   );
-  const services = [...groupBy(down, ({ service, verdict }) => `${service} ${verdict}`).values()].map((same) => {
-    const [{ service, verdict, node }] = same;
-    return { service, node, state: `${verdict} on ${inSentence(same.map((one) => one.node))}` };
+  const services = [...groupBy(downServices, ({ service, verdict }) => `${service} ${verdict}`).values()].map((group) => {
+    const [{ service, verdict, node }] = group;
+    return { service, node, state: `${verdict} on ${inSentence(group.map((entry) => entry.node))}` };
   });
   // A node's own row would repeat its services.
   const dependencies = examined.data.dependencies.filter(
-    ({ kind, name }) => kind !== 'node' || down.every(({ node }) => node !== name),
+    ({ kind, name }) => kind !== 'node' || downServices.every(({ node }) => node !== name),
   );
-  return withGaps({ services, examined: { ...examined.data, dependencies } }, deniedAsHidden(listed.gaps, 'services'), examined);
+  return withGaps(
+    { services, examined: { ...examined.data, dependencies } },
+    deniedAsHidden(serviceLists.gaps, 'services'),
+    examined,
+  );
 }

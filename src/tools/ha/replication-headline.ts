@@ -26,34 +26,34 @@ const VERDICTS: readonly (readonly [applies: (job: Job) => boolean, verdict: str
 
 /** @param jobs at least one */
 export function replicationVerdict(jobs: readonly Job[], nodes: readonly Node[]): string {
-  const lost = jobs.filter((job) => hasLostSource(job, nodes));
-  if (lost.length > 0 && jobs.every(({ state }) => state !== 'failing'))
-    return `With ${named(lost, 'source')} offline, ${guestsOf(lost)} should have a replica on ${named(lost, 'target', 'or')}, of unknown age.`;
+  const withOfflineSource = jobs.filter((job) => hasLostSource(job, nodes));
+  if (withOfflineSource.length > 0 && jobs.every(({ state }) => state !== 'failing'))
+    return `With ${listValues(withOfflineSource, 'source')} offline, ${guestsText(withOfflineSource)} should have a replica on ${listValues(withOfflineSource, 'target', 'or')}, of unknown age.`;
   for (const [applies, verdict] of VERDICTS) {
-    const found = jobs.filter(applies);
-    if (found.length > 0) return `Replication of ${guestsOf(found)} ${verdict}.${detailOf(found)}`;
+    const affected = jobs.filter(applies);
+    if (affected.length > 0) return `Replication of ${guestsText(affected)} ${verdict}.${detailSentence(affected)}`;
   }
   const active = jobs.filter(({ disabled }) => !disabled);
-  const off = jobs.filter(({ disabled }) => disabled);
-  if (active.length === 0) return `Replication of ${guestsOf(off)} is disabled.${detailOf(off)}`;
-  const exception = off.length === 0 ? '' : `, but disabled for ${guestsOf(off)}`;
-  return `Replication is on schedule${exception}.${detailOf(jobs)}`;
+  const disabledJobs = jobs.filter(({ disabled }) => disabled);
+  if (active.length === 0) return `Replication of ${guestsText(disabledJobs)} is disabled.${detailSentence(disabledJobs)}`;
+  const exception = disabledJobs.length === 0 ? '' : `, but disabled for ${guestsText(disabledJobs)}`;
+  return `Replication is on schedule${exception}.${detailSentence(jobs)}`;
 }
 
-function detailOf(jobs: readonly Job[]): string {
-  const cramped = jobs.find(({ error }) => lacksRoomOnSource(error));
-  if (cramped !== undefined) return ` The source, ${cramped.source}, has no room for a snapshot of ${cramped.vmid}.`;
+function detailSentence(jobs: readonly Job[]): string {
+  const outOfSpace = jobs.find(({ error }) => lacksRoomOnSource(error));
+  if (outOfSpace !== undefined) return ` The source, ${outOfSpace.source}, has no room for a snapshot of ${outOfSpace.vmid}.`;
   const lags = jobs.flatMap(({ lag }) => lag ?? []);
   if (lags.length < jobs.length) return '';
   return ` The ${jobs.length === 1 ? 'replica' : 'oldest replica'} is ${formatDuration(Math.max(...lags))} old.`;
 }
 
-function named(jobs: readonly Job[], key: 'source' | 'target' | 'vmid', word: 'and' | 'or' = 'and'): string {
-  return inSentence(unique(jobs.flatMap((job) => job[key] ?? [])), word, MAX_NAMED);
+function listValues(jobs: readonly Job[], key: 'source' | 'target' | 'vmid', conjunction: 'and' | 'or' = 'and'): string {
+  return inSentence(unique(jobs.flatMap((job) => job[key] ?? [])), conjunction, MAX_NAMED);
 }
 
-function guestsOf(jobs: readonly Job[]): string {
-  return `${unique(jobs.map(({ vmid }) => vmid)).length === 1 ? 'guest' : 'guests'} ${named(jobs, 'vmid')}`;
+function guestsText(jobs: readonly Job[]): string {
+  return `${unique(jobs.map(({ vmid }) => vmid)).length === 1 ? 'guest' : 'guests'} ${listValues(jobs, 'vmid')}`;
 }
 
 /** Undefined for a single job, of which the verdict says all. */
