@@ -17,6 +17,9 @@ import { countOf } from '../../pbs/snapshots/read-snapshots.ts';
 import { reasonText } from '../../pbs/tasks/reasons.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
+const LARGEST_PER_DATASTORE = 2;
+const LARGEST_PER_NAMESPACE = 5;
+
 const server = text('if there are several');
 
 export const datastoresTable = table({
@@ -45,7 +48,7 @@ export function datastoreRows(report: ServerReport, now: number): RowOf<typeof d
     const { datastore, state, space, collection, namespaces } = store;
     const ownGroups = groups.filter(({ group }) => group.datastore === datastore);
     const isListed = namespaces?.some((namespace) => survey.listed.has(placeText({ datastore, namespace }))) === true;
-    const { figures, last, nextRun, schedule } = collection?.job ?? {};
+    const { figures, last, nextRun } = collection?.job ?? {};
     return {
       datastore,
       state: lossIn(store, report)?.left === 0 ? 'emptied' : state,
@@ -57,15 +60,18 @@ export function datastoreRows(report: ServerReport, now: number): RowOf<typeof d
       unverified: isListed ? countUnverified(ownGroups) : undefined,
       dedup: shareOf(figures?.logical, figures?.onDisk),
       backup_data: figures?.onDisk,
-      gc:
-        collection?.state === 'never-ran' && schedule === undefined ? 'no-schedule' : collection && jobState(collection, survey),
+      gc: collection && garbageCollectionState(collection, survey),
       gc_last: last?.end ?? figures?.time,
       gc_next: nextRun,
       gc_freed: figures?.removed,
       gc_pending: figures?.pending,
-      largest: isListed ? largestGroups(ownGroups, 2, true) : undefined,
+      largest: isListed ? largestGroups(ownGroups, LARGEST_PER_DATASTORE, true) : undefined,
     };
   });
+}
+
+function garbageCollectionState(verdict: JobVerdict, survey: ServerSurvey): string {
+  return verdict.state === 'never-ran' && verdict.job.schedule === undefined ? 'no-schedule' : jobState(verdict, survey);
 }
 
 function jobState({ job, state }: JobVerdict, survey: ServerSurvey): string {
@@ -115,7 +121,7 @@ export function namespaceRows({ groups, jobs }: ServerReport): RowOf<typeof name
       unverified: countUnverified(ownGroups),
       owners: [...new Set(ownGroups.flatMap(({ group }) => group.owner ?? []))],
       jobs: jobs.flatMap(({ job }) => (isScheduled(job) && covers(scopeOf(job), place) ? [job.id] : [])),
-      largest: largestGroups(ownGroups, 5, false),
+      largest: largestGroups(ownGroups, LARGEST_PER_NAMESPACE, false),
     };
   });
 }
@@ -136,34 +142,31 @@ export const jobsTable = table({
 });
 
 export function jobRows({ jobs, groups, survey }: ServerReport): RowOf<typeof jobsTable.columns>[] {
-  // If the table is cut, it loses the jobs that are in order.
-  const isQuiet = ({ state }: JobVerdict): number => Number(state === 'ok' || state === 'unconfirmed-ok');
-  return [...jobs]
-    .sort((a, b) => isQuiet(a) - isQuiet(b))
-    .map((verdict) => {
-      const { job } = verdict;
-      const hang = hangOfJob(job, survey);
-      return {
-        kind: job.kind,
-        job: job.id,
-        on: job.kind === 'sync' ? `${syncEndText(job.source)} > ${syncEndText(job.target)}` : placeText(job),
-        state: jobState(verdict, survey),
-        last_run: job.last?.end ?? job.last?.start,
-        next_run: isScheduled(job) ? job.nextRun : undefined,
-        schedule: job.schedule ?? 'none',
-        settings: [...(job.maxDepth === undefined ? [] : [`depth ${job.maxDepth}`]), ...settingsOf(job)],
-        reason: hang === undefined ? remarkOn(verdict, groups) : hangText(hang),
-      };
-    });
+  // Healthy jobs come last, so that they are the ones to go if the table is cut.
+  const isHealthy = ({ state }: JobVerdict): boolean => state === 'ok' || state === 'unconfirmed-ok';
+  return [...jobs.filter((verdict) => !isHealthy(verdict)), ...jobs.filter(isHealthy)].map((verdict) => {
+    const { job } = verdict;
+    const hang = hangOfJob(job, survey);
+    return {
+      kind: job.kind,
+      job: job.id,
+      on: job.kind === 'sync' ? `${syncEndText(job.source)} > ${syncEndText(job.target)}` : placeText(job),
+      state: jobState(verdict, survey),
+      last_run: job.last?.end ?? job.last?.start,
+      next_run: isScheduled(job) ? job.nextRun : undefined,
+      schedule: job.schedule ?? 'none',
+      settings: [...(job.maxDepth === undefined ? [] : [`depth ${job.maxDepth}`]), ...settingsOf(job)],
+      reason: hang === undefined ? remarkOn(verdict, groups) : hangText(hang),
+    };
+  });
 }
 
 function settingsOf(job: Job): readonly string[] {
   const when = (isSet: boolean, words: string): readonly string[] => (isSet ? [words] : []);
   switch (job.kind) {
     case 'verify':
-      return job.skipsVerified
-        ? [job.outdatedAfter === undefined ? 'never again' : `again after ${job.outdatedAfter} d`]
-        : ['all each time'];
+      if (!job.skipsVerified) return ['all each time'];
+      return [job.outdatedAfter === undefined ? 'never again' : `again after ${job.outdatedAfter} d`];
     case 'prune':
       return [`keeps ${keepText(job)}`];
     case 'tape':

@@ -77,39 +77,44 @@ export async function findBackups(
   claimsOn: ClaimsOn,
   namesakes: readonly Guest[] = [],
 ): Promise<Reading<FoundBackups>> {
-  const { vmid, name, state = isOneGuest(wanted) ? 'any' : undefined } = wanted;
-  const [snapshotFilter, groupFilter] = [state && SNAPSHOT_FILTERS[state], state && GROUP_FILTERS[state]];
+  const { vmid, name } = wanted;
+  const state = wanted.state ?? (isOneGuest(wanted) ? 'any' : undefined);
+  const snapshotFilter = state && SNAPSHOT_FILTERS[state];
+  const groupFilter = state && GROUP_FILTERS[state];
+
   const candidates = survey.groups.filter(({ type, id }) => vmid === undefined || (type !== 'host' && id === String(vmid)));
-  const isSearch = name !== undefined || (state ?? 'any') !== 'any';
+  const isSearch = name !== undefined || (state !== undefined && state !== 'any');
   const remaining = candidates.filter(
     (group) => after === undefined || compareSortKeys([...groupSortKey(group), END_OF_GROUP], after) > 0,
   );
   const planned = withinBudget(remaining, isSearch ? SNAPSHOT_BUDGET : MAX_SNAPSHOTS_PER_PAGE);
   const relatives = snapshotFilter ? relativesOf(survey, planned) : [];
   const { data, ...gaps } = await readVerdicts(survey, planned, [...planned, ...relatives]);
-  // What time didn't reach is left to the next page, which wouldn't help against an error.
-  const firstLate = gaps.problems.length === 0 ? planned.findIndex((group) => !data.snapshots.has(group)) : -1;
-  const groups = firstLate < 0 ? planned : planned.slice(0, Math.max(1, firstLate));
-  const onPage = data.verdicts.slice(0, groups.length);
-  const named = name === undefined ? onPage : selectByName(onPage, name, claimsOn, namesakes);
-  const verdicts = named.filter((verdict) => groupFilter?.(verdict, survey) ?? true);
+
+  // If time ran out, the page ends before the first unread group. After an error it doesn't, as another page wouldn't help.
+  const firstUnread = gaps.problems.length === 0 ? planned.findIndex((group) => !data.snapshots.has(group)) : -1;
+  const groups = firstUnread < 0 ? planned : planned.slice(0, Math.max(1, firstUnread));
+  const pageVerdicts = data.verdicts.slice(0, groups.length);
+  const nameMatches = name === undefined ? pageVerdicts : selectByName(pageVerdicts, name, claimsOn, namesakes);
+  const verdicts = groupFilter === undefined ? nameMatches : nameMatches.filter((verdict) => groupFilter(verdict, survey));
   const matches =
     snapshotFilter &&
     verdicts.flatMap((verdict) =>
-      (verdict.snapshots ?? []).filter((one) => snapshotFilter(one, verdict)).map((snapshot) => ({ verdict, snapshot })),
+      (verdict.snapshots ?? [])
+        .filter((snapshot) => snapshotFilter(snapshot, verdict))
+        .map((snapshot) => ({ verdict, snapshot })),
     );
-  const found = {
+
+  // A guest's group is worth showing even if it is empty.
+  const keepsAllGroups = matches === undefined || (isOneGuest(wanted) && state === 'any');
+  const backups = {
     snapshots: data.snapshots,
-    // A guest's group is worth showing even if it is empty.
-    verdicts:
-      matches === undefined || (isOneGuest(wanted) && state === 'any')
-        ? verdicts
-        : [...new Set(matches.map(({ verdict }) => verdict))],
+    verdicts: keepsAllGroups ? verdicts : [...new Set(matches.map(({ verdict }) => verdict))],
     matches,
     unfinished: unfinishedAfter(groups, remaining),
     partOf: groups.length < candidates.length ? countOf(candidates) : undefined,
   };
-  return withGaps(found, gaps);
+  return withGaps(backups, gaps);
 }
 
 /** @param remaining the groups from the cursor on, of which the page has the first */
@@ -153,8 +158,8 @@ function selectByName(
     return { verdict, isMentioned, isExact: hasName || isOfNamesake };
   });
   const exact = comparisons.filter(({ isExact }) => isExact);
-  const chosen = exact.length + namesakes.length > 0 ? exact : comparisons.filter(({ isMentioned }) => isMentioned);
-  return chosen.map(({ verdict }) => verdict);
+  if (exact.length > 0 || namesakes.length > 0) return exact.map(({ verdict }) => verdict);
+  return comparisons.filter(({ isMentioned }) => isMentioned).map(({ verdict }) => verdict);
 }
 
 async function readGuestsNamed(context: CallContext, name: string): Promise<Reading<readonly Guest[]>> {

@@ -1,15 +1,21 @@
 import { inSentence } from '../../answer/units.ts';
+import type { CallContext } from '../../api/call.ts';
+import type { Reading } from '../../api/reading.ts';
 import { type Gaps, gapFrom, mergeGaps, NO_GAPS, withGaps } from '../../api/reading.ts';
+import type { Problem } from '../../findings/causes.ts';
 import { problemsIn } from '../../findings/causes.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import type { ClaimsOn } from '../../models/backup-server/claims.ts';
 import { withLosses } from '../../models/backup-server/lost-backups.ts';
+import type { Reports } from '../../models/backup-server/read-reports.ts';
 import { readReports, type ServerReport } from '../../models/backup-server/read-reports.ts';
 import { readClaims } from '../../models/backups/servers/read-claims.ts';
 import { backupServersOf } from '../../pbs/api/call.ts';
 import { pbs } from '../../pbs/api/product.ts';
 import { defineToolFor, type Tool } from '../../toolkit/define-tool.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import type { Words } from '../../util/words/phrase.ts';
 import { BY_ID, findingRows, findingsTable, IN_WORDS, judgeReports } from './briefing-findings.ts';
 import { briefingLines } from './briefing-headline.ts';
 import {
@@ -28,6 +34,8 @@ import { sharedChunkNotes } from './shared-chunks.ts';
 
 /** On a backup server, those requests can change its state or wake its disks. */
 const NEVER_READ: Gaps = { ...NO_GAPS, limits: [{ what: "the server's updates and SMART data" }] };
+
+const MAX_NEXT_STEPS = 2;
 
 const detailedOutput = {
   findings: findingsTable,
@@ -54,58 +62,73 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
   params: { server, datastore },
   output,
   async run(args, context) {
-    const chosen = chosenServers(context, args.server);
+    const servers = chosenServers(context, args.server);
     const selection = selectionOf(args);
-    const read = withLosses(await readReports(backupServersOf(context), selection));
-    const { survey, reports } = read;
-    requireSelected(survey, selection);
-    const { now } = survey;
-    const several = survey.identities.length > 1;
-    const rows = <R>(of: (report: ServerReport) => readonly R[]) =>
-      reports.flatMap((report) => of(report).map((row) => ({ server: several ? report.survey.server : undefined, ...row })));
-    // Only a cluster can tell a guest whose backups have stopped from one that is gone.
-    const hasStopped = reports.some(({ groups }) => groups.some(({ state }) => state === 'stale' || state === 'dormant'));
-    const claims = hasStopped ? await readClaims(context, survey.identities) : withGaps<ClaimsOn>(() => []);
-    const judgement = await judgeReports(read, chosen[0].session.health, now, claims.data);
-    const found = problemsIn(judgement.findings);
-    const failures = judgement.failed.map(({ error }) => gapFrom(error, {}));
-    const said = mergeGaps(...Object.values(read.gaps));
-    const isShortOfSpace = judgement.findings.some(({ check }) => check.id === 'PBS-D03' || check.id === 'PBS-D04');
+    const serverData = withLosses(await readReports(backupServersOf(context), selection));
+    requireSelected(serverData.survey, selection);
+    const claims = await readClaimsIfNeeded(context, serverData);
+    const judgement = await judgeReports(serverData, servers[0].session.health, serverData.survey.now, claims.data);
+
+    const problems = problemsIn(judgement.findings);
+    const failedChecks = judgement.failed.map(({ error }) => gapFrom(error, {}));
+    const readGaps = mergeGaps(...Object.values(serverData.gaps));
     return {
-      output: selection.datastore === undefined ? undefined : detailedOutput,
-      ...briefingLines(read, found, judgement.accepted.length),
-      sections: {
-        findings: findingRows(found, several, BY_ID),
-        datastores: rows((report) => datastoreRows(report, now)),
-        namespaces: selection.datastore === undefined ? undefined : rows(namespaceRows),
-        jobs: rows(jobRows),
-        hosts: rows(hostRows),
-      },
-      inText: { findings: findingRows(found, several, IN_WORDS) },
-      gaps: mergeGaps(said, claims, ...failures, NEVER_READ),
-      gapsInHeadline: said,
-      essentialGaps: { ...NO_GAPS, why: said.why },
+      ...briefingLines(serverData, problems, judgement.accepted.length),
+      ...buildSections(serverData, problems, selection.datastore !== undefined),
+      gaps: mergeGaps(readGaps, claims, ...failedChecks, NEVER_READ),
+      gapsInHeadline: readGaps,
+      essentialGaps: { ...NO_GAPS, why: readGaps.why },
       reportsUnreachable: true,
       notes: [
-        ...(await readFailureNotes(chosen)),
-        ...noRightsNotes(survey),
-        ...sharedChunkNotes(reports.flatMap(({ groups }) => groups)),
-        ...s3Notes(reports),
-        ...(isShortOfSpace
-          ? ['Pruning frees no space. Garbage collection does, by default for data that has been unused for 24 h 5 min.']
-          : []),
+        ...(await readFailureNotes(servers)),
+        ...noRightsNotes(serverData.survey),
+        ...sharedChunkNotes(serverData.reports.flatMap(({ groups }) => groups)),
+        ...s3Notes(serverData.reports),
+        ...spaceNotes(judgement.findings),
       ],
-      next: [
-        ...groupBy(
-          groupsOf(found).flatMap(({ members }) => members.flatMap(({ finding }) => finding.next ?? [])),
-          String,
-        ).values(),
-      ]
-        .slice(0, 2)
-        .map(([step]) => step),
+      next: nextSteps(problems),
     };
   },
 });
+
+/** Asks the clusters about their guests if any backups have stopped. Only a cluster can tell whether such a guest is gone. */
+async function readClaimsIfNeeded(context: CallContext, { survey, reports }: Reports): Promise<Reading<ClaimsOn>> {
+  const hasStopped = reports.some(({ groups }) => groups.some(({ state }) => state === 'stale' || state === 'dormant'));
+  return hasStopped ? readClaims(context, survey.identities) : withGaps<ClaimsOn>(() => []);
+}
+
+function buildSections({ survey, reports }: Reports, problems: readonly Problem[], isOneDatastore: boolean) {
+  const hasSeveralServers = survey.identities.length > 1;
+  const rowsOfAllServers = <R>(toRows: (report: ServerReport) => readonly R[]) =>
+    reports.flatMap((report) =>
+      toRows(report).map((row) => ({ server: hasSeveralServers ? report.survey.server : undefined, ...row })),
+    );
+  return {
+    output: isOneDatastore ? detailedOutput : undefined,
+    sections: {
+      findings: findingRows(problems, hasSeveralServers, BY_ID),
+      datastores: rowsOfAllServers((report) => datastoreRows(report, survey.now)),
+      namespaces: isOneDatastore ? rowsOfAllServers(namespaceRows) : undefined,
+      jobs: rowsOfAllServers(jobRows),
+      hosts: rowsOfAllServers(hostRows),
+    },
+    inText: { findings: findingRows(problems, hasSeveralServers, IN_WORDS) },
+  };
+}
+
+/** Returns the first distinct steps that the findings suggest. */
+function nextSteps(problems: readonly Problem[]): readonly Words[] {
+  const steps = groupsOf(problems).flatMap(({ members }) => members.flatMap(({ finding }) => finding.next ?? []));
+  const byText = groupBy(steps, String);
+  return [...byText.values()].slice(0, MAX_NEXT_STEPS).map(([step]) => step);
+}
+
+/** Explains how space is freed, if a datastore is filling up (PBS-D03) or has no garbage collection (PBS-D04). */
+function spaceNotes(findings: readonly RankedFinding[]): readonly string[] {
+  const isShortOfSpace = findings.some(({ check }) => check.id === 'PBS-D03' || check.id === 'PBS-D04');
+  if (!isShortOfSpace) return [];
+  return ['Pruning frees no space. Garbage collection does, by default for data that has been unused for 24 h 5 min.'];
+}
 
 function s3Notes(reports: readonly ServerReport[]): readonly string[] {
   const names = reports.flatMap(({ datastores }) => datastores.filter(({ isS3 }) => isS3).map(({ datastore: name }) => name));

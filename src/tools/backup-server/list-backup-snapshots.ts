@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { prose, type SortKey } from '../../answer/spec.ts';
 import { type CallContext, withTimeout } from '../../api/call.ts';
+import type { Gaps } from '../../api/reading.ts';
 import { mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { countMarks } from '../../health/backup-server/backups.ts';
 import { secondCopyOf } from '../../models/backup-server/copies.ts';
@@ -16,6 +17,8 @@ import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts
 import { guestsMeant } from '../../pve/inventory/resolve.ts';
 import { defineToolFor, type Tool } from '../../toolkit/define-tool.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
+import type { PageRequest } from '../common/define-tool.ts';
+import type { FoundBackups } from './find-backups.ts';
 import { findBackups, isOneGuest, STATES, type Wanted } from './find-backups.ts';
 import { withoutInText } from './narrow-table.ts';
 import { readSnapshotDetails } from './read-snapshot-details.ts';
@@ -67,54 +70,70 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
   },
   paged: true,
   output: tablesFor({}, false),
-  async run(args, context, { after, fields }) {
-    const chosen = chosenServers(context, args.server);
+  async run(args, context, page) {
+    const servers = chosenServers(context, args.server);
     const selection = selectionOf(args);
     const survey = await readSurvey(backupServersOf(context), selection);
-    await requireAnswer(chosen, survey.servers.keys(), survey.gaps.servers);
+    await requireAnswer(servers, survey.servers.keys(), survey.gaps.servers);
     requireSelected(survey, selection);
+
     const [claims, namesakes] = await Promise.all([readClaims(context, survey.identities), readNamesakes(context, args)]);
-    const { data: found, ...snapshotGaps } = await findBackups(survey, args, after, claims.data, namesakes);
-    const { verdicts, matches, unfinished } = found;
-    const details = await readSnapshotDetails(
-      survey,
-      matches === undefined ? [] : verdicts,
-      isOneGuest(args) || args.state === 'any',
-    );
-    const around = { ...details.data, survey, snapshots: found.snapshots, claimsOn: claims.data };
-    const groups = verdicts.map((verdict) => ({ ...groupRow(verdict, around), key: groupSortKey(verdict.group) }));
-    const snapshots = matches?.map(({ verdict, snapshot }) => ({
-      ...snapshotRow(verdict, snapshot, around),
-      key: [...groupSortKey(verdict.group), -snapshot.time],
-    }));
-    const paged = <R extends { readonly key: SortKey }>(rows: readonly R[]) => ({ rows, key: (row: R) => row.key, unfinished });
-    const hasOwnNotes = matches?.some(({ verdict, snapshot: { comment = verdict.name } }) => comment !== verdict.name) === true;
-    const isSummedUp = after === undefined && fields === undefined && groups.length > 0 && groups.length <= MAX_GROUP_SUMMARIES;
-    const losses = await Promise.all([...survey.servers.values()].map(readLossGaps));
-    const backupGaps = mergeGaps(survey.gaps.servers, survey.gaps.datastores, survey.gaps.groups, snapshotGaps, ...losses);
+    const backups = await findBackups(survey, args, page.after, claims.data, namesakes);
+    const { verdicts, matches, snapshots } = backups.data;
+    const wantsDurations = isOneGuest(args) || args.state === 'any';
+    const details = await readSnapshotDetails(survey, matches === undefined ? [] : verdicts, wantsDurations);
+    const backupGaps = await readBackupGaps(survey, backups);
+    const excerpt = await readFailureExcerpt(survey, isOneGuest(args) && page.after === undefined ? verdicts : []);
+
+    const rowContext = { ...details.data, survey, snapshots, claimsOn: claims.data };
     const unanswered = unansweredClauses(backupGaps, survey.identities.length > 1);
-    const excerpt = await readFailureExcerpt(survey, isOneGuest(args) && after === undefined ? verdicts : []);
-    const { verdict, subline } = snapshotLines(found, args, backupGaps, survey.now);
+    const { verdict, subline } = snapshotLines(backups.data, args, backupGaps, survey.now);
     return {
-      output: tablesFor(args, hasOwnNotes),
+      output: tablesFor(args, hasSnapshotNotes(backups.data)),
       headline: noRightsHeadline(survey, selection) ?? ledBy(unanswered, verdict),
       subline,
-      sections:
-        snapshots === undefined
-          ? { groups: paged(groups), log_excerpt: excerpt.data }
-          : { groups: isSummedUp ? groups : undefined, snapshots: paged(snapshots), log_excerpt: excerpt.data },
+      sections: { ...buildTables(backups.data, rowContext, page), log_excerpt: excerpt.data },
       gaps: mergeGaps(backupGaps, survey.gaps.jobs, details, claims, excerpt),
       gapsInHeadline: { ...backupGaps, why: undefined },
-      notes: [...noRightsNotes(survey), ...explainValues(verdicts, around)],
+      notes: [...noRightsNotes(survey), ...explainValues(verdicts, rowContext)],
     };
   },
 });
+
+/** Collects every reason why backups may be missing from the list, including datastores that have lost theirs. */
+async function readBackupGaps(survey: Survey, snapshotGaps: Gaps): Promise<Gaps> {
+  const losses = await Promise.all([...survey.servers.values()].map(readLossGaps));
+  return mergeGaps(survey.gaps.servers, survey.gaps.datastores, survey.gaps.groups, snapshotGaps, ...losses);
+}
+
+/** Pages through the groups or, if they were asked for, through the snapshots. */
+function buildTables(
+  { verdicts, matches, unfinished }: FoundBackups,
+  rowContext: RowContext,
+  { after, fields }: Pick<PageRequest, 'after' | 'fields'>,
+) {
+  const groups = verdicts.map((verdict) => ({ ...groupRow(verdict, rowContext), key: groupSortKey(verdict.group) }));
+  const snapshots = matches?.map(({ verdict, snapshot }) => ({
+    ...snapshotRow(verdict, snapshot, rowContext),
+    key: [...groupSortKey(verdict.group), -snapshot.time],
+  }));
+  const paged = <R extends { readonly key: SortKey }>(rows: readonly R[]) => ({ rows, key: (row: R) => row.key, unfinished });
+  if (snapshots === undefined) return { groups: paged(groups) };
+  const showsGroups = after === undefined && fields === undefined && groups.length > 0 && groups.length <= MAX_GROUP_SUMMARIES;
+  return { groups: showsGroups ? groups : undefined, snapshots: paged(snapshots) };
+}
+
+/** Whether any snapshot's notes differ from its group's name. */
+function hasSnapshotNotes({ matches = [] }: FoundBackups): boolean {
+  return matches.some(({ verdict, snapshot: { comment } }) => comment !== undefined && comment !== verdict.name);
+}
 
 /** Finds the clusters' guests with the wanted name. `readClaims` reads the same list, and reports a cluster that fails. */
 async function readNamesakes(context: CallContext, { name }: Wanted): Promise<readonly Guest[]> {
   if (name === undefined) return [];
   const reads = clusterCallsIn(context).map((call) => withTimeout(call, LIMIT_MS.clusterOfBackups).wait(readInventory(call)));
-  const inventories = (await Promise.allSettled(reads)).flatMap((read) => (read.status === 'fulfilled' && read.value) || []);
+  const results = await Promise.allSettled(reads);
+  const inventories = results.filter((result) => result.status === 'fulfilled').flatMap(({ value }) => value ?? []);
   return inventories.flatMap((inventory) => guestsMeant(inventory, { name }));
 }
 

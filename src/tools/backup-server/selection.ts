@@ -22,7 +22,7 @@ export const vmid = z.number().int().min(1).max(999_999_999).optional();
 /** The servers that a call is about. */
 export function chosenServers(context: CallContext, name: string | undefined): readonly [ServerCall, ...ServerCall[]] {
   const allServers = backupServersOf(context);
-  const [first, ...others] = allServers.filter(({ session }) => session.name === (name ?? session.name));
+  const [first, ...others] = allServers.filter(({ session }) => name === undefined || session.name === name);
   if (first !== undefined) return [first, ...others];
   if (name !== undefined && allServers.length > 0)
     throw noSuch(
@@ -36,7 +36,8 @@ export function chosenServers(context: CallContext, name: string | undefined): r
 /** Accepts `datastore=main/office`, as answers write it, and `/` for the root namespace. */
 export function selectionOf(args: Selection): Selection {
   const [store, ...levels] = args.datastore?.split('/') ?? [];
-  const namespace = (args.namespace ?? (levels.length === 0 ? undefined : levels.join('/')))?.replace(/^\/+|\/+$/g, '');
+  const namespaceInPath = levels.length === 0 ? undefined : levels.join('/');
+  const namespace = (args.namespace ?? namespaceInPath)?.replace(/^\/+|\/+$/g, '');
   return { server: args.server, datastore: store, namespace };
 }
 
@@ -83,35 +84,37 @@ async function readFailureOf(call: ServerCall): Promise<ApiError | undefined> {
 /** Throws if the selection names something that isn't there, or that the token can't see. */
 export function requireSelected(survey: Survey, selection: Selection): void {
   const { datastore: store, namespace } = selection;
-  const servers = [...survey.servers.values()].filter(
-    (serverSurvey) => serverSurvey.server === (selection.server ?? serverSurvey.server),
-  );
-  // A server that didn't respond may have it.
-  if (survey.gaps.servers.problems.some(({ where }) => where.server === (selection.server ?? where.server))) return;
+  const isSelected = (name: string | undefined): boolean => selection.server === undefined || name === selection.server;
+  const servers = [...survey.servers.values()].filter(({ server: name }) => isSelected(name));
+  // A server that didn't respond may have what was asked for.
+  if (survey.gaps.servers.problems.some(({ where }) => isSelected(where.server))) return;
   const names = servers.flatMap(({ datastores }) => datastores);
   if (store !== undefined && !names.includes(store))
     throw notFoundError('datastore', store, names, servers, () => [`/datastore/${store}`]);
-  const stores = ({ stores: allServers }: ServerSurvey) =>
-    allServers.filter((serverSurvey) => serverSurvey.datastore === (store ?? serverSurvey.datastore));
-  const listed = servers.flatMap(stores);
-  const known = listed.flatMap(({ namespaces = [] }) => namespaces);
-  // So may a datastore that couldn't be opened, but only one that was asked for by name makes that likely.
-  if (
-    namespace === undefined ||
-    known.includes(namespace) ||
-    (store !== undefined && listed.some(({ namespaces }) => namespaces === undefined))
-  )
-    return;
-  const paths = (serverSurvey: ServerSurvey) =>
-    stores(serverSurvey).length === 0 ? ['/datastore'] : stores(serverSurvey).map((each) => aclPathOf({ ...each, namespace }));
+  if (namespace !== undefined) requireNamespace(servers, store, namespace);
+}
+
+function requireNamespace(servers: readonly ServerSurvey[], store: string | undefined, namespace: string): void {
+  const selectStores = ({ stores }: ServerSurvey) =>
+    stores.filter(({ datastore: name }) => store === undefined || name === store);
+  const selectedStores = servers.flatMap(selectStores);
+  const knownNamespaces = selectedStores.flatMap(({ namespaces = [] }) => namespaces);
+  if (knownNamespaces.includes(namespace)) return;
+  // A datastore that couldn't be opened may have the namespace, which is likely if the caller named that datastore.
+  const hasUnreadStore = selectedStores.some(({ namespaces }) => namespaces === undefined);
+  if (store !== undefined && hasUnreadStore) return;
+  const aclPaths = (serverSurvey: ServerSurvey) =>
+    selectStores(serverSurvey).length === 0
+      ? ['/datastore']
+      : selectStores(serverSurvey).map((place) => aclPathOf({ ...place, namespace }));
   const error = notFoundError(
     'namespace',
     namespace || '/',
-    known.map((name) => name || '/'),
+    knownNamespaces.map((name) => name || '/'),
     servers,
-    paths,
+    aclPaths,
   );
-  if (error.kind === 'forbidden' || listed.every(({ namespaces }) => namespaces !== undefined)) throw error;
+  if (error.kind === 'forbidden' || !hasUnreadStore) throw error;
 }
 
 function notFoundError(
@@ -137,7 +140,7 @@ function notFoundError(
 
 /** The headline of a list, if no chosen server lets its token see anything. */
 export function noRightsHeadline(survey: Survey, { server: name }: Selection): string | undefined {
-  const chosen = [...survey.servers.values()].filter((serverSurvey) => serverSurvey.server === (name ?? serverSurvey.server));
+  const chosen = [...survey.servers.values()].filter((serverSurvey) => name === undefined || serverSurvey.server === name);
   if (chosen.some(({ rights }) => rights.granted.size > 0)) return undefined;
   return `The token has no privileges on backup server ${inSentence(chosen.map((serverSurvey) => serverSurvey.server))}, so no backup can be listed.`;
 }

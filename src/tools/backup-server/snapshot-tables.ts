@@ -14,6 +14,7 @@ import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { isUnfinished, isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { outcomeOf } from '../../pbs/tasks/read-tasks.ts';
 import { reasonText } from '../../pbs/tasks/reasons.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { SnapshotDetails } from './read-snapshot-details.ts';
 
@@ -92,7 +93,9 @@ export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<type
   const pruneJobs = context.survey.servers.get(group.server)?.pruneJobs ?? [];
   const claims = context.claimsOn(verdict.copies.origin?.group ?? group);
   const hasBackup = snapshots?.some(({ finished }) => finished) ?? group.count > 0;
-  const [copy, copies] = [secondCopyOf(verdict.copies, context.survey), describeCopies(verdict, context.survey.now)];
+  const secondCopy = secondCopyOf(verdict.copies, context.survey);
+  const copies = describeCopies(verdict, context.survey.now);
+  const showsCopies = hasBackup || secondCopy === 'yes';
   return {
     ...identityCells(verdict, context),
     guest: claims.length === 0 ? undefined : claims.map(claimText),
@@ -103,8 +106,8 @@ export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<type
     restorable_days: oldest && Math.floor((context.survey.now - oldest) / DAY),
     size: usable?.size,
     encryption: usable?.encryption,
-    second_copy: hasBackup || copy === 'yes' ? copy : undefined,
-    copies: copies.length > 0 && (hasBackup || copy === 'yes') ? copies : undefined,
+    second_copy: showsCopies ? secondCopy : undefined,
+    copies: showsCopies ? nonEmpty(copies) : undefined,
     remark: remarksOn(verdict, context.survey.now).join('; ') || undefined,
     last_verified: lastVerified(verdict)?.time,
     oldest,
@@ -160,24 +163,21 @@ function remarksOn(verdict: GroupVerdict, now: number): readonly string[] {
   const failedElsewhere = snapshots?.filter((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere') ?? [];
   const protectedSnapshots = snapshots?.filter((snapshot) => snapshot.protected) ?? [];
   const newestVerified = lastVerified(verdict);
+  const sharesBadChunks = usable !== undefined && verdict.doubtful.has(usable) && !damaged.includes(usable);
+  const isScheduleUnknown = verdict.state === 'ok' && verdict.interval === undefined;
+  const mayBeOverdue = isScheduleUnknown && usable !== undefined && now - usable.time > 2 * DAY;
   return [
     failed.length > 0 && `failed verification: ${listDates(failed)}`,
     failedElsewhere.length > 0 && `only its original failed verification, so verify this copy: ${listDates(failedElsewhere)}`,
     withMissingChunk.length > 0 && `may need a chunk that garbage collection misses: ${listDates(withMissingChunk)}`,
     withDamagedManifest.length > 0 && `damaged manifest: ${listDates(withDamagedManifest)}`,
     newestWritten?.hasDamagedManifest === true && 'backups are refused until that snapshot is removed',
-    usable !== undefined &&
-      verdict.doubtful.has(usable) &&
-      !damaged.includes(usable) &&
-      'the others share its chunks, so they are in doubt',
+    sharesBadChunks && 'the others share its chunks, so they are in doubt',
     unfinished.length > 0 && `unfinished: ${listDates(unfinished)}`,
     writing !== undefined && (writing.maybe ? 'its newest is unfinished or still running' : 'a backup is running'),
     longTask !== undefined && `may be stuck: its task has been running for ${formatDuration(now - longTask.start)}`,
     failedTask !== undefined && unfinished.length === 0 && `last backup failed: ${reasonText(failedTask.status)}`,
-    verdict.state === 'ok' &&
-      verdict.interval === undefined &&
-      now - (usable?.time ?? now) > 2 * DAY &&
-      'too few backups to tell if one is overdue',
+    mayBeOverdue && 'too few backups to tell if one is overdue',
     hasOtherOwner && "another owner than the namespace's current backups",
     newestVerified !== undefined && newestVerified !== usable && `newest verified: ${listDates([newestVerified])}`,
     protectedSnapshots.length > 0 && `protected: ${listDates(protectedSnapshots)}`,
@@ -223,8 +223,9 @@ function placesWithSnapshot(
     const where = endText(place, group.server);
     const otherSnapshots = otherGroup && context.snapshots.get(otherGroup);
     if (otherSnapshots === undefined) return otherGroup !== undefined || state === 'unseen' ? [`${where} (unseen)`] : [];
-    const same = otherSnapshots.find((one) => one.time === snapshotTime && one.finished);
-    return same === undefined ? [] : [isUsable(same) ? where : `${where} (failed)`];
+    const copy = otherSnapshots.find((snapshot) => snapshot.time === snapshotTime && snapshot.finished);
+    if (copy === undefined) return [];
+    return [isUsable(copy) ? where : `${where} (failed)`];
   });
   return [...places, ...tapes.flatMap(({ pool, last }) => ((last?.start ?? 0) > snapshotTime ? [`tape ${pool} (unseen)`] : []))];
 }

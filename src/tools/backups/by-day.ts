@@ -37,7 +37,7 @@ const TODAY_LETTERS: Readonly<Record<Restorable, string>> = { fresh: 'f', old: '
  */
 export function daysOf(coverage: GuestCoverage, today: Restorable, history: BackupHistory, now: number): string {
   const countedRuns = coverage.isByLogs ? coverage.runs.filter((run) => isToKnownStorage(run, coverage)) : coverage.runs;
-  const loggedTimes = countedRuns.flatMap(({ time, ok, fate = 'kept' }) => (ok && fate === 'kept' ? [time] : []));
+  const loggedTimes = countedRuns.filter(({ ok, fate }) => ok && (fate === undefined || fate === 'kept')).map(({ time }) => time);
   const unconfirmed = coverage.good.filter(({ mayBeUnfinished }) => mayBeUnfinished);
   const backupTimes = [
     ...coverage.good.flatMap(({ time, mayBeUnfinished }) => (mayBeUnfinished ? [] : (time ?? []))),
@@ -71,7 +71,7 @@ function knownSince(history: BackupHistory, node: string): number {
 
 /** Without a list, a run to a directory or to a storage that is gone must not pass for a backup. */
 function isToKnownStorage({ isOutside, storage }: GuestRun, { good }: GuestCoverage): boolean {
-  return isOutside !== true && good.some((copy) => copy.storage === (storage ?? copy.storage));
+  return isOutside !== true && good.some((copy) => storage === undefined || copy.storage === storage);
 }
 
 /** Returns one letter per day for the verification of that day's backups. A failure outweighs the other results. */
@@ -92,9 +92,8 @@ export function daysCopiesOf({ safety }: GuestCoverage, now: number): string | u
   if (safety === undefined) return undefined;
   return eachDay(now, (dayStart) => {
     const siteCount = new Set(madeOn(dayStart, safety.everywhere).map(siteOf)).size;
-    return siteCount < 2 && (safety.mayHaveMore || mayHaveUnreadSnapshot(dayStart, safety.everywhere))
-      ? '?'
-      : String(Math.min(9, siteCount));
+    const isSecondCopyUnknown = siteCount < 2 && (safety.mayHaveMore || mayHaveUnreadSnapshot(dayStart, safety.everywhere));
+    return isSecondCopyUnknown ? '?' : String(Math.min(9, siteCount));
   });
 }
 
@@ -109,7 +108,7 @@ function madeOn(dayStart: number, copies: readonly BackupCopy[]): readonly Backu
 
 /** Whether a group whose snapshots weren't read may have one of this day. */
 function mayHaveUnreadSnapshot(dayStart: number, copies: readonly BackupCopy[]): boolean {
-  return copies.some(({ source, time = dayStart }) => source === 'group' && time >= dayStart);
+  return copies.some(({ source, time }) => source === 'group' && (time === undefined || time >= dayStart));
 }
 
 /** Briefly explains why a guest has no fresh backup, or what its backup excludes. */
@@ -119,15 +118,20 @@ export function reasonOf(coverage: GuestCoverage, today: Restorable): string | u
     return [...coverage.flaws, ...doubtsOn(coverage.judged)][0] ?? loggedErrorsText(coverage) ?? lossText(coverage.leftOut);
   if (coverage.errors.some(isHarmful) && today === 'fresh') return loggedErrorsText(coverage);
   if (today === 'fresh' && coverage.isRecent) return coverage.safety && [...coverage.flaws, ...safetyIssues(coverage.safety)][0];
+  return whyNotFresh(coverage);
+}
+
+function whyNotFresh(coverage: GuestCoverage): string | undefined {
   const { last, count, mayBeMore } = failureStreak(coverage);
   if (last !== undefined) {
-    const backupTimes = count === 1 ? 'failed' : `failed ${mayBeMore ? 'at least ' : ''}${count} times`;
-    return last.why === undefined ? backupTimes : `${backupTimes}: ${last.why}`;
+    const times = count === 1 ? 'failed' : `failed ${mayBeMore ? 'at least ' : ''}${count} times`;
+    return last.why === undefined ? times : `${times}: ${last.why}`;
   }
   if (coverage.targets?.length === 0) return 'not in any job';
   if (coverage.guest.lock !== undefined) return `locked (${coverage.guest.lock})`;
   // A damaged backup says more about why there is no fresh one than what all backups lack.
-  const [issue] = coverage.copies[0] === coverage.good[0] ? issuesOf(coverage) : coverage.flaws;
+  const isNewestDamaged = coverage.copies[0] !== coverage.good[0];
+  const [issue] = isNewestDamaged ? coverage.flaws : issuesOf(coverage);
   if (issue !== undefined) return issue;
   const job = coverage.targets?.map((target) => backupJobTitle(target.job)).join(', ');
   if (job === undefined) return undefined;

@@ -1,7 +1,9 @@
 import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, prose, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
+import type { Gaps } from '../../api/reading.ts';
 import { mergeGaps, NO_GAPS, NOT_ASKED, truncationGaps, visiblePrefix } from '../../api/reading.ts';
 import { type GuestCoverage, restsOnLogs } from '../../models/backups/coverage.ts';
 import { betterCopyText } from '../../models/backups/coverage-issues.ts';
@@ -13,12 +15,15 @@ import type { Call } from '../../pve/api/call.ts';
 import { readRunExcerpt } from '../../pve/backups/read-backup-log.ts';
 import { withTemplatesKnown } from '../../pve/guests/config-scan.ts';
 import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { type Guest, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { secondsIn } from '../../util/time/typed-times.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
+import type { ArgsOf, PageRequest } from '../common/define-tool.ts';
 import { defineTool } from '../common/define-tool.ts';
+import type { FirstLines } from '../common/first-lines.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { node, vmid } from '../common/params.ts';
 import { coverageNews, guestLines } from './coverage-headline.ts';
@@ -29,6 +34,36 @@ import { type CoveragePage, readCoveragePage } from './read-coverage-page.ts';
 import { answerIfRemoved } from './removed-guest.ts';
 import { NO_SECOND_COPY_NOTE } from './safety-answer.ts';
 
+/** The columns that need the logs of the last days' backups. */
+const BY_DAY_FIELDS = ['days', 'days_verified', 'days_copies', 'reason'];
+
+const params = {
+  state: z.enum(COVERAGE_STATES).optional(),
+  node: node.optional(),
+  pool: z.string().min(1).max(200).optional(),
+  vmid: vmid.optional(),
+  max_age: z.string().min(2).max(12).describe('Maximum backup age, such as 36h; default: from the job schedule').optional(),
+};
+
+const output = {
+  guests: table(guestColumns),
+  orphans: table(
+    {
+      vmid: int(),
+      type: text(),
+      storage: text(),
+      backups: int(),
+      newest: time(),
+      size: bytes(),
+      protected: int(),
+      guest: text(),
+      other_owner: text("its owner on the backup server, if that isn't this cluster"),
+    },
+    'backups without a guest',
+  ),
+  log_excerpt: prose("with vmid=, of the guest's last backup if that failed"),
+};
+
 export const checkBackupCoverage = defineTool({
   name: 'check_backup_coverage',
   title: 'Backup coverage',
@@ -36,102 +71,141 @@ export const checkBackupCoverage = defineTool({
   description:
     'Is everything backed up? Shows which VMs are not backed up, or have only an old or incomplete backup, and why: no backup job, last backup failed or too old, disks left out. Worst first. Also finds backups of deleted guests.',
   searchHint: 'backups backed up last recent missing not without restore unprotected failed old pbs vzdump vm vms guests job',
-  params: {
-    state: z.enum(COVERAGE_STATES).optional(),
-    node: node.optional(),
-    pool: z.string().min(1).max(200).optional(),
-    vmid: vmid.optional(),
-    max_age: z.string().min(2).max(12).describe('Maximum backup age, such as 36h; default: from the job schedule').optional(),
-  },
+  params,
   paged: true,
-  output: {
-    guests: table(guestColumns),
-    orphans: table(
-      {
-        vmid: int(),
-        type: text(),
-        storage: text(),
-        backups: int(),
-        newest: time(),
-        size: bytes(),
-        protected: int(),
-        guest: text(),
-        other_owner: text("its owner on the backup server, if that isn't this cluster"),
-      },
-      'backups without a guest',
-    ),
-    log_excerpt: prose("with vmid=, of the guest's last backup if that failed"),
-  },
+  output,
   ifGuestElsewhere: 'follow the guest',
   async run(args, call, page) {
     const maxAge = args.max_age === undefined ? undefined : parseMaxAge(args.max_age);
     const inventory = await readInventory(call);
     if (args.node !== undefined) requireNode(inventory, args.node);
     if (args.pool !== undefined) await requirePool(call, args.pool, inventory);
-    const ofRemoved = args.vmid === undefined ? undefined : await answerIfRemoved(call, inventory, args.vmid);
-    if (ofRemoved !== undefined) return ofRemoved;
-    const matching = inventory.guests.filter((g) => matchesFilters(g, args));
+    const removedGuestAnswer = args.vmid === undefined ? undefined : await answerIfRemoved(call, inventory, args.vmid);
+    if (removedGuestAnswer !== undefined) return removedGuestAnswer;
+
+    const matching = inventory.guests.filter((guest) => matchesFilters(guest, args));
     if (args.vmid !== undefined && matching.length === 0) return outsidePoolAnswer(args);
-    const { data: chosen, ...unreported } = await withTemplatesKnown(call, inventory, matching);
-    const judged = chosen.filter((g) => !g.template);
-    if (args.state === 'no-job') return guestsWithoutJob(call, judged, unreported, args);
-    const asks = (field: string): boolean => page.fields?.includes(field) === true;
-    const byDay = ['days', 'days_verified', 'days_copies', 'reason'].some(asks);
-    const asked = args.state === 'template' || args.vmid !== undefined ? chosen : judged;
-    const [{ data, ...gaps }, guests] = await Promise.all([
-      readCoveragePage(call, inventory, { guests: asked, maxAge, byDay }, page),
-      guestCoverage(call),
-    ]);
-    const { covered, scan, part, keys } = data;
-    // A guest's row waits for the page that reads its snapshots.
-    const inPart = part && new Set(part.guests);
-    const shown = covered.filter((c) => (args.state ?? c.state) === c.state && inPart?.has(c.guest) !== false);
-    const filtered = args.state !== undefined || args.node !== undefined || args.pool !== undefined || args.vmid !== undefined;
-    const orphans =
-      filtered || scan.continued ? [] : await labelled(call, orphansOf(data.found, inventory.guests, data.creationTimes), guests);
-    const unread = `verification was read for ${part?.guests.length} of ${covered.length} guests; of the others, only the age of the newest backup is known`;
-    const noun = `${visiblePrefix(guests)}guest`;
-    const isOnePage = scan.unfinished === undefined && !scan.continued;
-    const one = args.vmid === undefined ? undefined : covered[0];
-    const [verdict, ...news] = coverageNews(covered, noun, args.state);
-    const templates = chosen.length - asked.length;
-    const ofAll = firstLines(
-      [isOnePage ? verdict : `On this page: ${verdict}`, ...news],
-      !isOnePage && totalsText(counted(judged.length, noun), data.withoutJob),
-      maxAge !== undefined && `Fresh means at most ${formatDuration(maxAge)} old`,
-      orphansText(orphans),
-      templates > 0 && `${counted(templates, 'template is', 'templates are')} not counted`,
-    );
-    const excerpt = one?.lastRun?.ok === false ? await readRunExcerpt(call, one.guest.vmid, one.lastRun.task) : one && NOT_ASKED;
-    const rowOf = (c: GuestCoverage) => {
-      const row = guestRow(c, data.definitions, page.asked, byDay ? data.history : undefined);
-      // The headline about one guest names its best copy.
-      const better = one ? undefined : betterCopyText(c, page.asked);
-      return better === undefined ? row : { ...row, issues: [...(row.issues ?? []), better] };
-    };
-    return {
-      ...(one ? guestLines(one, page.asked) : ofAll),
-      sections: {
-        guests: {
-          rows: shown.map(rowOf),
-          key: (row) => keys.get(row.vmid ?? 0) ?? [],
-          unfinished: scan.unfinished ?? part?.unfinished,
-        },
-        orphans: orphans.length === 0 ? undefined : orphans.map(orphanRow),
-        log_excerpt: excerpt?.data,
-      },
-      gaps: mergeGaps(
-        gaps,
-        unreported,
-        excerpt ?? guests,
-        offlineGaps(inventory, new Set(chosen.map((g) => g.node))),
-        truncationGaps(part !== undefined, unread, 'verification of the guests on later pages'),
-      ),
-      notes: notesOf(data, orphans),
-      next: await stepsToFailure(call, shown),
-    };
+    const selection = await selectGuests(call, inventory, matching, args);
+    if (args.state === 'no-job') return guestsWithoutJob(call, selection.nonTemplates, selection.gaps, args);
+
+    const report = await readReport(call, selection, maxAge, page);
+    return buildAnswer(call, selection, report, page.asked);
   },
 });
+
+interface Selection {
+  readonly args: ArgsOf<typeof params>;
+  readonly inventory: Inventory;
+  /** The guests that match `node`, `pool` and `vmid`. */
+  readonly matching: readonly Guest[];
+  readonly nonTemplates: readonly Guest[];
+  /** Includes templates only if the caller asked for them, by state or by VMID. */
+  readonly guestsToCheck: readonly Guest[];
+  readonly gaps: Gaps;
+}
+
+async function selectGuests(
+  call: Call,
+  inventory: Inventory,
+  guests: readonly Guest[],
+  args: Selection['args'],
+): Promise<Selection> {
+  const { data: matching, ...gaps } = await withTemplatesKnown(call, inventory, guests);
+  const nonTemplates = matching.filter(({ template }) => !template);
+  const guestsToCheck = args.state === 'template' || args.vmid !== undefined ? matching : nonTemplates;
+  return { args, inventory, matching, nonTemplates, guestsToCheck, gaps };
+}
+
+interface CoverageReport extends CoveragePage {
+  readonly maxAge: number | undefined;
+  readonly byDay: boolean;
+  /** The backups without a guest. Empty if the caller gave a filter. */
+  readonly orphans: readonly LabelledOrphan[];
+  /** Says whether guests may be hidden from the token. */
+  readonly guestGaps: Gaps;
+  readonly gaps: Gaps;
+}
+
+async function readReport(
+  call: Call,
+  { args, inventory, guestsToCheck }: Selection,
+  maxAge: number | undefined,
+  page: PageRequest,
+): Promise<CoverageReport> {
+  const byDay = BY_DAY_FIELDS.some((field) => page.fields?.includes(field));
+  const [{ data, ...gaps }, guestGaps] = await Promise.all([
+    readCoveragePage(call, inventory, { guests: guestsToCheck, maxAge, byDay }, page),
+    guestCoverage(call),
+  ]);
+  const isFiltered = args.state !== undefined || args.node !== undefined || args.pool !== undefined || args.vmid !== undefined;
+  const orphans =
+    isFiltered || data.scan.continued
+      ? []
+      : await labelled(call, orphansOf(data.found, inventory.guests, data.creationTimes), guestGaps);
+  return { ...data, maxAge, byDay, orphans, guestGaps, gaps };
+}
+
+async function buildAnswer(
+  call: Call,
+  selection: Selection,
+  report: CoverageReport,
+  now: number,
+): Promise<Answer<typeof output>> {
+  const { args, inventory, matching } = selection;
+  const { covered, scan, part, keys, orphans } = report;
+  // A guest's row waits for the page that reads its snapshots.
+  const pageGuests = part && new Set(part.guests);
+  const shown = covered
+    .filter(({ state }) => args.state === undefined || state === args.state)
+    .filter(({ guest }) => pageGuests === undefined || pageGuests.has(guest));
+  const singleGuest = args.vmid === undefined ? undefined : covered[0];
+  const excerpt =
+    singleGuest?.lastRun?.ok === false ? await readRunExcerpt(call, singleGuest.guest.vmid, singleGuest.lastRun.task) : NOT_ASKED;
+  const toRow = (coverage: GuestCoverage) => {
+    const row = guestRow(coverage, report.definitions, now, report.byDay ? report.history : undefined);
+    // The headline about one guest names its best copy.
+    const betterCopy = singleGuest ? undefined : betterCopyText(coverage, now);
+    return betterCopy === undefined ? row : { ...row, issues: [...(row.issues ?? []), betterCopy] };
+  };
+  const partialReason = `verification was read for ${part?.guests.length} of ${covered.length} guests; of the others, only the age of the newest backup is known`;
+  return {
+    ...(singleGuest ? guestLines(singleGuest, now) : summaryLines(selection, report)),
+    sections: {
+      guests: {
+        rows: shown.map(toRow),
+        key: (row) => keys.get(row.vmid ?? 0) ?? [],
+        unfinished: scan.unfinished ?? part?.unfinished,
+      },
+      orphans: orphans.length === 0 ? undefined : orphans.map(orphanRow),
+      log_excerpt: excerpt.data,
+    },
+    gaps: mergeGaps(
+      report.gaps,
+      selection.gaps,
+      excerpt,
+      singleGuest ? NO_GAPS : report.guestGaps,
+      offlineGaps(inventory, new Set(matching.map((guest) => guest.node))),
+      truncationGaps(part !== undefined, partialReason, 'verification of the guests on later pages'),
+    ),
+    notes: notesOf(report, orphans),
+    next: await stepsToFailure(call, shown),
+  };
+}
+
+function summaryLines({ args, matching, nonTemplates, guestsToCheck }: Selection, report: CoverageReport): FirstLines {
+  const { covered, scan, maxAge, orphans, guestGaps } = report;
+  const noun = `${visiblePrefix(guestGaps)}guest`;
+  const isOnePage = scan.unfinished === undefined && !scan.continued;
+  const [verdict, ...problems] = coverageNews(covered, noun, args.state);
+  const templates = matching.length - guestsToCheck.length;
+  return firstLines(
+    [isOnePage ? verdict : `On this page: ${verdict}`, ...problems],
+    !isOnePage && totalsText(counted(nonTemplates.length, noun), report.withoutJob),
+    maxAge !== undefined && `Fresh means at most ${formatDuration(maxAge)} old`,
+    orphansText(orphans),
+    templates > 0 && `${counted(templates, 'template is', 'templates are')} not counted`,
+  );
+}
 
 function outsidePoolAnswer({ vmid, pool }: Filters) {
   return {

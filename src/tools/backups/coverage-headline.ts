@@ -63,7 +63,8 @@ function isMissingWhereRead({ state, restorable }: GuestCoverage): boolean {
 /** Worst first. */
 function concernsOf(coverage: GuestCoverage): readonly string[] {
   const error = coverage.errors.find(isHarmful);
-  const [flaw] = coverage.copies[0] === coverage.good[0] ? [] : coverage.flaws;
+  const isNewestDamaged = coverage.copies[0] !== coverage.good[0];
+  const flaw = isNewestDamaged ? coverage.flaws[0] : undefined;
   const concerns = [
     (coverage.isRecent || coverage.restorable === 'fresh') && lossText(coverage.leftOut),
     failedNewest(coverage.copies) === undefined ? flaw : 'the newest backup failed verification',

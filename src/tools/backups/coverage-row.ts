@@ -58,7 +58,7 @@ export function guestRow(
   history: BackupHistory | undefined,
 ): RowOf<typeof guestColumns> {
   const { guest, copies, best, restorable: today, targets = [] } = coverage;
-  const [lastBackup = coverage.lastLogged] = coverage.good;
+  const lastBackup = coverage.good[0] ?? coverage.lastLogged;
   const isCountUnknown = (copies.length === 0 && !coverage.isAllRead) || copies.some(({ source }) => source === 'log');
   const retentionRules = new Set(targets.flatMap(({ job, storage }) => retentionOf(job, storage, definitions) ?? []));
   return {

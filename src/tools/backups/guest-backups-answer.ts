@@ -78,33 +78,41 @@ function describeTrust({ storages, safety, best }: GuestBackups, now: number): s
 }
 
 function describeNewest(backups: GuestBackups, nowMs: number): string {
+  // These runs logged a backup that the storages don't show.
   const { unseenRuns = [] } = backups;
   const [run] = unseenRuns;
   if (run?.fate === 'deleted' || run?.fate === 'astray') return `no backup is confirmed: ${vanishedText(run, unseenRuns)}`;
   if (run !== undefined && backups.storages.every(({ storage, isByLogs }) => storage !== run.storage || isByLogs))
     return `its last logged backup, made ${formatAge(run.time, nowMs)}, can't be confirmed on ${run.storage ?? 'any storage'}`;
   if (backups.storages.length === 0) return 'its backups are unknown';
+  const place = backups.storages.find(({ newest }) => newest?.time !== undefined);
+  if (place?.newest?.time === undefined) return describeMissingBackup(backups);
+
   const good = backups.flaws.length > 0 ? 'good ' : '';
-  const newest = backups.storages.find((place) => place.newest?.time !== undefined);
-  if (newest?.newest?.time !== undefined) {
-    // The storages that were not read may hold a newer backup.
-    const left = backups.notAsked.length + backups.unread;
-    const age = formatDuration(Math.max(0, nowMs / 1000 - newest.newest.time));
-    const unread = left === 0 ? '' : `; ${counted(left, 'storage')} not checked for newer backups`;
-    return `its newest ${newest.isByLogs ? 'logged ' : good}backup is ${age} old, on ${storageText(newest.newest)}${unread}`;
-  }
-  if (backups.storages.some(({ isByLogs }) => isByLogs)) return "its backups can't all be listed, and the logs read show none";
+  // The storages that were not read may hold a newer backup.
+  const uncheckedCount = backups.notAsked.length + backups.unread;
+  const age = formatDuration(Math.max(0, nowMs / 1000 - place.newest.time));
+  const caveat = uncheckedCount === 0 ? '' : `; ${counted(uncheckedCount, 'storage')} not checked for newer backups`;
+  return `its newest ${place.isByLogs ? 'logged ' : good}backup is ${age} old, on ${storageText(place.newest)}${caveat}`;
+}
+
+const MAX_NAMED_STORAGES = 3;
+
+/** Says that no usable backup of known age was found, and how certain that is. */
+function describeMissingBackup({ storages, flaws, unread, hidden }: GuestBackups): string {
+  if (storages.some(({ isByLogs }) => isByLogs)) return "its backups can't all be listed, and the logs read show none";
+  const hasFlawedBackups = flaws.length > 0;
   // The storages that couldn't be read may hold a good backup.
-  if (backups.unread > 0 && (good !== '' || backups.storages.every((place) => place.count === 0))) {
-    const read =
-      backups.storages.length > 3
-        ? `the ${backups.storages.length} storages checked`
-        : inSentence(backups.storages.map(placeLabel), 'or');
-    return `no ${good}backup found on ${read} (${counted(backups.unread, 'other storage')} couldn't be read)`;
+  if (unread > 0 && (hasFlawedBackups || storages.every(({ count }) => count === 0))) {
+    const where =
+      storages.length > MAX_NAMED_STORAGES
+        ? `the ${storages.length} storages checked`
+        : inSentence(storages.map(placeLabel), 'or');
+    return `no ${hasFlawedBackups ? 'good ' : ''}backup found on ${where} (${counted(unread, 'other storage')} couldn't be read)`;
   }
-  if (good !== '') return 'it has no good backup on the storages checked';
-  if (backups.storages.some((place) => place.count > 0)) return 'its backups are of unknown age';
-  return backups.hidden ? 'no backup found on the storages this token can see' : 'it has no backup on the storages checked';
+  if (hasFlawedBackups) return 'it has no good backup on the storages checked';
+  if (storages.some((place) => place.count > 0)) return 'its backups are of unknown age';
+  return hidden ? 'no backup found on the storages this token can see' : 'it has no backup on the storages checked';
 }
 
 function placeLabel({ storage, node }: StorageBackups): string {

@@ -1,5 +1,7 @@
+import type { Answer } from '../../answer/answer.ts';
 import { extra, int, list, record, table, text, time } from '../../answer/spec.ts';
 import { counted, formatTime, inSentence, shareOf, shortList } from '../../answer/units.ts';
+import type { Gaps } from '../../api/reading.ts';
 import { attemptReading, gather, hiddenAs, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { TARGET_FAULTS, targetFaultOf } from '../../health/backups/backup-targets.ts';
 import { failureRecipients, routeOf } from '../../health/notifications/failure-recipients.ts';
@@ -20,9 +22,31 @@ import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { withoutJobText } from './guests-without-job.ts';
+import type { JobResults } from './read-job-results.ts';
 import { describeFailures, describeUnproven, readJobResults } from './read-job-results.ts';
 
 const MAX_NAMED_GUESTS = 30;
+
+const output = {
+  jobs: table({
+    id: text(),
+    name: extra(text('its id if someone chose that, else its comment, or its schedule and target')),
+    state: text(),
+    schedule: text(),
+    next_run: time(),
+    storage: text(),
+    selection: text(),
+    guests: int('visible guests it backs up, including templates'),
+    mode: text(),
+    retention: text(),
+    notified_on_failure: text('who is notified'),
+    comment: text(),
+    options: list('its other settings'),
+    last_run: time(),
+    last_result: text('ok, warning, failed, unknown or no recent run'),
+  }),
+  uncovered: record({ count: int('guests not in any enabled job, not counting templates'), guests: text(), templates: text() }),
+};
 
 export const listBackupJobs = defineTool({
   name: 'list_backup_jobs',
@@ -33,91 +57,110 @@ export const listBackupJobs = defineTool({
   searchHint: 'vzdump schedule scheduled retention kept keep nightly prune cron plan backups job',
   params: {},
   paged: true,
-  output: {
-    jobs: table({
-      id: text(),
-      name: extra(text('its id if someone chose that, else its comment, or its schedule and target')),
-      state: text(),
-      schedule: text(),
-      next_run: time(),
-      storage: text(),
-      selection: text(),
-      guests: int('visible guests it backs up, including templates'),
-      mode: text(),
-      retention: text(),
-      notified_on_failure: text('who is notified'),
-      comment: text(),
-      options: list('its other settings'),
-      last_run: time(),
-      last_result: text('ok, warning, failed, unknown or no recent run'),
-    }),
-    uncovered: record({ count: int('guests not in any enabled job, not counting templates'), guests: text(), templates: text() }),
-  },
+  output,
   async run(_args, call) {
-    const [inventory, coverage] = await Promise.all([readInventory(call), guestCoverage(call)]);
-    const { data, ...gaps } = await gather({
-      jobs: readBackupJobs(call, inventory),
-      coverage,
-      definitions: attemptReading(() => readStorageDefinitions(call)),
-      notifications: hiddenAs('who is notified', readNotifications(call, false)),
-    });
-    const { jobs, notifications, definitions = [] } = data;
-    const [targets, results] = await Promise.all([
-      readTargetOutages(call, inventory, jobs, definitions),
-      readJobResults(call, inventory, jobs),
-    ]);
-    const { byJob, failures } = results.data;
-    const unusable = data.definitions === undefined ? [] : await readMisconfiguredTargets(call, jobs, definitions);
-    const { uncovered, templates, missing } = jobCoverage(jobs, inventory.guests);
-    const undecided = selectionGaps(jobs, inventory.guests);
-    const enabled = jobs.filter((j) => j.enabled);
-    const [nextRun] = enabled.flatMap((job) => job.nextRun ?? []).sort((a, b) => a - b);
-    const total = inventory.guests.filter((guest) => !guest.template).length;
-    return {
-      ...firstLines(
-        [
-          describeFailures(failures),
-          ...unusable,
-          ...targets.data,
-          withoutJobText(uncovered, total, coverage, undecided),
-          ...describeUnproven(jobs, results.data),
-        ],
-        `${counted(jobs.length, 'backup job')}, ${enabled.length} enabled`,
-        nextRun !== undefined && `The next run is at ${formatTime(nextRun, call.now())}`,
-      ),
-      sections: {
-        jobs: {
-          rows: jobs.map((job) => ({
-            ...toRow(job, inventory.guests),
-            retention: retentionOf(job, definitions),
-            notified_on_failure: recipientsOf(job, notifications),
-            ...byJob.get(job.id),
-          })),
-          key: (row) => [row.id ?? ''],
-        },
-        uncovered:
-          uncovered.length === 0
-            ? undefined
-            : {
-                count: uncovered.length,
-                guests: guestList(uncovered),
-                templates: templates.length === 0 ? undefined : guestList(templates),
-              },
-      },
-      gaps: mergeGaps(gaps, undecided, targets, results),
-      incidentalGaps: targets,
-      gapsInHeadline: undecided,
-      notes: [...missing].map(
-        ([job, vmids]) =>
-          `Job ${backupJobTitle(job)} includes ${vmids.length === 1 ? 'VMID' : 'VMIDs'} ${inSentence(vmids)}, but no matching guest is visible.`,
-      ),
-      next: [
-        ...failures.slice(0, 1).map(({ last }) => suggestCall('get_task', `upid=${last.upid} shows the log of a failed run.`)),
-        ...(uncovered.length === 0 ? [] : [suggestCall('check_backup_coverage', "shows the age of each guest's latest backup")]),
-      ],
-    };
+    const settings = await readJobSettings(call);
+    const health = await readJobHealth(call, settings.data);
+    return buildAnswer(settings, health, call.now());
   },
 });
+
+interface JobSettings {
+  readonly inventory: Inventory;
+  /** Says whether guests may be hidden from the token. */
+  readonly guestGaps: Gaps;
+  readonly jobs: readonly BackupJob[];
+  /** Undefined if the storages' definitions couldn't be read. */
+  readonly definitions: readonly StorageDefinition[] | undefined;
+  readonly notifications: Notifications | undefined;
+}
+
+async function readJobSettings(call: Call): Promise<Reading<JobSettings>> {
+  const [inventory, guestGaps] = await Promise.all([readInventory(call), guestCoverage(call)]);
+  const { data, ...gaps } = await gather({
+    jobs: readBackupJobs(call, inventory),
+    guestGaps,
+    definitions: attemptReading(() => readStorageDefinitions(call)),
+    notifications: hiddenAs('who is notified', readNotifications(call, false)),
+  });
+  return { ...gaps, data: { ...data, inventory, guestGaps } };
+}
+
+interface JobHealth {
+  readonly results: Reading<JobResults>;
+  /** Sentences about the jobs whose storage is unreachable or takes no writes. */
+  readonly outages: Reading<readonly string[]>;
+  /** Sentences about the jobs whose storage is gone or takes no backups. */
+  readonly misconfigured: readonly string[];
+}
+
+async function readJobHealth(call: Call, { inventory, jobs, definitions }: JobSettings): Promise<JobHealth> {
+  const [outages, results] = await Promise.all([
+    readTargetOutages(call, inventory, jobs, definitions ?? []),
+    readJobResults(call, inventory, jobs),
+  ]);
+  const misconfigured = definitions === undefined ? [] : await readMisconfiguredTargets(call, jobs, definitions);
+  return { results, outages, misconfigured };
+}
+
+function buildAnswer(
+  settings: Reading<JobSettings>,
+  { results, outages, misconfigured }: JobHealth,
+  nowMs: number,
+): Answer<typeof output> {
+  const { inventory, guestGaps, jobs, notifications, definitions = [] } = settings.data;
+  const { byJob, failures } = results.data;
+  const { uncovered, templates, missing } = jobCoverage(jobs, inventory.guests);
+  const undecided = selectionGaps(jobs, inventory.guests);
+  const enabled = jobs.filter((job) => job.enabled);
+  const [nextRun] = enabled.flatMap((job) => job.nextRun ?? []).sort((a, b) => a - b);
+  const total = inventory.guests.filter((guest) => !guest.template).length;
+  return {
+    ...firstLines(
+      [
+        describeFailures(failures),
+        ...misconfigured,
+        ...outages.data,
+        withoutJobText(uncovered, total, guestGaps, undecided),
+        ...describeUnproven(jobs, results.data),
+      ],
+      `${counted(jobs.length, 'backup job')}, ${enabled.length} enabled`,
+      nextRun !== undefined && `The next run is at ${formatTime(nextRun, nowMs)}`,
+    ),
+    sections: {
+      jobs: {
+        rows: jobs.map((job) => ({
+          ...toRow(job, inventory.guests),
+          retention: retentionOf(job, definitions),
+          notified_on_failure: recipientsOf(job, notifications),
+          ...byJob.get(job.id),
+        })),
+        key: (row) => [row.id ?? ''],
+      },
+      uncovered: uncoveredSection(uncovered, templates),
+    },
+    gaps: mergeGaps(settings, undecided, outages, results),
+    incidentalGaps: outages,
+    gapsInHeadline: undecided,
+    notes: [...missing].map(
+      ([job, vmids]) =>
+        `Job ${backupJobTitle(job)} includes ${vmids.length === 1 ? 'VMID' : 'VMIDs'} ${inSentence(vmids)}, but no matching guest is visible.`,
+    ),
+    next: [
+      ...failures.slice(0, 1).map(({ last }) => suggestCall('get_task', `upid=${last.upid} shows the log of a failed run.`)),
+      ...(uncovered.length === 0 ? [] : [suggestCall('check_backup_coverage', "shows the age of each guest's latest backup")]),
+    ],
+  };
+}
+
+function uncoveredSection(uncovered: readonly Guest[], templates: readonly Guest[]) {
+  if (uncovered.length === 0) return undefined;
+  return {
+    count: uncovered.length,
+    guests: guestList(uncovered),
+    templates: templates.length === 0 ? undefined : guestList(templates),
+  };
+}
 
 function toRow(job: BackupJob, guests: readonly Guest[]) {
   return {

@@ -58,31 +58,25 @@ export interface CoverageQuery {
 export async function readCoveragePage(
   call: Call,
   inventory: Inventory,
-  { guests, maxAge, byDay }: CoverageQuery,
+  query: CoverageQuery,
   page: PageRequest,
 ): Promise<Reading<CoveragePage>> {
+  const { guests, maxAge } = query;
   const options = { now: page.asked, maxAge };
-  const settingsRead = Promise.all([readVisibleJobs(call, inventory), attemptReading(() => readStorageDefinitions(call))]);
-  const [[jobs, definitions], listed, storages, leftOut] = await Promise.all([
-    settingsRead,
-    readClusterBackups(call, inventory),
-    storageCoverage(call),
-    settingsRead.then(([known, defined]) =>
-      readLeftOut(call, inventory, unscanned(guests, page.after), known.data, defined.data ?? []),
-    ),
-    // The latest logs are read now, because slow lists can use up the time. Their gaps come with the later search.
-    readBackupHistory(call, inventory, { guests: unscanned(guests, page.after) }),
-  ]);
+  const settings = await readSettingsAndLists(call, inventory, unscanned(guests, page.after));
+  const { jobs, definitions, listed, storages, leftOut } = settings;
+
+  // Some backup servers can only be asked guest by guest, and that scan decides which guests this page covers.
   const scan = await readServers(call, inventory, guests, listed.data, page.after, page.limit);
-  const wanted = guests.filter(({ vmid }) => scan.looksAt(vmid));
-  const logged = await withLogs(call, inventory, listed.data, scan.server, {
-    guests: wanted,
+  const pageGuests = guests.filter(({ vmid }) => scan.looksAt(vmid));
+  const withLoggedBackups = await withLogs(call, inventory, listed.data, scan.server, {
+    guests: pageGuests,
     maxAge,
-    also: byDay ? [recentRunsSearch(wanted)] : [],
+    also: query.byDay ? [recentRunsSearch(pageGuests)] : [],
   });
-  const { history, historyGaps } = logged.data;
-  const rearranged = await readRearrangedGuests(call, inventory, wanted, history, leftOut.data);
-  const known = {
+  const { history, historyGaps } = withLoggedBackups.data;
+  const rearranged = await readRearrangedGuests(call, inventory, pageGuests, history, leftOut.data);
+  const commonFacts = {
     jobs: jobs.data,
     server: scan.server,
     definitions: definitions.data ?? [],
@@ -90,46 +84,75 @@ export async function readCoveragePage(
     leftOut: new Map([...leftOut.data, ...rearranged.data]),
     nodes: inventory.nodes,
   };
-  const byGroups = { ...known, everywhere: { ...logged.data, listing: undefined }, creationTimes: NO_CREATION_TIMES };
-  const keysByGroups = () => sortKeysByVmid(wanted.map(backupJudge(byGroups, options)), scan);
-  const { data: read, ...unread } = await readPageSnapshots(
+
+  // The guests must have the same order on every page, so a provisional verdict sorts them before any snapshots are read.
+  const provisionalFacts = {
+    ...commonFacts,
+    everywhere: { ...withLoggedBackups.data, listing: undefined },
+    creationTimes: NO_CREATION_TIMES,
+  };
+  const provisionalKeys = () => sortKeysByVmid(pageGuests.map(backupJudge(provisionalFacts, options)), scan);
+  const { data: snapshots, ...snapshotGaps } = await readPageSnapshots(
     call,
-    logged.data,
-    wanted,
+    withLoggedBackups.data,
+    pageGuests,
     page,
-    scan.byNumber ? undefined : keysByGroups,
+    scan.byNumber ? undefined : provisionalKeys,
   );
-  const { everywhere, part } = read;
-  const found = [...everywhere.backups, ...scan.server.backups];
-  const creationTimes = await readCreationTimes(call, inventory, wanted, found, everywhere.listing);
-  const undated = undatedAmong(wanted, creationTimes);
-  const covered = wanted.map(backupJudge({ ...known, everywhere, creationTimes: creationTimes.data, undated }, options));
+  const { everywhere, part } = snapshots;
+
+  const allBackups = [...everywhere.backups, ...scan.server.backups];
+  const creationTimes = await readCreationTimes(call, inventory, pageGuests, allBackups, everywhere.listing);
+  const undated = undatedAmong(pageGuests, creationTimes);
+  const covered = pageGuests.map(
+    backupJudge({ ...commonFacts, everywhere, creationTimes: creationTimes.data, undated }, options),
+  );
   const data = {
-    ...{ covered, part, scan, everywhere, found, history },
+    covered,
+    part,
+    scan,
+    everywhere,
+    found: allBackups,
+    history,
     keys: part?.keys ?? sortKeysByVmid(covered, scan),
     withoutJob: jobs.data && jobCoverage(jobs.data, guests).uncovered.length,
     creationTimes: creationTimes.data,
-    definitions: known.definitions,
+    definitions: commonFacts.definitions,
   };
-  const undecided = selectionGaps(jobs.data ?? [], wanted);
+
+  const undecided = selectionGaps(jobs.data ?? [], pageGuests);
   const gaps = [
     jobs,
     leftOut,
     rearranged,
     creationTimes,
-    logged,
+    withLoggedBackups,
     listed,
-    unread,
+    snapshotGaps,
     definitions,
     storages,
     scan.server.gaps,
     undecided,
   ];
   const { listing } = everywhere;
-  const [only] = covered;
-  if (only !== undefined && guests.length === 1)
-    return withGaps(data, await gapsAbout(call, only, listing, [...gaps, historyGaps]));
-  return withGaps(data, ...gaps, listing?.gaps ?? NO_GAPS, await hiddenDetails(call, found), historyGaps);
+  const [onlyGuest] = covered;
+  if (onlyGuest !== undefined && guests.length === 1)
+    return withGaps(data, await gapsAbout(call, onlyGuest, listing, [...gaps, historyGaps]));
+  return withGaps(data, ...gaps, listing?.gaps ?? NO_GAPS, await hiddenDetails(call, allBackups), historyGaps);
+}
+
+/** Reads in parallel the jobs, the storages with their lists of backups, and the volumes that the guests' backups leave out. */
+async function readSettingsAndLists(call: Call, inventory: Inventory, guests: readonly Guest[]) {
+  const settingsRead = Promise.all([readVisibleJobs(call, inventory), attemptReading(() => readStorageDefinitions(call))]);
+  const [[jobs, definitions], listed, storages, leftOut] = await Promise.all([
+    settingsRead,
+    readClusterBackups(call, inventory),
+    storageCoverage(call),
+    settingsRead.then(([jobs, definitions]) => readLeftOut(call, inventory, guests, jobs.data, definitions.data ?? [])),
+    // Fetch the latest logs ahead, because slow lists can use up the time. `withLogs` uses them, and reports their gaps.
+    readBackupHistory(call, inventory, { guests }),
+  ]);
+  return { jobs, definitions, listed, storages, leftOut };
 }
 
 /** Each node's newest run comes before any node's second, so that one with an hourly job doesn't take all the requests. */

@@ -21,7 +21,7 @@ interface LastResult {
   readonly last_result: 'ok' | 'warning' | 'failed' | 'unknown' | 'no recent run';
 }
 
-interface JobResults {
+export interface JobResults {
   /** By id, for the enabled jobs. */
   readonly byJob: ReadonlyMap<string, LastResult>;
   readonly failures: readonly FailedRuns[];
@@ -39,6 +39,7 @@ export async function readJobResults(call: Call, inventory: Inventory, jobs: rea
 }
 
 function nodesWithGuestsOf(job: BackupJob, { guests }: Pick<Inventory, 'guests'>): readonly string[] {
+  // `jobSelects` returns undefined if it can't tell, and such a guest counts.
   return unique(guests.filter((guest) => jobSelects(job, guest) !== false).map(({ node }) => node));
 }
 

@@ -1,23 +1,64 @@
 import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
 import { duration, int, prose, table, text, time } from '../../answer/spec.ts';
 import { formatDuration, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
+import type { Reading } from '../../api/reading.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
+import type { RankedFinding } from '../../findings/check.ts';
 import { failureAdvice, hasLostSource, lacksRoomOnSource, lostSourceNotes } from '../../health/ha/replication-states.ts';
 import { examineOperations, type Operation } from '../../health/subject/examine-operations.ts';
+import type { Examined } from '../../health/subject/examine-subject.ts';
+import type { Call } from '../../pve/api/call.ts';
 import { neverSynced, type Replication, readReplication } from '../../pve/ha/read-replication.ts';
+import type { ReplicationLog } from '../../pve/ha/read-replication-logs.ts';
 import { failsVaguely, readReplicationLogs } from '../../pve/ha/read-replication-logs.ts';
 import { REPLICATION_STATUSES, replicationStatus, runningFor } from '../../pve/ha/replication-status.ts';
 import { guestCoverage, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
+import type { ArgsOf } from '../common/define-tool.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { asSentence } from '../common/first-lines.ts';
+import { asSentences } from '../common/first-lines.ts';
 import { node } from '../common/params.ts';
 import { dependencyColumns, faultRows, findingClauses, findingSteps, urgentFault } from '../common/show-findings.ts';
 import { jobCounts, replicationVerdict } from './replication-headline.ts';
+
+const MAX_SUGGESTED_JOBS = 12;
+
+const params = {
+  node: node.describe('Source node').optional(),
+  job: z
+    .string()
+    .regex(/^\d{3,9}-\d{1,9}$/, 'a job id such as 100-0')
+    .describe('One job, such as 100-0, with its log')
+    .optional(),
+};
+
+const output = {
+  jobs: table({
+    job: text(),
+    guest: text(),
+    source: text(),
+    target: text(),
+    state: text(`${REPLICATION_STATUSES.join(', ')}; unknown: the source doesn't answer`),
+    lag: duration('age of the copy on the target'),
+    interval: duration('longest interval of the schedule'),
+    last_sync: time(),
+    took: duration(),
+    running_for: duration('of the run in progress'),
+    failures: int('consecutive failures'),
+    error: text(),
+    why: text('the first specific error in the log'),
+    next: time(),
+    schedule: text(),
+    comment: text(),
+  }),
+  depends_on: table(dependencyColumns, 'what the failing and late jobs need, if that has a problem'),
+  log: prose('log of the last run'),
+};
 
 export const listReplication = defineTool({
   name: 'list_replication',
@@ -26,109 +67,106 @@ export const listReplication = defineTool({
   description:
     "Is a guest's copy (replica) on another node up to date? Last sync of each ZFS replication job, how far behind it is, errors, and the next run.",
   searchHint: 'replica replicated sync synced copy lag late zfs pvesr errors',
-  params: {
-    node: node.describe('Source node').optional(),
-    job: z
-      .string()
-      .regex(/^\d{3,9}-\d{1,9}$/, 'a job id such as 100-0')
-      .describe('One job, such as 100-0, with its log')
-      .optional(),
-  },
+  params,
   paged: true,
-  output: {
-    jobs: table({
-      job: text(),
-      guest: text(),
-      source: text(),
-      target: text(),
-      state: text(`${REPLICATION_STATUSES.join(', ')}; unknown: the source doesn't answer`),
-      lag: duration('age of the copy on the target'),
-      interval: duration('longest interval of the schedule'),
-      last_sync: time(),
-      took: duration(),
-      running_for: duration('of the run in progress'),
-      failures: int('consecutive failures'),
-      error: text(),
-      why: text('the first specific error in the log'),
-      next: time(),
-      schedule: text(),
-      comment: text(),
-    }),
-    depends_on: table(dependencyColumns, 'what the failing and late jobs need, if that has a problem'),
-    log: prose('log of the last run'),
-  },
+  output,
   async run(args, call) {
-    const [inventory, coverage] = await Promise.all([readInventory(call), guestCoverage(call)]);
-    if (args.node !== undefined) requireNode(inventory, args.node);
-    const reading = await readReplication(call, inventory, args.node);
-    const now = (call.now() + reading.data.clockOffset) / 1000;
-    const wanted = args.job === undefined ? reading.data.jobs : reading.data.jobs.filter(({ job }) => job.id === args.job);
-    if (args.job !== undefined && wanted.length === 0) throw noSuchJob(args.job, reading.data.jobs, mergeGaps(reading, coverage));
-    const logs = await readReplicationLogs(call, args.job === undefined ? wanted.filter(failsVaguely) : wanted);
-    const lateAfterIntervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
-    const rows = wanted.map((r) => ({
-      ...toRow(r, inventory, now, lateAfterIntervals),
-      why: logs.data.get(r.job.id)?.reason,
-    }));
-    const never = wanted.filter(({ job, state }) => !job.disabled && neverSynced(state)).map(({ job }) => job.id);
-    const log = args.job === undefined ? undefined : logs.data.get(args.job);
-    const operations = rows.flatMap((row) => operationsToExamine(row, inventory));
-    const examined = await examineOperations(call, inventory, operations);
-    const cramped = rows.find(({ state, error }) => state === 'failing' && lacksRoomOnSource(error));
-    const full = examined.data.findings.find(
-      ({ check, finding }) => check.gauge === 'space' && finding.on.node === cramped?.source,
-    );
-    const fault = (cramped && full) ?? urgentFault(examined.data);
-    const gaps = mergeGaps(reading, coverage, logs, examined);
-    const visible = visiblePrefix(coverage);
-    // depends_on has the evidence of a warning or worse.
-    const cause = findingClauses(fault, examined.data).at(fault?.severity === 'info' ? 0 : -1);
-    const details = [overrunClause(rows) ?? cause, jobCounts(rows, visible)];
-    return {
-      headline:
-        rows.length === 0
-          ? noJobsText(visible, args.node, reading.problems.length > 0)
-          : replicationVerdict(rows, inventory.nodes),
-      subline: details.flatMap((clause) => (clause === undefined ? [] : asSentence(clause))).join(' ') || undefined,
-      sections: {
-        jobs: {
-          rows,
-          key: (row: JobRow) => [REPLICATION_STATUSES.indexOf(row.state), -(row.lag ?? 0), row.job],
-        },
-        depends_on: faultRows(examined.data),
-        log: log === undefined || log.lines.length === 0 ? undefined : log.lines.join('\n'),
-      },
-      gaps,
-      incidentalGaps: examined,
-      gapsInHeadline: rows.length > 0 && rows.every((row) => hasLostSource(row, inventory.nodes)) ? reading : undefined,
-      next: fault === undefined ? nextForJobs(rows, args.job !== undefined) : findingSteps(fault, 'list_replication'),
-      notes: [
-        ...adviceNotes(rows),
-        ...lostSourceNotes(rows, inventory.nodes),
-        ...(log?.lines.length === 0 ? ['The source node has no log for this job.'] : []),
-        ...(never.length === 0 ? [] : [`No replica has been created yet for ${never.join(', ')}.`]),
-      ],
-    };
+    const list = await readJobs(call, args);
+    const operations = list.rows.flatMap((row) => operationsToExamine(row, list.inventory));
+    const examined = await examineOperations(call, list.inventory, operations);
+    return buildAnswer(args, list, examined);
   },
 });
 
-function noSuchJob(id: string, jobs: readonly Replication[], gaps: Gaps): ApiError {
-  const whole = gaps.coverage === 'complete';
-  return new ApiError(
-    'not-found',
-    whole ? `There is no replication job ${id}.` : `No replication job with id ${id} is visible to this token.`,
-    {
-      hint:
-        jobs.length > 0
-          ? `Use one of these: ${shortList(
-              jobs.map(({ job }) => job.id),
-              12,
-            )}.`
-          : whole
-            ? suggestCall('list_replication', 'lists all jobs.')
-            : suggestCall('check_token_access', 'shows what this token can see.'),
+type Args = ArgsOf<typeof params>;
+
+interface JobList {
+  readonly inventory: Inventory;
+  readonly jobs: readonly Replication[];
+  readonly rows: readonly (JobRow & { readonly why: string | undefined })[];
+  /** By job id: the log of the requested job, or else of those whose error explains nothing. */
+  readonly logs: Reading<ReadonlyMap<string, ReplicationLog>>;
+  readonly jobGaps: Gaps;
+  /** Says whether guests, and so their jobs, may be hidden from the token. */
+  readonly guestGaps: Gaps;
+}
+
+async function readJobs(call: Call, args: Args): Promise<JobList> {
+  const [inventory, guestGaps] = await Promise.all([readInventory(call), guestCoverage(call)]);
+  if (args.node !== undefined) requireNode(inventory, args.node);
+  const reading = await readReplication(call, inventory, args.node);
+  const now = (call.now() + reading.data.clockOffset) / 1000;
+  const jobs = args.job === undefined ? reading.data.jobs : reading.data.jobs.filter(({ job }) => job.id === args.job);
+  if (args.job !== undefined && jobs.length === 0) throw noSuchJob(args.job, reading.data.jobs, mergeGaps(reading, guestGaps));
+  const logs = await readReplicationLogs(call, args.job === undefined ? jobs.filter(failsVaguely) : jobs);
+  const lateAfterIntervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
+  const rows = jobs.map((replication) => ({
+    ...toRow(replication, inventory, now, lateAfterIntervals),
+    why: logs.data.get(replication.job.id)?.reason,
+  }));
+  return { inventory, jobs, rows, logs, jobGaps: reading, guestGaps };
+}
+
+function buildAnswer(
+  args: Args,
+  { inventory, jobs, rows, logs, jobGaps, guestGaps }: JobList,
+  examined: Reading<Examined>,
+): Answer<typeof output> {
+  const neverSyncedIds = jobs.filter(({ job, state }) => !job.disabled && neverSynced(state)).map(({ job }) => job.id);
+  const log = args.job === undefined ? undefined : logs.data.get(args.job);
+  const fault = findCause(rows, examined.data);
+  const gaps = mergeGaps(jobGaps, guestGaps, logs, examined);
+  const visible = visiblePrefix(guestGaps);
+  // The first wording includes the evidence. A warning or worse takes the short one, because depends_on has its evidence.
+  const wordings = findingClauses(fault, examined.data);
+  const cause = fault?.severity === 'info' ? wordings[0] : wordings.at(-1);
+  const details = [overrunClause(rows) ?? cause, jobCounts(rows, visible)];
+  return {
+    headline:
+      rows.length === 0 ? noJobsText(visible, args.node, jobGaps.problems.length > 0) : replicationVerdict(rows, inventory.nodes),
+    subline: asSentences(details),
+    sections: {
+      jobs: {
+        rows,
+        key: (row: JobRow) => [REPLICATION_STATUSES.indexOf(row.state), -(row.lag ?? 0), row.job],
+      },
+      depends_on: faultRows(examined.data),
+      log: log === undefined || log.lines.length === 0 ? undefined : log.lines.join('\n'),
     },
-  );
+    gaps,
+    incidentalGaps: examined,
+    gapsInHeadline: rows.length > 0 && rows.every((row) => hasLostSource(row, inventory.nodes)) ? jobGaps : undefined,
+    next: fault === undefined ? nextForJobs(rows, args.job !== undefined) : findingSteps(fault, 'list_replication'),
+    notes: [
+      ...adviceNotes(rows),
+      ...lostSourceNotes(rows, inventory.nodes),
+      ...(log?.lines.length === 0 ? ['The source node has no log for this job.'] : []),
+      ...(neverSyncedIds.length === 0 ? [] : [`No replica has been created yet for ${neverSyncedIds.join(', ')}.`]),
+    ],
+  };
+}
+
+/** Returns the finding about the source's space if a job fails for lack of it, or else the most urgent fault. */
+function findCause(rows: readonly JobRow[], examined: Examined): RankedFinding | undefined {
+  const outOfSpace = rows.find(({ state, error }) => state === 'failing' && lacksRoomOnSource(error));
+  const spaceFinding =
+    outOfSpace &&
+    examined.findings.find(({ check, finding }) => check.gauge === 'space' && finding.on.node === outOfSpace.source);
+  return spaceFinding ?? urgentFault(examined);
+}
+
+function noSuchJob(id: string, jobs: readonly Replication[], gaps: Gaps): ApiError {
+  const isComplete = gaps.coverage === 'complete';
+  const message = isComplete
+    ? `There is no replication job ${id}.`
+    : `No replication job with id ${id} is visible to this token.`;
+  const ids = jobs.map(({ job }) => job.id);
+  if (ids.length > 0)
+    return new ApiError('not-found', message, { hint: `Use one of these: ${shortList(ids, MAX_SUGGESTED_JOBS)}.` });
+  const hint = isComplete
+    ? suggestCall('list_replication', 'lists all jobs.')
+    : suggestCall('check_token_access', 'shows what this token can see.');
+  return new ApiError('not-found', message, { hint });
 }
 
 type JobRow = ReturnType<typeof toRow>;

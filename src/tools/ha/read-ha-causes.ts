@@ -45,7 +45,7 @@ export function reasonClause(lines: readonly PickedLine[], failingGuests: readon
   const isOnlyAboutGuest = (group: LineGroup): boolean =>
     isHaReport(group) || (group.isOfTask && !failingGuests.some(({ vmid }) => group.vmids.includes(vmid)));
   // Its reason was in the part that is withheld.
-  const isTruncated = ({ example = '…' }: LineGroup): boolean => example.endsWith('…');
+  const isTruncated = ({ example }: LineGroup): boolean => example === undefined || example.endsWith('…');
   const errors = lines.filter(({ group }) => group.level === 'error' && group.category !== 'chronic');
   const reason = errors.find(({ group }) => !isOnlyAboutGuest(group) && !isTruncated(group));
   if (reason === undefined) return [];
@@ -63,10 +63,9 @@ export async function readRecentFencings(
   managers: readonly HaManager[],
 ): Promise<Reading<readonly Fencing[]>> {
   const isLongGone = (node: string): boolean =>
-    managers.some(
-      (manager) =>
-        manager.role === 'lrm' && manager.node === node && inventory.readAt - (manager.heartbeat ?? inventory.readAt) > RECENT,
-    );
+    managers
+      .filter((manager) => manager.role === 'lrm' && manager.node === node)
+      .some(({ heartbeat }) => heartbeat !== undefined && inventory.readAt - heartbeat > RECENT);
   const crashes = await readCrashes(call, inventory, onlineNodes(inventory));
   const lostNodes = inventory.nodes.filter(
     ({ node, status }) => (status === 'offline' && !isLongGone(node)) || (crashes.data.get(node) ?? []).length > 0,
@@ -101,8 +100,8 @@ export function fencingClauses(
   return [...fencingStory(fencing, formatAge(fencing.time, nowMs)), ...(stranded.length === 0 ? [] : [disksClause])];
 }
 
-/** A service under HA that isn't running. */
-interface DownService {
+/** A service that HA needs, and that isn't running. */
+export interface DownService {
   readonly service: string;
   readonly node: string;
   /** For example, `failed on pve1 and pve2`. */

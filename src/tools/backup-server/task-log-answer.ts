@@ -1,0 +1,95 @@
+import { sentences } from '../../answer/summary.ts';
+import { ApiError } from '../../api/errors.ts';
+import { rawOf, textOf } from '../../api/lenient.ts';
+import { unreadGaps } from '../../api/reading.ts';
+import { grepLines } from '../../logs/grep-lines.ts';
+import { type LogLine, MAX_EXCERPT_LINES, numbered, shapeOf, shorterTails } from '../../logs/log-excerpt.ts';
+import { type ServerCall } from '../../pbs/api/call.ts';
+import { parseUpid } from '../../pbs/api/upid.ts';
+import { readLog, reasonsOf, type TaskLog } from '../../pbs/tasks/read-task-log.ts';
+import { taskExcerpt } from '../../pbs/tasks/reasons.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { TaskRow } from './read-task-rows.ts';
+import { taskRow, taskText } from './read-task-rows.ts';
+
+const DEFAULT_LINES = 30;
+const MAX_DISTINCT_LINES = 80;
+
+interface LogQuery {
+  readonly upid: string;
+  readonly lines?: number | undefined;
+  readonly grep?: string | undefined;
+}
+
+export async function answerWithTaskLog(servers: readonly ServerCall[], query: LogQuery, hasSeveralServers: boolean) {
+  // Restore the escapes `\x2d` and `\x3a` in the task id, whose backslashes clients and shells double or drop.
+  const upid = query.upid.trim().replace(/\\*x(2d|3a)/g, '\\x$1');
+  const parts = parseUpid(upid);
+  if (parts === undefined)
+    throw new ApiError('bad-argument', "upid: this is not a backup server's task id.", {
+      hint: 'Copy it from list_backup_server_tasks.',
+    });
+  const { call, log } = await findLog(servers, upid);
+  const state = rawOf((await call.get('/nodes/localhost/tasks/{upid}/status', { upid })).data);
+  const status = state['status'] === 'running' ? undefined : (textOf(state['exitstatus']) ?? 'unknown');
+  const row = taskRow({ ...parts, upid, status, end: undefined }, call, log);
+
+  const omitsLog = !call.logExcerpts && query.lines === undefined && query.grep === undefined;
+  const search = query.grep === undefined ? undefined : await grepLines(log.lines, query.grep);
+  const { lines, description } = omitsLog ? NO_LINES : chooseLines(log, query, row, search?.lines);
+  const pageWith = (shown: readonly LogLine[]) => ({
+    sections: {
+      task: { ...row, server: hasSeveralServers ? row.server : undefined },
+      log: omitsLog ? undefined : numbered(shown),
+    },
+    notes: [
+      ...(shown.length === log.total ? [] : [`${shown.length} of ${log.total} lines: ${description}.`]),
+      ...(search?.notes ?? []),
+    ],
+  });
+  const unreadCount = log.total - log.lines.length;
+  return {
+    headline: sentences([taskText(row)]),
+    ...pageWith(lines),
+    *shorter() {
+      for (const tail of shorterTails(lines)) yield pageWith(tail);
+    },
+    gaps: unreadGaps(unreadCount > 0, `${unreadCount} lines in the middle of the log were not searched`),
+  };
+}
+
+/** Finds the server that has the task's log. The status can't show that: a task that never existed looks like a crashed one. */
+async function findLog(servers: readonly ServerCall[], upid: string): Promise<{ call: ServerCall; log: TaskLog }> {
+  const results = await Promise.allSettled(servers.map((call) => readLog(call, upid)));
+  for (const [index, call] of servers.entries()) {
+    const result = results[index];
+    if (result?.status === 'fulfilled' && result.value !== undefined) return { call, log: result.value };
+  }
+  const hint = 'Old logs are deleted. list_backup_server_tasks shows the tasks that it knows.';
+  const failure = results.find((result) => result.status === 'rejected');
+  throw failure?.reason ?? new ApiError('not-found', 'The backup server has no log of this task.', { hint });
+}
+
+const NO_LINES = { lines: [], description: 'lines= and grep= show them' };
+
+/** Chooses the lines to show, with a description of the choice for the answer's note. */
+function chooseLines(
+  log: TaskLog,
+  { lines }: LogQuery,
+  { state, reason }: TaskRow,
+  matching: readonly LogLine[] | undefined,
+): { lines: readonly LogLine[]; description: string } {
+  const count = lines ?? DEFAULT_LINES;
+  if (matching !== undefined)
+    return { lines: matching.slice(-count), description: `the last of the ${matching.length} that match` };
+  if (lines === undefined && state === 'warning' && reasonsOf(log).length === 0) {
+    const distinctLines = [...groupBy(log.lines, ({ text }) => shapeOf(text)).values()].map(([first]) => first);
+    return {
+      lines: distinctLines.slice(-MAX_DISTINCT_LINES),
+      description: "one of each kind, as the server doesn't mark its warnings; lines= and grep= show more",
+    };
+  }
+  if (lines === undefined && reason !== undefined && log.total > MAX_EXCERPT_LINES)
+    return { lines: taskExcerpt(log.lines), description: 'errors, warnings and the end; lines= and grep= show more' };
+  return { lines: log.lines.slice(-count), description: 'the end; lines= and grep= show more' };
+}

@@ -1,0 +1,100 @@
+import { counted, inSentence, shortList } from '../../answer/units.ts';
+import { type Unmoved } from '../../models/placement/ha-review.ts';
+import { ruleStatus } from '../../models/placement/rule-status.ts';
+import { type HaResource, type HaRule, type HaStatus } from '../../pve/ha/read-ha.ts';
+import { isManaged } from '../../pve/inventory/guest-state.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { firstLines } from '../common/first-lines.ts';
+import type { ManagerRow, ResourceRow } from './ha-rows.ts';
+
+const MAX_NAMED_RESOURCES = 8;
+
+/** Lists resources by their ids: `vm:100, ct:101`. */
+export function listResources(resources: readonly HaResource[]): string {
+  return shortList(
+    resources.map((resource) => resource.sid),
+    MAX_NAMED_RESOURCES,
+  );
+}
+
+/**
+ * Leads with the problems, or else says that HA is working.
+ *
+ * @param isReviewed whether the recovery of every guest was checked
+ */
+export function haLines(
+  status: HaStatus | undefined,
+  resources: readonly ResourceRow[],
+  problems: readonly string[],
+  isReviewed: boolean,
+) {
+  if (status === undefined) return firstLines(["HA's current state could not be read, only its configuration", ...problems]);
+  const managed = resources.filter((resource) => isManaged(resource.state)).length;
+  const ignored = resources.length === managed ? '' : ` and ${resources.length - managed} ignored`;
+  if (managed === 0) return firstLines([`HA is not in use: no guest is managed${ignored}`, ...problems]);
+  const state = resources.some(({ problem }) => problem !== undefined) ? '' : ', all in their requested state';
+  const healthy = `HA is working, ${isReviewed ? 'and nothing was found that would hinder a failover' : "but failover wasn't checked for every guest"}`;
+  return firstLines(
+    problems.length === 0 ? [healthy] : problems,
+    `${counted(managed, 'managed resource')}${ignored}${state}`,
+    status.quorate && 'Quorum is OK',
+  );
+}
+
+const STATE_CLAUSES: ReadonlyMap<string, (names: string) => string> = new Map([
+  ['error', (names) => `HA has given up on ${names} (error state)`],
+  ['fence', (names) => `HA is fencing the node of ${names}`],
+  ['freeze', (names) => `HA has frozen ${names}`],
+]);
+
+/** Says what is wrong now, worst first. */
+export function faultClauses(
+  status: HaStatus | undefined,
+  resources: readonly ResourceRow[],
+  managers: readonly ManagerRow[],
+  rules: readonly HaRule[] = [],
+): readonly string[] {
+  const quorum = status?.quorate === false ? ['the cluster has no quorum'] : [];
+  if (!resources.some(({ state }) => isManaged(state))) return quorum;
+  const silentManagers = managers.flatMap(({ role, node, problem }) =>
+    problem === undefined ? [] : `the ${role === 'lrm' ? 'LRM' : role} on ${node}`,
+  );
+  const faulty = resources.filter(({ problem }) => problem !== undefined);
+  const byState = groupBy(faulty, ({ state = '', problem }) => (STATE_CLAUSES.has(state) ? state : problem));
+  const ignoredRuleCount = rules.filter((rule) => ruleStatus(rule) === 'ignored').length;
+  const clauses = [...quorum];
+  if (status?.armed?.startsWith('disarm') === true) clauses.push('HA is disarmed and recovers nothing');
+  if (status !== undefined && !managers.some(({ role }) => role === 'master')) clauses.push('HA has no master');
+  if (silentManagers.length > 0) clauses.push(`there is no heartbeat from ${inSentence(silentManagers, 'or')}`);
+  for (const [stateOrProblem = '', group] of byState) {
+    const names = listResources(group);
+    clauses.push(STATE_CLAUSES.get(stateOrProblem)?.(names) ?? `HA has a problem with ${names}: ${stateOrProblem}`);
+  }
+  if (ignoredRuleCount > 0) clauses.push(`HA ignores ${counted(ignoredRuleCount, 'rule')} because of errors`);
+  return clauses;
+}
+
+/** Names the nodes in maintenance mode, which outlasts reboots and so is easily forgotten. */
+export function maintenanceClause(
+  maintenanceNodes: ReadonlySet<string> = new Set(),
+  resources: readonly (HaResource & { readonly preferred?: readonly string[] })[],
+): readonly string[] {
+  if (maintenanceNodes.size === 0) return [];
+  const isInMaintenance = (node: string): boolean => maintenanceNodes.has(node);
+  const displaced = resources.filter(
+    ({ node = '', preferred = [] }) => !isInMaintenance(node) && preferred.length > 0 && preferred.every(isInMaintenance),
+  );
+  const effect = displaced.length === 0 ? '' : `, which keeps ${listResources(displaced)} from a preferred node`;
+  return [`maintenance mode is on for ${shortList([...maintenanceNodes])}${effect}`];
+}
+
+/** Names the guests that still run on a node in maintenance mode. */
+export function unmovedClauses(unmoved: readonly Unmoved[]): readonly string[] {
+  if (unmoved.length === 0) return [];
+  const nodes = [...new Set(unmoved.map(({ guest }) => guest.node))];
+  const blockedByRule = unmoved.find(({ byRule }) => byRule !== undefined);
+  return [
+    `HA hasn't moved ${shortList(unmoved.map(({ guest }) => guest.vmid))} off ${inSentence(nodes)}`,
+    ...(blockedByRule === undefined ? [] : [`${blockedByRule.guest.vmid} has nowhere to go: ${blockedByRule.byRule}`]),
+  ];
+}
