@@ -1,3 +1,5 @@
+/** Runs the checks on backup servers, and builds the table of findings for get_backup_server. */
+
 import { list, long, table, text } from '../../answer/spec.ts';
 import { shortList } from '../../answer/units.ts';
 import type { HealthSettings } from '../../config/settings.ts';
@@ -32,6 +34,7 @@ export const findingsTable = table({
 
 const CHECKS: readonly CheckOn<ServerFacts>[] = [...serverChecks.map(onEveryServer), unreadServerCheck];
 
+/** @param claimsOn returns the clusters that back up into a group, which know whether its guest still exists */
 export async function judgeReports(
   { reports, unread }: Pick<Reports, 'reports' | 'unread'>,
   health: HealthSettings,
@@ -62,12 +65,14 @@ function reasonKey([{ finding, cause, consequences }]: ObjectProblems): string {
   return `${finding.reason} ${[...related]}`;
 }
 
+/** Picks the objects that get a row of their own: the first few, and the first with each further reason. */
 function selectForOwnRow(objects: readonly ObjectProblems[]): readonly ObjectProblems[] {
   if (objects.length <= MAX_ROWS_PER_CHECK) return objects;
   const firstOfEachReason = new Set([...groupBy(objects, reasonKey).values()].map(([first]) => first));
   return objects.filter((object, index) => index < MAX_ROWS_PER_CHECK - 1 || firstOfEachReason.has(object));
 }
 
+/** How rows name checks and objects: `BY_ID` in structured output, and `IN_WORDS` in the text. */
 interface Naming {
   what(check: CheckInfo, problems: readonly Problem[]): string;
   object(on: FindingTarget): string;

@@ -1,3 +1,5 @@
+/** The first two lines of get_backup_server: what couldn't be read, the worst finding, and the counts. */
+
 import { sentences } from '../../answer/summary.ts';
 import { counted, inSentence } from '../../answer/units.ts';
 import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
@@ -43,7 +45,7 @@ export function briefingLines(serverData: Reports, findings: readonly Problem[],
   const verdict = worst === undefined ? allClear : sentenceOf(worst.members);
   const size = `${counted(datastoreCount, `${visiblePrefix(gaps.datastores)}datastore`)}, ${counted(countOf(survey.groups), 'snapshot')} listed`;
   return {
-    // A critical finding is worth hearing first.
+    // The gaps lead, unless a finding is critical.
     headline: worst?.severity === 'critical' ? sentences([verdict, ...gapClauses.map(capitalise)]) : ledBy(gapClauses, verdict),
     subline:
       sentences([
@@ -55,7 +57,10 @@ export function briefingLines(serverData: Reports, findings: readonly Problem[],
   };
 }
 
-/** Leaves out the datastores that failed, which have a clause of their own. */
+/**
+ * Names what wasn't checked, such as `datastore usb` or `part of the jobs`. Leaves out the datastores that failed, which
+ * have a clause of their own.
+ */
 function listUncheckedParts({ gaps }: Reports): readonly string[] {
   const incompleteParts = PART_NAMES.filter(([part]) => {
     const { coverage, problems, hidden, why, whyAt } = gaps[part];

@@ -1,4 +1,4 @@
-/** The briefing's tables about datastores, namespaces, jobs and hosts. */
+/** The tables of get_backup_server about datastores, namespaces, jobs and hosts. */
 
 import { bytes, duration, forecast, int, list, number, percent, type RowOf, table, text, time } from '../../answer/spec.ts';
 import { counted, formatBytes, shareOf, shortList } from '../../answer/units.ts';
@@ -110,6 +110,7 @@ export const namespacesTable = table(
 export function namespaceRows({ groups, jobs }: ServerReport): RowOf<typeof namespacesTable.columns>[] {
   return [...groupBy(groups, ({ group }) => placeText(group)).values()].map((ownGroups) => {
     const [{ group: place }] = ownGroups;
+    // A sync job that copies from this datastore covers the namespaces of its source.
     const scopeOf = (job: Job) =>
       job.kind === 'sync' && job.source.remote === undefined && job.source.datastore === place.datastore
         ? { ...job, ...job.source }

@@ -1,4 +1,4 @@
-/** Finds the groups and snapshots that one page of `list_backup_snapshots` is about. */
+/** Finds the groups and snapshots for one page of `list_backup_snapshots`. A group holds the snapshots of one guest or host. */
 
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
@@ -39,6 +39,7 @@ export interface Wanted {
 export interface FoundBackups extends Verdicts {
   /** Undefined if only groups were asked for. */
   readonly matches: readonly { readonly verdict: GroupVerdict; readonly snapshot: Snapshot }[] | undefined;
+  /** Where the next page resumes, if groups are left to read. */
   readonly unfinished: Paged<unknown>['unfinished'];
   /** The number of all snapshots to look through, if this page has only some of them. */
   readonly partOf: number | undefined;
@@ -46,7 +47,7 @@ export interface FoundBackups extends Verdicts {
 
 const SNAPSHOT_FILTERS: Partial<Record<State, (snapshot: Snapshot, verdict: GroupVerdict) => boolean>> = {
   failed: (snapshot) => damageOf(snapshot) !== undefined,
-  // This also finds a damaged manifest, as it always has.
+  // This also matches a snapshot with a damaged manifest.
   unfinished: (snapshot) => !snapshot.finished,
   unverified: (snapshot, { verified }) =>
     snapshot.finished && verified.get(snapshot) !== 'ok' && verified.get(snapshot) !== 'failed',
@@ -117,7 +118,7 @@ export async function findBackups(
   return withGaps(backups, gaps);
 }
 
-/** @param remaining the groups from the cursor on, of which the page has the first */
+/** Returns where the next page resumes, if one is needed. `groups` are the first of `remaining`. */
 function unfinishedAfter(groups: readonly ServerGroup[], remaining: readonly ServerGroup[]): FoundBackups['unfinished'] {
   const last = groups.at(-1);
   const unreadGroups = remaining.slice(groups.length);
@@ -134,7 +135,7 @@ function relativesOf(survey: Survey, groups: readonly ServerGroup[]): readonly S
   );
 }
 
-/** If a guest or a backup has exactly this name, only that counts. Otherwise it is searched for in names and comments. */
+/** Selects the groups whose guest or backup has exactly this name. If nothing has, searches for it in names and comments. */
 function selectByName(
   verdicts: readonly GroupVerdict[],
   name: string,

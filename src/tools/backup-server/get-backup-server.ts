@@ -32,7 +32,7 @@ import { withoutInText } from './narrow-table.ts';
 import { chosenServers, datastore, noRightsNotes, readFailureNotes, requireSelected, selectionOf, server } from './selection.ts';
 import { sharedChunkNotes } from './shared-chunks.ts';
 
-/** On a backup server, those requests can change its state or wake its disks. */
+/** Updates and SMART data are never read, because on a backup server those requests can change its state or wake its disks. */
 const NEVER_READ: Gaps = { ...NO_GAPS, limits: [{ what: "the server's updates and SMART data" }] };
 
 const MAX_NEXT_STEPS = 2;

@@ -191,7 +191,7 @@ function describeWorstTask(rows: readonly TaskRow[]): string {
   return sentences([taskText(worst), (worst.later_ok !== undefined || rows.some(isLaterOk)) && 'A later run was OK']);
 }
 
-/** The first line names only the newest failure. */
+/** Counts the failures if they are of several types, because the headline names only the newest. */
 function failuresByType(rows: readonly TaskRow[]): string | false {
   const failed = rows.filter(({ state }) => state === 'failed');
   const types = [...groupBy(failed, ({ type }) => type)].map(([type, sameType]) => ({
@@ -202,7 +202,7 @@ function failuresByType(rows: readonly TaskRow[]): string | false {
   return types.length > 1 && `Failures by type: ${inSentence(labels, 'and', 4)}`;
 }
 
-/** In the zone of the first server. */
+/** Parses `since` in the time zone of the first server. */
 async function readPeriod([call]: readonly ServerCall[], since: string, now: number): Promise<AskedPeriod> {
   const zone = call && (await withTimeout(call, LIMIT_MS.timeZone).wait(attempt({}, () => readZone(call))));
   return parsePeriod({ since }, { now, zone: zone?.data, of: call?.session.name ?? 'the server' });
@@ -211,7 +211,7 @@ async function readPeriod([call]: readonly ServerCall[], since: string, now: num
 const NO_TASK_NOTE =
   "A refused backup and a job that can't start leave no task, and a verify job is OK again once it skips the failed snapshot. get_backup_server finds those.";
 
-/** A misspelt name would otherwise read as a datastore without tasks. */
+/** Throws if no server has the datastore. A misspelt name would otherwise read as a datastore without tasks. */
 async function requireDatastore(servers: readonly ServerCall[], name: string): Promise<void> {
   const lists = await Promise.all(servers.map((call) => attempt({}, () => readDatastoreNames(call))));
   const knownNames = lists.flatMap(({ data = [] }) => data);

@@ -43,6 +43,7 @@ import { ledBy, unansweredClauses } from './unanswered.ts';
 const MAX_GROUP_SUMMARIES = 12;
 
 type SnapshotColumn = keyof typeof snapshotsTable.columns;
+/** For each `state` filter, the columns that the text leaves out. */
 const OMITTED_SNAPSHOT_COLUMNS: Readonly<Record<NonNullable<Wanted['state']>, readonly SnapshotColumn[]>> = {
   failed: ['state', 'encryption', 'protected', 'size', 'duration', 'retention'],
   unverified: ['state', 'encryption', 'protected', 'size', 'duration', 'copies', 'retention'],
@@ -137,7 +138,7 @@ async function readNamesakes(context: CallContext, { name }: Wanted): Promise<re
   return inventories.flatMap((inventory) => guestsMeant(inventory, { name }));
 }
 
-/** The text shows the columns that answer the question which the arguments ask. */
+/** Declares the tables, so that the text shows only the columns that matter for these filters. */
 function tablesFor(filters: Wanted, hasOwnNotes: boolean) {
   return {
     groups: withoutInText(groupsTable, omittedGroupColumns(filters)),
@@ -148,7 +149,7 @@ function tablesFor(filters: Wanted, hasOwnNotes: boolean) {
 
 function omittedSnapshotColumns(filters: Wanted, hasOwnNotes: boolean): readonly SnapshotColumn[] {
   if (!isOneGuest(filters)) return OMITTED_SNAPSHOT_COLUMNS[filters.state ?? 'any'];
-  // The group's row above them has the usual name.
+  // The group's row already shows the name, so the snapshots repeat it only if theirs differ.
   return hasOwnNotes ? ['verified_at', 'encryption'] : ['name', 'verified_at', 'encryption'];
 }
 

@@ -45,6 +45,7 @@ export async function readSnapshotDetails(
   return withGaps(details, ...outcomes, ...durations);
 }
 
+/** Works out for each snapshot which rule of the scheduled prune jobs keeps it, or that the next run removes it. */
 async function readRetention(
   { call, pruneJobs = [] }: ServerSurvey,
   verdicts: readonly GroupVerdict[],
@@ -55,10 +56,11 @@ async function readRetention(
   if (jobsWithSnapshots.length === 0) return complete([]);
   const localTime = await readLocalTime(call);
   const outcomes = jobsWithSnapshots.flatMap(({ job, snapshots }) => [...retentionOf(job, snapshots, localTime)]);
-  // Later entries win, and one job that removes a snapshot is enough.
+  // Repeat the removals at the end, where they win in the caller's map: one job that removes a snapshot is enough.
   return complete([...outcomes, ...outcomes.filter(([, outcome]) => outcome === 'removed')]);
 }
 
+/** Matches each snapshot to the backup task that began at its time, and returns how long that took. */
 async function readDurations(
   { call }: ServerSurvey,
   verdicts: readonly GroupVerdict[],

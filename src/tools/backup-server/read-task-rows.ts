@@ -1,3 +1,5 @@
+/** Reads the tasks of one backup server as rows for list_backup_server_tasks. */
+
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { quoted } from '../../logs/log-excerpt.ts';

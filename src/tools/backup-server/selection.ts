@@ -47,7 +47,7 @@ export async function requireAnswer(chosen: readonly ServerCall[], answered: Ite
   if (chosen.some(({ session }) => names.has(session.name))) return;
   const problems = gaps.problems.filter(({ where }) => chosen.some(({ session }) => session.name === where.server));
   const [first] = chosen;
-  // The reader has kept its error, which has the advice that a problem lacks.
+  // Get the original error from the reader's cache, because it has the advice that a recorded problem lacks.
   const error = first && (await readFailureOf(first));
   const message = problems.map(({ where, message: text }) => `Backup server ${where.server}: ${text}`).join(' ');
   throw new ApiError(
@@ -71,6 +71,7 @@ export async function readFailureNotes(chosen: readonly ServerCall[]): Promise<r
   return [...new Set(errors.flatMap((error) => (error && adviceText(error)) ?? []))];
 }
 
+/** Returns the error with which a server's first reads fail, if they do. */
 async function readFailureOf(call: ServerCall): Promise<ApiError | undefined> {
   try {
     await readRights(call);
@@ -117,6 +118,7 @@ function requireNamespace(servers: readonly ServerSurvey[], store: string | unde
   if (error.kind === 'forbidden' || !hasUnreadStore) throw error;
 }
 
+/** Builds the error for an unknown name. It is `forbidden` if the token lacks Datastore.Audit on one of the ACL `paths`. */
 function notFoundError(
   what: string,
   given: string,

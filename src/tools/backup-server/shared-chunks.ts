@@ -1,7 +1,10 @@
 import { inSentence } from '../../answer/units.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
 
-/** The server doesn't tell which groups need a bad chunk. Doubting them all would hide the one that is known to be damaged. */
+/**
+ * Warns that a bad chunk may affect other backup groups too. The server doesn't report which, and marking them all as
+ * doubtful would hide the one that is known to be damaged.
+ */
 export function sharedChunkNotes(verdicts: readonly GroupVerdict[]): readonly string[] {
   const withBadChunk = verdicts.filter(({ damaged }) => damaged.some(({ finished }) => finished));
   const datastores = [...new Set(withBadChunk.map(({ group }) => group.datastore))];

@@ -118,7 +118,7 @@ export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<type
   };
 }
 
-/** Damage and doubt say more about a snapshot than that nobody has verified it here. */
+/** Returns the `verified` cell. Known or suspected damage takes precedence over the result of verification. */
 function verificationLabel(snapshot: Snapshot, { doubtful, verified: marks }: GroupVerdict): string | undefined {
   if (snapshot.hasDamagedManifest) return 'damaged';
   return doubtful.has(snapshot) ? 'doubtful' : marks.get(snapshot);
@@ -128,6 +128,7 @@ function lastVerified({ snapshots, verified: marks }: GroupVerdict): Snapshot | 
   return snapshots?.find((snapshot) => marks.get(snapshot) === 'ok' || marks.get(snapshot) === 'outdated');
 }
 
+/** Lists the group's origin, if it is a copy itself, and its synced copies and tapes, each with its state. */
 function describeCopies({ group, copies: { synced, tapes, origin } }: GroupVerdict, now: number): readonly string[] {
   const jobResult = (status: string | undefined, hasRun: boolean): string =>
     hasRun ? `job ${outcomeOf(status)}` : 'job never ran';
@@ -202,7 +203,7 @@ export function snapshotRow(
     verified_at: snapshot.verification?.time,
     retention: context.retention.get(snapshot),
     duration: context.durations.get(snapshot),
-    // An empty list says that there is none.
+    // An empty list claims that there is no copy, so it is shown only if all sync and tape jobs are known.
     copies: copies.length > 0 || context.survey.showsAllCopyJobs ? copies : undefined,
   };
 }
@@ -213,6 +214,7 @@ function snapshotStateOf(snapshot: Snapshot, { writing }: GroupVerdict): string 
   return snapshot === writing?.snapshot && !writing.maybe ? 'running' : 'unfinished';
 }
 
+/** Lists the other places that have this snapshot. `(unseen)` marks a place that may have it, but wasn't read. */
 function placesWithSnapshot(
   { group, copies: { synced, origin, tapes } }: GroupVerdict,
   { time: snapshotTime }: Snapshot,

@@ -10,7 +10,7 @@ import { type FoundBackups, isOneGuest, type Wanted } from './find-backups.ts';
 
 const MAX_NAMED_GROUPS = 3;
 
-/** Worst first. */
+/** The wording for each bad state of a group, worst first. */
 const PROBLEMS: readonly (readonly [GroupVerdict['state'], (groups: string) => string])[] = [
   ['failed', (groups) => `The newest backup of ${groups} failed verification`],
   ['damaged', (groups) => `The newest backup of ${groups} is damaged`],
@@ -52,7 +52,7 @@ function namesOf(verdicts: readonly GroupVerdict[]): string {
   return inSentence(unique(verdicts.map(({ group }) => `${group.type}/${group.id}`)), 'and', MAX_NAMED_GROUPS);
 }
 
-/** It names the place, because the same id can be different guests. */
+/** Describes the newest usable backup with its place, because the same id can belong to different guests. */
 function usableText(verdicts: readonly GroupVerdict[], now: number): string {
   const [newest] = verdicts.toSorted((a, b) => (b.usable?.time ?? 0) - (a.usable?.time ?? 0));
   if (newest?.usable === undefined) return 'No usable backup was found';

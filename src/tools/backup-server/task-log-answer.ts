@@ -1,3 +1,5 @@
+/** The answer of list_backup_server_tasks with `upid=`: one task and its log. */
+
 import { sentences } from '../../answer/summary.ts';
 import { ApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';

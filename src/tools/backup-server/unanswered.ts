@@ -1,4 +1,4 @@
-/** Keeps a headline from beginning with an all-clear when something that normally answers didn't. */
+/** Words the servers and datastores that failed to respond, so that a headline begins with them and not with an all-clear. */
 
 import { sentences } from '../../answer/summary.ts';
 import { inSentence } from '../../answer/units.ts';
@@ -8,9 +8,9 @@ import { capitalise } from '../../util/words/capitalise.ts';
 const MAX_NAMED = 3;
 
 /**
- * Says what didn't answer, such as `datastore nas did not respond`. A missing privilege is an answer.
+ * Returns clauses such as `datastore nas did not respond`. A missing privilege doesn't count.
  *
- * @param hasSeveralServers whether there are several servers, which a datastore's name doesn't tell apart
+ * @param hasSeveralServers adds the server to each datastore's name
  */
 export function unansweredClauses({ problems }: Pick<Gaps, 'problems'>, hasSeveralServers: boolean): readonly string[] {
   const failed = problems.filter((problem) => problem.kind !== 'forbidden' && !isNotApplicable(problem));

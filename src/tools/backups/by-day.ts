@@ -1,3 +1,8 @@
+/**
+ * The optional columns of check_backup_coverage that show a guest's last two weeks, one character per day, and its
+ * `reason`.
+ */
+
 import { formatDuration } from '../../answer/units.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
@@ -47,6 +52,7 @@ export function daysOf(coverage: GuestCoverage, today: Restorable, history: Back
   const historyStart = knownSince(history, coverage.guest.node);
   return eachDay(now, (dayStart) => {
     const dayEnd = Math.min(now, dayStart + DAY);
+    // This is -Infinity if there was no backup until then.
     const lastBackupAt = Math.max(...backupTimes.filter((time) => time <= dayEnd));
     if (lastBackupAt >= dayStart) return 'b';
     if (dayEnd === now) return TODAY_LETTERS[today];
@@ -62,14 +68,20 @@ export function daysOf(coverage: GuestCoverage, today: Restorable, history: Back
   });
 }
 
-/** From when all of a node's runs are known. Only its log says which guests a run for several backed up. */
+/**
+ * Returns the time from which all of a node's runs are known. A run for several guests is known only if its whole log was
+ * read.
+ */
 function knownSince(history: BackupHistory, node: string): number {
   const unreadRun = runsOn(history, node).find((run) => isMultiGuestBackup(run.task) && lacksWholeLog(run));
   const oldest = unreadRun?.task ?? history.tasks.findLast((task) => task.node === node);
   return Math.max(history.listedSince.get(node) ?? 0, oldest?.end ?? Number.POSITIVE_INFINITY);
 }
 
-/** Without a list, a run to a directory or to a storage that is gone must not pass for a backup. */
+/**
+ * Whether a run went to a storage that has a good backup of the guest. If only logs are known, a run to a plain directory or
+ * to a storage that is gone must not pass for a backup.
+ */
 function isToKnownStorage({ isOutside, storage }: GuestRun, { good }: GuestCoverage): boolean {
   return isOutside !== true && good.some((copy) => storage === undefined || copy.storage === storage);
 }

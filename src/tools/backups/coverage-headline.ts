@@ -26,7 +26,7 @@ const STATE_WORDS: Readonly<Record<Exclude<CoverageState, 'template'>, string>> 
   covered: 'a fresh and complete backup',
 };
 
-/** Answers "Can I restore it?". */
+/** Returns the first lines about one guest, which answer "Can I restore it?". */
 export function guestLines(coverage: GuestCoverage, now: number) {
   const copy = coverage.best && bestCopyText(coverage.best, now);
   const concerns = concernsOf(coverage).slice(0, 2).join(', and ');
@@ -55,12 +55,12 @@ function verdictText(coverage: GuestCoverage, concerns: string): string {
   return `Guest ${guest} has a fresh backup, but ${concerns || 'its job is overdue'}`;
 }
 
-/** Its job has failed it, although a storage that wasn't read may hold a backup. */
+/** Whether the guest's job left no usable backup, although a storage that wasn't read may hold one. */
 function isMissingWhereRead({ state, restorable }: GuestCoverage): boolean {
   return state === 'no-usable-backup-found' && restorable === 'unseen';
 }
 
-/** Worst first. */
+/** Lists what is wrong with a guest's backups, worst first. */
 function concernsOf(coverage: GuestCoverage): readonly string[] {
   const error = coverage.errors.find(isHarmful);
   const isNewestDamaged = coverage.copies[0] !== coverage.good[0];
@@ -83,10 +83,10 @@ function concernsOf(coverage: GuestCoverage): readonly string[] {
 }
 
 /**
- * Worst first.
+ * Sums up the backups of several guests, worst first.
  *
+ * @param covered the verdict on each guest, whatever its state
  * @param noun such as `visible guest`
- * @param requestedState the `state` that the caller asked for
  */
 export function coverageNews(
   covered: readonly GuestCoverage[],

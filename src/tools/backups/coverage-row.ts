@@ -1,3 +1,5 @@
+/** The table of guests in check_backup_coverage. */
+
 import { bool, bytes, detail, duration, extra, int, list, type RowOf, text, time, whole } from '../../answer/spec.ts';
 import { verificationOf } from '../../models/backups/best-copy.ts';
 import { countOfCopies, SOURCE_ABOUT } from '../../models/backups/copy.ts';

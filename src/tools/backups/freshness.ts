@@ -1,11 +1,11 @@
-/** Answers "Is everything backed up?", for the text and the page alike. */
+/** Answers "Is everything backed up?" in words, for both the tool's text and the HTML page. */
 
 import { sentences } from '../../answer/summary.ts';
 import { inSentence, thousands } from '../../answer/units.ts';
 
 const MAX_NAMED_GUESTS = 4;
 
-/** The columns of check_backup_coverage that decide. */
+/** The columns of check_backup_coverage that decide a guest's group. `today` says whether it could be restored now. */
 type CoverageRow = Readonly<Partial<Record<'vmid' | 'state' | 'today' | 'source', unknown>>>;
 
 export function vmidsText(guests: readonly Pick<CoverageRow, 'vmid'>[]): string {
@@ -18,7 +18,10 @@ export function guestsHave(guests: readonly Pick<CoverageRow, 'vmid'>[], what: s
   return guests.length > 0 && `${vmidsText(guests)} ${guests.length === 1 ? 'has' : 'have'} ${what}`;
 }
 
-/** Worst first. `no-job` has no fresh backup, and `fresh-without-job` has one. */
+/**
+ * The groups, worst first. `no-job` has no fresh backup, and `fresh-without-job` has one. `unseen` means that it can't be
+ * confirmed.
+ */
 const FRESHNESS = ['none', 'old', 'no-job', 'unseen', 'fresh-without-job', 'doubtful', 'incomplete', 'fresh'] as const;
 export type Freshness = (typeof FRESHNESS)[number];
 
@@ -40,7 +43,7 @@ function countAll({ length }: readonly CoverageRow[], noun: string): string {
   return length === 1 ? `1 ${noun}` : `${thousands(length)} ${noun}s`;
 }
 
-/** Words the bad news of a group. `who` names or counts its guests. */
+/** Words the problem of each group. `who` names or counts its guests. */
 const PROBLEM_WORDS: Readonly<Record<Exclude<Freshness, 'fresh'>, (who: string, isOne: boolean) => string>> = {
   none: (who) => `No usable backup was found for ${who}`,
   old: (who) => `Backups are overdue for ${who}`,
@@ -66,7 +69,7 @@ export function freshnessHeading(guests: readonly CoverageRow[], noun: string): 
 }
 
 /**
- * Names or counts each guest once. The bad news comes first.
+ * Names the guests with a problem, and then counts those with a fresh backup. Each guest appears once.
  *
  * @param noun such as `visible guest`
  */
@@ -82,7 +85,8 @@ export function freshnessText(guests: readonly CoverageRow[], noun: string): str
 
 function freshBackupsText(guests: readonly CoverageRow[], totalText: string): string | false {
   const fresh = guestsInGroups(guests, 'fresh', 'fresh-without-job', 'doubtful', 'incomplete');
-  // A guest whose job has failed it is counted among the bad news, even if it has a fresh backup from elsewhere.
+  // A guest whose job failed counts as a problem even if it has a fresh backup from elsewhere, so don't claim that there is
+  // none.
   if (fresh.length === 0 && guests.some(({ today }) => today === 'fresh')) return false;
   const share = fresh.length === guests.length && guests.length > 1 ? 'All' : `${thousands(fresh.length)} of`;
   const subgroupClause = (group: Freshness, words: string): string | false => {

@@ -61,7 +61,7 @@ export function describeBackups(backups: GuestBackups, nowMs: number): string {
   return parts.filter((part) => part !== undefined).join('; ');
 }
 
-/** What suggests that backups with its id are another guest's. */
+/** Returns the signs that backups with the guest's VMID belong to another guest. */
 export function ownershipClauses({ storages, others, otherName }: GuestBackups): readonly string[] {
   const newest = storages[0]?.newest;
   const clauses = newest === undefined ? [othersText(others)] : [otherNameText(otherName), otherOwnerText([newest])];

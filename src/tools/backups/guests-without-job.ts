@@ -35,7 +35,12 @@ export async function guestsWithoutJob(call: Call, guests: readonly Guest[], ear
   };
 }
 
-/** @param undecided the gaps in what the jobs select */
+/**
+ * Says which guests are in no enabled backup job.
+ *
+ * @param coverage says whether guests may be hidden from the token
+ * @param undecided incomplete if it isn't known for every guest whether a job selects it
+ */
 export function withoutJobText(
   uncovered: readonly Guest[],
   total: number,

@@ -175,7 +175,7 @@ function toRow(job: BackupJob, guests: readonly Guest[]) {
   };
 }
 
-/** A job with no retention setting inherits the storage's. */
+/** Returns the job's retention, or else the one that it inherits from its storage. */
 function retentionOf(job: BackupJob, definitions: readonly StorageDefinition[]): string | undefined {
   if (job.retention !== undefined) return job.retention;
   const targets = targetsOf(job);
@@ -195,7 +195,10 @@ function recipientsOf(job: BackupJob, notifications: Notifications | undefined):
   return notifications && failureRecipients({ ...job, type: 'vzdump' }, notifications);
 }
 
-/** Names the jobs whose storage is gone or takes no backups. One that is disabled may be enabled for each run. */
+/**
+ * Names the jobs whose storage is gone or takes no backups, if the token sees all storages. A disabled storage doesn't
+ * count, because it may be enabled for each run.
+ */
 async function readMisconfiguredTargets(
   call: Call,
   jobs: readonly BackupJob[],

@@ -7,7 +7,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { ABSENCE_LABELS, type Absence, absenceOf } from '../../pve/inventory/resolve.ts';
 
 export interface LabelledOrphan extends OrphanGroup {
-  /** Undefined if the VMID now belongs to another guest. */
+  /** Why the guest isn't listed. Undefined if the VMID now belongs to another guest. */
   readonly absence: Absence | undefined;
 }
 

@@ -32,14 +32,16 @@ import { RUNS_SPAN } from './by-day.ts';
 const MAX_LOGS = 60;
 
 export interface CoveragePage {
+  /** The verdict on each guest, whatever its state. */
   readonly covered: readonly GuestCoverage[];
   /** The order of the rows, by vmid. It is the same on every page. */
   readonly keys: ReadonlyMap<number, SortKey>;
   /** How many of all the guests asked for are in no job, on this page or another; undefined if jobs can't be read. */
   readonly withoutJob: number | undefined;
-  /** Set if there are too many snapshots for one answer. */
+  /** The guests whose snapshots this page read. Set only if there are too many snapshots for one answer. */
   readonly part: SnapshotPart | undefined;
   readonly scan: ServerScan;
+  /** The backups on the cluster's storages. */
   readonly everywhere: ClusterBackups;
   /** Every backup that was found. */
   readonly found: readonly BackupCopy[];
@@ -155,7 +157,10 @@ async function readSettingsAndLists(call: Call, inventory: Inventory, guests: re
   return { jobs, definitions, listed, storages, leftOut };
 }
 
-/** Each node's newest run comes before any node's second, so that one with an hourly job doesn't take all the requests. */
+/**
+ * Chooses the logs to read for the day-by-day history. Each node's newest run comes before any node's second, so that one
+ * with an hourly job doesn't take all the requests.
+ */
 function recentRunsSearch(guests: readonly Guest[]): Search {
   return ({ tasks, now }) => {
     const runs = tasks.filter((task) => isMultiGuestBackup(task) && wasActiveAfter(task, now - RUNS_SPAN));
@@ -164,6 +169,7 @@ function recentRunsSearch(guests: readonly Guest[]): Search {
   };
 }
 
+/** Sorts the worst guest first, or by VMID if the scan spans several pages. */
 function sortKeysByVmid(covered: readonly GuestCoverage[], { byNumber }: ServerScan): ReadonlyMap<number, SortKey> {
   return new Map(
     covered.map((coverage) => [

@@ -43,7 +43,10 @@ function nodesWithGuestsOf(job: BackupJob, { guests }: Pick<Inventory, 'guests'>
   return unique(guests.filter((guest) => jobSelects(job, guest) !== false).map(({ node }) => node));
 }
 
-/** A job runs once on each node that has its guests. It is `ok` only if each of those runs was on time, and succeeded. */
+/**
+ * Returns a job's last result. A job runs once on each node that has its guests, and is `ok` only if each of those runs was
+ * on time and succeeded.
+ */
 function judgeJob(job: BackupJob, history: BackupHistory, failures: readonly FailedRuns[]): LastResult {
   const failure = failures.find((candidate) => candidate.job === job);
   if (failure !== undefined) return { last_run: failure.last.start, last_result: 'failed' };
@@ -56,7 +59,7 @@ function judgeJob(job: BackupJob, history: BackupHistory, failures: readonly Fai
     runsOn(history, node).some((run) => run.jobs.includes(job) && wasActiveAfter(run.task, history.now - allowedAge(job)));
   if (!tasks.every(hasSucceeded) || nodesWithoutRun.some(mayHaveUnreadRun)) return { last_run, last_result: 'unknown' };
   if (tasks.length === 0) return { last_run, last_result: 'no recent run' };
-  // It may have stopped on that node, or a guest may just have moved there.
+  // The job may have stopped running on that node, or a guest may just have moved there.
   if (nodesWithoutRun.length > 0) return { last_run, last_result: 'unknown' };
   return { last_run, last_result: tasks.some(({ state }) => state === 'warning') ? 'warning' : 'ok' };
 }

@@ -1,4 +1,4 @@
-/** Answers "I deleted it. Can I get it back?". */
+/** The answer of check_backup_coverage about a guest that no longer exists: who removed it, and whether a backup is left. */
 
 import { sentences } from '../../answer/summary.ts';
 import { formatAge, inSentence } from '../../answer/units.ts';

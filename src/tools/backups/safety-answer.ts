@@ -5,7 +5,7 @@ import { formatDuration } from '../../answer/units.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import type { Safety } from '../../models/backups/safety.ts';
 
-/** These are filled only if a backup server is configured. */
+/** The columns that are filled only if a backup server is configured. */
 export const safetyColumns = {
   copy_verified: text('whether this very copy of the newest usable backup passed verification: yes, no, doubtful or unseen'),
   verified_at: time('when it, or with copy_verified=no the copy that it was synced from, was verified'),
@@ -32,7 +32,7 @@ export function safetyRow(safety: Safety, newest: BackupCopy | undefined): RowOf
 }
 
 /**
- * Summarises it for a headline, e.g. `verified 3 h ago; second copy on second/office on pbs, 1 d old`.
+ * Sums up verification and second copy for a headline: `verified 3 h ago; second copy on second/office on pbs, 1 d old`.
  *
  * @param now seconds since the epoch
  */

@@ -1,3 +1,5 @@
+/** The wording of the first two lines of get_ha_status. */
+
 import { counted, inSentence, shortList } from '../../answer/units.ts';
 import { type Unmoved } from '../../models/placement/ha-review.ts';
 import { ruleStatus } from '../../models/placement/rule-status.ts';

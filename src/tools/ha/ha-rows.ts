@@ -1,3 +1,5 @@
+/** The rows of get_ha_status. A resource is a guest that HA manages, and its `sid` is an id such as `vm:100`. */
+
 import type { SortKey } from '../../answer/spec.ts';
 import { formatDuration } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';

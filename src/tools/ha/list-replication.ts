@@ -172,7 +172,7 @@ function noSuchJob(id: string, jobs: readonly Replication[], gaps: Gaps): ApiErr
 type JobRow = ReturnType<typeof toRow>;
 type JobState = Pick<JobRow, 'job' | 'state' | 'source' | 'target' | 'interval' | 'running_for'>;
 
-/** A long run is ordinary for a first copy, so it is only worth a word if a late job of its node was due meanwhile. */
+/** Returns the longest-running job that holds up a late job of the same node. A long run alone is normal for a first copy. */
 function longestOverrun(rows: readonly JobState[]): JobState | undefined {
   const late = rows.filter(({ state }) => state === 'late');
   const overrunning = rows.filter(({ source, running_for: runningSeconds }) => {
@@ -188,7 +188,7 @@ function overrunClause(rows: readonly JobState[]): string | undefined {
   return `job ${row.job} has been running for ${formatDuration(row.running_for)}, and ${row.source} runs one job at a time`;
 }
 
-/** For the jobs that nothing they need explains. A late job has no log of the runs that it missed. */
+/** Suggests calls for failing or late jobs that no finding explains. A late job has no log of the runs that it missed. */
 export function nextForJobs(rows: readonly JobState[], showsLog: boolean): readonly Words[] {
   const failing = rows.find(({ state }) => state === 'failing');
   if (failing !== undefined && !showsLog)
@@ -210,7 +210,10 @@ export function nextForJobs(rows: readonly JobState[], showsLog: boolean): reado
     : [suggestCall('check_health', `check=R01 node=${source} says what to do.`), timelineStep];
 }
 
-/** The cure for a full source depends on its storage, whose finding has it. */
+/**
+ * Gives advice on the failing jobs, except those with a full source: that remedy depends on the storage, whose finding has
+ * it.
+ */
 function adviceNotes(rows: readonly (JobRow & { readonly why: string | undefined })[]): readonly string[] {
   const failing = rows.filter(({ state, error }) => state === 'failing' && !lacksRoomOnSource(error));
   return [...groupBy(failing, (row) => failureAdvice(row, row.why ?? row.error).remark)].flatMap(([remark, group]) =>
@@ -218,7 +221,7 @@ function adviceNotes(rows: readonly (JobRow & { readonly why: string | undefined
   );
 }
 
-/** A job that is behind needs its guest's ZFS storages at both ends. */
+/** Returns what the checks should examine for a job that is behind: its guest's ZFS storages on the target and the source. */
 function operationsToExamine({ state, vmid, target, error }: JobRow, { guests }: Inventory): readonly Operation[] {
   const guest = guests.find((candidate) => candidate.vmid === vmid);
   if (guest === undefined || !['failing', 'late', 'never ran'].includes(state)) return [];

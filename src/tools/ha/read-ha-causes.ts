@@ -1,4 +1,7 @@
-/** The state of what HA needs: the services of each node, and the storages and bridges of the guests that it fails to run. */
+/**
+ * Finds out why HA has a problem: from the journal, recent fencings, each node's services, and the storages and bridges of
+ * the guests that it fails to run.
+ */
 
 import { formatAge, inSentence } from '../../answer/units.ts';
 import { eachNode } from '../../api/fan-out.ts';
@@ -28,7 +31,7 @@ const REQUIRED_SERVICES: ReadonlySet<string> = new Set([...HA_SERVICES, 'corosyn
 
 const HA_PROGRAMS = [...HA_SERVICES, 'watchdog-mux', 'corosync', 'pmxcfs'];
 
-/** @param nodes the most important first */
+/** Reads the journal lines of HA and the cluster services, preferring the given nodes in their order. */
 export function readHaLines(call: Call, inventory: Inventory, nodes: readonly string[]): Promise<Reading<readonly PickedLine[]>> {
   const online = onlineNodes(inventory);
   const nodesToRead = [...nodes, ...online].filter((node) => online.includes(node));
@@ -36,15 +39,15 @@ export function readHaLines(call: Call, inventory: Inventory, nodes: readonly st
 }
 
 /**
- * For the headline: the first new error that says more than what became of a guest.
+ * Quotes for the headline the first new error that says more than what became of a guest.
  *
- * @param lines in the order of time
- * @param failingGuests the tasks of other guests explain nothing
+ * @param lines oldest first
+ * @param failingGuests only these guests' tasks can explain the problem
  */
 export function reasonClause(lines: readonly PickedLine[], failingGuests: readonly Guest[], nowMs: number): readonly string[] {
   const isOnlyAboutGuest = (group: LineGroup): boolean =>
     isHaReport(group) || (group.isOfTask && !failingGuests.some(({ vmid }) => group.vmids.includes(vmid)));
-  // Its reason was in the part that is withheld.
+  // A line that is cut or withheld has lost its reason.
   const isTruncated = ({ example }: LineGroup): boolean => example === undefined || example.endsWith('…');
   const errors = lines.filter(({ group }) => group.level === 'error' && group.category !== 'chronic');
   const reason = errors.find(({ group }) => !isOnlyAboutGuest(group) && !isTruncated(group));
@@ -56,7 +59,10 @@ export function reasonClause(lines: readonly PickedLine[], failingGuests: readon
 /** About as many as a node keeps. */
 const MAX_TASKS_PER_NODE = 1_000;
 
-/** The last week's, oldest first. Beyond the tasks of nodes that have booted in that time, it reads nothing unless one was lost. */
+/**
+ * Returns the last week's fencings, oldest first. Unless a node crashed or is offline, it reads only the tasks of the nodes
+ * that have booted in that time.
+ */
 export async function readRecentFencings(
   call: Call,
   inventory: Inventory,
@@ -81,7 +87,7 @@ export async function readRecentFencings(
   return withGaps(fencings.data, crashes, tasks, fencings);
 }
 
-/** @param failingGuests the guests with a problem in HA */
+/** Describes a fencing, and names the guests that HA recovered to another node without their local disks. */
 export function fencingClauses(
   fencing: Fencing,
   failingGuests: readonly Guest[],
@@ -110,7 +116,7 @@ export interface DownService {
 
 interface HaCauses {
   readonly services: readonly DownService[];
-  /** What the guests with a problem rest on. */
+  /** The checks' findings about what the failing guests depend on. */
   readonly examined: Examined;
 }
 

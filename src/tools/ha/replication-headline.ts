@@ -24,7 +24,7 @@ const VERDICTS: readonly (readonly [applies: (job: Job) => boolean, verdict: str
   [({ state, lag }) => state === 'running' && lag === undefined, 'is still making its first copy'],
 ];
 
-/** @param jobs at least one */
+/** Names the guests whose replication is in the worst state. There must be at least one job. */
 export function replicationVerdict(jobs: readonly Job[], nodes: readonly Node[]): string {
   const withOfflineSource = jobs.filter((job) => hasLostSource(job, nodes));
   if (withOfflineSource.length > 0 && jobs.every(({ state }) => state !== 'failing'))
@@ -40,6 +40,7 @@ export function replicationVerdict(jobs: readonly Job[], nodes: readonly Node[])
   return `Replication is on schedule${exception}.${detailSentence(jobs)}`;
 }
 
+/** Returns a second sentence, with a leading space: that the source is full, or else the age of the oldest replica. */
 function detailSentence(jobs: readonly Job[]): string {
   const outOfSpace = jobs.find(({ error }) => lacksRoomOnSource(error));
   if (outOfSpace !== undefined) return ` The source, ${outOfSpace.source}, has no room for a snapshot of ${outOfSpace.vmid}.`;
@@ -56,7 +57,7 @@ function guestsText(jobs: readonly Job[]): string {
   return `${unique(jobs.map(({ vmid }) => vmid)).length === 1 ? 'guest' : 'guests'} ${listValues(jobs, 'vmid')}`;
 }
 
-/** Undefined for a single job, of which the verdict says all. */
+/** Counts the jobs by state. Undefined for a single job, of which the verdict says all. */
 export function jobCounts(jobs: readonly Job[], visible: string): string | undefined {
   if (jobs.length < 2) return undefined;
   const counts = REPLICATION_STATUSES.flatMap((state) => {
