@@ -50,15 +50,15 @@ export function accessList(wanted: AccessList, data: AccessData, activity: Activ
       return (
         data.users && {
           headline: `Found ${counted(data.users.length, 'user')}.`,
-          sections: { users: sorted(userRows(data.users, data, activity), (row) => row.user) },
+          sections: { users: sortedBy(userRows(data.users, data, activity), (row) => row.user) },
         }
       );
     case 'tokens': {
       const rows =
         data.users &&
-        sorted(
+        sortedBy(
           tokenRows(
-            data.users.flatMap((u) => u.tokens),
+            data.users.flatMap((user) => user.tokens),
             activity,
           ),
           (row) => row.token,
@@ -69,31 +69,33 @@ export function accessList(wanted: AccessList, data: AccessData, activity: Activ
       return (
         data.groups && {
           headline: `Found ${counted(data.groups.length, 'group')}.`,
-          sections: { groups: groups(data.groups, data) },
+          sections: { groups: groupTable(data.groups, data) },
         }
       );
     case 'roles':
-      return data.roles && { headline: `Found ${counted(data.roles.length, 'role')}.`, sections: { roles: roles(data.roles) } };
+      return (
+        data.roles && { headline: `Found ${counted(data.roles.length, 'role')}.`, sections: { roles: roleTable(data.roles) } }
+      );
     case 'acl':
       return (
         data.acl && {
           headline: `The access control list has ${counted(data.acl.length, 'entry', 'entries')}.`,
-          sections: { acl: acl(data.acl) },
+          sections: { acl: aclTable(data.acl) },
         }
       );
   }
 }
 
-const sorted = <R>(rows: readonly R[], ...keys: readonly ((row: R) => string)[]): Paged<R> => ({
+const sortedBy = <R>(rows: readonly R[], ...keys: readonly ((row: R) => string)[]): Paged<R> => ({
   rows,
   key: (row) => keys.map((key) => key(row)),
 });
 
-function expiry(expires: number | 'never' | undefined): string | undefined {
+function expiryCell(expires: number | 'never' | undefined): string | undefined {
   return typeof expires === 'number' ? isoTime(expires) : expires;
 }
 
-function activityOf(who: string, activity: Activity | undefined) {
+function activityCells(who: string, activity: Activity | undefined) {
   const task = activity?.newest.get(who);
   return task && { last_active: task.start, last_task: [task.type, task.id, 'on', task.node].filter(Boolean).join(' ') };
 }
@@ -105,51 +107,53 @@ export function activityNotes(activity: Activity | undefined): readonly string[]
   return [`last_active counts only tasks${since}; logging in, reading and most changes of settings leave no task.`];
 }
 
-export function userRows(all: readonly AccessUser[], { tfa }: AccessData, activity: Activity | undefined) {
-  return all.map((u) => ({
-    ...u,
-    ...activityOf(u.user, activity),
-    expires: expiry(u.expires),
-    tokens: u.tokens.length,
-    second_factors: tfa === undefined ? undefined : factorsOf(u, tfa),
+export function userRows(users: readonly AccessUser[], { tfa }: AccessData, activity: Activity | undefined) {
+  return users.map((user) => ({
+    ...user,
+    ...activityCells(user.user, activity),
+    expires: expiryCell(user.expires),
+    tokens: user.tokens.length,
+    second_factors: tfa === undefined ? undefined : secondFactors(user, tfa),
   }));
 }
 
-function factorsOf(user: AccessUser, tfa: NonNullable<AccessData['tfa']>): readonly string[] {
-  const kinds = tfa.find((t) => t.user === user.user)?.enabled ?? [];
-  const known = user.legacyKeys ? [...kinds, 'old format'] : kinds;
-  return known.length === 0 ? ['none'] : known;
+function secondFactors(user: AccessUser, tfa: NonNullable<AccessData['tfa']>): readonly string[] {
+  const kinds = tfa.find((entry) => entry.user === user.user)?.enabled ?? [];
+  const allKinds = user.legacyKeys ? [...kinds, 'old format'] : kinds;
+  return allKinds.length === 0 ? ['none'] : allKinds;
 }
 
-export function tokenRows(all: readonly AccessToken[], activity: Activity | undefined) {
-  return all.map(({ id, privsep, expires, comment }) => ({
+export function tokenRows(tokens: readonly AccessToken[], activity: Activity | undefined) {
+  return tokens.map(({ id, privsep, expires, comment }) => ({
     token: id,
     privilege_separated: privsep,
-    expires: expiry(expires),
+    expires: expiryCell(expires),
     comment,
-    ...activityOf(id, activity),
+    ...activityCells(id, activity),
   }));
 }
 
-function groups(all: NonNullable<AccessData['groups']>, data: AccessData) {
-  const rows = all.map((g) => ({
-    ...g,
-    permissions: data.acl?.filter((e) => e.type === 'group' && e.ugid === g.group).map((e) => `${e.role} on ${e.path}`),
+function groupTable(allGroups: NonNullable<AccessData['groups']>, data: AccessData) {
+  const rows = allGroups.map((group) => ({
+    ...group,
+    permissions: data.acl
+      ?.filter((entry) => entry.type === 'group' && entry.ugid === group.group)
+      .map((entry) => `${entry.role} on ${entry.path}`),
   }));
-  return sorted(rows, (row) => row.group);
+  return sortedBy(rows, (row) => row.group);
 }
 
 export function roleRow({ role, builtIn, privileges }: NonNullable<AccessData['roles']>[number]) {
   return { role, built_in: builtIn, privileges: [...privileges].sort() };
 }
 
-function roles(all: NonNullable<AccessData['roles']>) {
-  return sorted(all.map(roleRow), (row) => row.role);
+function roleTable(allRoles: NonNullable<AccessData['roles']>) {
+  return sortedBy(allRoles.map(roleRow), (row) => row.role);
 }
 
-function acl(all: NonNullable<AccessData['acl']>) {
-  const rows = all.map((e) => ({ ...e, kind: e.type, who: e.ugid, propagates: e.propagate }));
-  return sorted(
+function aclTable(entries: NonNullable<AccessData['acl']>) {
+  const rows = entries.map((entry) => ({ ...entry, kind: entry.type, who: entry.ugid, propagates: entry.propagate }));
+  return sortedBy(
     rows,
     (row) => row.path,
     (row) => row.kind,

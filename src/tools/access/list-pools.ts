@@ -82,10 +82,10 @@ export const listPools = defineTool({
   async run(args, call) {
     if (args.pool !== undefined) checkPoolName(args.pool);
     const [pools, inventory, guests] = await Promise.all([readPools(call), readInventory(call), guestCoverage(call)]);
-    if (args.pool !== undefined) return onePool(call, args.pool, pools.data, inventory);
-    const rows = pools.data.map((p) => poolRow(p, pools.data, inventory, guests));
-    const pooled = inventory.guests.filter((g) => g.pool !== undefined);
-    const [largest] = [...groupBy(pooled, (g) => g.pool)]
+    if (args.pool !== undefined) return onePoolAnswer(call, args.pool, pools.data, inventory);
+    const rows = pools.data.map((pool) => poolRow(pool, pools.data, inventory, guests));
+    const pooled = inventory.guests.filter((guest) => guest.pool !== undefined);
+    const [largest] = [...groupBy(pooled, (guest) => guest.pool)]
       .map(([pool, members]) => ({ pool, ...sumGuests(members) }))
       .sort((a, b) => b.memory - a.memory);
     const loose = inventory.guests.length - pooled.length;
@@ -102,7 +102,7 @@ export const listPools = defineTool({
       notes: hostMemoryNotes(pooled),
       next: largest?.pool === undefined ? [] : [stepToDisks(largest.pool)],
       sections: { pools: { rows, key: (row) => [row.pool ?? ''] } },
-      gaps: mergeGaps(pools, guests, offlineOf(inventory, inventory.guests)),
+      gaps: mergeGaps(pools, guests, nodeGaps(inventory, inventory.guests)),
     };
   },
 });
@@ -111,12 +111,12 @@ function stepToDisks(pool: string): Words {
   return suggestCall('list_guests', `pool=${pool} list=disks adds up all of a pool's disks, not only the boot disks`);
 }
 
-async function onePool(call: Call, name: string, pools: readonly Pool[], inventory: Inventory) {
+async function onePoolAnswer(call: Call, name: string, pools: readonly Pool[], inventory: Inventory) {
   const members = await readPoolMembers(call, name, pools);
-  const guests = asListed(members.guests, inventory);
-  const merged = mergeStorages(inventory, []);
+  const guests = withInventoryData(members.guests, inventory);
+  const allStorages = mergeStorages(inventory, []);
   const storages = members.storages.flatMap((storage) => {
-    const rows = merged.filter((s) => s.storage === storage).map(storageRow);
+    const rows = allStorages.filter((entry) => entry.storage === storage).map(storageRow);
     // If the storage itself is hidden from this token, only its name is known.
     return rows.length === 0 ? [{ storage }] : rows;
   });
@@ -137,31 +137,31 @@ async function onePool(call: Call, name: string, pools: readonly Pool[], invento
         pool: name,
         comment: members.comment,
         mem_used: sums.memoryUsed,
-        nested: nested.length === 0 ? undefined : nested.map((p) => p.pool),
+        nested: nested.length === 0 ? undefined : nested.map((pool) => pool.pool),
         networks: nonEmpty(members.networks),
       },
       guests: { rows: guests.map(guestRow), key: (row: { vmid?: number | null | undefined }) => [row.vmid ?? 0] },
       storages: nonEmpty(storages),
     },
-    gaps: offlineOf(inventory, guests),
+    gaps: nodeGaps(inventory, guests),
     notes: [...hostMemoryNotes(guests), ...listedMemoryNotes(guests)],
     next: guests.length === 0 ? [] : [stepToDisks(name)],
   };
 }
 
 /** Replaces members with their inventory entries, so that all answers show the same state and metrics. */
-function asListed(members: readonly Guest[], inventory: Inventory): readonly Guest[] {
-  const guests = new Map(inventory.guests.map((g) => [g.vmid, g]));
-  return members.map((g) => guests.get(g.vmid) ?? g);
+function withInventoryData(members: readonly Guest[], inventory: Inventory): readonly Guest[] {
+  const guests = new Map(inventory.guests.map((guest) => [guest.vmid, guest]));
+  return members.map((guest) => guests.get(guest.vmid) ?? guest);
 }
 
 /** Reports missing or stale node data, but only for the nodes that host these guests. */
-function offlineOf(inventory: Inventory, guests: readonly Guest[]) {
-  return staleInventoryGaps(inventory, new Set(guests.map((g) => g.node)));
+function nodeGaps(inventory: Inventory, guests: readonly Guest[]) {
+  return staleInventoryGaps(inventory, new Set(guests.map((guest) => guest.node)));
 }
 
 function poolRow(pool: Pool, pools: readonly Pool[], inventory: Inventory, gaps: Gaps) {
-  const members = inventory.guests.filter((g) => g.pool === pool.pool);
+  const members = inventory.guests.filter((guest) => guest.pool === pool.pool);
   const sums: PoolSums = sumGuests(members);
   // The pool may have guests that this token can't see, so zeros would be misleading.
   if (sums.guests === 0 && gaps.coverage !== 'complete') return { pool: pool.pool, comment: pool.comment };
@@ -172,22 +172,22 @@ function poolRow(pool: Pool, pools: readonly Pool[], inventory: Inventory, gaps:
     cpus_used: sums.cpusUsed === undefined ? undefined : Math.round(sums.cpusUsed * 100) / 100,
     mem_used: sums.memoryUsed,
     boot_disks: sums.disk,
-    vmids: members.map((g) => String(g.vmid)),
+    vmids: members.map((guest) => String(guest.vmid)),
     guests_including_nested: nestedPools(pools, pool.pool).length === 0 ? undefined : guestsIn(inventory, pool.pool).length,
   };
 }
 
-function guestRow(g: Guest) {
+function guestRow(guest: Guest) {
   return {
-    ...g,
-    status: statusOf(g),
-    cpus: g.maxCpu,
-    mem: memoryShare(g),
-    memory: g.maxMem,
-    boot_disk: g.maxDisk === 0 ? undefined : g.maxDisk,
+    ...guest,
+    status: statusOf(guest),
+    cpus: guest.maxCpu,
+    mem: memoryShare(guest),
+    memory: guest.maxMem,
+    boot_disk: guest.maxDisk === 0 ? undefined : guest.maxDisk,
   };
 }
 
-function storageRow(s: Storage) {
-  return { ...s, nodes: s.shared ? ['shared'] : s.nodes, used: shareOf(s.used, s.total) };
+function storageRow(storage: Storage) {
+  return { ...storage, nodes: storage.shared ? ['shared'] : storage.nodes, used: shareOf(storage.used, storage.total) };
 }

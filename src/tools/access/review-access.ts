@@ -94,10 +94,10 @@ export const reviewAccess = defineTool({
     ...ACCESS_TABLES,
   },
   async run(args, call) {
-    if (args.list !== undefined && args.user === undefined) return listed(args.list, args, call);
+    if (args.list !== undefined && args.user === undefined) return listAnswer(args.list, args, call);
     const [{ data, ...gaps }, inventory] = await Promise.all([readAccess(call), readInventory(call)]);
     if (args.on === undefined && args.user === undefined && args.privilege === undefined)
-      return review(call, data, gaps, inventory);
+      return reviewCluster(call, data, gaps, inventory);
     if (args.user !== undefined && args.on === undefined) return reviewUser(args.user, data, gaps, call, inventory);
     const path = await objectPath(call, args.on ?? '/', inventory);
     const guests = path.startsWith('/vms/') ? await guestCoverageAt(call, path, inventory) : NO_GAPS;
@@ -106,7 +106,7 @@ export const reviewAccess = defineTool({
     const facts = factsOf(data, call.now(), pools.poolsOf);
     if (facts === undefined || facts.users === undefined) {
       return {
-        headline: `Can't show who can do what on ${path}: this token can't read ${lacking(data)}.`,
+        headline: `Can't show who can do what on ${path}: this token can't read ${unreadPartsText(data)}.`,
         gapsInHeadline: gaps,
         sections: {},
         gaps: all,
@@ -114,7 +114,9 @@ export const reviewAccess = defineTool({
     }
     if (args.privilege !== undefined) requirePrivilege(args.privilege, facts);
     const selection = args.user === undefined ? undefined : resolveUser(args.user, facts.users);
-    const holders = holdersOf(facts, path, args.privilege).filter((h) => selection === undefined || matchesUser(h, selection));
+    const holders = holdersOf(facts, path, args.privilege).filter(
+      (holder) => selection === undefined || matchesUser(holder, selection),
+    );
     return {
       ...holdersLines(path, holders, args.privilege, selection),
       sections: {
@@ -147,50 +149,52 @@ function matchesUser({ principal }: Holder, { user, token }: UserSelection): boo
 function resolveUser(given: string, users: readonly AccessUser[]): UserSelection {
   const wanted = given.trim().toLowerCase();
   const [name = ''] = wanted.split('!');
-  const found = users.filter(
+  const matchingUsers = users.filter(
     ({ user }) => user.toLowerCase() === name || (!name.includes('@') && user.toLowerCase().startsWith(`${name}@`)),
   );
-  const [user, ...others] = found;
-  const known = users.flatMap((u) => [u.user, ...u.tokens.map((t) => t.id)]);
-  if (user === undefined) throw noSuch('user or token', given, known);
+  const [user, ...others] = matchingUsers;
+  const knownIds = users.flatMap((account) => [account.user, ...account.tokens.map((apiToken) => apiToken.id)]);
+  if (user === undefined) throw noSuch('user or token', given, knownIds);
   if (others.length > 0)
-    throw new ApiError('bad-argument', `user: ${found.map((u) => u.user).join(' or ')}?`, { hint: 'Use only one of them.' });
+    throw new ApiError('bad-argument', `user: ${matchingUsers.map((account) => account.user).join(' or ')}?`, {
+      hint: 'Use only one of them.',
+    });
   const token = wanted.includes('!')
     ? user.tokens.find(({ id }) => id.toLowerCase().endsWith(wanted.slice(name.length)))?.id
     : undefined;
-  if (wanted.includes('!') && token === undefined) throw noSuch('user or token', given, known);
+  if (wanted.includes('!') && token === undefined) throw noSuch('user or token', given, knownIds);
   return { user, token };
 }
 
 function topLevel(holders: readonly Holder[]): Holder['level'] {
-  return LEVELS.find((level) => holders.some((h) => h.level === level)) ?? 'locked out';
+  return LEVELS.find((level) => holders.some((holder) => holder.level === level)) ?? 'locked out';
 }
 
-function strongest(holders: readonly Holder[]): string {
+function topLevelText(holders: readonly Holder[]): string {
   const level = topLevel(holders);
   if (level === 'read-only' || level === 'locked out') return `is ${level}`;
-  return level === 'can use' ? describeUseLevel(holders.flatMap((h) => h.privileges)) : level;
+  return level === 'can use' ? describeUseLevel(holders.flatMap((holder) => holder.privileges)) : level;
 }
 
 async function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Call, inventory: Inventory) {
   const facts = factsOf(data, call.now());
   if (facts?.users === undefined)
     return {
-      headline: `Can't show what ${given} can do: this token can't read ${lacking(data)}.`,
+      headline: `Can't show what ${given} can do: this token can't read ${unreadPartsText(data)}.`,
       gapsInHeadline: gaps,
       sections: {},
       gaps,
     };
   const selection = resolveUser(given, facts.users);
   const { user, token } = selection;
-  const holders = rightsOf(facts, user).filter((h) => matchesUser(h, selection));
+  const holders = rightsOf(facts, user).filter((holder) => matchesUser(holder, selection));
   const blocked = blockedText(user, facts.now);
   const tokens = user.tokens.filter(({ id }) => token === undefined || id === token);
   const activity = await attemptReading(() => readActivity(call, inventory));
   const groups = user.groups.length === 0 ? 'not in any group' : `in ${groupsText(user)}`;
   const who = token ?? user.user;
   const paths = unique(holders.filter(({ level }) => level === topLevel(holders)).map(({ path }) => path));
-  const rights = holders.length === 0 ? 'has no permissions' : `${strongest(holders)} on ${inSentence(paths, 'and', 3)}`;
+  const rights = holders.length === 0 ? 'has no permissions' : `${topLevelText(holders)} on ${inSentence(paths, 'and', 3)}`;
   return {
     ...firstLines(
       blocked === undefined
@@ -200,7 +204,9 @@ async function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Cal
     ),
     sections: {
       holders:
-        holders.length === 0 ? undefined : holders.map((h) => ({ ...holderRow(h), guests: namesInPool(h.path, inventory) })),
+        holders.length === 0
+          ? undefined
+          : holders.map((holder) => ({ ...holderRow(holder), guests: namesInPool(holder.path, inventory) })),
       roles: customRoles(holders, facts),
       users: userRows([user], data, activity.data),
       tokens: tokens.length === 0 ? undefined : tokenRows(tokens, activity.data),
@@ -221,19 +227,20 @@ function namesInPool(path: string, inventory: Inventory): readonly string[] | un
   const pool = /^\/pool\/(.+)$/.exec(path)?.[1];
   const members = pool === undefined ? [] : guestsIn(inventory, pool).map(labelOf);
   if (members.length === 0) return undefined;
-  return members.length > FEW_GUESTS ? [`${members.length} guests`] : members;
+  return members.length > MAX_NAMED_GUESTS ? [`${members.length} guests`] : members;
 }
 
-const FEW_GUESTS = 10;
+const MAX_NAMED_GUESTS = 10;
 
-async function listed(wanted: AccessList, args: { readonly on?: unknown; readonly privilege?: unknown }, call: Call) {
+async function listAnswer(wanted: AccessList, args: { readonly on?: unknown; readonly privilege?: unknown }, call: Call) {
   if (args.on !== undefined || args.privilege !== undefined)
     throw new ApiError('bad-argument', "list= can't be combined with on= or privilege=.", { hint: 'Give either list= or on=.' });
   const { data, ...gaps } = await readAccess(call);
   const showsActivity = data.users !== undefined && (wanted === 'users' || wanted === 'tokens');
   const activity = showsActivity ? await attemptReading(async () => readActivity(call, await readInventory(call))) : undefined;
-  const found = accessList(wanted, data, activity?.data);
-  if (found !== undefined) return { ...found, gaps: mergeGaps(gaps, activity ?? NO_GAPS), notes: activityNotes(activity?.data) };
+  const answer = accessList(wanted, data, activity?.data);
+  if (answer !== undefined)
+    return { ...answer, gaps: mergeGaps(gaps, activity ?? NO_GAPS), notes: activityNotes(activity?.data) };
   return {
     headline: `This token can't read the ${wanted === 'acl' ? 'access control list' : wanted}.`,
     gapsInHeadline: gaps,
@@ -245,21 +252,21 @@ async function listed(wanted: AccessList, args: { readonly on?: unknown; readonl
 const LEVELS = ['has admin rights', 'can make changes', 'can use', 'read-only', 'locked out'] as const;
 const LEVEL_ORDER: readonly string[] = LEVELS;
 
-async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inventory) {
+async function reviewCluster(call: Call, data: AccessData, gaps: Gaps, inventory: Inventory) {
   const facts = factsOf(data, call.now());
   if (facts === undefined) {
     return {
-      headline: `Access can't be reviewed: this token can't read ${lacking(data)}.`,
+      headline: `Access can't be reviewed: this token can't read ${unreadPartsText(data)}.`,
       gapsInHeadline: gaps,
       sections: {},
       gaps,
     };
   }
-  const { data: known, ...unread } = await knownObjects(call, inventory);
-  const found = accessFindings(facts, known);
-  const logins = passwordOnlyAdministrators(found).length === 0 ? complete([]) : await readOpenLogins(call, inventory);
-  const findings = withOpenLogins(found, logins.data);
-  const warnings = findings.filter((f) => f.severity === 'warning').length;
+  const { data: known, ...objectGaps } = await knownObjects(call, inventory);
+  const baseFindings = accessFindings(facts, known);
+  const logins = passwordOnlyAdministrators(baseFindings).length === 0 ? complete([]) : await readOpenLogins(call, inventory);
+  const findings = withOpenLogins(baseFindings, logins.data);
+  const warnings = findings.filter((finding) => finding.severity === 'warning').length;
   const admins = facts.users === undefined ? [] : administrators(facts);
   return {
     ...firstLines(
@@ -270,9 +277,9 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
     sections: {
       summary: {
         users: facts.users?.length,
-        tokens: facts.users?.reduce((sum, u) => sum + u.tokens.length, 0),
+        tokens: facts.users?.reduce((sum, account) => sum + account.tokens.length, 0),
         groups: facts.groups?.length,
-        custom_roles: facts.roles.filter((r) => !r.builtIn).length,
+        custom_roles: facts.roles.filter((role) => !role.builtIn).length,
         permissions: facts.acl.length,
         administrators: facts.users === undefined ? undefined : admins.map((who) => withFactor(facts, who)),
       },
@@ -285,7 +292,7 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
         key: findingKey,
       },
     },
-    gaps: mergeGaps(gaps, unread, logins),
+    gaps: mergeGaps(gaps, objectGaps, logins),
     notes: reviewNotes(facts, known),
     next: findings.some(({ change }) => change)
       ? [suggestCall('review_access', 'fields=subject,what,change shows the fixes and their risks')]
@@ -308,7 +315,7 @@ function worstSentence(findings: readonly AccessFinding[], gaps: Gaps): string {
   return hasNews(gaps) ? NONE_SEEN : 'No problems found with users, tokens or permissions';
 }
 
-const FACTORS = {
+const FACTOR_SUFFIXES = {
   yes: ' (has a second factor)',
   none: ' (NO second factor)',
   'recovery-only': ' (recovery keys only)',
@@ -319,32 +326,34 @@ const FACTORS = {
 
 /** Appends a user's two-factor status to the name. Token ids are returned unchanged, because tokens have no second factor. */
 function withFactor(facts: AccessFacts, who: string): string {
-  const user = facts.users?.find((u) => u.user === who);
-  return user === undefined ? who : `${who}${FACTORS[factorOf(facts, user)]}`;
+  const user = facts.users?.find((account) => account.user === who);
+  return user === undefined ? who : `${who}${FACTOR_SUFFIXES[factorOf(facts, user)]}`;
 }
 
 function reviewNotes(facts: AccessFacts, known: KnownObjects): readonly string[] {
-  const unsure = [
+  const uncheckedKinds = [
     known.vmids === undefined ? ['guests'] : [],
     known.storages === undefined ? ['storages'] : [],
     known.pools === undefined ? ['pools'] : [],
   ].flat();
-  const open = (facts.realms ?? []).filter((r) => r.type === 'openid' && (facts.users ?? []).some((u) => u.realm === r.realm));
+  const openIdRealms = (facts.realms ?? []).filter(
+    (realm) => realm.type === 'openid' && (facts.users ?? []).some((account) => account.realm === realm.realm),
+  );
   return [
-    ...(open.length === 0
+    ...(openIdRealms.length === 0
       ? []
       : [
-          `The identity provider manages second factors for realm ${open.map((r) => r.realm).join(', ')}, so they can't be checked here.`,
+          `The identity provider manages second factors for realm ${openIdRealms.map((realm) => realm.realm).join(', ')}, so they can't be checked here.`,
         ]),
-    ...(unsure.length === 0
+    ...(uncheckedKinds.length === 0
       ? []
       : [
-          `ACL entries for deleted ${unsure.join(', ')} were not checked, because this token can't tell deleted ones from hidden ones.`,
+          `ACL entries for deleted ${uncheckedKinds.join(', ')} were not checked, because this token can't tell deleted ones from hidden ones.`,
         ]),
   ];
 }
 
-function lacking(data: AccessData): string {
+function unreadPartsText(data: AccessData): string {
   const missing = [
     ...(data.acl === undefined ? ['the access control list'] : []),
     ...(data.roles === undefined ? ['roles'] : []),
@@ -354,43 +363,48 @@ function lacking(data: AccessData): string {
 }
 
 function requirePrivilege(privilege: string, facts: AccessFacts): void {
-  const known = facts.roles.flatMap((r) => [...r.privileges]).sort();
+  const known = facts.roles.flatMap((role) => [...role.privileges]).sort();
   if (!known.includes(privilege)) throw noSuch('privilege', privilege, known);
 }
 
-function holdersLines(path: string, holders: readonly Holder[], privilege: string | undefined, asked: UserSelection | undefined) {
-  const able = holders.filter((h) => h.level !== 'locked out' && h.blocked === undefined);
-  const users = able.filter((h) => h.kind === 'user').length;
-  const closed = holders.filter((h) => h.level === 'locked out').length;
-  const blocked = holders.length - able.length - closed;
+function holdersLines(
+  path: string,
+  holders: readonly Holder[],
+  privilege: string | undefined,
+  selection: UserSelection | undefined,
+) {
+  const activeHolders = holders.filter((holder) => holder.level !== 'locked out' && holder.blocked === undefined);
+  const users = activeHolders.filter((holder) => holder.kind === 'user').length;
+  const lockedOutCount = holders.filter((holder) => holder.level === 'locked out').length;
+  const blocked = holders.length - activeHolders.length - lockedOutCount;
   return firstLines(
-    [`${whoCan(able, privilege, asked)} on ${path}`],
-    asked === undefined &&
-      `In all, ${counted(users, 'user')} and ${counted(able.length - users, 'token')} have ${privilege ?? 'permissions'} there`,
+    [`${whoCan(activeHolders, privilege, selection)} on ${path}`],
+    selection === undefined &&
+      `In all, ${counted(users, 'user')} and ${counted(activeHolders.length - users, 'token')} have ${privilege ?? 'permissions'} there`,
     blocked > 0 && `${counted(blocked, 'account is', 'accounts are')} disabled or expired`,
-    closed > 0 && `${counted(closed, 'account is', 'accounts are')} locked out by NoAccess`,
+    lockedOutCount > 0 && `${counted(lockedOutCount, 'account is', 'accounts are')} locked out by NoAccess`,
   );
 }
 
-function whoCan(able: readonly Holder[], privilege: string | undefined, asked: UserSelection | undefined): string {
-  if (asked !== undefined) {
-    const who = asked.token ?? asked.user.user;
-    if (able.length === 0) return `${who} has no ${privilege ?? 'access'}`;
-    return privilege === undefined ? `${who} ${strongest(able)}` : `${who} has ${privilege}`;
+function whoCan(activeHolders: readonly Holder[], privilege: string | undefined, selection: UserSelection | undefined): string {
+  if (selection !== undefined) {
+    const who = selection.token ?? selection.user.user;
+    if (activeHolders.length === 0) return `${who} has no ${privilege ?? 'access'}`;
+    return privilege === undefined ? `${who} ${topLevelText(activeHolders)}` : `${who} has ${privilege}`;
   }
-  const named = (those: readonly Holder[]) => (those.length === 0 ? ['Nobody'] : those.map(({ principal }) => principal));
-  if (privilege !== undefined) return `${namesThat(named(able), 'has', 'have')} ${privilege}`;
-  const changing = able.filter((h) => h.level === 'has admin rights' || h.level === 'can make changes');
-  return `${inSentence(named(changing), 'and', 3)} can make changes`;
+  const namesOrNobody = (group: readonly Holder[]) => (group.length === 0 ? ['Nobody'] : group.map(({ principal }) => principal));
+  if (privilege !== undefined) return `${namesThat(namesOrNobody(activeHolders), 'has', 'have')} ${privilege}`;
+  const writers = activeHolders.filter((holder) => holder.level === 'has admin rights' || holder.level === 'can make changes');
+  return `${inSentence(namesOrNobody(writers), 'and', 3)} can make changes`;
 }
 
-function holderRow(h: Holder) {
+function holderRow(holder: Holder) {
   return {
-    ...h,
-    who: h.principal,
-    roles: nonEmpty(h.roles),
-    can: nonEmpty(h.may),
+    ...holder,
+    who: holder.principal,
+    roles: nonEmpty(holder.roles),
+    can: nonEmpty(holder.may),
     // Propagation is irrelevant for a guest, storage or node, because their ACL paths have no children.
-    propagates: h.level === 'locked out' || /^\/(?:vms|storage|nodes)\/./.test(h.path) ? undefined : h.inherits,
+    propagates: holder.level === 'locked out' || /^\/(?:vms|storage|nodes)\/./.test(holder.path) ? undefined : holder.inherits,
   };
 }

@@ -12,9 +12,11 @@ export function expiryText(expires: number | 'never' | undefined, nowMs: number)
 export function missingText(reads: readonly ReadAccess[]): readonly string[] {
   return [
     ...new Set(
-      reads.flatMap((r) => {
-        const [privilege] = r.read.any;
-        return r.held === 'except' ? r.paths.map((path) => `${privilege} on ${path}`) : [`${privilege} on ${r.read.on}`];
+      reads.flatMap((access) => {
+        const [privilege] = access.read.any;
+        return access.held === 'except'
+          ? access.paths.map((path) => `${privilege} on ${path}`)
+          : [`${privilege} on ${access.read.on}`];
       }),
     ),
   ];
@@ -24,45 +26,45 @@ export const BACKUPS_BY_LOGS =
   "backups are judged by their tasks' logs, which show only deletions made through Proxmox VE; a read-only Backup Server token lists the backups on that server";
 
 /** Maximum number of paths to list; the rest are only counted. */
-const NAMED_PATHS = 4;
+const MAX_NAMED_PATHS = 4;
 
 /** Briefly explains why an area isn't fully visible. Returns undefined if there is nothing to add. */
 export function reachText(area: AreaAccess): string | undefined {
-  const hasCore = area.reads.some((r) => r.read.kind === 'core');
-  const words = area.reads.flatMap((r) => {
+  const hasCore = area.reads.some((access) => access.read.kind === 'core');
+  const words = area.reads.flatMap((access) => {
     // An optional privilege doesn't decide how much of the area is visible, so it is named.
-    const subject = hasCore && r.read.kind !== 'core' ? `${r.read.any[0]} only on` : 'only';
-    if (r.held === 'some') return [`${subject} ${pathsText(r.paths)}`];
-    if (r.held === 'except') return [`no ${r.read.any[0]} on ${pathsText(r.paths)}`];
-    return r.held === 'unknown' && r.why !== undefined ? [r.why] : [];
+    const subject = hasCore && access.read.kind !== 'core' ? `${access.read.any[0]} only on` : 'only';
+    if (access.held === 'some') return [`${subject} ${pathsText(access.paths)}`];
+    if (access.held === 'except') return [`no ${access.read.any[0]} on ${pathsText(access.paths)}`];
+    return access.held === 'unknown' && access.why !== undefined ? [access.why] : [];
   });
   if (area.isByLogs) words.push(BACKUPS_BY_LOGS);
   return words.length === 0 ? undefined : [...new Set(words)].join('; ');
 }
 
 export function pathsText(paths: readonly string[]): string {
-  return shortList(paths, NAMED_PATHS);
+  return shortList(paths, MAX_NAMED_PATHS);
 }
 
 /** Whether a token can change anything, and what it can't see. */
 export function tokenLines(access: TokenAccess) {
   const isCore = ({ reads }: AreaAccess) => reads.some(({ read }) => read.kind === 'core');
-  const core = access.areas.filter(isCore);
-  const limited = core.filter((a) => a.lacks.length > 0).map((a) => a.area);
-  const sees =
-    limited.length === 0
-      ? `It can see all ${core.length} areas that PVEAuditor covers`
-      : `It lacks full read access to ${limited.length} of ${core.length} areas: ${inSentence(limited, 'and', 3)}`;
-  const others = access.areas.filter((a) => !isCore(a) && a.sees !== 'all').map((a) => a.area);
+  const coreAreas = access.areas.filter(isCore);
+  const limitedAreas = coreAreas.filter((area) => area.lacks.length > 0).map((area) => area.area);
+  const visibility =
+    limitedAreas.length === 0
+      ? `It can see all ${coreAreas.length} areas that PVEAuditor covers`
+      : `It lacks full read access to ${limitedAreas.length} of ${coreAreas.length} areas: ${inSentence(limitedAreas, 'and', 3)}`;
+  const optionalAreas = access.areas.filter((area) => !isCore(area) && area.sees !== 'all').map((area) => area.area);
   return firstLines(
-    [`${access.identity.id} ${writeText(access)}`, sees],
-    others.length > 0 && `It would need extra privileges for ${inSentence(others)}`,
+    [`${access.identity.id} ${writeText(access)}`, visibility],
+    optionalAreas.length > 0 && `It would need extra privileges for ${inSentence(optionalAreas)}`,
     access.areas.some(({ isByLogs }) => isByLogs) && 'It sees backups only through task logs',
   );
 }
 
 function writeText(access: TokenAccess): string {
-  const changing = access.excess.filter((e) => e.effect === 'write').length;
-  if (changing > 0) return `is not read-only: ${changing} of its privileges ${changing === 1 ? 'allows' : 'allow'} changes`;
+  const writeCount = access.excess.filter((excess) => excess.effect === 'write').length;
+  if (writeCount > 0) return `is not read-only: ${writeCount} of its privileges ${writeCount === 1 ? 'allows' : 'allow'} changes`;
   return access.holdsAny ? 'is read-only' : 'has no privileges';
 }

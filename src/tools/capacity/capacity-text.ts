@@ -36,12 +36,12 @@ function outlookText(forecast: Forecast | undefined): string {
 }
 
 export function shortHistoryText(forecasts: readonly StorageForecast[]): Sentence {
-  const young = forecasts.filter(({ forecast }) => forecast?.trend === 'short-history').map(({ storage }) => storage.storage);
-  return young.length > 0 && `The history of ${inSentence(unique(young), 'and', MAX_NAMED)} is too short for a forecast`;
+  const names = forecasts.filter(({ forecast }) => forecast?.trend === 'short-history').map(({ storage }) => storage.storage);
+  return names.length > 0 && `The history of ${inSentence(unique(names), 'and', MAX_NAMED)} is too short for a forecast`;
 }
 
-function placeName(s: Storage): string {
-  return s.shared ? s.storage : `${s.storage} on ${s.nodes[0]}`;
+function placeName(storage: Storage): string {
+  return storage.shared ? storage.storage : `${storage.storage} on ${storage.nodes[0]}`;
 }
 
 /** Worst first. A storage that fills up leads, unless the loss of one node would stop everything. */
@@ -51,51 +51,53 @@ export function capacityNews(
   forecasts: readonly StorageForecast[],
   visible: string,
 ): readonly Sentence[] {
-  const urgent = urgentAmong(forecasts).map((one) => storageSentence(one));
-  const loss = nodeLossSentences(nodes, onNode, visible).filter(Boolean);
-  const isFragile = nodes.some(stopsAll) || nodes.every(({ status }) => status !== 'online');
-  if (urgent.length > 0) return isFragile ? [...loss.slice(0, 1), ...urgent, ...loss.slice(1)] : [...urgent, ...loss];
+  const urgent = urgentAmong(forecasts).map((entry) => storageSentence(entry));
+  const nodeLoss = nodeLossSentences(nodes, onNode, visible).filter(Boolean);
+  const isFragile = nodes.some(lossStopsCluster) || nodes.every(({ status }) => status !== 'online');
+  if (urgent.length > 0) return isFragile ? [...nodeLoss.slice(0, 1), ...urgent, ...nodeLoss.slice(1)] : [...urgent, ...nodeLoss];
   const [fullest] = fullestFirst(forecasts.filter(({ storage }) => storage.total !== undefined));
-  const ofFullest = fullest && storageSentence(fullest, `The fullest storage, ${placeName(fullest.storage)},`);
-  return nodes.length === 1 && onNode === undefined ? [ofFullest, ...loss] : [...loss, ofFullest];
+  const fullestSentence = fullest && storageSentence(fullest, `The fullest storage, ${placeName(fullest.storage)},`);
+  return nodes.length === 1 && onNode === undefined ? [fullestSentence, ...nodeLoss] : [...nodeLoss, fullestSentence];
 }
 
-function stopsAll({ quorum, ceph }: NodeOutlook): boolean {
+function lossStopsCluster({ quorum, ceph }: NodeOutlook): boolean {
   return quorum === 'lost' || ceph?.isCertain === true;
 }
 
 /** For one storage, which many nodes can have. */
 export function storageNews(forecasts: readonly StorageForecast[]): readonly Sentence[] {
   const worstFirst = unique([...urgentAmong(forecasts), ...fullestFirst(forecasts)]);
-  return worstFirst.slice(0, MAX_NAMED).map((one) => storageSentence(one));
+  return worstFirst.slice(0, MAX_NAMED).map((entry) => storageSentence(entry));
 }
 
 /** What the loss of a node would do, worst first. It goes by memory, votes, HA's rules and Ceph, and not by disks and devices. */
 function nodeLossSentences(nodes: readonly NodeOutlook[], onNode: string | undefined, visible: string): readonly Sentence[] {
-  const online = nodes.filter((n) => n.status === 'online');
+  const online = nodes.filter((outlook) => outlook.status === 'online');
   if (online.length === 0) return [`The load of ${onNode ?? 'the nodes'} and the state of the guests there are unknown`];
-  const those = (test: (n: NodeOutlook) => boolean): readonly string[] => online.filter(test).map((n) => n.node);
-  const of = (verdict: Failover['verdict']) => those((n) => n.down?.verdict === verdict);
+  const nodesWhere = (test: (outlook: NodeOutlook) => boolean): readonly string[] =>
+    online.filter(test).map((outlook) => outlook.node);
+  const nodesWithVerdict = (verdict: Failover['verdict']) => nodesWhere((outlook) => outlook.down?.verdict === verdict);
   const ifFails = (names: readonly string[], effect: string): Sentence =>
     names.length > 0 && `If ${inSentence(names, 'or', MAX_NAMED)} fails, ${effect}`;
-  const fatal = those((n) => n.quorum === 'lost');
-  const [unknownRule] = online.flatMap((n) => n.down?.unknownRules ?? []);
-  const pinned = online.flatMap((n) => n.down?.pinned.map(({ vmid }) => vmid) ?? []);
-  const ofMemory = [
-    ifFails(of('does-not-fit'), "the other nodes don't have enough memory to take over"),
-    ifFails(of('fits-by-use'), `its ${visible}guests fit elsewhere only if they use no more memory than now`),
-    of('unknown').length > 0 && `Can't tell whether the other nodes have enough memory if ${onNode ?? 'a node'} fails`,
-    of('no-other-node').length > 0 && 'There is no other node to take over',
+  const neededForQuorum = nodesWhere((outlook) => outlook.quorum === 'lost');
+  const [unknownRule] = online.flatMap((outlook) => outlook.down?.unknownRules ?? []);
+  const pinned = online.flatMap((outlook) => outlook.down?.pinned.map(({ vmid }) => vmid) ?? []);
+  const memorySentences = [
+    ifFails(nodesWithVerdict('does-not-fit'), "the other nodes don't have enough memory to take over"),
+    ifFails(nodesWithVerdict('fits-by-use'), `its ${visible}guests fit elsewhere only if they use no more memory than now`),
+    nodesWithVerdict('unknown').length > 0 &&
+      `Can't tell whether the other nodes have enough memory if ${onNode ?? 'a node'} fails`,
+    nodesWithVerdict('no-other-node').length > 0 && 'There is no other node to take over',
   ];
   // Free memory is irrelevant if no guest can run.
-  const fits = !ofMemory.some(Boolean) && !online.some(stopsAll);
+  const fits = !memorySentences.some(Boolean) && !online.some(lossStopsCluster);
   return [
-    ifFails(fatal, 'quorum is lost and no guest can start'),
+    ifFails(neededForQuorum, 'quorum is lost and no guest can start'),
     ifFails(
-      those((n) => n.ceph?.isCertain === true),
+      nodesWhere((outlook) => outlook.ceph?.isCertain === true),
       'Ceph stops and all guests on it hang',
     ),
-    ...ofMemory,
+    ...memorySentences,
     unknownRule && capitalise(unknownRuleText(unknownRule)),
     pinned.length > 0 && `HA's rules leave no other node for ${shortList(pinned)}`,
     fits && `If ${onNode ?? 'any one node'} fails, the others have enough memory for its ${visible}guests`,
@@ -104,11 +106,15 @@ function nodeLossSentences(nodes: readonly NodeOutlook[], onNode: string | undef
 
 /** The fullest storage if it is nearly full, and the one that will be full first if that is soon. */
 function urgentAmong(forecasts: readonly StorageForecast[]): readonly StorageForecast[] {
-  const full = fullestFirst(forecasts.filter((one) => usedShare(one) >= NEARLY_FULL)).slice(0, 1);
-  const next = soonest(forecasts);
-  if (next?.forecast?.fullIn === undefined || next.forecast.confidence === 'low' || next.forecast.fullIn > SOON_SECONDS)
-    return full;
-  return unique(next.forecast.fullIn <= 7 * DAY ? [next, ...full] : [...full, next]);
+  const nearlyFull = fullestFirst(forecasts.filter((entry) => usedShare(entry) >= NEARLY_FULL)).slice(0, 1);
+  const firstToFill = soonest(forecasts);
+  if (
+    firstToFill?.forecast?.fullIn === undefined ||
+    firstToFill.forecast.confidence === 'low' ||
+    firstToFill.forecast.fullIn > SOON_SECONDS
+  )
+    return nearlyFull;
+  return unique(firstToFill.forecast.fullIn <= 7 * DAY ? [firstToFill, ...nearlyFull] : [...nearlyFull, firstToFill]);
 }
 
 function usedShare({ storage }: StorageForecast): number {
@@ -120,7 +126,7 @@ function fullestFirst(forecasts: readonly StorageForecast[]): readonly StorageFo
 }
 
 export function stoppedClauses(storages: readonly Storage[], stops: readonly WriteStop[]): readonly string[] {
-  const stopped = storages.filter((s) => stopOf(s, stops)?.extent === 'all');
+  const stopped = storages.filter((storage) => stopOf(storage, stops)?.extent === 'all');
   return stopped.length === 0 ? [] : [`Writes fail on ${shortList(stopped.map(storageLabel))}`];
 }
 
@@ -133,11 +139,11 @@ export function stoppedNotes(storages: readonly Storage[], stops: readonly Write
 
 /** Lists thin pools that are running out of metadata space. Neither forecasts nor storage usage reveal this. */
 export function tightPools(pools: readonly ThinPoolUse[], warnAtPercent: number): readonly string[] {
-  return pools.flatMap((p) => {
-    const share = shareOf(p.metadataUsed, p.metadataSize);
+  return pools.flatMap((pool) => {
+    const share = shareOf(pool.metadataUsed, pool.metadataSize);
     return share === undefined || share * 100 < warnAtPercent
       ? []
-      : [`The metadata of thin pool ${p.name} on ${p.node} is ${wholePercent(share)} full`];
+      : [`The metadata of thin pool ${pool.name} on ${pool.node} is ${wholePercent(share)} full`];
   });
 }
 

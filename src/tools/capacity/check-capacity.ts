@@ -36,7 +36,7 @@ import { newGuestAnswer, newGuestOutput, parseWish } from './new-guest-answer.ts
 import { rightSizing, sizingColumns } from './right-sizing-answer.ts';
 
 /** Maximum number of names to show when listing the guests that don't fit on any other node. */
-const MAX_NAMED = 6;
+const MAX_NAMED_GUESTS = 6;
 
 const ONLY_MEMORY: Gaps = {
   ...NO_GAPS,
@@ -117,15 +117,15 @@ export const checkCapacity = defineTool({
     ...newGuestOutput,
   },
   async run(args, call, page) {
-    const wish = parseWish(args);
-    if (wish !== undefined && args.deep === true)
+    const newGuest = parseWish(args);
+    if (newGuest !== undefined && args.deep === true)
       throw new ApiError('bad-argument', "deep=true sizes existing guests, so it can't be combined with memory= or disk=.");
     const inventory = await readInventory(call);
     if (args.node !== undefined) requireNode(inventory, args.node);
     if (args.deep === true) return rightSizing(call, inventory, args.node, page);
-    if (wish === undefined) return overview(call, inventory, args.node, args.storage);
+    if (newGuest === undefined) return overview(call, inventory, args.node, args.storage);
     const storages = await readWantedStorages(call, inventory, args.node, args.storage);
-    return newGuestAnswer(call, inventory, wish, storages, args.node);
+    return newGuestAnswer(call, inventory, newGuest, storages, args.node);
   },
 });
 
@@ -133,12 +133,12 @@ async function readWantedStorages(call: Call, inventory: Inventory, onNode: stri
   const definitions = await readStorageDefinitions(call);
   const merged = mergeStorages(inventory, definitions.data);
   const storages = onNode === undefined ? merged : storagesOf(onNode, merged);
-  const wanted = storages.filter((s) => onStorage === undefined || s.storage === onStorage);
+  const wanted = storages.filter((entry) => onStorage === undefined || entry.storage === onStorage);
   if (onStorage !== undefined && wanted.length === 0)
     throw noSuch(
       'storage',
       onStorage,
-      storages.map((s) => s.storage),
+      storages.map((entry) => entry.storage),
       definitions,
     );
   return { definitions, merged, wanted };
@@ -152,9 +152,9 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
   ]);
   const about = onStorage === undefined;
   // Include other storages on the same file system, because they use up the same free space.
-  const sharing = byFileSystem(merged).filter((group) => group.some((s) => wanted.includes(s)));
+  const sharing = byFileSystem(merged).filter((group) => group.some((entry) => wanted.includes(entry)));
   const measured = [...new Set([...sharing.flat(), ...wanted])];
-  const hasThinPools = about || wanted.some((s) => s.plugin === 'lvmthin');
+  const hasThinPools = about || wanted.some((entry) => entry.plugin === 'lvmthin');
   const { data, ...gaps } = await gather({
     figures,
     guests: about ? guests : NO_GAPS,
@@ -167,10 +167,11 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
   });
   const { model, thin = [] } = data;
   const { free, silent } = data.space;
-  const storages = wanted.map((s) => withLiveState(s, silent));
+  const storages = wanted.map((entry) => withLiveState(entry, silent));
   const stops = await readWriteStops(call, inventory, { storages, free, silent, node: onNode });
   const forecasts = forecastStorages(data.histories, free).filter(({ storage }) => wanted.includes(storage));
-  const outlooks = model === undefined ? [] : outlooksOf(model).filter((n) => onNode === undefined || n.node === onNode);
+  const outlooks =
+    model === undefined ? [] : outlooksOf(model).filter((outlook) => onNode === undefined || outlook.node === onNode);
   const totals = clusterRecord(outlooks);
   const online = outlooks.filter(({ status }) => status === 'online').length;
   const rows = forecasts
@@ -194,95 +195,98 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
       storages: { rows, key: soonestFirst },
       thin_pools: thin.length === 0 ? undefined : thin.map(thinRow),
     },
-    gaps: mergeGaps(gaps, stops, inactive(wanted), online > 0 && inventory.nodes.length > 1 ? ONLY_MEMORY : NO_GAPS),
+    gaps: mergeGaps(gaps, stops, inactiveStorageGaps(wanted), online > 0 && inventory.nodes.length > 1 ? ONLY_MEMORY : NO_GAPS),
     notes: [...stoppedNotes(wanted, stops.data), ...overviewNotes(model, outlooks, forecasts)],
   };
 }
 
-function inactive(storages: readonly Storage[]): Gaps {
-  const dead = storages.filter((s) => s.state === 'inactive' && !s.content.every((c) => c === 'none'));
+function inactiveStorageGaps(storages: readonly Storage[]): Gaps {
+  const inactiveStorages = storages.filter(
+    (entry) => entry.state === 'inactive' && !entry.content.every((kind) => kind === 'none'),
+  );
   return {
-    problems: dead.map((s) => ({
-      where: s.shared ? { storage: s.storage } : { node: s.nodes[0] ?? '', storage: s.storage },
+    problems: inactiveStorages.map((entry) => ({
+      where: entry.shared ? { storage: entry.storage } : { node: entry.nodes[0] ?? '', storage: entry.storage },
       kind: 'unreachable' as const,
       message: 'The storage is not active, so its usage is unknown.',
     })),
-    coverage: dead.length === 0 ? 'complete' : 'partial',
+    coverage: inactiveStorages.length === 0 ? 'complete' : 'partial',
     hidden: [],
   };
 }
 
 function clusterRecord(nodes: readonly NodeOutlook[]) {
-  const online = nodes.filter((n) => n.status === 'online' && n.memory !== undefined);
+  const online = nodes.filter((outlook) => outlook.status === 'online' && outlook.memory !== undefined);
   if (online.length === 0) return undefined;
-  const total = (pick: (n: NodeCapacity) => number | undefined): number => online.reduce((sum, n) => sum + (pick(n) ?? 0), 0);
-  const memory = total((n) => n.memory);
-  const cores = total((n) => n.cores);
-  const blind = online.every((n) => n.blind);
+  const total = (pick: (outlook: NodeCapacity) => number | undefined): number =>
+    online.reduce((sum, outlook) => sum + (pick(outlook) ?? 0), 0);
+  const memory = total((outlook) => outlook.memory);
+  const cores = total((outlook) => outlook.cores);
+  const mayHideAllGuests = online.every((outlook) => outlook.blind);
   const perCore = shareOf(
-    total((n) => n.vcpus),
+    total((outlook) => outlook.vcpus),
     cores,
   );
   const mem = shareOf(
-    total((n) => n.memUsed),
+    total((outlook) => outlook.memUsed),
     memory,
   );
   const allocated = shareOf(
-    total((n) => n.allocated),
+    total((outlook) => outlook.allocated),
     memory,
   );
   return {
     cpus: cores,
-    vcpus_per_cpu: blind ? undefined : perCore,
+    vcpus_per_cpu: mayHideAllGuests ? undefined : perCore,
     memory,
     mem,
-    mem_allocated: blind ? undefined : allocated,
+    mem_allocated: mayHideAllGuests ? undefined : allocated,
   };
 }
 
-function nodeRow(n: NodeOutlook): RowOf<typeof nodeColumns> {
-  const { down } = n;
-  const isCounted = n.status === 'online' && !n.blind;
+function nodeRow(outlook: NodeOutlook): RowOf<typeof nodeColumns> {
+  const { down } = outlook;
+  const isCounted = outlook.status === 'online' && !outlook.blind;
   return {
-    ...n,
-    cpus: n.cores,
-    vcpus: isCounted ? n.vcpus : undefined,
-    vcpus_per_cpu: isCounted ? shareOf(n.vcpus, n.cores) : undefined,
-    mem: shareOf(n.memUsed, n.memory),
-    mem_allocated: isCounted ? shareOf(n.allocated, n.memory) : undefined,
-    active_guests: isCounted ? n.active : undefined,
-    without_ha: isCounted ? n.withoutHa : undefined,
+    ...outlook,
+    cpus: outlook.cores,
+    vcpus: isCounted ? outlook.vcpus : undefined,
+    vcpus_per_cpu: isCounted ? shareOf(outlook.vcpus, outlook.cores) : undefined,
+    mem: shareOf(outlook.memUsed, outlook.memory),
+    mem_allocated: isCounted ? shareOf(outlook.allocated, outlook.memory) : undefined,
+    active_guests: isCounted ? outlook.active : undefined,
+    without_ha: isCounted ? outlook.withoutHa : undefined,
     if_node_fails: down?.verdict,
-    no_room: guestList(down?.leftOut ?? [], (g) => (isManaged(g.haState) ? `${g.vmid} (HA)` : String(g.vmid))),
+    no_room: guestList(down?.leftOut ?? [], (guest) => (isManaged(guest.haState) ? `${guest.vmid} (HA)` : String(guest.vmid))),
     no_room_count: down?.leftOut.length,
-    pinned: guestList(down?.pinned ?? [], (g) => String(g.vmid)),
-    quorum_if_node_fails: n.quorum === 'kept' || n.quorum === 'lost' ? n.quorum : undefined,
-    ceph_if_node_fails: n.ceph && (n.ceph.isCertain ? 'stops' : 'may stop'),
+    pinned: guestList(down?.pinned ?? [], (guest) => String(guest.vmid)),
+    quorum_if_node_fails: outlook.quorum === 'kept' || outlook.quorum === 'lost' ? outlook.quorum : undefined,
+    ceph_if_node_fails: outlook.ceph && (outlook.ceph.isCertain ? 'stops' : 'may stop'),
   };
 }
 
 function guestList(guests: readonly Guest[], name: (guest: Guest) => string): readonly string[] | undefined {
   if (guests.length === 0) return undefined;
-  const rest = guests.length - MAX_NAMED;
-  return [...guests.slice(0, MAX_NAMED).map(name), ...(rest > 0 ? [`${rest} more`] : [])];
+  const moreCount = guests.length - MAX_NAMED_GUESTS;
+  return [...guests.slice(0, MAX_NAMED_GUESTS).map(name), ...(moreCount > 0 ? [`${moreCount} more`] : [])];
 }
 
 function storageRow(
-  { storage: s, free: reported, forecast: f }: StorageForecast,
+  { storage: entry, free: reportedFree, forecast: prediction }: StorageForecast,
   stops: readonly WriteStop[],
 ): RowOf<typeof storageColumns> {
-  const { state, free } = stateAndRoom(s, stops, reported);
+  const { state, free } = stateAndRoom(entry, stops, reportedFree);
   return {
-    ...s,
+    ...entry,
     state: state === 'available' ? undefined : state,
-    type: s.plugin,
-    node: s.shared ? undefined : s.nodes[0],
-    used: shareOf(s.used, s.total),
+    type: entry.plugin,
+    node: entry.shared ? undefined : entry.nodes[0],
+    used: shareOf(entry.used, entry.total),
     free,
-    per_day: f?.perDay === undefined ? undefined : Math.round(f.perDay),
-    full_in: f?.fullIn,
-    trend: f?.trend,
-    confidence: (f?.fullIn ?? 0) > FORECAST_REACH ? 'low' : f?.confidence,
+    per_day: prediction?.perDay === undefined ? undefined : Math.round(prediction.perDay),
+    full_in: prediction?.fullIn,
+    trend: prediction?.trend,
+    confidence: (prediction?.fullIn ?? 0) > FORECAST_REACH ? 'low' : prediction?.confidence,
   };
 }
 
@@ -291,12 +295,12 @@ function soonestFirst(row: RowOf<typeof storageColumns>): readonly (string | num
   return [Number(row.state === undefined), row.full_in ?? Number.MAX_VALUE, -(row.used ?? 0), row.storage ?? '', row.node ?? ''];
 }
 
-function thinRow(p: ThinPoolUse) {
+function thinRow(pool: ThinPoolUse) {
   return {
-    ...p,
-    pool: p.name,
-    data: shareOf(p.used, p.size),
-    metadata: shareOf(p.metadataUsed, p.metadataSize),
-    overcommit: shareOf(p.provisioned, p.size),
+    ...pool,
+    pool: pool.name,
+    data: shareOf(pool.used, pool.size),
+    metadata: shareOf(pool.metadataUsed, pool.metadataSize),
+    overcommit: shareOf(pool.provisioned, pool.size),
   };
 }

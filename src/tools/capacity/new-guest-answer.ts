@@ -28,7 +28,7 @@ import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { firstLines, type Sentence } from '../common/first-lines.ts';
 import { stoppedNotes } from './capacity-text.ts';
 
-const MAX_SPACES = 12;
+const MAX_STORAGE_ROWS = 12;
 const ZFS_OVERHEAD = 'ZFS needs room for overhead too, a few per cent on a mirror and more on RAIDZ';
 
 export const newGuestOutput = {
@@ -74,11 +74,11 @@ export function parseWish(given: { readonly memory?: string | undefined; readonl
 export async function newGuestAnswer(
   call: Call,
   inventory: Inventory,
-  wish: Wish,
+  guestSize: Wish,
   { wanted: storages, merged }: Record<'wanted' | 'merged', readonly Storage[]>,
   onNode?: string,
 ) {
-  const { disk } = wish;
+  const { disk } = guestSize;
   const { data, ...gaps } = await gather({
     figures: nodeCoverage(call, inventory),
     guests: guestCoverage(call),
@@ -87,25 +87,25 @@ export async function newGuestAnswer(
   });
   const { model } = data;
   const { free, silent } = data.live;
-  const roomy = spacesFor(model, disk ?? 0, storages, free).flatMap(({ storage, fits, isTight }) =>
+  const withRoom = spacesFor(model, disk ?? 0, storages, free).flatMap(({ storage, fits, isTight }) =>
     fits || isTight ? [storage] : [],
   );
-  const stops = await readWriteStops(call, inventory, { storages: roomy, silent, node: onNode });
+  const stops = await readWriteStops(call, inventory, { storages: withRoom, silent, node: onNode });
   const writable = new Map(free);
   const zfsPools = merged.flatMap((storage) => zfsPoolOf(storage) ?? []);
-  const unmounted = roomy.filter((on) => nodesWithoutMount(on, zfsPools, inventory.nodes).length > 0);
-  for (const on of unmounted) writable.delete(on);
-  for (const on of roomy) {
-    const extent = stopOf(on, stops.data)?.extent;
-    if (extent === 'all') writable.set(on, 0);
-    else if (extent !== undefined) writable.delete(on);
+  const unmounted = withRoom.filter((storage) => nodesWithoutMount(storage, zfsPools, inventory.nodes).length > 0);
+  for (const storage of unmounted) writable.delete(storage);
+  for (const storage of withRoom) {
+    const extent = stopOf(storage, stops.data)?.extent;
+    if (extent === 'all') writable.set(storage, 0);
+    else if (extent !== undefined) writable.delete(storage);
   }
   const spaces = disk === undefined ? [] : spacesFor(model, disk, storages, writable);
   const hosts = model.online.filter(({ node }) => onNode === undefined || node === onNode);
-  const candidates = candidatesFor(model, hosts, wish, spaces);
+  const candidates = candidatesFor(model, hosts, guestSize, spaces);
   const storageRows = disk === undefined ? undefined : spaces.map((space) => spaceRow(space, disk));
   return {
-    ...firstLines(verdictOn(model, wish, candidates, spaces)),
+    ...firstLines(verdictSentences(model, guestSize, candidates, spaces)),
     sections: {
       candidates: candidates.map(({ host, fits, lacks, memoryAfter, space, failover }) => ({
         node: host.node,
@@ -113,23 +113,25 @@ export async function newGuestAnswer(
         lacks: nonEmpty(lacks),
         memory_left: memoryAfter !== undefined && memoryAfter >= 0 ? memoryAfter : undefined,
         storage: space?.fits === true ? space.storage.storage : undefined,
-        failover: isTied(model, space) && failover?.startsWith('fits') ? undefined : failover,
+        failover: tiesGuestToNode(model, space) && failover?.startsWith('fits') ? undefined : failover,
       })),
-      candidate_storages: storageRows?.slice(0, MAX_SPACES),
+      candidate_storages: storageRows?.slice(0, MAX_STORAGE_ROWS),
     },
     inExport: { candidate_storages: storageRows },
     gaps: mergeGaps(gaps, stops),
     notes: [
-      ...stoppedNotes(roomy, stops.data),
-      ...unmounted.map((on) => `${storageLabel(on)} seems not to be mounted: it shows the free space of the root file system.`),
-      ...(wish.memory === undefined || candidates.every(({ fits }) => fits === 'yes') ? [] : [memoryNote(model)]),
+      ...stoppedNotes(withRoom, stops.data),
+      ...unmounted.map(
+        (storage) => `${storageLabel(storage)} seems not to be mounted: it shows the free space of the root file system.`,
+      ),
+      ...(guestSize.memory === undefined || candidates.every(({ fits }) => fits === 'yes') ? [] : [memoryNote(model)]),
       ...(spaces.length > 0 && spaces.every(({ fits }) => fits === false)
         ? ['The disk counts with its full size, even on thin storage.']
         : []),
       ...(spaces.some(({ fits, ceph }) => fits === true && ceph !== undefined)
         ? ["On Ceph, the room ends where an OSD would be near full. A pool's quota can't be read, and may be lower."]
         : []),
-      ...(spaces.length > MAX_SPACES ? [`${spaces.length - MAX_SPACES} storages with less room are not shown.`] : []),
+      ...(spaces.length > MAX_STORAGE_ROWS ? [`${spaces.length - MAX_STORAGE_ROWS} storages with less room are not shown.`] : []),
     ],
   };
 }
@@ -139,18 +141,18 @@ function spaceRow(
   disk: number,
 ) {
   const after = fits === true ? { free_after: freeAfter, used_after: shareOf((used ?? 0) + disk, total) } : {};
-  const ofCeph = fits === true ? ceph?.risk : ceph?.why;
+  const cephProblem = fits === true ? ceph?.risk : ceph?.why;
   return {
     storage,
     node: shared ? undefined : nodes[0],
     type: plugin,
     fits,
     ...after,
-    problem: isTight ? `may not fit: ${ZFS_OVERHEAD}` : ofCeph,
+    problem: isTight ? `may not fit: ${ZFS_OVERHEAD}` : cephProblem,
   };
 }
 
-function verdictOn(
+function verdictSentences(
   model: Model,
   { memory, disk }: Wish,
   candidates: readonly Candidate[],
@@ -162,18 +164,18 @@ function verdictOn(
   ];
   const guest = `A guest with ${sizes.join(' and ')}`;
   const [best, ...others] = candidates.filter(({ fits }) => fits === 'yes');
-  const tight = candidates.find(({ fits, space }) => fits === 'unknown' && space?.isTight)?.space;
-  if (best === undefined && tight !== undefined)
-    return [`${guest} may not fit on ${storageLabel(tight.storage)}, as ZFS needs room for overhead too`];
+  const tightSpace = candidates.find(({ fits, space }) => fits === 'unknown' && space?.isTight)?.space;
+  if (best === undefined && tightSpace !== undefined)
+    return [`${guest} may not fit on ${storageLabel(tightSpace.storage)}, as ZFS needs room for overhead too`];
   if (best === undefined && candidates.some(({ fits }) => fits === 'unknown'))
     return [`Can't tell where a guest with ${sizes.join(' and ')} fits`];
   if (best === undefined) return [`${guest} fits on no node checked`];
   const storage = best.space === undefined ? '' : ` (storage ${best.space.storage.storage})`;
-  const also = others.length === 0 ? '' : `, and also on ${shortList(others.map(({ host }) => host.node))}`;
-  const isLocal = isTied(model, best.space);
+  const alternatives = others.length === 0 ? '' : `, and also on ${shortList(others.map(({ host }) => host.node))}`;
+  const isLocal = tiesGuestToNode(model, best.space);
   const losesQuorum = model.online.some(({ node }) => quorumWithout(model, node) === 'lost');
   return [
-    `${guest} fits best on ${best.host.node}${storage}${also}`,
+    `${guest} fits best on ${best.host.node}${storage}${alternatives}`,
     isLocal && `On a local disk it can't fail over${sharedText(spaces)}`,
     best.failover !== undefined &&
       !(isLocal && best.failover === 'fits') &&
@@ -183,7 +185,7 @@ function verdictOn(
 }
 
 /** Whether the disk would tie the guest to its node, although there are others. */
-function isTied({ hosts }: Model, space: Space | undefined): boolean {
+function tiesGuestToNode({ hosts }: Model, space: Space | undefined): boolean {
   return hosts.size > 1 && space?.storage.shared === false;
 }
 

@@ -21,7 +21,7 @@ import type { PageRequest } from '../common/define-tool.ts';
 import { gridOf } from '../metrics/metrics-digest.ts';
 
 /** Maximum number of guests to right-size per call, since a week of history is read for each. */
-const MAX_SIZED = 150;
+const MAX_GUESTS_PER_PAGE = 150;
 /** First part of the sort key for rows of the right-sizing table. */
 const SIZING = 0;
 
@@ -39,19 +39,21 @@ export const sizingColumns = {
 
 export async function rightSizing(call: Call, inventory: Inventory, onNode: string | undefined, page: PageRequest) {
   const online = new Set(onlineNodes(inventory));
-  const chosen = inventory.guests.filter((g) => isActive(g) && online.has(g.node) && (onNode === undefined || g.node === onNode));
-  const rest = remainingGuests(chosen, page.after, SIZING) ?? [];
-  const continued = page.after !== undefined;
-  const [scan, guests] = await Promise.all([
-    readByGuest(call, rest, (guest) => readSizing(call, guest), { most: MAX_SIZED }),
+  const activeGuests = inventory.guests.filter(
+    (guest) => isActive(guest) && online.has(guest.node) && (onNode === undefined || guest.node === onNode),
+  );
+  const remaining = remainingGuests(activeGuests, page.after, SIZING) ?? [];
+  const isLaterPage = page.after !== undefined;
+  const [scan, guestGaps] = await Promise.all([
+    readByGuest(call, remaining, (guest) => readSizing(call, guest), { most: MAX_GUESTS_PER_PAGE }),
     guestCoverage(call),
   ]);
-  const looked = scan.results.map(({ guest, data }) => ({ guest, ...data }));
-  const wrong = looked.filter((s) => s.sizing.advice.length > 0);
+  const assessed = scan.results.map(({ guest, data }) => ({ guest, ...data }));
+  const missized = assessed.filter((entry) => entry.sizing.advice.length > 0);
   // Half an hour from 9.0 on, three hours before.
-  const step = Math.max(0, ...looked.map((s) => s.step));
-  const tooNew = looked.filter((s) => s.sizing.days < 3).length;
-  const rows = wrong.map(
+  const step = Math.max(0, ...assessed.map((entry) => entry.step));
+  const tooNewCount = assessed.filter((entry) => entry.sizing.days < 3).length;
+  const rows = missized.map(
     ({ guest, sizing }): RowOf<typeof sizingColumns> => ({
       ...guest,
       cpus: guest.maxCpu,
@@ -62,16 +64,16 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
       advice: sizing.advice,
     }),
   );
-  const active = `${visiblePrefix(guests)}active guests`;
-  const named = wrong.length === 0 ? '' : `: ${shortList(wrong.map(({ guest }) => guest.vmid))}`;
-  const found =
-    looked.length === tooNew && rest.length > 0
-      ? `None of the ${rest.length} ${active} could be assessed`
-      : `${wrong.length} of ${looked.length} ${active} ${wrong.length === 1 ? 'looks' : 'look'} oversized or undersized${named}`;
+  const noun = `${visiblePrefix(guestGaps)}active guests`;
+  const vmidList = missized.length === 0 ? '' : `: ${shortList(missized.map(({ guest }) => guest.vmid))}`;
+  const verdict =
+    assessed.length === tooNewCount && remaining.length > 0
+      ? `None of the ${remaining.length} ${noun} could be assessed`
+      : `${missized.length} of ${assessed.length} ${noun} ${missized.length === 1 ? 'looks' : 'look'} oversized or undersized${vmidList}`;
   return {
     headline: sentences([
-      `${scan.stoppedAfter !== undefined || continued ? 'On this page: ' : ''}${found}`,
-      tooNew > 0 && `There is not enough history to assess ${counted(tooNew, 'guest')}`,
+      `${scan.stoppedAfter !== undefined || isLaterPage ? 'On this page: ' : ''}${verdict}`,
+      tooNewCount > 0 && `There is not enough history to assess ${counted(tooNewCount, 'guest')}`,
     ]),
     subline:
       step === 0 ? undefined : `This goes by a week's averages of ${formatDuration(step)} each, so shorter peaks are missed.`,
@@ -82,8 +84,8 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
         unfinished: resumePoint(SIZING, scan.stoppedAfter, 'up to two requests per guest'),
       },
     },
-    gaps: mergeGaps(guests, scan.gaps, staleInventoryGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),
-    notes: wrong.some(({ guest }) => guest.type === 'qemu')
+    gaps: mergeGaps(guestGaps, scan.gaps, staleInventoryGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),
+    notes: missized.some(({ guest }) => guest.type === 'qemu')
       ? ['For VMs without a balloon driver, cache counts as used memory.']
       : [],
   };

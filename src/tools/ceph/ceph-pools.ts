@@ -18,11 +18,11 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import type { DeadDaemon } from './ceph-lines.ts';
 
-const MAX_GUESTS = 12;
+const MAX_NAMED_GUESTS = 12;
 /** More OSDs than this are counted instead of named. */
-const MAX_OSDS = 24;
+const MAX_NAMED_OSDS = 24;
 /** From this share on, it is worth knowing how full an OSD's failure would leave its node. */
-const TIGHT = 0.75;
+const MIN_USAGE_FOR_NOTE = 0.75;
 
 interface PoolUsers extends Pick<StorageMap, 'definitions' | 'configs'> {
   /** True if no storage or guest is hidden or unread. */
@@ -32,18 +32,18 @@ interface PoolUsers extends Pick<StorageMap, 'definitions' | 'configs'> {
 /** Reads the guests' configurations only if a pool with a storage has a problem. */
 export function readPoolUsers(call: Call, inventory: Inventory, map: CephMap): Promise<Reading<PoolUsers | undefined>> {
   return attemptReading(async () => {
-    const { data: definitions, ...defined } = await readStorageDefinitions(call);
-    const withProblems = (map.pools ?? []).filter((pool) => problemsOf(map, pool).length > 0);
-    const seesAll = defined.coverage === 'complete' && !mayHideUsers(definitions);
+    const { data: definitions, ...definitionGaps } = await readStorageDefinitions(call);
+    const withProblems = (map.pools ?? []).filter((pool) => poolProblems(map, pool).length > 0);
+    const seesAll = definitionGaps.coverage === 'complete' && !mayHideUsers(definitions);
     if (storagesOnPools(definitions, withProblems).length === 0)
-      return withGaps({ definitions, configs: [], isWhole: seesAll }, defined);
-    const [{ data: configs, ...gaps }, seen] = await Promise.all([readGuestsForCeph(call, inventory), guestCoverage(call)]);
-    const isWhole = seesAll && seen.coverage === 'complete' && gaps.coverage === 'complete';
-    return withGaps({ definitions, configs, isWhole }, defined, gaps, seen);
+      return withGaps({ definitions, configs: [], isWhole: seesAll }, definitionGaps);
+    const [{ data: configs, ...gaps }, guestGaps] = await Promise.all([readGuestsForCeph(call, inventory), guestCoverage(call)]);
+    const isWhole = seesAll && guestGaps.coverage === 'complete' && gaps.coverage === 'complete';
+    return withGaps({ definitions, configs, isWhole }, definitionGaps, gaps, guestGaps);
   });
 }
 
-function problemsOf(map: CephMap, pool: CephPool): readonly string[] {
+function poolProblems(map: CephMap, pool: CephPool): readonly string[] {
   const reported = map.status.checks.flatMap((check) => {
     const [line] = partsOf(check, map.pools).parts.find(({ kind, name }) => kind === 'pool' && name === pool.name)?.lines ?? [];
     if (line === undefined) return [];
@@ -55,11 +55,11 @@ function problemsOf(map: CephMap, pool: CephPool): readonly string[] {
 
 export function poolRows(map: CephMap, users: PoolUsers | undefined) {
   return map.pools?.map((pool) => {
-    const problems = problemsOf(map, pool);
+    const problems = poolProblems(map, pool);
     const isStopped = stoppagesOf(map, { kind: 'rbd', pool: pool.name, dataPool: pool.name }).some(({ isCertain }) => isCertain);
     const storages = storagesOnPools(users?.definitions ?? [], [pool]);
     const vmids = users === undefined ? [] : guestsOnStorages(users, storages).map(({ guest }) => guest.vmid);
-    const ifNone = users?.isWhole === true ? 'none' : undefined;
+    const noGuestsText = users?.isWhole === true ? 'none' : undefined;
     return {
       ...pool,
       pool: pool.name,
@@ -74,24 +74,24 @@ export function poolRows(map: CephMap, users: PoolUsers | undefined) {
       problem: problems.join('; ') || undefined,
       free: isStopped ? 0 : roomIn(map, pool, FULL)?.bytes,
       storages: nonEmpty(storages),
-      guests: problems.length === 0 ? undefined : shortList(vmids, MAX_GUESTS) || ifNone,
+      guests: problems.length === 0 ? undefined : shortList(vmids, MAX_NAMED_GUESTS) || noGuestsText,
     };
   });
 }
 
 export function osdsByNode(map: CephMap | undefined): readonly string[] | undefined {
   const byHost = [...groupBy(map?.osds ?? [], ({ host = 'no node' }) => host)];
-  const isLarge = (map?.osds?.length ?? 0) > MAX_OSDS;
+  const isLarge = (map?.osds?.length ?? 0) > MAX_NAMED_OSDS;
   return nonEmpty(
     byHost.map(([host, osds]) => {
-      const down = osds.filter(({ up }) => up === false).length;
-      if (isLarge) return `${host}: ${counted(osds.length, 'OSD')}${down === 0 ? '' : ` (${down} DOWN)`}`;
-      return `${host}: ${osds.map((osd) => `osd.${osd.id}${markOf(osd)}`).join(' ')}`;
+      const downCount = osds.filter(({ up }) => up === false).length;
+      if (isLarge) return `${host}: ${counted(osds.length, 'OSD')}${downCount === 0 ? '' : ` (${downCount} DOWN)`}`;
+      return `${host}: ${osds.map((osd) => `osd.${osd.id}${stateSuffix(osd)}`).join(' ')}`;
     }),
   );
 }
 
-function markOf(osd: CephOsd): string {
+function stateSuffix(osd: CephOsd): string {
   if (osd.up === false) return ' (DOWN)';
   return osd.in === false ? ' (OUT)' : '';
 }
@@ -99,13 +99,13 @@ function markOf(osd: CephOsd): string {
 /** Those on online nodes. Monitors are usually named after their nodes. */
 export function deadDaemons({ status, osds = [] }: CephMap, { nodes }: Inventory): readonly DeadDaemon[] {
   const monitors = status.monitors.filter((name) => !status.inQuorum.includes(name));
-  const isOffline = status.checks.some(({ check }) => check === 'MDS_ALL_DOWN');
+  const areAllMdsDown = status.checks.some(({ check }) => check === 'MDS_ALL_DOWN');
   return [
     ...monitors.map((name) => ({ kind: 'mon', name, node: name })),
     ...osds.filter(({ up }) => up === false).map(({ id, host = '' }) => ({ kind: 'osd', name: String(id), node: host })),
     // Ceph no longer knows where these ran. They usually run beside the monitors.
     ...(status.managerAvailable === false ? status.monitors.map((name) => ({ kind: 'mgr', name, node: name })) : []),
-    ...(isOffline ? status.monitors.map((name) => ({ kind: 'mds', name, node: name })) : []),
+    ...(areAllMdsDown ? status.monitors.map((name) => ({ kind: 'mds', name, node: name })) : []),
   ].filter(({ node }) => isOnline(nodes, node));
 }
 
@@ -113,14 +113,14 @@ export function roomNotes(map: CephMap | undefined): readonly string[] {
   if (map === undefined) return [];
   const notes: string[] = [];
   const [fullest] = (map.osds ?? []).toSorted((a, b) => (b.usedShare ?? 0) - (a.usedShare ?? 0));
-  if (fullest !== undefined && (fullest.usedShare ?? 0) >= TIGHT) {
-    const left = formatBytes(Math.max(0, FULL * (fullest.size ?? 0) - (fullest.used ?? 0)));
+  if (fullest !== undefined && (fullest.usedShare ?? 0) >= MIN_USAGE_FOR_NOTE) {
+    const roomLeft = formatBytes(Math.max(0, FULL * (fullest.size ?? 0) - (fullest.used ?? 0)));
     notes.push(
-      `The fullest OSD counts: osd.${fullest.id} is ${osdUsage(map, String(fullest.id))}. By default, its pools stop taking writes at ${wholePercent(FULL)}, after ${left} more on it.`,
+      `The fullest OSD counts: osd.${fullest.id} is ${osdUsage(map, String(fullest.id))}. By default, its pools stop taking writes at ${wholePercent(FULL)}, after ${roomLeft} more on it.`,
     );
   }
   const takeover = tightestTakeover(map);
-  if (takeover !== undefined && takeover.share >= TIGHT) {
+  if (takeover !== undefined && takeover.share >= MIN_USAGE_FOR_NOTE) {
     const { osd, share } = takeover;
     notes.push(
       `If osd.${osd.id} fails, its data can only go to the other OSDs of ${osd.host}, and would take ${wholePercent(share)} of their space with their own.`,

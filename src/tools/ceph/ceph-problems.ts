@@ -17,7 +17,7 @@ import { describeOsds } from './osd-states.ts';
 
 const MAX_NAMES = 3;
 /** The second line counts the problems beyond these. */
-const MAX_FURTHER = 4;
+const MAX_SUBLINE_PROBLEMS = 4;
 
 interface Problem extends CodeAdvice {
   /** Ceph's code, or a flag. */
@@ -29,24 +29,24 @@ interface Problem extends CodeAdvice {
 /** The most urgent first. */
 export function problemsOf(map: CephMap, flags: readonly string[] = []): readonly Problem[] {
   const { status, osds = [] } = map;
-  const ofFlag = (flag: string): Problem => ({ ...flagAdvice(flag, flags, status), key: flag, names: [flag] });
+  const flagProblem = (flag: string): Problem => ({ ...flagAdvice(flag, flags, status), key: flag, names: [flag] });
   const checks = status.checks
     .filter(({ check }) => check !== 'OSDMAP_FLAGS' || flags.length === 0)
     .sort((a, b) => urgencyOf(a) - urgencyOf(b));
   // Ceph stops reporting an OSD that is down once it is out.
-  const gone = osds.filter((osd) => osd.up === false && osd.in === false);
+  const downAndOut = osds.filter((osd) => osd.up === false && osd.in === false);
   const draining = osds.filter((osd) => osd.up !== false && osd.in === false);
   return [
-    ...flags.filter(isHalting).map(ofFlag),
-    ...checks.filter(isGrave).map((check) => problemIn(map, check)),
-    ...describeOsds(gone).map((happened) => ({ ...OSD_DOWN, happened, key: 'OSD_DOWN', names: [] })),
-    ...checks.filter((check) => !isGrave(check)).map((check) => problemIn(map, check)),
-    ...flags.filter((flag) => !isHalting(flag)).map(ofFlag),
+    ...flags.filter(isHalting).map(flagProblem),
+    ...checks.filter(isGrave).map((check) => checkProblem(map, check)),
+    ...describeOsds(downAndOut).map((happened) => ({ ...OSD_DOWN, happened, key: 'OSD_DOWN', names: [] })),
+    ...checks.filter((check) => !isGrave(check)).map((check) => checkProblem(map, check)),
+    ...flags.filter((flag) => !isHalting(flag)).map(flagProblem),
     ...describeOsds(draining).map((happened) => ({ ...OSD_OUT, happened, key: 'OSDs out', names: [] })),
   ];
 }
 
-function problemIn(map: CephMap, check: CephCheck): Problem {
+function checkProblem(map: CephMap, check: CephCheck): Problem {
   const { parts, isCut } = partsOf(check, map.pools);
   const names = isCut
     ? []
@@ -57,8 +57,8 @@ function problemIn(map: CephMap, check: CephCheck): Problem {
 
 export function cephHeadline(map: CephMap, problems: readonly Problem[], { nodes }: Inventory) {
   const { status, pools = [] } = map;
-  const reported = [...groupBy(problems, ({ happened }) => happened)].map(([happened, same]) => {
-    const names = unique(same.flatMap(({ names }) => names));
+  const reported = [...groupBy(problems, ({ happened }) => happened)].map(([happened, group]) => {
+    const names = unique(group.flatMap(({ names }) => names));
     return names.length === 0 ? happened : `${happened} (${shortList(names, MAX_NAMES)})`;
   });
   const [worst, ...others] = [
@@ -66,17 +66,18 @@ export function cephHeadline(map: CephMap, problems: readonly Problem[], { nodes
     ...poolRisks(pools).map(({ pool, text }) => `Pool ${pool} has ${text}`),
     ...(hasTooFewMonitors(status, nodes.length) ? [`Ceph has only ${counted(status.monitors.length, 'monitor')}`] : []),
   ];
-  const further = others.slice(0, MAX_FURTHER);
-  if (others.length > MAX_FURTHER) further.push(`The tables have ${counted(others.length - MAX_FURTHER, 'more problem')}`);
+  const further = others.slice(0, MAX_SUBLINE_PROBLEMS);
+  if (others.length > MAX_SUBLINE_PROBLEMS)
+    further.push(`The tables have ${counted(others.length - MAX_SUBLINE_PROBLEMS, 'more problem')}`);
   const state = `Ceph's status is ${status.health}.`;
   const withoutProblem = status.health === 'HEALTH_OK' ? 'Ceph is healthy (HEALTH_OK).' : state;
   return {
     headline: worst === undefined ? withoutProblem : `${worst}. ${state}`,
-    subline: sentences([...further, ...figuresOf(status)]),
+    subline: sentences([...further, ...usageSentences(status)]),
   };
 }
 
-function figuresOf({ osds, osdsUp, used, total, managerAvailable, misplaced }: CephStatus): readonly string[] {
+function usageSentences({ osds, osdsUp, used, total, managerAvailable, misplaced }: CephStatus): readonly string[] {
   const figures = osds === undefined ? [] : [`${osdsUp ?? '?'} of ${osds} OSDs are up`];
   if (managerAvailable === false) return [...figures, WITHOUT_MANAGER];
   if (used !== undefined && total) figures.push(`${formatPercent(used / total)} of the space is used`);
@@ -88,9 +89,9 @@ function figuresOf({ osds, osdsUp, used, total, managerAvailable, misplaced }: C
 export function adviceRows({ status }: CephMap, problems: readonly Problem[], { nodes }: Inventory) {
   const node = cephNodeOf({ status }, nodes);
   const advised = problems.filter(({ remark }) => remark !== undefined);
-  const rows = [...groupBy(advised, ({ remark, change }) => `${remark} ${change?.steps}`).values()].map((same) => {
-    const { why, command, remark, change } = { ...same[0], ...onCephNode(same[0], node) };
-    const about = unique(same.map(({ key }) => key));
+  const rows = [...groupBy(advised, ({ remark, change }) => `${remark} ${change?.steps}`).values()].map((group) => {
+    const { why, command, remark, change } = { ...group[0], ...onCephNode(group[0], node) };
+    const about = unique(group.map(({ key }) => key));
     return { about, why: why?.toString(), command, remark: remark?.toString(), change: change && changeText(change) };
   });
   return nonEmpty(rows);

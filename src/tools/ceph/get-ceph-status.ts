@@ -133,7 +133,7 @@ export const getCephStatus = defineTool({
       attempt({}, () => readCephStatus(call, onlineNodes(inventory)).catch(keepSilence)),
       optional(() => readCephFlags(call)),
     ]);
-    if (status.data instanceof CephSilent) return silentAnswer(call, status.data, inventory);
+    if (status.data instanceof CephSilent) return monitorsDownAnswer(call, status.data, inventory);
     if (status.data?.state === 'absent') return absentAnswer(status.data, inventory);
     const versions = wants('versions') ? await optional(() => readCephVersions(call)) : NOT_ASKED;
     const data = status.data?.data;
@@ -143,7 +143,7 @@ export const getCephStatus = defineTool({
       throw errorOf(problem, 'Ceph status');
     const nodes = likelyNodes(data?.monitors ?? [], inventory);
     const read = <T>(section: Section, reader: (c: Call, n: readonly string[]) => Promise<CephReading<T>>) =>
-      wants(section) ? present(section, () => reader(call, nodes)) : NOT_ASKED;
+      wants(section) ? readSection(section, () => reader(call, nodes)) : NOT_ASKED;
     const { data: parts, ...gaps } = await gather({
       map: data !== undefined && wants('pools') ? readCephMap(call, inventory, data, true) : NOT_ASKED,
       daemons: read('daemons', readCephDaemons),
@@ -185,7 +185,7 @@ export const getCephStatus = defineTool({
       },
       gaps: mergeGaps(status, flags, versions, gaps, users, errors, badCopies, clock, ...(config === undefined ? [] : [config])),
       incidentalGaps: mergeGaps(badCopies, clock),
-      notes: [...(status.data?.notes ?? []), ...(clock.data ?? []), ...mixedVersions(versions.data ?? []), ...roomNotes(map)],
+      notes: [...(status.data?.notes ?? []), ...(clock.data ?? []), ...mixedVersionNotes(versions.data ?? []), ...roomNotes(map)],
       next: known === undefined ? [] : nextSteps(known, dead),
     };
   },
@@ -201,7 +201,7 @@ async function readClockNotes(call: Call, map: CephInUse): Promise<Reading<reado
   });
 }
 
-async function silentAnswer(call: Call, { message, monitors }: CephSilent, inventory: Inventory) {
+async function monitorsDownAnswer(call: Call, { message, monitors }: CephSilent, inventory: Inventory) {
   const daemons = monitors.map(({ kind, name, host = name }) => ({ kind, name, node: host }));
   const reachable = daemons.filter(({ node }) => isOnline(inventory.nodes, node));
   const errors = await readLastErrors(call, reachable);
@@ -221,7 +221,7 @@ async function silentAnswer(call: Call, { message, monitors }: CephSilent, inven
  * Reads one section of the answer. Ceph is known to be in use, so if no node returns the data, it is reported as missing rather
  * than empty.
  */
-async function present<T>(section: Section, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {
+async function readSection<T>(section: Section, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {
   const { data, ...gaps } = await optional(read);
   const unread = capGaps(data?.state === 'absent', 'Ceph', `${section} not read, because none of the nodes checked has Ceph`);
   return withGaps(data?.state === 'present' ? data.data : undefined, gaps, unread);
@@ -230,14 +230,14 @@ async function present<T>(section: Section, read: () => Promise<CephReading<T>>)
 /** Ceph's checks say what is wrong, and the journals of its nodes say why. */
 function nextSteps(map: CephInUse, dead: readonly DeadDaemon[]): readonly Words[] {
   const { checks, osds, osdsUp = osds } = map.status;
-  const open = checks.filter(({ muted }) => !muted);
-  if (osdsUp === osds && open.length + dead.length === 0) return [];
-  const exact = [
+  const unmutedChecks = checks.filter(({ muted }) => !muted);
+  if (osdsUp === osds && unmutedChecks.length + dead.length === 0) return [];
+  const specificSteps = [
     ...dead.map(({ kind, name, node }) => serviceStep(node, `ceph-${kind}@${name}`)),
-    ...open.flatMap((check) => stepFor(map, check) ?? []),
+    ...unmutedChecks.flatMap((check) => stepFor(map, check) ?? []),
   ];
   return [
-    ...[...groupBy(exact, String).values()].slice(0, MAX_STEPS).map(([step]) => step),
+    ...[...groupBy(specificSteps, String).values()].slice(0, MAX_STEPS).map(([step]) => step),
     ...(osdsUp === osds || map.osds ? [] : [suggestCall('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]),
     withJournal(
       undefined,
@@ -246,11 +246,11 @@ function nextSteps(map: CephInUse, dead: readonly DeadDaemon[]): readonly Words[
   ];
 }
 
-function checkRow(c: CephCheck) {
+function checkRow(check: CephCheck) {
   return {
-    ...c,
-    severity: c.muted ? `${shortHealth(c.severity)} (muted)` : shortHealth(c.severity),
-    details: nonEmpty(c.details),
+    ...check,
+    severity: check.muted ? `${shortHealth(check.severity)} (muted)` : shortHealth(check.severity),
+    details: nonEmpty(check.details),
   };
 }
 
@@ -258,41 +258,44 @@ function shortHealth(health: string): string {
   return health.replace(/^HEALTH_/, '').toLowerCase();
 }
 
-function cephRecord(s: CephStatus, flags: readonly string[] | undefined) {
-  const out = s.monitors.filter((m) => !s.inQuorum.includes(m));
+function cephRecord(status: CephStatus, flags: readonly string[] | undefined) {
+  const outOfQuorum = status.monitors.filter((monitor) => !status.inQuorum.includes(monitor));
   return {
-    ...s,
+    ...status,
     monitors:
-      s.monitors.length === 0
+      status.monitors.length === 0
         ? undefined
-        : `${s.inQuorum.length} of ${s.monitors.length} in quorum (${s.inQuorum.join(', ')})${out.length === 0 ? '' : `; OUT: ${out.join(', ')}`}`,
-    managers: managerText(s),
-    mds: metadataServers(s),
-    osds: s.osds === undefined ? undefined : `${s.osds} (${s.osdsUp ?? '?'} up, ${s.osdsIn ?? '?'} in)`,
-    pgs: s.groups === undefined ? undefined : `${s.groups} (${s.groupStates.map((g) => `${g.count} ${g.state}`).join(', ')})`,
-    size: s.total,
-    full: s.used === undefined || !s.total ? undefined : s.used / s.total,
-    reading: s.readRate,
-    writing: s.writeRate,
-    read_ops: s.readOps,
-    write_ops: s.writeOps,
-    recovering: s.recoveryRate,
+        : `${status.inQuorum.length} of ${status.monitors.length} in quorum (${status.inQuorum.join(', ')})${outOfQuorum.length === 0 ? '' : `; OUT: ${outOfQuorum.join(', ')}`}`,
+    managers: managerText(status),
+    mds: metadataServers(status),
+    osds: status.osds === undefined ? undefined : `${status.osds} (${status.osdsUp ?? '?'} up, ${status.osdsIn ?? '?'} in)`,
+    pgs:
+      status.groups === undefined
+        ? undefined
+        : `${status.groups} (${status.groupStates.map((group) => `${group.count} ${group.state}`).join(', ')})`,
+    size: status.total,
+    full: status.used === undefined || !status.total ? undefined : status.used / status.total,
+    reading: status.readRate,
+    writing: status.writeRate,
+    read_ops: status.readOps,
+    write_ops: status.writeOps,
+    recovering: status.recoveryRate,
     flags,
   };
 }
 
-function managerText(s: CephStatus): string | undefined {
-  if (s.managerAvailable === undefined && s.activeManager === undefined) return undefined;
-  const active = s.managerAvailable === false ? 'NONE active' : `${s.activeManager ?? 1} active`;
-  return `${active}, ${s.standbyManagers ?? 0} standby`;
+function managerText(status: CephStatus): string | undefined {
+  if (status.managerAvailable === undefined && status.activeManager === undefined) return undefined;
+  const active = status.managerAvailable === false ? 'NONE active' : `${status.activeManager ?? 1} active`;
+  return `${active}, ${status.standbyManagers ?? 0} standby`;
 }
 
-function versionRow(v: CephVersion) {
-  return { ...v, where: v.who, count: v.who.length };
+function versionRow(entry: CephVersion) {
+  return { ...entry, where: entry.who, count: entry.who.length };
 }
 
-function mixedVersions(versions: readonly CephVersion[]): string[] {
-  const running = new Set(versions.filter((v) => v.kind !== 'node').map((v) => v.version));
+function mixedVersionNotes(versions: readonly CephVersion[]): string[] {
+  const running = new Set(versions.filter((entry) => entry.kind !== 'node').map((entry) => entry.version));
   return running.size > 1
     ? [`The daemons are running ${running.size} different versions: ${[...running].sort().join(', ')}.`]
     : [];

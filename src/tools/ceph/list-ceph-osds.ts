@@ -66,7 +66,9 @@ export const listCephOsds = defineTool({
     const online = onlineNodes(inventory);
     // Any node with Ceph reports all OSDs; the requested node is tried first.
     const asked =
-      args.node === undefined ? online : [...online.filter((n) => n === args.node), ...online.filter((n) => n !== args.node)];
+      args.node === undefined
+        ? online
+        : [...online.filter((row) => row === args.node), ...online.filter((row) => row !== args.node)];
     const reading = await readCephOsds(call, asked).catch(explainTimeout);
     if (reading.state === 'absent') return absentAnswer(reading, inventory);
     const { osds, flags } = reading.data;
@@ -110,7 +112,7 @@ async function readDetail(
   osd: CephOsd | undefined,
   inventory: Inventory,
 ): Promise<Reading<CephOsdDetail | undefined> | undefined> {
-  const host = inventory.nodes.find((n) => n.node === osd?.host);
+  const host = inventory.nodes.find((row) => row.node === osd?.host);
   if (osd === undefined || host === undefined) return undefined;
   if (host.status !== 'online') return { data: undefined, ...offlineGaps(inventory, new Set([host.node])) };
   return readCephOsdDetail(call, host.node, osd.id);
@@ -136,21 +138,22 @@ function toRow(osd: CephOsd) {
   };
 }
 
-function openingLines(rows: readonly OsdRow[], all: number, host: string | undefined) {
+function openingLines(rows: readonly OsdRow[], clusterOsdCount: number, host: string | undefined) {
   const where = host === undefined ? '' : ` on ${host}`;
   const [fullest] = rows.toSorted((a, b) => (b.full ?? 0) - (a.full ?? 0));
-  if (fullest === undefined) return { headline: `There are no OSDs${where}. The cluster has ${all}.` };
-  const isAlone = rows.length === 1;
-  const working = rows.filter((row) => row.up && row.in).length;
-  const count = working === rows.length ? `All ${working}` : `${working} of ${rows.length}`;
+  if (fullest === undefined) return { headline: `There are no OSDs${where}. The cluster has ${clusterOsdCount}.` };
+  const isSingleOsd = rows.length === 1;
+  const workingCount = rows.filter((row) => row.up && row.in).length;
+  const count = workingCount === rows.length ? `All ${workingCount}` : `${workingCount} of ${rows.length}`;
   const clauses = [...describeOsds(rows.toSorted((a, b) => a.rank - b.rank))];
-  if (!isAlone) clauses.push(`${count} OSDs${where} are up and in`);
-  else if (clauses.length === 0) clauses.push(`${fullest.osd}${where} is ${working === 1 ? 'up and in' : 'in an unknown state'}`);
+  if (!isSingleOsd) clauses.push(`${count} OSDs${where} are up and in`);
+  else if (clauses.length === 0)
+    clauses.push(`${fullest.osd}${where} is ${workingCount === 1 ? 'up and in' : 'in an unknown state'}`);
   if (fullest.full !== undefined)
-    clauses.push(`${isAlone ? 'It' : `The fullest, ${fullest.osd},`} is ${formatPercent(fullest.full)} full`);
+    clauses.push(`${isSingleOsd ? 'It' : `The fullest, ${fullest.osd},`} is ${formatPercent(fullest.full)} full`);
   // No count of PGs proves that an OSD can go: one that is down reports none.
-  const out = rows.find((row) => row.in === false);
-  if (out !== undefined) clauses.push(`Before you remove ${out.osd}, ask \`ceph osd safe-to-destroy ${out.id}\``);
+  const outOsd = rows.find((row) => row.in === false);
+  if (outOsd !== undefined) clauses.push(`Before you remove ${outOsd.osd}, ask \`ceph osd safe-to-destroy ${outOsd.id}\``);
   return { headline: `${clauses[0]}.`, subline: sentences(clauses.slice(1)) };
 }
 

@@ -75,12 +75,12 @@ export const explainFirewallPath = defineTool({
     const proto = protoName(args.protocol ?? 'tcp');
     if (!/^\d{1,3}$/.test(proto) && !PROTOCOL_NAMES.includes(proto)) throw noSuch('protocol', proto, PROTOCOL_NAMES);
     if (WITH_PORTS.has(proto) && args.port === undefined) throw new ApiError('bad-argument', `Which port? ${proto} needs port=.`);
-    const target = await targetOf(args, call);
-    const source = await sourceOf(args.source, call, target.inventory);
+    const target = await resolveDestination(args, call);
+    const source = await resolveSource(args.source, call, target.inventory);
     const connection: TracedConnection = { source, nic: args.nic, proto, port: WITH_PORTS.has(proto) ? args.port : undefined };
-    const { data: path, ...gaps } = await trace(call, connection, target);
-    if (path.traces.length === 0) throw withoutNic(connection, target, path);
-    const { verdict, by } = overall(path.traces);
+    const { data: path, ...gaps } = await traceConnection(call, connection, target);
+    if (path.traces.length === 0) throw missingNicError(connection, target, path);
+    const { verdict, by } = overallVerdict(path.traces);
     const from = sourceText(args.source, source, path);
     const traffic = connection.port === undefined ? proto : `${proto}/${connection.port}`;
     const status = target.guest?.status ?? 'running';
@@ -94,7 +94,7 @@ export const explainFirewallPath = defineTool({
       sections: {
         verdict: { verdict, decided_by: by, from, to: targetText(target, path.traces), traffic },
         interfaces: path.traces.length < 2 ? undefined : path.traces.map(nicRow),
-        path: stepsOf(path.traces.length === 1 && only !== undefined ? only.result.levels : uniqueLevels(path.traces)),
+        path: pathRows(path.traces.length === 1 && only !== undefined ? only.result.levels : uniqueLevels(path.traces)),
       },
       gaps: path.traces.some(({ result }) => result.verdict === 'unknown') ? mergeGaps(gaps, path.addressGaps) : gaps,
       notes: [...target.notes, ...notesOf(connection, target, path)],
@@ -110,7 +110,7 @@ export const explainFirewallPath = defineTool({
   },
 });
 
-function verdictSentence(traffic: string, verdict: ReturnType<typeof overall>['verdict']): string {
+function verdictSentence(traffic: string, verdict: ReturnType<typeof overallVerdict>['verdict']): string {
   if (verdict === 'unknown') return `Can't tell whether ${traffic} is allowed`;
   if (verdict === 'depends on the interface') return `Whether ${traffic} is allowed depends on the interface`;
   return `${traffic} is ${verdict}${verdict === 'not filtered' ? ', so the firewall lets it through' : ''}`;
@@ -125,7 +125,7 @@ interface Destination {
   readonly notes: readonly string[];
 }
 
-async function targetOf(
+async function resolveDestination(
   {
     vmid,
     name,
@@ -141,7 +141,11 @@ async function targetOf(
   return { node: requireOnlineNode(inventory, guest.node), guest, inventory, notes };
 }
 
-async function trace(call: Call, connection: TracedConnection, { node, guest }: Destination): Promise<Reading<TracedPath>> {
+async function traceConnection(
+  call: Call,
+  connection: TracedConnection,
+  { node, guest }: Destination,
+): Promise<Reading<TracedPath>> {
   const sender = 'guest' in connection.source ? connection.source.guest : undefined;
   if (guest === undefined) {
     const reading = await readNodePath(call, node, sender);
@@ -157,7 +161,7 @@ function titleOf({ node, guest }: Destination): string {
   return guest === undefined ? `node ${node}` : guestTitle(guest);
 }
 
-async function sourceOf(given: string, call: Call, inventory: Inventory): Promise<TracedConnection['source']> {
+async function resolveSource(given: string, call: Call, inventory: Inventory): Promise<TracedConnection['source']> {
   const wanted = given.trim();
   const range = parseIpRange(isAnywhere(wanted, inventory) ? EVERYWHERE : wanted);
   if (range !== undefined) return { range };
@@ -166,18 +170,18 @@ async function sourceOf(given: string, call: Call, inventory: Inventory): Promis
       hint: 'For example 192.0.2.7, 10.0.0.0/8 or 2001:db8::1.',
     });
   const vmid = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i.exec(wanted)?.[1];
-  const { guest: found } = await resolveGuest(call, vmid === undefined ? { name: wanted } : { vmid: Number(vmid) });
-  requireOnlineNode(inventory, found.node);
-  return { guest: found };
+  const { guest: sender } = await resolveGuest(call, vmid === undefined ? { name: wanted } : { vmid: Number(vmid) });
+  requireOnlineNode(inventory, sender.node);
+  return { guest: sender };
 }
 
 /** Whether `wanted` is a keyword for "any address", such as `any` or `internet`. A guest with that name takes precedence. */
 function isAnywhere(wanted: string, { guests }: Inventory): boolean {
-  return resolveValue(wanted, ['any']) !== undefined && !guests.some((g) => g.name === wanted);
+  return resolveValue(wanted, ['any']) !== undefined && !guests.some((candidate) => candidate.name === wanted);
 }
 
-function withoutNic({ source, nic }: TracedConnection, { node, guest }: Destination, path: TracedPath): ApiError {
-  const names = (path.targetNics ?? []).map((n) => n.key);
+function missingNicError({ source, nic }: TracedConnection, { node, guest }: Destination, path: TracedPath): ApiError {
+  const names = (path.targetNics ?? []).map((targetNic) => targetNic.key);
   const target = guest === undefined ? `Node ${node}` : `Guest ${guest.vmid}`;
   if (names.length > 0 && nic !== undefined && !names.includes(nic))
     return new ApiError('bad-argument', `${target} has no interface ${nic}.`, { hint: `It has ${names.join(', ')}.` });
@@ -186,21 +190,21 @@ function withoutNic({ source, nic }: TracedConnection, { node, guest }: Destinat
 }
 
 /** Combines the interfaces' verdicts into one if they agree. */
-function overall(traces: readonly TracedNic[]): {
+function overallVerdict(traces: readonly TracedNic[]): {
   readonly verdict: PathVerdict | 'depends on the interface';
   readonly by: string;
 } {
   const [first] = traces;
-  const kinds = new Set(traces.map((t) => t.result.verdict));
-  if (first !== undefined && kinds.size === 1) return first.result;
-  const ways = (kind: PathVerdict): string =>
-    [...new Set(traces.filter((t) => t.result.verdict === kind).map((t) => t.nic))].join(', ');
-  if (kinds.size === 2 && kinds.has('allowed') && kinds.has('not filtered'))
+  const verdicts = new Set(traces.map((traced) => traced.result.verdict));
+  if (first !== undefined && verdicts.size === 1) return first.result;
+  const nicsWith = (kind: PathVerdict): string =>
+    [...new Set(traces.filter((traced) => traced.result.verdict === kind).map((traced) => traced.nic))].join(', ');
+  if (verdicts.size === 2 && verdicts.has('allowed') && verdicts.has('not filtered'))
     return {
       verdict: 'allowed',
-      by: `every interface lets it in: ${ways('allowed')} by its rules, ${ways('not filtered')} without a filter`,
+      by: `every interface lets it in: ${nicsWith('allowed')} by its rules, ${nicsWith('not filtered')} without a filter`,
     };
-  const words = [...kinds].map((kind) => `${kind}${kind.includes(',') ? ',' : ''} through ${ways(kind)}`);
+  const words = [...verdicts].map((kind) => `${kind}${kind.includes(',') ? ',' : ''} through ${nicsWith(kind)}`);
   return { verdict: 'depends on the interface', by: `${words.join('; ')}. Use nic= to check one interface` };
 }
 
@@ -211,39 +215,39 @@ function sourceText(given: string, source: TracedConnection['source'], path: Tra
 }
 
 function targetText(target: Destination, traces: readonly TracedNic[]): string {
-  const addresses = [...new Set(traces.flatMap((t) => t.addresses))];
+  const addresses = [...new Set(traces.flatMap((traced) => traced.addresses))];
   return `${titleOf(target)} (${addresses.length === 0 ? 'IP address unknown' : addresses.join(', ')})`;
 }
 
-function nicRow(t: TracedNic) {
+function nicRow(traced: TracedNic) {
   return {
-    ...t,
-    addresses: nonEmpty(t.addresses),
-    verdict: t.result.verdict,
-    decided_by: t.result.by,
+    ...traced,
+    addresses: nonEmpty(traced.addresses),
+    verdict: traced.result.verdict,
+    decided_by: traced.result.by,
   };
 }
 
 /** Removes duplicates, so that a firewall level shared by several interfaces is shown only once. */
 function uniqueLevels(traces: readonly TracedNic[]): readonly LevelResult[] {
-  const seen = new Map<string, LevelResult>();
-  for (const level of traces.flatMap((t) => t.result.levels)) seen.set(JSON.stringify(level), level);
-  return [...seen.values()];
+  const byContent = new Map<string, LevelResult>();
+  for (const level of traces.flatMap((traced) => traced.result.levels)) byContent.set(JSON.stringify(level), level);
+  return [...byContent.values()];
 }
 
-function stepsOf(levels: readonly LevelResult[]) {
+function pathRows(levels: readonly LevelResult[]) {
   return levels.flatMap((level) =>
-    level.steps.map((s) => ({
-      ...s,
-      decides: s.decides ? 'yes' : undefined,
+    level.steps.map((step) => ({
+      ...step,
+      decides: step.decides ? 'yes' : undefined,
     })),
   );
 }
 
-function notesOf(question: TracedConnection, { guest }: Destination, path: TracedPath): readonly string[] {
+function notesOf(connection: TracedConnection, { guest }: Destination, path: TracedPath): readonly string[] {
   const isFiltered = path.traces.some(({ result }) => result.verdict !== 'not filtered');
-  const others = [
-    ...('range' in question.source ? ["a sending node's rules"] : []),
+  const otherObstacles = [
+    ...('range' in connection.source ? ["a sending node's rules"] : []),
     ...(guest !== undefined && isFiltered ? ["the guest's MAC filter"] : []),
     'other firewalls',
     'NAT',
@@ -251,12 +255,12 @@ function notesOf(question: TracedConnection, { guest }: Destination, path: Trace
   ];
   const notes = isFiltered ? ['This goes by the saved rules; whether they were loaded is not checked.'] : [];
   if (path.traces.some(({ result }) => result.verdict !== 'blocked'))
-    notes.push(`It could still be stopped by ${inSentence(others, 'or')}.`);
-  if (question.proto === 'icmp') notes.push('For ICMP, only ping (echo request) is checked.');
-  if (guest === undefined && question.nic === undefined)
+    notes.push(`It could still be stopped by ${inSentence(otherObstacles, 'or')}.`);
+  if (connection.proto === 'icmp') notes.push('For ICMP, only ping (echo request) is checked.');
+  if (guest === undefined && connection.nic === undefined)
     notes.push("A packet is taken to arrive on the interface that has the address; nic= checks another, such as a VPN's.");
   if (path.unplugged.length > 0) notes.push(`Disconnected interfaces (link_down) were ignored: ${path.unplugged.join(', ')}.`);
-  if (path.family === 4 && 'guest' in question.source)
+  if (path.family === 4 && 'guest' in connection.source)
     notes.push('Only IPv4 was checked. For IPv6, use an IPv6 address as the source.');
   return notes;
 }

@@ -101,7 +101,7 @@ export const getFirewallRules = defineTool({
   nodeOf: (args) => args.node,
   ifGuestElsewhere: 'follow the guest',
   async run(args, call) {
-    const { level, label, notes, guest: owner } = await locate(args, call);
+    const { level, label, notes, guest: owner } = await resolveLevel(args, call);
     const wants = (section: Section): boolean => args.sections === undefined || args.sections.includes(section);
     const where = 'node' in level ? { node: level.node } : {};
     const hasNames = level.scope === 'cluster' || level.scope === 'guest';
@@ -120,7 +120,7 @@ export const getFirewallRules = defineTool({
     ]);
     const { options, rules, aliases, ipsets, config } = own.data;
     if (level.scope === 'vnet' && options === undefined && rules === undefined)
-      throw noVnet(level.vnet, (await optionsRead).problems);
+      throw vnetError(level.vnet, (await optionsRead).problems);
     // Show all security groups for the datacenter; for other levels, only the groups that their rules refer to.
     const named = new Set((rules ?? []).filter((r) => r.type === 'group').map((r) => r.action));
     const groups =
@@ -129,10 +129,13 @@ export const getFirewallRules = defineTool({
         : NOT_ASKED;
     const ofDatacenter = deniedAsHidden(mergeGaps(datacenter, groups, macros), `${DATACENTER} firewall`);
     const gaps = mergeGaps(deniedAsHidden(own, `${label} firewall`), ofDatacenter);
-    const state = stateOf(level, options, datacenter.data, config?.nics);
+    const state = stateRecord(level, options, datacenter.data, config?.nics);
     const firewall = level.scope === 'cluster' ? `${label} firewall` : `firewall of ${label}`;
     return {
-      ...firstLines([`The ${options === undefined ? 'state of the ' : ''}${firewall} is ${state.firewall}`, ruleCount(rules)]),
+      ...firstLines([
+        `The ${options === undefined ? 'state of the ' : ''}${firewall} is ${state.firewall}`,
+        ruleCountText(rules),
+      ]),
       sections: {
         state: { level: label, ...state },
         rules: wants('rules') ? rules?.map(ruleRow) : undefined,
@@ -164,19 +167,19 @@ function isInvalid({ enabled, errors }: FirewallRule): boolean {
   return enabled && errors !== undefined;
 }
 
-function ruleCount(rules: readonly FirewallRule[] | undefined): string {
+function ruleCountText(rules: readonly FirewallRule[] | undefined): string {
   if (rules === undefined) return "Its rules can't be read";
-  const off = rules.filter(({ enabled }) => !enabled).length;
-  const invalid = rules.filter(isInvalid).length;
-  const ofInvalid = invalid === 0 ? '' : `, ${invalid} of them invalid and not applied`;
-  return `It has ${counted(rules.length, 'rule')}${off === 0 ? '' : ` (${off} off)`}${ofInvalid}`;
+  const disabledCount = rules.filter(({ enabled }) => !enabled).length;
+  const invalidCount = rules.filter(isInvalid).length;
+  const invalidClause = invalidCount === 0 ? '' : `, ${invalidCount} of them invalid and not applied`;
+  return `It has ${counted(rules.length, 'rule')}${disabledCount === 0 ? '' : ` (${disabledCount} off)`}${invalidClause}`;
 }
 
 /** The API's error message for a VNet that is not in the running configuration. */
 const UNKNOWN_VNET = /invalid vnet/i;
 
 /** Builds the error for a VNet whose options and rules are both unreadable. */
-function noVnet(vnet: string, [problem]: readonly ReadProblem[]): ApiError {
+function vnetError(vnet: string, [problem]: readonly ReadProblem[]): ApiError {
   if (problem !== undefined && !UNKNOWN_VNET.test(problem.reason ?? '')) return errorOf(problem);
   return new ApiError('not-found', `VNet ${JSON.stringify(vnet)} does not exist, or has not been applied yet.`, {
     hint: VNETS_HINT,
@@ -187,7 +190,7 @@ const VNETS_HINT = suggestCall('get_sdn', '(in the sdn toolset) lists the VNets.
 
 const DATACENTER = 'datacenter';
 
-interface Located {
+interface ResolvedLevel {
   readonly level: FirewallLevel;
   readonly label: string;
   readonly notes: readonly string[];
@@ -203,7 +206,7 @@ interface FirewallQuery {
   readonly vnet?: string | undefined;
 }
 
-async function locate(args: FirewallQuery, call: Call): Promise<Located> {
+async function resolveLevel(args: FirewallQuery, call: Call): Promise<ResolvedLevel> {
   const scope =
     args.scope ??
     (args.vmid !== undefined || args.name !== undefined
@@ -214,36 +217,40 @@ async function locate(args: FirewallQuery, call: Call): Promise<Located> {
           ? 'node'
           : 'cluster');
   if (scope === 'cluster')
-    return { level: { scope }, label: DATACENTER, notes: unused(scope, args, ['node', 'vmid', 'name', 'vnet']) };
+    return { level: { scope }, label: DATACENTER, notes: ignoredArgumentNotes(scope, args, ['node', 'vmid', 'name', 'vnet']) };
   if (scope === 'vnet') {
     if (args.vnet === undefined) throw new ApiError('bad-argument', 'Which VNet? Give vnet=.', { hint: VNETS_HINT });
     return {
       level: { scope, vnet: args.vnet },
       label: `VNet ${args.vnet}`,
-      notes: unused(scope, args, ['node', 'vmid', 'name']),
+      notes: ignoredArgumentNotes(scope, args, ['node', 'vmid', 'name']),
     };
   }
   if (scope === 'node') {
     const target = requireOnlineNode(await readInventory(call), await resolveNodeName(call, args.node));
-    return { level: { scope, node: target }, label: `node ${target}`, notes: unused(scope, args, ['vmid', 'name', 'vnet']) };
+    return {
+      level: { scope, node: target },
+      label: `node ${target}`,
+      notes: ignoredArgumentNotes(scope, args, ['vmid', 'name', 'vnet']),
+    };
   }
-  const { guest: found, inventory, notes } = await resolveGuest(call, args);
-  requireOnlineNode(inventory, found.node);
+  const { guest: owner, inventory, notes } = await resolveGuest(call, args);
+  requireOnlineNode(inventory, owner.node);
   return {
-    level: { scope, node: found.node, vmid: found.vmid, type: found.type },
-    label: `guest ${labelInSentence(found)}`,
+    level: { scope, node: owner.node, vmid: owner.vmid, type: owner.type },
+    label: `guest ${labelInSentence(owner)}`,
     notes,
-    guest: found,
+    guest: owner,
   };
 }
 
 /** Returns a note listing the arguments that this scope ignores, so that the reader doesn't assume they were applied. */
-function unused(scope: string, args: FirewallQuery, names: readonly (keyof FirewallQuery)[]): readonly string[] {
+function ignoredArgumentNotes(scope: string, args: FirewallQuery, names: readonly (keyof FirewallQuery)[]): readonly string[] {
   const given = names.filter((name) => args[name] !== undefined);
   return given.length === 0 ? [] : [`scope=${scope}: ${given.join(' and ')} ${given.length === 1 ? 'was' : 'were'} not used.`];
 }
 
-function stateOf(
+function stateRecord(
   level: FirewallLevel,
   options: FirewallOptions | undefined,
   datacenter: FirewallOptions | undefined,
@@ -290,7 +297,7 @@ function enabledText(
 /** Returns a macro's protocols and ports, such as `["tcp/80,443"]`, or undefined for an unknown macro. */
 function macroPorts(macro: string): readonly string[] | undefined {
   return macroPatterns(macro, 4)?.map(({ proto, dport, icmpType }) =>
-    [proto, dport ?? icmpType].filter((p) => p !== undefined).join('/'),
+    [proto, dport ?? icmpType].filter((part) => part !== undefined).join('/'),
   );
 }
 
@@ -306,8 +313,8 @@ function ruleRow(rule: FirewallRule) {
 function groupRows(
   group: SecurityGroup,
 ): readonly (RowOf<typeof ruleColumns> & { group: string; group_comment: string | undefined })[] {
-  const named = { group: group.name, group_comment: group.comment };
-  if (group.rules === undefined) return [{ ...named, errors: "its rules can't be read" }];
-  if (group.rules.length === 0) return [{ ...named, state: 'empty' }];
-  return group.rules.map((rule) => ({ ...ruleRow(rule), ...named }));
+  const groupCells = { group: group.name, group_comment: group.comment };
+  if (group.rules === undefined) return [{ ...groupCells, errors: "its rules can't be read" }];
+  if (group.rules.length === 0) return [{ ...groupCells, state: 'empty' }];
+  return group.rules.map((rule) => ({ ...ruleRow(rule), ...groupCells }));
 }

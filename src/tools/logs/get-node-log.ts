@@ -76,7 +76,10 @@ export const getNodeLog = defineTool({
       return { ...answer, notes: [...ofPeriod, ...(answer.notes ?? [])] };
     }
     // When searching, read extra lines, because most of them won't match.
-    const { part, gaps } = await read(call, source, args, { ...period, lines: args.grep === undefined ? wanted : MAX_SEARCHED });
+    const { part, gaps } = await readPlainLog(call, source, args, {
+      ...period,
+      lines: args.grep === undefined ? wanted : MAX_SEARCHED,
+    });
     const log = part.lines.map((text, at) => ({ n: at + 1, text }));
     const search = args.grep === undefined ? undefined : await grepLines(log, args.grep, Number.POSITIVE_INFINITY);
     const found = search?.lines.map(({ text }) => text) ?? part.lines;
@@ -108,18 +111,18 @@ export const getNodeLog = defineTool({
 async function journalAnswer(call: Call, source: Source, search: JournalSearch): Promise<Answer<typeof OUTPUT>> {
   const { shown, following, found, searched, notes, reach } = await searchJournal(call, search);
   const { since, grep, service } = search;
-  const isWhole = reach.stop === 'period' || reach.stop === 'journal-start';
+  const isComplete = reach.stop === 'period' || reach.stop === 'journal-start';
   const isSearch = grep !== undefined || service !== undefined;
-  const isCut = isSearch && !isWhole && reach.stop !== 'enough';
+  const isCut = isSearch && !isComplete && reach.stop !== 'enough';
   // A read of only the kernel's lines doesn't show where the journal begins.
   const endsEarly = reach.stop === 'journal-start' && since !== undefined && reach.reached > since && service !== 'kernel';
-  const counts = { searched, found, shown: shown.length, total: isWhole ? found : undefined };
+  const counts = { searched, found, shown: shown.length, total: isComplete ? found : undefined };
   const title = titleOf(
     source,
     service === undefined ? search.node : `${service} on ${search.node}`,
     isCut ? reach.reached : since,
   );
-  const next = following === undefined ? undefined : nextLines(search, shown, following);
+  const next = following === undefined ? undefined : stepToOlderLines(search, shown, following);
   const gaps = mergeGaps(
     reach.gaps,
     truncationGaps(isCut, `lines before ${isoTime(reach.reached)} were not searched`, 'older lines'),
@@ -146,7 +149,7 @@ function problemText(shown: readonly JournalEntry[]): string {
 }
 
 /** `until` can only part whole seconds. The following line's second is read again, unless that would give the same answer. */
-function nextLines(search: JournalSearch, shown: readonly JournalEntry[], following: JournalEntry): Words {
+function stepToOlderLines(search: JournalSearch, shown: readonly JournalEntry[], following: JournalEntry): Words {
   const second = Math.floor(following.time);
   if (shown.some(({ time }) => Math.floor(time) !== second))
     return nextCall(search, second + 1, `continues after these ${counted(shown.length, 'line')}`);
@@ -157,7 +160,7 @@ function nextCall({ node, since, grep, service }: JournalSearch, until: number, 
   return suggestCall('get_node_log', `${searchArguments({ node, service, grep, from: since, to: until })} ${effect}.`);
 }
 
-async function read(
+async function readPlainLog(
   call: Call,
   source: Exclude<Source, 'journal' | 'syslog'>,
   place: { readonly node?: string | undefined; readonly vmid?: number | undefined },
@@ -218,7 +221,7 @@ async function requireSyslog(call: Call, name: string): Promise<void> {
   );
 }
 
-const NAMES: Readonly<Record<Source, string>> = {
+const SOURCE_TITLES: Readonly<Record<Source, string>> = {
   journal: 'Journal',
   syslog: 'Syslog',
   cluster: 'Cluster log',
@@ -228,7 +231,7 @@ const NAMES: Readonly<Record<Source, string>> = {
 
 function titleOf(source: Source, subject: string | undefined, since: number | undefined): string {
   const from = since === undefined ? undefined : isoTime(since);
-  return `${NAMES[source]}${subject === undefined ? '' : ` for ${subject}`}${from === undefined ? '' : ` since ${from}`}`;
+  return `${SOURCE_TITLES[source]}${subject === undefined ? '' : ` for ${subject}`}${from === undefined ? '' : ` since ${from}`}`;
 }
 
 interface Counts {
@@ -241,8 +244,8 @@ interface Counts {
 
 function countsText({ searched, found, shown, total }: Counts, grep: string | undefined): string {
   if (grep !== undefined) {
-    const some = shown < found ? `, newest ${shown} shown` : '';
-    return `${found} of ${searched} searched lines contain ${JSON.stringify(grep)}${some}${found === 0 ? '' : ', newest first'}`;
+    const shownClause = shown < found ? `, newest ${shown} shown` : '';
+    return `${found} of ${searched} searched lines contain ${JSON.stringify(grep)}${shownClause}${found === 0 ? '' : ', newest first'}`;
   }
   if (shown === 0) return 'no entries';
   if (total === shown) return `all ${shown} lines, newest first`;

@@ -54,8 +54,8 @@ const SECTIONS = [
 type Section = (typeof SECTIONS)[number];
 
 /** The datacenter notes can be long, so they are shown only on request. */
-const DEFAULT_SECTIONS: readonly Section[] = SECTIONS.filter((s) => s !== 'notes');
-const MAX_DETAILS = 12;
+const DEFAULT_SECTIONS: readonly Section[] = SECTIONS.filter((section) => section !== 'notes');
+const MAX_DETAILED_METRIC_SERVERS = 12;
 
 export const getClusterConfig = defineTool({
   name: 'get_cluster_config',
@@ -224,7 +224,7 @@ interface Corosync {
 
 /** A standalone node has no corosync configuration, so don't report that as a problem. */
 async function readCorosync(call: Call): Promise<Reading<Corosync | 'standalone' | undefined>> {
-  let alone = false;
+  let isStandalone = false;
   const reading = await attempt({}, async () => {
     try {
       const [totem, nodes, qdevice] = await Promise.all([
@@ -235,14 +235,14 @@ async function readCorosync(call: Call): Promise<Reading<Corosync | 'standalone'
       return { totem, nodes: parseCorosyncNodes(nodes.data), device: parseQDevice(qdevice.data) };
     } catch (thrown) {
       if (toApiError(thrown).kind !== 'not-configured') throw thrown;
-      alone = true;
+      isStandalone = true;
       return undefined;
     }
   });
-  if (alone) return { data: 'standalone', ...NO_GAPS };
+  if (isStandalone) return { data: 'standalone', ...NO_GAPS };
   if (reading.data === undefined) return { ...reading, data: undefined };
   const { totem, nodes, device } = reading.data;
-  const parts = [device?.state, device?.algorithm, device?.host].filter((p) => p !== undefined);
+  const deviceDetails = [device?.state, device?.algorithm, device?.host].filter((part) => part !== undefined);
   return {
     ...NO_GAPS,
     data: {
@@ -253,30 +253,33 @@ async function readCorosync(call: Call): Promise<Reading<Corosync | 'standalone'
         link_mode: totem.linkMode,
         ip_version: totem.ipVersion,
         // The totem section may omit links, so count them from the node entries.
-        links: new Set(nodes.flatMap((n) => [...n.links.keys()])).size,
-        qdevice: device === undefined ? 'none' : parts.join(', '),
+        links: new Set(nodes.flatMap((node) => [...node.links.keys()])).size,
+        qdevice: device === undefined ? 'none' : deviceDetails.join(', '),
       },
       hasDeadQDevice: device !== undefined && !isConnected(device),
-      members: nodes.map((n) => ({
-        ...n,
-        id: n.nodeId,
-        links: [...n.links].sort(([a], [b]) => a - b).map(([link, address]) => `${link}: ${address}`),
+      members: nodes.map((node) => ({
+        ...node,
+        id: node.nodeId,
+        links: [...node.links].sort(([a], [b]) => a - b).map(([link, address]) => `${link}: ${address}`),
       })),
     },
   };
 }
 
-async function readMetrics(call: Call, details: boolean): Promise<Reading<readonly MetricServer[] | undefined>> {
+async function readMetrics(call: Call, withDetails: boolean): Promise<Reading<readonly MetricServer[] | undefined>> {
   const servers = await attempt({}, () => readMetricServers(call));
-  if (servers.data === undefined || !details) return servers;
-  const out = await fanOut(
+  if (servers.data === undefined || !withDetails) return servers;
+  const detailReads = await fanOut(
     call,
-    servers.data.slice(0, MAX_DETAILS),
+    servers.data.slice(0, MAX_DETAILED_METRIC_SERVERS),
     () => ({}),
-    (s) => readMetricServerDetails(call, s.id),
+    (server) => readMetricServerDetails(call, server.id),
   );
-  const found = new Map(out.results.map((r) => [r.item.id, r.data]));
-  return { data: servers.data.map((s) => ({ ...s, details: found.get(s.id) })), ...mergeGaps(servers, out.gaps) };
+  const detailsById = new Map(detailReads.results.map((result) => [result.item.id, result.data]));
+  return {
+    data: servers.data.map((server) => ({ ...server, details: detailsById.get(server.id) })),
+    ...mergeGaps(servers, detailReads.gaps),
+  };
 }
 
 interface Acme {
@@ -313,8 +316,9 @@ async function readModels(call: Call) {
 /** Ignores a failed read if the only cause is that this release doesn't have the feature. */
 async function ifSupported<T>(read: () => Promise<Reading<T | undefined>>): Promise<Reading<T | undefined>> {
   const reading = await read();
-  const unknown = reading.problems.length > 0 && reading.problems.every((p) => p.kind === 'unsupported-by-this-release');
-  return unknown ? NOT_ASKED : reading;
+  const isUnsupported =
+    reading.problems.length > 0 && reading.problems.every((problem) => problem.kind === 'unsupported-by-this-release');
+  return isUnsupported ? NOT_ASKED : reading;
 }
 
 function countedByName(noun: string, names: readonly string[]): string {

@@ -49,15 +49,17 @@ export const listCertificates = defineTool({
     const out = await eachNode(call, nodes, readCertificates);
     const now = call.now() / 1000;
     const warnDays = thresholdOf(call.session.health.thresholds, 'certificate-warning');
-    const rows = merge(out.results.map((r) => ({ node: r.item, certificates: r.data }))).map(({ certificate: c, nodes: on }) => ({
-      ...c,
-      nodes: on,
-      use: USES[c.use],
-      days_left: c.notAfter === undefined ? undefined : daysLeft(c.notAfter - now),
-      expires: c.notAfter,
-      issuer: c.issuer !== undefined && c.issuer === c.subject ? 'self-signed' : c.issuer,
-      names: c.san,
-    }));
+    const rows = mergeIdentical(out.results.map((r) => ({ node: r.item, certificates: r.data }))).map(
+      ({ certificate: c, nodes: on }) => ({
+        ...c,
+        nodes: on,
+        use: USES[c.use],
+        days_left: c.notAfter === undefined ? undefined : daysLeft(c.notAfter - now),
+        expires: c.notAfter,
+        issuer: c.issuer !== undefined && c.issuer === c.subject ? 'self-signed' : c.issuer,
+        names: c.san,
+      }),
+    );
     return {
       ...(out.results.length === 0
         ? { headline: `The certificates of ${few(nodes, 'node')} could not be read.` }
@@ -79,7 +81,7 @@ function daysLeft(seconds: number): number {
 }
 
 /** The cluster's CA certificate is the same on every node, so it is listed once. */
-function merge(perNode: readonly { readonly node: string; readonly certificates: readonly Certificate[] }[]) {
+function mergeIdentical(perNode: readonly { readonly node: string; readonly certificates: readonly Certificate[] }[]) {
   const groups = new Map<string, { certificate: Certificate; nodes: string[] }>();
   for (const { node: name, certificates } of perNode) {
     for (const certificate of certificates) {
@@ -103,12 +105,15 @@ function expirySentences(rows: readonly Row[], now: number, warnDays: number): r
   const dated = rows
     .flatMap(({ file, nodes, expires }) => (expires === undefined ? [] : { name: `${file} on ${few(nodes, 'node')}`, expires }))
     .sort((a, b) => a.expires - b.expires);
-  const each = dated.map(
+  const expiryTexts = dated.map(
     ({ name, expires }) => `${name} ${expires < now ? 'expired' : 'expires'} ${formatAge(expires, now * 1000)}`,
   );
-  const due = dated.filter(({ expires }) => expires - now <= warnDays * DAY).length;
-  if (due > 0)
-    return [...each.slice(0, Math.min(due, 3)), due > 3 && `In all, ${due} have expired or will within ${warnDays} days`];
+  const dueCount = dated.filter(({ expires }) => expires - now <= warnDays * DAY).length;
+  if (dueCount > 0)
+    return [
+      ...expiryTexts.slice(0, Math.min(dueCount, 3)),
+      dueCount > 3 && `In all, ${dueCount} have expired or will within ${warnDays} days`,
+    ];
   if (dated.length < rows.length) return [`The expiry of ${counted(rows.length - dated.length, 'certificate')} is unknown`];
-  return dated.length === 0 ? [] : [`No certificate expires within ${warnDays} days`, `${each[0]}, which is the soonest`];
+  return dated.length === 0 ? [] : [`No certificate expires within ${warnDays} days`, `${expiryTexts[0]}, which is the soonest`];
 }

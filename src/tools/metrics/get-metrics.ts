@@ -65,7 +65,7 @@ import {
 import { resolveMetricsTarget } from './metrics-target.ts';
 
 const MAX_OBSERVATIONS = 6;
-const MAX_GAPS = 3;
+const MAX_GAP_OBSERVATIONS = 3;
 
 export const getMetrics = defineTool({
   name: 'get_metrics',
@@ -89,27 +89,27 @@ export const getMetrics = defineTool({
   ifGuestElsewhere: 'follow the guest',
   async run(args, call) {
     const { target, words, subject, guest: vm, nodeOnline, notes } = await resolveMetricsTarget(call, args);
-    const asked = await resolvePeriod(call, target, args);
-    const named = namedSeries(args.series, target);
-    const history = await readHistory(call, target, asked.timeframe);
+    const range = await resolvePeriod(call, target, args);
+    const requestedSeries = namedSeries(args.series, target);
+    const history = await readHistory(call, target, range.timeframe);
     const recorded = history.data;
-    const measured = pointsIn(recorded, asked.period);
-    const wanted = named ?? usualSeries(target, measured);
-    const seen = observe(recorded, target.kind, asked.period).filter((one) => isWanted(one, named));
+    const measured = pointsIn(recorded, range.period);
+    const wanted = requestedSeries ?? usualSeries(target, measured);
+    const observations = observe(recorded, target.kind, range.period).filter((one) => isWanted(one, requestedSeries));
     // The span lists the gaps, so they needn't crowd out the rest.
-    const olderGaps = seen.filter(isGap).slice(MAX_GAPS);
-    const shown = seen.filter((one) => !olderGaps.includes(one)).slice(0, MAX_OBSERVATIONS);
+    const olderGaps = observations.filter(isGap).slice(MAX_GAP_OBSERVATIONS);
+    const shown = observations.filter((one) => !olderGaps.includes(one)).slice(0, MAX_OBSERVATIONS);
     const inventory = await readInventory(call);
     const circumstances = await readCircumstances(
       call,
       inventory,
-      { target, timeframe: asked.timeframe, points: recorded },
+      { target, timeframe: range.timeframe, points: recorded },
       shown,
     );
     const open = circumstances.data.find(needsExplaining);
     const onset = open && onsetOf(open.observation, call.now() / 1000);
     const logged = open === undefined ? NOT_ASKED : await readOnsetJournal(call, inventory, open);
-    const leads = leadsOf(circumstances.data);
+    const leads = headlineObservations(circumstances.data);
     const showsMemory = wanted.some(({ name }) => name === 'mem');
     // The history doesn't record the balloon, so in it a starved VM seems to have plenty.
     const asksBalloon = showsMemory && nodeOnline && args.until === undefined && vm !== undefined && reportsOwnMemory(vm);
@@ -119,7 +119,9 @@ export const getMetrics = defineTool({
     const grid = gridOf(measured);
     const digests = wanted
       .flatMap((series) => digestSeries(grid, series) ?? [])
-      .map((digest) => (target.kind === 'storage' ? withStorageGrowth(digest, measured) : withoutSawtoothTrend(digest, seen)));
+      .map((digest) =>
+        target.kind === 'storage' ? withStorageGrowth(digest, measured) : withoutSawtoothTrend(digest, observations),
+      );
     const resized = target.kind === 'storage' ? lastSizeChange(measured) : undefined;
     const gaps = gapsOf(measured);
     const { thresholds } = call.session.health;
@@ -127,7 +129,7 @@ export const getMetrics = defineTool({
     const points = pointRows(grid, wanted);
     const ofBalloon = balloon && `Memory is shown against its configured size, but now ${balloon}`;
     const news = [...leads.flatMap(leadClauses).map(capitalise), resized && capitalise(sizeChangeText(resized)), ofBalloon];
-    const scope = `${words} ${periodText(asked, measured)}`;
+    const scope = `${words} ${periodText(range, measured)}`;
     const calm = !news.some(Boolean) && 'No peak or change stands out';
     return {
       ...(digests.length === 0
@@ -149,10 +151,12 @@ export const getMetrics = defineTool({
       notes: [
         ...notes,
         ...monthsNotes(args),
-        ...periodNotes(asked, recorded),
+        ...periodNotes(range, recorded),
         ...(logged.data === undefined ? [] : onsetJournalNotes(logged.data, target)),
-        ...(seen.length > shown.length
-          ? [`${shown.length} of ${seen.length} observations are shown; since= and until= show those of a shorter period.`]
+        ...(observations.length > shown.length
+          ? [
+              `${shown.length} of ${observations.length} observations are shown; since= and until= show those of a shorter period.`,
+            ]
           : []),
         ...(args.points === true && grid.slots.length > MAX_POINTS
           ? [`Each row is an average over ${formatDuration((grid.slots.length * grid.step) / MAX_POINTS)}.`]
@@ -163,56 +167,56 @@ export const getMetrics = defineTool({
             ]
           : []),
         ...(showsMemory ? memoryNotes(target, measured, shown) : []),
-        ...notesFor(wanted, digests, target, measured, nodeOnline),
+        ...missingDataNotes(wanted, digests, target, measured, nodeOnline),
       ],
       next: [
-        ...(digests.length === 0 && isTooYoungFor(asked, target, inventory)
+        ...(digests.length === 0 && isTooYoungFor(range, target, inventory)
           ? [suggestCall('get_metrics', `${subjectArguments(target)} timeframe=hour shows what is too recent for this history.`)]
           : []),
-        ...(target.kind === 'guest' && seen.some(isStall)
+        ...(target.kind === 'guest' && observations.some(isStall)
           ? [
               suggestCall(
                 'get_metrics',
-                `node=${target.node} ${sameArguments(asked)} shows whether its node was busy then, and with which guests.`,
+                `node=${target.node} ${sameArguments(range)} shows whether its node was busy then, and with which guests.`,
               ),
             ]
           : []),
-        ...(target.kind === 'storage' && seen.length > 0
+        ...(target.kind === 'storage' && observations.length > 0
           ? [suggestCall('list_storage', `node=${target.node} shows how much can still be written.`)]
           : []),
-        ...(call.journal === 'allowed' ? journalSteps(target, asked, circumstances.data, onset) : []),
+        ...(call.journal === 'allowed' ? journalSteps(target, range, circumstances.data, onset) : []),
       ],
     };
   },
 });
 
 /** The first observation, after a severe daily one if it is mild. The headline counts the gaps already. */
-function leadsOf(all: readonly Circumstances[]): readonly Circumstances[] {
-  const moved = all.filter(({ observation }) => !isGap(observation));
-  const severe = moved.find(({ observation }) => observation.isSevere);
-  return [...new Set([severe, moved[0]])].filter((one) => one !== undefined);
+function headlineObservations(observed: readonly Circumstances[]): readonly Circumstances[] {
+  const changes = observed.filter(({ observation }) => !isGap(observation));
+  const severe = changes.find(({ observation }) => observation.isSevere);
+  return [...new Set([severe, changes[0]])].filter((entry) => entry !== undefined);
 }
 
 /** Much trouble leaves no mark in the history, or one that no task explains. */
 function journalSteps(
   target: MetricsTarget,
-  asked: Asked,
+  range: Asked,
   observed: readonly Circumstances[],
   onset: Period | undefined,
 ): readonly Words[] {
   if (target.kind === 'storage') return [];
   // The timeline leads here with the period of a node's peak, and mustn't be led back to.
-  if (target.kind === 'node' && asked.period !== undefined && observed.some(isWorthComparing)) return [];
+  if (target.kind === 'node' && range.period !== undefined && observed.some(isWorthComparing)) return [];
   const subject = subjectArguments(target);
   if (onset !== undefined)
     return [suggestCall('get_incident_timeline', `${subject} ${timeArguments(onset)} shows what else happened then.`)];
   // Someone who names a period is looking for something that happened in it.
-  const isSettled = observed.length === 0 ? asked.period === undefined : observed.every(isAccountedFor);
-  if (isSettled) return [];
+  const isExplained = observed.length === 0 ? range.period === undefined : observed.every(isAccountedFor);
+  if (isExplained) return [];
   return [
     suggestCall(
       'get_incident_timeline',
-      `${subject} ${periodArguments(asked)} adds what else happened, which this answer doesn't cover.`,
+      `${subject} ${periodArguments(range)} adds what else happened, which this answer doesn't cover.`,
     ),
   ];
 }
@@ -232,14 +236,16 @@ function memoryNotes(target: MetricsTarget, points: readonly Point[], shown: rea
     return [
       "For part of this period, mem is the host's view, because the guest's own didn't arrive. The switch is no change in use.",
     ];
-  const hasJumped = shown.some((one) => (one.kind === 'peak' || one.kind === 'step') && one.series.name === 'mem');
+  const hasJumped = shown.some(
+    (observation) => (observation.kind === 'peak' || observation.kind === 'step') && observation.series.name === 'mem',
+  );
   return hasJumped && !points.some(({ values }) => values.has('memhost'))
     ? ["mem also jumps when the balloon driver starts or stops reporting, which a history from before 9.0 doesn't show."]
     : [];
 }
 
 function knownSeries(target: MetricsTarget): readonly SeriesSpec[] {
-  return SERIES[target.kind].filter((s) => s.name !== 'disk' || target.kind !== 'guest' || target.type === 'lxc');
+  return SERIES[target.kind].filter((series) => series.name !== 'disk' || target.kind !== 'guest' || target.type === 'lxc');
 }
 
 /** The default series, and pressure and the ZFS cache if they matter in this period. */
@@ -252,7 +258,7 @@ function namedSeries(names: readonly string[] | undefined, target: MetricsTarget
   if (names === undefined || names.length === 0) return undefined;
   const known = knownSeries(target);
   if (names.includes('all')) return known;
-  const all = known.map((s) => s.name);
+  const all = known.map((series) => series.name);
   const meant = names.flatMap((name) => nonEmpty(findSeriesCalled(name, known)) ?? name);
   for (const name of meant) {
     if (all.includes(name)) continue;
@@ -265,7 +271,7 @@ function namedSeries(names: readonly string[] | undefined, target: MetricsTarget
       hint: `${near === undefined ? '' : `Did you mean ${near}? `}Recorded: ${all.join(', ')}.`,
     });
   }
-  return known.filter((s) => meant.includes(s.name));
+  return known.filter((series) => meant.includes(series.name));
 }
 
 /** A word can stand for several series, as `network` does. */
@@ -285,16 +291,19 @@ function withStorageGrowth(digest: SeriesDigest, points: readonly Point[]): Seri
 }
 
 /** A line through climbs and their resets is far flatter than any of the climbs. */
-function withoutSawtoothTrend(digest: SeriesDigest, seen: readonly Observation[]): SeriesDigest {
-  const isSawtooth = seen.some((one) => one.kind === 'climb' && one.series.name === digest.series.name && one.resets.length > 1);
+function withoutSawtoothTrend(digest: SeriesDigest, observations: readonly Observation[]): SeriesDigest {
+  const isSawtooth = observations.some(
+    (observation) =>
+      observation.kind === 'climb' && observation.series.name === digest.series.name && observation.resets.length > 1,
+  );
   return isSawtooth ? { ...digest, perDay: undefined } : digest;
 }
 
-function isWanted(observation: Observation, named: readonly SeriesSpec[] | undefined): boolean {
+function isWanted(observation: Observation, requestedSeries: readonly SeriesSpec[] | undefined): boolean {
   // The span already says when the measurements begin.
   if (!('series' in observation)) return !observation.isFirst;
-  const moved = [observation, ...observation.along].map(({ series }) => series.name);
-  return named === undefined || named.some(({ name }) => moved.includes(name));
+  const seriesNames = [observation, ...observation.along].map(({ series }) => series.name);
+  return requestedSeries === undefined || requestedSeries.some(({ name }) => seriesNames.includes(name));
 }
 
 function samplesText(grid: Grid, [first]: readonly MetricsHole[]): string {
@@ -303,8 +312,8 @@ function samplesText(grid: Grid, [first]: readonly MetricsHole[]): string {
 }
 
 /** The time before the first measurement is no gap: the node or guest may not have existed yet. */
-function gapsText(all: readonly MetricsHole[]): Sentence {
-  const gaps = all.filter(({ isFirst }) => !isFirst);
+function gapsText(holes: readonly MetricsHole[]): Sentence {
+  const gaps = holes.filter(({ isFirst }) => !isFirst);
   if (gaps.length === 0) return undefined;
   const longest = formatDuration(Math.max(...gaps.map(lengthOf)));
   return `The history has ${gaps.length === 1 ? `1 gap of ${longest}` : `${gaps.length} gaps, the longest ${longest}`}`;
@@ -317,13 +326,13 @@ function levelText({ series, avg, max, last, limit }: SeriesDigest): Sentence {
   if (series.name === 'used')
     return limit !== undefined && `The last measurement shows ${wholePercent(shareOf(last, limit))} used`;
   const name = LEVEL_NAMES[series.name];
-  const whole = series.unit === 'share' ? 1 : limit;
-  if (name === undefined || whole === undefined) return undefined;
-  const [usual, highest] = [avg, max].map((value) => wholePercent(shareOf(value, whole)));
-  return `${name} averaged ${usual}${highest === usual ? '' : `, and reached ${highest}`}`;
+  const fullScale = series.unit === 'share' ? 1 : limit;
+  if (name === undefined || fullScale === undefined) return undefined;
+  const [average, highest] = [avg, max].map((value) => wholePercent(shareOf(value, fullScale)));
+  return `${name} averaged ${average}${highest === average ? '' : `, and reached ${highest}`}`;
 }
 
-function notesFor(
+function missingDataNotes(
   wanted: readonly SeriesSpec[],
   digests: readonly SeriesDigest[],
   target: MetricsTarget,
@@ -331,18 +340,18 @@ function notesFor(
   nodeOnline: boolean,
 ): string[] {
   const notes: string[] = [];
-  const newest = measured.findLast((p) => p.values.size > 0)?.time;
+  const newest = measured.findLast((point) => point.values.size > 0)?.time;
   if (!nodeOnline)
     notes.push(
       newest === undefined
         ? `Node ${target.node} is not online and recorded nothing in this period. Try a longer timeframe.`
         : `Node ${target.node} is not online. These are older measurements, the last from ${minuteOf(newest)}.`,
     );
-  const empty = wanted.filter((s) => !digests.some((d) => d.series === s)).map((s) => s.name);
+  const empty = wanted.filter((series) => !digests.some((digest) => digest.series === series)).map((series) => series.name);
   if (empty.length > 0 && digests.length > 0) notes.push(`Nothing was recorded for ${empty.join(', ')} in this period.`);
   // For a stopped guest, Proxmox VE records only the configured CPU count, memory size and disk size.
-  const stopped = measured.filter(({ values }) => values.size > 0 && !values.has('cpu')).length;
-  if (target.kind === 'guest' && stopped > measured.length / 100)
+  const stoppedCount = measured.filter(({ values }) => values.size > 0 && !values.has('cpu')).length;
+  if (target.kind === 'guest' && stoppedCount > measured.length / 100)
     notes.push('The time in which this guest was stopped appears as gaps, not zeros.');
   return notes;
 }

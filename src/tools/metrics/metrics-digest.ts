@@ -44,21 +44,21 @@ export function gridOf(points: readonly Point[]): Grid {
   const resolutions: { points: number; measured: number; step: number }[] = [];
   points.forEach((point, index) => {
     // Each point covers the time until the next point. For the last point, reuse the previous interval.
-    const lasts = steps[index] ?? steps.at(-1) ?? step;
+    const interval = steps[index] ?? steps.at(-1) ?? step;
     const last = resolutions.at(-1);
-    const current = last?.step === lasts ? last : { points: 0, measured: 0, step: lasts };
+    const current = last?.step === interval ? last : { points: 0, measured: 0, step: interval };
     if (current !== last) resolutions.push(current);
     current.points += 1;
     current.measured += Number(isMeasured(point));
-    for (let n = 0; n < Math.max(1, Math.round(lasts / step)); n += 1) slots.push(point);
+    for (let n = 0; n < Math.max(1, Math.round(interval / step)); n += 1) slots.push(point);
   });
-  return { step, slots, resolutions: joined(resolutions) };
+  return { step, slots, resolutions: withoutTransitions(resolutions) };
 }
 
 /** Ignore intervals that occur only once. They appear where the series switches from one resolution to another. */
-function joined(resolutions: readonly Resolution[]): readonly Resolution[] {
-  const real = resolutions.filter((r) => r.points > 1);
-  return real.length === 0 ? resolutions : real;
+function withoutTransitions(resolutions: readonly Resolution[]): readonly Resolution[] {
+  const repeated = resolutions.filter((resolution) => resolution.points > 1);
+  return repeated.length === 0 ? resolutions : repeated;
 }
 
 /** The summary of a series, in the unit of its values. */
@@ -77,30 +77,30 @@ export interface SeriesDigest extends Digest {
 
 const SPARK_WIDTH = 32;
 /** Where a series has no limit, its sparkline's scale reaches at least this far, so that an idle one looks idle. */
-const SPARK_TOPS: Readonly<Record<Unit, number>> = { share: 0.25, rate: 2 ** 20, bytes: 0, number: 1 };
+const MIN_SPARK_SCALE: Readonly<Record<Unit, number>> = { share: 0.25, rate: 2 ** 20, bytes: 0, number: 1 };
 /** A maximum gets its time if it is more than this many times the average. */
-const STANDS_OUT = 2;
+const PEAK_FACTOR = 2;
 
 /** Summarises a series. Returns undefined if it has no values. */
 export function digestSeries(grid: Grid, series: SeriesSpec): SeriesDigest | undefined {
   const values = grid.slots.map((point) => seriesValue(point.values, series));
-  const numbers = digest(values);
-  if (numbers.count === 0) return undefined;
-  const known = grid.step * numbers.count;
+  const statistics = digest(values);
+  if (statistics.count === 0) return undefined;
+  const measuredSeconds = grid.step * statistics.count;
   const highs = grid.slots.map((point) => highestOf(point, series));
   const { max = 0 } = digest(highs);
-  const standsOut = max > STANDS_OUT * (numbers.avg ?? 0);
-  const limit = series.limit === undefined ? undefined : latest(grid.slots, series.limit);
+  const standsOut = max > PEAK_FACTOR * (statistics.avg ?? 0);
+  const limit = series.limit === undefined ? undefined : latestLimit(grid.slots, series.limit);
   return {
-    ...numbers,
+    ...statistics,
     max,
     maxAt: standsOut ? startOf(grid, highs.indexOf(max)) : undefined,
     series,
     limit,
     // Load varies with the time of day, so a trend over less than two days is meaningless.
-    perDay: numbers.trend === undefined || known < 2 * DAY ? undefined : (numbers.trend * DAY) / grid.step,
-    missing: numbers.gaps / values.length,
-    spark: sparkline(highs, SPARK_WIDTH, { max: Math.max(max, limit ?? SPARK_TOPS[series.unit]) }),
+    perDay: statistics.trend === undefined || measuredSeconds < 2 * DAY ? undefined : (statistics.trend * DAY) / grid.step,
+    missing: statistics.gaps / values.length,
+    spark: sparkline(highs, SPARK_WIDTH, { max: Math.max(max, limit ?? MIN_SPARK_SCALE[series.unit]) }),
   };
 }
 
@@ -114,7 +114,7 @@ function highestOf({ values, highest }: Point, series: SeriesSpec): number | und
   return average === undefined ? undefined : Math.max(average, (highest && seriesValue(highest, series)) ?? average);
 }
 
-function latest(points: readonly Point[], name: string): number | undefined {
+function latestLimit(points: readonly Point[], name: string): number | undefined {
   const value = points.findLast((point) => point.values.has(name))?.values.get(name);
   return value === 0 ? undefined : value;
 }
@@ -126,22 +126,22 @@ function latest(points: readonly Point[], name: string): number | undefined {
 export function thinned(
   grid: Grid,
   series: readonly SeriesSpec[],
-  max: number,
+  maxPoints: number,
 ): readonly { readonly time: number; readonly values: ReadonlyMap<string, number> }[] {
   const { slots, step } = grid;
-  const count = Math.min(max, slots.length);
+  const count = Math.min(maxPoints, slots.length);
   const start = slots[0]?.time ?? 0;
   return Array.from({ length: count }, (_unused, index) => {
     const from = Math.floor((index * slots.length) / count);
-    const part = slots.slice(from, Math.floor(((index + 1) * slots.length) / count));
+    const slice = slots.slice(from, Math.floor(((index + 1) * slots.length) / count));
     const values = new Map<string, number>();
-    for (const one of series) {
-      const { avg, min } = digest(part.map((point) => seriesValue(point.values, one)));
-      const { max } = digest(part.map((point) => highestOf(point, one)));
+    for (const spec of series) {
+      const { avg, min } = digest(slice.map((point) => seriesValue(point.values, spec)));
+      const { max } = digest(slice.map((point) => highestOf(point, spec)));
       if (avg === undefined || min === undefined || max === undefined) continue;
-      values.set(one.name, avg);
-      values.set(`${one.name}_low`, min);
-      values.set(`${one.name}_high`, max);
+      values.set(spec.name, avg);
+      values.set(`${spec.name}_low`, min);
+      values.set(`${spec.name}_high`, max);
     }
     return { time: start + from * step, values };
   });

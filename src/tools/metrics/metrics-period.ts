@@ -26,12 +26,12 @@ export interface Asked {
   readonly period: Period | undefined;
 }
 
-interface Resolved extends Asked {
+interface ResolvedRange extends Asked {
   readonly clocks: Clocks;
   readonly notes?: readonly string[];
 }
 
-const LENGTHS: Readonly<Record<Timeframe, number>> = {
+const TIMEFRAME_SECONDS: Readonly<Record<Timeframe, number>> = {
   hour: HOUR,
   day: DAY,
   week: 7 * DAY,
@@ -40,40 +40,40 @@ const LENGTHS: Readonly<Record<Timeframe, number>> = {
   decade: 3_650 * DAY,
 };
 
-export async function resolvePeriod(call: Call, target: MetricsTarget, args: PeriodArguments): Promise<Resolved> {
-  const named = timeframeIn(args);
-  const timeframe = args.timeframe ?? named ?? 'day';
+export async function resolvePeriod(call: Call, target: MetricsTarget, args: PeriodArguments): Promise<ResolvedRange> {
+  const impliedTimeframe = sinceAsTimeframe(args);
+  const timeframe = args.timeframe ?? impliedTimeframe ?? 'day';
   if (timeframe === 'decade') await requireDecade(call, target);
-  const since = named === undefined ? args.since : undefined;
+  const since = impliedTimeframe === undefined ? args.since : undefined;
   const now = call.now() / 1000;
   const clocks = { now, zone: await readNodesZone(call, target.node), of: 'the nodes' };
   if (since === undefined && args.until === undefined) return { timeframe, period: undefined, clocks };
 
-  const typed = parsePeriod({ since, until: args.until }, clocks);
-  const to = Math.min(now, typed.to ?? now);
+  const parsed = parsePeriod({ since, until: args.until }, clocks);
+  const to = Math.min(now, parsed.to ?? now);
   // Times up to the epoch can't be shown.
-  const from = Math.max(1, typed.from ?? to - LENGTHS[timeframe]);
+  const from = Math.max(1, parsed.from ?? to - TIMEFRAME_SECONDS[timeframe]);
   if (from >= to) throw new ApiError('bad-argument', 'since must be in the past.');
   const finest = timeframe === 'decade' ? timeframe : finestTimeframe(await call.release(), from, now);
-  return { timeframe: finest, period: { from, to }, clocks, notes: typed.notes };
+  return { timeframe: finest, period: { from, to }, clocks, notes: parsed.notes };
 }
 
 /** Earlier releases took `since=` for `timeframe=`. So on its own, `1m` is still a month, `12m` a year and `today` the past day. */
-function timeframeIn({ since, until, timeframe }: PeriodArguments): Timeframe | undefined {
+function sinceAsTimeframe({ since, until, timeframe }: PeriodArguments): Timeframe | undefined {
   if (since === undefined) return undefined;
   const name = resolveValue(since, TIMEFRAMES);
-  const named = TIMEFRAMES.find((one) => one === name);
-  if (named === undefined || named === since.trim().toLowerCase()) return named;
+  const impliedTimeframe = TIMEFRAMES.find((candidate) => candidate === name);
+  if (impliedTimeframe === undefined || impliedTimeframe === since.trim().toLowerCase()) return impliedTimeframe;
   const isAlone = until === undefined && timeframe === undefined;
-  return isAlone && secondsIn(since) !== LENGTHS[named] ? named : undefined;
+  return isAlone && secondsIn(since) !== TIMEFRAME_SECONDS[impliedTimeframe] ? impliedTimeframe : undefined;
 }
 
 /** Says how to get minutes, if `since=` was taken for months. */
 export function monthsNotes(args: PeriodArguments): readonly string[] {
-  const named = timeframeIn(args);
+  const impliedTimeframe = sinceAsTimeframe(args);
   const seconds = secondsIn(args.since ?? '');
-  if (named === undefined || seconds === undefined) return [];
-  return [`since=${args.since} was taken as a ${named}. For minutes, write since=${seconds / MINUTE}min.`];
+  if (impliedTimeframe === undefined || seconds === undefined) return [];
+  return [`since=${args.since} was taken as a ${impliedTimeframe}. For minutes, write since=${seconds / MINUTE}min.`];
 }
 
 async function requireDecade(call: Call, target: MetricsTarget): Promise<void> {
@@ -92,14 +92,14 @@ export function pointsIn(points: readonly Point[], period: Period | undefined): 
 export function periodText({ timeframe, period }: Asked, points: readonly Point[]): string {
   if (period !== undefined) return `from ${minuteOf(period.from)} to ${minuteOf(period.to)}`;
   const span = (points.at(-1)?.time ?? 0) - (points[0]?.time ?? 0);
-  const isAsNamed = span === 0 || Math.abs(span / LENGTHS[timeframe] - 1) <= 0.1;
+  const isAsNamed = span === 0 || Math.abs(span / TIMEFRAME_SECONDS[timeframe] - 1) <= 0.1;
   return `over the past ${isAsNamed ? timeframe : formatDuration(span)}`;
 }
 
 /** The arguments that ask another tool for the same period. */
 export function periodArguments({ timeframe, period }: Asked): string {
   if (period !== undefined) return timeArguments(period);
-  const length = LENGTHS[timeframe];
+  const length = TIMEFRAME_SECONDS[timeframe];
   return length > DAY ? `since=${length / DAY}d` : `since=${length / HOUR}h`;
 }
 
@@ -113,26 +113,28 @@ export function timeArguments({ from, to }: Period): string {
 }
 
 /** The newest minutes are always still being collected. */
-const UNNOTICED = 5 * MINUTE;
+const TOLERATED_SHORTFALL_S = 5 * MINUTE;
 
 /** Says what the period is in local time, and where the history falls short of it. */
-export function periodNotes(asked: Resolved, points: readonly Point[]): readonly string[] {
-  const { timeframe, period, clocks } = asked;
+export function periodNotes(range: ResolvedRange, points: readonly Point[]): readonly string[] {
+  const { timeframe, period, clocks } = range;
   const intervals = intervalsOf(points);
-  if (intervals.length === 0) return asked.notes ?? [];
-  const kept = periodOf(intervals);
-  const notes = [...(asked.notes ?? zoneNotes(kept, [], clocks))];
+  if (intervals.length === 0) return range.notes ?? [];
+  const recorded = periodOf(intervals);
+  const notes = [...(range.notes ?? zoneNotes(recorded, [], clocks))];
   if (period === undefined) {
     // Before 9.0, a day's history lacks what is going on just now.
-    const lags = timeframe === 'day' && clocks.now - kept.to > UNNOTICED;
-    return lags ? [...notes, `This history ends at ${minuteOf(kept.to)}; timeframe=hour shows the rest.`] : notes;
+    const lags = timeframe === 'day' && clocks.now - recorded.to > TOLERATED_SHORTFALL_S;
+    return lags ? [...notes, `This history ends at ${minuteOf(recorded.to)}; timeframe=hour shows the rest.`] : notes;
   }
   const interval = Math.max(0, ...during(intervals, period).map(lengthOf));
-  if (kept.from - period.from > UNNOTICED) notes.push(`The history only reaches back to ${minuteOf(kept.from)}.`);
+  if (recorded.from - period.from > TOLERATED_SHORTFALL_S)
+    notes.push(`The history only reaches back to ${minuteOf(recorded.from)}.`);
   if (interval > MINUTE)
     notes.push(
       `That far back, Proxmox VE keeps one average and one maximum per ${formatDuration(interval)}; times are no more exact.`,
     );
-  if (period.to - kept.to > UNNOTICED) notes.push(`This history ends at ${minuteOf(kept.to)}; a later since= shows the rest.`);
+  if (period.to - recorded.to > TOLERATED_SHORTFALL_S)
+    notes.push(`This history ends at ${minuteOf(recorded.to)}; a later since= shows the rest.`);
   return notes;
 }

@@ -28,12 +28,12 @@ import { type Grid, type SeriesDigest, startOf, thinned } from './metrics-digest
 export const MAX_POINTS = 60;
 
 /** Summary columns that don't depend on the unit. */
-const WORDS = {
+const COMMON_COLUMNS = {
   max_at: time('given if the maximum stands out'),
   missing: percent('share of the period with no data'),
   spark: text('highest values over the period, scaled from zero to the limit if there is one'),
 };
-const WARN = { warn: extra(percent('share of the limit at which check_health warns')) };
+const WARN_COLUMN = { warn: extra(percent('share of the limit at which check_health warns')) };
 
 /** Columns of the data points table. */
 const AVERAGES = {
@@ -87,7 +87,10 @@ export const OUTPUT = {
     resolution: text(),
     gaps: text('times without measurements'),
   }),
-  percentages: table({ series: text(), ...statColumns(percent), ...WORDS, ...WARN }, 'CPU usage is relative to its own cores'),
+  percentages: table(
+    { series: text(), ...statColumns(percent), ...COMMON_COLUMNS, ...WARN_COLUMN },
+    'CPU usage is relative to its own cores',
+  ),
   sizes: table({
     series: text(),
     last: bytes(),
@@ -98,11 +101,11 @@ export const OUTPUT = {
     max: bytes(),
     min: bytes(),
     per_day: bytes(),
-    ...WORDS,
-    ...WARN,
+    ...COMMON_COLUMNS,
+    ...WARN_COLUMN,
   }),
-  rates: table({ series: text(), ...statColumns(rate), ...WORDS }, 'bytes per second'),
-  load: table({ series: text(), ...statColumns(number), cpus: number(), ...WORDS }),
+  rates: table({ series: text(), ...statColumns(rate), ...COMMON_COLUMNS }, 'bytes per second'),
+  load: table({ series: text(), ...statColumns(number), cpus: number(), ...COMMON_COLUMNS }),
   points: table({ time: time(), ...AVERAGES, ...LOWEST_AND_HIGHEST }),
 };
 
@@ -118,16 +121,16 @@ function statColumns<C>(unit: (about?: string) => C) {
   };
 }
 
-export function observationRows(all: readonly Circumstances[]) {
-  const rows = all.map((one) => {
-    const { observation, tasks, guests } = one;
+export function observationRows(observed: readonly Circumstances[]) {
+  const rows = observed.map((circumstances) => {
+    const { observation, tasks, guests } = circumstances;
     return {
       time: observation.from,
       end: observation.to,
       // Programs know a plateau by this name.
       kind: observation.kind === 'plateau' ? 'spell' : observation.kind,
       series: 'series' in observation ? observation.series.name : undefined,
-      what: circumstancesText(one),
+      what: circumstancesText(circumstances),
       tasks_then: tasks?.length === 0 ? ['none'] : tasks?.map((task) => taskThenText(observation, task)),
       guests_then: guests && busyGuestsText(guests.risen, guests.compared),
     };
@@ -135,17 +138,17 @@ export function observationRows(all: readonly Circumstances[]) {
   return nonEmpty(rows);
 }
 
-const MAX_GAPS = 5;
+const MAX_LISTED_GAPS = 5;
 
 export function spanOf(measured: readonly Point[], grid: Grid, gaps: readonly MetricsHole[]) {
   const newest = gaps
-    .slice(-MAX_GAPS)
+    .slice(-MAX_LISTED_GAPS)
     .map((gap) =>
       gap.isFirst
         ? `before ${minuteOf(gap.to)}`
         : `${minuteOf(gap.from)} to ${minuteOf(gap.to)} (${formatDuration(lengthOf(gap))})`,
     );
-  const earlier = gaps.length > MAX_GAPS ? [`${gaps.length - MAX_GAPS} earlier`] : [];
+  const earlier = gaps.length > MAX_LISTED_GAPS ? [`${gaps.length - MAX_LISTED_GAPS} earlier`] : [];
   return {
     from: intervalsOf(measured)[0]?.from,
     to: measured.at(-1)?.time,
@@ -165,29 +168,29 @@ type WarnAt = (series: SeriesSpec) => number | undefined;
 
 export function figuresOf(digests: readonly SeriesDigest[], warnAt: WarnAt) {
   return {
-    percentages: rowsOf(digests, 'share', warnAt),
+    percentages: rowsWithUnit(digests, 'share', warnAt),
     sizes: sizeRows(digests, warnAt),
-    rates: rowsOf(digests, 'rate', warnAt),
-    load: rowsOf(digests, 'number', warnAt)?.map((row) => ({ ...row, cpus: row.limit })),
+    rates: rowsWithUnit(digests, 'rate', warnAt),
+    load: rowsWithUnit(digests, 'number', warnAt)?.map((row) => ({ ...row, cpus: row.limit })),
   };
 }
 
-function rowsOf(digests: readonly SeriesDigest[], unit: Unit, warnAt: WarnAt) {
+function rowsWithUnit(digests: readonly SeriesDigest[], unit: Unit, warnAt: WarnAt) {
   const rows = digests
-    .filter((d) => d.series.unit === unit)
-    .map((d) => ({
-      ...d,
-      series: d.series.name,
-      per_day: d.perDay,
-      max_at: d.maxAt,
-      missing: d.missing === 0 ? undefined : d.missing,
-      warn: warnAt(d.series),
+    .filter((digest) => digest.series.unit === unit)
+    .map((digest) => ({
+      ...digest,
+      series: digest.series.name,
+      per_day: digest.perDay,
+      max_at: digest.maxAt,
+      missing: digest.missing === 0 ? undefined : digest.missing,
+      warn: warnAt(digest.series),
     }));
   return nonEmpty(rows);
 }
 
 function sizeRows(digests: readonly SeriesDigest[], warnAt: WarnAt) {
-  return rowsOf(digests, 'bytes', warnAt)?.map((row) => ({
+  return rowsWithUnit(digests, 'bytes', warnAt)?.map((row) => ({
     ...row,
     used: row.limit === undefined || row.last === undefined ? undefined : Math.min(1, row.last / row.limit),
   }));
@@ -203,7 +206,7 @@ export function pointRows(grid: Grid, series: readonly SeriesSpec[]) {
 }
 
 /** A row's average hides a spike if the row's highest value exceeds it by this share of the series' maximum. */
-const HIDES = 1 / 3;
+const MIN_HIDDEN_SPIKE_SHARE = 1 / 3;
 
 /** The output, with a column of highest values beside each series whose averages would hide a spike. */
 export function outputWithSpikes(grid: Grid, digests: readonly SeriesDigest[]) {
@@ -212,9 +215,11 @@ export function outputWithSpikes(grid: Grid, digests: readonly SeriesDigest[]) {
     digests.map(({ series }) => series),
     MAX_POINTS,
   );
-  const hidden = (name: string): number =>
+  const largestExcess = (name: string): number =>
     Math.max(...rows.map(({ values }) => (values.get(`${name}_high`) ?? 0) - (values.get(name) ?? 0)));
-  const spiky = digests.filter(({ series, max = 0 }) => hidden(series.name) > max * HIDES).map(({ series }) => series.name);
+  const spiky = digests
+    .filter(({ series, max = 0 }) => largestExcess(series.name) > max * MIN_HIDDEN_SPIKE_SHARE)
+    .map(({ series }) => series.name);
   const highs = Object.entries(AVERAGES).flatMap(([name, column]) =>
     spiky.includes(name) ? [[`${name}_high`, column] as const] : [],
   );

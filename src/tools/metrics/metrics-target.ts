@@ -33,13 +33,13 @@ export interface ResolvedTarget {
  * Source: GET /cluster/resources.
  */
 export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Promise<ResolvedTarget> {
-  const guestWanted = query.vmid !== undefined || query.name !== undefined;
-  if (guestWanted && query.storage !== undefined) {
+  const isGuestQuery = query.vmid !== undefined || query.name !== undefined;
+  if (isGuestQuery && query.storage !== undefined) {
     throw new ApiError('bad-argument', 'Give only one guest, storage or node.', {
       hint: 'Call it once for each.',
     });
   }
-  if (guestWanted) {
+  if (isGuestQuery) {
     const { guest, inventory, notes } = await resolveGuest(call, query);
     const { node, vmid, type, name } = guest;
     return {
@@ -82,26 +82,26 @@ async function storageTarget(
   node: string | undefined,
 ): Promise<ResolvedTarget> {
   checkSegment('storage', storage);
-  const rows = inventory.storages.filter((s) => s.storage === storage);
+  const rows = inventory.storages.filter((row) => row.storage === storage);
   if (rows.length === 0) {
     const disabled = await readDisabledStorages(call);
     if (disabled.data.includes(storage))
       throw new ApiError('not-configured', `Storage ${storage} is disabled, so no metrics are recorded for it.`, {
         hint: suggestCall('list_storage', 'shows the state of all storages.'),
       });
-    const names = inventory.storages.map((s) => s.storage);
+    const names = inventory.storages.map((row) => row.storage);
     throw noSuch('storage', storage, names, disabled);
   }
   if (node !== undefined) {
     requireOnlineNode(inventory, node);
-    if (!rows.some((s) => s.node === node)) {
+    if (!rows.some((row) => row.node === node)) {
       throw new ApiError('bad-argument', `Storage ${storage} is not on node ${node}.`, {
-        hint: `Use a node that has it: ${rows.map((s) => s.node).join(', ')}.`,
+        hint: `Use a node that has it: ${rows.map((row) => row.node).join(', ')}.`,
       });
     }
-    return storageOn(storage, node);
+    return resolvedStorage(storage, node);
   }
-  const reachable = rows.filter((s) => isOnline(inventory.nodes, s.node));
+  const reachable = rows.filter((row) => isOnline(inventory.nodes, row.node));
   const [first] = reachable;
   if (first === undefined) {
     throw new ApiError(
@@ -109,18 +109,18 @@ async function storageTarget(
       `Storage ${storage} is only on offline nodes, and its metrics can only be read there.`,
     );
   }
-  const chosen = reachable.find((s) => s.status === 'available') ?? first;
-  const others = reachable.flatMap((s) => (s.node === chosen.node ? [] : [s.node]));
+  const chosen = reachable.find((row) => row.status === 'available') ?? first;
+  const otherNodes = reachable.flatMap((row) => (row.node === chosen.node ? [] : [row.node]));
   const notes =
-    chosen.shared || others.length === 0
+    chosen.shared || otherNodes.length === 0
       ? []
       : [
-          `${storage} is not shared, so each node has its own metrics. These are from ${chosen.node}; use node= to see ${inSentence(others, 'or')}.`,
+          `${storage} is not shared, so each node has its own metrics. These are from ${chosen.node}; use node= to see ${inSentence(otherNodes, 'or')}.`,
         ];
-  return storageOn(storage, chosen.node, notes);
+  return resolvedStorage(storage, chosen.node, notes);
 }
 
-function storageOn(storage: string, node: string, notes: readonly string[] = []): ResolvedTarget {
+function resolvedStorage(storage: string, node: string, notes: readonly string[] = []): ResolvedTarget {
   return {
     target: { kind: 'storage', node, storage },
     words: `storage ${storage} as seen by ${node}`,

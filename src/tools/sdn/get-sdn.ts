@@ -14,7 +14,7 @@ import { firstLines, namesThat, type Sentence } from '../common/first-lines.ts';
 /** There can be many addresses, so they are read only on request. */
 const SECTIONS = [...SDN_SECTIONS, 'addresses'] as const;
 
-const PENDING = {
+const PENDING_COLUMNS = {
   pending: text('new, changed or deleted: takes effect with the next apply; otherwise no'),
   changes: list(),
 };
@@ -30,13 +30,20 @@ export const getSdn = defineTool({
     sections: z.array(z.enum(SECTIONS)).min(1).max(SECTIONS.length).describe('Default: all but addresses').optional(),
   },
   output: {
-    zones: table({ zone: text(), type: text(), ...PENDING, nodes: list(), status: list('on each node'), settings: text() }),
-    vnets: table({ vnet: text(), zone: text(), tag: text(), alias: text(), ...PENDING, settings: text() }),
-    subnets: table({ subnet: text(), vnet: text(), gateway: text(), ...PENDING, settings: text() }),
-    controllers: table({ controller: text(), type: text(), ...PENDING, settings: text() }),
+    zones: table({
+      zone: text(),
+      type: text(),
+      ...PENDING_COLUMNS,
+      nodes: list(),
+      status: list('on each node'),
+      settings: text(),
+    }),
+    vnets: table({ vnet: text(), zone: text(), tag: text(), alias: text(), ...PENDING_COLUMNS, settings: text() }),
+    subnets: table({ subnet: text(), vnet: text(), gateway: text(), ...PENDING_COLUMNS, settings: text() }),
+    controllers: table({ controller: text(), type: text(), ...PENDING_COLUMNS, settings: text() }),
     ipams: table({ ipam: text(), type: text(), settings: text() }),
     dns: table({ dns: text(), type: text(), settings: text() }),
-    fabrics: table({ fabric: text(), protocol: text(), ...PENDING, nodes: list(), settings: text() }),
+    fabrics: table({ fabric: text(), protocol: text(), ...PENDING_COLUMNS, nodes: list(), settings: text() }),
     addresses: table(
       { address: text(), mac: text(), vmid: int(), guest: text(), vnet: text(), gateway: bool() },
       'assigned by the built-in IPAM',
@@ -63,11 +70,11 @@ export const getSdn = defineTool({
       ipam === undefined || (ipam.problems.length > 0 && ipam.data.entries.length === 0) ? undefined : ipam.data.entries;
     const parts = [sdn.zones, sdn.vnets, sdn.subnets, sdn.controllers, sdn.ipams, sdn.dns, sdn.fabrics, leases];
     const [problem] = read.problems;
-    const complete = read.coverage === 'complete';
+    const isComplete = read.coverage === 'complete';
     if (problem !== undefined && parts.every((p) => p === undefined)) throw errorOf(problem, 'SDN');
     const allHidden = read.hidden.length > 0 && parts.every((p) => (p?.length ?? 0) === 0);
     return {
-      ...(allHidden ? { headline: 'Nothing of SDN is visible.' } : sdnLines(sdn, complete, inventory?.data, leases?.length)),
+      ...(allHidden ? { headline: 'Nothing of SDN is visible.' } : sdnLines(sdn, isComplete, inventory?.data, leases?.length)),
       essentialGaps: args.sections === undefined ? undefined : read,
       sections: {
         zones: sdn.zones === undefined ? undefined : pendingFirst(sdn.zones).map((zone) => zoneRow(zone, inventory?.data)),
@@ -79,7 +86,7 @@ export const getSdn = defineTool({
                 zone: vnet.settings.get('zone'),
                 tag: vnet.settings.get('tag'),
                 alias: vnet.settings.get('alias'),
-                ...pendingOf(vnet),
+                ...pendingCells(vnet),
                 settings: settingsText(vnet, ['zone', 'tag', 'alias']),
               })),
         subnets:
@@ -89,7 +96,7 @@ export const getSdn = defineTool({
                 subnet: subnet.settings.get('cidr') ?? subnet.id,
                 vnet: subnet.vnet,
                 gateway: subnet.settings.get('gateway'),
-                ...pendingOf(subnet),
+                ...pendingCells(subnet),
                 settings: settingsText(subnet, ['cidr', 'gateway', 'vnet', 'zone', 'id', 'mask', 'network']),
               })),
         controllers:
@@ -98,7 +105,7 @@ export const getSdn = defineTool({
             : pendingFirst(sdn.controllers).map((c) => ({
                 controller: c.id,
                 type: c.type,
-                ...pendingOf(c),
+                ...pendingCells(c),
                 settings: settingsText(c),
               })),
         ipams: sdn.ipams?.map((ipam) => ({ ipam: ipam.id, type: ipam.type, settings: settingsText(ipam, ['token', 'key']) })),
@@ -106,7 +113,7 @@ export const getSdn = defineTool({
         fabrics: sdn.fabrics?.map(({ fabric, nodes }) => ({
           fabric: fabric.id,
           protocol: fabric.settings.get('protocol'),
-          ...pendingOf(fabric),
+          ...pendingCells(fabric),
           nodes,
           settings: settingsText(fabric, ['protocol', 'id']),
         })),
@@ -119,7 +126,7 @@ export const getSdn = defineTool({
         // cluster-wide.
         ...(inventory?.data === undefined || !wanted.has('zones') ? [] : [offlineGaps(inventory.data)]),
       ),
-      notes: [...notesFor(sdn, wanted), ...foreignNotes(ipam?.data.foreign ?? [])],
+      notes: [...notesFor(sdn, wanted), ...externalIpamNotes(ipam?.data.foreign ?? [])],
       next: stepToReload(inventory?.data),
     };
   },
@@ -129,12 +136,12 @@ function addressRow(entry: IpamEntry, inventory: Inventory | undefined) {
   return {
     ...entry,
     address: entry.ip,
-    guest: inventory?.guests.find((g) => g.vmid === entry.vmid)?.name ?? entry.hostName,
+    guest: inventory?.guests.find((guest) => guest.vmid === entry.vmid)?.name ?? entry.hostName,
     gateway: entry.gateway ? true : undefined,
   };
 }
 
-function foreignNotes(foreign: readonly string[]): readonly string[] {
+function externalIpamNotes(foreign: readonly string[]): readonly string[] {
   return foreign.length === 0 ? [] : [externalIpamNote(foreign)];
 }
 
@@ -142,20 +149,25 @@ function zoneRow(zone: SdnObject, inventory: Inventory | undefined) {
   return {
     zone: zone.id,
     type: zone.type,
-    ...pendingOf(zone),
+    ...pendingCells(zone),
     nodes: zoneNodes(zone).length === 0 ? ['all'] : zoneNodes(zone),
-    status: inventory === undefined ? undefined : statusOn(zone, inventory),
+    status: inventory === undefined ? undefined : statusByNode(zone, inventory),
     settings: settingsText(zone, ['nodes']),
   };
 }
 
 /** The zone's status on each node, such as `pve2 error`; problems first. */
-function statusOn(zone: SdnObject, inventory: Inventory): readonly string[] {
-  const rows = inventory.networks.filter((n) => n.type === 'zone' && n.id === zone.id);
+function statusByNode(zone: SdnObject, inventory: Inventory): readonly string[] {
+  const rows = inventory.networks.filter((network) => network.type === 'zone' && network.id === zone.id);
   return rows
-    .map((n) => ({ ...n, status: isOnline(inventory.nodes, n.node) ? n.status : 'unknown (node not online)' }))
+    .map((network) => ({
+      ...network,
+      status: isOnline(inventory.nodes, network.node) ? network.status : 'unknown (node not online)',
+    }))
     .sort((a, b) => Number(isHealthy(a.status)) - Number(isHealthy(b.status)) || byText(a.node, b.node))
-    .map((n) => `${n.node}${n.status === OUTDATED ? ': latest configuration not loaded' : ` ${n.status}`}`);
+    .map(
+      (network) => `${network.node}${network.status === OUTDATED ? ': latest configuration not loaded' : ` ${network.status}`}`,
+    );
 }
 
 /** The status of a zone whose node hasn't loaded the latest configuration yet. This is not an error. */
@@ -165,7 +177,7 @@ function isHealthy(status: string): boolean {
   return status === 'available' || status === 'ok';
 }
 
-function pendingOf(object: SdnObject) {
+function pendingCells(object: SdnObject) {
   return {
     pending: object.pending === 'applied' ? 'no' : object.pending,
     changes: nonEmpty(object.changes),
@@ -191,13 +203,13 @@ function stepToReload(inventory: Inventory | undefined): readonly Words[] {
 
 function objectsOf(sdn: Sdn): readonly SdnObject[] {
   const { zones = [], vnets = [], subnets = [], controllers = [], fabrics = [] } = sdn;
-  return [...zones, ...vnets, ...subnets, ...controllers, ...fabrics.map((f) => f.fabric)];
+  return [...zones, ...vnets, ...subnets, ...controllers, ...fabrics.map((entry) => entry.fabric)];
 }
 
-function sdnLines(sdn: Sdn, complete: boolean, inventory: Inventory | undefined, addresses: number | undefined) {
+function sdnLines(sdn: Sdn, isComplete: boolean, inventory: Inventory | undefined, addresses: number | undefined) {
   const counts: string[] = [];
-  const add = (count: number | undefined, one: string, many: string) => {
-    if (count) counts.push(counted(count, one, many));
+  const add = (count: number | undefined, singular: string, plural: string) => {
+    if (count) counts.push(counted(count, singular, plural));
   };
   add(sdn.zones?.length, 'zone', 'zones');
   add(sdn.vnets?.length, 'VNet', 'VNets');
@@ -208,10 +220,10 @@ function sdnLines(sdn: Sdn, complete: boolean, inventory: Inventory | undefined,
   add(sdn.fabrics?.length, 'fabric', 'fabrics');
   add(addresses, 'address', 'addresses');
   const objects = objectsOf(sdn);
-  const pending = objects.filter((o) => o.pending !== 'applied').map(({ id }) => id);
-  if (complete && objects.length === 0 && sdn.zones !== undefined && sdn.vnets !== undefined)
+  const pending = objects.filter((object) => object.pending !== 'applied').map(({ id }) => id);
+  if (isComplete && objects.length === 0 && sdn.zones !== undefined && sdn.vnets !== undefined)
     return { headline: 'SDN is not in use.' };
-  const hasStatus = inventory !== undefined && sdn.zones?.some((zone) => statusOn(zone, inventory).length > 0);
+  const hasStatus = inventory !== undefined && sdn.zones?.some((zone) => statusByNode(zone, inventory).length > 0);
   const faults = sdn.zones === undefined || inventory === undefined ? [] : faultSentences(inventory).filter(Boolean);
   return firstLines([
     ...faults,
@@ -224,13 +236,17 @@ function sdnLines(sdn: Sdn, complete: boolean, inventory: Inventory | undefined,
 
 /** Describes SDN problems on online nodes: unhealthy zones and fabrics, and outdated configuration. */
 function faultSentences(inventory: Inventory): readonly Sentence[] {
-  const unhealthy = inventory.networks.filter((n) => !isHealthy(n.status) && isOnline(inventory.nodes, n.node));
-  const waiting = [...new Set(unhealthy.filter((n) => n.status === OUTDATED).map((n) => n.node))].sort(byText);
-  const faulty = unhealthy.filter((n) => n.status !== OUTDATED);
-  const named = faulty.map((n) => `"${n.id}" on ${n.node}${n.status === 'error' ? '' : ` (${n.status})`}`);
+  const unhealthy = inventory.networks.filter((network) => !isHealthy(network.status) && isOnline(inventory.nodes, network.node));
+  const outdatedNodes = [
+    ...new Set(unhealthy.filter((network) => network.status === OUTDATED).map((network) => network.node)),
+  ].sort(byText);
+  const faulty = unhealthy.filter((network) => network.status !== OUTDATED);
+  const labels = faulty.map(
+    (network) => `"${network.id}" on ${network.node}${network.status === 'error' ? '' : ` (${network.status})`}`,
+  );
   return [
-    faulty.length > 0 && `SDN has errors in ${shortList(named)}`,
-    waiting.length > 0 && `${namesThat(waiting, "hasn't", "haven't")} loaded the latest SDN configuration`,
+    faulty.length > 0 && `SDN has errors in ${shortList(labels)}`,
+    outdatedNodes.length > 0 && `${namesThat(outdatedNodes, "hasn't", "haven't")} loaded the latest SDN configuration`,
   ];
 }
 
