@@ -45,44 +45,34 @@ export const ACCESS_TABLES = {
 
 /** Returns the requested list with its headline, or undefined if the token can't read it. */
 export function accessList(wanted: AccessList, data: AccessData, activity: Activity | undefined) {
+  const { users, groups, roles, acl } = data;
   switch (wanted) {
     case 'users':
-      return (
-        data.users && {
-          headline: `Found ${counted(data.users.length, 'user')}.`,
-          sections: { users: sortedBy(userRows(data.users, data, activity), (row) => row.user) },
-        }
-      );
+      if (users === undefined) return undefined;
+      return {
+        headline: `Found ${counted(users.length, 'user')}.`,
+        sections: { users: sortedBy(userRows(users, data, activity), (row) => row.user) },
+      };
     case 'tokens': {
-      const rows =
-        data.users &&
-        sortedBy(
-          tokenRows(
-            data.users.flatMap((user) => user.tokens),
-            activity,
-          ),
-          (row) => row.token,
-        );
-      return rows && { headline: `Found ${counted(rows.rows.length, 'token')}.`, sections: { tokens: rows } };
+      if (users === undefined) return undefined;
+      const tokens = users.flatMap((user) => user.tokens);
+      return {
+        headline: `Found ${counted(tokens.length, 'token')}.`,
+        sections: { tokens: sortedBy(tokenRows(tokens, activity), (row) => row.token) },
+      };
     }
     case 'groups':
-      return (
-        data.groups && {
-          headline: `Found ${counted(data.groups.length, 'group')}.`,
-          sections: { groups: groupTable(data.groups, data) },
-        }
-      );
+      if (groups === undefined) return undefined;
+      return { headline: `Found ${counted(groups.length, 'group')}.`, sections: { groups: groupTable(groups, data) } };
     case 'roles':
-      return (
-        data.roles && { headline: `Found ${counted(data.roles.length, 'role')}.`, sections: { roles: roleTable(data.roles) } }
-      );
+      if (roles === undefined) return undefined;
+      return { headline: `Found ${counted(roles.length, 'role')}.`, sections: { roles: roleTable(roles) } };
     case 'acl':
-      return (
-        data.acl && {
-          headline: `The access control list has ${counted(data.acl.length, 'entry', 'entries')}.`,
-          sections: { acl: aclTable(data.acl) },
-        }
-      );
+      if (acl === undefined) return undefined;
+      return {
+        headline: `The access control list has ${counted(acl.length, 'entry', 'entries')}.`,
+        sections: { acl: aclTable(acl) },
+      };
   }
 }
 

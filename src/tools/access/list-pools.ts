@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { bytes, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted, formatBytes, inSentence, shareOf } from '../../answer/units.ts';
+import type { Reading } from '../../api/reading.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { hostMemoryNotes, listedMemoryNotes, memoryShare } from '../../models/guests/guest-memory.ts';
 import {
@@ -81,31 +82,37 @@ export const listPools = defineTool({
   },
   async run(args, call) {
     if (args.pool !== undefined) checkPoolName(args.pool);
-    const [pools, inventory, guests] = await Promise.all([readPools(call), readInventory(call), guestCoverage(call)]);
+    const [pools, inventory, guestGaps] = await Promise.all([readPools(call), readInventory(call), guestCoverage(call)]);
     if (args.pool !== undefined) return onePoolAnswer(call, args.pool, pools.data, inventory);
-    const rows = pools.data.map((pool) => poolRow(pool, pools.data, inventory, guests));
-    const pooled = inventory.guests.filter((guest) => guest.pool !== undefined);
-    const [largest] = [...groupBy(pooled, (guest) => guest.pool)]
-      .map(([pool, members]) => ({ pool, ...sumGuests(members) }))
-      .sort((a, b) => b.memory - a.memory);
-    const loose = inventory.guests.length - pooled.length;
-    const count = (some: number) => counted(some, `${visiblePrefix(guests)}guest`);
-    return {
-      ...firstLines(
-        [
-          `Found ${counted(rows.length, `${visiblePrefix(pools)}pool`)}${pooled.length === 0 ? '' : ` with ${count(pooled.length)}`}`,
-          // If the token can't see a pool, its guests appear not to be in any pool.
-          loose > 0 && `${count(loose)} ${loose === 1 ? 'is' : 'are'} not in any ${visiblePrefix(pools)}pool`,
-        ],
-        largest && rows.length > 1 && `Pool ${largest.pool} has the most memory assigned: ${formatBytes(largest.memory)}`,
-      ),
-      notes: hostMemoryNotes(pooled),
-      next: largest?.pool === undefined ? [] : [stepToDisks(largest.pool)],
-      sections: { pools: { rows, key: (row) => [row.pool ?? ''] } },
-      gaps: mergeGaps(pools, guests, nodeGaps(inventory, inventory.guests)),
-    };
+    return allPoolsAnswer(pools, inventory, guestGaps);
   },
 });
+
+/** @param guestGaps says whether guests may be hidden from the token */
+function allPoolsAnswer(pools: Reading<readonly Pool[]>, inventory: Inventory, guestGaps: Gaps) {
+  const rows = pools.data.map((pool) => poolRow(pool, pools.data, inventory, guestGaps));
+  const pooled = inventory.guests.filter((guest) => guest.pool !== undefined);
+  const [largest] = [...groupBy(pooled, (guest) => guest.pool)]
+    .map(([pool, members]) => ({ pool, ...sumGuests(members) }))
+    .sort((a, b) => b.memory - a.memory);
+  const unpooledCount = inventory.guests.length - pooled.length;
+  const guestsText = (count: number) => counted(count, `${visiblePrefix(guestGaps)}guest`);
+  return {
+    ...firstLines(
+      [
+        `Found ${counted(rows.length, `${visiblePrefix(pools)}pool`)}${pooled.length === 0 ? '' : ` with ${guestsText(pooled.length)}`}`,
+        // If the token can't see a pool, its guests appear not to be in any pool.
+        unpooledCount > 0 &&
+          `${guestsText(unpooledCount)} ${unpooledCount === 1 ? 'is' : 'are'} not in any ${visiblePrefix(pools)}pool`,
+      ],
+      largest && rows.length > 1 && `Pool ${largest.pool} has the most memory assigned: ${formatBytes(largest.memory)}`,
+    ),
+    notes: hostMemoryNotes(pooled),
+    next: largest?.pool === undefined ? [] : [stepToDisks(largest.pool)],
+    sections: { pools: { rows, key: (row: { pool?: string | null | undefined }) => [row.pool ?? ''] } },
+    gaps: mergeGaps(pools, guestGaps, nodeGaps(inventory, inventory.guests)),
+  };
+}
 
 function stepToDisks(pool: string): Words {
   return suggestCall('list_guests', `pool=${pool} list=disks adds up all of a pool's disks, not only the boot disks`);

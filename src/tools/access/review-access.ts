@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
 import { inOrder } from '../../answer/page.ts';
 import { bool, extra, int, list, record, type SortKey, table, text, whole } from '../../answer/spec.ts';
 import { counted, inSentence } from '../../answer/units.ts';
@@ -32,6 +33,7 @@ import { noSuch } from '../../toolkit/no-such.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
+import type { ArgsOf } from '../common/define-tool.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines, namesThat } from '../common/first-lines.ts';
 import {
@@ -48,6 +50,50 @@ import {
 /** These findings are listed first within their severity, because they could let an attacker take over the cluster. */
 const TOP_PRIORITY: ReadonlySet<string> = new Set(['admin-without-second-factor', 'root-token', 'token-not-separated']);
 
+/** The levels of access, strongest first. A holder is a user or token that has one of them on an object. */
+const LEVELS = ['has admin rights', 'can make changes', 'can use', 'read-only', 'locked out'] as const;
+const LEVEL_ORDER: readonly string[] = LEVELS;
+
+const MAX_NAMED_GUESTS = 10;
+
+const params = {
+  on: z.string().min(1).max(200).describe('Guest (name or vmid), node, storage, pool or ACL path').optional(),
+  user: z.string().min(1).max(160).describe('Show what this user or token can do').optional(),
+  privilege: z.string().min(3).max(60).describe('Only users and tokens with this privilege, such as VM.Backup').optional(),
+  list: z.enum(ACCESS_LISTS).optional(),
+};
+
+const output = {
+  summary: record({
+    users: int(),
+    tokens: int(),
+    groups: int(),
+    custom_roles: int(),
+    permissions: int('entries of the access control list'),
+    administrators: list('users, with their second factor, and tokens that could take over the cluster'),
+  }),
+  holders: table({
+    who: text(),
+    kind: text('user or token'),
+    level: text('has admin rights, can make changes, can use, read-only, or locked out (NoAccess)'),
+    roles: list(),
+    through: text(),
+    can: list(),
+    guests: list('guests in the pool'),
+    propagates: bool('also applies below the object'),
+    blocked: text("why the privileges can't be used now"),
+  }),
+  findings: table({
+    severity: text('warning or info'),
+    code: text(),
+    subject: text(),
+    what: text(),
+    command: extra(whole(text('only looks'))),
+    change: extra(whole(text('what a fix risks, then its commands'))),
+  }),
+  ...ACCESS_TABLES,
+};
+
 export const reviewAccess = defineTool({
   name: 'review_access',
   title: 'Users and permissions',
@@ -56,84 +102,61 @@ export const reviewAccess = defineTool({
     'Who can log in, and who has admin or root rights? Audits users, API tokens, groups, roles, permissions and missing two-factor authentication. on= shows who has access to a guest, node or storage, and what each can do.',
   searchHint:
     'user users accounts permissions acl roles rights admin administrator root login log in api token tokens 2fa tfa two factor security who can delete allowed',
-  params: {
-    on: z.string().min(1).max(200).describe('Guest (name or vmid), node, storage, pool or ACL path').optional(),
-    user: z.string().min(1).max(160).describe('Show what this user or token can do').optional(),
-    privilege: z.string().min(3).max(60).describe('Only users and tokens with this privilege, such as VM.Backup').optional(),
-    list: z.enum(ACCESS_LISTS).optional(),
-  },
+  params,
   paged: true,
-  output: {
-    summary: record({
-      users: int(),
-      tokens: int(),
-      groups: int(),
-      custom_roles: int(),
-      permissions: int('entries of the access control list'),
-      administrators: list('users, with their second factor, and tokens that could take over the cluster'),
-    }),
-    holders: table({
-      who: text(),
-      kind: text('user or token'),
-      level: text('has admin rights, can make changes, can use, read-only, or locked out (NoAccess)'),
-      roles: list(),
-      through: text(),
-      can: list(),
-      guests: list('guests in the pool'),
-      propagates: bool('also applies below the object'),
-      blocked: text("why the privileges can't be used now"),
-    }),
-    findings: table({
-      severity: text('warning or info'),
-      code: text(),
-      subject: text(),
-      what: text(),
-      command: extra(whole(text('only looks'))),
-      change: extra(whole(text('what a fix risks, then its commands'))),
-    }),
-    ...ACCESS_TABLES,
-  },
+  output,
   async run(args, call) {
     if (args.list !== undefined && args.user === undefined) return listAnswer(args.list, args, call);
     const [{ data, ...gaps }, inventory] = await Promise.all([readAccess(call), readInventory(call)]);
     if (args.on === undefined && args.user === undefined && args.privilege === undefined)
       return reviewCluster(call, data, gaps, inventory);
     if (args.user !== undefined && args.on === undefined) return reviewUser(args.user, data, gaps, call, inventory);
-    const path = await objectPath(call, args.on ?? '/', inventory);
-    const guests = path.startsWith('/vms/') ? await guestCoverageAt(call, path, inventory) : NO_GAPS;
-    const pools = await poolsOf(call, path, inventory);
-    const all = mergeGaps(gaps, guests, pools.gaps);
-    const facts = factsOf(data, call.now(), pools.poolsOf);
-    if (facts === undefined || facts.users === undefined) {
-      return {
-        headline: `Can't show who can do what on ${path}: this token can't read ${unreadPartsText(data)}.`,
-        gapsInHeadline: gaps,
-        sections: {},
-        gaps: all,
-      };
-    }
-    if (args.privilege !== undefined) requirePrivilege(args.privilege, facts);
-    const selection = args.user === undefined ? undefined : resolveUser(args.user, facts.users);
-    const holders = holdersOf(facts, path, args.privilege).filter(
-      (holder) => selection === undefined || matchesUser(holder, selection),
-    );
-    return {
-      ...holdersLines(path, holders, args.privilege, selection),
-      sections: {
-        holders: {
-          rows: holders.map(holderRow),
-          key: (row) => [LEVEL_ORDER.indexOf(row.level ?? ''), row.who ?? ''],
-        },
-        roles: customRoles(holders, facts),
-      },
-      gaps: all,
-      notes:
-        pools.unread.length === 0
-          ? []
-          : [`Permissions from the pools ${pools.unread.join(', ')} are not included, because their members were not read.`],
-    };
+    return reviewObject(args, data, gaps, call, inventory);
   },
 });
+
+/** Shows who can do what on one object, or on `/` if the caller named only a privilege. */
+async function reviewObject(
+  args: ArgsOf<typeof params>,
+  data: AccessData,
+  gaps: Gaps,
+  call: Call,
+  inventory: Inventory,
+): Promise<Answer<typeof output>> {
+  const path = await objectPath(call, args.on ?? '/', inventory);
+  const guestGaps = path.startsWith('/vms/') ? await guestCoverageAt(call, path, inventory) : NO_GAPS;
+  const pools = await poolsOf(call, path, inventory);
+  const allGaps = mergeGaps(gaps, guestGaps, pools.gaps);
+  const facts = factsOf(data, call.now(), pools.poolsOf);
+  if (facts === undefined || facts.users === undefined) {
+    return {
+      headline: `Can't show who can do what on ${path}: this token can't read ${unreadPartsText(data)}.`,
+      gapsInHeadline: gaps,
+      sections: {},
+      gaps: allGaps,
+    };
+  }
+  if (args.privilege !== undefined) requirePrivilege(args.privilege, facts);
+  const selection = args.user === undefined ? undefined : resolveUser(args.user, facts.users);
+  const holders = holdersOf(facts, path, args.privilege).filter(
+    (holder) => selection === undefined || matchesUser(holder, selection),
+  );
+  return {
+    ...holdersLines(path, holders, args.privilege, selection),
+    sections: {
+      holders: {
+        rows: holders.map(holderRow),
+        key: (row) => [LEVEL_ORDER.indexOf(row.level ?? ''), row.who ?? ''],
+      },
+      roles: customRoles(holders, facts),
+    },
+    gaps: allGaps,
+    notes:
+      pools.unread.length === 0
+        ? []
+        : [`Permissions from the pools ${pools.unread.join(', ')} are not included, because their members were not read.`],
+  };
+}
 
 /** A user and all their tokens, or one specific token. */
 interface UserSelection {
@@ -159,10 +182,10 @@ function resolveUser(given: string, users: readonly AccessUser[]): UserSelection
     throw new ApiError('bad-argument', `user: ${matchingUsers.map((account) => account.user).join(' or ')}?`, {
       hint: 'Use only one of them.',
     });
-  const token = wanted.includes('!')
-    ? user.tokens.find(({ id }) => id.toLowerCase().endsWith(wanted.slice(name.length)))?.id
-    : undefined;
-  if (wanted.includes('!') && token === undefined) throw noSuch('user or token', given, knownIds);
+  if (!wanted.includes('!')) return { user, token: undefined };
+  const tokenSuffix = wanted.slice(name.length);
+  const token = user.tokens.find(({ id }) => id.toLowerCase().endsWith(tokenSuffix))?.id;
+  if (token === undefined) throw noSuch('user or token', given, knownIds);
   return { user, token };
 }
 
@@ -230,8 +253,6 @@ function namesInPool(path: string, inventory: Inventory): readonly string[] | un
   return members.length > MAX_NAMED_GUESTS ? [`${members.length} guests`] : members;
 }
 
-const MAX_NAMED_GUESTS = 10;
-
 async function listAnswer(wanted: AccessList, args: { readonly on?: unknown; readonly privilege?: unknown }, call: Call) {
   if (args.on !== undefined || args.privilege !== undefined)
     throw new ApiError('bad-argument', "list= can't be combined with on= or privilege=.", { hint: 'Give either list= or on=.' });
@@ -248,9 +269,6 @@ async function listAnswer(wanted: AccessList, args: { readonly on?: unknown; rea
     gaps,
   };
 }
-
-const LEVELS = ['has admin rights', 'can make changes', 'can use', 'read-only', 'locked out'] as const;
-const LEVEL_ORDER: readonly string[] = LEVELS;
 
 async function reviewCluster(call: Call, data: AccessData, gaps: Gaps, inventory: Inventory) {
   const facts = factsOf(data, call.now());

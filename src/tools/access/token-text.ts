@@ -10,16 +10,13 @@ export function expiryText(expires: number | 'never' | undefined, nowMs: number)
 
 /** Lists the distinct missing privileges for these reads, such as `VM.Audit on /vms`. */
 export function missingText(reads: readonly ReadAccess[]): readonly string[] {
-  return [
-    ...new Set(
-      reads.flatMap((access) => {
-        const [privilege] = access.read.any;
-        return access.held === 'except'
-          ? access.paths.map((path) => `${privilege} on ${path}`)
-          : [`${privilege} on ${access.read.on}`];
-      }),
-    ),
-  ];
+  const texts = reads.flatMap(({ read, held, paths }) => {
+    const [privilege] = read.any;
+    // `except` means that the token has the privilege everywhere but on `paths`.
+    const missingOn = held === 'except' ? paths : [read.on];
+    return missingOn.map((path) => `${privilege} on ${path}`);
+  });
+  return [...new Set(texts)];
 }
 
 export const BACKUPS_BY_LOGS =

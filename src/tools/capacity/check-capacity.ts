@@ -9,6 +9,7 @@ import { forecastStorages, type StorageForecast } from '../../models/metrics/for
 import { readStorageHistories } from '../../models/metrics/read-storage-histories.ts';
 import { readThinPoolUse, type ThinPoolUse } from '../../models/metrics/read-thin-pool-use.ts';
 import { type NodeCapacity, type NodeOutlook, outlooksOf } from '../../models/placement/capacity.ts';
+import type { Model } from '../../models/placement/model.ts';
 import { readPlacement } from '../../models/placement/read-placement.ts';
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
 import { stateAndRoom, type WriteStop } from '../../models/storage/write-stop.ts';
@@ -123,7 +124,8 @@ export const checkCapacity = defineTool({
     const inventory = await readInventory(call);
     if (args.node !== undefined) requireNode(inventory, args.node);
     if (args.deep === true) return rightSizing(call, inventory, args.node, page);
-    if (newGuest === undefined) return overview(call, inventory, args.node, args.storage);
+    if (newGuest === undefined)
+      return overviewAnswer(call, inventory, await readOverview(call, inventory, args.node, args.storage));
     const storages = await readWantedStorages(call, inventory, args.node, args.storage);
     return newGuestAnswer(call, inventory, newGuest, storages, args.node);
   },
@@ -144,59 +146,101 @@ async function readWantedStorages(call: Call, inventory: Inventory, onNode: stri
   return { definitions, merged, wanted };
 }
 
-async function overview(call: Call, inventory: Inventory, onNode: string | undefined, onStorage: string | undefined) {
-  const [{ definitions, merged, wanted }, guests, figures] = await Promise.all([
+interface Overview {
+  readonly onNode: string | undefined;
+  /** False if the caller asked about one storage. `model` is then undefined, and `outlooks` empty. */
+  readonly includesNodes: boolean;
+  readonly model: Model | undefined;
+  /** Each node's load, and what its failure would do. */
+  readonly outlooks: readonly NodeOutlook[];
+  readonly storages: readonly Storage[];
+  readonly forecasts: readonly StorageForecast[];
+  readonly storageRows: readonly RowOf<typeof storageColumns>[];
+  readonly writeStops: readonly WriteStop[];
+  readonly thinPools: readonly ThinPoolUse[];
+  /** Says whether guests may be hidden from the token. */
+  readonly guestGaps: Gaps;
+  readonly gaps: readonly Gaps[];
+}
+
+async function readOverview(
+  call: Call,
+  inventory: Inventory,
+  onNode: string | undefined,
+  onStorage: string | undefined,
+): Promise<Overview> {
+  const [{ definitions, merged, wanted }, guestGaps, nodeGaps] = await Promise.all([
     readWantedStorages(call, inventory, onNode, onStorage),
     guestCoverage(call),
     nodeCoverage(call, inventory),
   ]);
-  const about = onStorage === undefined;
+  const includesNodes = onStorage === undefined;
   // Include other storages on the same file system, because they use up the same free space.
-  const sharing = byFileSystem(merged).filter((group) => group.some((entry) => wanted.includes(entry)));
-  const measured = [...new Set([...sharing.flat(), ...wanted])];
-  const hasThinPools = about || wanted.some((entry) => entry.plugin === 'lvmthin');
+  const fileSystems = byFileSystem(merged).filter((group) => group.some((entry) => wanted.includes(entry)));
+  const measured = [...new Set([...fileSystems.flat(), ...wanted])];
+  const hasThinPools = includesNodes || wanted.some((entry) => entry.plugin === 'lvmthin');
   const { data, ...gaps } = await gather({
-    figures,
-    guests: about ? guests : NO_GAPS,
+    nodeGaps,
+    guestGaps: includesNodes ? guestGaps : NO_GAPS,
     definitions,
     histories: readStorageHistories(call, measured, inventory),
-    // Put the requested node's storages first, so that shared storages are queried through that node.
+    // Put the requested node'entry storages first, so that shared storages are queried through that node.
     space: readFreeSpace(call, [...new Set([...wanted, ...measured])], inventory),
-    model: about ? readPlacement(call, inventory) : NOT_ASKED,
-    thin: hasThinPools ? readThinPoolUse(call, inventory, definitions.data, onNode) : NOT_ASKED,
+    model: includesNodes ? readPlacement(call, inventory) : NOT_ASKED,
+    thinPools: hasThinPools ? readThinPoolUse(call, inventory, definitions.data, onNode) : NOT_ASKED,
   });
-  const { model, thin = [] } = data;
+  const { model, thinPools = [] } = data;
   const { free, silent } = data.space;
   const storages = wanted.map((entry) => withLiveState(entry, silent));
   const stops = await readWriteStops(call, inventory, { storages, free, silent, node: onNode });
+
   const forecasts = forecastStorages(data.histories, free).filter(({ storage }) => wanted.includes(storage));
   const outlooks =
     model === undefined ? [] : outlooksOf(model).filter((outlook) => onNode === undefined || outlook.node === onNode);
+  const storageRows = forecasts
+    .filter((entry) => entry.storage.total !== undefined)
+    .map((entry) => storageRow({ ...entry, storage: withLiveState(entry.storage, silent) }, stops.data));
+  return {
+    onNode,
+    includesNodes,
+    model,
+    outlooks,
+    storages: wanted,
+    forecasts,
+    storageRows,
+    writeStops: stops.data,
+    thinPools,
+    guestGaps,
+    gaps: [gaps, stops],
+  };
+}
+
+function overviewAnswer(call: Call, inventory: Inventory, overview: Overview) {
+  const { onNode, includesNodes, model, outlooks, storages, forecasts, storageRows, writeStops, thinPools } = overview;
   const totals = clusterRecord(outlooks);
-  const online = outlooks.filter(({ status }) => status === 'online').length;
-  const rows = forecasts
-    .filter((f) => f.storage.total !== undefined)
-    .map((f) => storageRow({ ...f, storage: withLiveState(f.storage, silent) }, stops.data));
+  const onlineCount = outlooks.filter(({ status }) => status === 'online').length;
+  const hasFailoverVerdicts = onlineCount > 0 && inventory.nodes.length > 1;
+  const visible = visiblePrefix(overview.guestGaps);
   return {
     ...firstLines(
       [
-        ...stoppedClauses(wanted, stops.data),
-        ...tightPools(thin, thresholdOf(call.session.health.thresholds, 'metadata-warning')),
-        ...(about ? capacityNews(outlooks, onNode, forecasts, visiblePrefix(guests)) : storageNews(forecasts)),
+        ...stoppedClauses(storages, writeStops),
+        ...tightPools(thinPools, thresholdOf(call.session.health.thresholds, 'metadata-warning')),
+        ...(includesNodes ? capacityNews(outlooks, onNode, forecasts, visible) : storageNews(forecasts)),
       ],
       totals?.mem_allocated !== undefined &&
-        `Memory is ${wholePercent(totals.mem)} used, and ${wholePercent(totals.mem_allocated)} is assigned to ${visiblePrefix(guests)}guests`,
-      online < outlooks.length && `${online} of ${counted(outlooks.length, 'node')} online`,
+        `Memory is ${wholePercent(totals.mem)} used, and ${wholePercent(totals.mem_allocated)} is assigned to ${visible}guests`,
+      onlineCount < outlooks.length && `${onlineCount} of ${counted(outlooks.length, 'node')} online`,
       shortHistoryText(forecasts),
     ),
     sections: {
-      cluster: about && onNode === undefined ? totals : undefined,
-      nodes: about ? outlooks.map(nodeRow) : undefined,
-      storages: { rows, key: soonestFirst },
-      thin_pools: thin.length === 0 ? undefined : thin.map(thinRow),
+      cluster: includesNodes && onNode === undefined ? totals : undefined,
+      nodes: includesNodes ? outlooks.map(nodeRow) : undefined,
+      storages: { rows: storageRows, key: soonestFirst },
+      thin_pools: thinPools.length === 0 ? undefined : thinPools.map(thinRow),
     },
-    gaps: mergeGaps(gaps, stops, inactiveStorageGaps(wanted), online > 0 && inventory.nodes.length > 1 ? ONLY_MEMORY : NO_GAPS),
-    notes: [...stoppedNotes(wanted, stops.data), ...overviewNotes(model, outlooks, forecasts)],
+    gaps: mergeGaps(...overview.gaps, inactiveStorageGaps(storages), hasFailoverVerdicts ? ONLY_MEMORY : NO_GAPS),
+    notes: [...stoppedNotes(storages, writeStops), ...overviewNotes(model, outlooks, forecasts)],
   };
 }
 
@@ -223,24 +267,15 @@ function clusterRecord(nodes: readonly NodeOutlook[]) {
   const memory = total((outlook) => outlook.memory);
   const cores = total((outlook) => outlook.cores);
   const mayHideAllGuests = online.every((outlook) => outlook.blind);
-  const perCore = shareOf(
-    total((outlook) => outlook.vcpus),
-    cores,
-  );
-  const mem = shareOf(
-    total((outlook) => outlook.memUsed),
-    memory,
-  );
-  const allocated = shareOf(
-    total((outlook) => outlook.allocated),
-    memory,
-  );
+  const vcpus = total((outlook) => outlook.vcpus);
+  const usedMemory = total((outlook) => outlook.memUsed);
+  const allocatedMemory = total((outlook) => outlook.allocated);
   return {
     cpus: cores,
-    vcpus_per_cpu: mayHideAllGuests ? undefined : perCore,
+    vcpus_per_cpu: mayHideAllGuests ? undefined : shareOf(vcpus, cores),
     memory,
-    mem,
-    mem_allocated: mayHideAllGuests ? undefined : allocated,
+    mem: shareOf(usedMemory, memory),
+    mem_allocated: mayHideAllGuests ? undefined : shareOf(allocatedMemory, memory),
   };
 }
 
@@ -292,7 +327,8 @@ function storageRow(
 
 /** Puts the storages that are out of order first, then sorts by time until full, then by usage, highest first. */
 function soonestFirst(row: RowOf<typeof storageColumns>): readonly (string | number)[] {
-  return [Number(row.state === undefined), row.full_in ?? Number.MAX_VALUE, -(row.used ?? 0), row.storage ?? '', row.node ?? ''];
+  const isAvailable = row.state === undefined;
+  return [isAvailable ? 1 : 0, row.full_in ?? Number.MAX_VALUE, -(row.used ?? 0), row.storage ?? '', row.node ?? ''];
 }
 
 function thinRow(pool: ThinPoolUse) {

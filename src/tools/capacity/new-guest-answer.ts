@@ -20,6 +20,7 @@ import {
 import { readPlacement } from '../../models/placement/read-placement.ts';
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
 import { nodesWithoutMount, zfsPoolOf } from '../../models/storage/storage-health.ts';
+import type { WriteStop } from '../../models/storage/write-stop.ts';
 import { stopOf } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { guestCoverage, type Inventory, nodeCoverage } from '../../pve/inventory/read-inventory.ts';
@@ -59,16 +60,18 @@ export const newGuestOutput = {
 
 /** Returns undefined if neither is given. Throws `bad-argument` for a size without a unit, which could be MiB or GiB. */
 export function parseWish(given: { readonly memory?: string | undefined; readonly disk?: string | undefined }): Wish | undefined {
-  const [memory, disk] = (['memory', 'disk'] as const).map((name) => {
-    const text = given[name]?.replace(/\s/g, '').toUpperCase().replace('I', 'i');
-    if (text === undefined) return undefined;
-    const size = /[MGT]/.test(text) ? sizeOf(text) : undefined;
-    if (size !== undefined && size > 0) return size;
-    throw new ApiError('bad-argument', `${name}: ${JSON.stringify(given[name])} is not a size.`, {
-      hint: 'Use 512M, 16G or 2T.',
-    });
-  });
+  const memory = parseSize('memory', given.memory);
+  const disk = parseSize('disk', given.disk);
   return memory === undefined && disk === undefined ? undefined : { memory, disk };
+}
+
+function parseSize(name: string, value: string | undefined): number | undefined {
+  if (value === undefined) return undefined;
+  // For example, `16 gib` becomes `16GiB`.
+  const normalised = value.replace(/\s/g, '').toUpperCase().replace('I', 'i');
+  const size = /[MGT]/.test(normalised) ? sizeOf(normalised) : undefined;
+  if (size !== undefined && size > 0) return size;
+  throw new ApiError('bad-argument', `${name}: ${JSON.stringify(value)} is not a size.`, { hint: 'Use 512M, 16G or 2T.' });
 }
 
 export async function newGuestAnswer(
@@ -91,15 +94,10 @@ export async function newGuestAnswer(
     fits || isTight ? [storage] : [],
   );
   const stops = await readWriteStops(call, inventory, { storages: withRoom, silent, node: onNode });
-  const writable = new Map(free);
   const zfsPools = merged.flatMap((storage) => zfsPoolOf(storage) ?? []);
   const unmounted = withRoom.filter((storage) => nodesWithoutMount(storage, zfsPools, inventory.nodes).length > 0);
-  for (const storage of unmounted) writable.delete(storage);
-  for (const storage of withRoom) {
-    const extent = stopOf(storage, stops.data)?.extent;
-    if (extent === 'all') writable.set(storage, 0);
-    else if (extent !== undefined) writable.delete(storage);
-  }
+  const writable = writableBytes(free, withRoom, unmounted, stops.data);
+
   const spaces = disk === undefined ? [] : spacesFor(model, disk, storages, writable);
   const hosts = model.online.filter(({ node }) => onNode === undefined || node === onNode);
   const candidates = candidatesFor(model, hosts, guestSize, spaces);
@@ -107,14 +105,7 @@ export async function newGuestAnswer(
   return {
     ...firstLines(verdictSentences(model, guestSize, candidates, spaces)),
     sections: {
-      candidates: candidates.map(({ host, fits, lacks, memoryAfter, space, failover }) => ({
-        node: host.node,
-        fits,
-        lacks: nonEmpty(lacks),
-        memory_left: memoryAfter !== undefined && memoryAfter >= 0 ? memoryAfter : undefined,
-        storage: space?.fits === true ? space.storage.storage : undefined,
-        failover: tiesGuestToNode(model, space) && failover?.startsWith('fits') ? undefined : failover,
-      })),
+      candidates: candidates.map((candidate) => candidateRow(model, candidate)),
       candidate_storages: storageRows?.slice(0, MAX_STORAGE_ROWS),
     },
     inExport: { candidate_storages: storageRows },
@@ -125,14 +116,49 @@ export async function newGuestAnswer(
         (storage) => `${storageLabel(storage)} seems not to be mounted: it shows the free space of the root file system.`,
       ),
       ...(guestSize.memory === undefined || candidates.every(({ fits }) => fits === 'yes') ? [] : [memoryNote(model)]),
-      ...(spaces.length > 0 && spaces.every(({ fits }) => fits === false)
-        ? ['The disk counts with its full size, even on thin storage.']
-        : []),
-      ...(spaces.some(({ fits, ceph }) => fits === true && ceph !== undefined)
-        ? ["On Ceph, the room ends where an OSD would be near full. A pool's quota can't be read, and may be lower."]
-        : []),
-      ...(spaces.length > MAX_STORAGE_ROWS ? [`${spaces.length - MAX_STORAGE_ROWS} storages with less room are not shown.`] : []),
+      ...diskNotes(spaces),
     ],
+  };
+}
+
+/** Corrects the free space: it is zero if all writes fail, and unknown if some do or the storage seems not to be mounted. */
+function writableBytes(
+  free: ReadonlyMap<Storage, number>,
+  storages: readonly Storage[],
+  unmounted: readonly Storage[],
+  stops: readonly WriteStop[],
+): ReadonlyMap<Storage, number> {
+  const writable = new Map(free);
+  for (const storage of unmounted) writable.delete(storage);
+  for (const storage of storages) {
+    const extent = stopOf(storage, stops)?.extent;
+    if (extent === 'all') writable.set(storage, 0);
+    else if (extent !== undefined) writable.delete(storage);
+  }
+  return writable;
+}
+
+function diskNotes(spaces: readonly Space[]): readonly string[] {
+  return [
+    ...(spaces.length > 0 && spaces.every(({ fits }) => fits === false)
+      ? ['The disk counts with its full size, even on thin storage.']
+      : []),
+    ...(spaces.some(({ fits, ceph }) => fits === true && ceph !== undefined)
+      ? ["On Ceph, the room ends where an OSD would be near full. A pool's quota can't be read, and may be lower."]
+      : []),
+    ...(spaces.length > MAX_STORAGE_ROWS ? [`${spaces.length - MAX_STORAGE_ROWS} storages with less room are not shown.`] : []),
+  ];
+}
+
+function candidateRow(model: Model, { host, fits, lacks, memoryAfter, space, failover }: Candidate) {
+  return {
+    node: host.node,
+    fits,
+    lacks: nonEmpty(lacks),
+    memory_left: memoryAfter !== undefined && memoryAfter >= 0 ? memoryAfter : undefined,
+    storage: space?.fits === true ? space.storage.storage : undefined,
+    // A guest on a local disk can't fail over, so "fits" would mislead.
+    failover: tiesGuestToNode(model, space) && failover?.startsWith('fits') ? undefined : failover,
   };
 }
 

@@ -22,6 +22,8 @@ import { gridOf } from '../metrics/metrics-digest.ts';
 
 /** Maximum number of guests to right-size per call, since a week of history is read for each. */
 const MAX_GUESTS_PER_PAGE = 150;
+/** A guest with a shorter history is reported as too new to assess. */
+const MIN_HISTORY_DAYS = 3;
 /** First part of the sort key for rows of the right-sizing table. */
 const SIZING = 0;
 
@@ -52,7 +54,7 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
   const missized = assessed.filter((entry) => entry.sizing.advice.length > 0);
   // Half an hour from 9.0 on, three hours before.
   const step = Math.max(0, ...assessed.map((entry) => entry.step));
-  const tooNewCount = assessed.filter((entry) => entry.sizing.days < 3).length;
+  const tooNewCount = assessed.filter((entry) => entry.sizing.days < MIN_HISTORY_DAYS).length;
   const rows = missized.map(
     ({ guest, sizing }): RowOf<typeof sizingColumns> => ({
       ...guest,

@@ -34,8 +34,11 @@ export function lastErrorsOf(digest: Digest, daemon: Pick<DeadDaemon, 'kind' | '
   return [...news, ...chronic].sort((a, b) => a.last - b.last).slice(-LINES_PER_DAEMON);
 }
 
-/** All OSDs of a node log under one name. An OSD's own lines begin with its name, or have its directory. */
+/** Captures the id from an OSD's name (`osd.3`) or from its directory (`/var/lib/ceph/osd/ceph-3`). */
+const OSD_ID = /(?:\bosd\.|\/ceph-)(\d+)\b/;
+
+/** Whether a warning or error comes from this daemon. All OSDs of a node log as `ceph-osd`, so only the text tells them apart. */
 function isErrorOf({ program, level, example = '' }: LineGroup, { kind, name }: Pick<DeadDaemon, 'kind' | 'name'>): boolean {
   if (program !== `ceph-${kind}` || level === 'info') return false;
-  return kind !== 'osd' || /(?:\bosd\.|\/ceph-)(\d+)\b/.exec(example)?.[1] === name;
+  return kind !== 'osd' || OSD_ID.exec(example)?.[1] === name;
 }

@@ -64,10 +64,7 @@ export function poolRows(map: CephMap, users: PoolUsers | undefined) {
       ...pool,
       pool: pool.name,
       full: pool.usedShare,
-      copies:
-        pool.size === undefined
-          ? undefined
-          : `${pool.type === 'erasure' ? copiesOf(pool) : pool.size}, min ${pool.minSize ?? '?'}`,
+      copies: copiesText(pool),
       pgs: pool.groups,
       pgs_optimal: pool.wantedGroups === pool.groups ? undefined : pool.wantedGroups,
       application: pool.applications,
@@ -77,6 +74,11 @@ export function poolRows(map: CephMap, users: PoolUsers | undefined) {
       guests: problems.length === 0 ? undefined : shortList(vmids, MAX_NAMED_GUESTS) || noGuestsText,
     };
   });
+}
+
+function copiesText(pool: CephPool): string | undefined {
+  if (pool.size === undefined) return undefined;
+  return `${pool.type === 'erasure' ? copiesOf(pool) : pool.size}, min ${pool.minSize ?? '?'}`;
 }
 
 export function osdsByNode(map: CephMap | undefined): readonly string[] | undefined {

@@ -1,11 +1,14 @@
 import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
 import { bool, bytes, int, list, percent, prose, rate, record, table, text, whole } from '../../answer/spec.ts';
+import type { Gaps } from '../../api/reading.ts';
 import {
   attempt,
   capGaps,
   errorOf,
   gather,
   mergeGaps,
+  NO_GAPS,
   NOT_ASKED,
   optional,
   type Reading,
@@ -14,6 +17,7 @@ import {
 } from '../../api/reading.ts';
 import { scrubbingNodes, skewedNodes, stepFor } from '../../health/ceph/ceph-health.ts';
 import { type CephInUse, whatWasLogged } from '../../health/ceph/ceph-parts.ts';
+import type { PickedLine } from '../../models/related-lines/read-lines-about.ts';
 import { pickedText, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
 import { keepSilence } from '../../models/storage/ceph-storages.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -54,6 +58,71 @@ const DEFAULT_SECTIONS: readonly Section[] = ['pools', 'versions'];
 
 const MAX_STEPS = 2;
 
+const output = {
+  ceph: record({
+    health: text(),
+    monitors: text(),
+    managers: text(),
+    mds: text(),
+    osds: text(),
+    pgs: text('placement groups by state'),
+    degraded: percent('share of all object copies'),
+    misplaced: percent('share of all object copies'),
+    used: bytes(),
+    size: bytes(),
+    full: percent(),
+    objects: int(),
+    reading: rate(),
+    writing: rate(),
+    read_ops: int('per second'),
+    write_ops: int('per second'),
+    recovering: rate(),
+    flags: list('set'),
+    fsid: text(),
+    osds_by_node: list(),
+  }),
+  checks: table({ check: text(), severity: text(), summary: text(), details: list() }),
+  advice: table({
+    about: list('codes or flags'),
+    why: text('what it means for the data'),
+    command: whole(text('for a person to run; it only looks')),
+    remark: whole(text('what to do')),
+    change: whole(text('commands that change something, after their risk')),
+  }),
+  pools: table({
+    pool: text(),
+    used: bytes(),
+    full: percent('share of its capacity in use'),
+    copies: text('size and min_size'),
+    pgs: int(),
+    pgs_optimal: int('recommended by the autoscaler, if different'),
+    autoscale: text(),
+    rule: text(),
+    application: list(),
+    problem: text(),
+    id: int('begins the ids of its PGs'),
+    free: bytes('until its fullest OSD stops all writes'),
+    storages: list(),
+    guests: text('only for a pool with a problem'),
+  }),
+  versions: table({ kind: text(), version: text(), count: int(), where: list() }),
+  daemons: table({
+    kind: text('mon, mgr or mds'),
+    name: text(),
+    host: text(),
+    address: text(),
+    state: text(),
+    in_quorum: bool('monitors only'),
+    filesystem: text(),
+  }),
+  filesystems: table({ name: text(), metadata_pool: text(), data_pools: list() }),
+  placement: record({ rules: list() }),
+  settings: table({ section: text(), name: text(), value: text(), mask: text() }, "in the monitors' database"),
+  config: prose('ceph.conf'),
+  crush: prose('placement map'),
+  journal: prose('last errors of the daemons that are down'),
+};
+
 export const getCephStatus = defineTool({
   name: 'get_ceph_status',
   title: 'Ceph status',
@@ -62,70 +131,7 @@ export const getCephStatus = defineTool({
     'Is Ceph healthy? Why does it report HEALTH_WARN? Monitors, OSDs up and in, placement groups, pools, usage and flags.',
   searchHint: 'health healthy pg placement groups monitors pools warning usage rebalance',
   params: { sections: z.array(z.enum(SECTIONS)).min(1).optional() },
-  output: {
-    ceph: record({
-      health: text(),
-      monitors: text(),
-      managers: text(),
-      mds: text(),
-      osds: text(),
-      pgs: text('placement groups by state'),
-      degraded: percent('share of all object copies'),
-      misplaced: percent('share of all object copies'),
-      used: bytes(),
-      size: bytes(),
-      full: percent(),
-      objects: int(),
-      reading: rate(),
-      writing: rate(),
-      read_ops: int('per second'),
-      write_ops: int('per second'),
-      recovering: rate(),
-      flags: list('set'),
-      fsid: text(),
-      osds_by_node: list(),
-    }),
-    checks: table({ check: text(), severity: text(), summary: text(), details: list() }),
-    advice: table({
-      about: list('codes or flags'),
-      why: text('what it means for the data'),
-      command: whole(text('for a person to run; it only looks')),
-      remark: whole(text('what to do')),
-      change: whole(text('commands that change something, after their risk')),
-    }),
-    pools: table({
-      pool: text(),
-      used: bytes(),
-      full: percent('share of its capacity in use'),
-      copies: text('size and min_size'),
-      pgs: int(),
-      pgs_optimal: int('recommended by the autoscaler, if different'),
-      autoscale: text(),
-      rule: text(),
-      application: list(),
-      problem: text(),
-      id: int('begins the ids of its PGs'),
-      free: bytes('until its fullest OSD stops all writes'),
-      storages: list(),
-      guests: text('only for a pool with a problem'),
-    }),
-    versions: table({ kind: text(), version: text(), count: int(), where: list() }),
-    daemons: table({
-      kind: text('mon, mgr or mds'),
-      name: text(),
-      host: text(),
-      address: text(),
-      state: text(),
-      in_quorum: bool('monitors only'),
-      filesystem: text(),
-    }),
-    filesystems: table({ name: text(), metadata_pool: text(), data_pools: list() }),
-    placement: record({ rules: list() }),
-    settings: table({ section: text(), name: text(), value: text(), mask: text() }, "in the monitors' database"),
-    config: prose('ceph.conf'),
-    crush: prose('placement map'),
-    journal: prose('last errors of the daemons that are down'),
-  },
+  output,
   async run(args, call) {
     const wants = (section: Section): boolean => (args.sections ?? DEFAULT_SECTIONS).includes(section);
     const inventory = await readInventory(call);
@@ -135,61 +141,119 @@ export const getCephStatus = defineTool({
     ]);
     if (status.data instanceof CephSilent) return monitorsDownAnswer(call, status.data, inventory);
     if (status.data?.state === 'absent') return absentAnswer(status.data, inventory);
+
     const versions = wants('versions') ? await optional(() => readCephVersions(call)) : NOT_ASKED;
-    const data = status.data?.data;
+    const health = status.data?.data;
     const [problem] = status.problems;
     // If nothing could be read, this must be an error: an empty answer would look as if all were well.
-    if (data === undefined && flags.data === undefined && versions.data === undefined && problem !== undefined)
+    if (health === undefined && flags.data === undefined && versions.data === undefined && problem !== undefined)
       throw errorOf(problem, 'Ceph status');
-    const nodes = likelyNodes(data?.monitors ?? [], inventory);
-    const read = <T>(section: Section, reader: (c: Call, n: readonly string[]) => Promise<CephReading<T>>) =>
-      wants(section) ? readSection(section, () => reader(call, nodes)) : NOT_ASKED;
-    const { data: parts, ...gaps } = await gather({
-      map: data !== undefined && wants('pools') ? readCephMap(call, inventory, data, true) : NOT_ASKED,
-      daemons: read('daemons', readCephDaemons),
-      fileSystems: read('filesystems', readCephFileSystems),
-      rules: read('rules', readCephRules),
-      config: read('config', readCephConfig),
-      crush: read('crush', readCephCrush),
-    });
-    const { map, daemons, fileSystems, rules, config, crush } = parts;
-    const known = data && { status: data, ...map, nodes: inventory.nodes };
-    const dead = known === undefined ? [] : deadDaemons(known, inventory);
-    const problems = known === undefined ? [] : problemsOf(known, flags.data);
-    const [users, errors, badCopies, clock] = await Promise.all([
-      map === undefined ? NOT_ASKED : readPoolUsers(call, inventory, map),
-      readLastErrors(call, dead),
-      readLinesAbout(call, known === undefined ? [] : scrubbingNodes(known), { names: ['shard'] }),
-      known === undefined ? NOT_ASKED : readClockNotes(call, known),
-    ]);
-    const pools = map && poolRows(map, users.data);
+
+    const basics = { inventory, health, flags: flags.data, versions: versions.data ?? [], notes: status.data?.notes ?? [] };
+    const sections = await readSections(call, basics, wants);
+    const diagnosis = await diagnose(call, basics, sections.data.map);
     return {
-      ...(known === undefined ? { headline: "Ceph's health couldn't be read." } : cephHeadline(known, problems, inventory)),
-      sections: {
-        ceph: data === undefined ? { flags: flags.data } : { ...cephRecord(data, flags.data), osds_by_node: osdsByNode(map) },
-        checks: data === undefined || data.checks.length === 0 ? undefined : data.checks.map(checkRow),
-        advice: known && adviceRows(known, problems, inventory),
-        pools,
-        versions: versions.data === undefined || versions.data.length === 0 ? undefined : versions.data.map(versionRow),
-        daemons: daemons?.map((d) => ({
-          ...d,
-          in_quorum: d.inQuorum,
-          filesystem: d.fileSystem,
-        })),
-        filesystems: fileSystems?.map((f) => ({ name: f.name, metadata_pool: f.metadataPool, data_pools: f.dataPools })),
-        placement: rules === undefined ? undefined : { rules },
-        settings: config?.data.settings,
-        config: config?.data.file,
-        crush,
-        journal: pickedText([...errors.data, ...badCopies.data], call.now()),
-      },
-      gaps: mergeGaps(status, flags, versions, gaps, users, errors, badCopies, clock, ...(config === undefined ? [] : [config])),
-      incidentalGaps: mergeGaps(badCopies, clock),
-      notes: [...(status.data?.notes ?? []), ...(clock.data ?? []), ...mixedVersionNotes(versions.data ?? []), ...roomNotes(map)],
-      next: known === undefined ? [] : nextSteps(known, dead),
+      ...buildAnswer(basics, sections.data, diagnosis, call.now()),
+      gaps: mergeGaps(status, flags, versions, sections, ...diagnosis.gaps, sections.data.config ?? NO_GAPS),
     };
   },
 });
+
+interface Basics {
+  readonly inventory: Inventory;
+  /** Undefined if Ceph's status couldn't be read. */
+  readonly health: CephStatus | undefined;
+  readonly flags: readonly string[] | undefined;
+  readonly versions: readonly CephVersion[];
+  readonly notes: readonly string[];
+}
+
+type SectionData = Awaited<ReturnType<typeof readSections>>['data'];
+
+/** Reads the requested sections. `map` holds the pools, with the OSDs and rules under them. */
+function readSections(call: Call, { inventory, health }: Basics, wants: (section: Section) => boolean) {
+  const nodes = likelyNodes(health?.monitors ?? [], inventory);
+  const read = <T>(section: Section, reader: (call: Call, nodes: readonly string[]) => Promise<CephReading<T>>) =>
+    wants(section) ? readSection(section, () => reader(call, nodes)) : NOT_ASKED;
+  return gather({
+    map: health !== undefined && wants('pools') ? readCephMap(call, inventory, health, true) : NOT_ASKED,
+    daemons: read('daemons', readCephDaemons),
+    fileSystems: read('filesystems', readCephFileSystems),
+    rules: read('rules', readCephRules),
+    config: read('config', readCephConfig),
+    crush: read('crush', readCephCrush),
+  });
+}
+
+interface Diagnosis {
+  /** All that is known about Ceph. Undefined if its status couldn't be read. */
+  readonly ceph: CephInUse | undefined;
+  readonly downDaemons: readonly DeadDaemon[];
+  readonly pools: ReturnType<typeof poolRows>;
+  readonly journal: readonly PickedLine[];
+  readonly clockNotes: readonly string[];
+  readonly gaps: readonly Gaps[];
+  readonly incidentalGaps: Gaps;
+}
+
+/** Reads what Ceph doesn't report: who uses a faulty pool, why a daemon is down, which copy is bad, and why a clock is off. */
+async function diagnose(call: Call, { inventory, health }: Basics, map: CephMap | undefined): Promise<Diagnosis> {
+  const ceph = health && { status: health, ...map, nodes: inventory.nodes };
+  const downDaemons = ceph === undefined ? [] : deadDaemons(ceph, inventory);
+  const [users, errors, badCopies, clock] = await Promise.all([
+    map === undefined ? NOT_ASKED : readPoolUsers(call, inventory, map),
+    readLastErrors(call, downDaemons),
+    readLinesAbout(call, ceph === undefined ? [] : scrubbingNodes(ceph), { names: ['shard'] }),
+    ceph === undefined ? NOT_ASKED : readClockNotes(call, ceph),
+  ]);
+  const pools = map && poolRows(map, users.data);
+  return {
+    ceph,
+    downDaemons,
+    pools,
+    journal: [...errors.data, ...badCopies.data],
+    clockNotes: clock.data ?? [],
+    gaps: [users, errors, badCopies, clock],
+    incidentalGaps: mergeGaps(badCopies, clock),
+  };
+}
+
+function buildAnswer(
+  { inventory, health, flags, versions, notes }: Basics,
+  { map, daemons, fileSystems, rules, config, crush }: SectionData,
+  { ceph, downDaemons, pools, journal, clockNotes, incidentalGaps }: Diagnosis,
+  nowMs: number,
+): Omit<Answer<typeof output>, 'gaps'> {
+  const problems = ceph === undefined ? [] : problemsOf(ceph, flags);
+  return {
+    ...(ceph === undefined ? { headline: "Ceph's health couldn't be read." } : cephHeadline(ceph, problems, inventory)),
+    sections: {
+      ceph: health === undefined ? { flags } : { ...cephRecord(health, flags), osds_by_node: osdsByNode(map) },
+      checks: health && nonEmpty(health.checks.map(checkRow)),
+      advice: ceph && adviceRows(ceph, problems, inventory),
+      pools,
+      versions: nonEmpty(versions.map(versionRow)),
+      daemons: daemons?.map((daemon) => ({
+        ...daemon,
+        in_quorum: daemon.inQuorum,
+        filesystem: daemon.fileSystem,
+      })),
+      filesystems: fileSystems?.map((fileSystem) => ({
+        name: fileSystem.name,
+        metadata_pool: fileSystem.metadataPool,
+        data_pools: fileSystem.dataPools,
+      })),
+      placement: rules === undefined ? undefined : { rules },
+      settings: config?.data.settings,
+      config: config?.data.file,
+      crush,
+      journal: pickedText(journal, nowMs),
+    },
+    incidentalGaps,
+    notes: [...notes, ...clockNotes, ...mixedVersionNotes(versions), ...roomNotes(map)],
+    next: ceph === undefined ? [] : nextSteps(ceph, downDaemons),
+  };
+}
 
 /** Ceph says whose clock is off, but not why. */
 async function readClockNotes(call: Call, map: CephInUse): Promise<Reading<readonly string[] | undefined>> {
@@ -229,16 +293,19 @@ async function readSection<T>(section: Section, read: () => Promise<CephReading<
 
 /** Ceph's checks say what is wrong, and the journals of its nodes say why. */
 function nextSteps(map: CephInUse, dead: readonly DeadDaemon[]): readonly Words[] {
-  const { checks, osds, osdsUp = osds } = map.status;
+  const { checks, osds, osdsUp } = map.status;
+  const hasDownOsds = osdsUp !== undefined && osdsUp !== osds;
   const unmutedChecks = checks.filter(({ muted }) => !muted);
-  if (osdsUp === osds && unmutedChecks.length + dead.length === 0) return [];
+  if (!hasDownOsds && unmutedChecks.length === 0 && dead.length === 0) return [];
   const specificSteps = [
     ...dead.map(({ kind, name, node }) => serviceStep(node, `ceph-${kind}@${name}`)),
     ...unmutedChecks.flatMap((check) => stepFor(map, check) ?? []),
   ];
   return [
     ...[...groupBy(specificSteps, String).values()].slice(0, MAX_STEPS).map(([step]) => step),
-    ...(osdsUp === osds || map.osds ? [] : [suggestCall('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]),
+    ...(hasDownOsds && map.osds === undefined
+      ? [suggestCall('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]
+      : []),
     withJournal(
       undefined,
       suggestCall('get_incident_timeline', "since=24h shows what Ceph's daemons, the disks and the network logged."),
@@ -259,13 +326,9 @@ function shortHealth(health: string): string {
 }
 
 function cephRecord(status: CephStatus, flags: readonly string[] | undefined) {
-  const outOfQuorum = status.monitors.filter((monitor) => !status.inQuorum.includes(monitor));
   return {
     ...status,
-    monitors:
-      status.monitors.length === 0
-        ? undefined
-        : `${status.inQuorum.length} of ${status.monitors.length} in quorum (${status.inQuorum.join(', ')})${outOfQuorum.length === 0 ? '' : `; OUT: ${outOfQuorum.join(', ')}`}`,
+    monitors: monitorText(status),
     managers: managerText(status),
     mds: metadataServers(status),
     osds: status.osds === undefined ? undefined : `${status.osds} (${status.osdsUp ?? '?'} up, ${status.osdsIn ?? '?'} in)`,
@@ -282,6 +345,13 @@ function cephRecord(status: CephStatus, flags: readonly string[] | undefined) {
     recovering: status.recoveryRate,
     flags,
   };
+}
+
+function monitorText({ monitors, inQuorum }: CephStatus): string | undefined {
+  if (monitors.length === 0) return undefined;
+  const outOfQuorum = monitors.filter((monitor) => !inQuorum.includes(monitor));
+  const outText = outOfQuorum.length === 0 ? '' : `; OUT: ${outOfQuorum.join(', ')}`;
+  return `${inQuorum.length} of ${monitors.length} in quorum (${inQuorum.join(', ')})${outText}`;
 }
 
 function managerText(status: CephStatus): string | undefined {

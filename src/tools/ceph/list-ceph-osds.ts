@@ -14,6 +14,7 @@ import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../p
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
+import type { Words } from '../../util/words/phrase.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node } from '../common/params.ts';
@@ -65,46 +66,55 @@ export const listCephOsds = defineTool({
     if (args.node !== undefined) requireNode(inventory, args.node);
     const online = onlineNodes(inventory);
     // Any node with Ceph reports all OSDs; the requested node is tried first.
-    const asked =
-      args.node === undefined
-        ? online
-        : [...online.filter((row) => row === args.node), ...online.filter((row) => row !== args.node)];
-    const reading = await readCephOsds(call, asked).catch(explainTimeout);
+    const nodesToTry = [...online.filter((name) => name === args.node), ...online.filter((name) => name !== args.node)];
+    const reading = await readCephOsds(call, nodesToTry).catch(explainTimeout);
     if (reading.state === 'absent') return absentAnswer(reading, inventory);
+
     const { osds, flags } = reading.data;
-    const chosen = osds.filter(
-      (osd) => (args.node === undefined || osd.host === args.node) && (args.osd === undefined || osd.id === args.osd),
-    );
-    if (args.osd !== undefined && chosen.length === 0)
-      throw noSuch(
-        'OSD',
-        `osd.${args.osd}`,
-        osds.map(({ id }) => `osd.${id}`),
-      );
-    const detail = args.osd === undefined ? undefined : await readDetail(call, chosen[0], inventory);
-    const rows = chosen.map(toRow);
-    const set = flags.filter((flag) => /^(?:no|pause)/.test(flag));
-    const isHeld = set.some(canHoldUpData) && chosen.some((osd) => osd.in === false);
+    const selected = selectOsds(osds, args);
+    const detail = args.osd === undefined ? undefined : await readDetail(call, selected[0], inventory);
+    const rows = selected.map(toRow);
     return {
       ...openingLines(rows, osds.length, args.node),
       sections: { osds: { rows, key: (row: OsdRow) => [row.rank, row.id] }, detail: detail?.data },
       gaps: detail ?? NO_GAPS,
-      notes: [
-        ...reading.notes,
-        ...(set.length === 0
-          ? []
-          : [`Flags set: ${set.join(', ')}.${isHeld ? ' They can keep Ceph from moving data off an OSD that is out.' : ''}`]),
-      ],
-      next: chosen
-        .filter(({ up, host }) => !up && online.some((node) => node === host))
-        .slice(0, 1)
-        .flatMap(({ id, host = '' }) => [
-          serviceStep(host, `ceph-osd@${id}`),
-          suggestCall('list_node_disks', `node=${host} shows its disks.`),
-        ]),
+      notes: [...reading.notes, ...flagNotes(flags, selected)],
+      next: stepsForDownOsd(selected, online),
     };
   },
 });
+
+function selectOsds(osds: readonly CephOsd[], args: { readonly node?: string; readonly osd?: number }): readonly CephOsd[] {
+  const selected = osds.filter(
+    (osd) => (args.node === undefined || osd.host === args.node) && (args.osd === undefined || osd.id === args.osd),
+  );
+  if (args.osd !== undefined && selected.length === 0)
+    throw noSuch(
+      'OSD',
+      `osd.${args.osd}`,
+      osds.map(({ id }) => `osd.${id}`),
+    );
+  return selected;
+}
+
+/** Matches the flags that stop some of Ceph's work, such as `noout`, `norebalance` and `pauserd`. */
+const RESTRICTING_FLAG = /^(?:no|pause)/;
+
+function flagNotes(flags: readonly string[], osds: readonly CephOsd[]): readonly string[] {
+  const restrictions = flags.filter((flag) => RESTRICTING_FLAG.test(flag));
+  if (restrictions.length === 0) return [];
+  const mayBlockDraining = restrictions.some(canHoldUpData) && osds.some((osd) => osd.in === false);
+  return [
+    `Flags set: ${restrictions.join(', ')}.${mayBlockDraining ? ' They can keep Ceph from moving data off an OSD that is out.' : ''}`,
+  ];
+}
+
+/** Suggests the log and the disks of the first OSD that is down on an online node. */
+function stepsForDownOsd(osds: readonly CephOsd[], online: readonly string[]): readonly Words[] {
+  const osd = osds.find(({ up, host }) => !up && online.some((name) => name === host));
+  if (osd?.host === undefined) return [];
+  return [serviceStep(osd.host, `ceph-osd@${osd.id}`), suggestCall('list_node_disks', `node=${osd.host} shows its disks.`)];
+}
 
 /** Device details are only available from the OSD's host. */
 async function readDetail(
@@ -126,16 +136,27 @@ function toRow(osd: CephOsd) {
     ...osd,
     osd: `osd.${osd.id}`,
     class: osd.deviceClass,
-    status: [osd.up === undefined ? undefined : osd.up ? 'up' : 'down', osd.in === undefined ? undefined : osd.in ? 'in' : 'out']
-      .filter((word) => word !== undefined)
-      .join(', '),
+    status: statusText(osd),
     problem,
     full: osd.usedShare,
     pgs: osd.groups,
     apply_ms: osd.applyLatency,
     commit_ms: osd.commitLatency,
-    rank: osd.up === false ? 0 : osd.in === false ? 1 : problem !== undefined ? 2 : 3,
+    rank: sortRank(osd, problem),
   };
+}
+
+function statusText(osd: CephOsd): string {
+  const words: string[] = [];
+  if (osd.up !== undefined) words.push(osd.up ? 'up' : 'down');
+  if (osd.in !== undefined) words.push(osd.in ? 'in' : 'out');
+  return words.join(', ');
+}
+
+function sortRank(osd: CephOsd, problem: string | undefined): number {
+  if (osd.up === false) return 0;
+  if (osd.in === false) return 1;
+  return problem === undefined ? 3 : 2;
 }
 
 function openingLines(rows: readonly OsdRow[], clusterOsdCount: number, host: string | undefined) {

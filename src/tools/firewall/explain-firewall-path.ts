@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { list, record, table, text } from '../../answer/spec.ts';
 import { inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
+import type { Gaps } from '../../api/reading.ts';
 import { mergeGaps, type Reading } from '../../api/reading.ts';
 import type { LevelResult } from '../../models/firewall/chain.ts';
 import type { PathVerdict } from '../../models/firewall/path.ts';
@@ -22,6 +23,9 @@ import { guestTitle } from '../common/guest-text.ts';
 import { guest, node } from '../common/params.ts';
 
 const EVERYWHERE = '0.0.0.0/0';
+const PROTOCOL_NUMBER = /^\d{1,3}$/;
+/** Captures the VMID from `100`, `vm:100` or `qemu/100`. */
+const GUEST_ID = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i;
 
 export const explainFirewallPath = defineTool({
   name: 'explain_firewall_path',
@@ -72,43 +76,51 @@ export const explainFirewallPath = defineTool({
     }),
   },
   async run(args, call) {
-    const proto = protoName(args.protocol ?? 'tcp');
-    if (!/^\d{1,3}$/.test(proto) && !PROTOCOL_NAMES.includes(proto)) throw noSuch('protocol', proto, PROTOCOL_NAMES);
-    if (WITH_PORTS.has(proto) && args.port === undefined) throw new ApiError('bad-argument', `Which port? ${proto} needs port=.`);
+    const { proto, port } = parseTraffic(args.protocol, args.port);
     const target = await resolveDestination(args, call);
     const source = await resolveSource(args.source, call, target.inventory);
-    const connection: TracedConnection = { source, nic: args.nic, proto, port: WITH_PORTS.has(proto) ? args.port : undefined };
+    const connection: TracedConnection = { source, nic: args.nic, proto, port };
     const { data: path, ...gaps } = await traceConnection(call, connection, target);
     if (path.traces.length === 0) throw missingNicError(connection, target, path);
-    const { verdict, by } = overallVerdict(path.traces);
-    const from = sourceText(args.source, source, path);
-    const traffic = connection.port === undefined ? proto : `${proto}/${connection.port}`;
-    const status = target.guest?.status ?? 'running';
-    const [only] = path.traces;
-    return {
-      ...firstLines([
-        verdictSentence(`${traffic} from ${from} to ${titleOf(target)}`, verdict),
-        status !== 'running' && `The guest's status is ${status}, so this applies once it is running`,
-      ]),
-      essentialGaps: verdict === 'unknown' ? gaps : undefined,
-      sections: {
-        verdict: { verdict, decided_by: by, from, to: targetText(target, path.traces), traffic },
-        interfaces: path.traces.length < 2 ? undefined : path.traces.map(nicRow),
-        path: pathRows(path.traces.length === 1 && only !== undefined ? only.result.levels : uniqueLevels(path.traces)),
-      },
-      gaps: path.traces.some(({ result }) => result.verdict === 'unknown') ? mergeGaps(gaps, path.addressGaps) : gaps,
-      notes: [...target.notes, ...notesOf(connection, target, path)],
-      next: [
-        target.guest === undefined
-          ? suggestCall('get_firewall_rules', `node=${target.node} shows its own rules`)
-          : suggestCall(
-              'get_firewall_rules',
-              `vmid=${target.guest.vmid} shows all rules, and the filters on MAC and IP addresses`,
-            ),
-      ],
-    };
+    return buildAnswer(args.source, connection, target, path, gaps);
   },
 });
+
+/** Validates the protocol, and drops the port if the protocol has none. */
+function parseTraffic(protocol: string | undefined, port: number | undefined): Pick<TracedConnection, 'proto' | 'port'> {
+  const proto = protoName(protocol ?? 'tcp');
+  if (!PROTOCOL_NUMBER.test(proto) && !PROTOCOL_NAMES.includes(proto)) throw noSuch('protocol', proto, PROTOCOL_NAMES);
+  if (WITH_PORTS.has(proto) && port === undefined) throw new ApiError('bad-argument', `Which port? ${proto} needs port=.`);
+  return { proto, port: WITH_PORTS.has(proto) ? port : undefined };
+}
+
+function buildAnswer(givenSource: string, connection: TracedConnection, target: Destination, path: TracedPath, gaps: Gaps) {
+  const { source, proto, port } = connection;
+  const { verdict, by: decidedBy } = overallVerdict(path.traces);
+  const from = sourceText(givenSource, source, path);
+  const traffic = port === undefined ? proto : `${proto}/${port}`;
+  const status = target.guest?.status ?? 'running';
+  const [firstTrace] = path.traces;
+  return {
+    ...firstLines([
+      verdictSentence(`${traffic} from ${from} to ${titleOf(target)}`, verdict),
+      status !== 'running' && `The guest's status is ${status}, so this applies once it is running`,
+    ]),
+    essentialGaps: verdict === 'unknown' ? gaps : undefined,
+    sections: {
+      verdict: { verdict, decided_by: decidedBy, from, to: targetText(target, path.traces), traffic },
+      interfaces: path.traces.length < 2 ? undefined : path.traces.map(nicRow),
+      path: pathRows(path.traces.length === 1 && firstTrace !== undefined ? firstTrace.result.levels : uniqueLevels(path.traces)),
+    },
+    gaps: path.traces.some(({ result }) => result.verdict === 'unknown') ? mergeGaps(gaps, path.addressGaps) : gaps,
+    notes: [...target.notes, ...notesOf(connection, target, path)],
+    next: [
+      target.guest === undefined
+        ? suggestCall('get_firewall_rules', `node=${target.node} shows its own rules`)
+        : suggestCall('get_firewall_rules', `vmid=${target.guest.vmid} shows all rules, and the filters on MAC and IP addresses`),
+    ],
+  };
+}
 
 function verdictSentence(traffic: string, verdict: ReturnType<typeof overallVerdict>['verdict']): string {
   if (verdict === 'unknown') return `Can't tell whether ${traffic} is allowed`;
@@ -165,11 +177,12 @@ async function resolveSource(given: string, call: Call, inventory: Inventory): P
   const wanted = given.trim();
   const range = parseIpRange(isAnywhere(wanted, inventory) ? EVERYWHERE : wanted);
   if (range !== undefined) return { range };
-  if (/^[\d.:/]+$/.test(wanted) && !/^\d+$/.test(wanted))
+  const looksLikeAddress = /^[\d.:/]+$/.test(wanted) && !/^\d+$/.test(wanted);
+  if (looksLikeAddress)
     throw new ApiError('bad-argument', `source: ${JSON.stringify(wanted.slice(0, 60))} is not an address or a guest.`, {
       hint: 'For example 192.0.2.7, 10.0.0.0/8 or 2001:db8::1.',
     });
-  const vmid = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i.exec(wanted)?.[1];
+  const vmid = GUEST_ID.exec(wanted)?.[1];
   const { guest: sender } = await resolveGuest(call, vmid === undefined ? { name: wanted } : { vmid: Number(vmid) });
   requireOnlineNode(inventory, sender.node);
   return { guest: sender };

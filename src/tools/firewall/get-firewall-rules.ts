@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { entries, int, list, type RowOf, record, table, text } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
+import type { Reading } from '../../api/reading.ts';
 import {
   attempt,
   attemptReading,
@@ -101,59 +102,83 @@ export const getFirewallRules = defineTool({
   nodeOf: (args) => args.node,
   ifGuestElsewhere: 'follow the guest',
   async run(args, call) {
-    const { level, label, notes, guest: owner } = await resolveLevel(args, call);
-    const wants = (section: Section): boolean => args.sections === undefined || args.sections.includes(section);
-    const where = 'node' in level ? { node: level.node } : {};
-    const hasNames = level.scope === 'cluster' || level.scope === 'guest';
-    const optionsRead = attempt(where, () => readFirewallOptions(call, level));
-    const [own, macros, datacenter] = await Promise.all([
-      gather({
-        options: optionsRead,
-        rules: attempt(where, () => readFirewallRules(call, level)),
-        aliases: wants('aliases') && hasNames ? attempt(where, () => readFirewallAliases(call, level)) : NOT_ASKED,
-        ipsets: wants('ipsets') && hasNames ? attemptReading(() => readIpSets(call, level), where) : NOT_ASKED,
-        config: owner ? attempt(where, () => readGuestConfig(call, owner, { current: true })) : NOT_ASKED,
-      }),
-      // The hundred or so macros are the same in every cluster, so they are read only on request.
-      args.sections?.includes('macros') === true ? attempt({}, () => readFirewallMacros(call)) : NOT_ASKED,
-      level.scope === 'cluster' ? NOT_ASKED : attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })),
-    ]);
-    const { options, rules, aliases, ipsets, config } = own.data;
-    if (level.scope === 'vnet' && options === undefined && rules === undefined)
-      throw vnetError(level.vnet, (await optionsRead).problems);
-    // Show all security groups for the datacenter; for other levels, only the groups that their rules refer to.
-    const named = new Set((rules ?? []).filter((r) => r.type === 'group').map((r) => r.action));
-    const groups =
-      wants('groups') && (level.scope === 'cluster' || named.size > 0)
-        ? await attemptReading(() => readSecurityGroups(call, level.scope === 'cluster' ? undefined : named))
-        : NOT_ASKED;
-    const ofDatacenter = deniedAsHidden(mergeGaps(datacenter, groups, macros), `${DATACENTER} firewall`);
-    const gaps = mergeGaps(deniedAsHidden(own, `${label} firewall`), ofDatacenter);
-    const state = stateRecord(level, options, datacenter.data, config?.nics);
-    const firewall = level.scope === 'cluster' ? `${label} firewall` : `firewall of ${label}`;
-    return {
-      ...firstLines([
-        `The ${options === undefined ? 'state of the ' : ''}${firewall} is ${state.firewall}`,
-        ruleCountText(rules),
-      ]),
-      sections: {
-        state: { level: label, ...state },
-        rules: wants('rules') ? rules?.map(ruleRow) : undefined,
-        options: wants('options') ? options : undefined,
-        group_rules: groups.data?.flatMap(groupRows),
-        aliases,
-        ipsets,
-        macros: macros.data?.map((m) => ({ ...m, ports: macroPorts(m.macro) })),
-      },
-      gaps,
-      notes,
-      next: [
-        ...(rules?.some(isInvalid) ? [suggestCall('check_health', 'area=firewall lists the invalid rules of all levels')] : []),
-        ...pathHint(level, config?.nics),
-      ],
-    };
+    const target = await resolveLevel(args, call);
+    const firewall = await readFirewall(call, target, args.sections);
+    return buildAnswer(target, firewall, args.sections);
   },
 });
+
+/** The requested sections. Undefined means all but the macros. */
+type Sections = readonly Section[] | undefined;
+
+function isWanted(section: Section, sections: Sections): boolean {
+  // The hundred or so macros are the same in every cluster, so they are read only on request.
+  return sections === undefined ? section !== 'macros' : sections.includes(section);
+}
+
+type Firewall = Awaited<ReturnType<typeof readFirewall>>;
+
+/** Reads one level of the firewall, and what it takes from the datacenter: the main switch, security groups and macros. */
+async function readFirewall(call: Call, { level, label, guest: owner }: ResolvedLevel, sections: Sections) {
+  const wants = (section: Section): boolean => isWanted(section, sections);
+  const where = 'node' in level ? { node: level.node } : {};
+  const hasAliasesAndSets = level.scope === 'cluster' || level.scope === 'guest';
+  const optionsRead = attempt(where, () => readFirewallOptions(call, level));
+  const [levelSettings, macros, datacenter] = await Promise.all([
+    gather({
+      options: optionsRead,
+      rules: attempt(where, () => readFirewallRules(call, level)),
+      aliases: wants('aliases') && hasAliasesAndSets ? attempt(where, () => readFirewallAliases(call, level)) : NOT_ASKED,
+      ipsets: wants('ipsets') && hasAliasesAndSets ? attemptReading(() => readIpSets(call, level), where) : NOT_ASKED,
+      config: owner ? attempt(where, () => readGuestConfig(call, owner, { current: true })) : NOT_ASKED,
+    }),
+    wants('macros') ? attempt({}, () => readFirewallMacros(call)) : NOT_ASKED,
+    level.scope === 'cluster' ? NOT_ASKED : attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })),
+  ]);
+  const { options, rules } = levelSettings.data;
+  if (level.scope === 'vnet' && options === undefined && rules === undefined)
+    throw vnetError(level.vnet, (await optionsRead).problems);
+
+  const groups = wants('groups') ? await readRelevantGroups(call, level, rules ?? []) : NOT_ASKED;
+  const datacenterGaps = deniedAsHidden(mergeGaps(datacenter, groups, macros), `${DATACENTER} firewall`);
+  const gaps = mergeGaps(deniedAsHidden(levelSettings, `${label} firewall`), datacenterGaps);
+  return { ...levelSettings.data, groups: groups.data, macros: macros.data, datacenterOptions: datacenter.data, gaps };
+}
+
+/** Reads all security groups for the datacenter; for other levels, only the groups that their rules refer to. */
+async function readRelevantGroups(
+  call: Call,
+  level: FirewallLevel,
+  rules: readonly FirewallRule[],
+): Promise<Reading<readonly SecurityGroup[] | undefined>> {
+  if (level.scope === 'cluster') return attemptReading(() => readSecurityGroups(call, undefined));
+  const names = new Set(rules.filter(({ type }) => type === 'group').map(({ action }) => action));
+  return names.size === 0 ? NOT_ASKED : attemptReading(() => readSecurityGroups(call, names));
+}
+
+function buildAnswer({ level, label, notes }: ResolvedLevel, firewall: Firewall, sections: Sections) {
+  const { options, rules, aliases, ipsets, config, groups, macros, datacenterOptions, gaps } = firewall;
+  const state = stateRecord(level, options, datacenterOptions, config?.nics);
+  const title = level.scope === 'cluster' ? `${label} firewall` : `firewall of ${label}`;
+  return {
+    ...firstLines([`The ${options === undefined ? 'state of the ' : ''}${title} is ${state.firewall}`, ruleCountText(rules)]),
+    sections: {
+      state: { level: label, ...state },
+      rules: isWanted('rules', sections) ? rules?.map(ruleRow) : undefined,
+      options: isWanted('options', sections) ? options : undefined,
+      group_rules: groups?.flatMap(groupRows),
+      aliases,
+      ipsets,
+      macros: macros?.map((entry) => ({ ...entry, ports: macroPorts(entry.macro) })),
+    },
+    gaps,
+    notes,
+    next: [
+      ...(rules?.some(isInvalid) ? [suggestCall('check_health', 'area=firewall lists the invalid rules of all levels')] : []),
+      ...pathHint(level, config?.nics),
+    ],
+  };
+}
 
 function pathHint(level: FirewallLevel, nics: readonly GuestNic[] = []): readonly Words[] {
   const hint = (target: string) => [
@@ -206,16 +231,14 @@ interface FirewallQuery {
   readonly vnet?: string | undefined;
 }
 
+function defaultScope(args: FirewallQuery): FirewallLevel['scope'] {
+  if (args.vmid !== undefined || args.name !== undefined) return 'guest';
+  if (args.vnet !== undefined) return 'vnet';
+  return args.node === undefined ? 'cluster' : 'node';
+}
+
 async function resolveLevel(args: FirewallQuery, call: Call): Promise<ResolvedLevel> {
-  const scope =
-    args.scope ??
-    (args.vmid !== undefined || args.name !== undefined
-      ? 'guest'
-      : args.vnet !== undefined
-        ? 'vnet'
-        : args.node !== undefined
-          ? 'node'
-          : 'cluster');
+  const scope = args.scope ?? defaultScope(args);
   if (scope === 'cluster')
     return { level: { scope }, label: DATACENTER, notes: ignoredArgumentNotes(scope, args, ['node', 'vmid', 'name', 'vnet']) };
   if (scope === 'vnet') {

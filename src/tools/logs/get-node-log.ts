@@ -24,6 +24,7 @@ import {
   readGuestFirewallLog,
 } from '../../pve/logs/read-node-log.ts';
 import { joinWords, onlyWith, suggestCall, type Words } from '../../util/words/phrase.ts';
+import type { ArgsOf } from '../common/define-tool.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { grep, node, service, since, until, vmid } from '../common/params.ts';
 import { searchArguments } from '../common/search-steps.ts';
@@ -33,6 +34,17 @@ type Source = (typeof SOURCES)[number];
 const DEFAULT_LINES = 50;
 const OUTPUT = { lines: prose('newest first') };
 
+const params = {
+  node: node.describe('Not needed for the cluster log').optional(),
+  vmid: vmid.describe("Show this guest's firewall log; needs VM.Console").optional(),
+  source: z.enum(SOURCES).describe('Default journal').optional(),
+  lines: z.number().int().min(1).max(500).describe(`Default ${DEFAULT_LINES}`).optional(),
+  since: since.optional(),
+  until: until.optional(),
+  grep: grep.describe('Text or regex to find').optional(),
+  service: service.describe('Only this service or program, or kernel').optional(),
+};
+
 export const getNodeLog = defineTool({
   name: 'get_node_log',
   title: 'System log',
@@ -40,72 +52,79 @@ export const getNodeLog = defineTool({
   description:
     "The last lines of a host's system log: journal (journalctl), syslog, kernel messages (dmesg), firewall or Ceph log. Filter with grep= and service=; since= goes further back. Needs Sys.Syslog.",
   searchHint: 'syslog journal journalctl dmesg kernel error errors messages tail logs lines systemd service host',
-  params: {
-    node: node.describe('Not needed for the cluster log').optional(),
-    vmid: vmid.describe("Show this guest's firewall log; needs VM.Console").optional(),
-    source: z.enum(SOURCES).describe('Default journal').optional(),
-    lines: z.number().int().min(1).max(500).describe(`Default ${DEFAULT_LINES}`).optional(),
-    since: since.optional(),
-    until: until.optional(),
-    grep: grep.describe('Text or regex to find').optional(),
-    service: service.describe('Only this service or program, or kernel').optional(),
-  },
+  params,
   output: OUTPUT,
   nodeOf: (args) => args.node,
   ifGuestElsewhere: 'follow the guest',
   async run(args, call, { asked }) {
-    const source = args.source ?? (args.vmid === undefined ? 'journal' : 'firewall');
-    if (args.vmid !== undefined && source !== 'firewall')
-      throw new ApiError('bad-argument', `vmid works only with source=firewall: a guest has no ${source}.`);
-    if (source === 'ceph' && (args.since !== undefined || args.until !== undefined))
-      throw new ApiError('bad-argument', "The Ceph log can't be filtered by time.", { hint: 'Use grep= and lines=.' });
-    const isJournal = source === 'journal' || source === 'syslog';
-    if (args.service !== undefined && !isJournal) throw new ApiError('bad-argument', 'service works only with source=journal.');
-    const wanted = args.lines ?? DEFAULT_LINES;
-    const { from, to, notes: ofPeriod } = await readPeriod(call, args, asked);
-    const period = { since: from, until: to };
-    if (isJournal) {
-      const name = await readableNode(call, args.node);
-      const answer = await journalAnswer(call, source, {
-        ...period,
-        node: name,
-        lines: wanted,
-        grep: args.grep,
-        service: args.service,
-      });
-      return { ...answer, notes: [...ofPeriod, ...(answer.notes ?? [])] };
-    }
-    // When searching, read extra lines, because most of them won't match.
-    const { part, gaps } = await readPlainLog(call, source, args, {
-      ...period,
-      lines: args.grep === undefined ? wanted : MAX_SEARCHED,
-    });
-    const log = part.lines.map((text, at) => ({ n: at + 1, text }));
-    const search = args.grep === undefined ? undefined : await grepLines(log, args.grep, Number.POSITIVE_INFINITY);
-    const found = search?.lines.map(({ text }) => text) ?? part.lines;
-    const shown = found.slice(0, wanted);
-    const counts = { searched: part.lines.length, found: found.length, shown: shown.length, total: part.total };
-    const title = titleOf(source, args.vmid === undefined ? args.node : `guest ${args.vmid}`, part.since);
-    const isCut = args.grep !== undefined && part.total !== undefined && part.total > part.lines.length;
-    return {
-      headline: `${title}: ${countsText(counts, args.grep)}.`,
-      sections: { lines: shown.length === 0 ? undefined : shown.join('\n') },
-      gaps,
-      essentialGaps: gaps,
-      notes: [
-        ...ofPeriod,
-        ...(search?.notes ?? []),
-        ...(source === 'ceph' && log.length === 0 ? ['Only a node with a Ceph monitor has this log.'] : []),
-        ...(source === 'firewall' && shown.length > 0 ? ["Times in the log are in the node's time zone."] : []),
-        ...(isCut
-          ? [
-              `Only the newest ${part.lines.length} of ${part.total} lines were searched. Use a shorter period to search the rest.`,
-            ]
-          : []),
-      ],
-    };
+    const source = resolveSource(args);
+    const period = await readPeriod(call, args, asked);
+    const range = { since: period.from, until: period.to, lines: args.lines ?? DEFAULT_LINES };
+    const answer = isJournal(source)
+      ? await journalAnswer(call, source, {
+          ...range,
+          node: await readableNode(call, args.node),
+          grep: args.grep,
+          service: args.service,
+        })
+      : await plainLogAnswer(call, source, args, range);
+    return { ...answer, notes: [...period.notes, ...(answer.notes ?? [])] };
   },
 });
+
+type Args = ArgsOf<typeof params>;
+
+function isJournal(source: Source): source is 'journal' | 'syslog' {
+  return source === 'journal' || source === 'syslog';
+}
+
+/** Returns the log to read. Throws if an argument doesn't apply to that log. */
+function resolveSource(args: Args): Source {
+  const source = args.source ?? (args.vmid === undefined ? 'journal' : 'firewall');
+  if (args.vmid !== undefined && source !== 'firewall')
+    throw new ApiError('bad-argument', `vmid works only with source=firewall: a guest has no ${source}.`);
+  if (source === 'ceph' && (args.since !== undefined || args.until !== undefined))
+    throw new ApiError('bad-argument', "The Ceph log can't be filtered by time.", { hint: 'Use grep= and lines=.' });
+  if (args.service !== undefined && !isJournal(source))
+    throw new ApiError('bad-argument', 'service works only with source=journal.');
+  return source;
+}
+
+/** Answers from the cluster, firewall or Ceph log. */
+async function plainLogAnswer(
+  call: Call,
+  source: Exclude<Source, 'journal' | 'syslog'>,
+  args: Args,
+  range: Omit<LogQuery, 'node'>,
+): Promise<Answer<typeof OUTPUT>> {
+  // When searching, read extra lines, because most of them won't match.
+  const { part, gaps } = await readPlainLog(call, source, args, {
+    ...range,
+    lines: args.grep === undefined ? range.lines : MAX_SEARCHED,
+  });
+  const log = part.lines.map((text, index) => ({ n: index + 1, text }));
+  const search = args.grep === undefined ? undefined : await grepLines(log, args.grep, Number.POSITIVE_INFINITY);
+  const matches = search?.lines.map(({ text }) => text) ?? part.lines;
+  const shown = matches.slice(0, range.lines);
+  const counts = { searched: part.lines.length, found: matches.length, shown: shown.length, total: part.total };
+  const title = titleOf(source, args.vmid === undefined ? args.node : `guest ${args.vmid}`, part.since);
+  const isCut = args.grep !== undefined && part.total !== undefined && part.total > part.lines.length;
+
+  const notes = [...(search?.notes ?? [])];
+  if (source === 'ceph' && log.length === 0) notes.push('Only a node with a Ceph monitor has this log.');
+  if (source === 'firewall' && shown.length > 0) notes.push("Times in the log are in the node's time zone.");
+  if (isCut)
+    notes.push(
+      `Only the newest ${part.lines.length} of ${part.total} lines were searched. Use a shorter period to search the rest.`,
+    );
+  return {
+    headline: `${title}: ${countsText(counts, args.grep)}.`,
+    sections: { lines: shown.length === 0 ? undefined : shown.join('\n') },
+    gaps,
+    essentialGaps: gaps,
+    notes,
+  };
+}
 
 /** `syslog` is the same journal. Its own endpoint would block one of pvedaemon's workers. */
 async function journalAnswer(call: Call, source: Source, search: JournalSearch): Promise<Answer<typeof OUTPUT>> {

@@ -38,6 +38,7 @@ import { expressionText } from '../../pve/tasks/match-expression.ts';
 import { readNotifications } from '../../pve/tasks/read-notifications.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { defineTool } from '../common/define-tool.ts';
+import type { FirstLines } from '../common/first-lines.ts';
 import { firstLines } from '../common/first-lines.ts';
 
 const SECTIONS = [
@@ -106,101 +107,116 @@ export const getClusterConfig = defineTool({
   async run(args, call) {
     const named = new Set<Section>(args.sections ?? []);
     const wanted = new Set<Section>(named.size === 0 ? DEFAULT_SECTIONS : named);
-    const read = <T>(section: Section, reader: () => Promise<Reading<T>>) => (wanted.has(section) ? reader() : NOT_ASKED);
-    const { data, ...gaps } = await gather({
-      options: wanted.has('options') || wanted.has('notes') ? readOptions(call) : NOT_ASKED,
-      corosync: read('corosync', () => hiddenAs('corosync configuration', readCorosync(call))),
-      notifications: hiddenAs(
-        'notification targets and matchers',
-        read('notifications', () => ifSupported(() => readNotifications(call, named.has('notifications')))),
-      ),
-      metrics: read('metrics', () => hiddenAs('metric servers', readMetrics(call, named.has('metrics')))),
-      realms: read('realms', () => attempt({}, () => readRealms(call))),
-      syncs: hiddenAs(
-        'realm syncs',
-        read('realms', () => ifSupported(() => attempt({}, () => readRealmSyncs(call)))),
-      ),
-      mappings: read('mappings', () => attemptReading(() => readMappings(call))),
-      acme: read('acme', () => readAcme(call, named.has('acme'))),
-      models: read('cpu_models', () => ifSupported(() => readModels(call))),
-    });
-    const { options, corosync, notifications, metrics, realms, syncs, mappings, acme, models } = data;
-    const cluster = corosync === 'standalone' ? undefined : corosync;
-    const found = [
-      wanted.has('options') && options && counted(options.values.size, 'datacenter option'),
-      cluster && cluster.record.links > 0 && counted(cluster.record.links, 'corosync link'),
-      notifications &&
-        countedByName(
-          'notification target',
-          notifications.targets.map(({ name, enabled }) => (enabled ? name : `${name}: off`)),
-        ),
-      metrics &&
-        countedByName(
-          'metric server',
-          metrics.map(({ id, enabled }) => (enabled ? id : `${id}: off`)),
-        ),
-      realms &&
-        countedByName(
-          'realm',
-          realms.map(({ realm }) => realm),
-        ),
-      named.has('mappings') && mappings && counted(mappings.length, 'mapping entry', 'mapping entries'),
-      named.has('acme') && acme?.accounts && countedByName('ACME account', acme.accounts),
-      named.has('cpu_models') && models && counted(models.length, 'custom CPU model'),
-      named.has('notes') && options && (options.notes ? "the datacenter's notes" : 'no notes'),
-    ].flatMap((part) => part || []);
-    const lines = firstLines([
-      cluster?.hasDeadQDevice && 'The QDevice is not connected',
-      notifications && reachesNobody(notifications) && 'Nobody receives notifications: no matcher reaches an enabled target',
-      found.length > 0 && `Found ${inSentence(found)}`,
-      corosync === 'standalone' && 'This is a standalone node, so there is no corosync configuration',
-    ]);
+    const { data, ...gaps } = await readSettings(call, { wanted, named });
+    const lines = settingsLines(data, { wanted, named });
     return {
       headline: lines.headline || 'These settings are not available.',
       subline: lines.subline,
-      sections: {
-        options: options === undefined || !wanted.has('options') ? undefined : Object.fromEntries(options.values.entries()),
-        corosync: cluster?.record,
-        members: cluster?.members,
-        targets: notifications?.targets.map((t) => ({
-          ...t,
-          target: t.name,
-        })),
-        matchers: notifications?.matchers.map((m) => ({
-          ...m,
-          matcher: m.name,
-          when: expressionText(m.when),
-        })),
-        metric_servers: metrics,
-        realms: realms?.map((r) => ({
-          ...r,
-          default: r.isDefault ? true : undefined,
-        })),
-        realm_syncs: syncs?.map((s) => ({
-          ...s,
-          last_run: s.lastRun,
-          next_run: s.nextRun,
-        })),
-        mappings: mappings?.map((m) => ({ ...m, mapping: m.id })),
-        acme: acme?.accounts === undefined ? undefined : { accounts: acme.accounts, authorities: acme.authorities },
-        acme_plugins: acme?.plugins?.map((p) => ({ ...p, plugin: p.id })),
-        cpu_models: models?.map((m) => ({ model: m.name, based_on: m.basedOn, flags: m.flags })),
-        notes: options === undefined || !wanted.has('notes') ? undefined : scrubFreeText(options.notes ?? '').text,
-      },
+      sections: buildSections(data, wanted),
       gaps,
       essentialGaps: named.size > 0 ? gaps : undefined,
     };
   },
 });
 
+interface SectionChoice {
+  /** The sections to show. */
+  readonly wanted: ReadonlySet<Section>;
+  /** The sections that the caller named, which get more detail. Empty if the defaults apply. */
+  readonly named: ReadonlySet<Section>;
+}
+
+/** Each part is undefined if it wasn't wanted or couldn't be read. */
+type Settings = Awaited<ReturnType<typeof readSettings>>['data'];
+
+function readSettings(call: Call, { wanted, named }: SectionChoice) {
+  const read = <T>(section: Section, reader: () => Promise<Reading<T>>) => (wanted.has(section) ? reader() : NOT_ASKED);
+  return gather({
+    options: wanted.has('options') || wanted.has('notes') ? readOptions(call) : NOT_ASKED,
+    corosync: read('corosync', () => hiddenAs('corosync configuration', readCorosync(call))),
+    notifications: hiddenAs(
+      'notification targets and matchers',
+      read('notifications', () => ifSupported(() => readNotifications(call, named.has('notifications')))),
+    ),
+    metrics: read('metrics', () => hiddenAs('metric servers', readMetrics(call, named.has('metrics')))),
+    realms: read('realms', () => attempt({}, () => readRealms(call))),
+    syncs: hiddenAs(
+      'realm syncs',
+      read('realms', () => ifSupported(() => attempt({}, () => readRealmSyncs(call)))),
+    ),
+    mappings: read('mappings', () => attemptReading(() => readMappings(call))),
+    acme: read('acme', () => readAcme(call, named.has('acme'))),
+    models: read('cpu_models', () => ifSupported(() => readModels(call))),
+  });
+}
+
+function settingsLines(settings: Settings, { wanted, named }: SectionChoice): FirstLines {
+  const { options, corosync, notifications, metrics, realms, mappings, acme, models } = settings;
+  const cluster = corosync === 'standalone' ? undefined : corosync;
+  const targetNames = notifications?.targets.map(({ name, enabled }) => (enabled ? name : `${name}: off`));
+  const serverNames = metrics?.map(({ id, enabled }) => (enabled ? id : `${id}: off`));
+  const realmNames = realms?.map(({ realm }) => realm);
+  const counts = [
+    wanted.has('options') && options && counted(options.values.size, 'datacenter option'),
+    cluster && cluster.record.links > 0 && counted(cluster.record.links, 'corosync link'),
+    targetNames && countedByName('notification target', targetNames),
+    serverNames && countedByName('metric server', serverNames),
+    realmNames && countedByName('realm', realmNames),
+    named.has('mappings') && mappings && counted(mappings.length, 'mapping entry', 'mapping entries'),
+    named.has('acme') && acme?.accounts && countedByName('ACME account', acme.accounts),
+    named.has('cpu_models') && models && counted(models.length, 'custom CPU model'),
+    named.has('notes') && options && (options.notes ? "the datacenter's notes" : 'no notes'),
+  ].flatMap((part) => part || []);
+  return firstLines([
+    cluster?.hasDeadQDevice && 'The QDevice is not connected',
+    notifications && reachesNobody(notifications) && 'Nobody receives notifications: no matcher reaches an enabled target',
+    counts.length > 0 && `Found ${inSentence(counts)}`,
+    corosync === 'standalone' && 'This is a standalone node, so there is no corosync configuration',
+  ]);
+}
+
+function buildSections(settings: Settings, wanted: ReadonlySet<Section>) {
+  const { options, corosync, notifications, metrics, realms, syncs, mappings, acme, models } = settings;
+  const cluster = corosync === 'standalone' ? undefined : corosync;
+  return {
+    options: options === undefined || !wanted.has('options') ? undefined : Object.fromEntries(options.values.entries()),
+    corosync: cluster?.record,
+    members: cluster?.members,
+    targets: notifications?.targets.map((target) => ({
+      ...target,
+      target: target.name,
+    })),
+    matchers: notifications?.matchers.map((matcher) => ({
+      ...matcher,
+      matcher: matcher.name,
+      when: expressionText(matcher.when),
+    })),
+    metric_servers: metrics,
+    realms: realms?.map((realm) => ({
+      ...realm,
+      default: realm.isDefault ? true : undefined,
+    })),
+    realm_syncs: syncs?.map((sync) => ({
+      ...sync,
+      last_run: sync.lastRun,
+      next_run: sync.nextRun,
+    })),
+    mappings: mappings?.map((mapping) => ({ ...mapping, mapping: mapping.id })),
+    acme: acme?.accounts === undefined ? undefined : { accounts: acme.accounts, authorities: acme.authorities },
+    acme_plugins: acme?.plugins?.map((plugin) => ({ ...plugin, plugin: plugin.id })),
+    cpu_models: models?.map((model) => ({ model: model.name, based_on: model.basedOn, flags: model.flags })),
+    notes: options === undefined || !wanted.has('notes') ? undefined : scrubFreeText(options.notes ?? '').text,
+  };
+}
+
 /** Without Sys.Audit on /, the API silently returns only the options that the web interface needs. */
 async function readOptions(call: Call) {
   const { data, ...gaps } = await gather({
     options: attempt({}, () => readDatacenterOptions(call)),
-    may: attempt({}, () => call.rights.has('Sys.Audit', '/')),
+    canAudit: attempt({}, () => call.rights.has('Sys.Audit', '/')),
   });
   const hidden: Gaps = hiddenGaps([{ what: 'most datacenter options', privilege: 'Sys.Audit', path: '/' }]);
-  return withGaps(data.options, gaps, data.may === false ? hidden : NO_GAPS);
+  return withGaps(data.options, gaps, data.canAudit === false ? hidden : NO_GAPS);
 }
 
 interface Corosync {
@@ -294,10 +310,10 @@ async function readAcme(call: Call, detailed: boolean): Promise<Reading<Acme>> {
   const { data, ...gaps } = await gather({
     accounts: attempt({}, () => readAcmeAccounts(call)),
     authorities: detailed ? attempt({}, () => readAcmeDirectories(call)) : NOT_ASKED,
-    may: attempt({}, () => call.rights.has('Sys.Modify', '/')),
+    canModify: attempt({}, () => call.rights.has('Sys.Modify', '/')),
   });
-  const { may, ...acme } = data;
-  if (may !== true) {
+  const { canModify, ...acme } = data;
+  if (canModify !== true) {
     const hidden: Gaps = hiddenGaps([{ what: 'ACME plugins', privilege: 'Sys.Modify', path: '/' }]);
     return withGaps({ ...acme, plugins: undefined }, gaps, hidden);
   }

@@ -19,6 +19,8 @@ const USES: Readonly<Record<Certificate['use'], string>> = {
   other: 'other',
 };
 
+const MAX_NAMED_CERTIFICATES = 3;
+
 export const listCertificates = defineTool({
   name: 'list_certificates',
   title: 'Certificates',
@@ -46,34 +48,37 @@ export const listCertificates = defineTool({
   async run(args, call) {
     const inventory = await readInventory(call);
     const nodes = args.node === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, args.node)];
-    const out = await eachNode(call, nodes, readCertificates);
+    const reads = await eachNode(call, nodes, readCertificates);
     const now = call.now() / 1000;
     const warnDays = thresholdOf(call.session.health.thresholds, 'certificate-warning');
-    const rows = mergeIdentical(out.results.map((r) => ({ node: r.item, certificates: r.data }))).map(
-      ({ certificate: c, nodes: on }) => ({
-        ...c,
-        nodes: on,
-        use: USES[c.use],
-        days_left: c.notAfter === undefined ? undefined : daysLeft(c.notAfter - now),
-        expires: c.notAfter,
-        issuer: c.issuer !== undefined && c.issuer === c.subject ? 'self-signed' : c.issuer,
-        names: c.san,
-      }),
-    );
+    const byNode = reads.results.map(({ item, data }) => ({ node: item, certificates: data }));
+    const rows = mergeIdentical(byNode).map((group) => toRow(group.certificate, group.nodes, now));
     return {
-      ...(out.results.length === 0
+      ...(reads.results.length === 0
         ? { headline: `The certificates of ${few(nodes, 'node')} could not be read.` }
         : firstLines([
             ...expirySentences(rows, now, warnDays),
-            `Found ${counted(rows.length, 'certificate')} on ${counted(out.results.length, 'node')}`,
+            `Found ${counted(rows.length, 'certificate')} on ${counted(reads.results.length, 'node')}`,
           ])),
       sections: {
         certificates: { rows, key: (row) => [row.expires ?? Number.MAX_SAFE_INTEGER, row.nodes?.join() ?? '', row.file ?? ''] },
       },
-      gaps: mergeGaps(out.gaps, args.node === undefined ? offlineGaps(inventory) : NO_GAPS),
+      gaps: mergeGaps(reads.gaps, args.node === undefined ? offlineGaps(inventory) : NO_GAPS),
     };
   },
 });
+
+function toRow(certificate: Certificate, nodes: readonly string[], now: number) {
+  return {
+    ...certificate,
+    nodes,
+    use: USES[certificate.use],
+    days_left: certificate.notAfter === undefined ? undefined : daysLeft(certificate.notAfter - now),
+    expires: certificate.notAfter,
+    issuer: certificate.issuer !== undefined && certificate.issuer === certificate.subject ? 'self-signed' : certificate.issuer,
+    names: certificate.san,
+  };
+}
 
 /** Converts the remaining validity to whole days. The result is always negative for an expired certificate. */
 function daysLeft(seconds: number): number {
@@ -109,11 +114,10 @@ function expirySentences(rows: readonly Row[], now: number, warnDays: number): r
     ({ name, expires }) => `${name} ${expires < now ? 'expired' : 'expires'} ${formatAge(expires, now * 1000)}`,
   );
   const dueCount = dated.filter(({ expires }) => expires - now <= warnDays * DAY).length;
-  if (dueCount > 0)
-    return [
-      ...expiryTexts.slice(0, Math.min(dueCount, 3)),
-      dueCount > 3 && `In all, ${dueCount} have expired or will within ${warnDays} days`,
-    ];
+  if (dueCount > 0) {
+    const named = expiryTexts.slice(0, Math.min(dueCount, MAX_NAMED_CERTIFICATES));
+    return [...named, dueCount > named.length && `In all, ${dueCount} have expired or will within ${warnDays} days`];
+  }
   if (dated.length < rows.length) return [`The expiry of ${counted(rows.length - dated.length, 'certificate')} is unknown`];
   return dated.length === 0 ? [] : [`No certificate expires within ${warnDays} days`, `${expiryTexts[0]}, which is the soonest`];
 }

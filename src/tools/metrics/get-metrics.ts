@@ -1,9 +1,8 @@
 import { z } from 'zod';
 import { formatDuration, shareOf, wholePercent } from '../../answer/units.ts';
-import { ApiError } from '../../api/errors.ts';
+import type { Gaps, Reading } from '../../api/reading.ts';
 import { attempt, mergeGaps, NOT_ASKED } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
-import { closest } from '../../config/suggest.ts';
 import { describeBalloon, reportsOwnMemory } from '../../models/guests/guest-memory.ts';
 import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
 import { isAccountedFor } from '../../models/metrics/explain.ts';
@@ -13,6 +12,7 @@ import { hasMixedMemoryViews } from '../../models/metrics/memory-views.ts';
 import { leadClauses, minuteOf } from '../../models/metrics/observation-text.ts';
 import { isGap, isStall, type Observation, observe } from '../../models/metrics/observe.ts';
 import { type Circumstances, lastStartOf, readCircumstances } from '../../models/metrics/read-circumstances.ts';
+import type { OnsetJournal } from '../../models/metrics/read-onset-journal.ts';
 import {
   needsExplaining,
   onsetJournalNotes,
@@ -20,27 +20,22 @@ import {
   onsetOf,
   readOnsetJournal,
 } from '../../models/metrics/read-onset-journal.ts';
+import type { SizeChange } from '../../models/metrics/size-change.ts';
 import { lastSizeChange, sinceReplaced, sizeChangeText } from '../../models/metrics/size-change.ts';
-import { matters } from '../../models/metrics/watched.ts';
+import type { Call } from '../../pve/api/call.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
-import {
-  type MetricsTarget,
-  type Point,
-  readHistory,
-  SERIES,
-  type SeriesSpec,
-  TIMEFRAMES,
-} from '../../pve/metrics/read-metrics.ts';
-import { resolveValue } from '../../toolkit/synonyms.ts';
-import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { type MetricsTarget, type Point, readHistory, type SeriesSpec, TIMEFRAMES } from '../../pve/metrics/read-metrics.ts';
 import { lengthOf, type Period } from '../../util/time/period.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
+import type { ArgsOf } from '../common/define-tool.ts';
 import { defineTool } from '../common/define-tool.ts';
+import type { FirstLines } from '../common/first-lines.ts';
 import { firstLines, type Sentence } from '../common/first-lines.ts';
 import { guest, node, since, storage, until } from '../common/params.ts';
 import { digestSeries, type Grid, gridOf, type SeriesDigest } from './metrics-digest.ts';
+import type { ResolvedRange } from './metrics-period.ts';
 import {
   type Asked,
   monthsNotes,
@@ -62,10 +57,23 @@ import {
   resolutionText,
   spanOf,
 } from './metrics-tables.ts';
+import type { ResolvedTarget } from './metrics-target.ts';
 import { resolveMetricsTarget } from './metrics-target.ts';
+import { namedSeries, usualSeries } from './select-series.ts';
 
 const MAX_OBSERVATIONS = 6;
 const MAX_GAP_OBSERVATIONS = 3;
+
+const params = {
+  ...guest,
+  node: node.optional(),
+  storage: storage.optional(),
+  timeframe: z.enum(TIMEFRAMES).describe('Default day').optional(),
+  since: since.optional(),
+  until: until.optional(),
+  series: z.array(z.string().min(1).max(40)).max(20).describe('Such as cpu, or "all"').optional(),
+  points: z.boolean().describe('Up to 60 data points').optional(),
+};
 
 export const getMetrics = defineTool({
   name: 'get_metrics',
@@ -75,120 +83,206 @@ export const getMetrics = defineTool({
     'Was a host or VM busy yesterday? Graphs and history of CPU usage, memory, disk and network traffic, with peaks and their causes.',
   searchHint:
     'graph chart history trend performance usage cpu memory ram network traffic io rrd busy spike yesterday last week month',
-  params: {
-    ...guest,
-    node: node.optional(),
-    storage: storage.optional(),
-    timeframe: z.enum(TIMEFRAMES).describe('Default day').optional(),
-    since: since.optional(),
-    until: until.optional(),
-    series: z.array(z.string().min(1).max(40)).max(20).describe('Such as cpu, or "all"').optional(),
-    points: z.boolean().describe('Up to 60 data points').optional(),
-  },
+  params,
   output: OUTPUT,
   ifGuestElsewhere: 'follow the guest',
   async run(args, call) {
-    const { target, words, subject, guest: vm, nodeOnline, notes } = await resolveMetricsTarget(call, args);
-    const range = await resolvePeriod(call, target, args);
-    const requestedSeries = namedSeries(args.series, target);
-    const history = await readHistory(call, target, range.timeframe);
-    const recorded = history.data;
-    const measured = pointsIn(recorded, range.period);
-    const wanted = requestedSeries ?? usualSeries(target, measured);
-    const observations = observe(recorded, target.kind, range.period).filter((one) => isWanted(one, requestedSeries));
-    // The span lists the gaps, so they needn't crowd out the rest.
-    const olderGaps = observations.filter(isGap).slice(MAX_GAP_OBSERVATIONS);
-    const shown = observations.filter((one) => !olderGaps.includes(one)).slice(0, MAX_OBSERVATIONS);
-    const inventory = await readInventory(call);
-    const circumstances = await readCircumstances(
-      call,
-      inventory,
-      { target, timeframe: range.timeframe, points: recorded },
-      shown,
-    );
-    const open = circumstances.data.find(needsExplaining);
-    const onset = open && onsetOf(open.observation, call.now() / 1000);
-    const logged = open === undefined ? NOT_ASKED : await readOnsetJournal(call, inventory, open);
-    const leads = headlineObservations(circumstances.data);
-    const showsMemory = wanted.some(({ name }) => name === 'mem');
-    // The history doesn't record the balloon, so in it a starved VM seems to have plenty.
-    const asksBalloon = showsMemory && nodeOnline && args.until === undefined && vm !== undefined && reportsOwnMemory(vm);
-    const live = asksBalloon ? await attempt({ node: vm.node, vmid: vm.vmid }, () => readGuestStatus(call, vm)) : NOT_ASKED;
-    const balloon = live.data && describeBalloon(live.data);
-
-    const grid = gridOf(measured);
-    const digests = wanted
-      .flatMap((series) => digestSeries(grid, series) ?? [])
-      .map((digest) =>
-        target.kind === 'storage' ? withStorageGrowth(digest, measured) : withoutSawtoothTrend(digest, observations),
-      );
-    const resized = target.kind === 'storage' ? lastSizeChange(measured) : undefined;
-    const gaps = gapsOf(measured);
-    const { thresholds } = call.session.health;
-    const figures = figuresOf(digests, ({ warns }) => (warns === undefined ? undefined : thresholdOf(thresholds, warns) / 100));
-    const points = pointRows(grid, wanted);
-    const ofBalloon = balloon && `Memory is shown against its configured size, but now ${balloon}`;
-    const news = [...leads.flatMap(leadClauses).map(capitalise), resized && capitalise(sizeChangeText(resized)), ofBalloon];
-    const scope = `${words} ${periodText(range, measured)}`;
-    const calm = !news.some(Boolean) && 'No peak or change stands out';
+    const history = await readTargetHistory(call, args);
+    const analysis = await explainHistory(call, history);
+    const summary = summarise(history, analysis.observations);
     return {
-      ...(digests.length === 0
-        ? firstLines([`Nothing was recorded for ${scope}`, ofBalloon])
-        : firstLines(
-            [...news, gapsText(gaps), calm, ...digests.map(levelText)],
-            `Metrics for ${scope}: ${samplesText(grid, gaps)}`,
-          )),
-      output: args.points === true ? outputWithSpikes(grid, digests) : undefined,
-      sections: {
-        observations: observationRows(circumstances.data),
-        journal: logged.data && onsetJournalText(logged.data, call.now()),
-        span: digests.length === 0 ? undefined : spanOf(measured, grid, gaps),
-        ...(args.points === true ? { points } : figures),
-      },
-      inView: { ...figures, points },
-      subject,
-      gaps: mergeGaps(history, circumstances, logged, live),
-      notes: [
-        ...notes,
-        ...monthsNotes(args),
-        ...periodNotes(range, recorded),
-        ...(logged.data === undefined ? [] : onsetJournalNotes(logged.data, target)),
-        ...(observations.length > shown.length
-          ? [
-              `${shown.length} of ${observations.length} observations are shown; since= and until= show those of a shorter period.`,
-            ]
-          : []),
-        ...(args.points === true && grid.slots.length > MAX_POINTS
-          ? [`Each row is an average over ${formatDuration((grid.slots.length * grid.step) / MAX_POINTS)}.`]
-          : []),
-        ...(resized?.replaced === true
-          ? [
-              'Another file system took its place, as when a disk is unmounted. per_day is about the present one; avg, max and min cover both.',
-            ]
-          : []),
-        ...(showsMemory ? memoryNotes(target, measured, shown) : []),
-        ...missingDataNotes(wanted, digests, target, measured, nodeOnline),
-      ],
-      next: [
-        ...(digests.length === 0 && isTooYoungFor(range, target, inventory)
-          ? [suggestCall('get_metrics', `${subjectArguments(target)} timeframe=hour shows what is too recent for this history.`)]
-          : []),
-        ...(target.kind === 'guest' && observations.some(isStall)
-          ? [
-              suggestCall(
-                'get_metrics',
-                `node=${target.node} ${sameArguments(range)} shows whether its node was busy then, and with which guests.`,
-              ),
-            ]
-          : []),
-        ...(target.kind === 'storage' && observations.length > 0
-          ? [suggestCall('list_storage', `node=${target.node} shows how much can still be written.`)]
-          : []),
-        ...(call.journal === 'allowed' ? journalSteps(target, range, circumstances.data, onset) : []),
-      ],
+      ...metricsLines(history, analysis, summary),
+      ...buildSections(call, history, analysis, summary),
+      subject: history.subject,
+      gaps: mergeGaps(history.recorded, ...analysis.gaps),
+      notes: buildNotes(history, analysis, summary),
+      next: nextSteps(call, history, analysis, summary),
     };
   },
 });
+
+interface TargetHistory extends ResolvedTarget {
+  readonly args: ArgsOf<typeof params>;
+  readonly range: ResolvedRange;
+  /** The whole timeframe, which shows what is usual for the target. */
+  readonly recorded: Reading<readonly Point[]>;
+  /** The points within the requested period. */
+  readonly points: readonly Point[];
+  /** Undefined if the caller named no series. */
+  readonly requestedSeries: readonly SeriesSpec[] | undefined;
+  readonly shownSeries: readonly SeriesSpec[];
+  readonly showsMemory: boolean;
+}
+
+async function readTargetHistory(call: Call, args: TargetHistory['args']): Promise<TargetHistory> {
+  const resolved = await resolveMetricsTarget(call, args);
+  const { target } = resolved;
+  const range = await resolvePeriod(call, target, args);
+  const requestedSeries = namedSeries(args.series, target);
+  const recorded = await readHistory(call, target, range.timeframe);
+  const points = pointsIn(recorded.data, range.period);
+  const shownSeries = requestedSeries ?? usualSeries(target, points);
+  const showsMemory = shownSeries.some(({ name }) => name === 'mem');
+  return { ...resolved, args, range, recorded, points, requestedSeries, shownSeries, showsMemory };
+}
+
+interface Analysis {
+  readonly inventory: Inventory;
+  /** Everything that stands out, such as peaks, steps and gaps. */
+  readonly observations: readonly Observation[];
+  /** The observations that get a row. */
+  readonly shown: readonly Observation[];
+  /** The shown observations, each with the tasks and guests that were busy then. */
+  readonly circumstances: readonly Circumstances[];
+  /** When the first unexplained observation began. `journal` has the lines of that time. */
+  readonly onset: Period | undefined;
+  readonly journal: OnsetJournal | undefined;
+  /** Says how much memory ballooning leaves the VM now. */
+  readonly balloon: string | undefined;
+  readonly gaps: readonly Gaps[];
+}
+
+/** Finds what stands out in the history, and reads what may explain it. */
+async function explainHistory(call: Call, history: TargetHistory): Promise<Analysis> {
+  const { args, target, range, recorded, requestedSeries, showsMemory, nodeOnline, guest: vm } = history;
+  const observations = observe(recorded.data, target.kind, range.period).filter((observation) =>
+    isWanted(observation, requestedSeries),
+  );
+  // The `span` section lists the gaps, so they needn't crowd out the other observations.
+  const olderGaps = observations.filter(isGap).slice(MAX_GAP_OBSERVATIONS);
+  const shown = observations.filter((observation) => !olderGaps.includes(observation)).slice(0, MAX_OBSERVATIONS);
+
+  const inventory = await readInventory(call);
+  const circumstances = await readCircumstances(
+    call,
+    inventory,
+    { target, timeframe: range.timeframe, points: recorded.data },
+    shown,
+  );
+  const unexplained = circumstances.data.find(needsExplaining);
+  const onset = unexplained && onsetOf(unexplained.observation, call.now() / 1000);
+  const journal = unexplained === undefined ? NOT_ASKED : await readOnsetJournal(call, inventory, unexplained);
+
+  // The history doesn't record the balloon, so in it a starved VM seems to have plenty.
+  const asksBalloon = showsMemory && nodeOnline && args.until === undefined && vm !== undefined && reportsOwnMemory(vm);
+  const live = asksBalloon ? await attempt({ node: vm.node, vmid: vm.vmid }, () => readGuestStatus(call, vm)) : NOT_ASKED;
+  const balloon = live.data && describeBalloon(live.data);
+  return {
+    inventory,
+    observations,
+    shown,
+    circumstances: circumstances.data,
+    onset,
+    journal: journal.data,
+    balloon,
+    gaps: [circumstances, journal, live],
+  };
+}
+
+interface Summary {
+  readonly grid: Grid;
+  /** The statistics of each series that has values. */
+  readonly digests: readonly SeriesDigest[];
+  /** The last sudden change in a storage's size. */
+  readonly resized: SizeChange | undefined;
+  /** The times without measurements. */
+  readonly holes: readonly MetricsHole[];
+}
+
+function summarise({ target, points, shownSeries }: TargetHistory, observations: readonly Observation[]): Summary {
+  const grid = gridOf(points);
+  const digests = shownSeries
+    .flatMap((series) => digestSeries(grid, series) ?? [])
+    .map((digest) =>
+      target.kind === 'storage' ? withStorageGrowth(digest, points) : withoutSawtoothTrend(digest, observations),
+    );
+  const resized = target.kind === 'storage' ? lastSizeChange(points) : undefined;
+  return { grid, digests, resized, holes: gapsOf(points) };
+}
+
+function metricsLines(
+  { words, range, points }: TargetHistory,
+  { circumstances, balloon }: Analysis,
+  { grid, digests, resized, holes }: Summary,
+): FirstLines {
+  const balloonSentence = balloon && `Memory is shown against its configured size, but now ${balloon}`;
+  const scope = `${words} ${periodText(range, points)}`;
+  if (digests.length === 0) return firstLines([`Nothing was recorded for ${scope}`, balloonSentence]);
+  const highlights = [
+    ...headlineObservations(circumstances).flatMap(leadClauses).map(capitalise),
+    resized && capitalise(sizeChangeText(resized)),
+    balloonSentence,
+  ];
+  const allClear = !highlights.some(Boolean) && 'No peak or change stands out';
+  return firstLines(
+    [...highlights, gapsText(holes), allClear, ...digests.map(levelText)],
+    `Metrics for ${scope}: ${samplesText(grid, holes)}`,
+  );
+}
+
+function buildSections(
+  call: Call,
+  history: TargetHistory,
+  { circumstances, journal }: Analysis,
+  { grid, digests, holes }: Summary,
+) {
+  const { args, shownSeries } = history;
+  const { thresholds } = call.session.health;
+  const figures = figuresOf(digests, ({ warns }) => (warns === undefined ? undefined : thresholdOf(thresholds, warns) / 100));
+  const points = pointRows(grid, shownSeries);
+  return {
+    output: args.points === true ? outputWithSpikes(grid, digests) : undefined,
+    sections: {
+      observations: observationRows(circumstances),
+      journal: journal && onsetJournalText(journal, call.now()),
+      span: digests.length === 0 ? undefined : spanOf(history.points, grid, holes),
+      ...(args.points === true ? { points } : figures),
+    },
+    inView: { ...figures, points },
+  };
+}
+
+function buildNotes(
+  history: TargetHistory,
+  { observations, shown, journal }: Analysis,
+  { grid, digests, resized }: Summary,
+): readonly string[] {
+  const { args, target, range, recorded, points, shownSeries, showsMemory, nodeOnline } = history;
+  const notes = [...history.notes, ...monthsNotes(args), ...periodNotes(range, recorded.data)];
+  if (journal !== undefined) notes.push(...onsetJournalNotes(journal, target));
+  if (observations.length > shown.length)
+    notes.push(
+      `${shown.length} of ${observations.length} observations are shown; since= and until= show those of a shorter period.`,
+    );
+  if (args.points === true && grid.slots.length > MAX_POINTS)
+    notes.push(`Each row is an average over ${formatDuration((grid.slots.length * grid.step) / MAX_POINTS)}.`);
+  if (resized?.replaced === true)
+    notes.push(
+      'Another file system took its place, as when a disk is unmounted. per_day is about the present one; avg, max and min cover both.',
+    );
+  if (showsMemory) notes.push(...memoryNotes(target, points, shown));
+  return [...notes, ...missingDataNotes(shownSeries, digests, target, points, nodeOnline)];
+}
+
+function nextSteps(call: Call, { target, range }: TargetHistory, analysis: Analysis, { digests }: Summary): readonly Words[] {
+  const { inventory, observations, circumstances, onset } = analysis;
+  const steps: Words[] = [];
+  if (digests.length === 0 && isTooYoungFor(range, target, inventory))
+    steps.push(
+      suggestCall('get_metrics', `${subjectArguments(target)} timeframe=hour shows what is too recent for this history.`),
+    );
+  if (target.kind === 'guest' && observations.some(isStall))
+    steps.push(
+      suggestCall(
+        'get_metrics',
+        `node=${target.node} ${sameArguments(range)} shows whether its node was busy then, and with which guests.`,
+      ),
+    );
+  if (target.kind === 'storage' && observations.length > 0)
+    steps.push(suggestCall('list_storage', `node=${target.node} shows how much can still be written.`));
+  if (call.journal === 'allowed') steps.push(...journalSteps(target, range, circumstances, onset));
+  return steps;
+}
 
 /** The first observation, after a severe daily one if it is mild. The headline counts the gaps already. */
 function headlineObservations(observed: readonly Circumstances[]): readonly Circumstances[] {
@@ -242,46 +336,6 @@ function memoryNotes(target: MetricsTarget, points: readonly Point[], shown: rea
   return hasJumped && !points.some(({ values }) => values.has('memhost'))
     ? ["mem also jumps when the balloon driver starts or stops reporting, which a history from before 9.0 doesn't show."]
     : [];
-}
-
-function knownSeries(target: MetricsTarget): readonly SeriesSpec[] {
-  return SERIES[target.kind].filter((series) => series.name !== 'disk' || target.kind !== 'guest' || target.type === 'lxc');
-}
-
-/** The default series, and pressure and the ZFS cache if they matter in this period. */
-function usualSeries(target: MetricsTarget, points: readonly Point[]): readonly SeriesSpec[] {
-  return knownSeries(target).filter(({ name, byDefault }) => byDefault === true || matters(points, target.kind, name));
-}
-
-/** The series that the caller named, in display order. Undefined if there are none. */
-function namedSeries(names: readonly string[] | undefined, target: MetricsTarget): readonly SeriesSpec[] | undefined {
-  if (names === undefined || names.length === 0) return undefined;
-  const known = knownSeries(target);
-  if (names.includes('all')) return known;
-  const all = known.map((series) => series.name);
-  const meant = names.flatMap((name) => nonEmpty(findSeriesCalled(name, known)) ?? name);
-  for (const name of meant) {
-    if (all.includes(name)) continue;
-    const near = closest(name, all);
-    const isOfOthers = Object.values(SERIES)
-      .flat()
-      .some((series) => series.name === name);
-    const fault = isOfOthers ? `is not recorded for a ${kindWord(target)}` : 'is not the name of a series';
-    throw new ApiError('bad-argument', `series: ${JSON.stringify(name)} ${fault}.`, {
-      hint: `${near === undefined ? '' : `Did you mean ${near}? `}Recorded: ${all.join(', ')}.`,
-    });
-  }
-  return known.filter((series) => meant.includes(series.name));
-}
-
-/** A word can stand for several series, as `network` does. */
-function findSeriesCalled(word: string, known: readonly SeriesSpec[]): readonly string[] {
-  return known.flatMap(({ name }) => resolveValue(word, [name]) ?? []);
-}
-
-function kindWord(target: MetricsTarget): string {
-  if (target.kind !== 'guest') return target.kind;
-  return target.type === 'qemu' ? 'virtual machine' : 'container';
 }
 
 /** A storage's growth is that of its forecast, where there is one, so that check_capacity says the same. */

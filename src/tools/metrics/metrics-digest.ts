@@ -49,7 +49,7 @@ export function gridOf(points: readonly Point[]): Grid {
     const current = last?.step === interval ? last : { points: 0, measured: 0, step: interval };
     if (current !== last) resolutions.push(current);
     current.points += 1;
-    current.measured += Number(isMeasured(point));
+    if (isMeasured(point)) current.measured += 1;
     for (let n = 0; n < Math.max(1, Math.round(interval / step)); n += 1) slots.push(point);
   });
   return { step, slots, resolutions: withoutTransitions(resolutions) };

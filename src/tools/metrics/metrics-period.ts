@@ -26,7 +26,7 @@ export interface Asked {
   readonly period: Period | undefined;
 }
 
-interface ResolvedRange extends Asked {
+export interface ResolvedRange extends Asked {
   readonly clocks: Clocks;
   readonly notes?: readonly string[];
 }

@@ -2,8 +2,10 @@ import { z } from 'zod';
 import { bool, int, list, table, text } from '../../answer/spec.ts';
 import { counted, inSentence, shortList } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
+import type { Reading } from '../../api/reading.ts';
 import { attempt, errorOf, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { type Inventory, isOnline, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
+import type { Ipam } from '../../pve/sdn/read-address-sources.ts';
 import { externalIpamNote, type IpamEntry, readIpam } from '../../pve/sdn/read-address-sources.ts';
 import { readSdn, SDN_SECTIONS, type Sdn, type SdnObject, type SdnSection, zoneNodes } from '../../pve/sdn/read-sdn.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -50,87 +52,84 @@ export const getSdn = defineTool({
     ),
   },
   async run(args, call) {
-    const named = args.sections ?? SDN_SECTIONS;
-    const wanted = new Set<SdnSection>(SDN_SECTIONS.filter((section) => named.includes(section)));
-    const addresses = args.sections?.includes('addresses') === true;
+    const sections = args.sections ?? SDN_SECTIONS;
+    const wanted = new Set<SdnSection>(SDN_SECTIONS.filter((section) => sections.includes(section)));
+    const wantsAddresses = args.sections?.includes('addresses') === true;
     const [reading, inventory, ipam] = await Promise.all([
       readSdn(call, wanted),
-      wanted.has('zones') || addresses ? attempt({}, () => readInventory(call)) : undefined,
-      addresses ? readIpam(call) : undefined,
+      wanted.has('zones') || wantsAddresses ? attempt({}, () => readInventory(call)) : undefined,
+      wantsAddresses ? readIpam(call) : undefined,
     ]);
     const sdn = reading.data;
-    const read = mergeGaps(reading, ipam ?? NO_GAPS);
     if (!sdn.installed)
       return {
         headline: 'SDN is not installed on the node this server is connected to.',
         sections: {},
         gaps: mergeGaps(reading),
       };
-    const leases =
-      ipam === undefined || (ipam.problems.length > 0 && ipam.data.entries.length === 0) ? undefined : ipam.data.entries;
+
+    const sdnGaps = mergeGaps(reading, ipam ?? NO_GAPS);
+    const leases = ipam && leasesIfRead(ipam);
     const parts = [sdn.zones, sdn.vnets, sdn.subnets, sdn.controllers, sdn.ipams, sdn.dns, sdn.fabrics, leases];
-    const [problem] = read.problems;
-    const isComplete = read.coverage === 'complete';
-    if (problem !== undefined && parts.every((p) => p === undefined)) throw errorOf(problem, 'SDN');
-    const allHidden = read.hidden.length > 0 && parts.every((p) => (p?.length ?? 0) === 0);
+    const [problem] = sdnGaps.problems;
+    if (problem !== undefined && parts.every((part) => part === undefined)) throw errorOf(problem, 'SDN');
+    const isAllHidden = sdnGaps.hidden.length > 0 && parts.every((part) => (part?.length ?? 0) === 0);
+
+    const complete = sdnGaps.coverage === 'complete';
+    // Offline nodes affect only the zones: each node reports its own zone status, whereas the configuration is cluster-wide.
+    const offline = inventory?.data !== undefined && wanted.has('zones') ? offlineGaps(inventory.data) : NO_GAPS;
     return {
-      ...(allHidden ? { headline: 'Nothing of SDN is visible.' } : sdnLines(sdn, isComplete, inventory?.data, leases?.length)),
-      essentialGaps: args.sections === undefined ? undefined : read,
-      sections: {
-        zones: sdn.zones === undefined ? undefined : pendingFirst(sdn.zones).map((zone) => zoneRow(zone, inventory?.data)),
-        vnets:
-          sdn.vnets === undefined
-            ? undefined
-            : pendingFirst(sdn.vnets).map((vnet) => ({
-                vnet: vnet.id,
-                zone: vnet.settings.get('zone'),
-                tag: vnet.settings.get('tag'),
-                alias: vnet.settings.get('alias'),
-                ...pendingCells(vnet),
-                settings: settingsText(vnet, ['zone', 'tag', 'alias']),
-              })),
-        subnets:
-          sdn.subnets === undefined
-            ? undefined
-            : pendingFirst(sdn.subnets).map((subnet) => ({
-                subnet: subnet.settings.get('cidr') ?? subnet.id,
-                vnet: subnet.vnet,
-                gateway: subnet.settings.get('gateway'),
-                ...pendingCells(subnet),
-                settings: settingsText(subnet, ['cidr', 'gateway', 'vnet', 'zone', 'id', 'mask', 'network']),
-              })),
-        controllers:
-          sdn.controllers === undefined
-            ? undefined
-            : pendingFirst(sdn.controllers).map((c) => ({
-                controller: c.id,
-                type: c.type,
-                ...pendingCells(c),
-                settings: settingsText(c),
-              })),
-        ipams: sdn.ipams?.map((ipam) => ({ ipam: ipam.id, type: ipam.type, settings: settingsText(ipam, ['token', 'key']) })),
-        dns: sdn.dns?.map((dns) => ({ dns: dns.id, type: dns.type, settings: settingsText(dns, ['token', 'key']) })),
-        fabrics: sdn.fabrics?.map(({ fabric, nodes }) => ({
-          fabric: fabric.id,
-          protocol: fabric.settings.get('protocol'),
-          ...pendingCells(fabric),
-          nodes,
-          settings: settingsText(fabric, ['protocol', 'id']),
-        })),
-        addresses: leases?.map((entry) => addressRow(entry, inventory?.data)),
-      },
-      gaps: mergeGaps(
-        read,
-        inventory ?? NO_GAPS,
-        // Offline nodes only affect the zones section: each node reports its own zone status, whereas the configuration is
-        // cluster-wide.
-        ...(inventory?.data === undefined || !wanted.has('zones') ? [] : [offlineGaps(inventory.data)]),
-      ),
+      ...(isAllHidden ? { headline: 'Nothing of SDN is visible.' } : sdnLines(sdn, complete, inventory?.data, leases?.length)),
+      essentialGaps: args.sections === undefined ? undefined : sdnGaps,
+      sections: buildSections(sdn, leases, inventory?.data),
+      gaps: mergeGaps(sdnGaps, inventory ?? NO_GAPS, offline),
       notes: [...notesFor(sdn, wanted), ...externalIpamNotes(ipam?.data.foreign ?? [])],
       next: stepToReload(inventory?.data),
     };
   },
 });
+
+/** Returns the IPAM's addresses, or undefined if the list is empty after a failed read. */
+function leasesIfRead({ data, problems }: Reading<Ipam>): readonly IpamEntry[] | undefined {
+  return problems.length > 0 && data.entries.length === 0 ? undefined : data.entries;
+}
+
+function buildSections(sdn: Sdn, leases: readonly IpamEntry[] | undefined, inventory: Inventory | undefined) {
+  return {
+    zones: pendingFirst(sdn.zones)?.map((zone) => zoneRow(zone, inventory)),
+    vnets: pendingFirst(sdn.vnets)?.map((vnet) => ({
+      vnet: vnet.id,
+      zone: vnet.settings.get('zone'),
+      tag: vnet.settings.get('tag'),
+      alias: vnet.settings.get('alias'),
+      ...pendingCells(vnet),
+      settings: settingsText(vnet, ['zone', 'tag', 'alias']),
+    })),
+    subnets: pendingFirst(sdn.subnets)?.map((subnet) => ({
+      subnet: subnet.settings.get('cidr') ?? subnet.id,
+      vnet: subnet.vnet,
+      gateway: subnet.settings.get('gateway'),
+      ...pendingCells(subnet),
+      settings: settingsText(subnet, ['cidr', 'gateway', 'vnet', 'zone', 'id', 'mask', 'network']),
+    })),
+    controllers: pendingFirst(sdn.controllers)?.map((controller) => ({
+      controller: controller.id,
+      type: controller.type,
+      ...pendingCells(controller),
+      settings: settingsText(controller),
+    })),
+    ipams: sdn.ipams?.map((ipam) => ({ ipam: ipam.id, type: ipam.type, settings: settingsText(ipam, ['token', 'key']) })),
+    dns: sdn.dns?.map((dns) => ({ dns: dns.id, type: dns.type, settings: settingsText(dns, ['token', 'key']) })),
+    fabrics: sdn.fabrics?.map(({ fabric, nodes }) => ({
+      fabric: fabric.id,
+      protocol: fabric.settings.get('protocol'),
+      ...pendingCells(fabric),
+      nodes,
+      settings: settingsText(fabric, ['protocol', 'id']),
+    })),
+    addresses: leases?.map((entry) => addressRow(entry, inventory)),
+  };
+}
 
 function addressRow(entry: IpamEntry, inventory: Inventory | undefined) {
   return {
@@ -159,12 +158,13 @@ function zoneRow(zone: SdnObject, inventory: Inventory | undefined) {
 /** The zone's status on each node, such as `pve2 error`; problems first. */
 function statusByNode(zone: SdnObject, inventory: Inventory): readonly string[] {
   const rows = inventory.networks.filter((network) => network.type === 'zone' && network.id === zone.id);
+  const rank = (status: string): number => (isHealthy(status) ? 1 : 0);
   return rows
     .map((network) => ({
       ...network,
       status: isOnline(inventory.nodes, network.node) ? network.status : 'unknown (node not online)',
     }))
-    .sort((a, b) => Number(isHealthy(a.status)) - Number(isHealthy(b.status)) || byText(a.node, b.node))
+    .sort((a, b) => rank(a.status) - rank(b.status) || byText(a.node, b.node))
     .map(
       (network) => `${network.node}${network.status === OUTDATED ? ': latest configuration not loaded' : ` ${network.status}`}`,
     );
@@ -184,8 +184,9 @@ function pendingCells(object: SdnObject) {
   };
 }
 
-function pendingFirst<T extends SdnObject>(objects: readonly T[]): readonly T[] {
-  return [...objects].sort((a, b) => Number(a.pending === 'applied') - Number(b.pending === 'applied'));
+function pendingFirst<T extends SdnObject>(objects: readonly T[] | undefined): readonly T[] | undefined {
+  const rank = ({ pending }: T): number => (pending === 'applied' ? 1 : 0);
+  return objects?.toSorted((a, b) => rank(a) - rank(b));
 }
 
 function settingsText(object: SdnObject, except: readonly string[] = []): string | undefined {
