@@ -239,7 +239,10 @@ async function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Cal
   };
 }
 
-/** A custom role's name says nothing certain, and a word such as `view` doesn't show which privilege it lacks. */
+/**
+ * Lists the holders' custom roles with their privileges. A custom role's name says nothing certain, and a word such as
+ * `view` doesn't show which privilege it lacks.
+ */
 function customRoles(holders: readonly Holder[], { roles }: AccessFacts) {
   const held = new Set(holders.flatMap((holder) => holder.roles));
   return nonEmpty(roles.filter(({ role, builtIn }) => !builtIn && held.has(role)).map(roleRow));
@@ -322,7 +325,10 @@ function findingKey(row: Partial<Record<'severity' | 'code' | 'subject', string 
   return [row.severity === 'warning' ? 0 : 1, TOP_PRIORITY.has(row.code ?? '') ? 0 : 1, row.code ?? '', row.subject ?? ''];
 }
 
-/** An administrator without a second factor is named even if that is only info, because people ask for just that. */
+/**
+ * Words the worst finding. An administrator without a second factor is named even if that is only info, because people ask
+ * for just that.
+ */
 function worstSentence(findings: readonly AccessFinding[], gaps: Gaps): string {
   const [worst] = inOrder(findings, findingKey);
   if (worst?.code === 'admin-without-second-factor') {

@@ -1,3 +1,5 @@
+/** Words what an API token can and can't read. A `core` read is one that the PVEAuditor role allows. */
+
 import { formatTime, inSentence, shortList } from '../../answer/units.ts';
 import type { TokenAccess } from '../../models/access/token-access.ts';
 import type { AreaAccess, ReadAccess } from '../../models/access/token-areas.ts';
@@ -43,7 +45,7 @@ export function pathsText(paths: readonly string[]): string {
   return shortList(paths, MAX_NAMED_PATHS);
 }
 
-/** Whether a token can change anything, and what it can't see. */
+/** Returns the first lines of check_token_access: whether the token can change anything, and what it can't see. */
 export function tokenLines(access: TokenAccess) {
   const isCore = ({ reads }: AreaAccess) => reads.some(({ read }) => read.kind === 'core');
   const coreAreas = access.areas.filter(isCore);

@@ -1,3 +1,5 @@
+/** The first lines and notes of check_capacity: which storage fills up, and what the loss of a node would do. */
+
 import { FORECAST_REACH, formatForecast, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import { type Forecast, type StorageForecast, soonest } from '../../models/metrics/forecast.ts';
 import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
@@ -44,7 +46,11 @@ function placeName(storage: Storage): string {
   return storage.shared ? storage.storage : `${storage.storage} on ${storage.nodes[0]}`;
 }
 
-/** Worst first. A storage that fills up leads, unless the loss of one node would stop everything. */
+/**
+ * Sums up nodes and storages, worst first. A storage that fills up leads, unless the loss of one node would stop everything.
+ *
+ * @param visible "visible " if guests may be hidden from the token, otherwise empty
+ */
 export function capacityNews(
   nodes: readonly NodeOutlook[],
   onNode: string | undefined,
@@ -64,7 +70,7 @@ function lossStopsCluster({ quorum, ceph }: NodeOutlook): boolean {
   return quorum === 'lost' || ceph?.isCertain === true;
 }
 
-/** For one storage, which many nodes can have. */
+/** Describes the one storage that was asked for. A local storage has a forecast for each node, and the worst come first. */
 export function storageNews(forecasts: readonly StorageForecast[]): readonly Sentence[] {
   const worstFirst = unique([...urgentAmong(forecasts), ...fullestFirst(forecasts)]);
   return worstFirst.slice(0, MAX_NAMED).map((entry) => storageSentence(entry));

@@ -39,6 +39,7 @@ import { rightSizing, sizingColumns } from './right-sizing-answer.ts';
 /** Maximum number of names to show when listing the guests that don't fit on any other node. */
 const MAX_NAMED_GUESTS = 6;
 
+/** The expected gap of the failover verdicts, which don't consider local disks and devices. */
 const ONLY_MEMORY: Gaps = {
   ...NO_GAPS,
   limits: [{ what: 'disks and devices that tie a guest to its node (search_inventory depends_on=node:NAME)' }],
@@ -131,6 +132,7 @@ export const checkCapacity = defineTool({
   },
 });
 
+/** Returns all storages (`merged`) and those that match the filters (`wanted`). Throws if the named storage is unknown. */
 async function readWantedStorages(call: Call, inventory: Inventory, onNode: string | undefined, onStorage: string | undefined) {
   const definitions = await readStorageDefinitions(call);
   const merged = mergeStorages(inventory, definitions.data);

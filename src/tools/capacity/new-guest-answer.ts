@@ -1,4 +1,4 @@
-/** The answer of check_capacity with memory= or disk=. */
+/** The answer of check_capacity with memory= or disk=: on which nodes and storages a new guest of that size fits. */
 
 import { bool, bytes, list, percent, table, text } from '../../answer/spec.ts';
 import { formatBytes, shareOf, shortList } from '../../answer/units.ts';

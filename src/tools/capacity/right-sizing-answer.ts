@@ -1,4 +1,4 @@
-/** The answer of check_capacity with deep=true. */
+/** The answer of check_capacity with deep=true: which guests have far more CPU or memory than they use, or too little. */
 
 import { bytes, int, list, number, percent, type RowOf, text } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
@@ -52,7 +52,7 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
   ]);
   const assessed = scan.results.map(({ guest, data }) => ({ guest, ...data }));
   const missized = assessed.filter((entry) => entry.sizing.advice.length > 0);
-  // Half an hour from 9.0 on, three hours before.
+  // The interval between measurements: half an hour from 9.0 on, three hours before.
   const step = Math.max(0, ...assessed.map((entry) => entry.step));
   const tooNewCount = assessed.filter((entry) => entry.sizing.days < MIN_HISTORY_DAYS).length;
   const rows = missized.map(

@@ -1,4 +1,7 @@
-/** Ceph says that a daemon is down, and only the journal of its node says why. */
+/**
+ * Finds the last errors of Ceph daemons that are down. Ceph reports that a daemon is down, but only its node's journal says
+ * why.
+ */
 
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';

@@ -1,4 +1,4 @@
-/** What get_ceph_status says about Ceph's parts, and about what rests on them. */
+/** What get_ceph_status says about pools, OSDs and daemons, and about the storages and guests on each pool. */
 
 import { counted, formatBytes, shortList, wholePercent } from '../../answer/units.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
@@ -21,7 +21,7 @@ import type { DeadDaemon } from './ceph-lines.ts';
 const MAX_NAMED_GUESTS = 12;
 /** More OSDs than this are counted instead of named. */
 const MAX_NAMED_OSDS = 24;
-/** From this share on, it is worth knowing how full an OSD's failure would leave its node. */
+/** From this usage on, a note mentions the fullest OSD, and how full an OSD's failure would leave the others of its node. */
 const MIN_USAGE_FOR_NOTE = 0.75;
 
 interface PoolUsers extends Pick<StorageMap, 'definitions' | 'configs'> {
@@ -29,7 +29,10 @@ interface PoolUsers extends Pick<StorageMap, 'definitions' | 'configs'> {
   readonly isWhole: boolean;
 }
 
-/** Reads the guests' configurations only if a pool with a storage has a problem. */
+/**
+ * Finds the storages and guests that use the pools. Reads the guests' configurations only if a pool with a storage has a
+ * problem.
+ */
 export function readPoolUsers(call: Call, inventory: Inventory, map: CephMap): Promise<Reading<PoolUsers | undefined>> {
   return attemptReading(async () => {
     const { data: definitions, ...definitionGaps } = await readStorageDefinitions(call);
@@ -47,6 +50,7 @@ function poolProblems(map: CephMap, pool: CephPool): readonly string[] {
   const reported = map.status.checks.flatMap((check) => {
     const [line] = partsOf(check, map.pools).parts.find(({ kind, name }) => kind === 'pool' && name === pool.name)?.lines ?? [];
     if (line === undefined) return [];
+    // A line about a single placement group is replaced by the check's code.
     return line.startsWith('pg ') ? check.check : line.replace(`pool '${pool.name}' is `, '');
   });
   const rule = reported.some((code) => code.startsWith('PG_')) ? shortRule(map, pool) : undefined;
@@ -98,14 +102,14 @@ function stateSuffix(osd: CephOsd): string {
   return osd.in === false ? ' (OUT)' : '';
 }
 
-/** Those on online nodes. Monitors are usually named after their nodes. */
+/** Returns the daemons that are down although their node is online. Monitors are usually named after their nodes. */
 export function deadDaemons({ status, osds = [] }: CephMap, { nodes }: Inventory): readonly DeadDaemon[] {
   const monitors = status.monitors.filter((name) => !status.inQuorum.includes(name));
   const areAllMdsDown = status.checks.some(({ check }) => check === 'MDS_ALL_DOWN');
   return [
     ...monitors.map((name) => ({ kind: 'mon', name, node: name })),
     ...osds.filter(({ up }) => up === false).map(({ id, host = '' }) => ({ kind: 'osd', name: String(id), node: host })),
-    // Ceph no longer knows where these ran. They usually run beside the monitors.
+    // Ceph no longer knows where dead managers and metadata servers ran. They usually run beside the monitors.
     ...(status.managerAvailable === false ? status.monitors.map((name) => ({ kind: 'mgr', name, node: name })) : []),
     ...(areAllMdsDown ? status.monitors.map((name) => ({ kind: 'mds', name, node: name })) : []),
   ].filter(({ node }) => isOnline(nodes, node));

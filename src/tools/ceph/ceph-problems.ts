@@ -26,10 +26,11 @@ interface Problem extends CodeAdvice {
   readonly names: readonly string[];
 }
 
-/** The most urgent first. */
+/** Lists the problems from Ceph's health checks, flags and OSDs, the most urgent first. */
 export function problemsOf(map: CephMap, flags: readonly string[] = []): readonly Problem[] {
   const { status, osds = [] } = map;
   const flagProblem = (flag: string): Problem => ({ ...flagAdvice(flag, flags, status), key: flag, names: [flag] });
+  // OSDMAP_FLAGS only says that flags are set, so the flags replace it if they are known.
   const checks = status.checks
     .filter(({ check }) => check !== 'OSDMAP_FLAGS' || flags.length === 0)
     .sort((a, b) => urgencyOf(a) - urgencyOf(b));

@@ -255,7 +255,7 @@ function buildAnswer(
   };
 }
 
-/** Ceph says whose clock is off, but not why. */
+/** Checks the time service of the first node with clock skew. Ceph says whose clock is off, but not why. */
 async function readClockNotes(call: Call, map: CephInUse): Promise<Reading<readonly string[] | undefined>> {
   const [node] = map.status.checks.flatMap((check) => skewedNodes(map, check));
   if (node === undefined) return NOT_ASKED;
@@ -291,7 +291,7 @@ async function readSection<T>(section: Section, read: () => Promise<CephReading<
   return withGaps(data?.state === 'present' ? data.data : undefined, gaps, unread);
 }
 
-/** Ceph's checks say what is wrong, and the journals of its nodes say why. */
+/** Suggests where to read why something is wrong. Ceph's checks only say what, so the steps lead mostly to the journals. */
 function nextSteps(map: CephInUse, dead: readonly DeadDaemon[]): readonly Words[] {
   const { checks, osds, osdsUp } = map.status;
   const hasDownOsds = osdsUp !== undefined && osdsUp !== osds;

@@ -172,7 +172,7 @@ function openingLines(rows: readonly OsdRow[], clusterOsdCount: number, host: st
     clauses.push(`${fullest.osd}${where} is ${workingCount === 1 ? 'up and in' : 'in an unknown state'}`);
   if (fullest.full !== undefined)
     clauses.push(`${isSingleOsd ? 'It' : `The fullest, ${fullest.osd},`} is ${formatPercent(fullest.full)} full`);
-  // No count of PGs proves that an OSD can go: one that is down reports none.
+  // An OSD without placement groups isn't necessarily safe to remove: one that is down reports none.
   const outOsd = rows.find((row) => row.in === false);
   if (outOsd !== undefined) clauses.push(`Before you remove ${outOsd.osd}, ask \`ceph osd safe-to-destroy ${outOsd.id}\``);
   return { headline: `${clauses[0]}.`, subline: sentences(clauses.slice(1)) };

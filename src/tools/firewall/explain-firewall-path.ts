@@ -133,7 +133,7 @@ interface Destination {
   readonly node: string;
   readonly guest: Guest | undefined;
   readonly inventory: Inventory;
-  /** On a node that was given with a guest, and isn't that guest's. */
+  /** Says so if the caller gave a guest together with a node that it isn't on. */
   readonly notes: readonly string[];
 }
 

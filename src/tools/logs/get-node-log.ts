@@ -126,10 +126,14 @@ async function plainLogAnswer(
   };
 }
 
-/** `syslog` is the same journal. Its own endpoint would block one of pvedaemon's workers. */
+/**
+ * Answers from the journal, also for `syslog`: that is the same log, and its own endpoint would block one of pvedaemon's
+ * workers.
+ */
 async function journalAnswer(call: Call, source: Source, search: JournalSearch): Promise<Answer<typeof OUTPUT>> {
   const { shown, following, found, searched, notes, reach } = await searchJournal(call, search);
   const { since, grep, service } = search;
+  // `reach` says how far back the search got, and why it stopped.
   const isComplete = reach.stop === 'period' || reach.stop === 'journal-start';
   const isSearch = grep !== undefined || service !== undefined;
   const isCut = isSearch && !isComplete && reach.stop !== 'enough';
@@ -167,7 +171,10 @@ function problemText(shown: readonly JournalEntry[]): string {
   return `${length === 0 ? 'None' : 'One'} of those shown looks like an error or a warning`;
 }
 
-/** `until` can only part whole seconds. The following line's second is read again, unless that would give the same answer. */
+/**
+ * Suggests the call that continues with the `following` line. `until` takes only whole seconds, so that line's second is
+ * read again, unless all the shown lines are from it, which would give the same answer.
+ */
 function stepToOlderLines(search: JournalSearch, shown: readonly JournalEntry[], following: JournalEntry): Words {
   const second = Math.floor(following.time);
   if (shown.some(({ time }) => Math.floor(time) !== second))

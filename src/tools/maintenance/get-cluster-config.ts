@@ -209,7 +209,10 @@ function buildSections(settings: Settings, wanted: ReadonlySet<Section>) {
   };
 }
 
-/** Without Sys.Audit on /, the API silently returns only the options that the web interface needs. */
+/**
+ * Reads the datacenter options, and reports those that are hidden. Without Sys.Audit on /, the API silently returns only the
+ * options that the web interface needs.
+ */
 async function readOptions(call: Call) {
   const { data, ...gaps } = await gather({
     options: attempt({}, () => readDatacenterOptions(call)),

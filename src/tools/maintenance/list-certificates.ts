@@ -85,7 +85,7 @@ function daysLeft(seconds: number): number {
   return seconds < 0 ? Math.floor(seconds / DAY) : Math.round(seconds / DAY);
 }
 
-/** The cluster's CA certificate is the same on every node, so it is listed once. */
+/** Lists a certificate once with all the nodes that have it. The cluster's CA certificate is the same on every node. */
 function mergeIdentical(perNode: readonly { readonly node: string; readonly certificates: readonly Certificate[] }[]) {
   const groups = new Map<string, { certificate: Certificate; nodes: string[] }>();
   for (const { node: name, certificates } of perNode) {

@@ -284,14 +284,14 @@ function nextSteps(call: Call, { target, range }: TargetHistory, analysis: Analy
   return steps;
 }
 
-/** The first observation, after a severe daily one if it is mild. The headline counts the gaps already. */
+/** Returns the first severe observation and the first of all, which are often the same. The headline counts gaps separately. */
 function headlineObservations(observed: readonly Circumstances[]): readonly Circumstances[] {
   const changes = observed.filter(({ observation }) => !isGap(observation));
   const severe = changes.find(({ observation }) => observation.isSevere);
   return [...new Set([severe, changes[0]])].filter((entry) => entry !== undefined);
 }
 
-/** Much trouble leaves no mark in the history, or one that no task explains. */
+/** Suggests the timeline, because many problems leave no mark in the history, or one that no task explains. */
 function journalSteps(
   target: MetricsTarget,
   range: Asked,
@@ -299,7 +299,7 @@ function journalSteps(
   onset: Period | undefined,
 ): readonly Words[] {
   if (target.kind === 'storage') return [];
-  // The timeline leads here with the period of a node's peak, and mustn't be led back to.
+  // The timeline suggests this tool for a node's peak, so suggesting the timeline back would make a loop.
   if (target.kind === 'node' && range.period !== undefined && observed.some(isWorthComparing)) return [];
   const subject = subjectArguments(target);
   if (onset !== undefined)
@@ -315,7 +315,10 @@ function journalSteps(
   ];
 }
 
-/** A long history has no point yet for what has run for less than one of its intervals. */
+/**
+ * Whether a recent start may be why the history is empty. A long history has no point yet for what has run for less than one
+ * of its intervals.
+ */
 function isTooYoungFor({ timeframe, period }: Asked, target: MetricsTarget, inventory: Inventory): boolean {
   return period === undefined && timeframe !== 'hour' && lastStartOf(target, inventory) !== undefined;
 }
@@ -338,13 +341,13 @@ function memoryNotes(target: MetricsTarget, points: readonly Point[], shown: rea
     : [];
 }
 
-/** A storage's growth is that of its forecast, where there is one, so that check_capacity says the same. */
+/** Takes a storage's growth from its forecast, where there is one, so that check_capacity says the same. */
 function withStorageGrowth(digest: SeriesDigest, points: readonly Point[]): SeriesDigest {
   const { perDay } = forecast(fillPoints(points), digest.limit ?? 0, 0);
   return { ...digest, perDay: perDay ?? digestSeries(gridOf(sinceReplaced(points)), digest.series)?.perDay };
 }
 
-/** A line through climbs and their resets is far flatter than any of the climbs. */
+/** Drops the trend of a series that repeatedly climbs and resets: a line through it is far flatter than any of the climbs. */
 function withoutSawtoothTrend(digest: SeriesDigest, observations: readonly Observation[]): SeriesDigest {
   const isSawtooth = observations.some(
     (observation) =>
@@ -365,7 +368,10 @@ function samplesText(grid: Grid, [first]: readonly MetricsHole[]): string {
   return `${resolutionText(grid)}${first.isFirst ? `, none before ${minuteOf(first.to)}` : ''}`;
 }
 
-/** The time before the first measurement is no gap: the node or guest may not have existed yet. */
+/**
+ * Counts the gaps in the history. The time before the first measurement is no gap: the node or guest may not have existed
+ * yet.
+ */
 function gapsText(holes: readonly MetricsHole[]): Sentence {
   const gaps = holes.filter(({ isFirst }) => !isFirst);
   if (gaps.length === 0) return undefined;
@@ -375,7 +381,7 @@ function gapsText(holes: readonly MetricsHole[]): Sentence {
 
 const LEVEL_NAMES: Readonly<Record<string, string>> = { cpu: 'CPU', mem: 'Memory', memused: 'Memory' };
 
-/** Answers "Was it busy?". */
+/** Gives the level of CPU, memory or storage use, as in `CPU averaged 12%, and reached 80%`. Other series get no sentence. */
 function levelText({ series, avg, max, last, limit }: SeriesDigest): Sentence {
   if (series.name === 'used')
     return limit !== undefined && `The last measurement shows ${wholePercent(shareOf(last, limit))} used`;

@@ -1,3 +1,5 @@
+/** Resamples a history to even intervals, and computes the statistics of each series. */
+
 import { type Digest, digest, sparkline } from '../../answer/sparkline.ts';
 import { isMeasured } from '../../models/metrics/gaps.ts';
 import { type Point, type SeriesSpec, seriesValue, type Unit } from '../../pve/metrics/read-metrics.ts';
@@ -109,6 +111,7 @@ export function startOf({ slots, step }: Grid, slot: number): number {
   return slots[slot - 1]?.time ?? slots[slot]?.from ?? (slots[slot]?.time ?? 0) - step;
 }
 
+/** Returns the maximum within a point's interval, or its average if no maximum was read. */
 function highestOf({ values, highest }: Point, series: SeriesSpec): number | undefined {
   const average = seriesValue(values, series);
   return average === undefined ? undefined : Math.max(average, (highest && seriesValue(highest, series)) ?? average);
@@ -120,8 +123,8 @@ function latestLimit(points: readonly Point[], name: string): number | undefined
 }
 
 /**
- * Downsamples the grid to at most `max` points. Each point has the time of its first slot, plus the average, minimum and maximum of
- * each series (e.g. `cpu`, `cpu_low` and `cpu_high`).
+ * Downsamples the grid to at most `maxPoints`. Each point has the time of its first slot, plus the average, minimum and
+ * maximum of each series (e.g. `cpu`, `cpu_low` and `cpu_high`).
  */
 export function thinned(
   grid: Grid,

@@ -1,4 +1,7 @@
-/** Which history answers a call of get_metrics, and which part of it. */
+/**
+ * Proxmox VE keeps one history per timeframe (hour, day, week and so on), and the longer ones are coarser. This chooses the
+ * timeframe for a call of get_metrics, and the period within it.
+ */
 
 import { formatDuration, isoTime } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
@@ -58,7 +61,10 @@ export async function resolvePeriod(call: Call, target: MetricsTarget, args: Per
   return { timeframe: finest, period: { from, to }, clocks, notes: parsed.notes };
 }
 
-/** Earlier releases took `since=` for `timeframe=`. So on its own, `1m` is still a month, `12m` a year and `today` the past day. */
+/**
+ * Returns the timeframe that `since=` stands for, if any, for callers who use it in place of `timeframe=`. On its own, `1m`
+ * is a month, `12m` a year and `today` the past day.
+ */
 function sinceAsTimeframe({ since, until, timeframe }: PeriodArguments): Timeframe | undefined {
   if (since === undefined) return undefined;
   const name = resolveValue(since, TIMEFRAMES);
@@ -112,7 +118,7 @@ export function timeArguments({ from, to }: Period): string {
   return `since=${isoTime(from)} until=${isoTime(to)}`;
 }
 
-/** The newest minutes are always still being collected. */
+/** A history may fall short of the period by this much without a note, because the newest minutes are still being collected. */
 const TOLERATED_SHORTFALL_S = 5 * MINUTE;
 
 /** Says what the period is in local time, and where the history falls short of it. */

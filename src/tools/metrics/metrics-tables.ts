@@ -127,7 +127,7 @@ export function observationRows(observed: readonly Circumstances[]) {
     return {
       time: observation.from,
       end: observation.to,
-      // Programs know a plateau by this name.
+      // `spell` is the published name of a plateau.
       kind: observation.kind === 'plateau' ? 'spell' : observation.kind,
       series: 'series' in observation ? observation.series.name : undefined,
       what: circumstancesText(circumstances),
@@ -164,6 +164,7 @@ export function resolutionText({ resolutions }: Grid): string {
     .join(', then ');
 }
 
+/** Returns the share of a series' limit at which check_health warns. */
 type WarnAt = (series: SeriesSpec) => number | undefined;
 
 export function figuresOf(digests: readonly SeriesDigest[], warnAt: WarnAt) {

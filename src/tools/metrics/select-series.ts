@@ -1,3 +1,5 @@
+/** Chooses the series (cpu, mem, netin and so on) that get_metrics shows. */
+
 import { ApiError } from '../../api/errors.ts';
 import { closest } from '../../config/suggest.ts';
 import { matters } from '../../models/metrics/watched.ts';

@@ -194,7 +194,10 @@ function settingsText(object: SdnObject, except: readonly string[] = []): string
   return parts.length === 0 ? undefined : parts.join(' ');
 }
 
-/** A node applies its zones by reloading its network, and that task's log says what went wrong. */
+/**
+ * Suggests the reload tasks of the first node with an error. A node applies its zones by reloading its network, and that
+ * task's log says what went wrong.
+ */
 function stepToReload(inventory: Inventory | undefined): readonly Words[] {
   const node = inventory?.networks.find(({ status }) => status === 'error')?.node;
   return node === undefined
