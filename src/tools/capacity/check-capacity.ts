@@ -186,7 +186,7 @@ async function readOverview(
     guestGaps: includesNodes ? guestGaps : NO_GAPS,
     definitions,
     histories: readStorageHistories(call, measured, inventory),
-    // Put the requested node'entry storages first, so that shared storages are queried through that node.
+    // Put the requested node's storages first, so that shared storages are queried through that node.
     space: readFreeSpace(call, [...new Set([...wanted, ...measured])], inventory),
     model: includesNodes ? readPlacement(call, inventory) : NOT_ASKED,
     thinPools: hasThinPools ? readThinPoolUse(call, inventory, definitions.data, onNode) : NOT_ASKED,
