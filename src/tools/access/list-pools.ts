@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { bytes, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted, formatBytes, inSentence, shareOf } from '../../answer/units.ts';
-import type { Reading } from '../../api/reading.ts';
-import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, type Reading, visiblePrefix } from '../../api/reading.ts';
 import { hostMemoryNotes, listedMemoryNotes, memoryShare } from '../../models/guests/guest-memory.ts';
 import {
   guestsIn,

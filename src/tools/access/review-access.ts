@@ -33,8 +33,7 @@ import { noSuch } from '../../toolkit/no-such.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
-import type { ArgsOf } from '../common/define-tool.ts';
-import { defineTool } from '../common/define-tool.ts';
+import { type ArgsOf, defineTool } from '../common/define-tool.ts';
 import { firstLines, namesThat } from '../common/first-lines.ts';
 import {
   ACCESS_LISTS,

@@ -1,15 +1,12 @@
 import { inSentence } from '../../answer/units.ts';
 import type { CallContext } from '../../api/call.ts';
-import type { Reading } from '../../api/reading.ts';
-import { type Gaps, gapFrom, mergeGaps, NO_GAPS, withGaps } from '../../api/reading.ts';
-import type { Problem } from '../../findings/causes.ts';
-import { problemsIn } from '../../findings/causes.ts';
+import { type Gaps, gapFrom, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { type Problem, problemsIn } from '../../findings/causes.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import type { ClaimsOn } from '../../models/backup-server/claims.ts';
 import { withLosses } from '../../models/backup-server/lost-backups.ts';
-import type { Reports } from '../../models/backup-server/read-reports.ts';
-import { readReports, type ServerReport } from '../../models/backup-server/read-reports.ts';
+import { type Reports, readReports, type ServerReport } from '../../models/backup-server/read-reports.ts';
 import { readClaims } from '../../models/backups/servers/read-claims.ts';
 import { backupServersOf } from '../../pbs/api/call.ts';
 import { pbs } from '../../pbs/api/product.ts';

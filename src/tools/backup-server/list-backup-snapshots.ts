@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { prose, type SortKey } from '../../answer/spec.ts';
 import { type CallContext, withTimeout } from '../../api/call.ts';
-import type { Gaps } from '../../api/reading.ts';
-import { mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { countMarks } from '../../health/backup-server/backups.ts';
 import { secondCopyOf } from '../../models/backup-server/copies.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
@@ -18,8 +17,7 @@ import { guestsMeant } from '../../pve/inventory/resolve.ts';
 import { defineToolFor, type Tool } from '../../toolkit/define-tool.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { PageRequest } from '../common/define-tool.ts';
-import type { FoundBackups } from './find-backups.ts';
-import { findBackups, isOneGuest, STATES, type Wanted } from './find-backups.ts';
+import { type FoundBackups, findBackups, isOneGuest, STATES, type Wanted } from './find-backups.ts';
 import { withoutInText } from './narrow-table.ts';
 import { readSnapshotDetails } from './read-snapshot-details.ts';
 import {

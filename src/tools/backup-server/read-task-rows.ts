@@ -4,7 +4,7 @@ import { type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { quoted } from '../../logs/log-excerpt.ts';
 import { hangOf, hangText, runsLong } from '../../models/backup-server/hung.ts';
-import { type ServerCall } from '../../pbs/api/call.ts';
+import type { ServerCall } from '../../pbs/api/call.ts';
 import { readLogs, reasonsOf, type TaskLog } from '../../pbs/tasks/read-task-log.ts';
 import { outcomeOf, readTasksOn, type Task, type TaskFilter } from '../../pbs/tasks/read-tasks.ts';
 import { needsLog, reasonText, taskExcerpt } from '../../pbs/tasks/reasons.ts';

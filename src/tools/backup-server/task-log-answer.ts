@@ -6,13 +6,12 @@ import { rawOf, textOf } from '../../api/lenient.ts';
 import { unreadGaps } from '../../api/reading.ts';
 import { grepLines } from '../../logs/grep-lines.ts';
 import { type LogLine, MAX_EXCERPT_LINES, numbered, shapeOf, shorterTails } from '../../logs/log-excerpt.ts';
-import { type ServerCall } from '../../pbs/api/call.ts';
+import type { ServerCall } from '../../pbs/api/call.ts';
 import { parseUpid } from '../../pbs/api/upid.ts';
 import { readLog, reasonsOf, type TaskLog } from '../../pbs/tasks/read-task-log.ts';
 import { taskExcerpt } from '../../pbs/tasks/reasons.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import type { TaskRow } from './read-task-rows.ts';
-import { taskRow, taskText } from './read-task-rows.ts';
+import { type TaskRow, taskRow, taskText } from './read-task-rows.ts';
 
 const DEFAULT_LINES = 30;
 const MAX_DISTINCT_LINES = 80;

@@ -1,8 +1,7 @@
 import type { Answer } from '../../answer/answer.ts';
 import { extra, int, list, record, table, text, time } from '../../answer/spec.ts';
 import { counted, formatTime, inSentence, shareOf, shortList } from '../../answer/units.ts';
-import type { Gaps } from '../../api/reading.ts';
-import { attemptReading, gather, hiddenAs, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading, type Gaps, gather, hiddenAs, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { TARGET_FAULTS, targetFaultOf } from '../../health/backups/backup-targets.ts';
 import { failureRecipients, routeOf } from '../../health/notifications/failure-recipients.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
@@ -22,8 +21,7 @@ import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { withoutJobText } from './guests-without-job.ts';
-import type { JobResults } from './read-job-results.ts';
-import { describeFailures, describeUnproven, readJobResults } from './read-job-results.ts';
+import { describeFailures, describeUnproven, type JobResults, readJobResults } from './read-job-results.ts';
 
 const MAX_NAMED_GUESTS = 30;
 

@@ -20,8 +20,7 @@ import {
 import { readPlacement } from '../../models/placement/read-placement.ts';
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
 import { nodesWithoutMount, zfsPoolOf } from '../../models/storage/storage-health.ts';
-import type { WriteStop } from '../../models/storage/write-stop.ts';
-import { stopOf } from '../../models/storage/write-stop.ts';
+import { stopOf, type WriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { guestCoverage, type Inventory, nodeCoverage } from '../../pve/inventory/read-inventory.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';

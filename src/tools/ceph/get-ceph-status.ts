@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { bool, bytes, int, list, percent, prose, rate, record, table, text, whole } from '../../answer/spec.ts';
-import type { Gaps } from '../../api/reading.ts';
 import {
   attempt,
   capGaps,
   errorOf,
+  type Gaps,
   gather,
   mergeGaps,
   NO_GAPS,
@@ -17,8 +17,7 @@ import {
 } from '../../api/reading.ts';
 import { scrubbingNodes, skewedNodes, stepFor } from '../../health/ceph/ceph-health.ts';
 import { type CephInUse, whatWasLogged } from '../../health/ceph/ceph-parts.ts';
-import type { PickedLine } from '../../models/related-lines/read-lines-about.ts';
-import { pickedText, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
+import { type PickedLine, pickedText, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
 import { keepSilence } from '../../models/storage/ceph-storages.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {

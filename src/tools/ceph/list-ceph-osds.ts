@@ -14,8 +14,7 @@ import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../p
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
-import type { Words } from '../../util/words/phrase.ts';
-import { suggestCall } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node } from '../common/params.ts';
 import { absentAnswer } from './absent-answer.ts';

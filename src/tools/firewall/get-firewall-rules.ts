@@ -2,7 +2,6 @@ import { z } from 'zod';
 import { entries, int, list, type RowOf, record, table, text } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import type { Reading } from '../../api/reading.ts';
 import {
   attempt,
   attemptReading,
@@ -11,6 +10,7 @@ import {
   gather,
   mergeGaps,
   NOT_ASKED,
+  type Reading,
   type ReadProblem,
 } from '../../api/reading.ts';
 import { macroPatterns } from '../../models/firewall/macros.ts';

@@ -1,38 +1,47 @@
 import type { Answer } from '../../answer/answer.ts';
-import type { SectionsOf } from '../../answer/spec.ts';
-import { bool, duration, int, list, long, prose, record, table, text } from '../../answer/spec.ts';
+import { bool, duration, int, list, long, prose, record, type SectionsOf, table, text } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
-import type { Gaps } from '../../api/reading.ts';
-import { attempt, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
+import { attempt, type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { judgeReplicas } from '../../health/subject/judge-targets.ts';
 import type { Fencing } from '../../models/incidents/fencings.ts';
 import { isRestless, movesText, readRecentMoves } from '../../models/placement/ha-moves.ts';
 import { type HaOutlook, haOutlookOf } from '../../models/placement/ha-outlook.ts';
-import type { HaReview } from '../../models/placement/ha-review.ts';
-import { readHaReview, type Unmoved, unmovedOf } from '../../models/placement/ha-review.ts';
-import type { PickedLine } from '../../models/related-lines/read-lines-about.ts';
-import { pickedText } from '../../models/related-lines/read-lines-about.ts';
+import { type HaReview, readHaReview, type Unmoved, unmovedOf } from '../../models/placement/ha-review.ts';
+import { type PickedLine, pickedText } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type HaOverview, type HaResource, type HaStatus, readHa } from '../../pve/ha/read-ha.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { HA_SERVICES } from '../../pve/inventory/read-services.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import type { Words } from '../../util/words/phrase.ts';
-import { suggestCall } from '../../util/words/phrase.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { dependencyColumns, faultRows, findingClauses, findingSteps, urgentFault } from '../common/show-findings.ts';
 import { faultClauses, haLines, listResources, maintenanceClause, unmovedClauses } from './ha-headline.ts';
-import type { ManagerRow, NodePreference, ResourceRow } from './ha-rows.ts';
-import { managerRow, nodePreference, resourceRow, resourceSortKey, ruleRows, summaryRow } from './ha-rows.ts';
-import type { DownService } from './read-ha-causes.ts';
-import { fencingClauses, readHaCauses, readHaLines, readRecentFencings, reasonClause } from './read-ha-causes.ts';
+import {
+  type ManagerRow,
+  managerRow,
+  type NodePreference,
+  nodePreference,
+  type ResourceRow,
+  resourceRow,
+  resourceSortKey,
+  ruleRows,
+  summaryRow,
+} from './ha-rows.ts';
+import {
+  type DownService,
+  fencingClauses,
+  readHaCauses,
+  readHaLines,
+  readRecentFencings,
+  reasonClause,
+} from './read-ha-causes.ts';
 
 /** The number of fencings before the latest that get a note. */
 const MAX_EARLIER_FENCINGS = 3;

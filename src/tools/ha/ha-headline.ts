@@ -1,9 +1,9 @@
 /** The wording of the first two lines of get_ha_status. */
 
 import { counted, inSentence, shortList } from '../../answer/units.ts';
-import { type Unmoved } from '../../models/placement/ha-review.ts';
+import type { Unmoved } from '../../models/placement/ha-review.ts';
 import { ruleStatus } from '../../models/placement/rule-status.ts';
-import { type HaResource, type HaRule, type HaStatus } from '../../pve/ha/read-ha.ts';
+import type { HaResource, HaRule, HaStatus } from '../../pve/ha/read-ha.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { firstLines } from '../common/first-lines.ts';

@@ -3,7 +3,7 @@
 import type { SortKey } from '../../answer/spec.ts';
 import { formatDuration } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
-import { type HaOutlook } from '../../models/placement/ha-outlook.ts';
+import type { HaOutlook } from '../../models/placement/ha-outlook.ts';
 import { failsBack, preferredNodes } from '../../models/placement/ha-rules.ts';
 import type { Model } from '../../models/placement/model.ts';
 import { isUnknownRule, ruleStatus, unknownRuleText } from '../../models/placement/rule-status.ts';
@@ -16,7 +16,7 @@ import {
   heartbeatAge,
   silentFor,
 } from '../../pve/ha/read-ha.ts';
-import { type Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 
 /** Requested HA states in which it is normal for the guest not to be running. */

@@ -24,8 +24,7 @@ import {
   readGuestFirewallLog,
 } from '../../pve/logs/read-node-log.ts';
 import { joinWords, onlyWith, suggestCall, type Words } from '../../util/words/phrase.ts';
-import type { ArgsOf } from '../common/define-tool.ts';
-import { defineTool } from '../common/define-tool.ts';
+import { type ArgsOf, defineTool } from '../common/define-tool.ts';
 import { grep, node, service, since, until, vmid } from '../common/params.ts';
 import { searchArguments } from '../common/search-steps.ts';
 

@@ -38,8 +38,7 @@ import { expressionText } from '../../pve/tasks/match-expression.ts';
 import { readNotifications } from '../../pve/tasks/read-notifications.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { defineTool } from '../common/define-tool.ts';
-import type { FirstLines } from '../common/first-lines.ts';
-import { firstLines } from '../common/first-lines.ts';
+import { type FirstLines, firstLines } from '../common/first-lines.ts';
 
 const SECTIONS = [
   'options',

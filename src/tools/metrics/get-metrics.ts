@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { formatDuration, shareOf, wholePercent } from '../../answer/units.ts';
-import type { Gaps, Reading } from '../../api/reading.ts';
-import { attempt, mergeGaps, NOT_ASKED } from '../../api/reading.ts';
+import { attempt, type Gaps, mergeGaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { describeBalloon, reportsOwnMemory } from '../../models/guests/guest-memory.ts';
 import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
@@ -12,16 +11,15 @@ import { hasMixedMemoryViews } from '../../models/metrics/memory-views.ts';
 import { leadClauses, minuteOf } from '../../models/metrics/observation-text.ts';
 import { isGap, isStall, type Observation, observe } from '../../models/metrics/observe.ts';
 import { type Circumstances, lastStartOf, readCircumstances } from '../../models/metrics/read-circumstances.ts';
-import type { OnsetJournal } from '../../models/metrics/read-onset-journal.ts';
 import {
   needsExplaining,
+  type OnsetJournal,
   onsetJournalNotes,
   onsetJournalText,
   onsetOf,
   readOnsetJournal,
 } from '../../models/metrics/read-onset-journal.ts';
-import type { SizeChange } from '../../models/metrics/size-change.ts';
-import { lastSizeChange, sinceReplaced, sizeChangeText } from '../../models/metrics/size-change.ts';
+import { lastSizeChange, type SizeChange, sinceReplaced, sizeChangeText } from '../../models/metrics/size-change.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
@@ -29,13 +27,10 @@ import { type MetricsTarget, type Point, readHistory, type SeriesSpec, TIMEFRAME
 import { lengthOf, type Period } from '../../util/time/period.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
-import type { ArgsOf } from '../common/define-tool.ts';
-import { defineTool } from '../common/define-tool.ts';
-import type { FirstLines } from '../common/first-lines.ts';
-import { firstLines, type Sentence } from '../common/first-lines.ts';
+import { type ArgsOf, defineTool } from '../common/define-tool.ts';
+import { type FirstLines, firstLines, type Sentence } from '../common/first-lines.ts';
 import { guest, node, since, storage, until } from '../common/params.ts';
 import { digestSeries, type Grid, gridOf, type SeriesDigest } from './metrics-digest.ts';
-import type { ResolvedRange } from './metrics-period.ts';
 import {
   type Asked,
   monthsNotes,
@@ -43,6 +38,7 @@ import {
   periodNotes,
   periodText,
   pointsIn,
+  type ResolvedRange,
   resolvePeriod,
   sameArguments,
   timeArguments,
@@ -57,8 +53,7 @@ import {
   resolutionText,
   spanOf,
 } from './metrics-tables.ts';
-import type { ResolvedTarget } from './metrics-target.ts';
-import { resolveMetricsTarget } from './metrics-target.ts';
+import { type ResolvedTarget, resolveMetricsTarget } from './metrics-target.ts';
 import { namedSeries, usualSeries } from './select-series.ts';
 
 const MAX_OBSERVATIONS = 6;

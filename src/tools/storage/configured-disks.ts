@@ -7,8 +7,7 @@ import { bytes, int, type RowOf, table, text } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { guestCoverage, type Inventory, offlineGaps } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, guestCoverage, type Inventory, offlineGaps } from '../../pve/inventory/read-inventory.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import {

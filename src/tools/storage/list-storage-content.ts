@@ -20,11 +20,15 @@ import { node, storage, vmid } from '../common/params.ts';
 import { totalsTable } from '../guest-list/disk-rows.ts';
 import { backupsByGuestNote, readRetentionNote } from './backup-notes.ts';
 import { backupColumns, backupsByGuest } from './backups-by-guest.ts';
-import type { ConfiguredDisks } from './configured-disks.ts';
-import { type ContentQuery, configuredDiskTable, NO_CONFIGURED_DISKS, readConfiguredDisks } from './configured-disks.ts';
+import {
+  type ConfiguredDisks,
+  type ContentQuery,
+  configuredDiskTable,
+  NO_CONFIGURED_DISKS,
+  readConfiguredDisks,
+} from './configured-disks.ts';
 import { mountDoubt } from './empty-storage.ts';
-import type { StorageVolumes } from './read-volumes.ts';
-import { readVolumes, readVolumesByStorage } from './read-volumes.ts';
+import { readVolumes, readVolumesByStorage, type StorageVolumes } from './read-volumes.ts';
 import { countByName } from './storage-headline.ts';
 import { locateStorage, type StorageLocation, seesStorage } from './storage-location.ts';
 import { orphansClause, type PlacedVolume, volumeColumns, volumeTable } from './volume-table.ts';

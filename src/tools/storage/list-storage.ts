@@ -2,8 +2,7 @@ import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { bytes, extra, list, percent, prose, type SortKey, table, text } from '../../answer/spec.ts';
 import { counted, inSentence, shareOf } from '../../answer/units.ts';
-import type { Gaps, Reading } from '../../api/reading.ts';
-import { mergeGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, type Reading } from '../../api/reading.ts';
 import { examineStorages } from '../../health/subject/examine-storages.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import type { Dependency } from '../../models/needs/dependencies.ts';
@@ -11,26 +10,23 @@ import { readFreeSpace } from '../../models/storage/read-free-space.ts';
 import { STOPPED_STATES, stateAndRoom } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
-import { readInventory, staleInventoryGaps } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, readInventory, staleInventoryGaps } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
-import type { LiveState } from '../../pve/storage/read-space.ts';
-import { readVerifiedState, withLiveState } from '../../pve/storage/read-space.ts';
-import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { type LiveState, readVerifiedState, withLiveState } from '../../pve/storage/read-space.ts';
 import {
   mergeStorages,
   notableOptions,
   readStorageDefinitions,
   type Storage,
+  type StorageDefinition,
   storageLabel,
   storagesOf,
 } from '../../pve/storage/read-storage.ts';
 import { CONTENT_KINDS } from '../../pve/storage/read-storage-content.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
-import type { ArgsOf, PageRequest } from '../common/define-tool.ts';
-import { defineTool } from '../common/define-tool.ts';
+import { type ArgsOf, defineTool, type PageRequest } from '../common/define-tool.ts';
 import { optionalSteps } from '../common/details-call.ts';
 import { node } from '../common/params.ts';
 import {
@@ -43,8 +39,7 @@ import {
   stepToDetails,
   worstFinding,
 } from '../common/show-findings.ts';
-import type { OutageLines } from './read-outage-lines.ts';
-import { readOutageLines } from './read-outage-lines.ts';
+import { type OutageLines, readOutageLines } from './read-outage-lines.ts';
 import { countByName, isStorageOutage, storageHeadline } from './storage-headline.ts';
 import { copiesNotes } from './storage-on-ceph.ts';
 
@@ -100,16 +95,16 @@ export const listStorage = defineTool({
   paged: true,
   output,
   async run(args, call, page) {
-    const state = await readStorageState(call, args);
-    const selection = await selectAndExamine(call, args, state);
+    const data = await readStorages(call, args);
+    const selection = await selectAndExamine(call, args, data);
     const journal = await readOutageLines(call, selection.unreachable, selection.outages, selection.examined);
-    return buildAnswer(args, page, state, selection, journal);
+    return buildAnswer(args, page, data, selection, journal);
   },
 });
 
 type Args = ArgsOf<typeof params>;
 
-interface StorageState {
+interface StorageData {
   readonly inventory: Inventory;
   readonly definitions: Reading<readonly StorageDefinition[]>;
   readonly allStorages: readonly Storage[];
@@ -121,7 +116,7 @@ interface StorageState {
   readonly cephMap: CephMap | undefined;
 }
 
-async function readStorageState(call: Call, { node, content, state }: Args): Promise<StorageState> {
+async function readStorages(call: Call, { node, content, state }: Args): Promise<StorageData> {
   const [inventory, definitions] = await Promise.all([readInventory(call), readStorageDefinitions(call)]);
   if (node !== undefined) requireNode(inventory, node);
   const allStorages = mergeStorages(inventory, definitions.data);
@@ -137,7 +132,7 @@ async function readStorageState(call: Call, { node, content, state }: Args): Pro
   return { inventory, definitions, allStorages, candidates, live, cephMap: freeSpace?.data.map };
 }
 
-/** Returns the inventory's name for a state. It calls a storage available even if writes to it fail. */
+/** Returns the inventory's name for a state. The inventory calls a storage available even if writes to it fail. */
 function toInventoryState(state: Args['state']): Storage['state'] | undefined {
   return state === 'unwritable' || state === 'impaired' ? 'available' : state;
 }
@@ -158,7 +153,7 @@ interface Selection {
 }
 
 /** Runs the health checks and applies the `state` filter. The two go together, because only the checks detect failing writes. */
-async function selectAndExamine(call: Call, args: Args, { inventory, candidates, live }: StorageState): Promise<Selection> {
+async function selectAndExamine(call: Call, args: Args, { inventory, candidates, live }: StorageData): Promise<Selection> {
   const inventoryState = toInventoryState(args.state);
   const preselected = candidates.filter((storage) => inventoryState === undefined || hasState(storage, inventoryState));
   const toExamine = { ...live.data, storages: preselected, node: args.node };
@@ -184,13 +179,13 @@ function hasState(storage: Storage, state: Storage['state']): boolean {
 function buildAnswer(
   args: Args,
   page: PageRequest,
-  state: StorageState,
+  data: StorageData,
   selection: Selection,
   journal: Reading<OutageLines>,
 ): Answer<typeof output> {
-  const { inventory, definitions, live } = state;
+  const { inventory, definitions, live } = data;
   const { storages, examined } = selection;
-  const rows = storages.map((storage) => toRow(storage, state, selection));
+  const rows = storages.map((storage) => toRow(storage, data, selection));
   // The text shows only notable options, unless the caller chose the columns.
   const textRows = rows.map((row) => ({ ...row, options: nonEmpty(notableOptions(row.options)) }));
   const findings = examinedSections(selection);
@@ -199,7 +194,7 @@ function buildAnswer(
   return {
     ...storageHeadline({
       storages,
-      allStorages: state.allStorages,
+      allStorages: data.allStorages,
       stateOf: selection.stateOf,
       free: selection.freeBytes,
       examined,
@@ -213,15 +208,15 @@ function buildAnswer(
     gaps: mergeGaps(definitions, live, staleInventoryGaps(inventory, relevantNodes), selection.gaps, journal),
     next: nextSteps(selection),
     notes: [
-      ...cephNotes(state),
+      ...cephNotes(data),
       ...infoNotes(examined),
       ...fileSystemNotes(storages, inventory),
-      ...unknownStateNotes(args, state, selection),
+      ...unknownStateNotes(args, data, selection),
     ],
   };
 }
 
-function toRow(storage: Storage, { inventory, definitions }: StorageState, { stateOf, freeBytes }: Selection) {
+function toRow(storage: Storage, { inventory, definitions }: StorageData, { stateOf, freeBytes }: Selection) {
   const { nodes, place, namespace } = storage;
   const definition = definitions.data.find((candidate) => candidate.storage === storage.storage);
   return {
@@ -282,7 +277,7 @@ function stepToTimeline(outage: Dependency | undefined): readonly Words[] {
   return [suggestCall('get_incident_timeline', `node=${outage.node} since=24h shows what else failed there.`)];
 }
 
-function cephNotes({ cephMap, definitions, candidates }: StorageState): readonly string[] {
+function cephNotes({ cephMap, definitions, candidates }: StorageData): readonly string[] {
   if (cephMap === undefined) return [];
   const names = new Set(candidates.map(({ storage }) => storage));
   return copiesNotes(
@@ -307,7 +302,7 @@ function fileSystemNotes(storages: readonly Storage[], { nodes }: Inventory): re
 }
 
 /** Counts the storages that the `state` filter left out although they may match it, because their state is unknown. */
-function unknownStateNotes(args: Args, { candidates }: StorageState, { storages }: Selection): readonly string[] {
+function unknownStateNotes(args: Args, { candidates }: StorageData, { storages }: Selection): readonly string[] {
   if (args.state === undefined || args.state === 'disabled') return [];
   const omitted = candidates.filter((storage) => storage.state === 'unknown' && !storages.includes(storage));
   if (omitted.length === 0) return [];

@@ -1,12 +1,15 @@
-import type { Reading } from '../../api/reading.ts';
-import { withGaps } from '../../api/reading.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { isAbout, isBackground } from '../../health/subject/subject.ts';
 import type { Dependency } from '../../models/needs/dependencies.ts';
-import type { PickedLine } from '../../models/related-lines/read-lines-about.ts';
-import { isAbout as isLineAbout, pickedText, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
+import {
+  isAbout as isLineAbout,
+  type PickedLine,
+  pickedText,
+  readLinesAbout,
+} from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Storage } from '../../pve/storage/read-storage.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
 
 /** Errors of Ceph's clients, which are searched for by their text because they name no storage. */
 const CEPH_CLIENT_ERRORS = ['rados_connect', 'rbd error'];

@@ -1,16 +1,15 @@
 /** Reads the volumes (backups, disks, ISO images and so on) of one storage or of several. */
 
 import { fanOut } from '../../api/fan-out.ts';
-import type { Where } from '../../api/reading.ts';
-import { capGaps, type Hidden, problemGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps, type Hidden, problemGaps, type Reading, type Where, withGaps } from '../../api/reading.ts';
 import { withCompletion } from '../../models/backups/mark-unfinished.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
-import { type Storage } from '../../pve/storage/read-storage.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
 import { readStorageContent, type Volume } from '../../pve/storage/read-storage-content.ts';
-import { type ContentQuery } from './configured-disks.ts';
+import type { ContentQuery } from './configured-disks.ts';
 import { locateStorage, type StorageLocation } from './storage-location.ts';
-import { type PlacedVolume } from './volume-table.ts';
+import type { PlacedVolume } from './volume-table.ts';
 
 /** Maximum number of storages read in one call. A local storage counts once per node. */
 const MAX_LOCATIONS = 60;

@@ -3,8 +3,7 @@ import type { Answer } from '../../answer/answer.ts';
 import { bytes, duration, int, list, prose, record, table, text, time } from '../../answer/spec.ts';
 import { isoTime } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
-import type { Gaps } from '../../api/reading.ts';
-import { mergeGaps, NOT_ASKED } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NOT_ASKED } from '../../api/reading.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { type LogLine, numbered, shorterTails } from '../../logs/log-excerpt.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
@@ -13,18 +12,20 @@ import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { type BackupFigures, backupFigures } from '../../pve/backups/backup-figures.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
-import { isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
-import type { Involved } from '../../pve/tasks/involved.ts';
-import { guestRows, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
+import { guestRows, type Involved, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
 import { isUnexplained } from '../../pve/tasks/read-causes.ts';
-import type { RequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
-import { isLogOfHa, readRequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
-import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { FAILURES, hasSucceeded, parseUpid, readTaskStatus, type TaskStatus } from '../../pve/tasks/read-tasks.ts';
-import type { GuestOutcome } from '../../pve/tasks/task-failure.ts';
-import { backupOutcomes, causeIn, explainFailure, type FailureReading, leavesCauseOpen } from '../../pve/tasks/task-failure.ts';
+import { isLogOfHa, type RequestOutcome, readRequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
+import { FAILURES, hasSucceeded, parseUpid, readTaskStatus, type Task, type TaskStatus } from '../../pve/tasks/read-tasks.ts';
+import {
+  backupOutcomes,
+  causeIn,
+  explainFailure,
+  type FailureReading,
+  type GuestOutcome,
+  leavesCauseOpen,
+} from '../../pve/tasks/task-failure.ts';
 import { isHaRequest, isTaskType } from '../../pve/tasks/task-types.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
@@ -40,8 +41,7 @@ import { lockHolderText } from './read-lock-holder.ts';
 import { readTaskConfig, startSettingsText } from './read-task-config.ts';
 import { readTaskJournal } from './read-task-journal.ts';
 import { IGNORES_RESULTS, taskHeadline } from './task-headline.ts';
-import type { TaskLogView } from './task-log-view.ts';
-import { readTaskLogView, taskLogNotes } from './task-log-view.ts';
+import { readTaskLogView, type TaskLogView, taskLogNotes } from './task-log-view.ts';
 import { outcomeSteps, subjectSteps } from './task-next.ts';
 
 /** A task that has run for this long may be waiting for something that it needs, in seconds. */

@@ -29,26 +29,26 @@ import { noSuch } from '../../toolkit/no-such.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { type MissingTools, phrase, suggestCall, textFor, type Words } from '../../util/words/phrase.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
-import type { PageRequest } from '../common/define-tool.ts';
-import { defineTool } from '../common/define-tool.ts';
+import { defineTool, type PageRequest } from '../common/define-tool.ts';
 import { node, since, until, vmid } from '../common/params.ts';
 import { dependencyColumns, faultRows, stepToDetails, urgentFault } from '../common/show-findings.ts';
 import { successesFor, withBackupRecoveries } from './backup-streaks.ts';
 import { examineListedTask } from './examine-task.ts';
 import { lockHolderText, metLock, readLockHolder } from './read-lock-holder.ts';
 import { foldRoutine } from './routine.ts';
-import type { StateFilter, TaskFilters, TaskSelection } from './select-tasks.ts';
 import {
   asksForProblems,
   matchesType,
   omitsJobRuns,
   STATE_FILTERS,
+  type StateFilter,
   selectTasks,
   statesMeant,
+  type TaskFilters,
+  type TaskSelection,
   taskMatcher,
 } from './select-tasks.ts';
-import type { TaskListFacts } from './task-list-headline.ts';
-import { taskListHeadline } from './task-list-headline.ts';
+import { type TaskListFacts, taskListHeadline } from './task-list-headline.ts';
 
 /** Maximum number of logs that are read for one answer. */
 const MAX_LOGS = 10;

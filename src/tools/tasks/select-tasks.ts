@@ -2,8 +2,7 @@
 
 import { ApiError } from '../../api/errors.ts';
 import { errorOf, type Gaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
-import type { BackupEvents } from '../../models/backups/history/read-guest-events.ts';
-import { readBackupEvents, tasksOfEvents } from '../../models/backups/history/read-guest-events.ts';
+import { type BackupEvents, readBackupEvents, tasksOfEvents } from '../../models/backups/history/read-guest-events.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readPeriod } from '../../pve/inventory/read-zone.ts';

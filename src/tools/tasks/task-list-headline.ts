@@ -7,10 +7,8 @@ import { hasProblem } from '../../pve/tasks/read-causes.ts';
 import { FAILURES, newestTaskFirst, type Task } from '../../pve/tasks/read-tasks.ts';
 import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import type { PageRequest } from '../common/define-tool.ts';
-import type { FirstLines } from '../common/first-lines.ts';
-import { asSentences, firstLines, firstToSay, toClauses } from '../common/first-lines.ts';
-import type { StateFilter, TaskFilters, TaskSelection } from './select-tasks.ts';
-import { omitsJobRuns, taskMatcher } from './select-tasks.ts';
+import { asSentences, type FirstLines, firstLines, firstToSay, toClauses } from '../common/first-lines.ts';
+import { omitsJobRuns, type StateFilter, type TaskFilters, type TaskSelection, taskMatcher } from './select-tasks.ts';
 import { taskTitle } from './task-headline.ts';
 import { isKnownType } from './type-filter.ts';
 

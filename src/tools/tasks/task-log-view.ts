@@ -9,10 +9,8 @@ import type { Call } from '../../pve/api/call.ts';
 import { taskExcerpt } from '../../pve/tasks/failure-reason.ts';
 import { hasProblem } from '../../pve/tasks/read-causes.ts';
 import { readTaskLogForSearch, readTaskLogHead, readTaskLogTail, type TaskLog } from '../../pve/tasks/read-task-log.ts';
-import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { FAILURES, hasSucceeded, type TaskStatus } from '../../pve/tasks/read-tasks.ts';
-import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
-import { survivedErrors } from '../../pve/tasks/survived-errors.ts';
+import { FAILURES, hasSucceeded, type Task, type TaskStatus } from '../../pve/tasks/read-tasks.ts';
+import { type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 
 const DEFAULT_LINES = 30;
