@@ -7,19 +7,21 @@ import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 
-const JUST_BEFORE = 15 * MINUTE;
+const TASK_LOOKBACK_S = 15 * MINUTE;
 /** Nodes that go down together log their last lines, or boot, within this time. */
-const TOGETHER = 3 * MINUTE;
+const SAME_OUTAGE_S = 3 * MINUTE;
 /** A task that runs more often than this for each end that follows it is as good as always running. */
 const MAX_RUNS_PER_END = 3;
 const MAX_NAMED = 3;
 
 /** Adds to each boot after an abrupt end the tasks of the last minutes before that end. */
 export function withTasksBefore(boot: TimelineEvent, tasks: readonly Task[]): TimelineEvent {
-  const before = boot.after === 'abrupt' ? tasksBefore(boot, tasks) : [];
-  if (before.length === 0) return boot;
-  const named = before.map((task) => `${nameOf(task)} (${formatDuration(Math.max(0, endOf(boot) - (task.start ?? 0)))} earlier)`);
-  return { ...boot, what: `${boot.what}; before it went down: ${shortList(named, MAX_NAMED)}` };
+  const lastTasks = boot.after === 'abrupt' ? tasksBefore(boot, tasks) : [];
+  if (lastTasks.length === 0) return boot;
+  const descriptions = lastTasks.map(
+    (task) => `${describeTask(task)} (${formatDuration(Math.max(0, wentDownAt(boot) - (task.start ?? 0)))} earlier)`,
+  );
+  return { ...boot, what: `${boot.what}; before it went down: ${shortList(descriptions, MAX_NAMED)}` };
 }
 
 /** Sentences for the headline. */
@@ -28,7 +30,7 @@ export function commonToEnds(events: readonly TimelineEvent[], tasks: readonly T
   return [...togetherClause(boots), ...watchdogClause(boots, events), ...taskClause(boots, tasks)];
 }
 
-function endOf({ lastSeen, time }: TimelineEvent): number {
+function wentDownAt({ lastSeen, time }: TimelineEvent): number {
   return lastSeen ?? time;
 }
 
@@ -36,12 +38,12 @@ function endOf({ lastSeen, time }: TimelineEvent): number {
 function tasksBefore(boot: TimelineEvent, tasks: readonly Task[]): readonly Task[] {
   const recent = tasks.filter((task) => {
     const { node, start = 0, end = start } = task;
-    return node === boot.node && !isTaskType(task, 'console') && start < boot.time && end >= endOf(boot) - JUST_BEFORE;
+    return node === boot.node && !isTaskType(task, 'console') && start < boot.time && end >= wentDownAt(boot) - TASK_LOOKBACK_S;
   });
-  return [...groupBy(recent, nameOf).values()].map(([newest]) => newest);
+  return [...groupBy(recent, describeTask).values()].map(([newest]) => newest);
 }
 
-function nameOf(task: Task): string {
+function describeTask(task: Task): string {
   if (isTaskType(task, 'start')) return `the start of ${task.type === 'qmstart' ? 'VM' : 'CT'} ${task.id}`;
   return [task.type, task.id].filter(Boolean).join(' ');
 }
@@ -50,12 +52,12 @@ function nodesOf(boots: readonly TimelineEvent[]): readonly string[] {
   return [...new Set(boots.flatMap(({ node }) => node ?? []))];
 }
 
-function areTogether(a: TimelineEvent, b: TimelineEvent): boolean {
-  return Math.abs(endOf(a) - endOf(b)) <= TOGETHER;
+function wentDownTogether(a: TimelineEvent, b: TimelineEvent): boolean {
+  return Math.abs(wentDownAt(a) - wentDownAt(b)) <= SAME_OUTAGE_S;
 }
 
 function togetherClause(boots: readonly TimelineEvent[]): readonly string[] {
-  const groups = boots.map((boot) => boots.filter((other) => areTogether(boot, other)));
+  const groups = boots.map((boot) => boots.filter((other) => wentDownTogether(boot, other)));
   const together = groups.find((group) => nodesOf(group).length > 1);
   if (together === undefined) return [];
   // Only the journal tells when a node went down.
@@ -67,29 +69,31 @@ function watchdogClause(boots: readonly TimelineEvent[], events: readonly Timeli
   // The clause about a fencing names its watchdog.
   if (events.some(({ fencing }) => fencing !== undefined)) return [];
   const expiries = events.filter(({ lines }) => lines?.fault === 'watchdog');
-  const fenced = boots.filter((boot) =>
+  const fencedBoots = boots.filter((boot) =>
     expiries.some(
       ({ node, time, lines }) =>
-        node === boot.node && [time, lines?.last ?? time].some((at) => Math.abs(endOf(boot) - at) <= TOGETHER),
+        node === boot.node && [time, lines?.last ?? time].some((at) => Math.abs(wentDownAt(boot) - at) <= SAME_OUTAGE_S),
     ),
   );
-  const share = fenced.length === boots.length ? '' : ` before ${fenced.length} of the ${boots.length} abrupt ends`;
-  return fenced.length === 0 ? [] : [`HA's watchdog had expired on ${inSentence(nodesOf(fenced), 'and', MAX_NAMED)}${share}`];
+  const share = fencedBoots.length === boots.length ? '' : ` before ${fencedBoots.length} of the ${boots.length} abrupt ends`;
+  return fencedBoots.length === 0
+    ? []
+    : [`HA's watchdog had expired on ${inSentence(nodesOf(fencedBoots), 'and', MAX_NAMED)}${share}`];
 }
 
 function taskClause(boots: readonly TimelineEvent[], tasks: readonly Task[]): readonly string[] {
   // One power cut is one coincidence, however many nodes it ends.
-  if (boots.every((boot) => boots.every((other) => areTogether(boot, other)))) return [];
+  if (boots.every((boot) => boots.every((other) => wentDownTogether(boot, other)))) return [];
   const nodes = nodesOf(boots);
   const runs = tasks.filter(({ node }) => nodes.includes(node));
-  const names = boots.flatMap((boot) => tasksBefore(boot, tasks).map(nameOf));
-  const common = [...groupBy(names, (name) => name)]
+  const names = boots.flatMap((boot) => tasksBefore(boot, tasks).map(describeTask));
+  const recurringTasks = [...groupBy(names, (name) => name)]
     .map(([name, { length: ends }]) => ({ name, ends }))
     .filter(({ ends }) => ends > 1 && ends > boots.length / 2)
-    .filter(({ name, ends }) => runs.filter((task) => nameOf(task) === name).length <= ends * MAX_RUNS_PER_END);
-  const most = Math.max(0, ...common.map(({ ends }) => ends));
-  if (most === 0) return [];
-  const shared = common.filter(({ ends }) => ends === most).map(({ name }) => name);
-  const share = most === boots.length ? 'Each' : most;
-  return [`${share} of the ${boots.length} abrupt ends came within minutes after ${inSentence(shared, 'and', MAX_NAMED)}`];
+    .filter(({ name, ends }) => runs.filter((task) => describeTask(task) === name).length <= ends * MAX_RUNS_PER_END);
+  const maxEnds = Math.max(0, ...recurringTasks.map(({ ends }) => ends));
+  if (maxEnds === 0) return [];
+  const taskNames = recurringTasks.filter(({ ends }) => ends === maxEnds).map(({ name }) => name);
+  const share = maxEnds === boots.length ? 'Each' : maxEnds;
+  return [`${share} of the ${boots.length} abrupt ends came within minutes after ${inSentence(taskNames, 'and', MAX_NAMED)}`];
 }

@@ -14,7 +14,7 @@ import { taskEvents } from './task-events.ts';
 /** Each stands where its job began, which can be before the guest's turn. The successful runs stand once, at the longest. */
 export function jobBackupEvents(events: BackupEvents, vmid: number, span: Period): readonly TimelineEvent[] {
   const { runs, running, deletions } = events;
-  const event = ({ start = 0, node, upid }: Task, grade: Grade, what: string): TimelineEvent => ({
+  const toEvent = ({ start = 0, node, upid }: Task, grade: Grade, what: string): TimelineEvent => ({
     time: Math.max(start, span.from),
     source: 'task',
     grade,
@@ -23,23 +23,23 @@ export function jobBackupEvents(events: BackupEvents, vmid: number, span: Period
     what: shortenError(what, MAX_STATUS_CHARS),
     upid,
   });
-  const missed = runs.filter(({ ok }) => !ok);
-  const made = runs.filter(({ ok }) => ok);
-  const [longest] = made.toSorted((a, b) => (b.part?.took ?? 0) - (a.part?.took ?? 0));
+  const failedRuns = runs.filter(({ ok }) => !ok);
+  const successfulRuns = runs.filter(({ ok }) => ok);
+  const [longest] = successfulRuns.toSorted((a, b) => (b.part?.took ?? 0) - (a.part?.took ?? 0));
   return [
-    ...(running === undefined ? [] : [event(running, 'info', `a job is still backing up ${vmid}`)]),
-    ...missed.map(({ task, why }) => ({
-      ...event(task, 'error', `a backup job missed ${vmid}: ${why ?? 'not finished'}`),
+    ...(running === undefined ? [] : [toEvent(running, 'info', `a job is still backing up ${vmid}`)]),
+    ...failedRuns.map(({ task, why }) => ({
+      ...toEvent(task, 'error', `a backup job missed ${vmid}: ${why ?? 'not finished'}`),
       reason: why,
     })),
-    ...(longest === undefined ? [] : [event(longest.task, 'info', madeText(vmid, longest, made))]),
+    ...(longest === undefined ? [] : [toEvent(longest.task, 'info', describeSuccesses(vmid, longest, successfulRuns))]),
     ...taskEvents(deletions, span, reasonsOfEvents(events)).map((deletion) => ({ ...deletion, vmid })),
   ];
 }
 
-function madeText(vmid: number, { part }: GuestRun, made: readonly GuestRun[]): string {
+function describeSuccesses(vmid: number, { part }: GuestRun, successfulRuns: readonly GuestRun[]): string {
   const { took: seconds, downtime } = part ?? {};
-  const runs = made.map(({ task }) => task);
+  const runs = successfulRuns.map(({ task }) => task);
   const upTo = runs.length === 1 ? '' : 'up to ';
   const last = minuteOf(Math.max(...runs.map(({ start = 0 }) => start)));
   const times = runs.length === 1 ? '' : ` ${timesText(runs)}, last at ${last}`;

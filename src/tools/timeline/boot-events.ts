@@ -27,9 +27,9 @@ export interface KnownBoots {
  *
  * @param readAt when the uptime was read, by the cluster's clock, in seconds since the epoch
  */
-export function nodeBootEvents({ node, status, uptime }: Node, known: KnownBoots, readAt: number): readonly TimelineEvent[] {
+export function nodeBootEvents({ node, status, uptime }: Node, knownBoots: KnownBoots, readAt: number): readonly TimelineEvent[] {
   const events: TimelineEvent[] = [];
-  const add = (time: number, after: Boot['after'], words: string, logged?: Boot): void => {
+  const addBoot = (time: number, after: Boot['after'], words: string, logged?: Boot): void => {
     const { wasQuiet, lastSeen, askedBy } = logged ?? {};
     const isForced = askedBy !== undefined && (askedBy.fault !== undefined || askedBy.family === 'power');
     const name = isForced ? problemName(askedBy) : undefined;
@@ -47,14 +47,14 @@ export function nodeBootEvents({ node, status, uptime }: Node, known: KnownBoots
       lastSeen,
     });
   };
-  const isNew = (time: number): boolean => events.every((event) => Math.abs(event.time - time) > SAME_BOOT);
-  const hasCrashed = ({ time }: Boot): boolean => known.crashes.some((crash) => Math.abs(crash - time) <= SAME_BOOT);
+  const isUnrecorded = (time: number): boolean => events.every((event) => Math.abs(event.time - time) > SAME_BOOT);
+  const hasCrashed = ({ time }: Boot): boolean => knownBoots.crashes.some((crash) => Math.abs(crash - time) <= SAME_BOOT);
   // A journal that is kept in memory has nothing from before a boot.
-  for (const boot of known.logged)
-    if (boot.lastSeen !== undefined || !hasCrashed(boot)) add(boot.time, boot.after, bootText(boot), boot);
-  for (const time of known.crashes.filter(isNew)) add(time, 'abrupt', 'started, with no shutdown task before');
-  const last = status === 'online' && uptime !== undefined ? Math.round(readAt - uptime) : undefined;
-  if (last !== undefined && isNew(last)) add(last, 'unknown', 'started');
+  for (const boot of knownBoots.logged)
+    if (boot.lastSeen !== undefined || !hasCrashed(boot)) addBoot(boot.time, boot.after, bootText(boot), boot);
+  for (const time of knownBoots.crashes.filter(isUnrecorded)) addBoot(time, 'abrupt', 'started, with no shutdown task before');
+  const lastBootTime = status === 'online' && uptime !== undefined ? Math.round(readAt - uptime) : undefined;
+  if (lastBootTime !== undefined && isUnrecorded(lastBootTime)) addBoot(lastBootTime, 'unknown', 'started');
   return events;
 }
 
@@ -66,7 +66,7 @@ export function guestBootEvents(guests: readonly Guest[], readAt: number, tasks:
   const events: TimelineEvent[] = [];
   const starts = guests
     .flatMap((g) => (g.status === 'running' && g.uptime !== undefined ? [{ guest: g, time: Math.round(readAt - g.uptime) }] : []))
-    .filter(({ guest, time }) => !cameLive(guest, time, tasks))
+    .filter(({ guest, time }) => !arrivedByLiveMigration(guest, time, tasks))
     .sort((a, b) => byText(a.guest.node, b.guest.node) || a.time - b.time || a.guest.vmid - b.guest.vmid);
   const groups: { time: number; guests: Guest[] }[] = [];
   for (const { guest, time } of starts) {
@@ -92,7 +92,7 @@ export function guestBootEvents(guests: readonly Guest[], readAt: number, tasks:
 }
 
 /** @param time of the guest's start, going by its uptime */
-function cameLive({ vmid }: Guest, time: number, tasks: readonly Task[]): boolean {
+function arrivedByLiveMigration({ vmid }: Guest, time: number, tasks: readonly Task[]): boolean {
   const start = tasks.find((task) => isTaskType(task, 'start') && taskVmid(task) === vmid && hasSucceeded(task));
   if (start === undefined || Math.abs(time - (start.end ?? time)) > SAME_BOOT) return false;
   return migrationBehind(start, tasks)?.type === 'qmigrate';

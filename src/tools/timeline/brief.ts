@@ -18,12 +18,12 @@ const CHARS = { usual: 3_850, most: 9_000 };
 /** More rows never fit. */
 const MAX_ROWS = 70;
 /** This many are shown even if the lines about what couldn't be read have used up the room. */
-const FEWEST_ROWS = 5;
+const MIN_ROWS = 5;
 /** However many incidents are worse, so many of the latest get their row, and so many boots. */
-const ALWAYS = 5;
+const RECENT_INCIDENT_ROWS = 5;
 const MAX_NAMES = 6;
 /** Ceph's monitors and the scheduler sum up what they have logged before. */
-const SUMS_UP = /\b(?:Health detail:|overall) HEALTH_|\bjob (?:finished with )?errors$/;
+const SUMMARY_LINE = /\b(?:Health detail:|overall) HEALTH_|\bjob (?:finished with )?errors$/;
 
 interface Brief extends Pick<Timeline, 'inText' | 'notes'> {
   readonly shown: readonly TimelineEvent[];
@@ -36,16 +36,16 @@ export function briefOf(
   incidents: readonly Incident[],
   nowMs: number,
 ): Brief {
-  const order = rowOrder(events, incidents).slice(0, MAX_ROWS);
+  const order = prioritiseEvents(events, incidents).slice(0, MAX_ROWS);
 
   function withRows(count: number): Brief {
-    const kept = new Set(order.slice(0, count));
-    const shown = events.filter((event) => kept.has(event));
-    const firstRows = new Map(incidents.map((incident) => [firstEventOf(incident), incident]));
-    const rows = foldNodes(shown.map((event) => rowOf(event, firstRows.get(event), kept)));
+    const keptEvents = new Set(order.slice(0, count));
+    const shown = events.filter((event) => keptEvents.has(event));
+    const incidentByMainEvent = new Map(incidents.map((incident) => [mainEventOf(incident), incident]));
+    const rows = foldNodes(shown.map((event) => toRow(event, incidentByMainEvent.get(event), keptEvents)));
     const leftOut = leftOutNote(
-      events.filter((event) => !kept.has(event)),
-      incidents.filter((incident) => !kept.has(firstEventOf(incident))),
+      events.filter((event) => !keptEvents.has(event)),
+      incidents.filter((incident) => !keptEvents.has(mainEventOf(incident))),
     );
     return { shown, inText: { events: paged(rows) }, notes: [...leftOut, ...(answer.notes ?? [])] };
   }
@@ -57,21 +57,21 @@ export function briefOf(
     return most - 1 - forms.findIndex((form) => form.inText === inText);
   }
 
-  const usual = rowsWithin(CHARS.usual, order.length, FEWEST_ROWS);
-  const needed = Math.min(new Set([...incidents.map(firstEventOf), ...otherErrorsOf(incidents)]).size, order.length);
+  const usual = rowsWithin(CHARS.usual, order.length, MIN_ROWS);
+  const needed = Math.min(new Set([...incidents.map(mainEventOf), ...findErrorsNeedingRows(incidents)]).size, order.length);
   return withRows(usual >= needed ? usual : rowsWithin(CHARS.most, needed, usual));
 }
 
-function firstEventOf({ boot, lead }: Incident): TimelineEvent {
+function mainEventOf({ boot, lead }: Incident): TimelineEvent {
   return boot ?? lead;
 }
 
 function otherEventsOf(incident: Incident): readonly TimelineEvent[] {
-  return incident.events.filter((event) => event !== firstEventOf(incident));
+  return incident.events.filter((event) => event !== mainEventOf(incident));
 }
 
 /** An error may share only its time with the lead, so it needs a row of its own. The loss of a node explains those around it. */
-function otherErrorsOf(incidents: readonly Incident[]): readonly TimelineEvent[] {
+function findErrorsNeedingRows(incidents: readonly Incident[]): readonly TimelineEvent[] {
   const rows = incidents.map(({ lead }) => lead);
   const unexplained = incidents.filter(({ lead, boot }) => boot === undefined && lead.fencing === undefined);
   const errors = unexplained.map(({ events }) =>
@@ -79,67 +79,67 @@ function otherErrorsOf(incidents: readonly Incident[]): readonly TimelineEvent[]
   );
   for (const { event, events } of interleave(errors)) {
     if (rows.length >= MAX_ROWS) break;
-    const near = rows.filter((row) => Math.abs(row.time - event.time) <= SAME_INCIDENT_S || events.includes(row));
-    if (!near.some((row) => standsFor(row, event))) rows.push(event);
+    const nearbyRows = rows.filter((row) => Math.abs(row.time - event.time) <= SAME_INCIDENT_S || events.includes(row));
+    if (!nearbyRows.some((row) => coversEvent(row, event))) rows.push(event);
   }
   return rows.slice(incidents.length);
 }
 
-function standsFor(row: TimelineEvent, event: TimelineEvent): boolean {
+function coversEvent(row: TimelineEvent, event: TimelineEvent): boolean {
   if (row.vmid !== undefined && row.vmid === event.vmid) return true;
   if (kindOf(row) !== kindOf(event)) return false;
   if (row.lines === undefined) return row.reason === event.reason;
-  if (row.lines.example === event.lines?.example || SUMS_UP.test(event.lines?.example ?? '')) return true;
+  if (row.lines.example === event.lines?.example || SUMMARY_LINE.test(event.lines?.example ?? '')) return true;
   const isOneReport = Math.abs(row.time - event.time) <= REPORT_SECONDS;
   return row.node === event.node && (isOneReport || row.lines.fault !== undefined);
 }
 
-function rowOrder(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly TimelineEvent[] {
+function prioritiseEvents(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly TimelineEvent[] {
   const newestFirst = incidents.toSorted((a, b) => b.to - a.to);
-  const boots = newestFirst.filter(({ boot }) => boot !== undefined).slice(0, ALWAYS);
+  const boots = newestFirst.filter(({ boot }) => boot !== undefined).slice(0, RECENT_INCIDENT_ROWS);
   const leading = incidents.slice(0, 1);
   // If not all fit, the sources take turns, so that a noisy one can't push out the others.
   const byRank = newestFirst.toSorted((a, b) => a.rank - b.rank);
   const bySource = [...groupBy(byRank, ({ lead }) => lead.source).values()];
-  const firsts = [...leading, ...newestFirst.slice(0, ALWAYS), ...boots, ...interleave(bySource)];
+  const orderedIncidents = [...leading, ...newestFirst.slice(0, RECENT_INCIDENT_ROWS), ...boots, ...interleave(bySource)];
 
   const infos = events.filter(({ grade }) => grade === 'info').reverse();
   const incidentOf = incidentByEvent(infos, incidents);
   const context = interleave([...leading, ...boots].map((incident) => infos.filter((info) => incidentOf.get(info) === incident)));
-  const unusual = infos.filter(({ place }) => place !== undefined).sort((a, b) => (a.place ?? 0) - (b.place ?? 0));
-  const others = infos.filter(({ place }) => place === undefined);
+  const journalInfos = infos.filter(({ place }) => place !== undefined).sort((a, b) => (a.place ?? 0) - (b.place ?? 0));
+  const otherInfos = infos.filter(({ place }) => place === undefined);
   const updates = infos.filter(({ source }) => source === 'update');
   const order = new Set([
-    ...firsts.map(firstEventOf),
-    ...otherErrorsOf(incidents),
-    ...interleave([...incidents.map(otherEventsOf), unusual.filter(isStriking), context, updates]),
-    ...interleave([unusual, others]).filter(({ isRoutine }) => !isRoutine),
+    ...orderedIncidents.map(mainEventOf),
+    ...findErrorsNeedingRows(incidents),
+    ...interleave([...incidents.map(otherEventsOf), journalInfos.filter(isStriking), context, updates]),
+    ...interleave([journalInfos, otherInfos]).filter(({ isRoutine }) => !isRoutine),
     ...infos,
   ]);
   return [...order];
 }
 
 /** An incident's first row also says when it came back, and stands for those of its events that have no row. */
-function rowOf(event: TimelineEvent, incident: Incident | undefined, shown: ReadonlySet<TimelineEvent>): TimelineEvent {
+function toRow(event: TimelineEvent, incident: Incident | undefined, shown: ReadonlySet<TimelineEvent>): TimelineEvent {
   if (incident === undefined) return event;
   const { lead, events, episodes, grade } = incident;
   const what = withGuestName(incidentText(incident), event);
-  const leftOut = events.filter((one) => one !== lead && !shown.has(one));
+  const leftOut = events.filter((other) => other !== lead && !shown.has(other));
   const guests = guestsIn(leftOut).filter((vmid) => vmid !== event.vmid);
-  const kinds = unique(leftOut.flatMap((one) => kindOf(one) ?? [])).filter((kind) => kind !== kindOf(lead));
+  const kinds = unique(leftOut.flatMap((other) => kindOf(other) ?? [])).filter((kind) => kind !== kindOf(lead));
   const names = [...kinds, ...guests.map((vmid) => `guest ${vmid}`), ...devicesIn(leftOut)].filter(
     (name) => !what.includes(name),
   );
-  const about = names.length === 0 ? '' : `: ${shortList(names, MAX_NAMES)}`;
+  const nameList = names.length === 0 ? '' : `: ${shortList(names, MAX_NAMES)}`;
   // A task's own words say when it last ran.
-  const returns = lead.lines === undefined ? [] : episodes.slice(1).map(({ from }) => from);
-  const often = returns.length > 1 ? `${returns.length} times, last ` : '';
+  const recurrences = lead.lines === undefined ? [] : episodes.slice(1).map(({ from }) => from);
+  const howOften = recurrences.length > 1 ? `${recurrences.length} times, last ` : '';
   const remarks = [
-    ...returns.slice(-1).map((last) => `came back ${often}at ${minuteOf(last)}`),
-    ...(leftOut.length === 0 ? [] : [`${counted(leftOut.length, 'more event')}${about}`]),
+    ...recurrences.slice(-1).map((last) => `came back ${howOften}at ${minuteOf(last)}`),
+    ...(leftOut.length === 0 ? [] : [`${counted(leftOut.length, 'more event')}${nameList}`]),
   ];
-  const whole = remarks.length === 0 ? what : `${what} [${remarks.join('; ')}]`;
-  return { ...event, what: whole, grade: leftOut.length === 0 ? event.grade : grade };
+  const text = remarks.length === 0 ? what : `${what} [${remarks.join('; ')}]`;
+  return { ...event, what: text, grade: leftOut.length === 0 ? event.grade : grade };
 }
 
 function withGuestName(what: string, { guestName }: TimelineEvent): string {

@@ -9,9 +9,9 @@ import type { FoundLine } from '../../pve/logs/find-lines.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
 /** With more rows than fill a page, lines that differ only in their numbers are folded too. */
-const FEW_ROWS = 60;
+const MAX_EXACT_GROUPS = 60;
 /** So many pauses of about the same length make a rhythm. */
-const FEWEST_PAUSES = 3;
+const MIN_REGULAR_PAUSES = 3;
 /** One occasion, such as a log-in, logs several lines within so many seconds. */
 const SHORTEST_PAUSE_S = 5;
 
@@ -30,17 +30,17 @@ export interface FoundEvent extends Omit<TimelineEvent, 'grade'> {
 
 /** @param lines in the order in which they are listed */
 export function foundEvents(node: string, lines: readonly FoundLine[]): readonly FoundEvent[] {
-  const same = groupBy(lines, (line) => keyOf(line, wordsOf(line)));
-  if (same.size <= FEW_ROWS) return eventsOf(node, same);
+  const exactGroups = groupBy(lines, (line) => groupKey(line, comparableText(line)));
+  if (exactGroups.size <= MAX_EXACT_GROUPS) return toEvents(node, exactGroups);
   // A number can make a fault of a line, as in `active with 1 out of 2 mirrors`.
-  const faults = new Set([...same.values()].filter(([line]) => faultOf(line) !== undefined).flat());
-  return eventsOf(
+  const faultLines = new Set([...exactGroups.values()].filter(([line]) => faultOf(line) !== undefined).flat());
+  return toEvents(
     node,
-    groupBy(lines, (line) => keyOf(line, `${faults.has(line)} ${line.kind}`)),
+    groupBy(lines, (line) => groupKey(line, `${faultLines.has(line)} ${line.kind}`)),
   );
 }
 
-function eventsOf(node: string, groups: ReadonlyMap<string, Lines>): readonly FoundEvent[] {
+function toEvents(node: string, groups: ReadonlyMap<string, Lines>): readonly FoundEvent[] {
   return [...groups.values()].map((group, place) => {
     const [first] = group;
     return {
@@ -49,16 +49,16 @@ function eventsOf(node: string, groups: ReadonlyMap<string, Lines>): readonly Fo
       severity: gradeOf(first),
       node,
       vmid: guestNamedIn(first.text ?? ''),
-      what: textOf(group),
+      what: describeLines(group),
       first,
-      from: Math.min(first.time, endOf(group)),
+      from: Math.min(first.time, lastListedTime(group)),
       count: group.length,
       place,
     };
   });
 }
 
-function wordsOf({ text }: FoundLine): string | undefined {
+function comparableText({ text }: FoundLine): string | undefined {
   return text && withoutStamps(text);
 }
 
@@ -66,25 +66,25 @@ function faultOf({ family, text = '' }: FoundLine): NamedFault | undefined {
   return family && faultIn(family, text);
 }
 
-function keyOf({ boot, program, priority }: FoundLine, text: string | undefined): string {
+function groupKey({ boot, program, priority }: FoundLine, text: string | undefined): string {
   return JSON.stringify([boot, program, priority, text]);
 }
 
-function endOf(lines: Lines): number {
+function lastListedTime(lines: Lines): number {
   return (lines.at(-1) ?? lines[0]).time;
 }
 
-function textOf(lines: Lines): string {
+function describeLines(lines: Lines): string {
   const [{ program, text, time }] = lines;
-  const end = endOf(lines);
-  const words = wordsOf(lines[0]);
+  const end = lastListedTime(lines);
+  const words = comparableText(lines[0]);
   const lastValue = end > time ? changedValue(text, lines.at(-1)?.text) : undefined;
   const span = Math.abs(end - time);
   const remarks = [
     ...(text === undefined || lines.length === 1 ? [] : [`${lines.length} times`]),
-    ...(lines.some((line) => wordsOf(line) !== words) ? ['with other numbers'] : []),
+    ...(lines.some((line) => comparableText(line) !== words) ? ['with other numbers'] : []),
     ...(lastValue === undefined ? [] : [`last ${lastValue}`]),
-    ...rhythmOf(lines, span),
+    ...describeRhythm(lines, span),
     ...(span < 1 ? [] : [`${end > time ? 'last' : 'first'} at ${isoTime(end)}`]),
   ];
   const line = `${program}: ${text ?? `${counted(lines.length, 'line')}, not quoted`}`;
@@ -92,11 +92,13 @@ function textOf(lines: Lines): string {
 }
 
 /** Names the usual pause between the lines, if such pauses fill most of their span. */
-function rhythmOf(lines: Lines, span: number): readonly string[] {
+function describeRhythm(lines: Lines, span: number): readonly string[] {
   const pauses = lines
     .map(({ time }, at) => Math.abs(time - (lines[at - 1]?.time ?? time)))
     .filter((pause) => pause >= SHORTEST_PAUSE_S);
-  const usual = pauses.toSorted((a, b) => a - b)[Math.floor(pauses.length / 2)] ?? 0;
-  const regular = pauses.filter((pause) => Math.abs(pause - usual) <= usual / 10);
-  return regular.length >= FEWEST_PAUSES && sum(regular) > span * 0.75 ? [`about every ${formatDuration(usual)}`] : [];
+  const medianPause = pauses.toSorted((a, b) => a - b)[Math.floor(pauses.length / 2)] ?? 0;
+  const regularPauses = pauses.filter((pause) => Math.abs(pause - medianPause) <= medianPause / 10);
+  return regularPauses.length >= MIN_REGULAR_PAUSES && sum(regularPauses) > span * 0.75
+    ? [`about every ${formatDuration(medianPause)}`]
+    : [];
 }

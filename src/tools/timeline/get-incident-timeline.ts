@@ -83,12 +83,12 @@ export const getIncidentTimeline = defineTool({
     const { data, ...unread } = await readTimelineSources(call, inventory, query);
     const only = args.node ?? guest?.node;
     const gaps = mergeGaps(unread, offlineGaps(inventory, only === undefined ? undefined : new Set([only])));
-    const all = eventsIn(data, inventory, query, call);
-    const otherProblems = otherProblemsOf(data, query);
+    const all = collectEvents(data, inventory, query, call);
+    const otherProblems = findOtherProblems(data, query);
     const restarts = restartsIn(data.tasks ?? []);
     const ofEnds = commonToEnds(all, data.tasks ?? []);
     const ofOtherProblems = otherProblems && [
-      suggestCall('get_incident_timeline', `node=${otherProblems.node} ${periodText(args)} shows the node's other lines.`),
+      suggestCall('get_incident_timeline', `node=${otherProblems.node} ${periodArguments(args)} shows the node's other lines.`),
     ];
     const ranked = incidentsIn(all);
     const leading = leadingIncidents(ranked, guest?.vmid);
@@ -104,13 +104,13 @@ export const getIncidentTimeline = defineTool({
     );
     const nextFor = (shown: readonly TimelineEvent[]): readonly Words[] => [
       ...(ofOtherProblems ?? []),
-      ...leadStep(leadOf(leading) ?? all.find(({ outage }) => outage !== undefined), data, query),
+      ...journalSearchStep(leadOf(leading) ?? all.find(({ outage }) => outage !== undefined), data, query),
       ...taskStep(worstIncident(leading) ?? incidents[0]),
       ...toServer,
       ...wholeLinesStep(shown, data),
       ...peakStep(data, query),
     ];
-    const notes = notesOf(data, query);
+    const notes = timelineNotes(data, query);
     const young = data.digests.filter((digest) => digest.isWhole && digest.from > from);
     const { title, ...lines } = timelineLines(all, query, {
       incidents,
@@ -128,7 +128,7 @@ export const getIncidentTimeline = defineTool({
       sections: { ...tables, log_excerpt: data.excerpt },
       gaps,
       essentialGaps: gaps,
-      gapsInHeadline: saidOf(gaps, hasJournal),
+      gapsInHeadline: selectHeadlineGaps(gaps, hasJournal),
       notes: [...ofPeriod, ...notes],
       next: nextFor(all),
     };
@@ -144,7 +144,7 @@ export const getIncidentTimeline = defineTool({
 });
 
 /** The headline says that the journal wasn't read, or that the period was read only in part. */
-function saidOf({ hidden, why }: Gaps, hasJournal: boolean): Gaps {
+function selectHeadlineGaps({ hidden, why }: Gaps, hasJournal: boolean): Gaps {
   return {
     ...NO_GAPS,
     hidden: hasJournal ? [] : hidden.filter((needs) => isExpectedGap({ needs })),
@@ -152,15 +152,15 @@ function saidOf({ hidden, why }: Gaps, hasJournal: boolean): Gaps {
   };
 }
 
-function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQuery, call: Call): readonly TimelineEvent[] {
+function collectEvents(data: TimelineSources, inventory: Inventory, query: TimelineQuery, call: Call): readonly TimelineEvent[] {
   const { guest } = query;
   const { tasks = [], digests, crashes } = data;
   const nodeBoots = inventory.nodes
-    .flatMap((one) => {
-      const boots = digests.find(({ node }) => node === one.node)?.boots ?? [];
-      return nodeBootEvents(one, { logged: boots, crashes: crashes.get(one.node) ?? [] }, inventory.readAt);
+    .flatMap((host) => {
+      const boots = digests.find(({ node }) => node === host.node)?.boots ?? [];
+      return nodeBootEvents(host, { logged: boots, crashes: crashes.get(host.node) ?? [] }, inventory.readAt);
     })
-    .filter((boot) => guest === undefined || wentDownWith(boot, data))
+    .filter((boot) => guest === undefined || bootConcernsGuest(boot, data))
     .map((boot) => withTasksBefore(boot, tasks));
   const logged = digests.flatMap((digest) => journalEvents(digest, query)).filter((event) => !isEchoOfTask(event, tasks));
   const others = [
@@ -175,10 +175,10 @@ function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQu
     ...replicationEvents(data.replication ?? [], query),
     ...(data.ha === undefined ? [] : haEvents(data.ha, inventory.nodes, call.now() / 1000)),
   ];
-  const ofSubject = others.filter(({ vmid }) => guest === undefined || vmid === guest.vmid);
+  const eventsInScope = others.filter(({ vmid }) => guest === undefined || vmid === guest.vmid);
   return mergeEvents(
     query,
-    ofSubject,
+    eventsInScope,
     logged,
     nodeBoots,
     data.fencings.map(fencingEvent),
@@ -191,11 +191,11 @@ function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQu
 }
 
 /** HA can have recovered a guest by the time that its node boots. */
-function wentDownWith({ node = '', time, lastSeen }: TimelineEvent, { wasOn, fencings }: TimelineSources): boolean {
+function bootConcernsGuest({ node = '', time, lastSeen }: TimelineEvent, { wasOn, fencings }: TimelineSources): boolean {
   return wasOn(node, lastSeen ?? time) || fencings.some((fencing) => fencing.node === node && fencing.from < time);
 }
 
-function otherProblemsOf(data: TimelineSources, { guest }: TimelineQuery): OtherProblems | undefined {
+function findOtherProblems(data: TimelineSources, { guest }: TimelineQuery): OtherProblems | undefined {
   const withProblems = data.digests.filter(({ otherProblems = [] }) => otherProblems.length > 0);
   const digest = withProblems.find(({ node }) => node === guest?.node) ?? withProblems[0];
   const [first, ...others] = digest?.otherProblems ?? [];
@@ -203,7 +203,11 @@ function otherProblemsOf(data: TimelineSources, { guest }: TimelineQuery): Other
 }
 
 /** The digest leaves out ordinary lines, and one of them can be the cause. */
-function leadStep(lead: TimelineEvent | undefined, { digests }: TimelineSources, query: TimelineQuery): readonly Words[] {
+function journalSearchStep(
+  lead: TimelineEvent | undefined,
+  { digests }: TimelineSources,
+  query: TimelineQuery,
+): readonly Words[] {
   if (digests.length === 0) return [];
   if (lead === undefined && (query.node ?? query.guest) === undefined) return [];
   if (lead === undefined)
@@ -211,8 +215,8 @@ function leadStep(lead: TimelineEvent | undefined, { digests }: TimelineSources,
   return digests.filter(({ node }) => node === lead.node).map(({ node }) => linesAroundStep(node, lead.time));
 }
 
-function taskStep(first: Incident | undefined): readonly Words[] {
-  const upid = first?.events.find((event) => event.upid !== undefined)?.upid;
+function taskStep(incident: Incident | undefined): readonly Words[] {
+  const upid = incident?.events.find((event) => event.upid !== undefined)?.upid;
   return upid === undefined ? [] : [suggestCall('get_task', `upid=${upid} shows that task's log.`)];
 }
 
@@ -228,12 +232,12 @@ function peakStep({ metrics, tasks = [] }: TimelineSources, query: TimelineQuery
   return [suggestCall('get_metrics', `node=${peak.node} ${timeArguments(peak.period)} names the guests that were busy then.`)];
 }
 
-function periodText({ since = DEFAULT_SPAN, until }: Partial<Record<'since' | 'until', string | undefined>>): string {
+function periodArguments({ since = DEFAULT_SPAN, until }: Partial<Record<'since' | 'until', string | undefined>>): string {
   const start = `since=${ownWord(since)}`;
   return until === undefined ? start : `${start} until=${ownWord(until)}`;
 }
 
-function notesOf(data: TimelineSources, query: TimelineQuery): readonly string[] {
+function timelineNotes(data: TimelineSources, query: TimelineQuery): readonly string[] {
   const { guest, node } = query;
   const haStates = data.ha === undefined ? [] : haNow(data.ha, { vmid: guest?.vmid, node });
   return [
@@ -248,11 +252,13 @@ function notesOf(data: TimelineSources, query: TimelineQuery): readonly string[]
 
 function journalNotes({ digests }: TimelineSources): readonly string[] {
   const chronic = chronicText(chronicLines(digests.flatMap((digest) => (digest.hasBaseline ? digest.chronic : []))));
-  const uncompared = digests.filter(({ news, hasBaseline }) => news.length > 0 && !hasBaseline).map(({ node }) => node);
+  const nodesWithoutBaseline = digests.filter(({ news, hasBaseline }) => news.length > 0 && !hasBaseline).map(({ node }) => node);
   return [
-    ...(uncompared.length === 0
+    ...(nodesWithoutBaseline.length === 0
       ? []
-      : [`No earlier days of ${shortList(uncompared)} were read to compare with, so the journal's lines may be ordinary.`]),
+      : [
+          `No earlier days of ${shortList(nodesWithoutBaseline)} were read to compare with, so the journal's lines may be ordinary.`,
+        ]),
     ...(chronic === undefined ? [] : [`${chronic}.`]),
   ];
 }

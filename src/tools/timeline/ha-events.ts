@@ -6,19 +6,19 @@ import type { Node } from '../../pve/inventory/read-inventory.ts';
  * Creates an event at the last heartbeat of each unresponsive HA manager. HA keeps no history, so no other past events are known.
  */
 export function haEvents(status: HaStatus, nodes: readonly Node[], now: number): readonly TimelineEvent[] {
-  return status.managers.flatMap((m): TimelineEvent[] => {
-    const { heartbeat } = m;
-    if (heartbeat === undefined || silentFor(m, status, now * 1000) === undefined) return [];
-    const down = nodes.find((n) => n.node === m.node)?.status !== 'online';
-    const role = m.role === 'master' ? 'HA master' : 'HA LRM';
+  return status.managers.flatMap((manager): TimelineEvent[] => {
+    const { heartbeat } = manager;
+    if (heartbeat === undefined || silentFor(manager, status, now * 1000) === undefined) return [];
+    const isOffline = nodes.find((n) => n.node === manager.node)?.status !== 'online';
+    const role = manager.role === 'master' ? 'HA master' : 'HA LRM';
     return [
       {
         time: heartbeat,
         source: 'ha',
         grade: 'error',
-        node: m.node,
+        node: manager.node,
         vmid: undefined,
-        what: `the ${role} on ${m.node} stopped sending heartbeats${down ? '; the node is offline now' : ', although the node is up'}`,
+        what: `the ${role} on ${manager.node} stopped sending heartbeats${isOffline ? '; the node is offline now' : ', although the node is up'}`,
       },
     ];
   });
@@ -30,7 +30,7 @@ export function haNow(
   { vmid, node }: { vmid?: number | undefined; node?: string | undefined },
 ): readonly string[] {
   return status.resources
-    .filter((r) => (vmid === undefined || r.vmid === vmid) && (node === undefined || r.node === node))
-    .filter((r) => ['error', 'fence', 'recovery', 'freeze'].includes(r.state))
-    .map((r) => `${r.sid} ${r.state}`);
+    .filter((resource) => (vmid === undefined || resource.vmid === vmid) && (node === undefined || resource.node === node))
+    .filter((resource) => ['error', 'fence', 'recovery', 'freeze'].includes(resource.state))
+    .map((resource) => `${resource.sid} ${resource.state}`);
 }

@@ -19,7 +19,7 @@ export interface History {
 }
 
 /** What else is known of the period. */
-interface Around {
+interface Circumstances {
   readonly tasks: readonly Task[];
   readonly nodeBoots: readonly TimelineEvent[];
   readonly logged: readonly TimelineEvent[];
@@ -27,7 +27,11 @@ interface Around {
 }
 
 /** What began before the period stands at its start. */
-export function historyEvents({ target, points, ofNode = [] }: History, span: Period, around: Around): readonly TimelineEvent[] {
+export function historyEvents(
+  { target, points, ofNode = [] }: History,
+  span: Period,
+  around: Circumstances,
+): readonly TimelineEvent[] {
   const vmid = target.kind === 'guest' ? target.vmid : undefined;
   const subject = vmid === undefined ? target.node : `guest ${vmid}`;
   const tasks = around.tasks.filter(({ node }) => vmid !== undefined || node === target.node);
@@ -38,14 +42,14 @@ export function historyEvents({ target, points, ofNode = [] }: History, span: Pe
     const met = tasksAt(observation, target, isChange ? tasks : tasks.filter((one) => stops(one, target)));
     const task = leadingTask({ observation, target, tasks: met });
     const wasOrdered = task !== undefined && !isChange;
-    const wasBooting = !isChange && boots.some(({ time }) => endsWith(observation, time));
+    const wasBooting = !isChange && boots.some(({ time }) => endsAtBoot(observation, time));
     // The guest's own event reports that it went down.
     const beginsWith = (death: Death): boolean =>
       death.guest.vmid === vmid && Math.abs(death.time - observation.from) <= observation.interval + MINUTE;
     const wasDown = !isChange && around.deaths?.some(beginsWith) === true;
     const beside = task === undefined ? '' : `; ${tasksThenText(observation, [task])}`;
     const host = isChange || observation.isFirst ? undefined : hostAt(ofNode, observation);
-    const from = startOf(observation, span);
+    const from = eventStart(observation, span);
     // A history dates things only to one of its intervals, which mustn't put an effect ahead of its cause.
     const cause = logged.find(({ time }) => time >= from && time <= from + observation.interval);
     const began = cause?.time ?? from;
@@ -63,7 +67,7 @@ export function historyEvents({ target, points, ofNode = [] }: History, span: Pe
   });
 }
 
-function startOf(observation: Observation, span: Period): number {
+function eventStart(observation: Observation, span: Period): number {
   const { kind, isFirst, isOngoing, to } = observation;
   // All that is known of the time before a history's first measurement is when it ended.
   if (kind === 'gap' && isFirst && !isOngoing && to <= span.to) return to;
@@ -72,8 +76,8 @@ function startOf(observation: Observation, span: Period): number {
 }
 
 function earlierText({ kind, from, isFirst }: Observation): string {
-  const hasItsTime = kind === 'rhythm' || (kind === 'gap' && isFirst);
-  return hasItsTime ? '' : `; it began before this period, ${isFirst ? 'by' : 'at'} ${minuteOf(from)}`;
+  const isDatedWithinPeriod = kind === 'rhythm' || (kind === 'gap' && isFirst);
+  return isDatedWithinPeriod ? '' : `; it began before this period, ${isFirst ? 'by' : 'at'} ${minuteOf(from)}`;
 }
 
 interface PeakToCompare {
@@ -86,17 +90,17 @@ export function peakToCompare(histories: readonly History[], span: Period, tasks
   const [peak] = histories
     .filter(({ target }) => target.kind === 'node')
     .flatMap(({ target, points }) => {
-      const ofNode = tasks.filter(({ node }) => node === target.node);
+      const nodeTasks = tasks.filter(({ node }) => node === target.node);
       const observations = observe(points, 'node', span);
-      return observations.map((observation) => ({ observation, target, tasks: tasksAt(observation, target, ofNode) }));
+      return observations.map((observation) => ({ observation, target, tasks: tasksAt(observation, target, nodeTasks) }));
     })
-    .filter((one) => isWorthComparing(one) && one.observation.kind !== 'rhythm')
+    .filter((candidate) => isWorthComparing(candidate) && candidate.observation.kind !== 'rhythm')
     .sort((a, b) => Number(b.observation.isSevere) - Number(a.observation.isSevere) || b.observation.to - a.observation.to);
   return peak && { node: peak.target.node, period: closeUpOf(peak.observation) };
 }
 
 /** The boot's own event says whether that was a fault. */
-function endsWith({ from, to, interval }: Observation, boot: number): boolean {
+function endsAtBoot({ from, to, interval }: Observation, boot: number): boolean {
   return boot >= from - interval && Math.abs(to - boot) <= interval + BOOT_TAKES;
 }
 

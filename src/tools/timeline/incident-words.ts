@@ -42,8 +42,8 @@ export function causeName({ lead, events }: Incident): string {
 export function incidentText({ boot, lead }: Incident): string {
   if (boot === undefined) return lead.what;
   if (lead.lines === undefined) return boot.what;
-  const [booted, ...rest] = boot.what.split('; ');
-  return [booted, ...loggedBefore(lead), ...rest].join('; ');
+  const [bootClause, ...otherClauses] = boot.what.split('; ');
+  return [bootClause, ...loggedBefore(lead), ...otherClauses].join('; ');
 }
 
 /** What happened, as a sentence without its full stop. It heads the incident on the page, and begins the tool's headline. */
@@ -64,12 +64,12 @@ export function incidentTitle(incident: Incident): string {
   if (guest !== undefined && outage !== undefined) return `${capitalise(guest)} ${OUTAGE_VERBS[outage]}`;
   const crash = crashIn(incident);
   if (crash !== undefined) return crash.title;
-  const logged = incident.grade === 'error' ? 'a problem with' : 'a warning about';
-  if (lines !== undefined) return `${node} logged ${logged} ${guest ?? partOf(incident, lines)}`;
+  const problemWords = incident.grade === 'error' ? 'a problem with' : 'a warning about';
+  if (lines !== undefined) return `${node} logged ${problemWords} ${guest ?? nameAffectedPart(incident, lines)}`;
   return `${capitalise(causeName(incident))} ${guest === undefined ? `on ${node}` : `for ${guest}`}`;
 }
 
-function partOf({ lead }: Incident, { family, program, names, example = '' }: LineGroup): string {
+function nameAffectedPart({ lead }: Incident, { family, program, names, example = '' }: LineGroup): string {
   const [storage] = lead.storages ?? [];
   if (storage !== undefined) return `storage ${storage.storage}`;
   if (family === 'systemd') return UNIT.exec(example)?.[0] ?? program;
@@ -101,8 +101,8 @@ export function guestsIn(events: readonly TimelineEvent[]): readonly number[] {
 }
 
 export function devicesIn(events: readonly TimelineEvent[]): readonly string[] {
-  const ofNode = events.flatMap(({ lines }) => (lines === undefined || lines.vmids.length > 0 ? [] : [lines]));
-  const names = ofNode.flatMap(({ names, alike, family, example = '' }) => [
+  const nodeLines = events.flatMap(({ lines }) => (lines === undefined || lines.vmids.length > 0 ? [] : [lines]));
+  const names = nodeLines.flatMap(({ names, alike, family, example = '' }) => [
     ...((family === 'systemd' && UNIT.exec(example)) || names),
     ...alike,
   ]);

@@ -20,11 +20,11 @@ import type { Period } from '../../util/time/period.ts';
 const MAX_GROUPS = 40;
 
 /** A node's trouble this shortly before a guest's error is shown with it. */
-const LEAD_UP = MINUTE;
+const GUEST_ERROR_LOOKBACK_S = MINUTE;
 
 /** A node's trouble this shortly before its abrupt end is shown to its guests, the most telling first. */
-const BEFORE_END = 5 * MINUTE;
-const MAX_BEFORE_END = 4;
+const CRASH_LOOKBACK_S = 5 * MINUTE;
+const MAX_GROUPS_BEFORE_CRASH = 4;
 
 /** The guest that a timeline is about, on one node. */
 interface GuestInFocus {
@@ -44,7 +44,7 @@ export interface FocusedDigest extends NodeDigest {
 }
 
 export function journalEvents(digest: FocusedDigest, span: Period): readonly TimelineEvent[] {
-  const eventOf = (lines: LineGroup, place: number, prefix = ''): TimelineEvent => ({
+  const toEvent = (lines: LineGroup, place: number, prefix = ''): TimelineEvent => ({
     // An abrupt end can lie before the period that has the boot.
     time: Math.max(lines.first, span.from),
     source: lines.program === 'kernel' ? 'kernel' : 'journal',
@@ -57,22 +57,24 @@ export function journalEvents(digest: FocusedDigest, span: Period): readonly Tim
     place,
     isRoutine: isLogIn(lines) || (lines.isProvoked && complaintsIn([lines]).length === 0),
   });
-  const news = digest.news.filter(({ level }, place) => level !== 'info' || place < MAX_GROUPS);
+  const unusualGroups = digest.news.filter(({ level }, place) => level !== 'info' || place < MAX_GROUPS);
   // An old complaint has its row where it began.
-  const isShown = (last: LineGroup): boolean =>
-    news.some(
-      (group) => beginAlike(group, last) || (last.isOld === true && last.level !== 'info' && shapeOf(group) === shapeOf(last)),
+  const isAmongUnusual = (lastLine: LineGroup): boolean =>
+    unusualGroups.some(
+      (group) =>
+        beginAlike(group, lastLine) ||
+        (lastLine.isOld === true && lastLine.level !== 'info' && shapeOf(group) === shapeOf(lastLine)),
     );
-  const ofAllEnds = digest.boots.flatMap((boot) => boot.lastLines);
-  const isRepeat = (last: LineGroup): boolean =>
-    last.level === 'info' &&
-    ofAllEnds.find(({ program, example }) => program === last.program && example === last.example) !== last;
+  const allLastLines = digest.boots.flatMap((boot) => boot.lastLines);
+  const isRepeat = (lastLine: LineGroup): boolean =>
+    lastLine.level === 'info' &&
+    allLastLines.find(({ program, example }) => program === lastLine.program && example === lastLine.example) !== lastLine;
   const lastLines = digest.boots.flatMap((boot) =>
     boot.lastLines
-      .filter((last) => !isShown(last) && !isRepeat(last))
-      .map((last, at) => eventOf(last, news.length + at, 'before the node went down: ')),
+      .filter((last) => !isAmongUnusual(last) && !isRepeat(last))
+      .map((last, at) => toEvent(last, unusualGroups.length + at, 'before the node went down: ')),
   );
-  return [...news.map((lines, place) => eventOf(lines, place)), ...lastLines];
+  return [...unusualGroups.map((lines, place) => toEvent(lines, place)), ...lastLines];
 }
 
 /** Monitors and scripts log in all day, so theirs are often a node's last lines. */
@@ -82,34 +84,45 @@ function isLogIn({ program, level, example = '' }: LineGroup): boolean {
 
 /** Keeps all that get_guest would show, the faults of the node that aren't another guest's, and the guest's lines that are only unusual. */
 export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot, wasThere }: GuestInFocus): FocusedDigest {
-  const about = linesAboutGuest(digest, subject);
+  const linesByRelation = linesAboutGuest(digest, subject);
   const failures = tasks.filter(({ state }) => FAILURES.includes(state)).map(timeOfTask);
-  const errors = about.own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
-  const problemTimes = [...failures, ...errors].map(({ from, to }) => ({ from: from - LEAD_UP, to }));
-  const stop = digest.guestStops.get(guest.vmid) ?? 0;
-  const isUnasked = !tasks.map(timeOfTask).some(({ from, to }) => from <= stop && stop <= to);
+  const errors = linesByRelation.own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
+  const problemTimes = [...failures, ...errors].map(({ from, to }) => ({ from: from - GUEST_ERROR_LOOKBACK_S, to }));
+  const stopTime = digest.guestStops.get(guest.vmid) ?? 0;
+  const isUnasked = !tasks.map(timeOfTask).some(({ from, to }) => from <= stopTime && stopTime <= to);
   const past = { guest, since: 0, tasks, problemTimes, isUnasked, isDueAtBoot };
-  const { own, below, ofBoot, nearby } = guestJournalIn(digest, about, past);
-  const faults = problemLinesIn(about.ofNode).filter(canHitAnyGuest);
-  const ofAnyVm = guest.type === 'qemu' ? about.ofNode.filter(isOfUnknownVm) : [];
+  const { own, below, ofBoot, nearby } = guestJournalIn(digest, linesByRelation, past);
+  const faults = problemLinesIn(linesByRelation.ofNode).filter(canHitAnyGuest);
+  const unknownVmLines = guest.type === 'qemu' ? linesByRelation.ofNode.filter(isOfUnknownVm) : [];
   const boots = digest.boots.filter(({ time, lastSeen = time }) => wasThere(lastSeen));
-  const beforeEnds = boots.flatMap((boot) => problemsBefore(boot, about.ofNode));
-  const isOfItsTime = ({ vmids, first, last }: LineGroup): boolean =>
+  const linesBeforeCrashes = boots.flatMap((boot) => problemsBeforeCrash(boot, linesByRelation.ofNode));
+  const concernsGuestsStay = ({ vmids, first, last }: LineGroup): boolean =>
     vmids.includes(guest.vmid) || wasThere(first) || wasThere(last);
-  const all = [...own, ...below, ...ofBoot, ...beforeEnds, ...nearby, ...faults, ...about.own, ...ofAnyVm];
-  const kept = groupBy(all.filter(isOfItsTime), keyOf);
-  const news = [...kept.values()].map(([first]) => first);
-  const otherProblems = problemLinesIn(about.ofNode).filter(
-    (group) => !kept.has(keyOf(group)) && group.family !== 'mail' && isOfItsTime(group),
+  const candidates = [
+    ...own,
+    ...below,
+    ...ofBoot,
+    ...linesBeforeCrashes,
+    ...nearby,
+    ...faults,
+    ...linesByRelation.own,
+    ...unknownVmLines,
+  ];
+  const keptGroups = groupBy(candidates.filter(concernsGuestsStay), keyOf);
+  const news = [...keptGroups.values()].map(([first]) => first);
+  const otherProblems = problemLinesIn(linesByRelation.ofNode).filter(
+    (group) => !keptGroups.has(keyOf(group)) && group.family !== 'mail' && concernsGuestsStay(group),
   );
-  return { ...digest, vmid: guest.vmid, boots, news, chronic: about.chronic, otherProblems };
+  return { ...digest, vmid: guest.vmid, boots, news, chronic: linesByRelation.chronic, otherProblems };
 }
 
 /** What ends a node ends its guests, whatever it names. */
-function problemsBefore({ after, lastSeen }: Boot, lines: readonly LineGroup[]): readonly LineGroup[] {
+function problemsBeforeCrash({ after, lastSeen }: Boot, lines: readonly LineGroup[]): readonly LineGroup[] {
   if (after !== 'abrupt' || lastSeen === undefined) return [];
-  const last = problemLinesIn(lines).filter((group) => canEndNode(group) && group.vmids.length === 0 && group.first <= lastSeen);
-  return last.filter(({ first }) => lastSeen - first <= BEFORE_END).slice(0, MAX_BEFORE_END);
+  const candidates = problemLinesIn(lines).filter(
+    (group) => canEndNode(group) && group.vmids.length === 0 && group.first <= lastSeen,
+  );
+  return candidates.filter(({ first }) => lastSeen - first <= CRASH_LOOKBACK_S).slice(0, MAX_GROUPS_BEFORE_CRASH);
 }
 
 function canHitAnyGuest({ fault, vmids }: LineGroup): boolean {
@@ -126,7 +139,9 @@ function shapeOf({ program, names, example = '' }: LineGroup): string {
 }
 
 /** The errors of ordinary days, most frequent first. One that several nodes log stands once. */
-export function chronicLines(all: readonly LineGroup[]): readonly LineGroup[] {
-  const alike = [...groupBy(all, shapeOf).values()];
-  return alike.map((same) => ({ ...same[0], count: sum(same.map(({ count }) => count)) })).sort((a, b) => b.count - a.count);
+export function chronicLines(groups: readonly LineGroup[]): readonly LineGroup[] {
+  const byShape = [...groupBy(groups, shapeOf).values()];
+  return byShape
+    .map((sameShape) => ({ ...sameShape[0], count: sum(sameShape.map(({ count }) => count)) }))
+    .sort((a, b) => b.count - a.count);
 }

@@ -9,7 +9,7 @@ import type { Task } from '../../pve/tasks/read-tasks.ts';
 
 /** Identical messages that are at most this many seconds apart are merged into one event. */
 const REPEAT_S = 600;
-const SAME_ENTRY = ['node', 'tag', 'user', 'message'] as const;
+const IDENTIFYING_FIELDS = ['node', 'tag', 'user', 'message'] as const;
 
 const UNQUOTED: Readonly<Record<Grade, string>> = {
   error: 'logged an error',
@@ -23,13 +23,13 @@ const UNQUOTED: Readonly<Record<Grade, string>> = {
  * @param quotes false gives only an entry's severity, in place of its text
  */
 export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly Task[], quotes = true): readonly TimelineEvent[] {
-  const known = new Set(tasks.map(({ upid }) => upid));
-  const isNews = ({ message, priority }: ClusterLogEntry): boolean => {
+  const knownUpids = new Set(tasks.map(({ upid }) => upid));
+  const addsInformation = ({ message, priority }: ClusterLogEntry): boolean => {
     const upid = /\bUPID:\S+/.exec(message)?.[0];
-    return upid === undefined || (gradeOf(priority) === 'error' && !known.has(upid));
+    return upid === undefined || (gradeOf(priority) === 'error' && !knownUpids.has(upid));
   };
   const relevant = entries
-    .filter((e) => e.time !== undefined && isNews(e))
+    .filter((e) => e.time !== undefined && addsInformation(e))
     .map((e) => ({
       ...e,
       time: e.time ?? 0,
@@ -38,7 +38,7 @@ export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly T
     .sort((a, b) => a.time - b.time);
   const events: { time: number; last: number; count: number; entry: (typeof relevant)[number] }[] = [];
   for (const entry of relevant) {
-    const same = events.findLast((e) => SAME_ENTRY.every((field) => e.entry[field] === entry[field]));
+    const same = events.findLast((e) => IDENTIFYING_FIELDS.every((field) => e.entry[field] === entry[field]));
     if (same !== undefined && entry.time - same.last <= REPEAT_S) {
       same.count += 1;
       same.last = entry.time;
@@ -50,13 +50,13 @@ export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly T
     grade: gradeOf(entry.priority),
     node: entry.node,
     vmid: undefined,
-    name: nameOf(entry),
+    name: eventName(entry),
     isRoutine: gradeOf(entry.priority) === 'info',
     what: `${entry.tag ?? 'log'}${entry.user === undefined ? '' : ` (${entry.user})`}: ${entry.message}${count === 1 ? '' : ` (${count} times in ${formatDuration(last - time)})`}`,
   }));
 }
 
-function nameOf({ message, tag = '', priority }: ClusterLogEntry): string | undefined {
+function eventName({ message, tag = '', priority }: ClusterLogEntry): string | undefined {
   if (message.startsWith('authentication failure')) return 'failed logins';
   return gradeOf(priority) === 'info' ? undefined : problemName({ fault: undefined, family: 'proxmox', program: tag });
 }

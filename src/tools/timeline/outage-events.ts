@@ -13,22 +13,23 @@ import type { Hang } from './read-hangs.ts';
 
 /** A guest's deaths on one node stand once, at the first. */
 export function deathEvents(deaths: readonly Death[]): readonly TimelineEvent[] {
-  return [...groupBy(deaths, ({ guest, node }) => `${guest.vmid} ${node}`).values()].map((own) => {
-    const [{ guest, node, time, grade }] = own;
-    const often = own.length === 1 ? '' : ` ${own.length} times, last at ${minuteOf(own.at(-1)?.time ?? time)}`;
-    const now = guest.status === 'stopped' ? '; it is stopped now' : '';
-    const reason = `no task stopped it: it was shut down from inside, crashed or was killed${now}`;
+  return [...groupBy(deaths, ({ guest, node }) => `${guest.vmid} ${node}`).values()].map((guestDeaths) => {
+    const [{ guest, node, time, grade }] = guestDeaths;
+    const howOften =
+      guestDeaths.length === 1 ? '' : ` ${guestDeaths.length} times, last at ${minuteOf(guestDeaths.at(-1)?.time ?? time)}`;
+    const currentState = guest.status === 'stopped' ? '; it is stopped now' : '';
+    const reason = `no task stopped it: it was shut down from inside, crashed or was killed${currentState}`;
     return {
       time,
       source: 'guest',
       grade,
       node,
       vmid: guest.vmid,
-      what: `guest ${labelInSentence(guest)} went down${often}; ${reason}`,
+      what: `guest ${labelInSentence(guest)} went down${howOften}; ${reason}`,
       name: 'went down',
       reason,
       outage: 'down',
-      episodes: own.map((death) => ({ from: death.time, to: death.time })),
+      episodes: guestDeaths.map((death) => ({ from: death.time, to: death.time })),
     };
   });
 }
@@ -36,8 +37,8 @@ export function deathEvents(deaths: readonly Death[]): readonly TimelineEvent[] 
 /** It stands at the VM's last sign of life or, without one, at the present. */
 export function hangEvent({ guest, found, since, storages }: Hang, span: Period, inventory: Inventory): TimelineEvent {
   const { check, finding, severity } = found;
-  const rows = inventory.storages.filter(({ node, storage }) => node === guest.node && storages.includes(storage));
-  const usage = rows.flatMap(({ storage, used, total }) => {
+  const guestStorages = inventory.storages.filter(({ node, storage }) => node === guest.node && storages.includes(storage));
+  const usage = guestStorages.flatMap(({ storage, used, total }) => {
     const share = shareOf(used, total);
     return share === undefined || guest.status !== 'io-error' ? [] : [`storage ${storage} is ${wholePercent(share)} used`];
   });
@@ -53,6 +54,6 @@ export function hangEvent({ guest, found, since, storages }: Hang, span: Period,
     name: check.what,
     reason,
     outage: 'hung',
-    storages: rows.map((row) => ({ ...row, isOnlyNeeded: guest.status !== 'io-error' || rows.length > 1 })),
+    storages: guestStorages.map((row) => ({ ...row, isOnlyNeeded: guest.status !== 'io-error' || guestStorages.length > 1 })),
   };
 }

@@ -19,14 +19,14 @@ export const TASKS_PER_NODE = 1_000;
 /** Without the journal, each stopped guest costs a request. */
 const MAX_HISTORIES = 20;
 
-interface End {
+interface GuestStop {
   readonly guest: Guest;
   /** Where it ran then. */
   readonly node: string;
   readonly time: number;
 }
 
-export interface Death extends End {
+export interface Death extends GuestStop {
   readonly grade: 'warning' | 'info';
 }
 
@@ -46,14 +46,16 @@ export async function readDeaths(
 ): Promise<Reading<readonly Death[]>> {
   // A token that can't see a node's uptime can't see other users' tasks either, so "no task" would be a guess.
   const nodes = inventory.nodes.filter(({ node, uptime }) => uptime !== undefined && (scope.node ?? node) === node);
-  const isLogged = (node: string): boolean => digests.some((digest) => digest.node === node);
-  const logged = digests.filter((digest) => nodes.some(({ node }) => node === digest.node));
-  const boots = new Map(
-    nodes.filter(({ node }) => !isLogged(node)).map(({ node, uptime = 0 }) => [node, inventory.readAt - uptime]),
+  const hasJournal = (node: string): boolean => digests.some((digest) => digest.node === node);
+  const digestsInScope = digests.filter((digest) => nodes.some(({ node }) => node === digest.node));
+  const bootTimes = new Map(
+    nodes.filter(({ node }) => !hasJournal(node)).map(({ node, uptime = 0 }) => [node, inventory.readAt - uptime]),
   );
   const readings = await Promise.all([
-    ...logged.map((digest) => attemptReading(() => readLoggedDeaths(call, inventory, scope, digest), { node: digest.node })),
-    attemptReading(() => readLastDeaths(call, inventory, scope, boots)),
+    ...digestsInScope.map((digest) =>
+      attemptReading(() => readLoggedDeaths(call, inventory, scope, digest), { node: digest.node }),
+    ),
+    attemptReading(() => readDeathsFromMetrics(call, inventory, scope, bootTimes)),
   ]);
   const ends = readings.flatMap(({ data }) => data ?? []);
   const { byItem: configs, gaps } = await eachGuest(call, unique(ends.map(({ guest }) => guest)), readGuestConfig);
@@ -67,45 +69,45 @@ async function readLoggedDeaths(
   inventory: Inventory,
   { guests, from, to }: Scope,
   { node, guestEnds }: NodeDigest,
-): Promise<Reading<readonly End[]>> {
+): Promise<Reading<readonly GuestStop[]>> {
   const ends = guestEnds.flatMap((end) => guests.filter(({ vmid }) => vmid === end.vmid).map((guest) => ({ end, guest })));
   if (ends.length === 0) return withGaps([]);
-  const listed = await readTasks(call, inventory, { node, since: from, until: to, perNode: TASKS_PER_NODE });
-  const { tasks: around, answered, more, keptSince } = listed.data;
+  const taskList = await readTasks(call, inventory, { node, since: from, until: to, perNode: TASKS_PER_NODE });
+  const { tasks: nodeTasks, answered: nodesAnswered, more: hasOlderTasks, keptSince } = taskList.data;
   // "No task" can be said only of a time whose tasks were all read.
-  const oldestRead = more ? Math.min(...around.map((task) => timeOfTask(task).to)) : 0;
-  const knownSince = answered === 0 ? to : Math.max(oldestRead, keptSince.get(node) ?? 0);
+  const oldestRead = hasOlderTasks ? Math.min(...nodeTasks.map((task) => timeOfTask(task).to)) : 0;
+  const knownSince = nodesAnswered === 0 ? to : Math.max(oldestRead, keptSince.get(node) ?? 0);
   const deaths = ends.filter(({ end, guest }) => {
-    const tasks = around.filter((task) => taskVmid(task) === guest.vmid);
-    return (
-      end.time > knownSince && endedUnasked(end, { guest, tasks, nodeTasks: around, now: inventory.readAt, boot: undefined }, to)
-    );
+    const tasks = nodeTasks.filter((task) => taskVmid(task) === guest.vmid);
+    return end.time > knownSince && endedUnasked(end, { guest, tasks, nodeTasks, now: inventory.readAt, boot: undefined }, to);
   });
   return withGaps(
     deaths.map(({ guest, end }) => ({ guest, node, time: end.time })),
-    listed,
+    taskList,
   );
 }
 
 /**
  * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata of stopped guests, and the tasks of those that ran in the period.
  *
- * @param boots when each node whose journal wasn't read last booted. A guest that went down before that may have done so with it.
+ * @param bootTimes when each node whose journal wasn't read last booted. A guest that went down before that may have done so with it.
  */
-async function readLastDeaths(
+async function readDeathsFromMetrics(
   call: Call,
   inventory: Inventory,
   { guests, tasks, from, to }: Scope,
-  boots: ReadonlyMap<string, number>,
-): Promise<Reading<readonly End[]>> {
-  const stopped = guests.filter((guest) => guest.status === 'stopped' && boots.has(guest.node) && !wasShutDown(guest, tasks, to));
+  bootTimes: ReadonlyMap<string, number>,
+): Promise<Reading<readonly GuestStop[]>> {
+  const stopped = guests.filter(
+    (guest) => guest.status === 'stopped' && bootTimes.has(guest.node) && !wasShutDown(guest, tasks, to),
+  );
   const histories = await eachGuest(call, stopped.slice(0, MAX_HISTORIES), (_, guest) =>
     readLastActivity(call, guest, { from, to: inventory.readAt }, (values) => values.has('cpu')),
   );
-  const ends = histories.results.flatMap(({ item: guest, data: last }): End[] => {
-    if (last === undefined || last.from <= (boots.get(guest.node) ?? 0)) return [];
-    if (ranOnlyForBackup(guest, last, tasks)) return [];
-    return from <= last.to && last.to <= to ? [{ guest, node: guest.node, time: last.to }] : [];
+  const ends = histories.results.flatMap(({ item: guest, data: activity }): GuestStop[] => {
+    if (activity === undefined || activity.from <= (bootTimes.get(guest.node) ?? 0)) return [];
+    if (ranOnlyForBackup(guest, activity, tasks)) return [];
+    return from <= activity.to && activity.to <= to ? [{ guest, node: guest.node, time: activity.to }] : [];
   });
   const starts = await readLastStarts(
     call,
@@ -124,12 +126,14 @@ async function readLastDeaths(
 }
 
 function wasShutDown(guest: Guest, tasks: readonly Task[], now: number): boolean {
-  const own = tasks.filter((task) => taskVmid(task) === guest.vmid);
-  return own.some((task) => isTaskType(task, 'stop', 'shutdown')) && findUnfulfilledStart(guest, own, now) === undefined;
+  const guestTasks = tasks.filter((task) => taskVmid(task) === guest.vmid);
+  return (
+    guestTasks.some((task) => isTaskType(task, 'stop', 'shutdown')) && findUnfulfilledStart(guest, guestTasks, now) === undefined
+  );
 }
 
 /** A backup starts a stopped VM, without a task, for as long as it reads its disks. */
-function ranOnlyForBackup({ node, vmid }: Guest, last: LastActivity, tasks: readonly Task[]): boolean {
+function ranOnlyForBackup({ node, vmid }: Guest, activity: LastActivity, tasks: readonly Task[]): boolean {
   const backups = tasks.filter((task) => isTaskType(task, 'backup') && task.node === node && (taskVmid(task) ?? vmid) === vmid);
-  return backups.some(({ start = 0, end = last.from }) => start <= last.first.to && last.from <= end);
+  return backups.some(({ start = 0, end = activity.from }) => start <= activity.first.to && activity.from <= end);
 }

@@ -31,17 +31,17 @@ export async function readGuestInFocus(
   const byNode = new Map<string, LoggedGuest>();
   let gaps = NO_GAPS;
   for (const digest of digests) {
-    const { data, ...unread } =
-      config === undefined || unclaimedIn(digest).length === 0
+    const { data, ...nodeGaps } =
+      config === undefined || problemsWithoutGuest(digest).length === 0
         ? withGaps({ vmid: guest.vmid, config })
         : await readOnNode(call, inventory, guest, config, digest);
     byNode.set(digest.node, data);
-    gaps = mergeGaps(gaps, unread);
+    gaps = mergeGaps(gaps, nodeGaps);
   }
   return withGaps(byNode, gaps);
 }
 
-function unclaimedIn(digest: NodeDigest): readonly LineGroup[] {
+function problemsWithoutGuest(digest: NodeDigest): readonly LineGroup[] {
   return problemLinesIn(digest.linesAbout(({ vmids }) => vmids.length === 0).news);
 }
 
@@ -52,18 +52,18 @@ async function readOnNode(
   config: GuestConfig,
   digest: NodeDigest,
 ): Promise<Reading<LoggedGuest>> {
-  const there = { ...guest, node: digest.node };
-  const lines = unclaimedIn(digest);
+  const guestOnNode = { ...guest, node: digest.node };
+  const lines = problemsWithoutGuest(digest);
   const runsThere = guest.node === digest.node && isActive(guest);
   const namesProcess = lines.some(({ process }) => process !== undefined);
   const namesAddress = lines.some(({ names }) => names.some((name) => parseIpRange(name) !== undefined));
-  const [inside, live, needs] = await Promise.all([
+  const [network, live, dependencies] = await Promise.all([
     runsThere && namesAddress ? readGuestNetwork(call, guest) : NOT_ASKED,
     runsThere && namesProcess ? attempt({ node: guest.node, vmid: guest.vmid }, () => readGuestStatus(call, guest)) : NOT_ASKED,
-    readDependencies(call, inventory, needsOfGuest(there, config)),
+    readDependencies(call, inventory, needsOfGuest(guestOnNode, config)),
   ]);
-  const known = { guest: there, config, live: live.data, network: inside.data, needs: needs.data.list };
-  const logged = await readLoggedGuest(call, digest, known);
+  const details = { guest: guestOnNode, config, live: live.data, network: network.data, needs: dependencies.data.list };
+  const loggedGuest = await readLoggedGuest(call, digest, details);
   // A guest without an agent reports no addresses, which is no gap in a timeline.
-  return withGaps(logged.data, inside.limits !== undefined ? NO_GAPS : inside, live, needs, logged);
+  return withGaps(loggedGuest.data, network.limits !== undefined ? NO_GAPS : network, live, dependencies, loggedGuest);
 }

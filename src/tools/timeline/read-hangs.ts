@@ -27,15 +27,15 @@ import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readLastActivity } from './read-last-activity.ts';
 
 /** The map of storages changes no verdict of theirs, and listing a node's pools can block just when a VM hangs on one. */
-const CHECKS = healthChecks
+const HANG_CHECKS = healthChecks
   .filter(({ id }) => ['PVE-G02', 'PVE-G40', 'PVE-G41'].includes(id))
   .map((check) => ({ ...check, uses: check.uses.filter((name) => name !== 'storageMap') }));
 /** Each VM that shows a sign of hanging costs a few requests, and a silent agent three seconds. */
 const MAX_SUSPECTS = 8;
 /** Someone, or a backup, may have put a VM into these states, so the other suspects go first. */
-const MAY_BE_MEANT = ['paused', 'prelaunch', 'suspended'];
+const POSSIBLY_DELIBERATE_STATES = ['paused', 'prelaunch', 'suspended'];
 /** What only a working guest causes. Its CPU can spin, and broadcasts still reach it. */
-const TRAFFIC = ['diskread', 'diskwrite', 'netout'];
+const ACTIVITY_METRICS = ['diskread', 'diskwrite', 'netout'];
 
 export interface Hang {
   readonly guest: Guest;
@@ -51,32 +51,34 @@ interface Statuses extends Reading<ReadonlyMap<number, GuestStatus>> {
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/status/current, and what the checks read about the VMs that seem to hang. */
 export async function readHangs(
-  wholeCall: Call,
+  parentCall: Call,
   inventory: Inventory,
   guests: readonly Guest[],
   from: number,
 ): Promise<Reading<readonly Hang[]>> {
-  const call = failingFast(wholeCall);
+  const call = failingFast(parentCall);
   const vms = guests.filter((guest) => guest.type === 'qemu' && isActive(guest)).sort(byRisk);
   const statuses = await readStatuses(call, vms.slice(0, FULLY_CHECKED));
-  const live = withLiveGuests(inventory, statuses.data);
+  const liveInventory = withLiveGuests(inventory, statuses.data);
   const inScope = new Set(vms.map(({ vmid }) => vmid));
-  const suspects = live.guests
+  const suspects = liveInventory.guests
     .filter((guest) => inScope.has(guest.vmid) && seemsToHang(guest, inventory.clockAhead))
-    .sort((a, b) => Number(MAY_BE_MEANT.includes(a.status)) - Number(MAY_BE_MEANT.includes(b.status)));
+    .sort(
+      (a, b) => Number(POSSIBLY_DELIBERATE_STATES.includes(a.status)) - Number(POSSIBLY_DELIBERATE_STATES.includes(b.status)),
+    );
   const examined = suspects.slice(0, MAX_SUSPECTS);
   const readings = await Promise.all(
-    examined.map((guest) => attemptReading(() => readHang(call, live, guest, from), { node: guest.node })),
+    examined.map((guest) => attemptReading(() => readHang(call, liveInventory, guest, from), { node: guest.node })),
   );
-  const calm = [...statuses.data.keys()].filter((vmid) => !suspects.some((guest) => guest.vmid === vmid));
-  const unchecked = vms.length - calm.length - examined.length;
-  const why = `${unchecked} of ${vms.length} running VMs weren't checked for hanging (use node= or vmid=)`;
+  const responsiveVmids = [...statuses.data.keys()].filter((vmid) => !suspects.some((guest) => guest.vmid === vmid));
+  const uncheckedCount = vms.length - responsiveVmids.length - examined.length;
+  const why = `${uncheckedCount} of ${vms.length} running VMs weren't checked for hanging (use node= or vmid=)`;
   return withGaps(
     readings.flatMap(({ data }) => data ?? []),
     deniedAsHidden(statuses, 'live states of VMs'),
     ...readings,
     capGaps(
-      unchecked > 0 && (vms.length > FULLY_CHECKED || suspects.length > MAX_SUSPECTS || statuses.isCut),
+      uncheckedCount > 0 && (vms.length > FULLY_CHECKED || suspects.length > MAX_SUSPECTS || statuses.isCut),
       "some VMs' live state",
       why,
     ),
@@ -87,13 +89,13 @@ export async function readHangs(
 async function readStatuses(call: Call, vms: readonly Guest[]): Promise<Statuses> {
   const data = new Map<number, GuestStatus>();
   const gaps: Gaps[] = [];
-  const unasked = [...vms];
-  while (unasked.length > 0 && [...data.values()].filter(({ isGuessed }) => isGuessed).length < MAX_SUSPECTS) {
-    const asked = await eachGuest(call, unasked.splice(0, MAX_SUSPECTS), readGuestStatus);
-    for (const result of asked.results) data.set(result.item.vmid, result.data);
-    gaps.push(asked.gaps);
+  const remainingVms = [...vms];
+  while (remainingVms.length > 0 && [...data.values()].filter(({ isGuessed }) => isGuessed).length < MAX_SUSPECTS) {
+    const batch = await eachGuest(call, remainingVms.splice(0, MAX_SUSPECTS), readGuestStatus);
+    for (const result of batch.results) data.set(result.item.vmid, result.data);
+    gaps.push(batch.gaps);
   }
-  return { ...withGaps(data, ...gaps), isCut: unasked.length > 0 };
+  return { ...withGaps(data, ...gaps), isCut: remainingVms.length > 0 };
 }
 
 /** Only decides which VMs are worth the checks' requests. */
@@ -104,18 +106,19 @@ function seemsToHang(guest: Guest, clockAhead: number): boolean {
 async function readHang(call: Call, inventory: Inventory, guest: Guest, from: number): Promise<Reading<Hang | undefined>> {
   const { node, vmid } = guest;
   const base = { ...(await readHealthBase(call)), inventory };
-  const { verdict, facts } = await examine(call, base, { checks: CHECKS, vmid, host: node, deep: true, isAboutAll: false });
-  const unchecked = toAnswerGaps(verdict.checkGaps, NO_GAPS);
+  const { verdict, facts } = await examine(call, base, { checks: HANG_CHECKS, vmid, host: node, deep: true, isAboutAll: false });
+  const checkGaps = toAnswerGaps(verdict.checkGaps, NO_GAPS);
   const found = verdict.findings.find(({ severity }) => severity !== 'info');
-  if (found === undefined) return withGaps(undefined, unchecked);
+  if (found === undefined) return withGaps(undefined, checkGaps);
   const { storages } = needsOfGuest(guest, facts.details.data?.get(vmid)?.config);
-  const since = await attempt({ node, vmid }, () => readLastSignOfLife(call, guest, from, inventory));
-  return withGaps({ guest, found, since: since.data, storages }, unchecked, deniedAsHidden(since, 'metrics'));
+  const since = await attempt({ node, vmid }, () => readLastActiveTime(call, guest, from, inventory));
+  return withGaps({ guest, found, since: since.data, storages }, checkGaps, deniedAsHidden(since, 'metrics'));
 }
 
 /** The balloon driver's last report or, if QEMU has none, the end of the last traffic in the VM's history. */
-async function readLastSignOfLife(call: Call, guest: Guest, from: number, inventory: Inventory): Promise<number | undefined> {
+async function readLastActiveTime(call: Call, guest: Guest, from: number, inventory: Inventory): Promise<number | undefined> {
   if (balloonSilenceOf(guest, inventory.clockAhead) !== undefined) return guest.vitals?.reportedAt;
   const period = { from, to: inventory.readAt };
-  return (await readLastActivity(call, guest, period, (values) => TRAFFIC.some((name) => (values.get(name) ?? 0) > 0)))?.to;
+  return (await readLastActivity(call, guest, period, (values) => ACTIVITY_METRICS.some((name) => (values.get(name) ?? 0) > 0)))
+    ?.to;
 }

@@ -21,17 +21,17 @@ export async function readLastActivity(
   call: Call,
   { node, vmid, type }: Guest,
   { from, to: now }: Period,
-  isAtWork: (values: Point['values']) => boolean,
+  showsActivity: (values: Point['values']) => boolean,
 ): Promise<LastActivity | undefined> {
   const release = await call.release();
-  async function lastIn(timeframe: Timeframe): Promise<LastActivity | undefined> {
+  async function readAtResolution(timeframe: Timeframe): Promise<LastActivity | undefined> {
     const intervals = intervalsOf(await readMetrics(call, { kind: 'guest', node, vmid, type }, timeframe));
-    const last = intervals.findLast(({ point }) => isAtWork(point.values));
+    const last = intervals.findLast(({ point }) => showsActivity(point.values));
     if (last === undefined) return undefined;
-    const idle = intervals.findLastIndex(({ from, point }) => from < last.from && !isAtWork(point.values));
-    return { from: last.from, to: Math.min(last.to, now), first: intervals[idle + 1] ?? last };
+    const lastIdleIndex = intervals.findLastIndex(({ from, point }) => from < last.from && !showsActivity(point.values));
+    return { from: last.from, to: Math.min(last.to, now), first: intervals[lastIdleIndex + 1] ?? last };
   }
-  const rough = await lastIn(finestTimeframe(release, from, now));
-  if (rough === undefined || rough.to - rough.from <= MINUTE) return rough;
-  return (await lastIn(finestTimeframe(release, rough.from, now))) ?? rough;
+  const coarseResult = await readAtResolution(finestTimeframe(release, from, now));
+  if (coarseResult === undefined || coarseResult.to - coarseResult.from <= MINUTE) return coarseResult;
+  return (await readAtResolution(finestTimeframe(release, coarseResult.from, now))) ?? coarseResult;
 }

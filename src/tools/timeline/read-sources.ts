@@ -42,7 +42,7 @@ const LOG_ENTRIES = 1_000;
 /** Maximum number of logs read to explain failed tasks. */
 const MAX_CAUSES = 5;
 /** Maximum number of nodes to read metrics for. */
-const MAX_METRICS = 12;
+const MAX_METRICS_NODES = 12;
 
 export interface TimelineQuery {
   /** In seconds since the epoch. */
@@ -209,21 +209,26 @@ async function readAllMetrics(
   const nodes = inventory.nodes.filter((n) => query.node === undefined || n.node === query.node).map((n) => n.node);
   const targets: readonly MetricsTarget[] =
     guest === undefined
-      ? nodes.slice(0, MAX_METRICS).map((node) => ({ kind: 'node', node }))
+      ? nodes.slice(0, MAX_METRICS_NODES).map((node) => ({ kind: 'node', node }))
       : [{ kind: 'guest', node: guest.node, vmid: guest.vmid, type: guest.type }];
   const timeframe = finestTimeframe(await call.release(), query.from, call.now() / 1000);
-  const out = await eachOnItsNode(call, targets, (_, target) => readHistory(call, target, timeframe));
-  const more = capGaps(
-    guest === undefined && nodes.length > MAX_METRICS,
+  const fanOut = await eachOnItsNode(call, targets, (_, target) => readHistory(call, target, timeframe));
+  const nodeLimitGaps = capGaps(
+    guest === undefined && nodes.length > MAX_METRICS_NODES,
     'the other nodes',
-    `only the metrics of the first ${MAX_METRICS} of ${nodes.length} nodes were read (use node= for the others)`,
+    `only the metrics of the first ${MAX_METRICS_NODES} of ${nodes.length} nodes were read (use node= for the others)`,
   );
-  const hasGap = (points: readonly Point[]): boolean => observe(points, 'guest', query).some((one) => isGap(one) && !one.isFirst);
-  const readings = out.results.map(({ data }) => data);
-  const host =
+  const hasGap = (points: readonly Point[]): boolean =>
+    observe(points, 'guest', query).some((observation) => isGap(observation) && !observation.isFirst);
+  const readings = fanOut.results.map(({ data }) => data);
+  const hostHistory =
     guest !== undefined && readings.some(({ data }) => hasGap(data))
       ? await attemptReading(() => readHistory(call, { kind: 'node', node: guest.node }, timeframe), { node: guest.node })
       : NOT_ASKED;
-  const histories = out.results.map(({ item: target, data: { data } }) => ({ target, points: data, ofNode: host.data }));
-  return withGaps(histories, out.gaps, ...readings, deniedAsHidden(host, "the node's metrics"), more);
+  const histories = fanOut.results.map(({ item: target, data: { data } }) => ({
+    target,
+    points: data,
+    ofNode: hostHistory.data,
+  }));
+  return withGaps(histories, fanOut.gaps, ...readings, deniedAsHidden(hostHistory, "the node's metrics"), nodeLimitGaps);
 }

@@ -19,7 +19,7 @@ import type { TaskOrigins } from './task-events.ts';
 /** About as many as a node keeps. */
 const MAX_TASKS = 1_000;
 /** The logs of so many tasks are asked whether HA ran them, the newest first. */
-const MAX_LOGS = 12;
+const MAX_TASK_LOGS = 12;
 
 export interface Whereabouts {
   readonly digests: readonly NodeDigest[];
@@ -37,7 +37,7 @@ interface Scope extends Period {
   readonly guest?: Guest | undefined;
 }
 
-interface Known {
+interface EarlierReads {
   /** Those of the period. */
   readonly tasks: readonly Task[];
   readonly ha: HaStatus | undefined;
@@ -48,13 +48,13 @@ export async function readWhereabouts(
   call: Call,
   inventory: Inventory,
   query: Scope,
-  known: Known,
+  earlierReads: EarlierReads,
 ): Promise<Reading<Whereabouts>> {
   const { guest, node: only, from, to } = query;
   const online = onlineNodes(inventory);
   const isLost = ({ node, status }: Inventory['nodes'][number]): boolean =>
-    (only ?? node) === node && (status === 'offline' || (known.crashes.get(node) ?? []).some((boot) => boot > from));
-  const hasLoss = known.ha?.resources.some(({ state }) => isManaged(state)) === true && inventory.nodes.some(isLost);
+    (only ?? node) === node && (status === 'offline' || (earlierReads.crashes.get(node) ?? []).some((boot) => boot > from));
+  const hasLoss = earlierReads.ha?.resources.some(({ state }) => isManaged(state)) === true && inventory.nodes.some(isLost);
   // Where a guest was can show only in its tasks before and after the period.
   const listed =
     inventory.nodes.length > 1 && (guest !== undefined || hasLoss)
@@ -62,13 +62,13 @@ export async function readWhereabouts(
       : NOT_ASKED;
   const tasks = listed.data?.tasks ?? [];
   const takeovers = await readTakeovers(call, inventory, tasks, from);
-  const masters = (known.ha?.managers ?? []).flatMap(({ role, node }) => (role === 'master' ? node : []));
+  const masters = (earlierReads.ha?.managers ?? []).flatMap(({ role, node }) => (role === 'master' ? node : []));
 
   const moves = [...takeoversIn(tasks), ...takeovers.data];
   const visited = guest && [
     nodeAt(guest, from, tasks, moves),
     nodeAt(guest, to, tasks, moves),
-    ...known.tasks.map(({ node }) => node),
+    ...earlierReads.tasks.map(({ node }) => node),
   ];
   const shown = only === undefined ? (visited ?? online) : [only];
   const hasWitness = only === undefined || hasLoss;
@@ -92,7 +92,7 @@ export async function readWhereabouts(
     ({ recoveries }) => guest === undefined || recoveries.some(({ vmid }) => vmid === guest.vmid),
   );
   const isAtWorkOn = (node: string, time: number): boolean =>
-    known.tasks.some((task) => task.node === node && timeOfTask(task).from <= time && time <= timeOfTask(task).to);
+    earlierReads.tasks.some((task) => task.node === node && timeOfTask(task).from <= time && time <= timeOfTask(task).to);
   const whereabouts: Whereabouts = {
     digests: digests.filter(({ node }) => (only ?? node) === node),
     hosts: guest === undefined ? [] : unique([...shown, ...fenced]),
@@ -110,15 +110,18 @@ export async function readTaskOrigins(
   tasks: readonly Task[],
   { node }: Scope,
 ): Promise<Reading<TaskOrigins>> {
-  const ofRoot = tasks.filter(canBeOfHa);
+  const possibleHaTasks = tasks.filter(canBeOfHa);
   // A migration is listed on the node that the guest left.
-  const mayHaveArrived = node !== undefined && inventory.nodes.length > 1 && ofRoot.some((task) => isTaskType(task, 'start'));
-  const latest = mayHaveArrived ? await attempt({}, () => readClusterTasks(call)) : NOT_ASKED;
-  const migrations = [...tasks, ...(latest.data ?? [])].filter((task) => isTaskType(task, 'migrate'));
-  const managed = new Set<number | undefined>(
+  const mayHaveArrived =
+    node !== undefined && inventory.nodes.length > 1 && possibleHaTasks.some((task) => isTaskType(task, 'start'));
+  const clusterTasks = mayHaveArrived ? await attempt({}, () => readClusterTasks(call)) : NOT_ASKED;
+  const migrations = [...tasks, ...(clusterTasks.data ?? [])].filter((task) => isTaskType(task, 'migrate'));
+  const haVmids = new Set<number | undefined>(
     inventory.guests.filter(({ haState }) => isManaged(haState)).map(({ vmid }) => vmid),
   );
-  const doubtful = ofRoot.filter((task) => managed.has(taskVmid(task)) && migrationBehind(task, migrations) === undefined);
-  const byHa = await readRunByHa(call, doubtful.slice(0, MAX_LOGS));
-  return withGaps({ byHa: byHa.data, migrations }, latest, byHa);
+  const unexplainedTasks = possibleHaTasks.filter(
+    (task) => haVmids.has(taskVmid(task)) && migrationBehind(task, migrations) === undefined,
+  );
+  const byHa = await readRunByHa(call, unexplainedTasks.slice(0, MAX_TASK_LOGS));
+  return withGaps({ byHa: byHa.data, migrations }, clusterTasks, byHa);
 }

@@ -28,7 +28,7 @@ import { hasOwnName, ownersStep } from '../common/unquoted-step.ts';
 import { type FoundEvent, foundEvents } from './found-events.ts';
 import type { TimelineQuery } from './read-sources.ts';
 
-const MAX_NAMES = 12;
+const MAX_NAMED_PROGRAMS = 12;
 
 interface SearchQuery extends TimelineQuery {
   readonly grep?: string | undefined;
@@ -38,89 +38,98 @@ interface SearchQuery extends TimelineQuery {
   readonly isNewestFirst: boolean;
 }
 
-interface Searched extends Omit<FoundLines, 'lines'> {
+interface NodeResult extends Omit<FoundLines, 'lines'> {
   readonly events: readonly FoundEvent[];
 }
 
-export async function searchAnswer(call: Call, inventory: Inventory, query: SearchQuery, ofPeriod: readonly string[]) {
-  const search = await searchOf(query);
-  const only = query.node ?? query.guest?.node;
-  const nodes = onlineNodes(inventory).filter((node) => node === (only ?? node));
-  const { data: searched, ...unread } = await readSharingTime(call, nodes, async (node, maxMs) => {
+export async function searchAnswer(call: Call, inventory: Inventory, query: SearchQuery, periodNotes: readonly string[]) {
+  const search = await buildSearch(query);
+  const onlyNode = query.node ?? query.guest?.node;
+  const nodes = onlineNodes(inventory).filter((node) => node === (onlyNode ?? node));
+  const { data: results, ...searchGaps } = await readSharingTime(call, nodes, async (node, maxMs) => {
     const { data, ...gaps } = await findLines(call, node, search, maxMs);
-    const { lines, ...rest } = data;
-    return withGaps({ ...rest, events: foundEvents(node, query.isNewestFirst ? lines : lines.toReversed()) }, gaps);
+    const { lines, ...searchDetails } = data;
+    return withGaps({ ...searchDetails, events: foundEvents(node, query.isNewestFirst ? lines : lines.toReversed()) }, gaps);
   });
   const key = ({ time, node, place }: FoundEvent) => [query.isNewestFirst ? -time : time, node, place];
   const events = inOrder(
-    searched.flatMap((one) => one.events),
+    results.flatMap((result) => result.events),
     key,
   );
-  const isWhole = searched.filter((one) => one.isWhole).length === (only === undefined ? inventory.nodes.length : 1);
+  const isWhole = results.filter((result) => result.isWhole).length === (onlyNode === undefined ? inventory.nodes.length : 1);
   // The text's column of times ends with the minute.
   const withSeconds = events.map((event) => ({ ...event, what: `${isoTime(event.time)?.slice(11, 19)} ${event.what}` }));
-  const gaps = mergeGaps(unread, offlineGaps(inventory, only === undefined ? undefined : new Set([only])));
+  const gaps = mergeGaps(searchGaps, offlineGaps(inventory, onlyNode === undefined ? undefined : new Set([onlyNode])));
   return {
-    ...(searched.length === 0 ? { headline: "Can't search the journal: it wasn't read." } : linesOf(searched, query, isWhole)),
+    ...(results.length === 0 ? { headline: "Can't search the journal: it wasn't read." } : summarise(results, query, isWhole)),
     sections: { events: { rows: events, key } },
     inText: { events: { rows: withSeconds, key } },
     gaps,
     essentialGaps: gaps,
     gapsInHeadline: { ...gaps, problems: [] },
-    notes: searched.length === 0 ? [] : [...ofPeriod, ...syntaxNotes(searched, search), ...notesOf(searched, query)],
+    notes: results.length === 0 ? [] : [...periodNotes, ...syntaxNotes(results, search), ...limitationNotes(results, query)],
     next: [
-      ...furtherStep(searched, query),
+      ...continueSearchStep(results, query),
       ...(hasWords(search) ? contextStep(events) : []),
-      ...(events.length === 0 ? noMatchStep(searched, search) : withheldStep(events, search)),
+      ...(events.length === 0 ? noMatchStep(results, search) : withheldStep(events, search)),
     ],
   };
 }
 
-async function searchOf({ from, to, guest, grep = '*', service, severity = 'info' }: SearchQuery): Promise<LineSearch> {
+async function buildSearch({ from, to, guest, grep = '*', service, severity = 'info' }: SearchQuery): Promise<LineSearch> {
   const isSevere = (line: FoundLine): boolean => severity === 'info' || GRADES.indexOf(gradeOf(line)) <= GRADES.indexOf(severity);
   const isOfGuest = ({ text = '' }: FoundLine): boolean => guest === undefined || guestNamedIn(text) === guest.vmid;
   const keeps = (line: FoundLine): boolean => isOfGuest(line) && isSevere(line);
   return { from, to, grep: await parseWords(grep), vmid: guest?.vmid, service, keeps };
 }
 
-function linesOf(searched: readonly Searched[], query: SearchQuery, isWhole: boolean) {
-  const events = searched.flatMap((one) => one.events);
+function summarise(results: readonly NodeResult[], query: SearchQuery, isWhole: boolean) {
+  const events = results.flatMap((result) => result.events);
   const quoted = sum(events.map(({ first, count }) => (first.text === undefined ? 0 : count)));
   const unquoted = sum(events.map(({ count }) => count)) - quoted;
-  const read = counted(sum(searched.map(({ linesRead }) => linesRead)), 'journal line');
-  const nodes = searched.map(({ node }) => node);
-  const wanted = searchArguments({ grep: query.grep, service: query.service, vmid: query.guest?.vmid, severity: query.severity });
+  const linesSearched = counted(sum(results.map(({ linesRead }) => linesRead)), 'journal line');
+  const nodes = results.map(({ node }) => node);
+  const criteria = searchArguments({
+    grep: query.grep,
+    service: query.service,
+    vmid: query.guest?.vmid,
+    severity: query.severity,
+  });
   const order = query.isNewestFirst && events.length > 1 ? ', newest first' : '';
   return {
     headline: sentences([
-      `Found ${quoted} of ${read} on ${shortList(nodes)} with ${wanted}${isWhole ? '' : ', but not all of the journal was searched'}`,
+      `Found ${quoted} of ${linesSearched} on ${shortList(nodes)} with ${criteria}${isWhole ? '' : ', but not all of the journal was searched'}`,
       unquoted > 0 && `${unquoted} more can only be counted, as their text isn't quoted`,
     ]),
     subline: `From ${isoTime(query.from)} to ${isoTime(query.to)}${order}.`,
   };
 }
 
-function syntaxNotes(searched: readonly Searched[], { grep }: LineSearch): readonly string[] {
-  const hasService = searched.some(({ otherPrograms }) => otherPrograms === undefined);
-  if (!hasService) return noServiceNotes(searched.flatMap(({ otherPrograms = [] }) => [...otherPrograms]));
-  const readings = searched.map(({ matched }) => matched);
-  return readingNotes(grep, readings);
+function syntaxNotes(results: readonly NodeResult[], { grep }: LineSearch): readonly string[] {
+  const hasService = results.some(({ otherPrograms }) => otherPrograms === undefined);
+  if (!hasService) return noServiceNotes(results.flatMap(({ otherPrograms = [] }) => [...otherPrograms]));
+  const matches = results.map(({ matched }) => matched);
+  return readingNotes(grep, matches);
 }
 
-function notesOf(searched: readonly Searched[], { guest, grep = '*', severity = 'info' }: SearchQuery): readonly string[] {
+function limitationNotes(
+  results: readonly NodeResult[],
+  { guest, grep = '*', severity = 'info' }: SearchQuery,
+): readonly string[] {
   if (guest === undefined && grep === '*' && severity === 'info') return [];
-  const programs = [...new Set(searched.flatMap(({ unquoted }) => [...unquoted]))];
-  const ofPrograms = programs.length === 0 ? '' : `, nor the text of these programs: ${shortList(programs, MAX_NAMES)}`;
+  const programs = [...new Set(results.flatMap(({ unquoted }) => [...unquoted]))];
+  const programsClause =
+    programs.length === 0 ? '' : `, nor the text of these programs: ${shortList(programs, MAX_NAMED_PROGRAMS)}`;
   return [
-    `What is redacted or cut from a line wasn't searched${ofPrograms}.`,
+    `What is redacted or cut from a line wasn't searched${programsClause}.`,
     ...(guest === undefined ? [] : [`Only lines that name the guest count. grep=${guest.vmid} alone searches every node.`]),
   ];
 }
 
-function furtherStep(searched: readonly Searched[], query: SearchQuery): readonly Words[] {
-  const cut = searched.find(({ isWhole, from }) => !isWhole && from > query.from && from < query.to - 1);
-  if (cut === undefined) return [];
-  return [searchStep({ ...query, node: cut.node, vmid: query.guest?.vmid, to: cut.from }, 'continues the search')];
+function continueSearchStep(results: readonly NodeResult[], query: SearchQuery): readonly Words[] {
+  const unfinished = results.find(({ isWhole, from }) => !isWhole && from > query.from && from < query.to - 1);
+  if (unfinished === undefined) return [];
+  return [searchStep({ ...query, node: unfinished.node, vmid: query.guest?.vmid, to: unfinished.from }, 'continues the search')];
 }
 
 function contextStep(events: readonly FoundEvent[]): readonly Words[] {
@@ -128,12 +137,12 @@ function contextStep(events: readonly FoundEvent[]): readonly Words[] {
   return problem === undefined ? [] : [linesAroundStep(problem.node, problem.time)];
 }
 
-function noMatchStep([one]: readonly Searched[], { grep: [first], vmid, from, to }: LineSearch): readonly Words[] {
+function noMatchStep([result]: readonly NodeResult[], { grep: [first], vmid, from, to }: LineSearch): readonly Words[] {
   // The owner's command takes literal text.
   const word = first?.pattern === undefined ? wordsOf(first?.text ?? '')[0] : first.pattern.word;
   const grep = word || vmid?.toString();
-  if (one === undefined || grep === undefined) return [];
-  return [ownersStep({ node: one.node, grep, from, to }, "any matches that aren't quoted")];
+  if (result === undefined || grep === undefined) return [];
+  return [ownersStep({ node: result.node, grep, from, to }, "any matches that aren't quoted")];
 }
 
 function withheldStep(events: readonly FoundEvent[], search: LineSearch): readonly Words[] {

@@ -48,7 +48,7 @@ export function taskEvents(
       const { start, end, upid } = last;
       if (start === undefined) return [];
       const grade = TASK_GRADES[last.state];
-      const atEnd = end !== undefined && (grade !== 'info' || start < span.from);
+      const isDatedToEnd = end !== undefined && (grade !== 'info' || start < span.from);
       const migration = migrationBehind(last, migrations);
       const user = byHa.get(upid) === true ? 'HA' : last.user;
       const subject = [
@@ -65,11 +65,12 @@ export function taskEvents(
         return [{ ...event, time: span.from, grade: 'info', what: `${subject} ran throughout, since ${minuteOf(start)}` }];
       const later = recovery === undefined ? '' : ` (succeeded later, at ${minuteOf(recovery.start ?? 0)})`;
       const times = repeats === undefined ? `${count} times` : `${timesText(repeats)}${longestText(repeats)}`;
-      const outcome = count === 1 ? describeOutcome(last, atEnd) : `${RESULTS[last.state]} ${times}, last at ${minuteOf(start)}`;
+      const outcome =
+        count === 1 ? describeOutcome(last, isDatedToEnd) : `${RESULTS[last.state]} ${times}, last at ${minuteOf(start)}`;
       const [cause] = (repeats ?? [last]).flatMap((run) => causes.get(run.upid) ?? []);
       const why = cause ?? (FAILURES.includes(last.state) ? (last.status ?? 'no reason given') : undefined);
       const reason = why === undefined ? '' : `: ${why}`;
-      const time = count > 1 ? Math.max(since ?? start, span.from) : atEnd ? end : start;
+      const time = count > 1 ? Math.max(since ?? start, span.from) : isDatedToEnd ? end : start;
       const what = shortenError(`${subject} ${outcome}${later}${reason}`, MAX_STATUS_CHARS);
       const name = `${actionName(last)} ${RESULTS[last.state]}`;
       const episodes = (count === 1 ? [time] : [time, Math.min(end ?? start, span.to)]).map((at) => ({ from: at, to: at }));
@@ -88,11 +89,11 @@ function ranThroughout(task: Task, { from, to }: Period): boolean {
 }
 
 /** Joins the single runs of a task that ran many times. */
-function foldRepeats(all: readonly Runs[]): readonly (Runs & { readonly repeats?: Repeats })[] {
-  const groups = repeatsIn(all.filter(({ isRoutine }) => !isRoutine).map(({ last }) => last));
+function foldRepeats(allRuns: readonly Runs[]): readonly (Runs & { readonly repeats?: Repeats })[] {
+  const groups = repeatsIn(allRuns.filter(({ isRoutine }) => !isRoutine).map(({ last }) => last));
   const byNewest = new Map(groups.map((repeats) => [repeats[0], repeats]));
   const folded = new Set(groups.flat());
-  return all.flatMap((runs) => {
+  return allRuns.flatMap((runs) => {
     const repeats = byNewest.get(runs.last);
     if (repeats !== undefined) return [{ ...runs, ...streakOf(repeats), repeats }];
     return folded.has(runs.last) ? [] : [runs];
@@ -113,10 +114,10 @@ const RESULTS: Readonly<Record<TaskState, string>> = {
   closed: 'closed',
 };
 
-function describeOutcome({ state, start = 0, end }: Task, atEnd: boolean): string {
+function describeOutcome({ state, start = 0, end }: Task, isDatedToEnd: boolean): string {
   if (end === undefined || state === 'unknown') return RESULTS[state];
   const took = formatDuration(Math.max(0, end - start));
-  return state === 'ok' && !atEnd ? `ran for ${took}` : `${RESULTS[state]} after ${took}`;
+  return state === 'ok' && !isDatedToEnd ? `ran for ${took}` : `${RESULTS[state]} after ${took}`;
 }
 
 /** A failing replication job shows its last success and its last run, and that all runs in between failed. */
@@ -124,7 +125,7 @@ export function replicationEvents(jobs: readonly Replication[], span: Period): r
   return jobs.flatMap(({ job, state }): TimelineEvent[] => {
     if (state?.lastTry === undefined || !isFailing({ job, state })) return [];
     const { lastTry, lastSync, failCount, error } = state;
-    const event = (time: number, grade: Grade, what: string): TimelineEvent => ({
+    const toEvent = (time: number, grade: Grade, what: string): TimelineEvent => ({
       time,
       source: 'replication',
       grade,
@@ -133,19 +134,24 @@ export function replicationEvents(jobs: readonly Replication[], span: Period): r
       what: shortenError(`replication ${job.id} to ${job.target ?? '?'} ${what}`, MAX_STATUS_CHARS),
     });
     const failures = counted(failCount, 'failure');
-    const since = lastSync === undefined ? 'never succeeded' : `${failures} since it last succeeded, at ${minuteOf(lastSync)}`;
-    const latest: TimelineEvent = {
-      ...event(lastTry, 'error', `failed (${since})${error === undefined ? '' : `: ${error}`}`),
-      reason: `${error ?? 'no reason given'} (to ${job.target ?? '?'}; ${since})`,
+    const history = lastSync === undefined ? 'never succeeded' : `${failures} since it last succeeded, at ${minuteOf(lastSync)}`;
+    const lastFailure: TimelineEvent = {
+      ...toEvent(lastTry, 'error', `failed (${history})${error === undefined ? '' : `: ${error}`}`),
+      reason: `${error ?? 'no reason given'} (to ${job.target ?? '?'}; ${history})`,
       runs: failCount,
       keepsFailing: true,
       failingSince: lastSync === undefined || failCount < 2 ? undefined : Math.max(lastSync, span.from),
     };
-    if (lastSync === undefined) return [latest];
+    if (lastSync === undefined) return [lastFailure];
     // One problem is one error, so the last success stands for it only in a period that ends before the last run.
-    const isLater = lastTry > span.to;
+    const isLastRunAfterPeriod = lastTry > span.to;
     if (lastSync >= span.from)
-      return [event(lastSync, isLater ? 'error' : 'info', `succeeded for the last time; ${failures} since`), latest];
-    return isLater ? [event(span.from, 'warning', `has not succeeded since ${minuteOf(lastSync)}`)] : [latest];
+      return [
+        toEvent(lastSync, isLastRunAfterPeriod ? 'error' : 'info', `succeeded for the last time; ${failures} since`),
+        lastFailure,
+      ];
+    return isLastRunAfterPeriod
+      ? [toEvent(span.from, 'warning', `has not succeeded since ${minuteOf(lastSync)}`)]
+      : [lastFailure];
   });
 }

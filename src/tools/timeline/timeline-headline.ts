@@ -21,7 +21,7 @@ import { incidentTitle, OUTAGE_VERBS } from './incident-words.ts';
 const QUOTE_CHARS = 110;
 const REASON_CHARS = 160;
 const MAX_GUESTS = 6;
-const BOOTED = {
+const BOOT_PHRASES = {
   clean: 'had a clean shutdown, and booted',
   abrupt: 'went down without a shutdown, and booted',
   unknown: 'booted',
@@ -54,7 +54,7 @@ interface Context {
   readonly ofEnds?: readonly string[];
 }
 
-type At = (time: number) => string;
+type FormatTime = (time: number) => string;
 
 /**
  * The first two lines, and the page's shorter title.
@@ -64,29 +64,36 @@ type At = (time: number) => string;
 export function timelineLines(events: readonly TimelineEvent[], period: Period, context: Context) {
   const { incidents, vmid, otherProblems, journalStart, ofEnds = [] } = context;
   const leading = leadingIncidents(incidents, vmid);
-  const at: At = (time) => minuteOf(time).slice(period.to - period.from > DAY ? 0 : 11);
+  const formatTime: FormatTime = (time) => minuteOf(time).slice(period.to - period.from > DAY ? 0 : 11);
   const fenced = incidents.filter((one) => one.events.some(({ fencing }) => fencing !== undefined));
   const worst = fenced.toSorted((a, b) => b.from - a.from)[0] ?? worstIncident(leading);
-  const ownPart = worst && ownPartOf(worst, vmid);
+  const ownPart = worst && guestPartOf(worst, vmid);
   const ofNode = ownPart ? worst : worstIncident(incidents.filter((one) => !leading.includes(one)));
   const besides = [
     ...outageSentences(events, (ownPart ?? worst)?.lead),
-    bootSentence(events, worst, at),
+    bootSentence(events, worst, formatTime),
     restartSentence(context),
   ];
   const counts = countsText(events, period, context);
-  const since = journalStart === undefined ? '' : ` since ${at(journalStart)}, when the journal begins`;
-  const ofStart = journalStart !== undefined && `The journal begins at ${at(journalStart)}`;
+  const since = journalStart === undefined ? '' : ` since ${formatTime(journalStart)}, when the journal begins`;
+  const ofStart = journalStart !== undefined && `The journal begins at ${formatTime(journalStart)}`;
   if (worst !== undefined) {
-    const [story, reason] = storyOf(ownPart ?? worst, at);
+    const [story, reason] = describeIncident(ownPart ?? worst, formatTime);
     const isMild = otherProblems === undefined && events.every(showsNoHarm);
     return {
       title: sentences([incidentTitle(worst), incidents.length > 1 && `${incidents.length} incidents in all`]),
       headline: sentences([isMild && `No errors found${since}`, story, unreadSentence(context)]),
-      subline: sentences([reason, ofNode && storyOf(ofNode, at)[0], ...ofEnds, ...besides, counts, !isMild && ofStart]),
+      subline: sentences([
+        reason,
+        ofNode && describeIncident(ofNode, formatTime)[0],
+        ...ofEnds,
+        ...besides,
+        counts,
+        !isMild && ofStart,
+      ]),
     };
   }
-  const [first, ...others] = [unusualSentence(events, at), ...besides].filter(Boolean);
+  const [first, ...others] = [unusualSentence(events, formatTime), ...besides].filter(Boolean);
   const nothing = first === undefined ? 'Nothing' : 'Nothing else';
   const verdict =
     otherProblems === undefined
@@ -100,22 +107,22 @@ export function timelineLines(events: readonly TimelineEvent[], period: Period, 
 /** A guest's own problems lead its timeline, and those of its node only if it has none. Going down with its node is its own. */
 export function leadingIncidents(incidents: readonly Incident[], vmid: number | undefined): readonly Incident[] {
   if (vmid === undefined) return incidents;
-  const own = incidents.filter(({ events }) => events.some((event) => isProblemOf(vmid, event) || endsNode(event)));
-  return worstIncident(own) === undefined ? incidents : own;
+  const guestIncidents = incidents.filter(({ events }) => events.some((event) => isProblemOf(vmid, event) || isNodeLoss(event)));
+  return worstIncident(guestIncidents) === undefined ? incidents : guestIncidents;
 }
 
 /** The guest's share of an incident that its node's fault leads. */
-function ownPartOf({ lead, events }: Incident, vmid: number | undefined): Incident | undefined {
-  if (vmid === undefined || lead.vmid === vmid || events.some(endsNode)) return undefined;
-  const own = events.filter((event) => isProblemOf(vmid, event));
-  return worstIncident(incidentsIn(own.toSorted((a, b) => a.time - b.time)));
+function guestPartOf({ lead, events }: Incident, vmid: number | undefined): Incident | undefined {
+  if (vmid === undefined || lead.vmid === vmid || events.some(isNodeLoss)) return undefined;
+  const guestEvents = events.filter((event) => isProblemOf(vmid, event));
+  return worstIncident(incidentsIn(guestEvents.toSorted((a, b) => a.time - b.time)));
 }
 
 function isProblemOf(vmid: number, event: TimelineEvent): boolean {
   return event.vmid === vmid && !showsNoHarm(event);
 }
 
-function endsNode({ after, fencing }: TimelineEvent): boolean {
+function isNodeLoss({ after, fencing }: TimelineEvent): boolean {
   return after === 'abrupt' || fencing !== undefined;
 }
 
@@ -127,33 +134,37 @@ function showsNoHarm({ grade, lines, after }: TimelineEvent): boolean {
 }
 
 /** What happened, and for the second line, a reason that is too long for the first. */
-function storyOf(incident: Incident, at: At): readonly [story: string, reason?: string] {
+function describeIncident(incident: Incident, formatTime: FormatTime): readonly [story: string, reason?: string] {
   const { boot, events } = incident;
   const fencing = events.find((event) => event.fencing !== undefined)?.fencing;
-  if (fencing !== undefined) return [sentences(fencingStory(fencing, `at ${at(fencing.time)}`).map(capitalise))];
-  const lead = tellerOf(incident);
+  if (fencing !== undefined) return [sentences(fencingStory(fencing, `at ${formatTime(fencing.time)}`).map(capitalise))];
+  const lead = mostInformativeEvent(incident);
   const { time, lines, reason, what, outage } = lead;
   const quote = lines?.example && `"${shortenError(lines.example, QUOTE_CHARS)}"`;
   if (boot?.after !== undefined) {
-    const ofQuiet = boot.wasQuiet && 'It logged nothing unusual just before it went down';
+    const quietRemark = boot.wasQuiet && 'It logged nothing unusual just before it went down';
     return [
-      sentences([`Node ${boot.node} ${BOOTED[boot.after]} at ${at(boot.time)}`, quote && `It had logged ${quote}`, ofQuiet]),
+      sentences([
+        `Node ${boot.node} ${BOOT_PHRASES[boot.after]} at ${formatTime(boot.time)}`,
+        quote && `It had logged ${quote}`,
+        quietRemark,
+      ]),
     ];
   }
   const title = incidentTitle({ ...incident, lead });
   const crash = crashIn(incident);
   // What a daemon logs when it starts again is not why it crashed.
-  if (crash !== undefined && crash.time <= time) return [`${crash.title} at ${at(crash.time)}`];
-  if (lines !== undefined) return [`${title}${lines.isOld ? ' again' : ''} at ${at(time)}${quote ? `: ${quote}` : ''}`];
-  if (reason === undefined) return [`At ${at(time)}, ${shortenError(what, REASON_CHARS)}`];
+  if (crash !== undefined && crash.time <= time) return [`${crash.title} at ${formatTime(crash.time)}`];
+  if (lines !== undefined) return [`${title}${lines.isOld ? ' again' : ''} at ${formatTime(time)}${quote ? `: ${quote}` : ''}`];
+  if (reason === undefined) return [`At ${formatTime(time)}, ${shortenError(what, REASON_CHARS)}`];
   // The reason for a hang says since when, if that is known.
-  const story = outage === 'hung' ? title : `${title} at ${at(time)}`;
-  const whole = `${story}: ${reason}`;
-  return whole.length <= LINE_CHARS ? [whole] : [story, `Reason: ${shortenError(reason, REASON_CHARS)}`];
+  const story = outage === 'hung' ? title : `${title} at ${formatTime(time)}`;
+  const storyWithReason = `${story}: ${reason}`;
+  return storyWithReason.length <= LINE_CHARS ? [storyWithReason] : [story, `Reason: ${shortenError(reason, REASON_CHARS)}`];
 }
 
 /** A job's own record says what failed and why, better than the scheduler's line about it. */
-function tellerOf(incident: Incident): TimelineEvent {
+function mostInformativeEvent(incident: Incident): TimelineEvent {
   const lead = leadOf([incident]) ?? incident.lead;
   if (lead.lines?.program !== 'pvescheduler' || lead.vmid === undefined) return lead;
   return incident.events.find(({ vmid, reason }) => vmid === lead.vmid && reason !== undefined) ?? lead;
@@ -175,8 +186,8 @@ function unreadSentence({ gaps, hasJournal }: Context): Sentence {
 }
 
 function countsText(events: readonly TimelineEvent[], { from, to }: Period, { gaps, incidents }: Context): string {
-  const all = counted(events.length, `${visiblePrefix(gaps)}event`);
-  const span = `${all} from ${minuteOf(from)} to ${minuteOf(to)} (${formatDuration(to - from)})`;
+  const eventCount = counted(events.length, `${visiblePrefix(gaps)}event`);
+  const span = `${eventCount} from ${minuteOf(from)} to ${minuteOf(to)} (${formatDuration(to - from)})`;
   const count = (grade: Grade): string => counted(events.filter((event) => event.grade === grade).length, grade);
   const { length } = incidents.filter(({ grade }) => grade !== 'info');
   if (events.length === 0) return span;
@@ -188,37 +199,41 @@ function otherProblemsText({ node, lines }: OtherProblems): string {
   return `${amount} on ${node} may concern it`;
 }
 
-function unusualSentence(events: readonly TimelineEvent[], at: At): Sentence {
+function unusualSentence(events: readonly TimelineEvent[], formatTime: FormatTime): Sentence {
   const unusual = events.find((event) => event.place === 0 && isStriking(event));
-  return unusual && `${unusual.node} logged unusual lines at ${at(unusual.time)}: ${shortenError(unusual.what, QUOTE_CHARS)}`;
+  return (
+    unusual && `${unusual.node} logged unusual lines at ${formatTime(unusual.time)}: ${shortenError(unusual.what, QUOTE_CHARS)}`
+  );
 }
 
 function outageSentences(events: readonly TimelineEvent[], lead: TimelineEvent | undefined): readonly Sentence[] {
-  const ofGuests = (['hung', 'down'] as const).map((outage) => {
-    const same = events.filter((event) => event.outage === outage && event !== lead);
-    const vmids = unique(same.flatMap(({ vmid }) => vmid ?? []));
+  const guestSentences = (['hung', 'down'] as const).map((outage) => {
+    const outageEvents = events.filter((event) => event.outage === outage && event !== lead);
+    const vmids = unique(outageEvents.flatMap(({ vmid }) => vmid ?? []));
     const guests = `${vmids.length === 1 ? 'Guest' : 'Guests'} ${inSentence(vmids, 'and', MAX_GUESTS)}`;
     return vmids.length > 0 && `${guests} ${OUTAGE_VERBS[outage]}${outage === 'down' ? ' without a task' : ''}`;
   });
   // A fencing explains a silent manager.
-  const silent = events.some(({ fencing }) => fencing !== undefined) ? undefined : events.find(({ source }) => source === 'ha');
-  return [...ofGuests, silent !== undefined && silent !== lead && capitalise(silent.what)];
+  const silentManager = events.some(({ fencing }) => fencing !== undefined)
+    ? undefined
+    : events.find(({ source }) => source === 'ha');
+  return [...guestSentences, silentManager !== undefined && silentManager !== lead && capitalise(silentManager.what)];
 }
 
 function restartSentence({ restarts = [] }: Context): Sentence {
-  const [most, ...others] = restarts;
+  const [mostRestarted, ...others] = restarts;
   const more = others.length === 0 ? '' : ` (and ${counted(others.length, 'other guest')} often)`;
-  return most && `Guest ${most[0].id} was started ${timesText(most)}${more}`;
+  return mostRestarted && `Guest ${mostRestarted[0].id} was started ${timesText(mostRestarted)}${more}`;
 }
 
 /** Names the last abrupt boot, or else the last one, unless the first line has a boot. */
-function bootSentence(events: readonly TimelineEvent[], worst: Incident | undefined, at: At): Sentence {
+function bootSentence(events: readonly TimelineEvent[], worst: Incident | undefined, formatTime: FormatTime): Sentence {
   const boots = events.filter(({ after }) => after !== undefined);
-  const isTold = worst?.boot !== undefined && worst.events.every(({ fencing }) => fencing === undefined);
-  if (isTold) return boots.length > 1 && `${boots.length} boots in all`;
+  const isBootInHeadline = worst?.boot !== undefined && worst.events.every(({ fencing }) => fencing === undefined);
+  if (isBootInHeadline) return boots.length > 1 && `${boots.length} boots in all`;
   const boot = boots.findLast(({ after }) => after === 'abrupt') ?? boots.at(-1);
   if (boot?.after === undefined) return undefined;
-  if (boot === worst?.boot) return `Node ${boot.node} booted at ${at(boot.time)}`;
+  if (boot === worst?.boot) return `Node ${boot.node} booted at ${formatTime(boot.time)}`;
   const cause = boot.name === undefined ? '' : `, which followed ${boot.name}`;
-  return `Node ${boot.node} ${BOOTED[boot.after]} at ${at(boot.time)}${cause}${boots.length === 1 ? '' : ` (${boots.length} boots in all)`}`;
+  return `Node ${boot.node} ${BOOT_PHRASES[boot.after]} at ${formatTime(boot.time)}${cause}${boots.length === 1 ? '' : ` (${boots.length} boots in all)`}`;
 }

@@ -53,21 +53,21 @@ export const output = {
 };
 export type Timeline = Answer<typeof output>;
 
-/** @param least the minimum severity */
+/** @param minSeverity the minimum severity */
 export function tablesOf(
   events: readonly TimelineEvent[],
   incidents: readonly Incident[],
-  least: Grade,
+  minSeverity: Grade,
   guests: readonly Guest[] = [],
 ): Timeline['sections'] {
-  const isWanted = ({ grade }: { readonly grade: Grade }): boolean => GRADES.indexOf(grade) <= GRADES.indexOf(least);
+  const isWanted = ({ grade }: { readonly grade: Grade }): boolean => GRADES.indexOf(grade) <= GRADES.indexOf(minSeverity);
   const oldestFirst = incidents.toSorted((a, b) => a.from - b.from);
   const ids = new Map<Incident | undefined, number>(oldestFirst.map((incident, at) => [incident, at + 1]));
   const incidentOf = incidentByEvent(events, incidents);
   const newestFirst = incidents.filter(isWanted).sort((a, b) => b.to - a.to);
   return {
     events: paged(events.filter(isWanted).map((event) => ({ ...event, incident: ids.get(incidentOf.get(event)) }))),
-    incidents: newestFirst.map((incident) => ({ id: ids.get(incident), ...rowOf(incident, guests) })),
+    incidents: newestFirst.map((incident) => ({ id: ids.get(incident), ...toIncidentRow(incident, guests) })),
   };
 }
 
@@ -76,7 +76,7 @@ export function paged(events: readonly TimelineEvent[]) {
   return { rows, key: (row: TimelineEvent) => [row.time, turnOf(row), row.node ?? '', startTicks(row.upid), row.what] };
 }
 
-function rowOf(incident: Incident, known: readonly Guest[]): RowOf<typeof output.incidents.columns> {
+function toIncidentRow(incident: Incident, allGuests: readonly Guest[]): RowOf<typeof output.incidents.columns> {
   const { from, to, grade, lead, boot, events, episodes } = incident;
   const [guests, touched] = [guestsIn(events), devicesIn(events)];
   const cause = boot === undefined || boot === lead ? boot?.name : causeName(incident);
@@ -85,23 +85,25 @@ function rowOf(incident: Incident, known: readonly Guest[]): RowOf<typeof output
     until: to,
     node: lead.node,
     severity: grade,
-    fault: asPublished(incidentName(incident)),
+    fault: toPublishedWording(incidentName(incident)),
     what: incidentText(incident),
     guests: guests.length === 0 ? undefined : guests.map(String),
     touched: touched.length === 0 ? undefined : touched,
     times: Math.max(episodes.length, lead.runs ?? 1),
     occurrences: episodes.flatMap((episode) => isoTime(episode.from) ?? []),
     boot: boot?.after,
-    cause: asPublished(cause),
+    cause: toPublishedWording(cause),
     title: incidentTitle(incident),
     reason: incidentReason(incident),
     nodes: unique(events.flatMap(({ node }) => node ?? [])),
     serious: isSerious(incident),
-    guest_labels: guests.map((vmid) => labelInSentence(known.find((guest) => guest.vmid === vmid) ?? { vmid, name: undefined })),
+    guest_labels: guests.map((vmid) =>
+      labelInSentence(allGuests.find((guest) => guest.vmid === vmid) ?? { vmid, name: undefined }),
+    ),
   };
 }
 
 /** Scripts filter by `fault` and `cause`, so these keep the words of 0.5.0. People read `title`. */
-function asPublished(name: string | undefined): string | undefined {
+function toPublishedWording(name: string | undefined): string | undefined {
   return name?.replace(/^a problem /, 'trouble ').replace(/^a process killed /, 'a kill ');
 }

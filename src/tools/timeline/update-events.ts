@@ -5,7 +5,7 @@ import { shortenError } from '../../logs/error-line.ts';
 import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
 import type { AptRun, PackageChange } from '../../pve/maintenance/read-apt-history.ts';
 
-const MAX_NAMED = 6;
+const MAX_NAMED_PACKAGES = 6;
 const ERROR_CHARS = 120;
 
 const OUTCOMES: Readonly<Record<AptRun['state'], { readonly grade: Grade; readonly name: string }>> = {
@@ -16,9 +16,9 @@ const OUTCOMES: Readonly<Record<AptRun['state'], { readonly grade: Grade; readon
   failed: { grade: 'error', name: 'package update failed' },
 };
 
-const KERNEL = /^(?:(?:proxmox|pve)-kernel|linux-image)-\d/;
+const KERNEL_PACKAGE = /^(?:(?:proxmox|pve)-kernel|linux-image)-\d/;
 /** What guests, their storage and their network run on. */
-const CORE =
+const CORE_PACKAGE =
   /^(?:pve-(?:manager|qemu-kvm|container|firmware)|qemu-server|lxc-pve|zfsutils-linux|ceph|corosync|ifupdown2|systemd)$/;
 
 export function updateEvent({ node, start, state, error, user, changes }: AptRun): TimelineEvent {
@@ -26,15 +26,15 @@ export function updateEvent({ node, start, state, error, user, changes }: AptRun
   const outcome = error === undefined ? name : `${name} (${shortenError(error, ERROR_CHARS)})`;
   const actor = user === undefined ? '' : `, run by ${user}`;
   const amount = `${counted(changes.length, 'change')}${state === 'done' ? '' : ' planned'}`;
-  const named = changes.toSorted((a, b) => rankOf(a) - rankOf(b)).map(changeText);
-  const list = named.length === 0 ? '' : `, ${amount}: ${shortList(named, MAX_NAMED)}`;
+  const changeTexts = changes.toSorted((a, b) => rankOf(a) - rankOf(b)).map(changeText);
+  const list = changeTexts.length === 0 ? '' : `, ${amount}: ${shortList(changeTexts, MAX_NAMED_PACKAGES)}`;
   return { time: start, source: 'update', grade, node, vmid: undefined, name, reason: error, what: `${outcome}${actor}${list}` };
 }
 
 /** Lower is more likely to explain a problem that came with the update. */
 function rankOf({ name, action, to }: PackageChange): number {
-  if (KERNEL.test(name) && to !== undefined) return 0;
-  if (CORE.test(name)) return 1;
+  if (KERNEL_PACKAGE.test(name) && to !== undefined) return 0;
+  if (CORE_PACKAGE.test(name)) return 1;
   if (action !== 'upgrade' && action !== 'install') return 2;
   return /pve|proxmox/.test(name) ? 3 : 4;
 }

@@ -23,10 +23,10 @@ export function whatWasRead(
   gaps: Gaps,
   words: { readonly title?: string; readonly notes?: readonly string[] } = {},
 ) {
-  const only = query.node ?? query.guest?.node;
-  const inScope = inventory.nodes.filter(({ node }) => only === undefined || node === only || hosts.includes(node));
+  const onlyNode = query.node ?? query.guest?.node;
+  const inScope = inventory.nodes.filter(({ node }) => onlyNode === undefined || node === onlyNode || hosts.includes(node));
   const nodes = inScope.map(({ node, status }) => {
-    const digest = digests.find((one) => one.node === node);
+    const digest = digests.find((candidate) => candidate.node === node);
     if (digest === undefined) return { node, journal: status === 'offline' ? 'offline' : 'unread' };
     return { node, journal: digest.isWhole && digest.from <= query.from ? 'read' : 'partly', journal_from: digest.from };
   });
