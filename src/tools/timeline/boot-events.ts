@@ -60,35 +60,53 @@ export function nodeBootEvents({ node, status, uptime }: Node, knownBoots: Known
 
 /** Guests that start on the same node within this many seconds of each other are reported as one event. */
 const MERGE_WINDOW_S = 120;
+const MAX_NAMED_GUESTS = 6;
 
-/** The last start of each running guest, from its uptime. A live migration resets that too, but is no boot. */
+interface GuestStart {
+  readonly guest: Guest;
+  readonly time: number;
+}
+
+interface StartGroup {
+  /** When the first of the guests started. */
+  readonly time: number;
+  readonly guests: [Guest, ...Guest[]];
+}
+
+/** Returns the last start of each running guest, going by its uptime. A live migration resets that too, but is left out. */
 export function guestBootEvents(guests: readonly Guest[], readAt: number, tasks: readonly Task[] = []): readonly TimelineEvent[] {
-  const events: TimelineEvent[] = [];
   const starts = guests
-    .flatMap((g) => (g.status === 'running' && g.uptime !== undefined ? [{ guest: g, time: Math.round(readAt - g.uptime) }] : []))
+    .flatMap((guest) =>
+      guest.status === 'running' && guest.uptime !== undefined ? [{ guest, time: Math.round(readAt - guest.uptime) }] : [],
+    )
     .filter(({ guest, time }) => !arrivedByLiveMigration(guest, time, tasks))
     .sort((a, b) => byText(a.guest.node, b.guest.node) || a.time - b.time || a.guest.vmid - b.guest.vmid);
-  const groups: { time: number; guests: Guest[] }[] = [];
+  return groupStarts(starts).map(toStartEvent);
+}
+
+/** @param starts sorted by node, then by time */
+function groupStarts(starts: readonly GuestStart[]): readonly StartGroup[] {
+  const groups: StartGroup[] = [];
   for (const { guest, time } of starts) {
     const group = groups.at(-1);
-    if (group !== undefined && group.guests[0]?.node === guest.node && time - group.time <= MERGE_WINDOW_S)
-      group.guests.push(guest);
+    const joinsGroup = group !== undefined && group.guests[0].node === guest.node && time - group.time <= MERGE_WINDOW_S;
+    if (joinsGroup) group.guests.push(guest);
     else groups.push({ time, guests: [guest] });
   }
-  for (const { time, guests: together } of groups) {
-    const [first] = together;
-    if (first === undefined) continue;
-    const names = shortList(together.map(labelInSentence), 6);
-    events.push({
-      time,
-      source: 'boot',
-      grade: 'info',
-      node: first.node,
-      vmid: together.length === 1 ? first.vmid : undefined,
-      what: together.length === 1 ? `guest ${names} started` : `${together.length} guests started: ${names}`,
-    });
-  }
-  return events;
+  return groups;
+}
+
+function toStartEvent({ time, guests }: StartGroup): TimelineEvent {
+  const [first] = guests;
+  const names = shortList(guests.map(labelInSentence), MAX_NAMED_GUESTS);
+  return {
+    time,
+    source: 'boot',
+    grade: 'info',
+    node: first.node,
+    vmid: guests.length === 1 ? first.vmid : undefined,
+    what: guests.length === 1 ? `guest ${names} started` : `${guests.length} guests started: ${names}`,
+  };
 }
 
 /** @param time of the guest's start, going by its uptime */

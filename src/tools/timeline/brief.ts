@@ -13,8 +13,10 @@ import { unique } from '../../util/collections/unique.ts';
 import { devicesIn, guestsIn, incidentText, kindOf } from './incident-words.ts';
 import { output, paged, type Timeline } from './timeline-tables.ts';
 
-/** The text stays under 4,000 characters, with the line about redactions that comes later. Only its incidents may take more. */
-const CHARS = { usual: 3_850, most: 9_000 };
+/** Keeps the text under 4,000 characters, including the line about redactions that is added later. */
+const TARGET_CHARS = 3_850;
+/** The text can grow to this length if its incidents and their errors need more rows. */
+const MAX_CHARS = 9_000;
 /** More rows never fit. */
 const MAX_ROWS = 70;
 /** This many are shown even if the lines about what couldn't be read have used up the room. */
@@ -50,16 +52,21 @@ export function briefOf(
     return { shown, inText: { events: paged(rows) }, notes: [...leftOut, ...(answer.notes ?? [])] };
   }
 
-  /** How many rows, from `most` down to `fewest`, fit into `chars`. */
-  function rowsWithin(chars: number, most: number, fewest: number): number {
-    const forms = order.slice(fewest, most).map((_, less) => ({ sections: answer.sections, ...withRows(most - less - 1) }));
-    const { inText } = shortenedTo(chars, output, { ...answer, ...withRows(most), shorter: () => forms }, nowMs);
-    return most - 1 - forms.findIndex((form) => form.inText === inText);
+  function countRowsThatFit(maxChars: number, maxRows: number, minRows: number): number {
+    // Each form has one row fewer than the one before.
+    const shorterForms = order
+      .slice(minRows, maxRows)
+      .map((_, index) => ({ sections: answer.sections, ...withRows(maxRows - index - 1) }));
+    const { inText } = shortenedTo(maxChars, output, { ...answer, ...withRows(maxRows), shorter: () => shorterForms }, nowMs);
+    const droppedRows = shorterForms.findIndex((form) => form.inText === inText) + 1;
+    return maxRows - droppedRows;
   }
 
-  const usual = rowsWithin(CHARS.usual, order.length, MIN_ROWS);
-  const needed = Math.min(new Set([...incidents.map(mainEventOf), ...findErrorsNeedingRows(incidents)]).size, order.length);
-  return withRows(usual >= needed ? usual : rowsWithin(CHARS.most, needed, usual));
+  const rowsWithinTarget = countRowsThatFit(TARGET_CHARS, order.length, MIN_ROWS);
+  const essentialEvents = new Set([...incidents.map(mainEventOf), ...findErrorsNeedingRows(incidents)]);
+  const essentialRows = Math.min(essentialEvents.size, order.length);
+  if (rowsWithinTarget >= essentialRows) return withRows(rowsWithinTarget);
+  return withRows(countRowsThatFit(MAX_CHARS, essentialRows, rowsWithinTarget));
 }
 
 function mainEventOf({ boot, lead }: Incident): TimelineEvent {

@@ -1,7 +1,10 @@
 import { CEPH_CRASH, SAME_INCIDENT_S } from '../../logs/incidents.ts';
 import type { Incident } from '../../models/incidents/incidents.ts';
 
-/** The crash of the Ceph daemon whose line leads an incident. */
+/** Captures the unit that a line of systemd is about: `ceph-osd@3` in `ceph-osd@3.service: Failed`. */
+const SERVICE_NAME = /^(\S+)\.service:/;
+
+/** If the Ceph daemon that logged an incident's lead event crashed, returns the time of the crash and a title for it. */
 export function crashIn({ lead, events }: Incident): { readonly time: number; readonly title: string } | undefined {
   const program = lead.lines?.program;
   const nodeEvents = events.filter(({ node }) => node === lead.node);
@@ -9,7 +12,8 @@ export function crashIn({ lead, events }: Incident): { readonly time: number; re
   if (crash === undefined) return undefined;
   // Only systemd says which of the node's daemons it was.
   const nearbyEvents = nodeEvents.filter(({ time }) => Math.abs(time - crash.time) <= SAME_INCIDENT_S);
-  const units = nearbyEvents.flatMap(({ lines }) => /^(\S+)\.service:/.exec(lines?.example ?? '')?.[1] ?? []);
-  const [unit = program, ...others] = new Set(units.filter((name) => name.startsWith(`${program}@`)));
-  return { time: crash.time, title: `Service ${others.length === 0 ? unit : program} crashed on ${crash.node}` };
+  const units = nearbyEvents.flatMap(({ lines }) => SERVICE_NAME.exec(lines?.example ?? '')?.[1] ?? []);
+  const instances = [...new Set(units.filter((name) => name.startsWith(`${program}@`)))];
+  const service = instances.length === 1 ? instances[0] : program;
+  return { time: crash.time, title: `Service ${service} crashed on ${crash.node}` };
 }

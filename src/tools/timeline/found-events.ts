@@ -12,7 +12,9 @@ import { groupBy } from '../../util/collections/group-by.ts';
 const MAX_EXACT_GROUPS = 60;
 /** So many pauses of about the same length make a rhythm. */
 const MIN_REGULAR_PAUSES = 3;
-/** One occasion, such as a log-in, logs several lines within so many seconds. */
+/** The share of the lines' time span that those pauses must fill. */
+const MIN_REGULAR_SHARE = 0.75;
+/** Shorter pauses are ignored, because one occasion, such as a log-in, logs several lines in quick succession. */
 const SHORTEST_PAUSE_S = 5;
 
 type Lines = readonly [FoundLine, ...FoundLine[]];
@@ -98,7 +100,6 @@ function describeRhythm(lines: Lines, span: number): readonly string[] {
     .filter((pause) => pause >= SHORTEST_PAUSE_S);
   const medianPause = pauses.toSorted((a, b) => a - b)[Math.floor(pauses.length / 2)] ?? 0;
   const regularPauses = pauses.filter((pause) => Math.abs(pause - medianPause) <= medianPause / 10);
-  return regularPauses.length >= MIN_REGULAR_PAUSES && sum(regularPauses) > span * 0.75
-    ? [`about every ${formatDuration(medianPause)}`]
-    : [];
+  const hasRhythm = regularPauses.length >= MIN_REGULAR_PAUSES && sum(regularPauses) > span * MIN_REGULAR_SHARE;
+  return hasRhythm ? [`about every ${formatDuration(medianPause)}`] : [];
 }

@@ -45,6 +45,29 @@ import { updateEvent } from './update-events.ts';
 import { whatWasRead } from './what-was-read.ts';
 
 const DEFAULT_SPAN = '6h';
+const MAX_HA_STATES = 8;
+
+interface ScopeArgs {
+  readonly since?: string | undefined;
+  readonly until?: string | undefined;
+  readonly node?: string | undefined;
+  readonly vmid?: number | undefined;
+}
+
+/** What happened in the period, and the data that shows it. */
+interface Analysis {
+  readonly query: TimelineQuery;
+  readonly sources: TimelineSources;
+  readonly gaps: Gaps;
+  /** In time order. */
+  readonly events: readonly TimelineEvent[];
+  /** Groups of events with one cause, most significant first. */
+  readonly incidents: readonly Incident[];
+  /** The incidents that can lead the answer. For a guest, these are its own, if it has any. */
+  readonly leading: readonly Incident[];
+  readonly otherProblems: OtherProblems | undefined;
+}
+
 export const getIncidentTimeline = defineTool({
   name: 'get_incident_timeline',
   title: 'Incident timeline',
@@ -66,84 +89,108 @@ export const getIncidentTimeline = defineTool({
   nodeOf: (args) => args.node,
   ifGuestElsewhere: 'keep the node',
   async run(args, call, { asked, after, limit }) {
-    const {
-      from = asked,
-      to: until,
-      notes: ofPeriod,
-    } = await readPeriod(call, { ...args, since: args.since ?? DEFAULT_SPAN }, asked);
-    if (from >= (until ?? asked)) throw new ApiError('bad-argument', 'since must be in the past.');
-    const inventory = await readInventory(call);
-    // If the cluster's clock is ahead of ours, its newest events appear to be in the future.
-    const to = until ?? Math.ceil(asked + Math.max(0, inventory.clockAhead));
-    if (args.node !== undefined) requireNode(inventory, args.node);
-    const guest = args.vmid === undefined ? undefined : (await resolveGuest(call, { vmid: args.vmid })).guest;
-    const query = { from, to, node: args.node, guest };
+    const { inventory, query, isOpenEnded, periodNotes } = await resolveScope(call, args, asked);
     if (args.grep !== undefined || args.service !== undefined)
-      return searchAnswer(call, inventory, { ...args, ...query, isNewestFirst: until === undefined }, ofPeriod);
-    const { data, ...unread } = await readTimelineSources(call, inventory, query);
-    const only = args.node ?? guest?.node;
-    const gaps = mergeGaps(unread, offlineGaps(inventory, only === undefined ? undefined : new Set([only])));
-    const all = collectEvents(data, inventory, query, call);
-    const otherProblems = findOtherProblems(data, query);
-    const restarts = restartsIn(data.tasks ?? []);
-    const ofEnds = commonToEnds(all, data.tasks ?? []);
-    const ofOtherProblems = otherProblems && [
-      suggestCall('get_incident_timeline', `node=${otherProblems.node} ${periodArguments(args)} shows the node's other lines.`),
-    ];
-    const ranked = incidentsIn(all);
-    const leading = leadingIncidents(ranked, guest?.vmid);
-    const incidents = unique([...leading, ...ranked]);
-    const hasJournal = data.digests.length > 0;
-    const lacksHistory = data.metrics.every(({ points }) => points.every(({ values }) => values.size === 0));
-    const tables = tablesOf(all, incidents, args.severity ?? 'info', inventory.guests);
-    const listed = new Set(all.map(({ upid }) => upid));
-    const tasks = [...(data.tasks ?? []), ...tasksOfEvents(data.backups)];
-    const toServer = await readServerSideSteps(
-      call,
-      tasks.filter(({ upid }) => listed.has(upid)),
-    );
-    const nextFor = (shown: readonly TimelineEvent[]): readonly Words[] => [
-      ...(ofOtherProblems ?? []),
-      ...journalSearchStep(leadOf(leading) ?? all.find(({ outage }) => outage !== undefined), data, query),
-      ...taskStep(worstIncident(leading) ?? incidents[0]),
-      ...toServer,
-      ...wholeLinesStep(shown, data),
-      ...peakStep(data, query),
-    ];
-    const notes = timelineNotes(data, query);
-    const young = data.digests.filter((digest) => digest.isWhole && digest.from > from);
-    const { title, ...lines } = timelineLines(all, query, {
-      incidents,
-      vmid: guest?.vmid,
-      gaps: without(gaps, { ...NO_GAPS, why: young.map((digest) => lateStartText(digest.node, digest.from)) }),
-      journalStart: young.length === 0 ? undefined : Math.max(...young.map((digest) => digest.from)),
-      hasJournal,
-      lacksHistory,
-      otherProblems,
-      restarts,
-      ofEnds,
-    });
-    const first: Timeline = {
+      return searchAnswer(call, inventory, { ...args, ...query, isNewestFirst: isOpenEnded }, periodNotes);
+
+    const analysis = await analysePeriod(call, inventory, query);
+    const { sources, gaps, events, incidents } = analysis;
+    const tables = tablesOf(events, incidents, args.severity ?? 'info', inventory.guests);
+    const serverSteps = await readServerSideSteps(call, tasksWithEvents(analysis));
+    const notes = timelineNotes(sources, query);
+    const { title, ...lines } = summarise(analysis);
+    const firstPage: Timeline = {
       ...lines,
-      sections: { ...tables, log_excerpt: data.excerpt },
+      sections: { ...tables, log_excerpt: sources.excerpt },
       gaps,
       essentialGaps: gaps,
-      gapsInHeadline: selectHeadlineGaps(gaps, hasJournal),
-      notes: [...ofPeriod, ...notes],
-      next: nextFor(all),
+      gapsInHeadline: selectHeadlineGaps(gaps, sources.digests.length > 0),
+      notes: [...periodNotes, ...notes],
+      next: suggestNextCalls(analysis, args, serverSteps, events),
     };
     const answer =
       after === undefined
-        ? { ...first, inView: whatWasRead(data, inventory, query, gaps, { title, notes }) }
-        : { ...first, sections: tables };
+        ? { ...firstPage, inView: whatWasRead(sources, inventory, query, gaps, { title, notes }) }
+        : { ...firstPage, sections: tables };
     if (args.severity !== undefined || limit !== undefined) return answer;
+
     // Every page is shortened as the first one is, so that they show the same events.
-    const { shown, ...brief } = briefOf(first, all, incidents, asked * 1000);
-    return { ...answer, ...brief, next: nextFor(shown) };
+    const { shown, ...brief } = briefOf(firstPage, events, incidents, asked * 1000);
+    return { ...answer, ...brief, next: suggestNextCalls(analysis, args, serverSteps, shown) };
   },
 });
 
-/** The headline says that the journal wasn't read, or that the period was read only in part. */
+/** Validates the period, node and guest. `now` is in seconds since the epoch. */
+async function resolveScope(call: Call, args: ScopeArgs, now: number) {
+  const period = await readPeriod(call, { ...args, since: args.since ?? DEFAULT_SPAN }, now);
+  const from = period.from ?? now;
+  if (from >= (period.to ?? now)) throw new ApiError('bad-argument', 'since must be in the past.');
+  const inventory = await readInventory(call);
+  // If the cluster's clock is ahead of ours, its newest events appear to be in the future.
+  const to = period.to ?? Math.ceil(now + Math.max(0, inventory.clockAhead));
+  if (args.node !== undefined) requireNode(inventory, args.node);
+  const guest = args.vmid === undefined ? undefined : (await resolveGuest(call, { vmid: args.vmid })).guest;
+  const query: TimelineQuery = { from, to, node: args.node, guest };
+  return { inventory, query, isOpenEnded: period.to === undefined, periodNotes: period.notes };
+}
+
+async function analysePeriod(call: Call, inventory: Inventory, query: TimelineQuery): Promise<Analysis> {
+  const { data: sources, ...sourceGaps } = await readTimelineSources(call, inventory, query);
+  const onlyNode = query.node ?? query.guest?.node;
+  const gaps = mergeGaps(sourceGaps, offlineGaps(inventory, onlyNode === undefined ? undefined : new Set([onlyNode])));
+  const events = collectEvents(sources, inventory, query, call);
+  const rankedIncidents = incidentsIn(events);
+  const leading = leadingIncidents(rankedIncidents, query.guest?.vmid);
+  const incidents = unique([...leading, ...rankedIncidents]);
+  return { query, sources, gaps, events, incidents, leading, otherProblems: findOtherProblems(sources, query) };
+}
+
+function tasksWithEvents({ sources, events }: Analysis) {
+  const upids = new Set(events.map(({ upid }) => upid));
+  return [...(sources.tasks ?? []), ...tasksOfEvents(sources.backups)].filter(({ upid }) => upids.has(upid));
+}
+
+/** Returns the headline, the subline and the page's title. */
+function summarise({ query, sources, gaps, events, incidents, otherProblems }: Analysis) {
+  const { digests, metrics, tasks = [] } = sources;
+  // These journals were read in full, but begin within the period.
+  const shortJournals = digests.filter((digest) => digest.isWhole && digest.from > query.from);
+  return timelineLines(events, query, {
+    incidents,
+    vmid: query.guest?.vmid,
+    gaps: without(gaps, { ...NO_GAPS, why: shortJournals.map((digest) => lateStartText(digest.node, digest.from)) }),
+    journalStart: shortJournals.length === 0 ? undefined : Math.max(...shortJournals.map((digest) => digest.from)),
+    hasJournal: digests.length > 0,
+    lacksHistory: metrics.every(({ points }) => points.every(({ values }) => values.size === 0)),
+    otherProblems,
+    restarts: restartsIn(tasks),
+    ofEnds: commonToEnds(events, tasks),
+  });
+}
+
+function suggestNextCalls(
+  analysis: Analysis,
+  args: ScopeArgs,
+  serverSteps: readonly Words[],
+  shownEvents: readonly TimelineEvent[],
+): readonly Words[] {
+  const { query, sources, events, incidents, leading, otherProblems } = analysis;
+  const lead = leadOf(leading) ?? events.find(({ outage }) => outage !== undefined);
+  return [
+    ...(otherProblems === undefined ? [] : [nodeTimelineStep(otherProblems.node, args)]),
+    ...journalSearchStep(lead, sources, query),
+    ...taskStep(worstIncident(leading) ?? incidents[0]),
+    ...serverSteps,
+    ...wholeLinesStep(shownEvents, sources),
+    ...peakStep(sources, query),
+  ];
+}
+
+function nodeTimelineStep(node: string, args: ScopeArgs): Words {
+  return suggestCall('get_incident_timeline', `node=${node} ${periodArguments(args)} shows the node's other lines.`);
+}
+
+/** Returns the gaps that the headline reports itself: that the journal wasn't read, or that the period was read only in part. */
 function selectHeadlineGaps({ hidden, why }: Gaps, hasJournal: boolean): Gaps {
   return {
     ...NO_GAPS,
@@ -232,7 +279,7 @@ function peakStep({ metrics, tasks = [] }: TimelineSources, query: TimelineQuery
   return [suggestCall('get_metrics', `node=${peak.node} ${timeArguments(peak.period)} names the guests that were busy then.`)];
 }
 
-function periodArguments({ since = DEFAULT_SPAN, until }: Partial<Record<'since' | 'until', string | undefined>>): string {
+function periodArguments({ since = DEFAULT_SPAN, until }: ScopeArgs): string {
   const start = `since=${ownWord(since)}`;
   return until === undefined ? start : `${start} until=${ownWord(until)}`;
 }
@@ -242,7 +289,7 @@ function timelineNotes(data: TimelineSources, query: TimelineQuery): readonly st
   const haStates = data.ha === undefined ? [] : haNow(data.ha, { vmid: guest?.vmid, node });
   return [
     ...journalNotes(data),
-    ...(haStates.length > 0 ? [`HA's states now: ${shortList(haStates, 8)}.`] : []),
+    ...(haStates.length > 0 ? [`HA's states now: ${shortList(haStates, MAX_HA_STATES)}.`] : []),
     ...(data.moreTasks ? ['More tasks ran in this period than were read. A shorter period shows them all.'] : []),
     ...(guest !== undefined && data.hosts.length > 1
       ? [`Backup jobs are shown only for ${guest.node}, where this guest is now.`]

@@ -26,45 +26,55 @@ interface Circumstances {
   readonly deaths?: readonly Death[];
 }
 
-/** What began before the period stands at its start. */
-export function historyEvents(
-  { target, points, ofNode = [] }: History,
-  span: Period,
-  around: Circumstances,
-): readonly TimelineEvent[] {
+/** Returns an event for each observation. One that began before the period is dated to the period's start. */
+export function historyEvents(history: History, span: Period, circumstances: Circumstances): readonly TimelineEvent[] {
+  const { target, points } = history;
+  const relevant: Circumstances = {
+    tasks: circumstances.tasks.filter(({ node }) => target.kind === 'guest' || node === target.node),
+    nodeBoots: circumstances.nodeBoots.filter(({ node }) => node === target.node),
+    logged: circumstances.logged.filter(({ node, grade }) => node === target.node && grade !== 'info'),
+    deaths: circumstances.deaths,
+  };
+  return observe(points, target.kind, span).map((observation) => toEvent(observation, history, span, relevant));
+}
+
+function toEvent(observation: Observation, history: History, span: Period, circumstances: Circumstances): TimelineEvent {
+  const { target, ofNode: nodePoints = [] } = history;
+  const { tasks, logged } = circumstances;
   const vmid = target.kind === 'guest' ? target.vmid : undefined;
+  const isChange = 'series' in observation;
+  const candidateTasks = isChange ? tasks : tasks.filter((task) => stops(task, target));
+  const task = leadingTask({ observation, target, tasks: tasksAt(observation, target, candidateTasks) });
+  const isExplainedStop = !isChange && (task !== undefined || matchesOutage(observation, vmid, circumstances));
+
+  const start = eventStart(observation, span);
+  // Metrics are only as precise as their interval. Use the time of a problem logged within it, so that no effect precedes its cause.
+  const cause = logged.find(({ time }) => time >= start && time <= start + observation.interval);
+  const beganAt = cause?.time ?? start;
+
   const subject = vmid === undefined ? target.node : `guest ${vmid}`;
-  const tasks = around.tasks.filter(({ node }) => vmid !== undefined || node === target.node);
-  const boots = around.nodeBoots.filter(({ node }) => node === target.node);
-  const logged = around.logged.filter(({ node, grade }) => node === target.node && grade !== 'info');
-  return observe(points, target.kind, span).map((observation) => {
-    const isChange = 'series' in observation;
-    const met = tasksAt(observation, target, isChange ? tasks : tasks.filter((one) => stops(one, target)));
-    const task = leadingTask({ observation, target, tasks: met });
-    const wasOrdered = task !== undefined && !isChange;
-    const wasBooting = !isChange && boots.some(({ time }) => endsAtBoot(observation, time));
-    // The guest's own event reports that it went down.
-    const beginsWith = (death: Death): boolean =>
-      death.guest.vmid === vmid && Math.abs(death.time - observation.from) <= observation.interval + MINUTE;
-    const wasDown = !isChange && around.deaths?.some(beginsWith) === true;
-    const beside = task === undefined ? '' : `; ${tasksThenText(observation, [task])}`;
-    const host = isChange || observation.isFirst ? undefined : hostAt(ofNode, observation);
-    const from = eventStart(observation, span);
-    // A history dates things only to one of its intervals, which mustn't put an effect ahead of its cause.
-    const cause = logged.find(({ time }) => time >= from && time <= from + observation.interval);
-    const began = cause?.time ?? from;
-    const earlier = began < span.from ? earlierText(observation) : '';
-    return {
-      time: Math.max(began, span.from),
-      source: 'metrics',
-      grade: wasOrdered || wasBooting || wasDown ? 'info' : gradeOf(observation, target),
-      node: target.node,
-      vmid,
-      what: `${isChange ? '' : 'metrics of '}${subject}: ${circumstancesText({ observation, target, host, tasks: undefined })}${earlier}${beside}`,
-      name: observationName(observation),
-      isRoutine: observation.kind === 'rhythm',
-    };
-  });
+  const host = isChange || observation.isFirst ? undefined : hostAt(nodePoints, observation);
+  const description = circumstancesText({ observation, target, host, tasks: undefined });
+  const startRemark = beganAt < span.from ? earlierText(observation) : '';
+  const taskRemark = task === undefined ? '' : `; ${tasksThenText(observation, [task])}`;
+  return {
+    time: Math.max(beganAt, span.from),
+    source: 'metrics',
+    grade: isExplainedStop ? 'info' : gradeOf(observation, target),
+    node: target.node,
+    vmid,
+    what: `${isChange ? '' : 'metrics of '}${subject}: ${description}${startRemark}${taskRemark}`,
+    name: observationName(observation),
+    isRoutine: observation.kind === 'rhythm',
+  };
+}
+
+/** Whether the observation ends as the node boots, or begins as the guest goes down. Both are graded in events of their own. */
+function matchesOutage(observation: Observation, vmid: number | undefined, { nodeBoots, deaths = [] }: Circumstances): boolean {
+  if (nodeBoots.some(({ time }) => endsAtBoot(observation, time))) return true;
+  return deaths.some(
+    ({ guest, time }) => guest.vmid === vmid && Math.abs(time - observation.from) <= observation.interval + MINUTE,
+  );
 }
 
 function eventStart(observation: Observation, span: Period): number {

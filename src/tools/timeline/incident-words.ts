@@ -55,6 +55,12 @@ export function incidentTitle(incident: Incident): string {
     const cause = boot === lead ? boot.name : causeName(incident);
     return `Node ${boot.node} ${BOOT_VERBS[boot.after]}${cause === undefined ? '' : `, after ${cause}`}`;
   }
+  return titleFromLead(incident);
+}
+
+/** Words the title of an incident that has neither a boot nor a fencing. */
+function titleFromLead(incident: Incident): string {
+  const { lead, events } = incident;
   const { node = 'the cluster', vmid, guestName, lines } = lead;
   if (lead.source === 'log') return `The cluster log shows a problem on ${node}`;
   const guest = vmid === undefined ? undefined : `guest ${labelInSentence({ vmid, name: guestName })}`;
@@ -102,10 +108,10 @@ export function guestsIn(events: readonly TimelineEvent[]): readonly number[] {
 
 export function devicesIn(events: readonly TimelineEvent[]): readonly string[] {
   const nodeLines = events.flatMap(({ lines }) => (lines === undefined || lines.vmids.length > 0 ? [] : [lines]));
-  const names = nodeLines.flatMap(({ names, alike, family, example = '' }) => [
-    ...((family === 'systemd' && UNIT.exec(example)) || names),
-    ...alike,
-  ]);
+  const names = nodeLines.flatMap(({ names, alike, family, example = '' }) => {
+    const unit = family === 'systemd' ? UNIT.exec(example)?.[0] : undefined;
+    return unit === undefined ? [...names, ...alike] : [unit, ...alike];
+  });
   // corosync's `host: 2` and `link: 0` mean nothing outside their lines.
   return unique(names).filter((name) => !name.includes(': '));
 }

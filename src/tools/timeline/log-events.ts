@@ -10,6 +10,17 @@ import type { Task } from '../../pve/tasks/read-tasks.ts';
 /** Identical messages that are at most this many seconds apart are merged into one event. */
 const REPEAT_S = 600;
 const IDENTIFYING_FIELDS = ['node', 'tag', 'user', 'message'] as const;
+const SYSLOG_ERROR = 3;
+const SYSLOG_WARNING = 4;
+
+type DatedEntry = ClusterLogEntry & { readonly time: number };
+
+interface RepeatedEntry {
+  /** The first occurrence. */
+  readonly entry: DatedEntry;
+  lastTime: number;
+  count: number;
+}
 
 const UNQUOTED: Readonly<Record<Grade, string>> = {
   error: 'logged an error',
@@ -36,24 +47,36 @@ export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly T
       message: quotes ? cleanLine(quotablePartOf('proxmox', e.message)) : UNQUOTED[gradeOf(e.priority)],
     }))
     .sort((a, b) => a.time - b.time);
-  const events: { time: number; last: number; count: number; entry: (typeof relevant)[number] }[] = [];
-  for (const entry of relevant) {
-    const same = events.findLast((e) => IDENTIFYING_FIELDS.every((field) => e.entry[field] === entry[field]));
-    if (same !== undefined && entry.time - same.last <= REPEAT_S) {
-      same.count += 1;
-      same.last = entry.time;
-    } else events.push({ time: entry.time, last: entry.time, count: 1, entry });
+  return mergeRepeats(relevant).map(toEvent);
+}
+
+/** @param entries oldest first */
+function mergeRepeats(entries: readonly DatedEntry[]): readonly RepeatedEntry[] {
+  const groups: RepeatedEntry[] = [];
+  for (const entry of entries) {
+    const previous = groups.findLast((group) => IDENTIFYING_FIELDS.every((field) => group.entry[field] === entry[field]));
+    if (previous !== undefined && entry.time - previous.lastTime <= REPEAT_S) {
+      previous.count += 1;
+      previous.lastTime = entry.time;
+    } else groups.push({ entry, lastTime: entry.time, count: 1 });
   }
-  return events.map(({ time, last, count, entry }) => ({
-    time,
-    source: 'log' as const,
-    grade: gradeOf(entry.priority),
+  return groups;
+}
+
+function toEvent({ entry, lastTime, count }: RepeatedEntry): TimelineEvent {
+  const grade = gradeOf(entry.priority);
+  const user = entry.user === undefined ? '' : ` (${entry.user})`;
+  const repeats = count === 1 ? '' : ` (${count} times in ${formatDuration(lastTime - entry.time)})`;
+  return {
+    time: entry.time,
+    source: 'log',
+    grade,
     node: entry.node,
     vmid: undefined,
     name: eventName(entry),
-    isRoutine: gradeOf(entry.priority) === 'info',
-    what: `${entry.tag ?? 'log'}${entry.user === undefined ? '' : ` (${entry.user})`}: ${entry.message}${count === 1 ? '' : ` (${count} times in ${formatDuration(last - time)})`}`,
-  }));
+    isRoutine: grade === 'info',
+    what: `${entry.tag ?? 'log'}${user}: ${entry.message}${repeats}`,
+  };
 }
 
 function eventName({ message, tag = '', priority }: ClusterLogEntry): string | undefined {
@@ -64,5 +87,6 @@ function eventName({ message, tag = '', priority }: ClusterLogEntry): string | u
 /** The severity of a syslog priority: 3 (error) and lower are errors, 4 is a warning. */
 function gradeOf(priority: number | undefined): Grade {
   if (priority === undefined) return 'info';
-  return priority <= 3 ? 'error' : priority === 4 ? 'warning' : 'info';
+  if (priority <= SYSLOG_ERROR) return 'error';
+  return priority === SYSLOG_WARNING ? 'warning' : 'info';
 }

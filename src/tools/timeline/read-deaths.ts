@@ -45,7 +45,9 @@ export async function readDeaths(
   digests: readonly NodeDigest[],
 ): Promise<Reading<readonly Death[]>> {
   // A token that can't see a node's uptime can't see other users' tasks either, so "no task" would be a guess.
-  const nodes = inventory.nodes.filter(({ node, uptime }) => uptime !== undefined && (scope.node ?? node) === node);
+  const nodes = inventory.nodes.filter(
+    ({ node, uptime }) => uptime !== undefined && (scope.node === undefined || node === scope.node),
+  );
   const hasJournal = (node: string): boolean => digests.some((digest) => digest.node === node);
   const digestsInScope = digests.filter((digest) => nodes.some(({ node }) => node === digest.node));
   const bootTimes = new Map(
@@ -134,6 +136,11 @@ function wasShutDown(guest: Guest, tasks: readonly Task[], now: number): boolean
 
 /** A backup starts a stopped VM, without a task, for as long as it reads its disks. */
 function ranOnlyForBackup({ node, vmid }: Guest, activity: LastActivity, tasks: readonly Task[]): boolean {
-  const backups = tasks.filter((task) => isTaskType(task, 'backup') && task.node === node && (taskVmid(task) ?? vmid) === vmid);
+  const backups = tasks.filter((task) => {
+    if (!isTaskType(task, 'backup') || task.node !== node) return false;
+    // The task of a job for several guests has no vmid.
+    const backedUpVmid = taskVmid(task);
+    return backedUpVmid === undefined || backedUpVmid === vmid;
+  });
   return backups.some(({ start = 0, end = activity.from }) => start <= activity.first.to && activity.from <= end);
 }

@@ -73,15 +73,12 @@ export async function readHangs(
   const responsiveVmids = [...statuses.data.keys()].filter((vmid) => !suspects.some((guest) => guest.vmid === vmid));
   const uncheckedCount = vms.length - responsiveVmids.length - examined.length;
   const why = `${uncheckedCount} of ${vms.length} running VMs weren't checked for hanging (use node= or vmid=)`;
+  const hitLimit = vms.length > FULLY_CHECKED || suspects.length > MAX_SUSPECTS || statuses.isCut;
   return withGaps(
     readings.flatMap(({ data }) => data ?? []),
     deniedAsHidden(statuses, 'live states of VMs'),
     ...readings,
-    capGaps(
-      uncheckedCount > 0 && (vms.length > FULLY_CHECKED || suspects.length > MAX_SUSPECTS || statuses.isCut),
-      "some VMs' live state",
-      why,
-    ),
+    capGaps(uncheckedCount > 0 && hitLimit, "some VMs' live state", why),
   );
 }
 
@@ -90,7 +87,8 @@ async function readStatuses(call: Call, vms: readonly Guest[]): Promise<Statuses
   const data = new Map<number, GuestStatus>();
   const gaps: Gaps[] = [];
   const remainingVms = [...vms];
-  while (remainingVms.length > 0 && [...data.values()].filter(({ isGuessed }) => isGuessed).length < MAX_SUSPECTS) {
+  const countSilentMonitors = (): number => [...data.values()].filter(({ isGuessed }) => isGuessed).length;
+  while (remainingVms.length > 0 && countSilentMonitors() < MAX_SUSPECTS) {
     const batch = await eachGuest(call, remainingVms.splice(0, MAX_SUSPECTS), readGuestStatus);
     for (const result of batch.results) data.set(result.item.vmid, result.data);
     gaps.push(batch.gaps);

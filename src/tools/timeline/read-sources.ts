@@ -90,95 +90,118 @@ export async function readTimelineSources(
   inventory: Inventory,
   query: TimelineQuery,
 ): Promise<Reading<TimelineSources>> {
-  const { from, to, guest } = query;
+  const { from, guest } = query;
   const online = onlineNodes(inventory);
-  const nodes = online.filter((node) => node === (query.node ?? guest?.node ?? node));
+  const onlyNode = query.node ?? guest?.node;
+  const nodes = online.filter((node) => onlyNode === undefined || node === onlyNode);
   const guests = (guest === undefined ? inventory.guests : [guest]).filter(({ template }) => !template);
-  const booted = inventory.nodes.filter(({ node, uptime = 0 }) => nodes.includes(node) && inventory.readAt - uptime >= from);
-  const bootedNodes = booted.map(({ node }) => node);
-  const mayUseHa = guest === undefined || guest.haState !== undefined;
-  const [tasks, log, others] = await Promise.all([
-    // The guest may have been on another node at the time, so don't restrict the search to its current node.
-    attemptReading(() =>
-      readTasks(call, inventory, {
-        node: query.node,
-        vmid: guest?.vmid,
-        since: from,
-        until: to,
-        perNode: TASKS_PER_NODE,
-      }),
-    ),
+
+  const [taskList, log, nodeSources] = await Promise.all([
+    readPeriodTasks(call, inventory, query),
     guest === undefined && call.journal !== 'needs-logs' ? readLog(call, from) : NOT_ASKED,
-    gather({
-      crashes: readCrashes(call, inventory, bootedNodes),
-      ha: hiddenAs('HA status', mayUseHa ? attempt({}, () => readHaStatus(call)) : NOT_ASKED),
-      replication: attemptReading(() => readReplication(call, inventory, query.node ?? guest?.node)),
-      metrics: hiddenAs('metrics', readAllMetrics(call, inventory, query)),
-      updates: hiddenAs(
-        'package updates',
-        readByNode(call, nodes, (_, node) => readAptRuns(call, node, query)),
-      ),
-      // If the token can't see a guest, it can't see that guest's replication jobs either.
-      coverage: guestCoverage(call),
-    }),
+    readNodeSources(call, inventory, query, nodes),
   ]);
-  const { crashes, ha, replication, metrics, updates } = others.data;
-  const runs = foldRoutine(tasks.data?.tasks ?? [], to - from).toSorted((a, b) => (a.since ?? 0) - (b.since ?? 0));
-  const explain = runs.map(({ last }) => last);
-  const quote = guest && tasks.data?.tasks.find(hasProblem);
-  const inPeriod = tasks.data?.tasks ?? [];
-  const onNodes = guests.filter(({ node }) => nodes.includes(node));
-  const [{ data: details, ...gaps }, config] = await Promise.all([
+  const { crashes, ha, replication, metrics, updates } = nodeSources.data;
+  const tasks = taskList.data?.tasks ?? [];
+
+  const guestsOnNodes = guests.filter(({ node }) => nodes.includes(node));
+  const [{ data: details, ...detailGaps }, config] = await Promise.all([
     gather({
-      tasks,
-      evidence: readEvidence(call, inventory.guests, { explain, max: MAX_CAUSES, quote }),
+      tasks: taskList,
+      evidence: readTaskLogs(call, inventory, query, tasks),
       backups:
         guest === undefined
           ? withGaps(NO_BACKUP_EVENTS)
           : readBackupEvents(call, inventory, { ...query, vmid: guest.vmid, wantsAll: true }),
       log,
-      origins: readTaskOrigins(call, inventory, inPeriod, query),
-      whereabouts: readWhereabouts(call, inventory, query, { tasks: inPeriod, ha, crashes }),
-      hangs: readHangs(call, inventory, onNodes, from),
+      origins: readTaskOrigins(call, inventory, tasks, query),
+      whereabouts: readWhereabouts(call, inventory, query, { tasks, ha, crashes }),
+      hangs: readHangs(call, inventory, guestsOnNodes, from),
     }),
     guest === undefined ? NOT_ASKED : readConfig(call, guest, online),
   ]);
-  const { evidence, whereabouts, ...parts } = details;
+  const { evidence, whereabouts, ...otherSources } = details;
   const { digests, hosts, fencings, wasOn } = whereabouts;
-  const ofHosts = digests.filter(({ node }) => hosts.includes(node));
-  const inFocus = guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, ofHosts);
-  const backupRuns = [parts.backups.running, ...parts.backups.runs.map(({ task }) => task)];
-  const scope = { ...query, guests, tasks: [...inPeriod, ...backupRuns.filter((task) => task !== undefined)] };
-  const deaths = await readDeaths(call, inventory, scope, guest === undefined ? digests : ofHosts);
-  const picked = digests.map((digest) => {
+
+  const hostDigests = digests.filter(({ node }) => hosts.includes(node));
+  const identities = guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, hostDigests);
+  const deathScope = { ...query, guests, tasks: [...tasks, ...backupJobTasks(details.backups)] };
+  const deaths = await readDeaths(call, inventory, deathScope, guest === undefined ? digests : hostDigests);
+  const focusedDigests = digests.map((digest) => {
     if (guest === undefined) return digest;
-    const subject = inFocus.data?.get(digest.node) ?? { vmid: guest.vmid };
-    const there = inPeriod.filter(({ node }) => node === digest.node);
-    const isDueAtBoot = digest.node === guest.node && startsByItself(config.data, guest);
-    return focused(digest, { guest, subject, tasks: there, isDueAtBoot, wasThere: (time) => wasOn(digest.node, time) });
+    return focused(digest, {
+      guest,
+      subject: identities.data?.get(digest.node) ?? { vmid: guest.vmid },
+      tasks: tasks.filter(({ node }) => node === digest.node),
+      isDueAtBoot: digest.node === guest.node && startsByItself(config.data, guest),
+      wasThere: (time) => wasOn(digest.node, time),
+    });
   });
-  const jobs = replication?.jobs.filter((r) => guest === undefined || r.job.vmid === guest.vmid);
+
+  // The configuration serves only to interpret journals.
   const configGaps = digests.length > 0 ? config : NO_GAPS;
   return {
     data: {
-      ...parts,
-      tasks: tasks.data?.tasks,
-      moreTasks: tasks.data?.more ?? false,
+      ...otherSources,
+      tasks: taskList.data?.tasks,
+      moreTasks: taskList.data?.more ?? false,
       causes: evidence.causes,
       excerpt: evidence.excerpt,
-      digests: picked,
+      digests: focusedDigests,
       hosts,
       wasOn,
       fencings,
       crashes,
       ha,
-      replication: jobs,
+      replication: replication?.jobs.filter(({ job }) => guest === undefined || job.vmid === guest.vmid),
       metrics,
       deaths: deaths.data,
       updates: [...updates.values()].flat(),
     },
-    ...mergeGaps(gaps, configGaps, inFocus, deaths, others),
+    ...mergeGaps(detailGaps, configGaps, identities, deaths, nodeSources),
   };
+}
+
+function readPeriodTasks(call: Call, inventory: Inventory, { node, guest, from, to }: TimelineQuery) {
+  // The guest may have been on another node at the time, so don't restrict the search to its current node.
+  return attemptReading(() =>
+    readTasks(call, inventory, { node, vmid: guest?.vmid, since: from, until: to, perNode: TASKS_PER_NODE }),
+  );
+}
+
+/** @param nodes the online nodes that the timeline covers */
+function readNodeSources(call: Call, inventory: Inventory, query: TimelineQuery, nodes: readonly string[]) {
+  const { from, guest } = query;
+  const bootedNodes = inventory.nodes
+    .filter(({ node, uptime = 0 }) => nodes.includes(node) && inventory.readAt - uptime >= from)
+    .map(({ node }) => node);
+  const mayUseHa = guest === undefined || guest.haState !== undefined;
+  return gather({
+    crashes: readCrashes(call, inventory, bootedNodes),
+    ha: hiddenAs('HA status', mayUseHa ? attempt({}, () => readHaStatus(call)) : NOT_ASKED),
+    replication: attemptReading(() => readReplication(call, inventory, query.node ?? guest?.node)),
+    metrics: hiddenAs('metrics', readAllMetrics(call, inventory, query)),
+    updates: hiddenAs(
+      'package updates',
+      readByNode(call, nodes, (_, node) => readAptRuns(call, node, query)),
+    ),
+    // If the token can't see a guest, it can't see that guest's replication jobs either.
+    coverage: guestCoverage(call),
+  });
+}
+
+/** Reads why the earliest failed tasks failed and, for a guest, an excerpt from its newest task that had a problem. */
+function readTaskLogs(call: Call, inventory: Inventory, { from, to, guest }: TimelineQuery, tasks: readonly Task[]) {
+  const oldestFirst = foldRoutine(tasks, to - from).toSorted((a, b) => (a.since ?? 0) - (b.since ?? 0));
+  return readEvidence(call, inventory.guests, {
+    explain: oldestFirst.map(({ last }) => last),
+    max: MAX_CAUSES,
+    quote: guest && tasks.find(hasProblem),
+  });
+}
+
+function backupJobTasks({ running, runs }: BackupEvents): readonly Task[] {
+  return [running, ...runs.map(({ task }) => task)].filter((task) => task !== undefined);
 }
 
 async function readLog(call: Call, from: number): Promise<Reading<readonly ClusterLogEntry[] | undefined>> {

@@ -50,60 +50,74 @@ export async function readWhereabouts(
   query: Scope,
   earlierReads: EarlierReads,
 ): Promise<Reading<Whereabouts>> {
-  const { guest, node: only, from, to } = query;
-  const online = onlineNodes(inventory);
-  const isLost = ({ node, status }: Inventory['nodes'][number]): boolean =>
-    (only ?? node) === node && (status === 'offline' || (earlierReads.crashes.get(node) ?? []).some((boot) => boot > from));
-  const hasLoss = earlierReads.ha?.resources.some(({ state }) => isManaged(state)) === true && inventory.nodes.some(isLost);
-  // Where a guest was can show only in its tasks before and after the period.
-  const listed =
-    inventory.nodes.length > 1 && (guest !== undefined || hasLoss)
-      ? await attemptReading(() => readTasks(call, inventory, { vmid: guest?.vmid, perNode: MAX_TASKS }))
-      : NOT_ASKED;
-  const tasks = listed.data?.tasks ?? [];
-  const takeovers = await readTakeovers(call, inventory, tasks, from);
-  const masters = (earlierReads.ha?.managers ?? []).flatMap(({ role, node }) => (role === 'master' ? node : []));
+  const { guest, node: onlyNode, from, to } = query;
+  const { tasks: periodTasks, ha } = earlierReads;
+  const mayHaveFenced = hasLostNodeUnderHa(inventory, query, earlierReads);
 
+  // Sometimes only a guest's tasks before and after the period show where it was.
+  const needsAllTasks = inventory.nodes.length > 1 && (guest !== undefined || mayHaveFenced);
+  const taskList = needsAllTasks
+    ? await attemptReading(() => readTasks(call, inventory, { vmid: guest?.vmid, perNode: MAX_TASKS }))
+    : NOT_ASKED;
+  const tasks = taskList.data?.tasks ?? [];
+  const takeovers = await readTakeovers(call, inventory, tasks, from);
   const moves = [...takeoversIn(tasks), ...takeovers.data];
-  const visited = guest && [
+  const visitedNodes = guest && [
     nodeAt(guest, from, tasks, moves),
     nodeAt(guest, to, tasks, moves),
-    ...earlierReads.tasks.map(({ node }) => node),
+    ...periodTasks.map(({ node }) => node),
   ];
-  const shown = only === undefined ? (visited ?? online) : [only];
-  const hasWitness = only === undefined || hasLoss;
-  const read = (nodes: readonly string[]) =>
-    readDigests(
-      call,
-      online.filter((node) => nodes.includes(node)),
-      { from, to },
-    );
-  const asked = [...shown, ...(hasWitness ? masters : [])];
-  const first = await read(asked);
-  // A guest that has run for long may have no task left on the node that was fenced.
-  const logged = first.data
+
+  const online = onlineNodes(inventory);
+  function readJournals(nodes: readonly string[]) {
+    const reachableNodes = online.filter((node) => nodes.includes(node));
+    return readDigests(call, reachableNodes, { from, to });
+  }
+  const nodesInScope = onlyNode === undefined ? (visitedNodes ?? online) : [onlyNode];
+  const haMasters = (ha?.managers ?? []).flatMap(({ role, node }) => (role === 'master' ? node : []));
+  const needsMasterJournal = onlyNode === undefined || mayHaveFenced;
+  const nodesToRead = [...nodesInScope, ...(needsMasterJournal ? haMasters : [])];
+  const journals = await readJournals(nodesToRead);
+
+  // A long-running guest may have no task left on the node that was fenced, so look for its recovery in the journals too.
+  const loggedRecoveries = journals.data
     .flatMap(({ cluster }) => cluster.recoveries)
     .filter(({ vmid, time }) => vmid === guest?.vmid && time >= from);
-  const fenced = only === undefined ? logged.map((recovery) => recovery.from) : [];
-  const second = await read(fenced.filter((node) => !asked.includes(node)));
-  const digests = [...first.data, ...second.data];
+  const fencedNodes = onlyNode === undefined ? loggedRecoveries.map((recovery) => recovery.from) : [];
+  const fencedJournals = await readJournals(fencedNodes.filter((node) => !nodesToRead.includes(node)));
+  const digests = [...journals.data, ...fencedJournals.data];
 
-  const fencings = fencingsIn(digests, takeovers.data).filter(
-    ({ recoveries }) => guest === undefined || recoveries.some(({ vmid }) => vmid === guest.vmid),
-  );
-  const isAtWorkOn = (node: string, time: number): boolean =>
-    earlierReads.tasks.some((task) => task.node === node && timeOfTask(task).from <= time && time <= timeOfTask(task).to);
   const whereabouts: Whereabouts = {
-    digests: digests.filter(({ node }) => (only ?? node) === node),
-    hosts: guest === undefined ? [] : unique([...shown, ...fenced]),
-    fencings,
-    wasOn: (node, time) =>
-      guest === undefined || nodeAt(guest, time, tasks, [...moves, ...logged]) === node || isAtWorkOn(node, time),
+    digests: digests.filter(({ node }) => onlyNode === undefined || node === onlyNode),
+    hosts: guest === undefined ? [] : unique([...nodesInScope, ...fencedNodes]),
+    fencings: fencingsIn(digests, takeovers.data).filter(
+      ({ recoveries }) => guest === undefined || recoveries.some(({ vmid }) => vmid === guest.vmid),
+    ),
+    wasOn(node, time) {
+      if (guest === undefined) return true;
+      return nodeAt(guest, time, tasks, [...moves, ...loggedRecoveries]) === node || hadTaskRunning(periodTasks, node, time);
+    },
   };
-  return withGaps(whereabouts, listed, takeovers, first, second);
+  return withGaps(whereabouts, taskList, takeovers, journals, fencedJournals);
 }
 
-/** @param tasks those of the period, newest first */
+/** Whether HA manages any guest, and a node in scope is offline or has crashed since the period began. */
+function hasLostNodeUnderHa(inventory: Inventory, scope: Scope, { ha, crashes }: EarlierReads): boolean {
+  if (!ha?.resources.some(({ state }) => isManaged(state))) return false;
+  return inventory.nodes
+    .filter(({ node }) => scope.node === undefined || node === scope.node)
+    .some(({ node, status }) => status === 'offline' || (crashes.get(node) ?? []).some((boot) => boot > scope.from));
+}
+
+function hadTaskRunning(tasks: readonly Task[], node: string, time: number): boolean {
+  return tasks.some((task) => task.node === node && timeOfTask(task).from <= time && time <= timeOfTask(task).to);
+}
+
+/**
+ * Finds out which of the tasks listed under root@pam were really run by HA or by a migration.
+ *
+ * @param tasks those of the period, newest first
+ */
 export async function readTaskOrigins(
   call: Call,
   inventory: Inventory,

@@ -45,7 +45,7 @@ interface NodeResult extends Omit<FoundLines, 'lines'> {
 export async function searchAnswer(call: Call, inventory: Inventory, query: SearchQuery, periodNotes: readonly string[]) {
   const search = await buildSearch(query);
   const onlyNode = query.node ?? query.guest?.node;
-  const nodes = onlineNodes(inventory).filter((node) => node === (onlyNode ?? node));
+  const nodes = onlineNodes(inventory).filter((node) => onlyNode === undefined || node === onlyNode);
   const { data: results, ...searchGaps } = await readSharingTime(call, nodes, async (node, maxMs) => {
     const { data, ...gaps } = await findLines(call, node, search, maxMs);
     const { lines, ...searchDetails } = data;
@@ -56,8 +56,9 @@ export async function searchAnswer(call: Call, inventory: Inventory, query: Sear
     results.flatMap((result) => result.events),
     key,
   );
-  const isWhole = results.filter((result) => result.isWhole).length === (onlyNode === undefined ? inventory.nodes.length : 1);
-  // The text's column of times ends with the minute.
+  const nodesInScope = onlyNode === undefined ? inventory.nodes.length : 1;
+  const isWhole = results.filter((result) => result.isWhole).length === nodesInScope;
+  // The text's time column has no seconds, so each line gets `HH:MM:SS` in front.
   const withSeconds = events.map((event) => ({ ...event, what: `${isoTime(event.time)?.slice(11, 19)} ${event.what}` }));
   const gaps = mergeGaps(searchGaps, offlineGaps(inventory, onlyNode === undefined ? undefined : new Set([onlyNode])));
   return {

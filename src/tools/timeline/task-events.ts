@@ -31,9 +31,11 @@ export interface TaskOrigins {
   readonly migrations: readonly Task[];
 }
 
+/** A single task, or several runs that share one event. `repeats` is set if `foldRepeats` joined them. */
+type FoldedRuns = Runs & { readonly repeats?: Repeats };
+
 /**
- * Creates the events of tasks. A single run stands at its end if it had a problem or began before the time range, and at its start
- * otherwise. One that outlasted the range stands at the start of that. Repeated runs stand where the first began.
+ * Creates one event for each task, or for each series of repeated runs.
  *
  * @param causes what the logs of failed tasks add to their status, by UPID
  */
@@ -41,44 +43,89 @@ export function taskEvents(
   tasks: readonly Task[],
   span: Period,
   causes: ReadonlyMap<string, string> = new Map(),
-  { byHa, migrations }: TaskOrigins = { byHa: new Map(), migrations: tasks.filter((task) => isTaskType(task, 'migrate')) },
+  origins: TaskOrigins = { byHa: new Map(), migrations: tasks.filter((task) => isTaskType(task, 'migrate')) },
 ): readonly TimelineEvent[] {
-  return foldRepeats(foldRoutine(tasks, span.to - span.from)).flatMap(
-    ({ last, count, since, recovery, isRoutine, repeats }): TimelineEvent[] => {
-      const { start, end, upid } = last;
-      if (start === undefined) return [];
-      const grade = TASK_GRADES[last.state];
-      const isDatedToEnd = end !== undefined && (grade !== 'info' || start < span.from);
-      const migration = migrationBehind(last, migrations);
-      const user = byHa.get(upid) === true ? 'HA' : last.user;
-      const subject = [
-        migration?.type === 'qmigrate' ? 'arrival' : actionName(last),
-        last.id && (taskVmid(last) === undefined ? last.id : `of ${last.id}`),
-        migration === undefined
-          ? user && `by ${user}`
-          : `by ${migration.type === 'qmigrate' ? 'live ' : ''}migration from ${migration.node}`,
-      ]
-        .filter(Boolean)
-        .join(' ');
-      const event = { source: 'task', node: last.node, vmid: taskVmid(last), upid } as const;
-      if (count === 1 && ranThroughout(last, span))
-        return [{ ...event, time: span.from, grade: 'info', what: `${subject} ran throughout, since ${minuteOf(start)}` }];
-      const later = recovery === undefined ? '' : ` (succeeded later, at ${minuteOf(recovery.start ?? 0)})`;
-      const times = repeats === undefined ? `${count} times` : `${timesText(repeats)}${longestText(repeats)}`;
-      const outcome =
-        count === 1 ? describeOutcome(last, isDatedToEnd) : `${RESULTS[last.state]} ${times}, last at ${minuteOf(start)}`;
-      const [cause] = (repeats ?? [last]).flatMap((run) => causes.get(run.upid) ?? []);
-      const why = cause ?? (FAILURES.includes(last.state) ? (last.status ?? 'no reason given') : undefined);
-      const reason = why === undefined ? '' : `: ${why}`;
-      const time = count > 1 ? Math.max(since ?? start, span.from) : isDatedToEnd ? end : start;
-      const what = shortenError(`${subject} ${outcome}${later}${reason}`, MAX_STATUS_CHARS);
-      const name = `${actionName(last)} ${RESULTS[last.state]}`;
-      const episodes = (count === 1 ? [time] : [time, Math.min(end ?? start, span.to)]).map((at) => ({ from: at, to: at }));
-      const course = { episodes, runs: count, keepsFailing: count > 1 && grade === 'error' && recovery === undefined };
-      const words = { what, name, reason: why && `${why}${later}` };
-      return [{ ...event, ...course, ...words, time, grade, isRoutine: isRoutine && grade === 'info' }];
-    },
-  );
+  const allRuns = foldRepeats(foldRoutine(tasks, span.to - span.from));
+  return allRuns.flatMap((runs) => toTaskEvent(runs, span, causes, origins) ?? []);
+}
+
+function toTaskEvent(
+  runs: FoldedRuns,
+  span: Period,
+  causes: ReadonlyMap<string, string>,
+  origins: TaskOrigins,
+): TimelineEvent | undefined {
+  const { last: task, count, recovery } = runs;
+  const { start, upid } = task;
+  if (start === undefined) return undefined;
+  const subject = describeTask(task, origins);
+  const commonFields = { source: 'task', node: task.node, vmid: taskVmid(task), upid } as const;
+  if (count === 1 && ranThroughout(task, span))
+    return { ...commonFields, time: span.from, grade: 'info', what: `${subject} ran throughout, since ${minuteOf(start)}` };
+
+  const { time, occurrences, outcome } = count === 1 ? summariseRun(task, start, span) : summariseSeries(runs, start, span);
+  const grade = TASK_GRADES[task.state];
+  const reason = findFailureReason(runs, causes);
+  const reasonText = reason === undefined ? '' : `: ${reason}`;
+  const recoveryText = recovery === undefined ? '' : ` (succeeded later, at ${minuteOf(recovery.start ?? 0)})`;
+  return {
+    ...commonFields,
+    episodes: occurrences.map((at) => ({ from: at, to: at })),
+    runs: count,
+    keepsFailing: count > 1 && grade === 'error' && recovery === undefined,
+    what: shortenError(`${subject} ${outcome}${recoveryText}${reasonText}`, MAX_STATUS_CHARS),
+    name: `${actionName(task)} ${RESULTS[task.state]}`,
+    reason: reason && `${reason}${recoveryText}`,
+    time,
+    grade,
+    isRoutine: runs.isRoutine && grade === 'info',
+  };
+}
+
+/** Names the action, its object and who caused it: `arrival of 100 by live migration from pve1`. */
+function describeTask(task: Task, { byHa, migrations }: TaskOrigins): string {
+  const migration = migrationBehind(task, migrations);
+  const isLiveMigration = migration?.type === 'qmigrate';
+  const action = isLiveMigration ? 'arrival' : actionName(task);
+  const object = task.id && (taskVmid(task) === undefined ? task.id : `of ${task.id}`);
+  const user = byHa.get(task.upid) === true ? 'HA' : task.user;
+  const migrationKind = isLiveMigration ? 'live migration' : 'migration';
+  const actor = migration === undefined ? user : `${migrationKind} from ${migration.node}`;
+  return [action, object, actor && `by ${actor}`].filter(Boolean).join(' ');
+}
+
+interface RunSummary {
+  /** The time of the event. */
+  readonly time: number;
+  /** The times of the only run, or of the first and the last. */
+  readonly occurrences: readonly number[];
+  readonly outcome: string;
+}
+
+/** Dates a single run to its end if it had a problem or began before the period, and otherwise to its start. */
+function summariseRun(task: Task, start: number, span: Period): RunSummary {
+  const { end, state } = task;
+  const isDatedToEnd = end !== undefined && (TASK_GRADES[state] !== 'info' || start < span.from);
+  const time = isDatedToEnd ? end : start;
+  return { time, occurrences: [time], outcome: describeOutcome(task, isDatedToEnd) };
+}
+
+/** Dates a series of runs to the start of the first. */
+function summariseSeries({ last, count, since, repeats }: FoldedRuns, lastStart: number, span: Period): RunSummary {
+  const time = Math.max(since ?? lastStart, span.from);
+  const howOften = repeats === undefined ? `${count} times` : `${timesText(repeats)}${longestText(repeats)}`;
+  return {
+    time,
+    occurrences: [time, Math.min(last.end ?? lastStart, span.to)],
+    outcome: `${RESULTS[last.state]} ${howOften}, last at ${minuteOf(lastStart)}`,
+  };
+}
+
+/** Returns the cause from a run's log or, failing that, the status of a failed task. */
+function findFailureReason({ last, repeats }: FoldedRuns, causes: ReadonlyMap<string, string>): string | undefined {
+  const [loggedCause] = (repeats ?? [last]).flatMap((run) => causes.get(run.upid) ?? []);
+  if (loggedCause !== undefined) return loggedCause;
+  return FAILURES.includes(last.state) ? (last.status ?? 'no reason given') : undefined;
 }
 
 function ranThroughout(task: Task, { from, to }: Period): boolean {
@@ -89,7 +136,7 @@ function ranThroughout(task: Task, { from, to }: Period): boolean {
 }
 
 /** Joins the single runs of a task that ran many times. */
-function foldRepeats(allRuns: readonly Runs[]): readonly (Runs & { readonly repeats?: Repeats })[] {
+function foldRepeats(allRuns: readonly Runs[]): readonly FoldedRuns[] {
   const groups = repeatsIn(allRuns.filter(({ isRoutine }) => !isRoutine).map(({ last }) => last));
   const byNewest = new Map(groups.map((repeats) => [repeats[0], repeats]));
   const folded = new Set(groups.flat());
@@ -120,38 +167,38 @@ function describeOutcome({ state, start = 0, end }: Task, isDatedToEnd: boolean)
   return state === 'ok' && !isDatedToEnd ? `ran for ${took}` : `${RESULTS[state]} after ${took}`;
 }
 
-/** A failing replication job shows its last success and its last run, and that all runs in between failed. */
 export function replicationEvents(jobs: readonly Replication[], span: Period): readonly TimelineEvent[] {
-  return jobs.flatMap(({ job, state }): TimelineEvent[] => {
-    if (state?.lastTry === undefined || !isFailing({ job, state })) return [];
-    const { lastTry, lastSync, failCount, error } = state;
-    const toEvent = (time: number, grade: Grade, what: string): TimelineEvent => ({
-      time,
-      source: 'replication',
-      grade,
-      node: job.source,
-      vmid: job.vmid,
-      what: shortenError(`replication ${job.id} to ${job.target ?? '?'} ${what}`, MAX_STATUS_CHARS),
-    });
-    const failures = counted(failCount, 'failure');
-    const history = lastSync === undefined ? 'never succeeded' : `${failures} since it last succeeded, at ${minuteOf(lastSync)}`;
-    const lastFailure: TimelineEvent = {
-      ...toEvent(lastTry, 'error', `failed (${history})${error === undefined ? '' : `: ${error}`}`),
-      reason: `${error ?? 'no reason given'} (to ${job.target ?? '?'}; ${history})`,
-      runs: failCount,
-      keepsFailing: true,
-      failingSince: lastSync === undefined || failCount < 2 ? undefined : Math.max(lastSync, span.from),
-    };
-    if (lastSync === undefined) return [lastFailure];
-    // One problem is one error, so the last success stands for it only in a period that ends before the last run.
-    const isLastRunAfterPeriod = lastTry > span.to;
-    if (lastSync >= span.from)
-      return [
-        toEvent(lastSync, isLastRunAfterPeriod ? 'error' : 'info', `succeeded for the last time; ${failures} since`),
-        lastFailure,
-      ];
-    return isLastRunAfterPeriod
-      ? [toEvent(span.from, 'warning', `has not succeeded since ${minuteOf(lastSync)}`)]
-      : [lastFailure];
+  return jobs.flatMap((replication) => failingJobEvents(replication, span));
+}
+
+/** Returns events for a failing job's last success and last run. Its state shows only those, and that all runs between failed. */
+function failingJobEvents({ job, state }: Replication, span: Period): readonly TimelineEvent[] {
+  if (state?.lastTry === undefined || !isFailing({ job, state })) return [];
+  const { lastTry, lastSync, failCount, error } = state;
+  const toEvent = (time: number, grade: Grade, what: string): TimelineEvent => ({
+    time,
+    source: 'replication',
+    grade,
+    node: job.source,
+    vmid: job.vmid,
+    what: shortenError(`replication ${job.id} to ${job.target ?? '?'} ${what}`, MAX_STATUS_CHARS),
   });
+  const failures = counted(failCount, 'failure');
+  const history = lastSync === undefined ? 'never succeeded' : `${failures} since it last succeeded, at ${minuteOf(lastSync)}`;
+  const lastFailure: TimelineEvent = {
+    ...toEvent(lastTry, 'error', `failed (${history})${error === undefined ? '' : `: ${error}`}`),
+    reason: `${error ?? 'no reason given'} (to ${job.target ?? '?'}; ${history})`,
+    runs: failCount,
+    keepsFailing: true,
+    failingSince: lastSync === undefined || failCount < 2 ? undefined : Math.max(lastSync, span.from),
+  };
+  if (lastSync === undefined) return [lastFailure];
+  // One problem is one error, so the last success stands for it only in a period that ends before the last run.
+  const isLastRunAfterPeriod = lastTry > span.to;
+  if (lastSync >= span.from)
+    return [
+      toEvent(lastSync, isLastRunAfterPeriod ? 'error' : 'info', `succeeded for the last time; ${failures} since`),
+      lastFailure,
+    ];
+  return isLastRunAfterPeriod ? [toEvent(span.from, 'warning', `has not succeeded since ${minuteOf(lastSync)}`)] : [lastFailure];
 }

@@ -55,53 +55,89 @@ interface Context {
 }
 
 type FormatTime = (time: number) => string;
+interface TimelineLines {
+  readonly title: string;
+  readonly headline: string;
+  readonly subline: string;
+}
 
 /**
  * The first two lines, and the page's shorter title.
  *
  * @param events in time order
  */
-export function timelineLines(events: readonly TimelineEvent[], period: Period, context: Context) {
-  const { incidents, vmid, otherProblems, journalStart, ofEnds = [] } = context;
+export function timelineLines(events: readonly TimelineEvent[], period: Period, context: Context): TimelineLines {
+  const { incidents, vmid, otherProblems, ofEnds: crashPatterns = [] } = context;
   const leading = leadingIncidents(incidents, vmid);
-  const formatTime: FormatTime = (time) => minuteOf(time).slice(period.to - period.from > DAY ? 0 : 11);
-  const fenced = incidents.filter((one) => one.events.some(({ fencing }) => fencing !== undefined));
-  const worst = fenced.toSorted((a, b) => b.from - a.from)[0] ?? worstIncident(leading);
-  const ownPart = worst && guestPartOf(worst, vmid);
-  const ofNode = ownPart ? worst : worstIncident(incidents.filter((one) => !leading.includes(one)));
-  const besides = [
-    ...outageSentences(events, (ownPart ?? worst)?.lead),
-    bootSentence(events, worst, formatTime),
+  const worst = findLatestFencing(incidents) ?? worstIncident(leading);
+  if (worst === undefined) return quietLines(events, period, context);
+
+  const formatTime = timeFormatter(period);
+  const journalStart = describeJournalStart(context, formatTime);
+  // In a guest's timeline, the guest's problem takes the headline, and its node's goes to the subline.
+  const guestPart = guestPartOf(worst, vmid);
+  const mainIncident = guestPart ?? worst;
+  const nodeIncident = guestPart ? worst : worstIncident(incidents.filter((incident) => !leading.includes(incident)));
+  const [story, reason] = describeIncident(mainIncident, formatTime);
+  const isMild = otherProblems === undefined && events.every(showsNoHarm);
+  return {
+    title: sentences([incidentTitle(worst), incidents.length > 1 && `${incidents.length} incidents in all`]),
+    headline: sentences([isMild && `No errors found${journalStart.clause}`, story, unreadSentence(context)]),
+    subline: sentences([
+      reason,
+      nodeIncident && describeIncident(nodeIncident, formatTime)[0],
+      ...crashPatterns,
+      ...outageSentences(events, mainIncident.lead),
+      bootSentence(events, worst, formatTime),
+      restartSentence(context),
+      countsText(events, period, context),
+      !isMild && journalStart.sentence,
+    ]),
+  };
+}
+
+/** Words a period that has no incident worth a headline. */
+function quietLines(events: readonly TimelineEvent[], period: Period, context: Context): TimelineLines {
+  const { otherProblems } = context;
+  const formatTime = timeFormatter(period);
+  const journalStart = describeJournalStart(context, formatTime);
+  const [firstRemark, ...otherRemarks] = [
+    unusualSentence(events, formatTime),
+    ...outageSentences(events, undefined),
+    bootSentence(events, undefined, formatTime),
     restartSentence(context),
-  ];
-  const counts = countsText(events, period, context);
-  const since = journalStart === undefined ? '' : ` since ${formatTime(journalStart)}, when the journal begins`;
-  const ofStart = journalStart !== undefined && `The journal begins at ${formatTime(journalStart)}`;
-  if (worst !== undefined) {
-    const [story, reason] = describeIncident(ownPart ?? worst, formatTime);
-    const isMild = otherProblems === undefined && events.every(showsNoHarm);
-    return {
-      title: sentences([incidentTitle(worst), incidents.length > 1 && `${incidents.length} incidents in all`]),
-      headline: sentences([isMild && `No errors found${since}`, story, unreadSentence(context)]),
-      subline: sentences([
-        reason,
-        ofNode && describeIncident(ofNode, formatTime)[0],
-        ...ofEnds,
-        ...besides,
-        counts,
-        !isMild && ofStart,
-      ]),
-    };
-  }
-  const [first, ...others] = [unusualSentence(events, formatTime), ...besides].filter(Boolean);
-  const nothing = first === undefined ? 'Nothing' : 'Nothing else';
+  ].filter(Boolean);
+  const nothing = firstRemark === undefined ? 'Nothing' : 'Nothing else';
   const verdict =
     otherProblems === undefined
-      ? [quietSentence(nothing, since, context)]
+      ? [quietSentence(nothing, journalStart.clause, context)]
       : [`${nothing} stands out about this guest, but ${otherProblemsText(otherProblems)}`, unreadSentence(context)];
-  const headline = sentences([first, ...verdict]);
+  const headline = sentences([firstRemark, ...verdict]);
   const quote = otherProblems && `Above all, ${shortenError(groupText(otherProblems.lines[0]), QUOTE_CHARS)}`;
-  return { title: headline, headline, subline: sentences([quote, ...others, counts, otherProblems && ofStart]) };
+  const subline = sentences([
+    quote,
+    ...otherRemarks,
+    countsText(events, period, context),
+    otherProblems && journalStart.sentence,
+  ]);
+  return { title: headline, headline, subline };
+}
+
+/** Returns a formatter that includes the date only if the period is longer than a day. */
+function timeFormatter({ from, to }: Period): FormatTime {
+  return (time) => (to - from > DAY ? minuteOf(time) : minuteOf(time).slice('YYYY-MM-DDT'.length));
+}
+
+/** Says that the journal begins within the period, if it does: as a clause to append, and as a sentence. */
+function describeJournalStart({ journalStart }: Context, formatTime: FormatTime): { clause: string; sentence: Sentence } {
+  if (journalStart === undefined) return { clause: '', sentence: false };
+  const time = formatTime(journalStart);
+  return { clause: ` since ${time}, when the journal begins`, sentence: `The journal begins at ${time}` };
+}
+
+function findLatestFencing(incidents: readonly Incident[]): Incident | undefined {
+  const fencings = incidents.filter(({ events }) => events.some(({ fencing }) => fencing !== undefined));
+  return fencings.toSorted((a, b) => b.from - a.from)[0];
 }
 
 /** A guest's own problems lead its timeline, and those of its node only if it has none. Going down with its node is its own. */

@@ -78,8 +78,10 @@ export function paged(events: readonly TimelineEvent[]) {
 
 function toIncidentRow(incident: Incident, allGuests: readonly Guest[]): RowOf<typeof output.incidents.columns> {
   const { from, to, grade, lead, boot, events, episodes } = incident;
-  const [guests, touched] = [guestsIn(events), devicesIn(events)];
-  const cause = boot === undefined || boot === lead ? boot?.name : causeName(incident);
+  const guests = guestsIn(events);
+  const touched = devicesIn(events);
+  const hasProblemBeforeBoot = boot !== undefined && boot !== lead;
+  const cause = hasProblemBeforeBoot ? causeName(incident) : boot?.name;
   return {
     time: from,
     until: to,
