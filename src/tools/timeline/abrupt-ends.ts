@@ -1,4 +1,7 @@
-/** What came just before a node's abrupt end, and what several ends have in common. A coincidence needn't be the cause. */
+/**
+ * Describes what came just before a node went down without a shutdown (an "abrupt end"), and what several such ends have in
+ * common. Each end is represented by the boot event that followed it. A coincidence needn't be the cause.
+ */
 
 import { formatDuration, inSentence, shortList } from '../../answer/units.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
@@ -10,11 +13,11 @@ import { MINUTE } from '../../util/time/durations.ts';
 const TASK_LOOKBACK_S = 15 * MINUTE;
 /** Nodes that go down together log their last lines, or boot, within this time. */
 const SAME_OUTAGE_S = 3 * MINUTE;
-/** A task that runs more often than this for each end that follows it is as good as always running. */
+/** A task with more runs than this per abrupt end is almost always running, so its timing shows nothing. */
 const MAX_RUNS_PER_END = 3;
 const MAX_NAMED = 3;
 
-/** Adds to each boot after an abrupt end the tasks of the last minutes before that end. */
+/** If a boot followed an abrupt end, appends the tasks of the node's last minutes to the event's text. */
 export function withTasksBefore(boot: TimelineEvent, tasks: readonly Task[]): TimelineEvent {
   const lastTasks = boot.after === 'abrupt' ? tasksBefore(boot, tasks) : [];
   if (lastTasks.length === 0) return boot;
@@ -24,17 +27,18 @@ export function withTasksBefore(boot: TimelineEvent, tasks: readonly Task[]): Ti
   return { ...boot, what: `${boot.what}; before it went down: ${shortList(descriptions, MAX_NAMED)}` };
 }
 
-/** Sentences for the headline. */
+/** Returns sentences about what the abrupt ends share: their time, an expired watchdog, or a preceding task. */
 export function commonToEnds(events: readonly TimelineEvent[], tasks: readonly Task[]): readonly string[] {
   const boots = events.filter(({ after }) => after === 'abrupt');
   return [...togetherClause(boots), ...watchdogClause(boots, events), ...taskClause(boots, tasks)];
 }
 
+/** Returns the time of the node's last journal line before the boot or, failing that, of the boot. */
 function wentDownAt({ lastSeen, time }: TimelineEvent): number {
   return lastSeen ?? time;
 }
 
-/** The newest run of each. */
+/** Returns the tasks that ran on the node just before it went down. Of a repeated task, only the newest run is kept. */
 function tasksBefore(boot: TimelineEvent, tasks: readonly Task[]): readonly Task[] {
   const recent = tasks.filter((task) => {
     const { node, start = 0, end = start } = task;
@@ -81,8 +85,9 @@ function watchdogClause(boots: readonly TimelineEvent[], events: readonly Timeli
     : [`HA's watchdog had expired on ${inSentence(nodesOf(fencedBoots), 'and', MAX_NAMED)}${share}`];
 }
 
+/** Names the tasks that preceded more than half of the abrupt ends. */
 function taskClause(boots: readonly TimelineEvent[], tasks: readonly Task[]): readonly string[] {
-  // One power cut is one coincidence, however many nodes it ends.
+  // One power cut is one coincidence, however many nodes it takes down.
   if (boots.every((boot) => boots.every((other) => wentDownTogether(boot, other)))) return [];
   const nodes = nodesOf(boots);
   const runs = tasks.filter(({ node }) => nodes.includes(node));

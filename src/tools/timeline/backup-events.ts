@@ -11,7 +11,11 @@ import type { Period } from '../../util/time/period.ts';
 import { timesText } from '../tasks/repeats.ts';
 import { taskEvents } from './task-events.ts';
 
-/** Each stands where its job began, which can be before the guest's turn. The successful runs stand once, at the longest. */
+/**
+ * Returns one event for a running job, one per failed run, one for all successful runs, and the deletions. A run is dated to
+ * the start of its job, which can be before the job reached this guest. The successful runs are dated by the longest of
+ * them.
+ */
 export function jobBackupEvents(events: BackupEvents, vmid: number, span: Period): readonly TimelineEvent[] {
   const { runs, running, deletions } = events;
   const toEvent = ({ start = 0, node, upid }: Task, grade: Grade, what: string): TimelineEvent => ({

@@ -23,7 +23,8 @@ export interface KnownBoots {
 }
 
 /**
- * The journal knows most about a boot. Where it wasn't read, the tasks tell a crash, and the uptime tells the last boot.
+ * Returns a node's boots, each from the best source that has it: the journal, then the task list (which shows crashes), then
+ * the uptime (which shows only the last boot).
  *
  * @param readAt when the uptime was read, by the cluster's clock, in seconds since the epoch
  */
@@ -49,7 +50,7 @@ export function nodeBootEvents({ node, status, uptime }: Node, knownBoots: Known
   };
   const isUnrecorded = (time: number): boolean => events.every((event) => Math.abs(event.time - time) > SAME_BOOT);
   const hasCrashed = ({ time }: Boot): boolean => knownBoots.crashes.some((crash) => Math.abs(crash - time) <= SAME_BOOT);
-  // A journal that is kept in memory has nothing from before a boot.
+  // A journal that is kept in memory has nothing from before a boot, so a crash is then taken from the task list.
   for (const boot of knownBoots.logged)
     if (boot.lastSeen !== undefined || !hasCrashed(boot)) addBoot(boot.time, boot.after, bootText(boot), boot);
   for (const time of knownBoots.crashes.filter(isUnrecorded)) addBoot(time, 'abrupt', 'started, with no shutdown task before');

@@ -1,4 +1,7 @@
-/** Chooses the rows of a timeline's text: every incident gets one before any gets a second. The data has all events. */
+/**
+ * Chooses which events the text of a timeline shows; the structured data has them all. An incident is a group of events with
+ * one cause, and its lead is the most significant of them. Every incident gets a row before any gets a second.
+ */
 
 import { shortenedTo } from '../../answer/render.ts';
 import { counted, shortList } from '../../answer/units.ts';
@@ -21,17 +24,21 @@ const MAX_CHARS = 9_000;
 const MAX_ROWS = 70;
 /** This many are shown even if the lines about what couldn't be read have used up the room. */
 const MIN_ROWS = 5;
-/** However many incidents are worse, so many of the latest get their row, and so many boots. */
+/** This many of the latest incidents, and as many of the latest boots, go ahead of more severe incidents. */
 const RECENT_INCIDENT_ROWS = 5;
 const MAX_NAMES = 6;
-/** Ceph's monitors and the scheduler sum up what they have logged before. */
+/** Matches lines in which Ceph's monitors or the scheduler sum up earlier lines, such as `overall HEALTH_WARN`. */
 const SUMMARY_LINE = /\b(?:Health detail:|overall) HEALTH_|\bjob (?:finished with )?errors$/;
 
 interface Brief extends Pick<Timeline, 'inText' | 'notes'> {
   readonly shown: readonly TimelineEvent[];
 }
 
-/** @param incidents most telling first */
+/**
+ * Returns the rows that fit in the text, with a note about those left out.
+ *
+ * @param incidents most significant first
+ */
 export function briefOf(
   answer: Timeline,
   events: readonly TimelineEvent[],
@@ -77,7 +84,10 @@ function otherEventsOf(incident: Incident): readonly TimelineEvent[] {
   return incident.events.filter((event) => event !== mainEventOf(incident));
 }
 
-/** An error may share only its time with the lead, so it needs a row of its own. The loss of a node explains those around it. */
+/**
+ * Returns the errors that no other row covers: an error may share nothing but its time with its incident's lead. Incidents
+ * with a boot or a fencing are skipped, because the loss of a node explains the errors around it.
+ */
 function findErrorsNeedingRows(incidents: readonly Incident[]): readonly TimelineEvent[] {
   const rows = incidents.map(({ lead }) => lead);
   const unexplained = incidents.filter(({ lead, boot }) => boot === undefined && lead.fencing === undefined);
@@ -92,6 +102,7 @@ function findErrorsNeedingRows(incidents: readonly Incident[]): readonly Timelin
   return rows.slice(incidents.length);
 }
 
+/** Whether a row makes the event's own row unnecessary, because it is about the same guest or the same problem. */
 function coversEvent(row: TimelineEvent, event: TimelineEvent): boolean {
   if (row.vmid !== undefined && row.vmid === event.vmid) return true;
   if (kindOf(row) !== kindOf(event)) return false;
@@ -101,6 +112,7 @@ function coversEvent(row: TimelineEvent, event: TimelineEvent): boolean {
   return row.node === event.node && (isOneReport || row.lines.fault !== undefined);
 }
 
+/** Orders the events by their claim to a row: each incident's main event, other errors, context, and routine events last. */
 function prioritiseEvents(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly TimelineEvent[] {
   const newestFirst = incidents.toSorted((a, b) => b.to - a.to);
   const boots = newestFirst.filter(({ boot }) => boot !== undefined).slice(0, RECENT_INCIDENT_ROWS);
@@ -126,7 +138,11 @@ function prioritiseEvents(events: readonly TimelineEvent[], incidents: readonly 
   return [...order];
 }
 
-/** An incident's first row also says when it came back, and stands for those of its events that have no row. */
+/**
+ * Adds to an incident's main event when the incident came back, and a summary of its events that have no row.
+ *
+ * @param incident undefined for any other event, which is returned unchanged
+ */
 function toRow(event: TimelineEvent, incident: Incident | undefined, shown: ReadonlySet<TimelineEvent>): TimelineEvent {
   if (incident === undefined) return event;
   const { lead, events, episodes, grade } = incident;
@@ -138,7 +154,7 @@ function toRow(event: TimelineEvent, incident: Incident | undefined, shown: Read
     (name) => !what.includes(name),
   );
   const nameList = names.length === 0 ? '' : `: ${shortList(names, MAX_NAMES)}`;
-  // A task's own words say when it last ran.
+  // Recurrences are added only to journal lines: the text of a task already says when it last ran.
   const recurrences = lead.lines === undefined ? [] : episodes.slice(1).map(({ from }) => from);
   const howOften = recurrences.length > 1 ? `${recurrences.length} times, last ` : '';
   const remarks = [

@@ -1,4 +1,7 @@
-/** Folds the lines that a search has found. They fold by what is shown of them, so a count says nothing about what is cut. */
+/**
+ * Turns the journal lines that a search found into events, merging repeated lines. Lines are compared by the text that is
+ * shown, so a count reveals nothing about text that was cut.
+ */
 
 import { counted, formatDuration, isoTime, sum } from '../../answer/units.ts';
 import { faultIn, type NamedFault } from '../../logs/faults.ts';
@@ -8,9 +11,9 @@ import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
 import type { FoundLine } from '../../pve/logs/find-lines.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
-/** With more rows than fill a page, lines that differ only in their numbers are folded too. */
+/** Above this many groups of identical lines (about a page), lines that differ only in their numbers are merged too. */
 const MAX_EXACT_GROUPS = 60;
-/** So many pauses of about the same length make a rhythm. */
+/** This many pauses of about the same length count as a rhythm. */
 const MIN_REGULAR_PAUSES = 3;
 /** The share of the lines' time span that those pauses must fill. */
 const MIN_REGULAR_SHARE = 0.75;
@@ -27,6 +30,7 @@ export interface FoundEvent extends Omit<TimelineEvent, 'grade'> {
   /** The time of the oldest line. */
   readonly from: number;
   readonly count: number;
+  /** The event's position among those of its node, from 0. */
   readonly place: number;
 }
 
@@ -34,7 +38,7 @@ export interface FoundEvent extends Omit<TimelineEvent, 'grade'> {
 export function foundEvents(node: string, lines: readonly FoundLine[]): readonly FoundEvent[] {
   const exactGroups = groupBy(lines, (line) => groupKey(line, comparableText(line)));
   if (exactGroups.size <= MAX_EXACT_GROUPS) return toEvents(node, exactGroups);
-  // A number can make a fault of a line, as in `active with 1 out of 2 mirrors`.
+  // Faults are kept apart, because a number alone can make a line a fault: `active with 1 out of 2 mirrors`.
   const faultLines = new Set([...exactGroups.values()].filter(([line]) => faultOf(line) !== undefined).flat());
   return toEvents(
     node,

@@ -237,7 +237,7 @@ function collectEvents(data: TimelineSources, inventory: Inventory, query: Timel
     .map((event) => withNames(event, inventory));
 }
 
-/** HA can have recovered a guest by the time that its node boots. */
+/** Whether the guest was on the node when it went down. A fencing counts too: HA may have moved the guest before the boot. */
 function bootConcernsGuest({ node = '', time, lastSeen }: TimelineEvent, { wasOn, fencings }: TimelineSources): boolean {
   return wasOn(node, lastSeen ?? time) || fencings.some((fencing) => fencing.node === node && fencing.from < time);
 }
@@ -249,7 +249,7 @@ function findOtherProblems(data: TimelineSources, { guest }: TimelineQuery): Oth
   return digest && first && { node: digest.node, lines: [first, ...others] };
 }
 
-/** The digest leaves out ordinary lines, and one of them can be the cause. */
+/** Suggests a search of the journal, because the timeline leaves out ordinary lines, and one of them can be the cause. */
 function journalSearchStep(
   lead: TimelineEvent | undefined,
   { digests }: TimelineSources,
@@ -267,7 +267,7 @@ function taskStep(incident: Incident | undefined): readonly Words[] {
   return upid === undefined ? [] : [suggestCall('get_task', `upid=${upid} shows that task's log.`)];
 }
 
-/** Only for a line that has a row. */
+/** Suggests how to read the full text of a line that is shown cut or unquoted. */
 function wholeLinesStep(shown: readonly TimelineEvent[], { digests }: TimelineSources): readonly Words[] {
   const isShown = (group: LineGroup): boolean => shown.some(({ lines }) => lines === group);
   return digests.flatMap(({ node, news }) => unquotedStep(node, news.filter(isShown))).slice(0, 1);

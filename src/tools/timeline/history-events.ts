@@ -1,4 +1,7 @@
-/** Turns what stands out in the history of a node or guest into events. */
+/**
+ * Turns observations about the metrics of a node or guest into events. An observation is either a change in a series, such
+ * as a CPU peak, or a stretch in which nothing, or next to nothing, was recorded.
+ */
 
 import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
 import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
@@ -22,6 +25,7 @@ export interface History {
 interface Circumstances {
   readonly tasks: readonly Task[];
   readonly nodeBoots: readonly TimelineEvent[];
+  /** The events from the journal. */
   readonly logged: readonly TimelineEvent[];
   readonly deaths?: readonly Death[];
 }
@@ -95,7 +99,7 @@ interface PeakToCompare {
   readonly period: Period;
 }
 
-/** The rise of a node for which get_metrics would name the guests behind it: the newest, a severe one first. */
+/** Picks a peak in a node's load for which get_metrics could name the busy guests: severe peaks first, then the newest. */
 export function peakToCompare(histories: readonly History[], span: Period, tasks: readonly Task[]): PeakToCompare | undefined {
   const [peak] = histories
     .filter(({ target }) => target.kind === 'node')
@@ -109,13 +113,12 @@ export function peakToCompare(histories: readonly History[], span: Period, tasks
   return peak && { node: peak.target.node, period: closeUpOf(peak.observation) };
 }
 
-/** The boot's own event says whether that was a fault. */
 function endsAtBoot({ from, to, interval }: Observation, boot: number): boolean {
   return boot >= from - interval && Math.abs(to - boot) <= interval + BOOT_TAKES;
 }
 
 function gradeOf(observation: Observation, target: MetricsTarget): Grade {
   if (!observation.isSevere || observation.kind === 'rhythm') return 'info';
-  // A guest may have been shut down from inside.
+  // A guest's silence is only a warning, because the guest may have been shut down from inside.
   return 'series' in observation || target.kind === 'guest' ? 'warning' : 'error';
 }

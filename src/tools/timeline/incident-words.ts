@@ -1,4 +1,7 @@
-/** What an incident is called, and what it touched. */
+/**
+ * Words an incident's name, title and reason, and lists what it affected. An incident is a group of events with one cause;
+ * its `lead` is the most significant of them.
+ */
 
 import type { LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
@@ -14,17 +17,18 @@ import { crashIn } from './daemon-crash.ts';
 
 const CAUSE_CHARS = 150;
 
+/** Keyed by how the node went down before the boot. */
 const BOOT_NAMES = { clean: 'reboot', abrupt: 'went down without a shutdown', unknown: 'boot' };
 const BOOT_VERBS = { clean: 'rebooted', abrupt: BOOT_NAMES.abrupt, unknown: 'started' };
 export const OUTAGE_VERBS = { down: 'went down', hung: 'stopped responding' };
-/** For events that have neither lines nor a name of their own. */
+/** Fallback names for events that have neither journal lines nor a name of their own. */
 const SOURCE_NAMES: Partial<Record<EventSource, string>> = {
   ha: 'HA stopped responding',
   task: 'backup failed',
   replication: 'replication failed',
 };
 
-/** It quotes no log, so a report may keep it. */
+/** Returns a short name, such as `fenced` or `reboot`. The name quotes no log, so a report can save it. */
 export function incidentName(incident: Incident): string {
   if (incident.events.some(({ fencing }) => fencing !== undefined)) return 'fenced';
   const after = incident.boot?.after;
@@ -38,7 +42,7 @@ export function causeName({ lead, events }: Incident): string {
   return lead.name ?? SOURCE_NAMES[lead.source] ?? 'an incident';
 }
 
-/** Its most telling line. A boot keeps its cause, ahead of whatever else its row says. */
+/** Returns the text of the lead event or, for a boot, the boot's text with the logged cause inserted after its first clause. */
 export function incidentText({ boot, lead }: Incident): string {
   if (boot === undefined) return lead.what;
   if (lead.lines === undefined) return boot.what;
@@ -75,17 +79,18 @@ function titleFromLead(incident: Incident): string {
   return `${capitalise(causeName(incident))} ${guest === undefined ? `on ${node}` : `for ${guest}`}`;
 }
 
+/** Names the storage, systemd unit, device, OSD or program that the lines are about. */
 function nameAffectedPart({ lead }: Incident, { family, program, names, example = '' }: LineGroup): string {
   const [storage] = lead.storages ?? [];
   if (storage !== undefined) return `storage ${storage.storage}`;
   if (family === 'systemd') return UNIT.exec(example)?.[0] ?? program;
   if (program !== 'ceph-osd') return program === 'kernel' ? (names[0] ?? 'the kernel') : program;
-  // An OSD's line begins with its name, or has its directory.
+  // An OSD's line begins with its name (`osd.3`), or contains its directory (`/osd/ceph-3`).
   const osd = /(?:^osd\.|\/osd\/ceph-)(\d+)/.exec(example)?.[1];
   return osd === undefined ? 'a Ceph OSD' : `Ceph's osd.${osd}`;
 }
 
-/** Why it happened, without what its title says. */
+/** Says why the incident happened, without repeating its title. */
 export function incidentReason(incident: Incident): string {
   const { lead, boot, events } = incident;
   const fencing = events.find((event) => event.fencing !== undefined);
@@ -106,6 +111,7 @@ export function guestsIn(events: readonly TimelineEvent[]): readonly number[] {
   return unique(events.flatMap(({ vmid, lines }) => lines?.vmids ?? vmid ?? []));
 }
 
+/** Lists the devices, units and addresses named in those journal lines that aren't about a guest. */
 export function devicesIn(events: readonly TimelineEvent[]): readonly string[] {
   const nodeLines = events.flatMap(({ lines }) => (lines === undefined || lines.vmids.length > 0 ? [] : [lines]));
   const names = nodeLines.flatMap(({ names, alike, family, example = '' }) => {

@@ -1,4 +1,7 @@
-/** Turns the digest of a node's journal into events. */
+/**
+ * Turns the digest of a node's journal into events, and narrows a digest to one guest. A digest groups similar lines: its
+ * `news` are the unusual groups, most significant first, and `chronic` are the problems that ordinary days have too.
+ */
 
 import { sum } from '../../answer/units.ts';
 import type { Boot, LineGroup } from '../../logs/digest.ts';
@@ -16,22 +19,24 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
 
-/** Beyond so many kinds of line of one node, only trouble gives an event. */
+/** After this many of a node's groups, only errors and warnings become events. */
 const MAX_GROUPS = 40;
 
-/** A node's trouble this shortly before a guest's error is shown with it. */
+/** A node's problems within this time before a guest's error are shown with that error. */
 const GUEST_ERROR_LOOKBACK_S = MINUTE;
 
-/** A node's trouble this shortly before its abrupt end is shown to its guests, the most telling first. */
+/** A node's problems within this time before it crashed are shown in its guests' timelines. */
 const CRASH_LOOKBACK_S = 5 * MINUTE;
 const MAX_GROUPS_BEFORE_CRASH = 4;
 
 /** The guest that a timeline is about, on one node. */
 interface GuestInFocus {
   readonly guest: GuestPast['guest'];
+  /** What identifies the guest in journal lines. */
   readonly subject: LoggedGuest;
   /** Its tasks on that node. */
   readonly tasks: readonly Task[];
+  /** True if the guest should start when this node boots. */
   readonly isDueAtBoot: boolean;
   wasThere(time: number): boolean;
 }
@@ -43,9 +48,10 @@ export interface FocusedDigest extends NodeDigest {
   readonly otherProblems?: readonly LineGroup[];
 }
 
+/** Returns an event for each unusual group, and for the last lines before each crash. */
 export function journalEvents(digest: FocusedDigest, span: Period): readonly TimelineEvent[] {
   const toEvent = (lines: LineGroup, place: number, prefix = ''): TimelineEvent => ({
-    // An abrupt end can lie before the period that has the boot.
+    // The lines before a crash can predate the period in which the node booted again.
     time: Math.max(lines.first, span.from),
     source: lines.program === 'kernel' ? 'kernel' : 'journal',
     grade: lines.level,
@@ -58,7 +64,7 @@ export function journalEvents(digest: FocusedDigest, span: Period): readonly Tim
     isRoutine: isLogIn(lines) || (lines.isProvoked && complaintsIn([lines]).length === 0),
   });
   const unusualGroups = digest.news.filter(({ level }, place) => level !== 'info' || place < MAX_GROUPS);
-  // An old complaint has its row where it began.
+  // A long-standing problem already has a row at the time when it began.
   const isAmongUnusual = (lastLine: LineGroup): boolean =>
     unusualGroups.some(
       (group) =>
@@ -77,18 +83,25 @@ export function journalEvents(digest: FocusedDigest, span: Period): readonly Tim
   return [...unusualGroups.map((lines, place) => toEvent(lines, place)), ...lastLines];
 }
 
-/** Monitors and scripts log in all day, so theirs are often a node's last lines. */
+/**
+ * Whether the lines are systemd's about a log-in session. Monitors and scripts log in all day, so these are often a node's
+ * last.
+ */
 function isLogIn({ program, level, example = '' }: LineGroup): boolean {
   return level === 'info' && program.startsWith('systemd') && /\bsession[ -]\d/i.test(example);
 }
 
-/** Keeps all that get_guest would show, the faults of the node that aren't another guest's, and the guest's lines that are only unusual. */
+/**
+ * Narrows a digest to one guest. Keeps all that get_guest would show, the node's faults that aren't another guest's, and the
+ * guest's lines that are merely unusual.
+ */
 export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot, wasThere }: GuestInFocus): FocusedDigest {
   const linesByRelation = linesAboutGuest(digest, subject);
   const failures = tasks.filter(({ state }) => FAILURES.includes(state)).map(timeOfTask);
   const errors = linesByRelation.own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
   const problemTimes = [...failures, ...errors].map(({ from, to }) => ({ from: from - GUEST_ERROR_LOOKBACK_S, to }));
   const stopTime = digest.guestStops.get(guest.vmid) ?? 0;
+  // No task was running when the guest stopped.
   const isUnasked = !tasks.map(timeOfTask).some(({ from, to }) => from <= stopTime && stopTime <= to);
   const past = { guest, since: 0, tasks, problemTimes, isUnasked, isDueAtBoot };
   const { own, below, ofBoot, nearby } = guestJournalIn(digest, linesByRelation, past);
@@ -116,7 +129,7 @@ export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot
   return { ...digest, vmid: guest.vmid, boots, news, chronic: linesByRelation.chronic, otherProblems };
 }
 
-/** What ends a node ends its guests, whatever it names. */
+/** Returns the problems that may have crashed the node. They concern all its guests, although they name none. */
 function problemsBeforeCrash({ after, lastSeen }: Boot, lines: readonly LineGroup[]): readonly LineGroup[] {
   if (after !== 'abrupt' || lastSeen === undefined) return [];
   const candidates = problemLinesIn(lines).filter(
@@ -129,7 +142,7 @@ function canHitAnyGuest({ fault, vmids }: LineGroup): boolean {
   return fault !== undefined && FAULTS[fault].course !== 'background' && vmids.length === 0;
 }
 
-/** Each look at a digest folds its lines anew. */
+/** Identifies a group by its content, because each query of a digest creates new group objects. */
 function keyOf({ program, example, first }: LineGroup): string {
   return `${first} ${program} ${example}`;
 }
@@ -138,7 +151,7 @@ function shapeOf({ program, names, example = '' }: LineGroup): string {
   return `${program} ${names} ${journalShapeOf(example)}`;
 }
 
-/** The errors of ordinary days, most frequent first. One that several nodes log stands once. */
+/** Merges the chronic errors that several nodes share, and sorts them by frequency. */
 export function chronicLines(groups: readonly LineGroup[]): readonly LineGroup[] {
   const byShape = [...groupBy(groups, shapeOf).values()];
   return byShape

@@ -84,7 +84,7 @@ function eventName({ message, tag = '', priority }: ClusterLogEntry): string | u
   return gradeOf(priority) === 'info' ? undefined : problemName({ fault: undefined, family: 'proxmox', program: tag });
 }
 
-/** The severity of a syslog priority: 3 (error) and lower are errors, 4 is a warning. */
+/** Converts a syslog priority, in which lower is more severe. */
 function gradeOf(priority: number | undefined): Grade {
   if (priority === undefined) return 'info';
   if (priority <= SYSLOG_ERROR) return 'error';

@@ -11,7 +11,7 @@ import type { Period } from '../../util/time/period.ts';
 import type { Death } from './read-deaths.ts';
 import type { Hang } from './read-hangs.ts';
 
-/** A guest's deaths on one node stand once, at the first. */
+/** Returns one event per guest and node, dated to the first time that the guest went down there without a task. */
 export function deathEvents(deaths: readonly Death[]): readonly TimelineEvent[] {
   return [...groupBy(deaths, ({ guest, node }) => `${guest.vmid} ${node}`).values()].map((guestDeaths) => {
     const [{ guest, node, time, grade }] = guestDeaths;
@@ -34,7 +34,7 @@ export function deathEvents(deaths: readonly Death[]): readonly TimelineEvent[] 
   });
 }
 
-/** It stands at the VM's last sign of life or, without one, at the present. */
+/** Returns the event of a hanging VM, dated to its last activity or, if that is unknown, to the present. */
 export function hangEvent({ guest, found, since, storages }: Hang, span: Period, inventory: Inventory): TimelineEvent {
   const { check, finding, severity } = found;
   const guestStorages = inventory.storages.filter(({ node, storage }) => node === guest.node && storages.includes(storage));
@@ -54,6 +54,7 @@ export function hangEvent({ guest, found, since, storages }: Hang, span: Period,
     name: check.what,
     reason,
     outage: 'hung',
+    /** A storage is known to be at fault only if the VM has an I/O error and uses no other. */
     storages: guestStorages.map((row) => ({ ...row, isOnlyNeeded: guest.status !== 'io-error' || guestStorages.length > 1 })),
   };
 }

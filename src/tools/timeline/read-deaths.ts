@@ -1,4 +1,7 @@
-/** Finds the guests that went down without a task. The journal dates each such end; without it, a guest's history dates its last. */
+/**
+ * Finds "deaths": the times when a guest went down although no task stopped it. The journal dates each of them. Without the
+ * journal, a stopped guest's metrics date only its last.
+ */
 
 import { eachGuest } from '../../api/fan-out.ts';
 import { attemptReading, capGaps, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
@@ -33,11 +36,11 @@ export interface Death extends GuestStop {
 interface Scope extends Period {
   readonly guests: readonly Guest[];
   readonly node: string | undefined;
-  /** Those of the period, with the runs of backup jobs. Each guest's newest first. */
+  /** The period's tasks, including the runs of backup jobs. Each guest's tasks are newest first. */
   readonly tasks: readonly Task[];
 }
 
-/** Each guest's oldest first. */
+/** Returns the deaths in the period, each guest's oldest first. */
 export async function readDeaths(
   call: Call,
   inventory: Inventory,
@@ -65,7 +68,11 @@ export async function readDeaths(
   return withGaps(deaths, ...readings, gaps);
 }
 
-/** Source: GET /nodes/{node}/tasks, which a timeline of all guests has read already. */
+/**
+ * Returns the guest stops in a node's journal that no task accounts for.
+ *
+ * Source: GET /nodes/{node}/tasks, which a timeline of all guests has read already.
+ */
 async function readLoggedDeaths(
   call: Call,
   inventory: Inventory,
@@ -90,9 +97,12 @@ async function readLoggedDeaths(
 }
 
 /**
+ * Returns the stopped guests whose metrics end within the period, although they were last told to start.
+ *
  * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata of stopped guests, and the tasks of those that ran in the period.
  *
- * @param bootTimes when each node whose journal wasn't read last booted. A guest that went down before that may have done so with it.
+ * @param bootTimes the last boot of each node whose journal wasn't read. A guest that stopped earlier may have gone down
+ * with its node.
  */
 async function readDeathsFromMetrics(
   call: Call,
@@ -134,7 +144,10 @@ function wasShutDown(guest: Guest, tasks: readonly Task[], now: number): boolean
   );
 }
 
-/** A backup starts a stopped VM, without a task, for as long as it reads its disks. */
+/**
+ * Whether a backup spans the guest's last activity. A backup starts a stopped VM, without a task, for as long as it reads
+ * its disks.
+ */
 function ranOnlyForBackup({ node, vmid }: Guest, activity: LastActivity, tasks: readonly Task[]): boolean {
   const backups = tasks.filter((task) => {
     if (!isTaskType(task, 'backup') || task.node !== node) return false;

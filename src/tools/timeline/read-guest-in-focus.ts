@@ -1,4 +1,7 @@
-/** Reads what it takes to recognise a guest in the journal of each node that it was on, as get_guest does for its present one. */
+/**
+ * Reads what identifies a guest in journal lines that don't name it: its process, addresses, storages and devices. get_guest
+ * does this for the guest's current node; a timeline needs it for every node that the guest was on.
+ */
 
 import { attempt, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { LineGroup } from '../../logs/digest.ts';
@@ -17,9 +20,10 @@ import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 
 /**
- * By node. A node costs requests only if it has logged trouble that names no guest.
+ * Returns the guest's identifying details by node. A node costs requests only if it has logged a problem that names no
+ * guest.
  *
- * @param digests those of the nodes that the guest was on
+ * @param digests the journal digests of the nodes that the guest was on
  */
 export async function readGuestInFocus(
   call: Call,

@@ -26,7 +26,11 @@ import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readLastActivity } from './read-last-activity.ts';
 
-/** The map of storages changes no verdict of theirs, and listing a node's pools can block just when a VM hangs on one. */
+/**
+ * The checks for a halted VM (G02), an unresponsive QEMU process (G40) and an unresponsive operating system (G41). They run
+ * without the storage map: it changes none of their verdicts, and listing a node's pools can block just when a VM hangs on
+ * one.
+ */
 const HANG_CHECKS = healthChecks
   .filter(({ id }) => ['PVE-G02', 'PVE-G40', 'PVE-G41'].includes(id))
   .map((check) => ({ ...check, uses: check.uses.filter((name) => name !== 'storageMap') }));
@@ -34,18 +38,20 @@ const HANG_CHECKS = healthChecks
 const MAX_SUSPECTS = 8;
 /** Someone, or a backup, may have put a VM into these states, so the other suspects go first. */
 const POSSIBLY_DELIBERATE_STATES = ['paused', 'prelaunch', 'suspended'];
-/** What only a working guest causes. Its CPU can spin, and broadcasts still reach it. */
+/** The metrics that only a working guest raises. A hung guest's CPU can spin, and broadcasts still reach it. */
 const ACTIVITY_METRICS = ['diskread', 'diskwrite', 'netout'];
 
 export interface Hang {
   readonly guest: Guest;
+  /** The finding that reports the hang. */
   readonly found: RankedFinding;
-  /** Its last sign of life. Undefined if none was found. */
+  /** When the VM was last active. Undefined if that is unknown. */
   readonly since: number | undefined;
   readonly storages: readonly string[];
 }
 
 interface Statuses extends Reading<ReadonlyMap<number, GuestStatus>> {
+  /** True if some VMs weren't asked for their status. */
   readonly isCut: boolean;
 }
 
@@ -82,7 +88,10 @@ export async function readHangs(
   );
 }
 
-/** A silent monitor holds a worker of pvedaemon for 3 s, so no more VMs are asked once there are enough of those to examine. */
+/**
+ * Reads the VMs' live status in batches. Stops once `MAX_SUSPECTS` QEMU monitors have failed to respond, because each of
+ * them holds a pvedaemon worker for 3 s.
+ */
 async function readStatuses(call: Call, vms: readonly Guest[]): Promise<Statuses> {
   const data = new Map<number, GuestStatus>();
   const gaps: Gaps[] = [];
@@ -96,7 +105,7 @@ async function readStatuses(call: Call, vms: readonly Guest[]): Promise<Statuses
   return { ...withGaps(data, ...gaps), isCut: remainingVms.length > 0 };
 }
 
-/** Only decides which VMs are worth the checks' requests. */
+/** A cheap first test that picks the VMs worth the checks' requests. The checks give the verdict. */
 function seemsToHang(guest: Guest, clockAhead: number): boolean {
   return HALTED.has(guest.status) || guest.vitals?.isMonitorSilent === true || balloonSilenceOf(guest, clockAhead) !== undefined;
 }

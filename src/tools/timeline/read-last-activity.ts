@@ -6,12 +6,13 @@ import { MINUTE } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
 
 export interface LastActivity extends Period {
-  /** The interval in which that activity began or, if that is too long ago, the history's first. */
+  /** The interval in which this unbroken stretch of activity began or, if that is too long ago, the history's first. */
   readonly first: Period;
 }
 
 /**
- * The last interval in which a guest's history shows it at work, from the finest history that holds it.
+ * Returns the last interval in which a guest's metrics show activity. If that interval is coarse, it is looked up again at
+ * the finest resolution that reaches back to it.
  *
  * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata, once or twice.
  *

@@ -63,6 +63,7 @@ export interface TimelineSources {
   readonly excerpt: string | undefined;
   readonly backups: BackupEvents;
   readonly log: readonly ClusterLogEntry[] | undefined;
+  /** The summary of each node's journal. In a guest's timeline, it is narrowed to that guest. */
   readonly digests: readonly FocusedDigest[];
   /** The nodes that the guest was on. */
   readonly hosts: readonly string[];
@@ -74,6 +75,7 @@ export interface TimelineSources {
   readonly ha: HaStatus | undefined;
   readonly replication: readonly Replication[] | undefined;
   readonly metrics: readonly History[];
+  /** The times when a guest went down without a task. */
   readonly deaths: readonly Death[];
   readonly hangs: readonly Hang[];
   readonly updates: readonly AptRun[];
@@ -223,6 +225,7 @@ async function readConfig(call: Call, guest: Guest, online: readonly string[]): 
   return attempt({ node: guest.node, vmid: guest.vmid }, () => readGuestConfig(call, guest));
 }
 
+/** Reads the metrics of the nodes, or of the guest. If the guest's are interrupted, its node's are read for comparison. */
 async function readAllMetrics(
   call: Call,
   inventory: Inventory,

@@ -1,4 +1,4 @@
-/** Follows a timeline's subject from node to node: whose journals to read, which nodes were fenced, and who moved what. */
+/** Finds out which nodes a guest was on during a timeline's period, which nodes were fenced, and which tasks HA ran. */
 
 import { attempt, attemptReading, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { type Fencing, fencingsIn } from '../../models/incidents/fencings.ts';
@@ -16,12 +16,13 @@ import { unique } from '../../util/collections/unique.ts';
 import type { Period } from '../../util/time/period.ts';
 import type { TaskOrigins } from './task-events.ts';
 
-/** About as many as a node keeps. */
+/** About as many tasks as a node keeps. */
 const MAX_TASKS = 1_000;
-/** The logs of so many tasks are asked whether HA ran them, the newest first. */
+/** How many task logs are read, newest first, to see whether HA ran the task. */
 const MAX_TASK_LOGS = 12;
 
 export interface Whereabouts {
+  /** The summaries of the nodes' journals. */
   readonly digests: readonly NodeDigest[];
   /** The nodes that the guest was on in the period. */
   readonly hosts: readonly string[];
@@ -38,12 +39,14 @@ interface Scope extends Period {
 }
 
 interface EarlierReads {
-  /** Those of the period. */
+  /** The tasks of the period. */
   readonly tasks: readonly Task[];
   readonly ha: HaStatus | undefined;
+  /** By node, the times of the boots that no shutdown task preceded. */
   readonly crashes: ReadonlyMap<string, readonly number[]>;
 }
 
+/** Reads the journals of the nodes in scope, of the HA master, and of any node from which HA recovered the guest. */
 export async function readWhereabouts(
   call: Call,
   inventory: Inventory,

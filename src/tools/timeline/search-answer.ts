@@ -106,6 +106,7 @@ function summarise(results: readonly NodeResult[], query: SearchQuery, isWhole: 
   };
 }
 
+/** Explains how `grep=` was interpreted or, if `service=` matched no line, which programs did log. */
 function syntaxNotes(results: readonly NodeResult[], { grep }: LineSearch): readonly string[] {
   const hasService = results.some(({ otherPrograms }) => otherPrograms === undefined);
   if (!hasService) return noServiceNotes(results.flatMap(({ otherPrograms = [] }) => [...otherPrograms]));
@@ -133,22 +134,25 @@ function continueSearchStep(results: readonly NodeResult[], query: SearchQuery):
   return [searchStep({ ...query, node: unfinished.node, vmid: query.guest?.vmid, to: unfinished.from }, 'continues the search')];
 }
 
+/** Suggests reading the lines around the first problem found. */
 function contextStep(events: readonly FoundEvent[]): readonly Words[] {
   const problem = events.find(({ severity, first }) => severity !== 'info' && !isTransient(first.text ?? ''));
   return problem === undefined ? [] : [linesAroundStep(problem.node, problem.time)];
 }
 
+/** Suggests a journalctl command for the administrator, which also searches the text that isn't quoted here. */
 function noMatchStep([result]: readonly NodeResult[], { grep: [first], vmid, from, to }: LineSearch): readonly Words[] {
-  // The owner's command takes literal text.
+  // The command takes literal text, so a regular expression is reduced to one of its words.
   const word = first?.pattern === undefined ? wordsOf(first?.text ?? '')[0] : first.pattern.word;
   const grep = word || vmid?.toString();
   if (result === undefined || grep === undefined) return [];
   return [ownersStep({ node: result.node, grep, from, to }, "any matches that aren't quoted")];
 }
 
+/** Suggests a journalctl command that shows the full text of a line that was cut. */
 function withheldStep(events: readonly FoundEvent[], search: LineSearch): readonly Words[] {
   const withheld = events.filter(({ first }) => first.isCut && hasOwnName(first));
-  // Among all the lines of a period, an ordinary one is only a bystander.
+  // An ordinary line is worth the step only if the search asked for particular words or a service.
   const isAskedFor = hasWords(search) || search.service !== undefined;
   const event = withheld.find(({ severity }) => severity !== 'info') ?? (isAskedFor ? withheld[0] : undefined);
   if (event === undefined) return [];

@@ -24,9 +24,9 @@ const TASK_GRADES: Readonly<Record<TaskState, Grade>> = {
   closed: 'info',
 };
 
-/** What tells the tasks that root seems to have run apart. */
+/** Shows who was really behind the tasks that are listed under root. */
 export interface TaskOrigins {
-  /** By UPID. */
+  /** By UPID, whether HA ran the task. */
   readonly byHa: ReadonlyMap<string, boolean>;
   readonly migrations: readonly Task[];
 }
@@ -193,7 +193,7 @@ function failingJobEvents({ job, state }: Replication, span: Period): readonly T
     failingSince: lastSync === undefined || failCount < 2 ? undefined : Math.max(lastSync, span.from),
   };
   if (lastSync === undefined) return [lastFailure];
-  // One problem is one error, so the last success stands for it only in a period that ends before the last run.
+  // A failing job counts as one error. The last success carries that grade only if the last run falls after the period.
   const isLastRunAfterPeriod = lastTry > span.to;
   if (lastSync >= span.from)
     return [

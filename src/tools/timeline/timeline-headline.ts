@@ -1,3 +1,8 @@
+/**
+ * Words the headline and subline of a timeline: its worst incident or, if there is none, how far the period is known to be
+ * quiet.
+ */
+
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { type Gaps, visiblePrefix } from '../../api/reading.ts';
@@ -39,7 +44,7 @@ interface Context {
   readonly incidents: readonly Incident[];
   /** Set in a guest's timeline. */
   readonly vmid?: number | undefined;
-  /** Without those that `journalStart` stands for. */
+  /** The gaps, except that a journal begins late, which `journalStart` reports. */
   readonly gaps: Gaps;
   /** Set if a node's journal begins within the period: the latest such time. */
   readonly journalStart?: number | undefined;
@@ -50,7 +55,7 @@ interface Context {
   readonly otherProblems?: OtherProblems | undefined;
   /** The starts of the guests that were started unusually often. */
   readonly restarts?: readonly Repeats[];
-  /** What the abrupt ends have in common. */
+  /** Sentences about what the nodes' crashes have in common. */
   readonly ofEnds?: readonly string[];
 }
 
@@ -140,14 +145,17 @@ function findLatestFencing(incidents: readonly Incident[]): Incident | undefined
   return fencings.toSorted((a, b) => b.from - a.from)[0];
 }
 
-/** A guest's own problems lead its timeline, and those of its node only if it has none. Going down with its node is its own. */
+/**
+ * Returns the incidents that can lead the timeline. For a guest, these are its own problems and the loss of its node; the
+ * node's other incidents count only if there are none.
+ */
 export function leadingIncidents(incidents: readonly Incident[], vmid: number | undefined): readonly Incident[] {
   if (vmid === undefined) return incidents;
   const guestIncidents = incidents.filter(({ events }) => events.some((event) => isProblemOf(vmid, event) || isNodeLoss(event)));
   return worstIncident(guestIncidents) === undefined ? incidents : guestIncidents;
 }
 
-/** The guest's share of an incident that its node's fault leads. */
+/** If a fault of the node leads an incident, returns the guest's events in it as an incident of their own. */
 function guestPartOf({ lead, events }: Incident, vmid: number | undefined): Incident | undefined {
   if (vmid === undefined || lead.vmid === vmid || events.some(isNodeLoss)) return undefined;
   const guestEvents = events.filter((event) => isProblemOf(vmid, event));
@@ -162,7 +170,7 @@ function isNodeLoss({ after, fencing }: TimelineEvent): boolean {
   return after === 'abrupt' || fencing !== undefined;
 }
 
-/** Of such warnings, nothing is known but that a node booted, or that a program logged more than usual. */
+/** True for info events, and for warnings that show only that a node booted, or that a program logged more than usual. */
 function showsNoHarm({ grade, lines, after }: TimelineEvent): boolean {
   if (grade !== 'warning') return grade === 'info';
   if (lines === undefined) return after !== undefined;
@@ -199,14 +207,17 @@ function describeIncident(incident: Incident, formatTime: FormatTime): readonly 
   return storyWithReason.length <= LINE_CHARS ? [storyWithReason] : [story, `Reason: ${shortenError(reason, REASON_CHARS)}`];
 }
 
-/** A job's own record says what failed and why, better than the scheduler's line about it. */
+/**
+ * Returns the lead event or, if that is the scheduler's line about a job, the job's own event, which says what failed and
+ * why.
+ */
 function mostInformativeEvent(incident: Incident): TimelineEvent {
   const lead = leadOf([incident]) ?? incident.lead;
   if (lead.lines?.program !== 'pvescheduler' || lead.vmid === undefined) return lead;
   return incident.events.find(({ vmid, reason }) => vmid === lead.vmid && reason !== undefined) ?? lead;
 }
 
-/** Only a period that was read in full gets an all-clear. */
+/** Says that nothing stands out, and in which sources. Only a period that was read in full gets an all-clear. */
 function quietSentence(nothing: string, since: string, { gaps, hasJournal, lacksHistory }: Context): string {
   if (!hasJournal) return `Can't tell what happened without the journal, which wasn't read. ${nothing} stands out in the rest`;
   if (gaps.coverage !== 'complete' || gaps.problems.length > 0)

@@ -1,4 +1,4 @@
-/** The data of a timeline's answer. */
+/** Declares a timeline's output, and fills its tables of events and incidents. */
 
 import type { Answer } from '../../answer/answer.ts';
 import { bool, continued, detail, extra, int, list, prose, type RowOf, table, text, time, whole } from '../../answer/spec.ts';
@@ -53,7 +53,7 @@ export const output = {
 };
 export type Timeline = Answer<typeof output>;
 
-/** @param minSeverity the minimum severity */
+/** Builds both tables. Incidents are numbered from the oldest, and each event carries the number of its incident. */
 export function tablesOf(
   events: readonly TimelineEvent[],
   incidents: readonly Incident[],
@@ -105,7 +105,7 @@ function toIncidentRow(incident: Incident, allGuests: readonly Guest[]): RowOf<t
   };
 }
 
-/** Scripts filter by `fault` and `cause`, so these keep the words of 0.5.0. People read `title`. */
+/** Converts a name to the wording of release 0.5.0, because scripts filter by `fault` and `cause`. People read `title`. */
 function toPublishedWording(name: string | undefined): string | undefined {
   return name?.replace(/^a problem /, 'trouble ').replace(/^a process killed /, 'a kill ');
 }

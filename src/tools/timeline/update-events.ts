@@ -31,7 +31,7 @@ export function updateEvent({ node, start, state, error, user, changes }: AptRun
   return { time: start, source: 'update', grade, node, vmid: undefined, name, reason: error, what: `${outcome}${actor}${list}` };
 }
 
-/** Lower is more likely to explain a problem that came with the update. */
+/** Ranks a package change. The lower the rank, the likelier it is to explain a problem that came with the update. */
 function rankOf({ name, action, to }: PackageChange): number {
   if (KERNEL_PACKAGE.test(name) && to !== undefined) return 0;
   if (CORE_PACKAGE.test(name)) return 1;
