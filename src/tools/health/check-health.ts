@@ -71,18 +71,18 @@ const checkCluster = defineTool({
   async run(args, call, page) {
     const segment = segmentAt(page.after);
     const id = JSON.stringify([args, segment.from, page.asked]);
-    const last = segment.end === undefined ? undefined : lastAnswers.get(call);
-    if (last?.id === id && call.now() / 1000 - page.asked < PAGES_KEPT_S) return continued(last.answer);
-    const answer = await answerFor(args, call, segment, page.fields !== undefined);
+    const cached = segment.end === undefined ? undefined : lastAnswers.get(call);
+    if (cached?.id === id && call.now() / 1000 - page.asked < PAGES_KEPT_S) return asLaterPage(cached.answer);
+    const answer = await runHealthCheck(args, call, segment, page.fields !== undefined);
     lastAnswers.set(call, { id, answer });
-    return segment.end === undefined ? answer : continued(answer);
+    return segment.end === undefined ? answer : asLaterPage(answer);
   },
 });
 
 export const checkHealth: Tool = { ...checkCluster, withoutCluster: checkServers };
 
 /** Leaves out what only the first page shows. */
-function continued({ sections, inText, ...answer }: HealthAnswer): HealthAnswer {
+function asLaterPage({ sections, inText, ...answer }: HealthAnswer): HealthAnswer {
   const dropped = { incomplete_checks: undefined, log_excerpt: undefined, ongoing_errors: undefined, corosync: undefined };
   return { ...answer, sections: { ...sections, ...dropped }, inText: { ...inText, ...dropped }, notes: [], next: [] };
 }
@@ -109,8 +109,8 @@ interface Args extends CheckSelection {
   readonly ignored?: boolean | undefined;
 }
 
-async function answerFor(args: Args, call: Call, { from, end }: Segment, picksColumns: boolean): Promise<HealthAnswer> {
-  const asked = selectChecks(args);
+async function runHealthCheck(args: Args, call: Call, { from, end }: Segment, picksColumns: boolean): Promise<HealthAnswer> {
+  const checks = selectChecks(args);
   if (args.node !== undefined) await readInventoryAbout(call, args.node);
   const base = await readHealthBase(call);
   if (args.node !== undefined) requireNode(base.inventory, args.node);
@@ -120,7 +120,7 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
   // If the findings don't fit on one page, the next page must cover the same guests so that it can show the rest.
   const upTo = end === undefined || end === OPEN_END || end >= (guests.at(-1)?.vmid ?? 0) ? undefined : end;
   const request = {
-    checks: checksFrom(from, asked),
+    checks: checksFrom(from, checks),
     node: target === undefined ? args.node : undefined,
     vmid: args.vmid,
     host,
@@ -134,7 +134,7 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
     ? examine(call, base, request)
     : examineGuest(call, base, { ...request, guest: target, wanted }));
   const { verdict, scan } = examination;
-  const lastGuest = asked.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
+  const lastGuest = checks.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
   const moreGuests = `time ran out after guest ${lastGuest}: ${scan?.read ?? 0} of ${guests.length} guests on this page`;
   const following = lastGuest === undefined ? pageAfterGuests(examination, from) : { from: lastGuest, why: moreGuests };
   // A report has no later pages.
@@ -142,7 +142,7 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
   const isCutShort = verdict.checkGaps.some(({ skipped, isLate }) => skipped === 'budget' && !isLate);
   const ongoingErrors = await readOngoingErrors(call, examination, args.vmid);
   const noJournal = whyNoJournal(examination);
-  const missesJournal = noJournal !== undefined && namesChecks(args) && asked.some(({ needs }) => needs.includes('journal'));
+  const missesJournal = noJournal !== undefined && namesChecks(args) && checks.some(({ needs }) => needs.includes('journal'));
   const answer = healthAnswer(examination, {
     ...args,
     context: rowContext(base.inventory.guests, call.missing, call.session.name),
@@ -156,10 +156,10 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
       ...datastoreSection(examination.facts.serverDatastores.data, call.now() / 1000),
       unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
     },
-    notes: [...scopeNotes(args, asked, from), ...ageNote(examination.remembered), ...unknownCheckNotes(verdict)],
+    notes: [...scopeNotes(args, checks, from), ...ageNote(examination.remembered), ...unknownCheckNotes(verdict)],
     next: [
-      ...lateSteps(examination, asked, host, nextPage),
-      ...(isCutShort ? [deepAdvice(asked, guests.length)] : []),
+      ...lateSteps(examination, checks, host, nextPage),
+      ...(isCutShort ? [deepAdvice(checks, guests.length)] : []),
       ...(ongoingErrors === undefined ? [] : [timelineStep(args)]),
       ...areaSteps(args, examination),
     ],
@@ -195,30 +195,30 @@ function timelineStep({ node, vmid }: Args): Words {
 function areaSteps({ area = [] }: Args, { facts, inventory }: Examination): readonly Words[] {
   const isAbsent = (name: Area): boolean =>
     (name === 'ceph' && facts.ceph.data === 'absent') || (name === 'cluster' && inventory.nodes.length === 1);
-  const present = area.filter((name) => !isAbsent(name));
-  return present.flatMap((name) => OPTIONAL_STEPS[name] ?? []);
+  const presentAreas = area.filter((name) => !isAbsent(name));
+  return presentAreas.flatMap((name) => OPTIONAL_STEPS[name] ?? []);
 }
 
-function deepAdvice(asked: readonly Check[], guests: number): Words {
-  const cost = counted(requestsPerGuest(asked), 'request');
-  return suggestCall('check_health', `deep=true runs every check on all ${guests} guests (up to ${cost} each)`);
+function deepAdvice(checks: readonly Check[], guestCount: number): Words {
+  const cost = counted(requestsPerGuest(checks), 'request');
+  return suggestCall('check_health', `deep=true runs every check on all ${guestCount} guests (up to ${cost} each)`);
 }
 
-function scopeNotes({ node, vmid }: Args, asked: readonly Check[], from: number): readonly string[] {
-  const only = vmid === undefined ? node : `guest ${vmid} and what it depends on`;
-  const comparing = comparingIds(asked);
-  const left =
-    comparing === '' || from >= GROUP_PAGES
+function scopeNotes({ node, vmid }: Args, checks: readonly Check[], from: number): readonly string[] {
+  const scope = vmid === undefined ? node : `guest ${vmid} and what it depends on`;
+  const comparingCheckIds = comparingIds(checks);
+  const comparisonAdvice =
+    comparingCheckIds === '' || from >= GROUP_PAGES
       ? ''
-      : ` ${comparing} compare all guests at once, which didn't fit on the first page. To run them: ${howToCompare(asked)}.`;
+      : ` ${comparingCheckIds} compare all guests at once, which didn't fit on the first page. To run them: ${howToCompare(checks)}.`;
   return [
-    ...(only === undefined ? [] : [`This covers only ${only}, not the cluster as a whole.`]),
-    ...(from > 0 ? [`The first page covers the cluster and its nodes.${left}`] : []),
+    ...(scope === undefined ? [] : [`This covers only ${scope}, not the cluster as a whole.`]),
+    ...(from > 0 ? [`The first page covers the cluster and its nodes.${comparisonAdvice}`] : []),
   ];
 }
 
 function unknownCheckNotes({ entries }: HealthVerdict): readonly string[] {
   const ids = new Set(entries.inForce.map(({ entry }) => entry.id));
-  const unknown = [...ids].filter((id) => !healthChecks.some((check) => check.id === id));
-  return unknown.length === 0 ? [] : [`Findings of ${unknown.join(', ')} are accepted, but there is no such check.`];
+  const unknownIds = [...ids].filter((id) => !healthChecks.some((check) => check.id === id));
+  return unknownIds.length === 0 ? [] : [`Findings of ${unknownIds.join(', ')} are accepted, but there is no such check.`];
 }

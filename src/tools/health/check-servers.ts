@@ -42,7 +42,7 @@ export const checkServers = defineToolFor(pbs, {
   paged: true,
   output: { ...healthOutput, ...serverTables },
   async run(args, context, page) {
-    const named = (args.check ?? []).map(serverCheckOf);
+    const named = (args.check ?? []).map(requireServerCheck);
     const asked = named.length > 0 ? [...new Set(named)] : backupServerChecks;
     const from = Number(page.after?.[0] ?? 0);
     const { stoppedAt, reports, ...result } = await examineServers(
@@ -66,8 +66,8 @@ export const checkServers = defineToolFor(pbs, {
   },
 });
 
-function serverCheckOf(given: string): Check {
-  const check = checkOf(given);
+function requireServerCheck(id: string): Check {
+  const check = checkOf(id);
   if (backupServerChecks.includes(check)) return check;
   throw new ApiError('bad-argument', `check: ${shortId(check)} needs a cluster, and none is configured.`, {
     hint: "The ids of a backup server's checks begin with PBS-.",
@@ -81,14 +81,14 @@ export async function examineServers(
   from = 0,
 ): Promise<HealthResult & { readonly stoppedAt: number | undefined; readonly reports: readonly ServerReport[] }> {
   const servers = backupServersOf(context);
-  const [first] = servers;
-  if (first === undefined) throw new Error('the call has no backup server');
+  const [firstServer] = servers;
+  if (firstServer === undefined) throw new Error('the call has no backup server');
   const facts = await readServerFacts(servers, from);
-  const { health } = first.session;
+  const { health } = firstServer.session;
   const { entries: acceptances, skipped, fault: acceptedFault } = await entriesFor(health, undefined);
-  const by = checkContext(context.now(), health.thresholds);
+  const checkSettings = checkContext(context.now(), health.thresholds);
   const focus = { node: undefined, vmid: undefined };
-  const verdict = judgeHealth(checks, withOnly(facts), { by, focus, guests: [], acceptances, skipped });
+  const verdict = judgeHealth(checks, withOnly(facts), { by: checkSettings, focus, guests: [], acceptances, skipped });
   return {
     verdict,
     outages: [],

@@ -33,20 +33,20 @@ export async function examineGuest(call: Call, base: HealthBase, request: GuestR
 
   // The guest's own checks come first, in case time runs out or a request hangs. Which findings concern it is decided afterwards.
   const examination = await examine(call, base, { ...request, includes: () => true });
-  const ofGuest = await examineAsGetGuest(call, guest, base);
-  const skipped = wanted === undefined ? skippedOnNode(ofGuest, ` (see check_health node=${guest.node})`) : NO_GAPS;
+  const getGuestResult = await examineAsGetGuest(call, guest, base);
+  const skippedGaps = wanted === undefined ? skippedOnNode(getGuestResult, ` (see check_health node=${guest.node})`) : NO_GAPS;
   return {
     ...examination,
-    verdict: joinVerdicts(ofGuest, examination.verdict, wanted),
-    gaps: mergeGaps(examination.gaps, skipped),
+    verdict: joinVerdicts(getGuestResult, examination.verdict, wanted),
+    gaps: mergeGaps(examination.gaps, skippedGaps),
   };
 }
 
-async function examineAsGetGuest(call: Call, listed: Guest, base: HealthBase): Promise<SubjectExamination> {
-  const { data: live } = await readLiveGuest(call, listed, base.inventory);
+async function examineAsGetGuest(call: Call, listedGuest: Guest, base: HealthBase): Promise<SubjectExamination> {
+  const { data: live } = await readLiveGuest(call, listedGuest, base.inventory);
   const question = {
     ...live,
-    guest: { ...live.guest, template: listed.template },
+    guest: { ...live.guest, template: listedGuest.template },
     sections: undefined,
     isBrief: false,
     skip: call.session.health.skip,
@@ -56,38 +56,43 @@ async function examineAsGetGuest(call: Call, listed: Guest, base: HealthBase): P
   const { examination } = (await readGuestReview(call, withGaps({ ...question, details }))).data;
   if (examination === undefined) throw new Error('get_guest did not examine a guest that is no template');
   // Only its configuration says what it depends on.
-  const ofConfig = details.config === undefined ? problems.filter(({ where, needs }) => where.vmid !== undefined && !needs) : [];
-  return { ...examination, dependencyGaps: mergeGaps(examination.dependencyGaps, problemGaps(ofConfig)) };
+  const configProblems =
+    details.config === undefined ? problems.filter(({ where, needs }) => where.vmid !== undefined && !needs) : [];
+  return { ...examination, dependencyGaps: mergeGaps(examination.dependencyGaps, problemGaps(configProblems)) };
 }
 
 /** Where both have a finding, that of get_guest stands, so that the two tools grade it alike. */
-function joinVerdicts(ofGuest: SubjectExamination, further: HealthVerdict, wanted: GuestRequest['wanted']): HealthVerdict {
+function joinVerdicts(
+  getGuestResult: SubjectExamination,
+  healthVerdict: HealthVerdict,
+  wanted: GuestRequest['wanted'],
+): HealthVerdict {
   const isWanted = (check: CheckInfo): boolean => wanted?.includes(check) ?? true;
-  const isShown = (found: CheckFinding): boolean =>
-    isWanted(found.check) && concerns(found, ofGuest.subject, ofGuest.dependencies);
-  const findings = keepLastOfEach([...further.findings, ...ofGuest.findings].filter(isShown));
-  const open = new Set(findings.map(identify));
-  const accepted = keepLastOfEach([...further.accepted, ...ofGuest.accepted].filter(isShown));
+  const isShown = (result: CheckFinding): boolean =>
+    isWanted(result.check) && concerns(result, getGuestResult.subject, getGuestResult.dependencies);
+  const findings = keepLastOfEach([...healthVerdict.findings, ...getGuestResult.findings].filter(isShown));
+  const openFindingKeys = new Set(findings.map(findingKey));
+  const accepted = keepLastOfEach([...healthVerdict.accepted, ...getGuestResult.accepted].filter(isShown));
   const findCauses = linksAmong(keepLastOfEach([...findings.flatMap(({ causes }) => causes), ...findings]));
 
-  const tried = new Set([...further.run, ...further.checkGaps.map(({ check }) => check)]);
-  const isAdded = (check: CheckInfo): boolean => isWanted(check) && !tried.has(check);
-  const added = ofGuest.run.filter(isAdded);
-  const unread = [...ofGuest.checkGaps, ...listUnreadPools(ofGuest)].filter(
+  const attemptedChecks = new Set([...healthVerdict.run, ...healthVerdict.checkGaps.map(({ check }) => check)]);
+  const isAdded = (check: CheckInfo): boolean => isWanted(check) && !attemptedChecks.has(check);
+  const addedChecks = getGuestResult.run.filter(isAdded);
+  const addedGaps = [...getGuestResult.checkGaps, ...poolCheckGaps(getGuestResult)].filter(
     ({ check, skipped }) => isAdded(check) && skipped !== 'asked',
   );
   return {
-    ...further,
-    findings: findings.map((found) => ({ ...found, causes: findCauses(found) })),
-    accepted: accepted.filter((found) => !open.has(identify(found))),
-    run: [...further.run, ...added],
-    checkGaps: [...further.checkGaps, ...unread.map(asOutOfReach)],
-    total: further.total + added.length,
+    ...healthVerdict,
+    findings: findings.map((result) => ({ ...result, causes: findCauses(result) })),
+    accepted: accepted.filter((result) => !openFindingKeys.has(findingKey(result))),
+    run: [...healthVerdict.run, ...addedChecks],
+    checkGaps: [...healthVerdict.checkGaps, ...addedGaps.map(asOutOfReach)],
+    total: healthVerdict.total + addedChecks.length,
   };
 }
 
 /** get_guest reads a guest's pools before the checks run, so those don't know why one is missing. */
-function listUnreadPools({ dependencyGaps }: SubjectExamination): readonly CheckGap[] {
+function poolCheckGaps({ dependencyGaps }: SubjectExamination): readonly CheckGap[] {
   const checks = healthChecks.filter(({ needs }) => needs.some((fact) => POOL_FACTS.includes(fact)));
   return toFactGaps(dependencyGaps).flatMap((factGap) =>
     checks.map((check) => ({
@@ -105,10 +110,10 @@ function asOutOfReach(gap: CheckGap): CheckGap {
   return gap.skipped === 'spared' ? { ...gap, skipped: 'unable' } : gap;
 }
 
-function identify({ check, finding }: CheckFinding): string {
+function findingKey({ check, finding }: CheckFinding): string {
   return JSON.stringify([check.id, finding.on.name, finding.fault]);
 }
 
 function keepLastOfEach<F extends CheckFinding>(findings: readonly F[]): readonly F[] {
-  return [...new Map(findings.map((found) => [identify(found), found])).values()];
+  return [...new Map(findings.map((result) => [findingKey(result), result])).values()];
 }

@@ -38,7 +38,7 @@ export const findingColumns = {
   remark: extra(long(text('what to do'))),
 };
 
-export type FindingRow = ReturnType<typeof rowOf> & {
+export type FindingRow = ReturnType<typeof buildRow> & {
   readonly caused_by?: readonly string[] | undefined;
   readonly leads_to?: readonly string[] | undefined;
   readonly related?: readonly string[] | undefined;
@@ -59,10 +59,10 @@ export function rowContext(guests: readonly Guest[], missing?: MissingTools, clu
 }
 
 /** People get a job's title and what happened. Programs get its id and the check's title, which stay the same. */
-type NameOf = (on: FindingTarget) => string;
-const idOf: NameOf = ({ name }) => name;
+type NamingStyle = (on: FindingTarget) => string;
+const idOf: NamingStyle = ({ name }) => name;
 
-export function labelOf(on: FindingTarget, { names }: RowContext, nameOf: NameOf = titleOf): string {
+export function labelOf(on: FindingTarget, { names }: RowContext, nameOf: NamingStyle = titleOf): string {
   return [nameOf(on), names.get(on.vmid)].filter(Boolean).join(' ');
 }
 
@@ -73,9 +73,13 @@ export function dataRows(groups: readonly FindingGroup[], context: RowContext): 
   return groups.map((group) => dataRow(group, context, idOf));
 }
 
-function dataRow(group: FindingGroup, context: RowContext, nameOf: NameOf): FindingRow {
+function dataRow(group: FindingGroup, context: RowContext, nameOf: NamingStyle): FindingRow {
   const { causes, related } = linkedChecks(group.members);
-  return { ...rowOf(group, context, Number.POSITIVE_INFINITY, nameOf), caused_by: nonEmpty(causes), related: nonEmpty(related) };
+  return {
+    ...buildRow(group, context, Number.POSITIVE_INFINITY, nameOf),
+    caused_by: nonEmpty(causes),
+    related: nonEmpty(related),
+  };
 }
 
 export function textRows(
@@ -84,44 +88,46 @@ export function textRows(
   cellChars: number,
 ): readonly FindingRow[] {
   return problems.map((group) => {
-    const stated = new Set(group.members.map(statementOf));
+    const rowStatements = new Set(group.members.map(statementOf));
     const relations = group.members.map(relationsOf);
     const causes = relations.flatMap(({ causes }) => causes);
     const effects = relations.flatMap(({ effects }) => effects);
-    const related = relations.flatMap(({ related }) => related).filter((found) => !stated.has(statementOf(found)));
+    const related = relations.flatMap(({ related }) => related).filter((result) => !rowStatements.has(statementOf(result)));
     return {
-      ...rowOf(group, context, cellChars, titleOf),
-      caused_by: nonEmpty(withinCell(causeTexts(causes, context), cellChars)),
-      leads_to: nonEmpty(foldedTexts(group.members, effects, cellChars)),
-      related: nonEmpty(foldedTexts(group.members, related, cellChars)),
+      ...buildRow(group, context, cellChars, titleOf),
+      caused_by: nonEmpty(fitInCell(causeTexts(causes, context), cellChars)),
+      leads_to: nonEmpty(describeFoldedFindings(group.members, effects, cellChars)),
+      related: nonEmpty(describeFoldedFindings(group.members, related, cellChars)),
     };
   });
 }
 
-function statementOf(found: RankedFinding): string {
-  return `${whatHappened(found)} ${found.finding.on.name}`;
+function statementOf(result: RankedFinding): string {
+  return `${whatHappened(result)} ${result.finding.on.name}`;
 }
 
 /** Up to this many objects get a row each in a detailed answer. */
-const MAX_SPLIT = 20;
+const MAX_INDIVIDUAL_OBJECTS = 20;
 
 /** Gives objects a group each if their advice differs, or their evidence is long. */
 export function rowEach(groups: readonly FindingGroup[]): readonly FindingGroup[] {
-  return groups.flatMap((group) => (needsRowEach(group) ? group.members.map((one) => ({ ...group, members: [one] })) : [group]));
+  return groups.flatMap((group) =>
+    needsRowEach(group) ? group.members.map((member) => ({ ...group, members: [member] })) : [group],
+  );
 }
 
 /** The rows for someone who asked for these findings. A row's command and change are those of its first object. */
 export function explainedRows(
   groups: readonly FindingGroup[],
   context: RowContext,
-  nameOf: NameOf = idOf,
+  nameOf: NamingStyle = idOf,
 ): readonly FindingRow[] {
   return groups.map((group) => {
     const { check, members } = group;
     const change = members[0] && adviceFor(check, members[0].finding).change;
     // Without names, `accept` shows all the check's findings and asks.
-    const named = members.length > MAX_SPLIT ? [] : members;
-    const targets = named.map(({ finding }) => ({ name: finding.on.name, fault: finding.fault }));
+    const namedMembers = members.length > MAX_INDIVIDUAL_OBJECTS ? [] : members;
+    const targets = namedMembers.map(({ finding }) => ({ name: finding.on.name, fault: finding.fault }));
     return {
       ...dataRow(group, context, nameOf),
       change: change && changeText(change),
@@ -131,33 +137,38 @@ export function explainedRows(
 }
 
 function needsRowEach({ check, members }: FindingGroup): boolean {
-  if (members.length > MAX_SPLIT) return false;
+  if (members.length > MAX_INDIVIDUAL_OBJECTS) return false;
   const advice = members.map(({ finding }) => adviceFor(check, finding));
   if (unique(advice.map(({ why, change, remark }) => `${why} ${change && changeText(change)} ${remark}`)).length > 1) return true;
   const findings = members.map(({ finding }) => finding);
   if (unique(findings.map(({ evidence }) => evidence)).join().length <= MAX_CELL_CHARS) return false;
   // One object's faults often share most of their words, and then all fit in one row.
-  const [only, another] = evidenceByObject(findings);
-  const isOneRow = another === undefined && only?.unnamed === 0 && only.evidence.length <= MAX_CELL_CHARS;
-  return !isOneRow || variantsOf(advice) > 1;
+  const [firstObject, secondObject] = evidenceByObject(findings);
+  const isOneRow = secondObject === undefined && firstObject?.unnamed === 0 && firstObject.evidence.length <= MAX_CELL_CHARS;
+  return !isOneRow || countAdviceVariants(advice) > 1;
 }
 
 /** How many different commands and calls the findings of a row have. */
-function variantsOf(advice: readonly Pick<Advice, 'command' | 'next'>[]): number {
+function countAdviceVariants(advice: readonly Pick<Advice, 'command' | 'next'>[]): number {
   return unique(advice.map(({ command, next }) => `${command} ${next}`)).length;
 }
 
 const MAX_CEPH_NAMES = 2;
 
-function rowOf({ check, severity, priority, members }: FindingGroup, context: RowContext, cellChars: number, nameOf: NameOf) {
+function buildRow(
+  { check, severity, priority, members }: FindingGroup,
+  context: RowContext,
+  cellChars: number,
+  nameOf: NamingStyle,
+) {
   const { missing } = context;
   const findings = members.map(({ finding }) => finding);
   const names = unique(findings.map(({ on }) => on.name));
   const advice = findings.map((finding) => adviceFor(check, finding));
   const { why = '', command, next = '', remark = '' } = advice[0] ?? {};
-  const variants = variantsOf(advice);
-  const shown = command === undefined ? 'call' : 'command';
-  const remarks = [textFor(missing, remark), variants > 1 && `the ${shown} is for the first of ${variants}`];
+  const variants = countAdviceVariants(advice);
+  const stepKind = command === undefined ? 'call' : 'command';
+  const remarks = [textFor(missing, remark), variants > 1 && `the ${stepKind} is for the first of ${variants}`];
   const labelled = evidenceByObject(findings).map(({ on, evidence }) => ({
     name: nameOf(on),
     label: labelOf(on, context, nameOf),
@@ -173,7 +184,11 @@ function rowOf({ check, severity, priority, members }: FindingGroup, context: Ro
     objects: names.length,
     count: names.length > 1 ? names.length : undefined,
     // OSDs come by the dozen, and their names would leave no room for the evidence.
-    ...cellsOf(labelled, cellChars, check.area === 'ceph' && Number.isFinite(cellChars) ? MAX_CEPH_NAMES : labelled.length),
+    ...objectAndEvidenceCells(
+      labelled,
+      cellChars,
+      check.area === 'ceph' && Number.isFinite(cellChars) ? MAX_CEPH_NAMES : labelled.length,
+    ),
     why: textFor(missing, why),
     command,
     next: stepFor(missing, next) || undefined,
@@ -182,66 +197,71 @@ function rowOf({ check, severity, priority, members }: FindingGroup, context: Ro
 }
 
 /** Puts each object's evidence beside its name. If that doesn't fit in a cell, it gets its own, so that no name is cut off. */
-function cellsOf(
-  all: readonly { readonly name: string; readonly label: string; readonly evidence: string }[],
+function objectAndEvidenceCells(
+  objects: readonly { readonly name: string; readonly label: string; readonly evidence: string }[],
   cellChars: number,
   maxNames: number,
 ) {
-  const on = withinCell(
-    all.map(({ label }) => label),
+  const on = fitInCell(
+    objects.map(({ label }) => label),
     cellChars,
   );
-  const byEvidence = [...groupBy(all, ({ evidence }) => evidence)];
-  if (byEvidence.length === 1) return { on, evidence: all[0]?.evidence };
-  const detailed = all.map(({ label, evidence }) => `${label} (${evidence})`);
+  const byEvidence = [...groupBy(objects, ({ evidence }) => evidence)];
+  if (byEvidence.length === 1) return { on, evidence: objects[0]?.evidence };
+  const detailed = objects.map(({ label, evidence }) => `${label} (${evidence})`);
   if (detailed.join(', ').length <= Math.min(cellChars, MAX_CELL_CHARS)) return { on: detailed, evidence: undefined };
   const evidence = byEvidence.map(
-    ([evidence, same]) =>
+    ([evidence, group]) =>
       `${shortList(
-        same.map(({ name }) => name),
+        group.map(({ name }) => name),
         maxNames,
       )}: ${evidence}`,
   );
-  return { on, evidence: withinCell(evidence, cellChars).join('; ') };
+  return { on, evidence: fitInCell(evidence, cellChars).join('; ') };
 }
 
 function causeTexts(causes: readonly RankedFinding[], context: RowContext): readonly string[] {
-  return [...groupBy(causes, ({ check }) => check)].flatMap(([check, same]) =>
-    evidenceByObject(same.map(({ finding }) => finding)).map(
-      ({ on, evidence }) => `${shortId(check)} ${whatHappenedTo(same)}: ${labelOf(on, context)} (${evidence})`,
+  return [...groupBy(causes, ({ check }) => check)].flatMap(([check, group]) =>
+    evidenceByObject(group.map(({ finding }) => finding)).map(
+      ({ on, evidence }) => `${shortId(check)} ${whatHappenedTo(group)}: ${labelOf(on, context)} (${evidence})`,
     ),
   );
 }
 
 /** Evidence up to this length stands beside a finding that has no row of its own. */
-const BRIEF_EVIDENCE = 80;
+const MAX_INLINE_EVIDENCE_CHARS = 80;
 
 /** Describes the findings that have no row of their own, in as much detail as fits in a cell. */
-function foldedTexts(heads: readonly RankedFinding[], folded: readonly RankedFinding[], cellChars: number): readonly string[] {
+function describeFoldedFindings(
+  rowFindings: readonly RankedFinding[],
+  folded: readonly RankedFinding[],
+  cellChars: number,
+): readonly string[] {
   const objectOf = ({ finding: { on } }: RankedFinding): string => on.vmid?.toString() ?? titleOf(on);
-  const own = new Set(heads.map(objectOf));
-  const described = [...groupBy(folded, ({ check }) => check)].map(([check, same]) => {
-    const [only, another] = evidenceByObject(same.map(({ finding }) => finding));
-    const isBrief = only !== undefined && another === undefined && only.evidence.length <= BRIEF_EVIDENCE;
-    const others = unique(same.map(objectOf)).filter((name) => !own.has(name));
+  const rowObjects = new Set(rowFindings.map(objectOf));
+  const descriptions = [...groupBy(folded, ({ check }) => check)].map(([check, group]) => {
+    const [firstObject, secondObject] = evidenceByObject(group.map(({ finding }) => finding));
+    const isBrief =
+      firstObject !== undefined && secondObject === undefined && firstObject.evidence.length <= MAX_INLINE_EVIDENCE_CHARS;
+    const otherObjects = unique(group.map(objectOf)).filter((name) => !rowObjects.has(name));
     return {
       id: `${shortId(check)} `,
-      title: whatHappenedTo(same),
-      where: others.length === 0 ? '' : `: ${shortList(others, 3)}`,
-      evidence: isBrief ? ` (${only.evidence})` : '',
+      title: whatHappenedTo(group),
+      where: otherObjects.length === 0 ? '' : `: ${shortList(otherObjects, 3)}`,
+      evidence: isBrief ? ` (${firstObject.evidence})` : '',
     };
   });
   const forms = [
-    described.map(({ id, title, where, evidence }) => id + title + where + evidence),
-    described.map(({ id, title, where }) => id + title + where),
-    described.map(({ title, where }) => title + where),
+    descriptions.map(({ id, title, where, evidence }) => id + title + where + evidence),
+    descriptions.map(({ id, title, where }) => id + title + where),
+    descriptions.map(({ title, where }) => title + where),
   ];
-  const titles = described.map(({ title }) => title);
-  return forms.find((form) => form.join(', ').length <= cellChars) ?? withinCell(titles, Math.max(cellChars, MAX_CELL_CHARS));
+  const titles = descriptions.map(({ title }) => title);
+  return forms.find((form) => form.join(', ').length <= cellChars) ?? fitInCell(titles, Math.max(cellChars, MAX_CELL_CHARS));
 }
 
 /** Keeps whole items, at least one, and counts the rest. */
-function withinCell(items: readonly string[], chars: number): readonly string[] {
-  const named = firstThatFit(items, chars, 1);
-  return named.length === items.length ? items : [...named, `${items.length - named.length} more`];
+function fitInCell(items: readonly string[], chars: number): readonly string[] {
+  const fittingItems = firstThatFit(items, chars, 1);
+  return fittingItems.length === items.length ? items : [...fittingItems, `${items.length - fittingItems.length} more`];
 }

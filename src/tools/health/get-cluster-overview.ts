@@ -39,11 +39,11 @@ const MAX_CHARS = 3_499;
 /** Findings are shortened rather than left out until this many fit. */
 const TOP_ROWS = 8;
 /** This many are shown even if the lines about what couldn't be read have used up the room. */
-const FEWEST_ROWS = 3;
+const MIN_ROWS = 3;
 /** More than this many never fit. */
 const MAX_ROWS = 24;
 
-const TO_JOURNAL = suggestCall('get_incident_timeline', 'since=24h reads the journal, if something still seems wrong.');
+const JOURNAL_STEP = suggestCall('get_incident_timeline', 'since=24h reads the journal, if something still seems wrong.');
 
 const output = {
   verdict: record(verdictColumns),
@@ -115,8 +115,8 @@ export const getClusterOverview = defineTool({
     const sparesJournal = examination.facts.journal.factGaps.some(({ skipped }) => skipped === 'spared');
     const cause = worstCause(problems);
     const facts = cause && detailsCallFor(cause);
-    const frame: Overview = {
-      ...firstLines([summary.lead], countsOf(problems, verdict), fewChecksRun(verdict), ...figuresOf(examination)),
+    const overview: Overview = {
+      ...firstLines([summary.lead], countsOf(problems, verdict), fewChecksRun(verdict), ...describeFigures(examination)),
       priority: worstPriority(problems),
       sections: {
         verdict: verdictRecord(examination, summary, 'warning'),
@@ -132,15 +132,15 @@ export const getClusterOverview = defineTool({
       inView: {
         ...viewSections(problems, verdict.accepted, context),
         unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
-        incomplete_checks: uncheckedRows(verdict.checkGaps.filter((u) => u.preventsCheck || !isReportedElsewhere(u))),
+        incomplete_checks: uncheckedRows(verdict.checkGaps.filter((gap) => gap.preventsCheck || !isReportedElsewhere(gap))),
       },
-      ...ownGaps(mergeGaps(gapsFor(examination), journalGaps(call, examination), nextVmid, corosync)),
+      ...ownGaps(mergeGaps(selectOverviewGaps(examination), journalGaps(call, examination), nextVmid, corosync)),
       next: [
         ...outageSteps(outages),
         ...(facts === undefined ? [] : [facts]),
         ...lateSteps(examination, healthChecks),
         ...optionalSteps(verdict.findings),
-        ...(problems.length === 0 && sparesJournal ? [TO_JOURNAL] : []),
+        ...(problems.length === 0 && sparesJournal ? [JOURNAL_STEP] : []),
       ],
       notes: [
         ...(nodes > MAX_NODES
@@ -155,34 +155,34 @@ export const getClusterOverview = defineTool({
         ...acceptedNotes([], examination.acceptedFault, verdict.entries.skipped),
       ],
     };
-    const forms = () => everShorter(frame, problems, context);
+    const forms = () => shorterForms(overview, problems, context);
     const [longest] = forms();
-    return shortenedTo(MAX_CHARS, output, { ...frame, ...longest, shorter: forms }, call.now());
+    return shortenedTo(MAX_CHARS, output, { ...overview, ...longest, shorter: forms }, call.now());
   },
 });
 
 /** Shortens the lists in the rows while the top rows don't fit, and then leaves rows out. The data has them all. */
-function* everShorter(frame: Overview, problems: readonly FindingGroup<Problem>[], context: RowContext) {
+function* shorterForms(overview: Overview, problems: readonly FindingGroup<Problem>[], context: RowContext) {
   const top = Math.min(TOP_ROWS, problems.length);
   for (const cellChars of CELL_LIMITS) {
     const rows = textRows(problems.slice(0, MAX_ROWS), context, cellChars);
     // Long cells are worth their room only if they push no row out.
     const fewest = cellChars > MAX_CELL_CHARS ? rows.length : top;
     const isLast = cellChars === CELL_LIMITS.at(-1);
-    for (let count = rows.length; count >= (isLast ? Math.min(FEWEST_ROWS, top) : fewest); count -= 1) {
+    for (let count = rows.length; count >= (isLast ? Math.min(MIN_ROWS, top) : fewest); count -= 1) {
       const omitted = problems.length - count;
       const note = omitted > 0 ? [`check_health lists ${counted(omitted, 'more finding')}.`] : [];
       yield {
-        sections: frame.sections,
-        inText: { ...frame.inText, findings: nonEmpty(rows.slice(0, count)) },
-        notes: [...note, ...(frame.notes ?? [])],
+        sections: overview.sections,
+        inText: { ...overview.inText, findings: nonEmpty(rows.slice(0, count)) },
+        notes: [...note, ...(overview.notes ?? [])],
       };
     }
   }
 }
 
 /** The privileges that the recommended token lacks are left to check_health. So are lesser gaps while an outage needs the room. */
-function gapsFor(examination: Examination): Gaps {
+function selectOverviewGaps(examination: Examination): Gaps {
   const { verdict, outages } = examination;
   const isPressing = (gap: CheckGap): boolean => gap.skipped === 'spared' || (isUnexpectedGap(gap) && isReportedElsewhere(gap));
   const checkGaps = outages.every(({ isLag }) => isLag) ? verdict.checkGaps : verdict.checkGaps.filter(isPressing);
@@ -201,35 +201,35 @@ function describeNodes({ inventory, facts }: Examination): string {
   if (status?.clustered === false) return `Standalone node ${inventory.nodes[0]?.node ?? ''}${version}`;
   if (status?.lacksCorosync) return `Cluster member ${isolatedNode(status) ?? ''}${version}: NOT QUORATE`;
   const name = status?.name === undefined ? '' : ` ${status.name}`;
-  const resting = inMaintenance(inventory.nodes);
-  const rest = resting.length === 0 ? '' : ` (${maintenanceText(resting)})`;
-  return `Cluster${name}${version}: ${quorate(status)}${online} of ${total} nodes online${rest}`;
+  const maintenanceNodes = inMaintenance(inventory.nodes);
+  const maintenanceRemark = maintenanceNodes.length === 0 ? '' : ` (${maintenanceText(maintenanceNodes)})`;
+  return `Cluster${name}${version}: ${quorumPrefix(status)}${online} of ${total} nodes online${maintenanceRemark}`;
 }
 
 function describeGuests({ base, inventory }: Examination): string {
-  const blind = noGuestsVisible(inventory, base.guests);
-  if (blind !== undefined) return blind;
-  const real = inventory.guests.filter((g) => !g.template);
-  const templates = inventory.guests.length - real.length;
+  const noGuestsSentence = noGuestsVisible(inventory, base.guests);
+  if (noGuestsSentence !== undefined) return noGuestsSentence;
+  const nonTemplates = inventory.guests.filter((g) => !g.template);
+  const templates = inventory.guests.length - nonTemplates.length;
   const where = inventory.nodes.some(({ status }) => status === 'unknown') ? ' on this node' : '';
-  const guests = `${counted(real.length, `${visiblePrefix(base.guests)}guest`)} (${runningText(real)}${where})`;
+  const guests = `${counted(nonTemplates.length, `${visiblePrefix(base.guests)}guest`)} (${runningText(nonTemplates)}${where})`;
   return templates === 0 ? guests : `${guests} and ${counted(templates, 'template')}`;
 }
 
-function figuresOf(examination: Examination): readonly (string | false)[] {
+function describeFigures(examination: Examination): readonly (string | false)[] {
   const { facts } = examination;
-  const failed = facts.ended.data?.filter((task) => task.state === 'failed').length;
-  const isCut = failed !== 0 && facts.ended.factGaps.some(({ nodes }) => nodes === undefined);
+  const failedTasks = facts.ended.data?.filter((task) => task.state === 'failed').length;
+  const isLowerBound = failedTasks !== 0 && facts.ended.factGaps.some(({ nodes }) => nodes === undefined);
   const ceph = facts.ceph.data === 'absent' ? undefined : facts.ceph.data?.status.health;
   return [
     describeNodes(examination),
     describeGuests(examination),
     ceph !== undefined && `Ceph reports ${ceph}`,
-    failed !== undefined && `${isCut ? 'At least ' : ''}${counted(failed, 'failed task')} in the last 24 h`,
+    failedTasks !== undefined && `${isLowerBound ? 'At least ' : ''}${counted(failedTasks, 'failed task')} in the last 24 h`,
   ];
 }
 
-function quorate(status: ClusterStatus | undefined): string {
+function quorumPrefix(status: ClusterStatus | undefined): string {
   if (status?.quorate === undefined) return '';
   return status.quorate ? 'quorate, ' : 'NOT QUORATE, ';
 }

@@ -16,7 +16,7 @@ import { labelOf, type RowContext } from './finding-rows.ts';
 import { NODE_OFFLINE, newsOf, type Outcome } from './news-sentences.ts';
 
 const NO_QUORUM = 'PVE-Q01';
-const LAST_VOTE = 'PVE-Q03';
+const QUORUM_AT_RISK = 'PVE-Q03';
 const MAX_NAMED = 3;
 
 export interface Question extends CheckSelection {
@@ -57,15 +57,15 @@ export function summarise(outcome: Outcome, problems: Problems, question: Questi
   }
   const alarms = problems.filter(({ severity }) => severity !== 'info');
   if (broken.length + alarms.length === 0) {
-    const isWhole = !isFailure && caveats === '' && question.isPart !== true;
+    const isComplete = !isFailure && caveats === '' && question.isPart !== true;
     // Someone who reads only the first words mustn't take them for an all-clear.
-    const says = sentences([failure, quietVerdict(verdict, problems, question, isWhole)]);
+    const says = sentences([failure, quietVerdict(verdict, problems, question, isComplete)]);
     return { says, isAllClear: !isFailure, lead: sentences([says, caveats]) };
   }
-  const told = broken.length === 0 ? [LAST_VOTE] : [LAST_VOTE, NO_QUORUM, NODE_OFFLINE];
+  const told = broken.length === 0 ? [QUORUM_AT_RISK] : [QUORUM_AT_RISK, NO_QUORUM, NODE_OFFLINE];
   const first = alarms.find(({ check }) => !told.includes(check.id));
   const worst = first && sentenceAbout(first, question);
-  const says = sentences([...(broken.length === 0 ? [worst] : broken), lastVote(problems)]);
+  const says = sentences([...(broken.length === 0 ? [worst] : broken), quorumRiskSentence(problems)]);
   const besides = broken.length > 0 && first !== undefined ? `Also: ${worst}` : undefined;
   return { says, isAllClear: false, lead: sentences([says, failure, caveats]), besides };
 }
@@ -75,28 +75,28 @@ function sentenceAbout({ members }: FindingGroup, { context }: Question): string
   return sentenceOf(worstFirst, (on) => labelOf(on, context));
 }
 
-function lastVote(problems: Problems): string | undefined {
+function quorumRiskSentence(problems: Problems): string | undefined {
   const ids = new Set(problems.flatMap(({ members }) => members.flatMap(findingsOf)).map(({ check }) => check.id));
-  if (!ids.has(LAST_VOTE)) return undefined;
+  if (!ids.has(QUORUM_AT_RISK)) return undefined;
   return `If ${ids.has(NODE_OFFLINE) ? 'one more' : 'a'} node fails, the cluster loses quorum`;
 }
 
-/** @param isWhole true if nothing is missing but standing gaps */
-function quietVerdict(verdict: HealthVerdict, infos: Problems, question: Question, isWhole: boolean): string {
+/** @param isComplete true if nothing is missing but standing gaps */
+function quietVerdict(verdict: HealthVerdict, infos: Problems, question: Question, isComplete: boolean): string {
   // A guest that has failed in the last day gets no all-clear, even if that is no alarm.
-  const failure =
+  const journalFinding =
     question.vmid === undefined ? undefined : infos.find(({ check }) => journalChecks.some(({ id }) => id === check.id));
-  const info = namesChecks(question) ? infos[0] : failure;
+  const info = namesChecks(question) ? infos[0] : journalFinding;
   if (info !== undefined) return `For information: ${sentenceAbout(info, question)}`;
   const hasWarnings = verdict.findings.some(({ severity }) => severity === 'warning');
-  if (hasWarnings) return `Nothing critical found${isWhole ? '' : ' in what could be checked'}, but there are warnings`;
+  if (hasWarnings) return `Nothing critical found${isComplete ? '' : ' in what could be checked'}, but there are warnings`;
   if (question.ongoingErrors !== undefined) return 'No check found a problem, but errors keep coming in the journal';
-  if (!isWhole) return NONE_SEEN;
-  const but = verdict.accepted.length === 0 ? '' : ', apart from what you accepted';
-  return `No problems found${scopeOf(verdict, question)}${but}`;
+  if (!isComplete) return NONE_SEEN;
+  const exception = verdict.accepted.length === 0 ? '' : ', apart from what you accepted';
+  return `No problems found${describeScope(verdict, question)}${exception}`;
 }
 
-function scopeOf({ run }: HealthVerdict, question: Question): string {
+function describeScope({ run }: HealthVerdict, question: Question): string {
   const { area = [], node, vmid, context } = question;
   const guest = vmid === undefined ? undefined : `guest ${labelOf({ name: String(vmid), vmid }, context)}`;
   const checks = namesChecks(question) ? inSentence(run.map(shortId), 'or', MAX_NAMED) : '';
@@ -108,7 +108,7 @@ function scopeOf({ run }: HealthVerdict, question: Question): string {
 /** `2 critical, 1 warning, 3 accepted`. Empty if there is nothing to count. */
 export function countsOf(groups: readonly FindingGroup[], { accepted }: HealthVerdict): string {
   const [critical = 0, warnings = 0, info = 0] = SEVERITIES.map(
-    (one) => groups.filter(({ severity }) => severity === one).length,
+    (level) => groups.filter(({ severity }) => severity === level).length,
   );
   const counts = [
     critical > 0 && `${critical} critical`,

@@ -65,7 +65,7 @@ export const healthOutput = {
 export type HealthAnswer = Answer<typeof healthOutput>;
 
 /** Explicitly requested checks are shown in full. Otherwise details are omitted to keep a long list readable. */
-const detailed = {
+const detailedOutput = {
   ...healthOutput,
   findings: table({
     ...findingColumns,
@@ -98,94 +98,101 @@ interface AnswerOptions extends Question {
 }
 
 /** The length that the text of a plain call aims for. */
-const BRIEF_CHARS = 6_400;
+const TARGET_CHARS = 6_400;
 
-export function healthAnswer(result: HealthResult, showing: AnswerOptions): HealthAnswer {
+export function healthAnswer(result: HealthResult, options: AnswerOptions): HealthAnswer {
   const { verdict } = result;
-  const { context, severity: minimum = 'info', picksColumns } = showing;
-  const isDetailed = namesChecks(showing);
+  const { context, severity: minimum = 'info', picksColumns } = options;
+  const isDetailed = namesChecks(options);
   // Someone who names checks or columns is after the findings themselves, so none is folded into its cause.
-  const folds = !picksColumns && !isDetailed;
+  const foldsIntoCauses = !picksColumns && !isDetailed;
   const groups = groupsOf(verdict.findings, minimum);
   const problems = problemGroups(verdict.findings, minimum);
   const rows = isDetailed ? explainedRows(groups, context) : dataRows(groups, context);
-  const incomplete = verdict.checkGaps.filter((u) => u.preventsCheck || !isReportedElsewhere(u));
-  const summary = summarise(result, problems, showing);
-  const isAsked = asksForGaps(verdict, showing);
-  const gaps = mergeGaps(healthGaps(result, isAsked), showing.gaps ?? NO_GAPS);
-  const counts = `${showing.isPart ? 'On this page: ' : ''}${countsOf(folds ? problems : groups, verdict)}`;
+  const incompleteChecks = verdict.checkGaps.filter((gap) => gap.preventsCheck || !isReportedElsewhere(gap));
+  const summary = summarise(result, problems, options);
+  const hasEssentialGaps = asksForGaps(verdict, options);
+  const gaps = mergeGaps(healthGaps(result, hasEssentialGaps), options.gaps ?? NO_GAPS);
+  const counts = `${options.isPart ? 'On this page: ' : ''}${countsOf(foldsIntoCauses ? problems : groups, verdict)}`;
   const hasCounts = groups.length + verdict.accepted.length > 0;
   const answer: HealthAnswer = {
-    output: isDetailed ? detailed : undefined,
+    output: isDetailed ? detailedOutput : undefined,
     ...firstLines([summary.lead], summary.besides, hasCounts && counts, fewChecksRun(verdict)),
     priority: worstPriority(problems),
     sections: {
       verdict: verdictRecord(result, summary, minimum),
       counts: countsRecord(verdict, minimum),
-      findings: paged(rows, showing),
-      incomplete_checks: uncheckedRows(incomplete),
-      ongoing_errors: showing.ongoingErrors,
-      ...forComparison(verdict),
-      ignored: showing.ignored === true ? acceptedRows(verdict) : undefined,
+      findings: paged(rows, options),
+      incomplete_checks: uncheckedRows(incompleteChecks),
+      ongoing_errors: options.ongoingErrors,
+      ...comparisonSections(verdict),
+      ignored: options.ignored === true ? acceptedRows(verdict) : undefined,
     },
     // The Hidden lines name what a missing privilege hides, so the text needn't repeat it.
     inText: {
-      ...(isDetailed && !picksColumns && { findings: paged(explainedRows(rowEach(groups), context, titleOf), showing) }),
-      incomplete_checks: isAsked ? uncheckedRows(incomplete.filter(({ needs }) => needs === undefined)) : undefined,
+      ...(isDetailed && !picksColumns && { findings: paged(explainedRows(rowEach(groups), context, titleOf), options) }),
+      incomplete_checks: hasEssentialGaps
+        ? uncheckedRows(incompleteChecks.filter(({ needs }) => needs === undefined))
+        : undefined,
     },
     inView: {
       ...viewSections(problems, verdict.accepted, context),
       unseen: unseenRows(verdict),
-      ...showing.inView,
+      ...options.inView,
       // Reports and mails are made from the view's data, and hold no line of a journal.
       ongoing_errors: undefined,
     },
     reportData: () => runResultsOf(result, (on) => labelOf(on, context)),
-    ...ownGaps(explainedBy('incomplete_checks says why', gaps), isAsked),
+    ...ownGaps(explainedBy('incomplete_checks says why', gaps), hasEssentialGaps),
     notes: [
-      ...showing.notes,
-      ...acceptedNotes(showing.isPart ? [] : verdict.lapsed, result.acceptedFault, verdict.entries.skipped),
+      ...options.notes,
+      ...acceptedNotes(options.isPart ? [] : verdict.lapsed, result.acceptedFault, verdict.entries.skipped),
     ],
-    next: [...outageSteps(result.outages), ...stepsFor(problems, showing), ...optionalSteps(verdict.findings), ...showing.next],
+    next: [
+      ...outageSteps(result.outages),
+      ...stepsForWorstCause(problems, options),
+      ...optionalSteps(verdict.findings),
+      ...options.next,
+    ],
   };
-  if (!folds) return answer;
-  const forms = () => everShorter(answer, problems, showing);
+  if (!foldsIntoCauses) return answer;
+  const forms = () => shorterForms(answer, problems, options);
   const [longest] = forms();
-  return shortenedTo(BRIEF_CHARS, healthOutput, { ...answer, ...longest, shorter: forms }, showing.now);
+  return shortenedTo(TARGET_CHARS, healthOutput, { ...answer, ...longest, shorter: forms }, options.now);
 }
 
 function paged(rows: readonly FindingRow[], { keyPrefix = [], unfinished }: AnswerOptions): Paged<FindingRow> {
-  const firstOf = ({ names, faults = [] }: FindingRow): string => [names[0], ...faults.slice(0, 1)].join(' ');
-  return { rows, key: (row) => [...keyPrefix, rankOf(row.severity), row.priority, row.id, firstOf(row)], unfinished };
+  const firstObject = ({ names, faults = [] }: FindingRow): string => [names[0], ...faults.slice(0, 1)].join(' ');
+  return { rows, key: (row) => [...keyPrefix, rankOf(row.severity), row.priority, row.id, firstObject(row)], unfinished };
 }
 
-function stepsFor(problems: readonly FindingGroup<Problem>[], asked: AnswerOptions): readonly Words[] {
+function stepsForWorstCause(problems: readonly FindingGroup<Problem>[], options: AnswerOptions): readonly Words[] {
   const cause = worstCause(problems);
   if (cause === undefined || problems[0]?.severity === 'info') return [];
-  const facts = detailsCallFor(cause);
+  const detailsCall = detailsCallFor(cause);
   // get_guest leads here with the vmid, and mustn't be led back to.
-  const leadsBack = asked.vmid !== undefined && asked.area === undefined && namesTool(facts, 'get_guest');
-  const toFacts = facts === undefined || leadsBack ? [] : [facts];
-  const isInRow = stepFor(asked.context.missing, adviceFor(cause.check, cause.finding).next ?? '') !== '';
-  if (namesChecks(asked)) return isInRow ? [] : toFacts;
-  const explains = suggestCall('check_health', `check=${shortId(cause.check)} explains that finding (works with any id)`);
-  return [...toFacts, explains];
+  const leadsBack = options.vmid !== undefined && options.area === undefined && namesTool(detailsCall, 'get_guest');
+  const detailsSteps = detailsCall === undefined || leadsBack ? [] : [detailsCall];
+  const rowSuggestsCall = stepFor(options.context.missing, adviceFor(cause.check, cause.finding).next ?? '') !== '';
+  if (namesChecks(options)) return rowSuggestsCall ? [] : detailsSteps;
+  const explainStep = suggestCall('check_health', `check=${shortId(cause.check)} explains that finding (works with any id)`);
+  return [...detailsSteps, explainStep];
 }
 
 /** A long answer to a plain call leaves out its info findings, and then shortens the lists in its warnings if that makes it brief. */
-function* everShorter(answer: HealthAnswer, problems: readonly FindingGroup<Problem>[], showing: AnswerOptions) {
-  const { context } = showing;
+function* shorterForms(answer: HealthAnswer, problems: readonly FindingGroup<Problem>[], options: AnswerOptions) {
+  const { context } = options;
   const withRows = (rows: readonly FindingRow[]) => ({
     sections: answer.sections,
-    inText: { ...answer.inText, findings: paged(rows, showing) },
+    inText: { ...answer.inText, findings: paged(rows, options) },
     notes: [...(rows.length < problems.length ? ['severity=info also lists the info findings.'] : []), ...(answer.notes ?? [])],
   });
   yield withRows(textRows(problems, context, CELL_LIMITS[0]));
   yield withRows(textRows(problems, context, MAX_CELL_CHARS));
   const critical = problems.filter(({ severity }) => severity === 'critical');
   const warnings = problems.filter(({ severity }) => severity === 'warning');
-  const isPlain = showing.severity === undefined && showing.area === undefined;
-  if (!isPlain || critical.length + warnings.length === 0) return;
+  const isUnfiltered = options.severity === undefined && options.area === undefined;
+  if (!isUnfiltered || critical.length + warnings.length === 0) return;
   // If nothing makes it brief, evidence is worth more than a few characters, so the last form is a long one again.
   for (const cellChars of [...CELL_LIMITS, CELL_LIMITS[1]]) {
     const criticalRows = textRows(critical, context, Math.max(cellChars, MAX_CELL_CHARS));
@@ -194,7 +201,7 @@ function* everShorter(answer: HealthAnswer, problems: readonly FindingGroup<Prob
 }
 
 /** What a program needs in order to tell new and resolved findings from those that one of two runs couldn't see. */
-function forComparison({ run, checkGaps, findings }: HealthVerdict) {
+function comparisonSections({ run, checkGaps, findings }: HealthVerdict) {
   return {
     judged: run.map(({ id }) => ({ check: id })),
     not_judged: incompleteChecksOf({ checkGaps }).map((gap) => ({
@@ -203,20 +210,20 @@ function forComparison({ run, checkGaps, findings }: HealthVerdict) {
     })),
     causes: findings
       .filter(({ causes }) => causes.length > 0)
-      .map((found) => {
-        const { causes, related } = linkedChecks([found]);
-        return { check: found.check.id, on: found.finding.on.name, caused_by: causes, related: nonEmpty(related) };
+      .map((result) => {
+        const { causes, related } = linkedChecks([result]);
+        return { check: result.check.id, on: result.finding.on.name, caused_by: causes, related: nonEmpty(related) };
       }),
   };
 }
 
 function acceptedRows({ accepted }: HealthVerdict) {
-  return [...groupBy(accepted, ({ check, reason }) => `${check.id} ${reason}`).values()].map((same) => ({
-    ...same[0].check,
-    on: [...new Set(same.map(({ finding }) => finding.on.name))].sort(compareNames),
+  return [...groupBy(accepted, ({ check, reason }) => `${check.id} ${reason}`).values()].map((group) => ({
+    ...group[0].check,
+    on: [...new Set(group.map(({ finding }) => finding.on.name))].sort(compareNames),
     faults: nonEmpty(
-      same.flatMap(({ finding: { on, fault } }) => (fault === undefined ? [] : faultName({ name: on.name, fault }))),
+      group.flatMap(({ finding: { on, fault } }) => (fault === undefined ? [] : faultName({ name: on.name, fault }))),
     ),
-    reason: same[0].reason,
+    reason: group[0].reason,
   }));
 }

@@ -15,50 +15,50 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { namesOf, type Outcome } from './news-sentences.ts';
 
-/** @param isAsked true if the call named its checks. A table then says what each of them lacked. */
-export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, isAsked = false): Gaps {
-  const reported = mergeGaps(gaps, gapsOf(checkGaps, hiddenData, gaps.hidden));
-  if (isAsked) return reported;
+/** @param hasNamedChecks true if the call named its checks. A table then says what each of them lacked. */
+export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, hasNamedChecks = false): Gaps {
+  const reportedGaps = mergeGaps(gaps, gapsOf(checkGaps, hiddenData, gaps.hidden));
+  if (hasNamedChecks) return reportedGaps;
   const unexplained = checkGaps.filter((gap) => isUnexpectedGap(gap) && !isReportedElsewhere(gap));
-  const reasons = [...groupBy(unexplained, ({ why }) => String(why))].map(([why, same]) => {
-    const names = inSentence(namesOf(same), 'and', 3);
+  const reasons = [...groupBy(unexplained, ({ why }) => String(why))].map(([why, group]) => {
+    const names = inSentence(namesOf(group), 'and', 3);
     return unreadGaps(true, names === '' ? why : `${names}: ${why}`);
   });
-  const standing = checkGaps.filter((gap) => !isUnexpectedGap(gap) && gap.skipped !== 'asked');
-  return mergeGaps(reported, ...reasons, { ...NO_GAPS, limits: limitsOf(standing) });
+  const expectedGaps = checkGaps.filter((gap) => !isUnexpectedGap(gap) && gap.skipped !== 'asked');
+  return mergeGaps(reportedGaps, ...reasons, { ...NO_GAPS, limits: describeExpectedGaps(expectedGaps) });
 }
 
 /** A health check words its outages and news itself, and its limits name what is hidden. */
 export function ownGaps(
   gaps: Gaps,
-  isAsked = false,
+  hasNamedChecks = false,
 ): Pick<Answer, 'gaps' | 'gapsInHeadline' | 'essentialGaps' | 'incidentalGaps' | 'outages'> {
   const hidden = { ...NO_GAPS, hidden: gaps.hidden };
-  return { gaps, gapsInHeadline: gaps, essentialGaps: isAsked ? hidden : undefined, incidentalGaps: hidden, outages: [] };
+  return { gaps, gapsInHeadline: gaps, essentialGaps: hasNamedChecks ? hidden : undefined, incidentalGaps: hidden, outages: [] };
 }
 
-function limitsOf(standing: readonly CheckGap[]): readonly ExpectedGap[] {
-  const spared = unique(standing.flatMap(({ skipped, what = [] }) => (skipped === 'spared' ? what : [])));
-  const ours = standing.filter(({ needs, skipped }) => needs === undefined && skipped !== 'spared');
+function describeExpectedGaps(expectedGaps: readonly CheckGap[]): readonly ExpectedGap[] {
+  const leftToFullCheck = unique(expectedGaps.flatMap(({ skipped, what = [] }) => (skipped === 'spared' ? what : [])));
+  const programLimits = expectedGaps.filter(({ needs, skipped }) => needs === undefined && skipped !== 'spared');
   // All that is hidden of such a guest follows from its settings.
-  const denied = standing.flatMap((gap) => {
+  const deniedGaps = expectedGaps.flatMap((gap) => {
     if (gap.needs === undefined) return [];
     return gap.needs.privilege === 'VM.Config.Options' ? { ...gap, what: 'settings', isUnread: false } : gap;
   });
-  const limit = (name: string): ExpectedGap => ({ what: clearerName(name) });
+  const toExpectedGap = (name: string): ExpectedGap => ({ what: clearerName(name) });
   return [
-    ...(spared.length === 0 ? [] : [limit(`${inSentence(spared)} (left to check_health)`)]),
-    ...beyondReach(ours),
-    ...ours
+    ...(leftToFullCheck.length === 0 ? [] : [toExpectedGap(`${inSentence(leftToFullCheck)} (left to check_health)`)]),
+    ...describeShortestReach(programLimits),
+    ...programLimits
       .filter(({ reach }) => reach === undefined)
-      .map(nameOf)
-      .map(limit),
-    ...missingData(denied).map((name) => ({ ...limit(name), isOfToken: true })),
+      .map(describeMissingData)
+      .map(toExpectedGap),
+    ...missingData(deniedGaps).map((name) => ({ ...toExpectedGap(name), isOfToken: true })),
   ];
 }
 
 /** The node with the shortest reach stands for all. */
-function beyondReach(gaps: readonly CheckGap[]): readonly ExpectedGap[] {
+function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[] {
   const [shortest] = gaps
     .flatMap(({ what, reach }) => (reach === undefined ? [] : { what, reach }))
     .sort((a, b) => a.reach - b.reach);
@@ -66,11 +66,11 @@ function beyondReach(gaps: readonly CheckGap[]): readonly ExpectedGap[] {
 }
 
 /** The reason is given only where nothing else says which part is missing. */
-function nameOf(gap: CheckGap): string {
+function describeMissingData(gap: CheckGap): string {
   const { skipped, what = INVENTORY, why, isUnread, nodes, places } = gap;
   if (places !== undefined) return missingData([gap])[0] ?? what;
-  const isUsual = nodes !== undefined || (skipped === 'unable' && what !== UNKNOWN_RULES);
-  if (!isUsual) return `${what} (${why})`;
+  const needsNoReason = nodes !== undefined || (skipped === 'unable' && what !== UNKNOWN_RULES);
+  if (!needsNoReason) return `${what} (${why})`;
   return isUnread ? what : `${what} (partly)`;
 }
 
@@ -92,10 +92,10 @@ export function unseenJournal(examination: Examination) {
 }
 
 /** Says how old the remembered data is. */
-export function ageNote(remembered: readonly ReusedData[]): readonly string[] {
-  const ages = [...groupBy(remembered, ({ age }) => age > RECENT_S)].map(([isOld, same]) => {
-    const what = inSentence([...new Set(same.flatMap(({ what }) => what ?? []))], 'and', 2);
-    const age = formatDuration(Math.max(...same.map(({ age }) => age)));
+export function ageNote(cachedData: readonly ReusedData[]): readonly string[] {
+  const ages = [...groupBy(cachedData, ({ age }) => age > RECENT_S)].map(([isOld, group]) => {
+    const what = inSentence([...new Set(group.flatMap(({ what }) => what ?? []))], 'and', 2);
+    const age = formatDuration(Math.max(...group.map(({ age }) => age)));
     return `${what} up to ${age} ago${isOld ? ' (deep=true reads them again)' : ''}`;
   });
   return ages.length === 0 ? [] : [`Read earlier: ${ages.join('; ')}.`];

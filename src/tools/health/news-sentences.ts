@@ -14,7 +14,7 @@ import { pve } from '../../pve/api/product.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 const MAX_NAMED = 2;
-const STORAGE_AWAY = 'PVE-S01';
+const STORAGE_UNAVAILABLE = 'PVE-S01';
 export const NODE_OFFLINE = 'PVE-Q02';
 
 export interface Outcome {
@@ -26,7 +26,7 @@ export interface Outcome {
   readonly cluster: string | undefined;
 }
 
-interface News {
+interface GapSummary {
   readonly sentence?: string | undefined;
   /** True if something that normally answers didn't. */
   readonly isFailure?: boolean;
@@ -35,58 +35,64 @@ interface News {
 /**
  * One sentence for all the news, apart from what the outages stand for. The labelled lines have the details.
  *
- * @param isAsked true if the call named its checks
+ * @param hasNamedChecks true if the call named its checks
  */
-export function newsOf({ verdict, outages, gaps }: Outcome, isAsked = false): News {
+export function newsOf({ verdict, outages, gaps }: Outcome, hasNamedChecks = false): GapSummary {
   if (outages.includes(NO_PRIVILEGES)) return {};
-  const lost = nodesLostTo(outages);
-  const isTold = ({ broken, nodes }: CheckGap): boolean =>
-    broken !== undefined || nodes?.every((node) => lost.has(node)) === true;
-  const news = verdict.checkGaps.filter((gap) => hidesProblem(gap) && isUnexpectedGap(gap, isAsked) && !isTold(gap));
-  const denied = [...gaps.hidden, ...news.flatMap(({ needs, what }) => (needs && what ? { ...needs, what } : []))];
+  const lostNodes = nodesLostTo(outages);
+  const isCoveredByOutage = ({ broken, nodes }: CheckGap): boolean =>
+    broken !== undefined || nodes?.every((node) => lostNodes.has(node)) === true;
+  const unexpectedGaps = verdict.checkGaps.filter(
+    (gap) => hidesProblem(gap) && isUnexpectedGap(gap, hasNamedChecks) && !isCoveredByOutage(gap),
+  );
+  const hiddenData = [...gaps.hidden, ...unexpectedGaps.flatMap(({ needs, what }) => (needs && what ? { ...needs, what } : []))];
   // Only the first few are named, so data that is missing altogether leads.
-  const unread = news
+  const unreadGaps = unexpectedGaps
     .filter(({ needs }) => needs === undefined)
     .sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
-  if (unread.length === 0) return { sentence: hiddenSentences(denied, pve)[0] };
-  const absent = absentStorages(verdict);
-  const isExpected = ({ places }: CheckGap): boolean => places?.every(({ storage }) => absent.has(storage)) === true;
-  const isFailure = unread.some((gap) => gap.isDown || gap.isLate || (hasFailed(gap) && !isExpected(gap)));
-  const limited = denied.length > 0 ? ", and this token's view is limited" : '';
-  return { sentence: sentenceAbout(unread, isFailure, verdict) + limited, isFailure };
+  if (unreadGaps.length === 0) return { sentence: hiddenSentences(hiddenData, pve)[0] };
+  const excusedStorages = findExcusedStorages(verdict);
+  const isOfExcusedStorage = ({ places }: CheckGap): boolean =>
+    places?.every(({ storage }) => excusedStorages.has(storage)) === true;
+  const isFailure = unreadGaps.some((gap) => gap.isDown || gap.isLate || (hasFailed(gap) && !isOfExcusedStorage(gap)));
+  const tokenRemark = hiddenData.length > 0 ? ", and this token's view is limited" : '';
+  return { sentence: describeUnreadData(unreadGaps, isFailure, verdict) + tokenRemark, isFailure };
 }
 
-function sentenceAbout(unread: readonly CheckGap[], isFailure: boolean, { findings }: HealthVerdict): string {
-  const [state, another] = unique(unread.map(({ why }) => String(why)));
-  const isOneNode = another === undefined && unread.every(({ isDown }) => isDown);
-  if (isOneNode && findings.every(({ check }) => check.id !== NODE_OFFLINE)) return `${state}, so it couldn't be checked`;
-  const late = unread.filter(({ isLate }) => isLate).map((gap) => ({ ...gap, isUnread: true }));
-  if (late.length === unread.length) return unreadSentence(dataOf(late), 'late');
-  if (late.length > 0) return unreadSentence(dataOf(unread), 'failed and late');
-  return unreadSentence(dataOf(unread), isFailure ? 'failed' : 'skipped');
+function describeUnreadData(unreadGaps: readonly CheckGap[], isFailure: boolean, { findings }: HealthVerdict): string {
+  const [reason, secondReason] = unique(unreadGaps.map(({ why }) => String(why)));
+  const isOneNodeDown = secondReason === undefined && unreadGaps.every(({ isDown }) => isDown);
+  if (isOneNodeDown && findings.every(({ check }) => check.id !== NODE_OFFLINE)) return `${reason}, so it couldn't be checked`;
+  const lateGaps = unreadGaps.filter(({ isLate }) => isLate).map((gap) => ({ ...gap, isUnread: true }));
+  if (lateGaps.length === unreadGaps.length) return unreadSentence(nameUnreadData(lateGaps), 'late');
+  if (lateGaps.length > 0) return unreadSentence(nameUnreadData(unreadGaps), 'failed and late');
+  return unreadSentence(nameUnreadData(unreadGaps), isFailure ? 'failed' : 'skipped');
 }
 
 /** Storages that are known to be away at times, or that the administrator knows about. They don't normally answer. */
-function absentStorages({ findings, accepted }: HealthVerdict): ReadonlySet<string | undefined> {
-  const known = [...findings.filter(({ severity }) => severity === 'info'), ...accepted];
-  return new Set(known.filter(({ check }) => check.id === STORAGE_AWAY).flatMap(({ finding }) => finding.on.storage ?? []));
+function findExcusedStorages({ findings, accepted }: HealthVerdict): ReadonlySet<string | undefined> {
+  const excusedFindings = [...findings.filter(({ severity }) => severity === 'info'), ...accepted];
+  return new Set(
+    excusedFindings.filter(({ check }) => check.id === STORAGE_UNAVAILABLE).flatMap(({ finding }) => finding.on.storage ?? []),
+  );
 }
 
-function dataOf(gaps: readonly CheckGap[]): string {
-  const listed = (names: readonly string[]): string => inSentence(unique(names), 'and', MAX_NAMED) || INVENTORY;
+function nameUnreadData(gaps: readonly CheckGap[]): string {
+  const listNames = (names: readonly string[]): string => inSentence(unique(names), 'and', MAX_NAMED) || INVENTORY;
   // All kinds of data are missing from a node, guest or storage that wasn't read, so it stands for them.
-  const down = gaps.filter(({ isDown }) => isDown);
+  const downNodeGaps = gaps.filter(({ isDown }) => isDown);
   const places = [
-    ...(down.length === 0 ? [] : [nodesOf(down)]),
+    ...(downNodeGaps.length === 0 ? [] : [nameNodes(downNodeGaps)]),
     ...namesOf(gaps.filter(({ guests }) => guests !== undefined)),
     ...gaps.flatMap(({ problem }) => placeName({ storage: problem?.where.storage }) ?? []),
   ];
-  const rest = gaps.filter(({ isDown, problem }) => !isDown && problem === undefined);
-  if (places.length > 0 || rest.some(({ nodes }) => nodes === undefined)) return listed([...places, ...namesOf(rest)]);
-  return dataOn(listed(rest.flatMap(({ what }) => what ?? [])), nodesOf(rest));
+  const otherGaps = gaps.filter(({ isDown, problem }) => !isDown && problem === undefined);
+  if (places.length > 0 || otherGaps.some(({ nodes }) => nodes === undefined))
+    return listNames([...places, ...namesOf(otherGaps)]);
+  return dataOn(listNames(otherGaps.flatMap(({ what }) => what ?? [])), nameNodes(otherGaps));
 }
 
-function nodesOf(gaps: readonly CheckGap[]): string {
+function nameNodes(gaps: readonly CheckGap[]): string {
   return few(unique(gaps.flatMap(({ nodes = [] }) => nodes)).toSorted(), 'node');
 }
 

@@ -84,7 +84,7 @@ function tally(words: readonly string[]): readonly string[] | undefined {
 }
 
 /** From what the checks have read already. */
-function writeStopsIn({ inventory, facts, verdict }: Examination): readonly WriteStop[] {
+function findWriteStops({ inventory, facts, verdict }: Examination): readonly WriteStop[] {
   return inventory.nodes.flatMap(({ node }) => {
     const pools = {
       zfs: facts.zfsPools.data?.get(node),
@@ -100,7 +100,7 @@ function writeStopsIn({ inventory, facts, verdict }: Examination): readonly Writ
 /** The unreachable and the fullest storages; the running and the failed tasks. */
 export function earlierSections(examination: Examination) {
   const { storages, fillings, running, ended } = examination.facts;
-  const stops = writeStopsIn(examination);
+  const stops = findWriteStops(examination);
   const all = storages.data ?? [];
   const nodesOf = ({ shared, nodes }: Storage): readonly string[] => (shared ? ['shared'] : nodes);
   const unreachable = [

@@ -19,26 +19,26 @@ export const MAX_NODES = 5;
 /** Maximum number of names in a list. */
 const MAX_NAMES = 12;
 /** A list longer than MAX_NAMES is truncated to this many names. */
-const FEW_NAMES = 4;
+const TRUNCATED_LIST_NAMES = 4;
 
 export function clusterSummary({ inventory: { nodes, guests }, facts }: Examination) {
   const status = facts.membership.data;
   const quorum = facts.quorum.data;
   const online = nodes.filter((n) => n.status === 'online');
   if (status === undefined && online.every((n) => !n.hasMetrics)) return undefined;
-  const real = guests.filter((g) => !g.template);
+  const nonTemplates = guests.filter((g) => !g.template);
   return {
     quorum: quorumText(status, quorum),
     qdevice: quorum?.qdeviceUnread === true ? 'could not be read' : quorum?.qdevice && qdeviceText(quorum.qdevice, quorum),
-    ...capacity(online, guests),
-    ...space(facts.storages.data ?? []),
+    ...sumCapacity(online, guests),
+    ...sumStorageSpace(facts.storages.data ?? []),
     nodes: nodes.length,
     online: online.length,
     name: status?.name,
     release: facts.release.data?.text,
-    guests: real.length,
-    running: real.filter((g) => g.status === 'running').length,
-    templates: guests.length - real.length,
+    guests: nonTemplates.length,
+    running: nonTemplates.filter((g) => g.status === 'running').length,
+    templates: guests.length - nonTemplates.length,
   };
 }
 
@@ -46,9 +46,9 @@ function quorumText(status: ClusterStatus | undefined, quorum: Quorum | undefine
   if (status === undefined) return undefined;
   if (!status.clustered) return 'not needed: standalone node';
   const state = status.quorate === true ? 'yes' : 'NO: the configuration is read-only';
-  const few = quorum?.tooFewVotes;
-  if (few !== undefined)
-    return `yes, with only ${few.present} of ${few.expected} votes: the expected votes may have been lowered`;
+  const shortfall = quorum?.tooFewVotes;
+  if (shortfall !== undefined)
+    return `yes, with only ${shortfall.present} of ${shortfall.expected} votes: the expected votes may have been lowered`;
   const votes = quorum?.votes;
   return votes === undefined ? state : `${state}, ${votes.present} of ${votes.expected} votes present, ${votes.needed} needed`;
 }
@@ -67,32 +67,32 @@ function qdeviceText(device: QDevice, quorum: Quorum): string {
 }
 
 /** Sums the total, used and allocated CPU and memory of the online nodes. Empty if no metrics are visible. */
-function capacity(online: readonly Node[], guests: readonly Guest[]) {
-  const seen = online.filter((n) => n.hasMetrics);
-  if (seen.length === 0) return {};
-  const cores = sum(seen.map((n) => n.maxCpu));
-  const memory = sum(seen.map((n) => n.maxMem));
-  const here = new Set(seen.map((n) => n.node));
-  const active = guests.filter((g) => isActive(g) && here.has(g.node));
+function sumCapacity(online: readonly Node[], guests: readonly Guest[]) {
+  const measuredNodes = online.filter((n) => n.hasMetrics);
+  if (measuredNodes.length === 0) return {};
+  const cores = sum(measuredNodes.map((n) => n.maxCpu));
+  const memory = sum(measuredNodes.map((n) => n.maxMem));
+  const nodeNames = new Set(measuredNodes.map((n) => n.node));
+  const active = guests.filter((g) => isActive(g) && nodeNames.has(g.node));
   const vcpus = active.length === 0 ? undefined : sum(active.map((g) => g.maxCpu));
   return {
     cpus: cores,
     cores,
-    cpu: cores === 0 ? undefined : sum(seen.map((n) => (n.cpu ?? 0) * (n.maxCpu ?? 0))) / cores,
+    cpu: cores === 0 ? undefined : sum(measuredNodes.map((n) => (n.cpu ?? 0) * (n.maxCpu ?? 0))) / cores,
     vcpus,
     cpus_assigned: vcpus,
     memory,
-    mem: memory === 0 ? undefined : sum(seen.map((n) => n.mem)) / memory,
+    mem: memory === 0 ? undefined : sum(measuredNodes.map((n) => n.mem)) / memory,
     mem_allocated: active.length === 0 || memory === 0 ? undefined : sum(active.map((g) => g.maxMem)) / memory,
   };
 }
 
-function space(storages: readonly Storage[]) {
-  const known = storages.filter((s) => s.state === 'available' && s.total !== undefined && s.used !== undefined);
-  const all = byFileSystem(known).map(([first]) => first);
-  const total = sum(all.map((s) => s.total));
+function sumStorageSpace(storages: readonly Storage[]) {
+  const measured = storages.filter((s) => s.state === 'available' && s.total !== undefined && s.used !== undefined);
+  const fileSystems = byFileSystem(measured).map(([first]) => first);
+  const total = sum(fileSystems.map((s) => s.total));
   if (total === 0) return {};
-  return { storage: total, storage_used: sum(all.map((s) => s.used)) / total };
+  return { storage: total, storage_used: sum(fileSystems.map((s) => s.used)) / total };
 }
 
 /** Builds the node rows: offline nodes first, then by descending memory utilisation. */
@@ -116,44 +116,46 @@ export function nodeRows({ base: { guests }, inventory, facts }: Examination) {
       ha: n.haState,
       if_node_fails:
         model && n.status === 'online'
-          ? describeLoss(lossOf(model, n.node), lags(n) ? undefined : facts.running.data)
+          ? describeLoss(lossOf(model, n.node), hasStaleReports(n) ? undefined : facts.running.data)
           : undefined,
     }));
 }
 
 /** Summarises the running tasks and the guests that are off, locked or suspended. */
 export function guestSummary({ inventory: { guests, nodes }, facts: { running } }: Examination, now: number) {
-  const real = guests.filter((g) => !g.template);
-  const onDisk = real.filter((g) => g.status === 'stopped' && g.lock === 'suspended');
-  const off = real.filter((g) => g.status === 'stopped' && !onDisk.includes(g));
+  const nonTemplates = guests.filter((g) => !g.template);
+  const suspendedToDisk = nonTemplates.filter((g) => g.status === 'stopped' && g.lock === 'suspended');
+  const off = nonTemplates.filter((g) => g.status === 'stopped' && !suspendedToDisk.includes(g));
   const tasks = (running.data ?? []).filter((task) => !isTaskType(task, 'console'));
-  const lagging = new Set(nodes.filter(lags).map(({ node }) => node));
-  const locked = real.filter((g) => g.lock !== undefined && !onDisk.includes(g));
-  const idle = {
-    locked: firstOf(locked.map((g) => `${labelOf(g)} (${g.lock})`)),
-    off: firstOf(off.map(labelOf)),
-    suspended: firstOf([
-      ...real.filter((g) => g.status === 'suspended').map(labelOf),
-      ...onDisk.map((g) => `${labelOf(g)} (suspended to disk, locked)`),
+  const staleNodes = new Set(nodes.filter(hasStaleReports).map(({ node }) => node));
+  const locked = nonTemplates.filter((g) => g.lock !== undefined && !suspendedToDisk.includes(g));
+  const summary = {
+    locked: truncateList(locked.map((g) => `${labelOf(g)} (${g.lock})`)),
+    off: truncateList(off.map(labelOf)),
+    suspended: truncateList([
+      ...nonTemplates.filter((g) => g.status === 'suspended').map(labelOf),
+      ...suspendedToDisk.map((g) => `${labelOf(g)} (suspended to disk, locked)`),
     ]),
-    busy: firstOf(
+    busy: truncateList(
       tasks.map((task) => {
         const vmid = taskVmid(task);
-        const who = vmid === undefined ? (task.id ?? task.node) : labelled(vmid, guests);
+        const subject = vmid === undefined ? (task.id ?? task.node) : labelled(vmid, guests);
         const started = task.start === undefined ? '' : ` (started ${formatDuration(now - task.start)} ago)`;
-        return `${task.type} ${who}${started}${lagging.has(task.node) ? ', unless it has ended since' : ''}`;
+        return `${task.type} ${subject}${started}${staleNodes.has(task.node) ? ', unless it has ended since' : ''}`;
       }),
     ),
   };
-  return Object.values(idle).every((names) => names === undefined) ? undefined : idle;
+  return Object.values(summary).every((names) => names === undefined) ? undefined : summary;
 }
 
 /** Such a node can list tasks that have ended, because pvestatd closes the entry of a worker that has died. */
-function lags({ reports, reportedAgo }: Node): boolean {
+function hasStaleReports({ reports, reportedAgo }: Node): boolean {
   return !reports || reportedAgo !== undefined;
 }
 
-function firstOf(items: readonly string[]): readonly string[] | undefined {
+function truncateList(items: readonly string[]): readonly string[] | undefined {
   if (items.length === 0) return undefined;
-  return items.length > MAX_NAMES ? [...items.slice(0, FEW_NAMES), `${items.length - FEW_NAMES} more`] : items;
+  return items.length > MAX_NAMES
+    ? [...items.slice(0, TRUNCATED_LIST_NAMES), `${items.length - TRUNCATED_LIST_NAMES} more`]
+    : items;
 }

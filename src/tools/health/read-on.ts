@@ -12,7 +12,7 @@ import { unique } from '../../util/collections/unique.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 
 /** More checks than this are asked for by their areas. */
-const MAX_NAMED = 6;
+const MAX_NAMED_CHECKS = 6;
 
 export interface NextPage {
   readonly from: number;
@@ -20,32 +20,32 @@ export interface NextPage {
 }
 
 /** The checks that the page at this position runs. */
-export function checksFrom(from: number, asked: readonly Check[]): readonly Check[] {
-  if (from === 0) return asked;
-  if (from >= DISK_PAGES) return asked.filter(({ needs }) => needs.includes('disks') || needs.includes('smart'));
-  return asked.filter(from >= GROUP_PAGES ? isPerGroupCheck : isPerGuestCheck);
+export function checksFrom(from: number, requestedChecks: readonly Check[]): readonly Check[] {
+  if (from === 0) return requestedChecks;
+  if (from >= DISK_PAGES) return requestedChecks.filter(({ needs }) => needs.includes('disks') || needs.includes('smart'));
+  return requestedChecks.filter(from >= GROUP_PAGES ? isPerGroupCheck : isPerGuestCheck);
 }
 
 /** The page that follows once all guests have been read. */
 export function pageAfterGuests({ facts }: Examination, from: number): NextPage | undefined {
   if (facts.nextGroupPage.data !== undefined) return { from: facts.nextGroupPage.data, why: MORE_GROUPS };
-  const disks = nextDiskPage(facts.disks.data ?? facts.smart.data, from);
-  return disks === undefined ? undefined : { from: disks, why: 'time ran out before all disks were read' };
+  const diskPosition = nextDiskPage(facts.disks.data ?? facts.smart.data, from);
+  return diskPosition === undefined ? undefined : { from: diskPosition, why: 'time ran out before all disks were read' };
 }
 
 /** The calls that read what time left out, and the next page won't read. */
 export function lateSteps(
   { verdict, facts }: Examination,
-  asked: readonly Check[],
+  requestedChecks: readonly Check[],
   host?: string,
-  next?: NextPage,
+  nextPage?: NextPage,
 ): readonly Words[] {
-  const onNextPage = next === undefined ? [] : checksFrom(next.from, asked);
+  const onNextPage = nextPage === undefined ? [] : checksFrom(nextPage.from, requestedChecks);
   const lacksBackups = facts.backups.data?.server.stoppedAfter !== undefined;
-  const late = verdict.checkGaps
+  const lateGaps = verdict.checkGaps
     .filter(({ isLate, check }) => isLate === true && !onNextPage.some(({ id }) => id === check.id))
     .filter(({ check }) => !lacksBackups || check.area !== 'backups');
-  const scope = narrowerScope(late, asked, host);
+  const scope = narrowerScope(lateGaps, requestedChecks, host);
   return [
     ...(lacksBackups ? [suggestCall('check_backup_coverage', "reads every guest's backups, page by page")] : []),
     ...(scope === undefined ? [] : [suggestCall('check_health', `${scope} reads what time left out`)]),
@@ -53,13 +53,17 @@ export function lateSteps(
 }
 
 /** Undefined if nothing is late, or the call can't be narrowed. */
-function narrowerScope(late: readonly CheckGap[], asked: readonly Check[], host: string | undefined): string | undefined {
-  if (late.length === 0) return undefined;
-  const ids = unique(late.map(({ check }) => shortId(check)));
-  const areas = unique(late.map(({ check }) => check.area));
-  const checks = ids.length <= MAX_NAMED ? `check=${ids.join()}` : `area=${areas.join()} deep=true`;
-  if (ids.length < asked.length) return host === undefined ? checks : `${checks} node=${host}`;
-  const [node] = late.flatMap(({ nodes = [] }) => nodes);
-  const canNarrow = host === undefined && node !== undefined && asked.some(({ about }) => about !== 'cluster');
-  return canNarrow ? `${checks} node=${node}` : undefined;
+function narrowerScope(
+  lateGaps: readonly CheckGap[],
+  requestedChecks: readonly Check[],
+  host: string | undefined,
+): string | undefined {
+  if (lateGaps.length === 0) return undefined;
+  const ids = unique(lateGaps.map(({ check }) => shortId(check)));
+  const areas = unique(lateGaps.map(({ check }) => check.area));
+  const selection = ids.length <= MAX_NAMED_CHECKS ? `check=${ids.join()}` : `area=${areas.join()} deep=true`;
+  if (ids.length < requestedChecks.length) return host === undefined ? selection : `${selection} node=${host}`;
+  const [node] = lateGaps.flatMap(({ nodes = [] }) => nodes);
+  const canNarrow = host === undefined && node !== undefined && requestedChecks.some(({ about }) => about !== 'cluster');
+  return canNarrow ? `${selection} node=${node}` : undefined;
 }

@@ -9,38 +9,40 @@ import { groupName, groupText } from '../../pbs/snapshots/read-groups.ts';
 import { datastoreRows, datastoresTable, hostRows, hostsTable, jobRows, jobsTable } from '../backup-server/briefing-tables.ts';
 import { groupsTable } from '../backup-server/snapshot-tables.ts';
 
-function forView({ columns }: { readonly columns: Columns }, more: Columns = {}) {
-  return table(Object.fromEntries(Object.entries({ ...columns, ...more }).map(([name, column]) => [name, extra(column)])));
+function viewOnlyTable({ columns }: { readonly columns: Columns }, addedColumns: Columns = {}) {
+  return table(
+    Object.fromEntries(Object.entries({ ...columns, ...addedColumns }).map(([name, column]) => [name, extra(column)])),
+  );
 }
 
-export const datastoreTables = { datastores: forView(datastoresTable) };
+export const datastoreTables = { datastores: viewOnlyTable(datastoresTable) };
 
 const findingOn = text('its name in findings');
 
 /** Only for backup servers without a cluster. */
 export const serverTables = {
-  server_jobs: forView(jobsTable, { name: text(), finding_on: findingOn }),
-  server_hosts: forView(hostsTable),
-  server_groups: forView(groupsTable, { finding_on: findingOn }),
+  server_jobs: viewOnlyTable(jobsTable, { name: text(), finding_on: findingOn }),
+  server_hosts: viewOnlyTable(hostsTable),
+  server_groups: viewOnlyTable(groupsTable, { finding_on: findingOn }),
 };
 
 /** @param now in seconds since the epoch */
 export function datastoreSection(reports: readonly ServerReport[] | undefined, now: number) {
-  return { datastores: reports && rowsOf(reports, (report) => datastoreRows(report, now)) };
+  return { datastores: reports && collectRows(reports, (report) => datastoreRows(report, now)) };
 }
 
 /** Without a cluster, the page shows more than the datastores. */
 export function serverSections(reports: readonly ServerReport[], now: number) {
   return {
     ...datastoreSection(reports, now),
-    server_jobs: rowsOf(reports, namedJobRows),
-    server_hosts: rowsOf(reports, hostRows),
-    server_groups: rowsOf(reports, groupRows),
+    server_jobs: collectRows(reports, namedJobRows),
+    server_hosts: collectRows(reports, hostRows),
+    server_groups: collectRows(reports, groupRows),
   };
 }
 
-function rowsOf<R>(reports: readonly ServerReport[], of: (report: ServerReport) => readonly R[]) {
-  return reports.flatMap((report) => of(report).map((row) => ({ ...row, server: report.survey.server })));
+function collectRows<R>(reports: readonly ServerReport[], toRows: (report: ServerReport) => readonly R[]) {
+  return reports.flatMap((report) => toRows(report).map((row) => ({ ...row, server: report.survey.server })));
 }
 
 function namedJobRows(report: ServerReport) {

@@ -18,15 +18,15 @@ export const verdictColumns = {
 };
 
 export function verdictRecord({ verdict, cluster }: Outcome, summary: Summary, minimum: Severity): RowOf<typeof verdictColumns> {
-  const open = verdict.checkGaps.filter(hidesProblem);
+  const relevantGaps = verdict.checkGaps.filter(hidesProblem);
   return {
     says: summary.says,
     all_clear: summary.isAllClear,
     min_severity: minimum,
     checks: verdict.total,
     run: verdict.run.length,
-    complete: open.length === 0,
-    not_looked_at: namesOf(open.filter(({ isDown, skipped }) => isDown !== true && skipped !== 'asked')),
+    complete: relevantGaps.length === 0,
+    not_looked_at: namesOf(relevantGaps.filter(({ isDown, skipped }) => isDown !== true && skipped !== 'asked')),
     cluster,
   };
 }

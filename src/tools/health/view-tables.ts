@@ -81,7 +81,7 @@ export function viewSections(groups: readonly FindingGroup<Problem>[], accepted:
     })),
     details: groups.flatMap((group) => {
       const own = group.members.flatMap(findingsOf).filter(({ check }) => check.id === group.check.id);
-      const together = evidenceTogether(own.map(({ finding }) => finding));
+      const together = combineEvidence(own.map(({ finding }) => finding));
       return group.members.flatMap((problem) => {
         const { causes, related } = relationsOf(problem);
         const isRelated = new Set(related);
@@ -90,20 +90,20 @@ export function viewSections(groups: readonly FindingGroup<Problem>[], accepted:
           is_cause: found === (causes[0] ?? problem),
           is_related: isRelated.has(found),
           object_evidence: together.get(found.finding),
-          ...detailOf(found, context),
+          ...toDetailRow(found, context),
         }));
       });
     }),
-    accepted: accepted.map((found) => ({ ...detailOf(found, context), reason: found.reason })),
+    accepted: accepted.map((found) => ({ ...toDetailRow(found, context), reason: found.reason })),
   };
 }
 
-function evidenceTogether(findings: readonly Finding[]): ReadonlyMap<Finding, string | undefined> {
-  const several = [...groupBy(findings, ({ on }) => on.name).values()].filter(({ length }) => length > 1);
-  return new Map(several.map((faults) => [faults[0], evidenceByObject(faults)[0]?.evidence]));
+function combineEvidence(findings: readonly Finding[]): ReadonlyMap<Finding, string | undefined> {
+  const objectsWithSeveralFaults = [...groupBy(findings, ({ on }) => on.name).values()].filter(({ length }) => length > 1);
+  return new Map(objectsWithSeveralFaults.map((faults) => [faults[0], evidenceByObject(faults)[0]?.evidence]));
 }
 
-function detailOf({ check, finding, severity }: CheckFinding, context: RowContext) {
+function toDetailRow({ check, finding, severity }: CheckFinding, context: RowContext) {
   const { on, fault, evidence } = finding;
   const { why = '', command, change, next = '', remark = '' } = adviceFor(check, finding);
   return {
@@ -137,17 +137,17 @@ export function unseenRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
   // What wasn't read at all is named before what lacks a part.
   gaps.sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
   const causeOf = ({ needs, why }: CheckGap): string => (needs === undefined ? String(why) : privilegesText(needs));
-  return [...groupBy(gaps, causeOf).values()].map((same) => {
-    const [{ needs, why, kind, skipped }] = same;
-    const all = (of: (gap: CheckGap) => string | readonly string[]) => nonEmpty([...new Set(same.flatMap(of))]);
+  return [...groupBy(gaps, causeOf).values()].map((sameCause) => {
+    const [{ needs, why, kind, skipped }] = sameCause;
+    const collect = (pick: (gap: CheckGap) => string | readonly string[]) => nonEmpty([...new Set(sameCause.flatMap(pick))]);
     return {
-      what: all(({ what = [] }) => what),
+      what: collect(({ what = [] }) => what),
       why: String(why),
       kind: needs === undefined && skipped === undefined ? kind : undefined,
-      storages: all(({ places = [] }) => places.flatMap(({ storage = [] }) => storage)),
+      storages: collect(({ places = [] }) => places.flatMap(({ storage = [] }) => storage)),
       privilege: needs && privilegesText(needs),
-      paths: all((gap) => gap.needs?.path ?? []),
-      by_design: !same.some((gap) => isUnexpectedGap(gap)),
+      paths: collect((gap) => gap.needs?.path ?? []),
+      by_design: !sameCause.some((gap) => isUnexpectedGap(gap)),
     };
   });
 }
