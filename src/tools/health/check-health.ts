@@ -12,6 +12,7 @@ import { requestsPerGuest } from '../../health/engine/budget.ts';
 import type { Check } from '../../health/engine/define-check.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { guestsToScan } from '../../health/engine/read-guests.ts';
+import type { HealthRequest } from '../../health/run/examine.ts';
 import { type Examination, examine } from '../../health/run/examine.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
@@ -27,6 +28,7 @@ import {
 } from '../../health/run/select-checks.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readInventoryAbout } from '../../pve/inventory/out-of-cluster.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { readGuestExcerpt } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Tool } from '../../toolkit/define-tool.ts';
@@ -39,6 +41,7 @@ import { examineGuest } from './examine-guest.ts';
 import { rowContext } from './finding-rows.ts';
 import { type HealthAnswer, healthAnswer, healthOutput } from './health-answer.ts';
 import { ageNote, journalGaps, unseenJournal, whyNoJournal } from './health-gaps.ts';
+import type { NextPage } from './read-on.ts';
 import { checksFrom, lateSteps, pageAfterGuests } from './read-on.ts';
 import { datastoreSection } from './server-tables.ts';
 import { unseenRows } from './view-tables.ts';
@@ -47,6 +50,7 @@ import { unseenRows } from './view-tables.ts';
 const lastAnswers = createCallerCache<{ readonly id: string; readonly answer: HealthAnswer }>();
 /** How long later pages are served from it, in seconds. */
 const PAGES_KEPT_S = 600;
+const NO_QUORUM = 'PVE-Q01';
 
 const checkCluster = defineTool({
   name: 'check_health',
@@ -109,79 +113,117 @@ interface Args extends CheckSelection {
   readonly ignored?: boolean | undefined;
 }
 
-async function runHealthCheck(args: Args, call: Call, { from, end }: Segment, picksColumns: boolean): Promise<HealthAnswer> {
-  const checks = selectChecks(args);
-  if (args.node !== undefined) await readInventoryAbout(call, args.node);
-  const base = await readHealthBase(call);
-  if (args.node !== undefined) requireNode(base.inventory, args.node);
-  const target = args.vmid === undefined ? undefined : (await resolveGuest(call, { vmid: args.vmid })).guest;
-  const host = args.node ?? target?.node;
-  const guests = guestsToScan({ base, node: host, vmid: args.vmid });
-  // If the findings don't fit on one page, the next page must cover the same guests so that it can show the rest.
-  const upTo = end === undefined || end === OPEN_END || end >= (guests.at(-1)?.vmid ?? 0) ? undefined : end;
-  const request = {
-    checks: checksFrom(from, checks),
-    node: target === undefined ? args.node : undefined,
-    vmid: args.vmid,
-    host,
-    after: from,
-    upTo,
-    deep: args.deep === true || args.vmid !== undefined || namesChecks(args),
-    isAboutAll: [args.area, args.check, host].every((limit) => limit === undefined) && from === 0,
-  };
-  const wanted = namesChecks(args) || args.area !== undefined ? chosenChecks(args) : undefined;
-  const examination = await (target === undefined
-    ? examine(call, base, request)
-    : examineGuest(call, base, { ...request, guest: target, wanted }));
-  const { verdict, scan } = examination;
-  const lastGuest = checks.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
-  const moreGuests = `time ran out after guest ${lastGuest}: ${scan?.read ?? 0} of ${guests.length} guests on this page`;
-  const following = lastGuest === undefined ? pageAfterGuests(examination, from) : { from: lastGuest, why: moreGuests };
-  // A report has no later pages.
-  const nextPage = call.backlog === undefined ? following : undefined;
-  const isCutShort = verdict.checkGaps.some(({ skipped, isLate }) => skipped === 'budget' && !isLate);
+/** What one page checks. */
+interface Plan {
+  /** The checks that the call selected. A later page runs only some of them: see `request.checks`. */
+  readonly checks: readonly Check[];
+  readonly base: Examination['base'];
+  /** The guest that `vmid=` names. */
+  readonly guest: Guest | undefined;
+  readonly guestCount: number;
+  readonly request: HealthRequest;
+}
+
+/** @param picksColumns true if the call has `fields=` */
+async function runHealthCheck(args: Args, call: Call, segment: Segment, picksColumns: boolean): Promise<HealthAnswer> {
+  const { from, end } = segment;
+  const plan = await planPage(call, args, segment);
+  const { checks, base } = plan;
+  const examination = await runChecks(call, args, plan);
+  const { verdict, facts } = examination;
   const ongoingErrors = await readOngoingErrors(call, examination, args.vmid);
-  const noJournal = whyNoJournal(examination);
-  const missesJournal = noJournal !== undefined && namesChecks(args) && checks.some(({ needs }) => needs.includes('journal'));
+
+  const remainder = findRemainder(plan, examination, from);
+  // Only a scheduled report has a backlog, and a report has no later pages.
+  const nextPage = call.backlog === undefined ? remainder : undefined;
+  const hitRequestBudget = verdict.checkGaps.some(({ skipped, isLate }) => skipped === 'budget' && !isLate);
+  const noJournalReason = whyNoJournal(examination);
+  const namesJournalCheck = namesChecks(args) && checks.some(({ needs }) => needs.includes('journal'));
+  const lacksRequiredJournal = namesJournalCheck && noJournalReason !== undefined;
   const answer = healthAnswer(examination, {
     ...args,
     context: rowContext(base.inventory.guests, call.missing, call.session.name),
     picksColumns,
     ongoingErrors,
-    gaps: missesJournal ? NOT_ASKED : journalGaps(call, examination),
-    isPart: following !== undefined || from > 0,
+    gaps: lacksRequiredJournal ? NOT_ASKED : journalGaps(call, examination),
+    isPart: remainder !== undefined || from > 0,
     keyPrefix: [from, end ?? nextPage?.from ?? OPEN_END],
     unfinished: nextPage && { after: [nextPage.from], why: nextPage.why },
     inView: {
-      ...datastoreSection(examination.facts.serverDatastores.data, call.now() / 1000),
+      ...datastoreSection(facts.serverDatastores.data, call.now() / 1000),
       unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
     },
     notes: [...scopeNotes(args, checks, from), ...ageNote(examination.remembered), ...unknownCheckNotes(verdict)],
     next: [
-      ...lateSteps(examination, checks, host, nextPage),
-      ...(isCutShort ? [deepAdvice(checks, guests.length)] : []),
+      ...lateSteps(examination, checks, plan.request.host, nextPage),
+      ...(hitRequestBudget ? [deepAdvice(checks, plan.guestCount)] : []),
       ...(ongoingErrors === undefined ? [] : [timelineStep(args)]),
       ...areaSteps(args, examination),
     ],
     now: call.now(),
   });
-  const hasExcerpt = target !== undefined && !namesChecks(args) && args.area === undefined;
-  const { data, ...gaps } = await gather({
-    log_excerpt: hasExcerpt ? readGuestExcerpt(call, target, base.inventory) : NOT_ASKED,
-    corosync: verdict.findings.some(({ check }) => check.id === 'PVE-Q01')
-      ? readCorosyncAddresses(call, base.inventory)
-      : NOT_ASKED,
-  });
-  const sections = { ...answer.sections, ...data };
-  const lacksCeph = args.area?.join() === 'ceph' && examination.facts.ceph.data === 'absent';
-  const said = mergeGaps(answer.gaps, gaps);
+
+  const { data: evidenceSections, ...evidenceGaps } = await readEvidenceSections(call, args, plan, verdict);
+  const lacksCeph = args.area?.join() === 'ceph' && facts.ceph.data === 'absent';
+  const gapsInHeadline = mergeGaps(answer.gaps, evidenceGaps);
   return {
     ...answer,
-    sections,
+    sections: { ...answer.sections, ...evidenceSections },
     subline: sentences([lacksCeph && "Ceph isn't set up on the nodes that were asked", answer.subline]),
-    gapsInHeadline: said,
-    gaps: mergeGaps(said, unreadGaps(missesJournal, `the journal wasn't read, as ${noJournal}`)),
+    gapsInHeadline,
+    gaps: mergeGaps(gapsInHeadline, unreadGaps(lacksRequiredJournal, `the journal wasn't read, as ${noJournalReason}`)),
   };
+}
+
+/** Validates the arguments, and decides which checks run on which guests. */
+async function planPage(call: Call, args: Args, { from, end }: Segment): Promise<Plan> {
+  const checks = selectChecks(args);
+  if (args.node !== undefined) await readInventoryAbout(call, args.node);
+  const base = await readHealthBase(call);
+  if (args.node !== undefined) requireNode(base.inventory, args.node);
+  const guest = args.vmid === undefined ? undefined : (await resolveGuest(call, { vmid: args.vmid })).guest;
+  const host = args.node ?? guest?.node;
+  const guests = guestsToScan({ base, node: host, vmid: args.vmid });
+  const reachesLastGuest = end === undefined || end === OPEN_END || end >= (guests.at(-1)?.vmid ?? 0);
+  const request: HealthRequest = {
+    checks: checksFrom(from, checks),
+    node: guest === undefined ? args.node : undefined,
+    vmid: args.vmid,
+    host,
+    after: from,
+    // If the findings don't fit on one page, the next page must cover the same guests so that it can show the rest.
+    upTo: reachesLastGuest ? undefined : end,
+    deep: args.deep === true || args.vmid !== undefined || namesChecks(args),
+    isAboutAll: [args.area, args.check, host].every((filter) => filter === undefined) && from === 0,
+  };
+  return { checks, base, guest, guestCount: guests.length, request };
+}
+
+function runChecks(call: Call, args: Args, { base, guest, request }: Plan): Promise<Examination> {
+  const wanted = filtersChecks(args) ? chosenChecks(args) : undefined;
+  return guest === undefined ? examine(call, base, request) : examineGuest(call, base, { ...request, guest, wanted });
+}
+
+function filtersChecks(args: Args): boolean {
+  return namesChecks(args) || args.area !== undefined;
+}
+
+/** Returns where a further page would start, or undefined if nothing is left to check. */
+function findRemainder({ checks, request, guestCount }: Plan, examination: Examination, from: number): NextPage | undefined {
+  const { scan } = examination;
+  const lastVmid = checks.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? request.upTo) : undefined;
+  if (lastVmid === undefined) return pageAfterGuests(examination, from);
+  return { from: lastVmid, why: `time ran out after guest ${lastVmid}: ${scan?.read ?? 0} of ${guestCount} guests on this page` };
+}
+
+/** Reads a task's log for a full check of one guest, and corosync's addresses if quorum is lost. */
+function readEvidenceSections(call: Call, args: Args, { base, guest }: Plan, verdict: HealthVerdict) {
+  const wantsExcerpt = guest !== undefined && !filtersChecks(args);
+  const lacksQuorum = verdict.findings.some(({ check }) => check.id === NO_QUORUM);
+  return gather({
+    log_excerpt: wantsExcerpt ? readGuestExcerpt(call, guest, base.inventory) : NOT_ASKED,
+    corosync: lacksQuorum ? readCorosyncAddresses(call, base.inventory) : NOT_ASKED,
+  });
 }
 
 function timelineStep({ node, vmid }: Args): Words {

@@ -42,14 +42,10 @@ export const checkServers = defineToolFor(pbs, {
   paged: true,
   output: { ...healthOutput, ...serverTables },
   async run(args, context, page) {
-    const named = (args.check ?? []).map(requireServerCheck);
-    const asked = named.length > 0 ? [...new Set(named)] : backupServerChecks;
+    // The first page starts at 0. Later pages continue with the backup groups that time didn't reach.
     const from = Number(page.after?.[0] ?? 0);
-    const { stoppedAt, reports, ...result } = await examineServers(
-      context,
-      from === 0 ? asked : asked.filter(isPerGroupCheck),
-      from,
-    );
+    const checks = selectServerChecks(args.check ?? [], from);
+    const { stoppedAt, reports, ...result } = await examineServers(context, checks, from);
     const answer = healthAnswer(result, {
       ...args,
       isPart: from > 0 || stoppedAt !== undefined,
@@ -65,6 +61,12 @@ export const checkServers = defineToolFor(pbs, {
     return { ...answer, reportsUnreachable: true };
   },
 });
+
+/** Returns the checks with these ids, or all checks if there are no ids. Later pages run only the checks of backup groups. */
+function selectServerChecks(ids: readonly string[], from: number): readonly Check[] {
+  const checks = ids.length > 0 ? [...new Set(ids.map(requireServerCheck))] : backupServerChecks;
+  return from === 0 ? checks : checks.filter(isPerGroupCheck);
+}
 
 function requireServerCheck(id: string): Check {
   const check = checkOf(id);

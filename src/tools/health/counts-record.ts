@@ -17,7 +17,8 @@ export const countsColumns = { ...alarmCountsColumns, info_troubles: detail(int(
 
 /** Severities below the `minimum` have no count, rather than 0. */
 export function countsRecord({ findings, accepted }: HealthVerdict, minimum: Severity): RowOf<typeof countsColumns> {
-  const [problems, rows] = [problemGroups(findings), groupsOf(findings)];
+  const problems = problemGroups(findings);
+  const rows = groupsOf(findings);
   const count = (groups: readonly FindingGroup[], level: Severity): number | undefined =>
     rankOf(level) > rankOf(minimum) ? undefined : groups.filter(({ severity }) => severity === level).length;
   return {

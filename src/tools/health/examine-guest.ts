@@ -28,8 +28,8 @@ interface GuestRequest extends HealthRequest {
 
 export async function examineGuest(call: Call, base: HealthBase, request: GuestRequest): Promise<Examination> {
   const { guest, wanted } = request;
-  const looksBelow = !guest.template && (wanted?.some(isOfInfrastructure) ?? true);
-  if (!looksBelow) return examine(call, base, request);
+  const wantsDependencyChecks = wanted === undefined || wanted.some(isOfInfrastructure);
+  if (guest.template || !wantsDependencyChecks) return examine(call, base, request);
 
   // The guest's own checks come first, in case time runs out or a request hangs. Which findings concern it is decided afterwards.
   const examination = await examine(call, base, { ...request, includes: () => true });
@@ -67,7 +67,7 @@ function joinVerdicts(
   healthVerdict: HealthVerdict,
   wanted: GuestRequest['wanted'],
 ): HealthVerdict {
-  const isWanted = (check: CheckInfo): boolean => wanted?.includes(check) ?? true;
+  const isWanted = (check: CheckInfo): boolean => wanted === undefined || wanted.includes(check);
   const isShown = (result: CheckFinding): boolean =>
     isWanted(result.check) && concerns(result, getGuestResult.subject, getGuestResult.dependencies);
   const findings = keepLastOfEach([...healthVerdict.findings, ...getGuestResult.findings].filter(isShown));

@@ -139,9 +139,11 @@ export function explainedRows(
 function needsRowEach({ check, members }: FindingGroup): boolean {
   if (members.length > MAX_INDIVIDUAL_OBJECTS) return false;
   const advice = members.map(({ finding }) => adviceFor(check, finding));
-  if (unique(advice.map(({ why, change, remark }) => `${why} ${change && changeText(change)} ${remark}`)).length > 1) return true;
+  const explanations = unique(advice.map(({ why, change, remark }) => `${why} ${change && changeText(change)} ${remark}`));
+  if (explanations.length > 1) return true;
   const findings = members.map(({ finding }) => finding);
-  if (unique(findings.map(({ evidence }) => evidence)).join().length <= MAX_CELL_CHARS) return false;
+  const allEvidence = unique(findings.map(({ evidence }) => evidence)).join();
+  if (allEvidence.length <= MAX_CELL_CHARS) return false;
   // One object's faults often share most of their words, and then all fit in one row.
   const [firstObject, secondObject] = evidenceByObject(findings);
   const isOneRow = secondObject === undefined && firstObject?.unnamed === 0 && firstObject.evidence.length <= MAX_CELL_CHARS;
@@ -174,6 +176,8 @@ function buildRow(
     label: labelOf(on, context, nameOf),
     evidence,
   }));
+  // OSDs come by the dozen, and in a cell of limited length their names would leave no room for the evidence.
+  const maxNames = check.area === 'ceph' && Number.isFinite(cellChars) ? MAX_CEPH_NAMES : labelled.length;
   return {
     severity,
     priority,
@@ -183,12 +187,7 @@ function buildRow(
     faults: nonEmpty(unique(findings.flatMap(({ fault }) => fault ?? []))),
     objects: names.length,
     count: names.length > 1 ? names.length : undefined,
-    // OSDs come by the dozen, and their names would leave no room for the evidence.
-    ...objectAndEvidenceCells(
-      labelled,
-      cellChars,
-      check.area === 'ceph' && Number.isFinite(cellChars) ? MAX_CEPH_NAMES : labelled.length,
-    ),
+    ...objectAndEvidenceCells(labelled, cellChars, maxNames),
     why: textFor(missing, why),
     command,
     next: stepFor(missing, next) || undefined,
@@ -210,13 +209,10 @@ function objectAndEvidenceCells(
   if (byEvidence.length === 1) return { on, evidence: objects[0]?.evidence };
   const detailed = objects.map(({ label, evidence }) => `${label} (${evidence})`);
   if (detailed.join(', ').length <= Math.min(cellChars, MAX_CELL_CHARS)) return { on: detailed, evidence: undefined };
-  const evidence = byEvidence.map(
-    ([evidence, group]) =>
-      `${shortList(
-        group.map(({ name }) => name),
-        maxNames,
-      )}: ${evidence}`,
-  );
+  const evidence = byEvidence.map(([evidence, group]) => {
+    const names = group.map(({ name }) => name);
+    return `${shortList(names, maxNames)}: ${evidence}`;
+  });
   return { on, evidence: fitInCell(evidence, cellChars).join('; ') };
 }
 

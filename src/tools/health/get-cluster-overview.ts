@@ -15,10 +15,12 @@ import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { explainedBy, isReportedElsewhere, uncheckedRows } from '../../health/run/check-gaps.ts';
 import { type Examination, examine } from '../../health/run/examine.ts';
 import { corosyncTable, readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
+import type { Call } from '../../pve/api/call.ts';
 import { runningText } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
 import { type ClusterStatus, isolatedNode } from '../../pve/inventory/read-cluster-status.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import type { Words } from '../../util/words/phrase.ts';
 import { onlyWith, phrase, suggestCall, textFor } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { detailsCallFor, optionalSteps, worstCause } from '../common/details-call.ts';
@@ -97,79 +99,104 @@ export const getClusterOverview = defineTool({
   params: {},
   output,
   async run(_args, call) {
-    const base = await readHealthBase(call);
-    const [examination, nextVmid, corosync] = await Promise.all([
-      examine(call, base, { checks: healthChecks, isAboutAll: true, isOverview: true }),
-      readNextVmid(call),
-      readCorosyncAddresses(call, base.inventory),
-    ]);
-    const { inventory, verdict, outages, remembered } = examination;
+    const reads = await examineCluster(call);
+    const { verdict, inventory } = reads.examination;
     const problems = problemGroups(verdict.findings, 'warning');
-    const { length: nodes } = inventory.nodes;
-    const guests = guestSummary(examination, call.now() / 1000);
-    const totals = guestTotals(examination);
-    const cluster = clusterSummary(examination);
     const context = rowContext(inventory.guests, call.missing, call.session.name);
-    const findings = dataRows(groupsOf(verdict.findings, 'warning'), context);
-    const summary = summarise(examination, problems, { context });
-    const sparesJournal = examination.facts.journal.factGaps.some(({ skipped }) => skipped === 'spared');
-    const cause = worstCause(problems);
-    const facts = cause && detailsCallFor(cause);
-    const overview: Overview = {
-      ...firstLines([summary.lead], countsOf(problems, verdict), fewChecksRun(verdict), ...describeFigures(examination)),
-      priority: worstPriority(problems),
-      sections: {
-        verdict: verdictRecord(examination, summary, 'warning'),
-        counts: countsRecord(verdict, 'warning'),
-        findings: nonEmpty(findings),
-        nodes: nodeRows(examination),
-        guests: totals && { ...guests, ...totals },
-        cluster: cluster && { ...cluster, next_vmid: nextVmid.data },
-        corosync: corosync.data,
-        ...earlierSections(examination),
-      },
-      inText: { guests },
-      inView: {
-        ...viewSections(problems, verdict.accepted, context),
-        unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
-        incomplete_checks: uncheckedRows(verdict.checkGaps.filter((gap) => gap.preventsCheck || !isReportedElsewhere(gap))),
-      },
-      ...ownGaps(mergeGaps(selectOverviewGaps(examination), journalGaps(call, examination), nextVmid, corosync)),
-      next: [
-        ...outageSteps(outages),
-        ...(facts === undefined ? [] : [facts]),
-        ...lateSteps(examination, healthChecks),
-        ...optionalSteps(verdict.findings),
-        ...(problems.length === 0 && sparesJournal ? [JOURNAL_STEP] : []),
-      ],
-      notes: [
-        ...(nodes > MAX_NODES
-          ? [
-              textFor(
-                call.missing,
-                phrase`${MAX_NODES} of ${nodes} nodes shown${onlyWith('list_nodes', '; list_nodes shows them all')}.`,
-              ),
-            ]
-          : []),
-        ...ageNote(remembered),
-        ...acceptedNotes([], examination.acceptedFault, verdict.entries.skipped),
-      ],
-    };
+    const overview = buildOverview(call, reads, problems, context);
     const forms = () => shorterForms(overview, problems, context);
     const [longest] = forms();
     return shortenedTo(MAX_CHARS, output, { ...overview, ...longest, shorter: forms }, call.now());
   },
 });
 
+type Reads = Awaited<ReturnType<typeof examineCluster>>;
+type Problems = readonly FindingGroup<Problem>[];
+
+async function examineCluster(call: Call) {
+  const base = await readHealthBase(call);
+  const [examination, nextVmid, corosync] = await Promise.all([
+    examine(call, base, { checks: healthChecks, isAboutAll: true, isOverview: true }),
+    readNextVmid(call),
+    readCorosyncAddresses(call, base.inventory),
+  ]);
+  return { examination, nextVmid, corosync };
+}
+
+/** Builds the whole answer, except for the text's table of findings, which `shorterForms` adds. */
+function buildOverview(
+  call: Call,
+  { examination, nextVmid, corosync }: Reads,
+  problems: Problems,
+  context: RowContext,
+): Overview {
+  const { inventory, verdict } = examination;
+  const guests = guestSummary(examination, call.now() / 1000);
+  const totals = guestTotals(examination);
+  const cluster = clusterSummary(examination);
+  const summary = summarise(examination, problems, { context });
+  return {
+    ...firstLines([summary.lead], countsOf(problems, verdict), fewChecksRun(verdict), ...describeFigures(examination)),
+    priority: worstPriority(problems),
+    sections: {
+      verdict: verdictRecord(examination, summary, 'warning'),
+      counts: countsRecord(verdict, 'warning'),
+      findings: nonEmpty(dataRows(groupsOf(verdict.findings, 'warning'), context)),
+      nodes: nodeRows(examination),
+      guests: totals && { ...guests, ...totals },
+      cluster: cluster && { ...cluster, next_vmid: nextVmid.data },
+      corosync: corosync.data,
+      ...earlierSections(examination),
+    },
+    inText: { guests },
+    inView: {
+      ...viewSections(problems, verdict.accepted, context),
+      unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
+      incomplete_checks: uncheckedRows(verdict.checkGaps.filter((gap) => gap.preventsCheck || !isReportedElsewhere(gap))),
+    },
+    ...ownGaps(mergeGaps(selectOverviewGaps(examination), journalGaps(call, examination), nextVmid, corosync)),
+    next: suggestNextCalls(examination, problems),
+    notes: [
+      ...nodeLimitNotes(call, inventory.nodes.length),
+      ...ageNote(examination.remembered),
+      ...acceptedNotes([], examination.acceptedFault, verdict.entries.skipped),
+    ],
+  };
+}
+
+function suggestNextCalls(examination: Examination, problems: Problems): readonly Words[] {
+  const skippedJournal = examination.facts.journal.factGaps.some(({ skipped }) => skipped === 'spared');
+  const cause = worstCause(problems);
+  const detailsCall = cause && detailsCallFor(cause);
+  return [
+    ...outageSteps(examination.outages),
+    ...(detailsCall === undefined ? [] : [detailsCall]),
+    ...lateSteps(examination, healthChecks),
+    ...optionalSteps(examination.verdict.findings),
+    ...(problems.length === 0 && skippedJournal ? [JOURNAL_STEP] : []),
+  ];
+}
+
+function nodeLimitNotes(call: Call, nodeCount: number): readonly string[] {
+  if (nodeCount <= MAX_NODES) return [];
+  const note = phrase`${MAX_NODES} of ${nodeCount} nodes shown${onlyWith('list_nodes', '; list_nodes shows them all')}.`;
+  return [textFor(call.missing, note)];
+}
+
+/** Returns how far rows can be dropped at this cell length before the next shorter length is tried. */
+function minRowsAt(cellChars: number, rowCount: number): number {
+  if (cellChars === CELL_LIMITS.at(-1)) return Math.min(MIN_ROWS, rowCount);
+  // Long cells are worth their room only if they push no row out.
+  if (cellChars > MAX_CELL_CHARS) return rowCount;
+  return Math.min(TOP_ROWS, rowCount);
+}
+
 /** Shortens the lists in the rows while the top rows don't fit, and then leaves rows out. The data has them all. */
-function* shorterForms(overview: Overview, problems: readonly FindingGroup<Problem>[], context: RowContext) {
-  const top = Math.min(TOP_ROWS, problems.length);
+function* shorterForms(overview: Overview, problems: Problems, context: RowContext) {
   for (const cellChars of CELL_LIMITS) {
     const rows = textRows(problems.slice(0, MAX_ROWS), context, cellChars);
-    // Long cells are worth their room only if they push no row out.
-    const fewest = cellChars > MAX_CELL_CHARS ? rows.length : top;
-    const isLast = cellChars === CELL_LIMITS.at(-1);
-    for (let count = rows.length; count >= (isLast ? Math.min(MIN_ROWS, top) : fewest); count -= 1) {
+    const minRows = minRowsAt(cellChars, rows.length);
+    for (let count = rows.length; count >= minRows; count -= 1) {
       const omitted = problems.length - count;
       const note = omitted > 0 ? [`check_health lists ${counted(omitted, 'more finding')}.`] : [];
       yield {

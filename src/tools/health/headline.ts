@@ -47,27 +47,31 @@ export function asksForGaps({ run }: HealthVerdict, question: CheckSelection): b
 
 export function summarise(outcome: Outcome, problems: Problems, question: Question): Summary {
   const { verdict, outages } = outcome;
-  const { sentence: news, isFailure = false } = newsOf(outcome, asksForGaps(verdict, question));
-  const failure = isFailure && news;
-  const caveats = sentences([...lagSentences(outages), !isFailure && news]);
-  const broken = outageSentences(outages);
+  const { sentence: gapSentence, isFailure = false } = newsOf(outcome, asksForGaps(verdict, question));
+  const readFailure = isFailure && gapSentence;
+  const caveats = sentences([...lagSentences(outages), !isFailure && gapSentence]);
+  const outageTexts = outageSentences(outages);
   if (verdict.run.length === 0) {
-    const says = sentences([...broken, failure, verdict.total <= 1 ? 'The check could not be run' : 'Nothing could be checked']);
+    const nothingRan = verdict.total <= 1 ? 'The check could not be run' : 'Nothing could be checked';
+    const says = sentences([...outageTexts, readFailure, nothingRan]);
     return { says, isAllClear: false, lead: sentences([says, caveats]) };
   }
+
+  const hasOutage = outageTexts.length > 0;
   const alarms = problems.filter(({ severity }) => severity !== 'info');
-  if (broken.length + alarms.length === 0) {
+  if (!hasOutage && alarms.length === 0) {
     const isComplete = !isFailure && caveats === '' && question.isPart !== true;
-    // Someone who reads only the first words mustn't take them for an all-clear.
-    const says = sentences([failure, quietVerdict(verdict, problems, question, isComplete)]);
+    // A failed read comes first, so that someone who reads only the first words doesn't take them for an all-clear.
+    const says = sentences([readFailure, quietVerdict(verdict, problems, question, isComplete)]);
     return { says, isAllClear: !isFailure, lead: sentences([says, caveats]) };
   }
-  const told = broken.length === 0 ? [QUORUM_AT_RISK] : [QUORUM_AT_RISK, NO_QUORUM, NODE_OFFLINE];
-  const first = alarms.find(({ check }) => !told.includes(check.id));
-  const worst = first && sentenceAbout(first, question);
-  const says = sentences([...(broken.length === 0 ? [worst] : broken), quorumRiskSentence(problems)]);
-  const besides = broken.length > 0 && first !== undefined ? `Also: ${worst}` : undefined;
-  return { says, isAllClear: false, lead: sentences([says, failure, caveats]), besides };
+
+  const checksWithOwnSentence = hasOutage ? [QUORUM_AT_RISK, NO_QUORUM, NODE_OFFLINE] : [QUORUM_AT_RISK];
+  const worstAlarm = alarms.find(({ check }) => !checksWithOwnSentence.includes(check.id));
+  const worstText = worstAlarm && sentenceAbout(worstAlarm, question);
+  const says = sentences([...(hasOutage ? outageTexts : [worstText]), quorumRiskSentence(problems)]);
+  const besides = hasOutage && worstAlarm !== undefined ? `Also: ${worstText}` : undefined;
+  return { says, isAllClear: false, lead: sentences([says, readFailure, caveats]), besides };
 }
 
 function sentenceAbout({ members }: FindingGroup, { context }: Question): string {

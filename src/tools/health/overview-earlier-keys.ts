@@ -99,26 +99,36 @@ function findWriteStops({ inventory, facts, verdict }: Examination): readonly Wr
 
 /** The unreachable and the fullest storages; the running and the failed tasks. */
 export function earlierSections(examination: Examination) {
-  const { storages, fillings, running, ended } = examination.facts;
-  const stops = findWriteStops(examination);
-  const all = storages.data ?? [];
-  const nodesOf = ({ shared, nodes }: Storage): readonly string[] => (shared ? ['shared'] : nodes);
-  const unreachable = [
-    ...groupBy(
-      all.filter(({ state }) => state === 'inactive'),
-      ({ storage }) => storage,
-    ),
-  ].map(([storage, same]) => ({ storage, nodes: same.flatMap(nodesOf), state: 'inactive' }));
-  const fullest = all
-    .flatMap((s) => {
-      if (s.state !== 'available' || s.total === undefined || s.used === undefined) return [];
-      const { state, free = Math.max(0, s.total - s.used) } = stateAndRoom(s, stops, outlookOf(s, fillings.data)?.free);
-      return [{ ...s, nodes: nodesOf(s), used: shareOf(s.used, s.total), state, free }];
-    })
-    .sort((a, b) => (b.used ?? 0) - (a.used ?? 0));
-  const failed = ended.data?.filter(({ state }) => state === 'failed') ?? [];
+  const { storages, running, ended } = examination.facts;
+  const allStorages = storages.data ?? [];
+  const storageRows = [...unreachableRows(allStorages), ...fullestRows(allStorages, examination)];
+  const failedTasks = ended.data?.filter(({ state }) => state === 'failed') ?? [];
   return {
-    storages: all.length === 0 ? undefined : [...unreachable.slice(0, MAX_UNREACHABLE), ...fullest.slice(0, MAX_FULLEST)],
-    tasks: running.data && [...running.data, ...failed].slice(0, MAX_TASKS),
+    storages: allStorages.length === 0 ? undefined : storageRows,
+    tasks: running.data && [...running.data, ...failedTasks].slice(0, MAX_TASKS),
   };
+}
+
+function unreachableRows(storages: readonly Storage[]) {
+  const inactive = storages.filter(({ state }) => state === 'inactive');
+  return [...groupBy(inactive, ({ storage }) => storage)]
+    .map(([storage, instances]) => ({ storage, nodes: instances.flatMap(nodesCell), state: 'inactive' }))
+    .slice(0, MAX_UNREACHABLE);
+}
+
+function fullestRows(storages: readonly Storage[], examination: Examination) {
+  const writeStops = findWriteStops(examination);
+  const rows = storages.flatMap((storage) => {
+    const { used, total } = storage;
+    if (storage.state !== 'available' || total === undefined || used === undefined) return [];
+    const { state, free } = stateAndRoom(storage, writeStops, outlookOf(storage, examination.facts.fillings.data)?.free);
+    return [
+      { ...storage, nodes: nodesCell(storage), used: shareOf(used, total), state, free: free ?? Math.max(0, total - used) },
+    ];
+  });
+  return rows.sort((a, b) => (b.used ?? 0) - (a.used ?? 0)).slice(0, MAX_FULLEST);
+}
+
+function nodesCell({ shared, nodes }: Storage): readonly string[] {
+  return shared ? ['shared'] : nodes;
 }

@@ -71,31 +71,37 @@ export const viewTables = {
 };
 
 export function viewSections(groups: readonly FindingGroup<Problem>[], accepted: readonly Accepted[], context: RowContext) {
-  const keyOf = ({ check, severity }: FindingGroup): string => `${check.id} ${severity}`;
   return {
     troubles: groups.map((group) => ({
-      trouble: keyOf(group),
+      trouble: problemKey(group),
       id: group.check.id,
       severity: group.severity,
       what: whatHappenedTo(group.members),
     })),
-    details: groups.flatMap((group) => {
-      const own = group.members.flatMap(findingsOf).filter(({ check }) => check.id === group.check.id);
-      const together = combineEvidence(own.map(({ finding }) => finding));
-      return group.members.flatMap((problem) => {
-        const { causes, related } = relationsOf(problem);
-        const isRelated = new Set(related);
-        return findingsOf(problem).map((found) => ({
-          trouble: keyOf(group),
-          is_cause: found === (causes[0] ?? problem),
-          is_related: isRelated.has(found),
-          object_evidence: together.get(found.finding),
-          ...toDetailRow(found, context),
-        }));
-      });
-    }),
-    accepted: accepted.map((found) => ({ ...toDetailRow(found, context), reason: found.reason })),
+    details: groups.flatMap((group) => detailRows(group, context)),
+    accepted: accepted.map((result) => ({ ...toDetailRow(result, context), reason: result.reason })),
   };
+}
+
+function problemKey({ check, severity }: FindingGroup): string {
+  return `${check.id} ${severity}`;
+}
+
+function detailRows(group: FindingGroup<Problem>, context: RowContext) {
+  const mainFindings = group.members.flatMap(findingsOf).filter(({ check }) => check.id === group.check.id);
+  const combinedEvidence = combineEvidence(mainFindings.map(({ finding }) => finding));
+  return group.members.flatMap((problem) => {
+    const { causes, related } = relationsOf(problem);
+    const cause = causes[0] ?? problem;
+    const relatedFindings = new Set(related);
+    return findingsOf(problem).map((result) => ({
+      trouble: problemKey(group),
+      is_cause: result === cause,
+      is_related: relatedFindings.has(result),
+      object_evidence: combinedEvidence.get(result.finding),
+      ...toDetailRow(result, context),
+    }));
+  });
 }
 
 function combineEvidence(findings: readonly Finding[]): ReadonlyMap<Finding, string | undefined> {
