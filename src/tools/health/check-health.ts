@@ -1,3 +1,8 @@
+/**
+ * The check_health tool. If time runs out on a large cluster, the cursor continues the check: first with the remaining
+ * guests, then with the backup servers' groups, and then with the nodes' disks (see read-on.ts).
+ */
+
 import { z } from 'zod';
 import type { SortKey } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
@@ -234,6 +239,7 @@ function timelineStep({ node, vmid }: Args): Words {
   );
 }
 
+/** Suggests the tools that show more about the requested areas, unless the cluster has no such thing. */
 function areaSteps({ area = [] }: Args, { facts, inventory }: Examination): readonly Words[] {
   const isAbsent = (name: Area): boolean =>
     (name === 'ceph' && facts.ceph.data === 'absent') || (name === 'cluster' && inventory.nodes.length === 1);

@@ -76,7 +76,11 @@ function requireServerCheck(id: string): Check {
   });
 }
 
-/** @param from where an earlier page stopped */
+/**
+ * Runs checks on all configured backup servers.
+ *
+ * @param from the `stoppedAt` of the previous page, which is set if some backup groups remain unread
+ */
 export async function examineServers(
   context: CallContext,
   checks: readonly Check[],

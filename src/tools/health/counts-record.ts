@@ -1,4 +1,4 @@
-/** The numbers of the first line, for programs. */
+/** The counts of a health check as data, for programs. In these published keys, a "trouble" is a cause with its consequences. */
 
 import { detail, int, type RowOf } from '../../answer/spec.ts';
 import { type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';

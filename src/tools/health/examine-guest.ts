@@ -55,13 +55,13 @@ async function examineAsGetGuest(call: Call, listedGuest: Guest, base: HealthBas
   // The checks report the gaps that bear on a verdict. The others concern sections that only get_guest shows.
   const { examination } = (await readGuestReview(call, withGaps({ ...question, details }))).data;
   if (examination === undefined) throw new Error('get_guest did not examine a guest that is no template');
-  // Only its configuration says what it depends on.
+  // Without the guest's configuration its dependencies are unknown, so a failure to read it counts as a gap in those.
   const configProblems =
     details.config === undefined ? problems.filter(({ where, needs }) => where.vmid !== undefined && !needs) : [];
   return { ...examination, dependencyGaps: mergeGaps(examination.dependencyGaps, problemGaps(configProblems)) };
 }
 
-/** Where both have a finding, that of get_guest stands, so that the two tools grade it alike. */
+/** Merges the two verdicts. Where both have the same finding, get_guest's wins, so that the two tools grade it alike. */
 function joinVerdicts(
   getGuestResult: SubjectExamination,
   healthVerdict: HealthVerdict,
@@ -91,7 +91,10 @@ function joinVerdicts(
   };
 }
 
-/** get_guest reads a guest's pools before the checks run, so those don't know why one is missing. */
+/**
+ * Attributes the gaps in a guest's dependencies to the checks of storage pools. get_guest reads the pools before the checks
+ * run, so the checks themselves don't know why one is missing.
+ */
 function poolCheckGaps({ dependencyGaps }: SubjectExamination): readonly CheckGap[] {
   const checks = healthChecks.filter(({ needs }) => needs.some((fact) => POOL_FACTS.includes(fact)));
   return toFactGaps(dependencyGaps).flatMap((factGap) =>
@@ -105,7 +108,7 @@ function poolCheckGaps({ dependencyGaps }: SubjectExamination): readonly CheckGa
   );
 }
 
-/** An answer says of spared data that it is left to check_health, which this is. */
+/** Relabels `spared` data as out of reach. Otherwise check_health's own answer would say that it is "left to check_health". */
 function asOutOfReach(gap: CheckGap): CheckGap {
   return gap.skipped === 'spared' ? { ...gap, skipped: 'unable' } : gap;
 }

@@ -1,4 +1,7 @@
-/** Turns findings into table rows. Data has a row for every check that found something; text has one for every problem. */
+/**
+ * Turns findings into table rows. Structured data has a row for every check that found something. Text has a row for every
+ * problem, which is a cause together with the findings that follow from it.
+ */
 
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { deprecated, extra, int, list, long, text, whole } from '../../answer/spec.ts';
@@ -48,7 +51,9 @@ export type FindingRow = ReturnType<typeof buildRow> & {
 
 /** What a row's words depend on, besides its findings. */
 export interface RowContext {
+  /** The guests' names, by vmid. */
   readonly names: ReadonlyMap<number | undefined, string | undefined>;
+  /** The tools that the caller lacks, which advice must not suggest. */
   readonly missing: MissingTools | undefined;
   /** The cluster's configured name. */
   readonly cluster: string | undefined;
@@ -58,15 +63,19 @@ export function rowContext(guests: readonly Guest[], missing?: MissingTools, clu
   return { names: new Map(guests.map(({ vmid, name }) => [vmid, name])), missing, cluster };
 }
 
-/** People get a job's title and what happened. Programs get its id and the check's title, which stay the same. */
+/**
+ * How a row names things. With `titleOf`, for people, it gives an object's title and what happened. With `idOf`, for
+ * programs, it gives the object's id and the check's title, which stay the same.
+ */
 type NamingStyle = (on: FindingTarget) => string;
 const idOf: NamingStyle = ({ name }) => name;
 
+/** Names an object. A guest's name follows its vmid: `100 web`. */
 export function labelOf(on: FindingTarget, { names }: RowContext, nameOf: NamingStyle = titleOf): string {
   return [nameOf(on), names.get(on.vmid)].filter(Boolean).join(' ');
 }
 
-/** How long a cell that lists several things may be, longest first. Things are left out whole, and one is always shown. */
+/** The maximum lengths to try for a cell that lists several items, in characters, longest first. */
 export const CELL_LIMITS = [550, 300, MAX_CELL_CHARS, 150, 110, 80] as const;
 
 export function dataRows(groups: readonly FindingGroup[], context: RowContext): readonly FindingRow[] {
@@ -106,7 +115,7 @@ function statementOf(result: RankedFinding): string {
   return `${whatHappened(result)} ${result.finding.on.name}`;
 }
 
-/** Up to this many objects get a row each in a detailed answer. */
+/** Up to this many objects are treated one by one: they can get a row each, and the `accept` command names them. */
 const MAX_INDIVIDUAL_OBJECTS = 20;
 
 /** Gives objects a group each if their advice differs, or their evidence is long. */
@@ -116,7 +125,7 @@ export function rowEach(groups: readonly FindingGroup[]): readonly FindingGroup[
   );
 }
 
-/** The rows for someone who asked for these findings. A row's command and change are those of its first object. */
+/** Returns rows that add how to fix or accept each finding. A row's command and change are those of its first object. */
 export function explainedRows(
   groups: readonly FindingGroup[],
   context: RowContext,
@@ -195,7 +204,10 @@ function buildRow(
   };
 }
 
-/** Puts each object's evidence beside its name. If that doesn't fit in a cell, it gets its own, so that no name is cut off. */
+/**
+ * Fills the cells `on` and `evidence`. Evidence that differs by object goes beside each name in `on`. If that is too long,
+ * it moves to `evidence`, so that no name is cut off.
+ */
 function objectAndEvidenceCells(
   objects: readonly { readonly name: string; readonly label: string; readonly evidence: string }[],
   cellChars: number,

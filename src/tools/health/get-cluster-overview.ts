@@ -191,7 +191,7 @@ function minRowsAt(cellChars: number, rowCount: number): number {
   return Math.min(TOP_ROWS, rowCount);
 }
 
-/** Shortens the lists in the rows while the top rows don't fit, and then leaves rows out. The data has them all. */
+/** Yields ever shorter forms of the text's findings, with fewer rows and shorter cells. The structured data keeps them all. */
 function* shorterForms(overview: Overview, problems: Problems, context: RowContext) {
   for (const cellChars of CELL_LIMITS) {
     const rows = textRows(problems.slice(0, MAX_ROWS), context, cellChars);
@@ -208,7 +208,10 @@ function* shorterForms(overview: Overview, problems: Problems, context: RowConte
   }
 }
 
-/** The privileges that the recommended token lacks are left to check_health. So are lesser gaps while an outage needs the room. */
+/**
+ * Returns the gaps that the overview reports. It leaves to check_health the privileges that the recommended token lacks
+ * anyway and, while an outage needs the room, the lesser gaps.
+ */
 function selectOverviewGaps(examination: Examination): Gaps {
   const { verdict, outages } = examination;
   const isPressing = (gap: CheckGap): boolean => gap.skipped === 'spared' || (isUnexpectedGap(gap) && isReportedElsewhere(gap));

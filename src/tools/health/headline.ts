@@ -22,7 +22,7 @@ const MAX_NAMED = 3;
 export interface Question extends CheckSelection {
   readonly severity?: Severity | undefined;
   readonly context: RowContext;
-  /** Quotes the journal. */
+  /** Errors that keep recurring in the journal, quoted from it. */
   readonly ongoingErrors?: string | undefined;
   /** True if other pages cover other guests. */
   readonly isPart?: boolean;
@@ -32,7 +32,7 @@ export interface Summary {
   /** The verdict for the page, which lists right below it what couldn't be read. */
   readonly says: string;
   readonly isAllClear: boolean;
-  /** The verdict and the gaps that are news. They stay together, however long. */
+  /** The headline: the verdict and the unexpected gaps. They stay together, however long. */
   readonly lead: string;
   /** The worst finding, if an outage has taken its place in the headline. */
   readonly besides?: string | undefined;
@@ -40,7 +40,7 @@ export interface Summary {
 
 type Problems = readonly FindingGroup<Problem>[];
 
-/** Whether each gap is in the very thing that was asked for. */
+/** Whether every gap concerns the very thing that was asked for, because the call named its checks, or no check could run. */
 export function asksForGaps({ run }: HealthVerdict, question: CheckSelection): boolean {
   return namesChecks(question) || run.length === 0;
 }
@@ -85,9 +85,13 @@ function quorumRiskSentence(problems: Problems): string | undefined {
   return `If ${ids.has(NODE_OFFLINE) ? 'one more' : 'a'} node fails, the cluster loses quorum`;
 }
 
-/** @param isComplete true if nothing is missing but standing gaps */
+/**
+ * Words the verdict when there is no outage, warning or critical finding to show.
+ *
+ * @param isComplete true if there are only expected gaps
+ */
 function quietVerdict(verdict: HealthVerdict, infos: Problems, question: Question, isComplete: boolean): string {
-  // A guest that has failed in the last day gets no all-clear, even if that is no alarm.
+  // A guest that has failed in the last day gets no all-clear, even if the finding is only for information.
   const journalFinding =
     question.vmid === undefined ? undefined : infos.find(({ check }) => journalChecks.some(({ id }) => id === check.id));
   const info = namesChecks(question) ? infos[0] : journalFinding;
@@ -124,7 +128,7 @@ export function countsOf(groups: readonly FindingGroup[], { accepted }: HealthVe
   return counts.filter(Boolean).join(', ');
 }
 
-/** A few checks are left out on any cluster. If most are, the counts say little. */
+/** Warns if fewer than half of the checks ran, because the counts then say little. A few are left out on any cluster. */
 export function fewChecksRun({ run, total }: HealthVerdict): string | undefined {
   return run.length > 0 && run.length < total / 2 ? `Only ${run.length} of ${total} checks could be run` : undefined;
 }

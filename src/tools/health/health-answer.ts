@@ -79,11 +79,14 @@ const detailedOutput = {
 };
 
 export interface HealthResult extends Outcome {
+  /** What is wrong with the file of accepted findings, if anything. */
   readonly acceptedFault: string | undefined;
 }
 
 interface AnswerOptions extends Question {
+  /** True to list the accepted findings too. */
   readonly ignored?: boolean | undefined;
+  /** True if the call has `fields=`. */
   readonly picksColumns: boolean;
   /** What the answer lacks besides the data of its checks. */
   readonly gaps?: Gaps;
@@ -97,7 +100,7 @@ interface AnswerOptions extends Question {
   readonly now: number;
 }
 
-/** The length that the text of a plain call aims for. */
+/** The length that the text aims for, unless the call names checks or columns. */
 const TARGET_CHARS = 6_400;
 
 export function healthAnswer(result: HealthResult, options: AnswerOptions): HealthAnswer {
@@ -170,7 +173,7 @@ function stepsForWorstCause(problems: readonly FindingGroup<Problem>[], options:
   const cause = worstCause(problems);
   if (cause === undefined || problems[0]?.severity === 'info') return [];
   const detailsCall = detailsCallFor(cause);
-  // get_guest leads here with the vmid, and mustn't be led back to.
+  // get_guest suggests check_health with a vmid, so suggesting get_guest in return would make a loop.
   const leadsBack = options.vmid !== undefined && options.area === undefined && namesTool(detailsCall, 'get_guest');
   const detailsSteps = detailsCall === undefined || leadsBack ? [] : [detailsCall];
   const rowSuggestsCall = stepFor(options.context.missing, adviceFor(cause.check, cause.finding).next ?? '') !== '';
@@ -179,7 +182,10 @@ function stepsForWorstCause(problems: readonly FindingGroup<Problem>[], options:
   return [...detailsSteps, explainStep];
 }
 
-/** A long answer to a plain call leaves out its info findings, and then shortens the lists in its warnings if that makes it brief. */
+/**
+ * Yields ever shorter forms of the text's findings. An unfiltered call loses its info findings, and then detail in its
+ * warnings.
+ */
 function* shorterForms(answer: HealthAnswer, problems: readonly FindingGroup<Problem>[], options: AnswerOptions) {
   const { context } = options;
   const withRows = (rows: readonly FindingRow[]) => ({
@@ -193,7 +199,7 @@ function* shorterForms(answer: HealthAnswer, problems: readonly FindingGroup<Pro
   const warnings = problems.filter(({ severity }) => severity === 'warning');
   const isUnfiltered = options.severity === undefined && options.area === undefined;
   if (!isUnfiltered || critical.length + warnings.length === 0) return;
-  // If nothing makes it brief, evidence is worth more than a few characters, so the last form is a long one again.
+  // The last form is used if none fits. It has long cells again, because evidence is then worth more than a few characters.
   for (const cellChars of [...CELL_LIMITS, CELL_LIMITS[1]]) {
     const criticalRows = textRows(critical, context, Math.max(cellChars, MAX_CELL_CHARS));
     yield withRows([...criticalRows, ...textRows(warnings, context, cellChars)]);

@@ -1,4 +1,7 @@
-/** Turns what the checks did without into the gaps of check_health and the overview. */
+/**
+ * Turns the data that single checks lacked into the gaps of check_health and the overview. An expected gap is one that an
+ * ordinary day has too; an answer lists those, as `limits`, in its "Not checked" line.
+ */
 
 import type { Answer } from '../../answer/answer.ts';
 import { formatDuration, inSentence } from '../../answer/units.ts';
@@ -28,7 +31,10 @@ export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, hasNamedCh
   return mergeGaps(reportedGaps, ...reasons, { ...NO_GAPS, limits: describeExpectedGaps(expectedGaps) });
 }
 
-/** A health check words its outages and news itself, and its limits name what is hidden. */
+/**
+ * Returns an answer's gap fields, set so that the renderer repeats nothing: a health check words its own outages and
+ * unexpected gaps, and its expected gaps already name what is hidden.
+ */
 export function ownGaps(
   gaps: Gaps,
   hasNamedChecks = false,
@@ -40,7 +46,7 @@ export function ownGaps(
 function describeExpectedGaps(expectedGaps: readonly CheckGap[]): readonly ExpectedGap[] {
   const leftToFullCheck = unique(expectedGaps.flatMap(({ skipped, what = [] }) => (skipped === 'spared' ? what : [])));
   const programLimits = expectedGaps.filter(({ needs, skipped }) => needs === undefined && skipped !== 'spared');
-  // All that is hidden of such a guest follows from its settings.
+  // Everything that is hidden for lack of VM.Config.Options follows from the guest's settings, so only those are named.
   const deniedGaps = expectedGaps.flatMap((gap) => {
     if (gap.needs === undefined) return [];
     return gap.needs.privilege === 'VM.Config.Options' ? { ...gap, what: 'settings', isUnread: false } : gap;
@@ -57,7 +63,7 @@ function describeExpectedGaps(expectedGaps: readonly CheckGap[]): readonly Expec
   ];
 }
 
-/** The node with the shortest reach stands for all. */
+/** Says how far back the data was read, as `… older than 6h`. The node with the shortest reach stands for all. */
 function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[] {
   const [shortest] = gaps
     .flatMap(({ what, reach }) => (reach === undefined ? [] : { what, reach }))
@@ -65,7 +71,7 @@ function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[
   return shortest === undefined ? [] : [{ what: `${shortest.what} older than ${formatDuration(shortest.reach)}` }];
 }
 
-/** The reason is given only where nothing else says which part is missing. */
+/** Names the missing data, and adds the reason only if nothing else says which part is missing. */
 function describeMissingData(gap: CheckGap): string {
   const { skipped, what = INVENTORY, why, isUnread, nodes, places } = gap;
   if (places !== undefined) return missingData([gap])[0] ?? what;
@@ -79,19 +85,19 @@ export function whyNoJournal({ facts }: Examination): string | undefined {
   return facts.journal.factGaps.find(({ skipped }) => skipped === 'absent')?.why.toString();
 }
 
-/** Keeps an answer from reading as if the nodes' journals had been searched. */
+/** Reports an unread journal as an expected gap, so that the answer doesn't read as if the journal had been searched. */
 export function journalGaps(call: Call, examination: Examination): Gaps {
   if (whyNoJournal(examination) === undefined) return NO_GAPS;
   return { ...NO_GAPS, limits: [{ what: 'the journal', isOfToken: call.journal === 'allowed' }] };
 }
 
-/** The same for the view's table of what wasn't checked. */
+/** Reports an unread journal in the view's table of what wasn't checked. */
 export function unseenJournal(examination: Examination) {
   const why = whyNoJournal(examination);
   return why === undefined ? [] : [{ what: ['the journal'], why, by_design: true }];
 }
 
-/** Says how old the remembered data is. */
+/** Says how old the data from the cache is. */
 export function ageNote(cachedData: readonly ReusedData[]): readonly string[] {
   const ages = [...groupBy(cachedData, ({ age }) => age > RECENT_S)].map(([isOld, group]) => {
     const what = inSentence([...new Set(group.flatMap(({ what }) => what ?? []))], 'and', 2);

@@ -1,4 +1,4 @@
-/** Chooses which of a health check's gaps its first line names. */
+/** Words the unexpected gaps of a health check for its headline: the data that is normally there, but couldn't be read. */
 
 import { counted, inSentence } from '../../answer/units.ts';
 import { dataOn, few, hiddenSentences, placeName, unreadSentence } from '../../answer/unread-words.ts';
@@ -33,9 +33,8 @@ interface GapSummary {
 }
 
 /**
- * One sentence for all the news, apart from what the outages stand for. The labelled lines have the details.
- *
- * @param hasNamedChecks true if the call named its checks
+ * Returns one sentence for all unexpected gaps that no outage explains. The answer's `Problem` and `Hidden` lines have the
+ * details.
  */
 export function newsOf({ verdict, outages, gaps }: Outcome, hasNamedChecks = false): GapSummary {
   if (outages.includes(NO_PRIVILEGES)) return {};
@@ -69,7 +68,10 @@ function describeUnreadData(unreadGaps: readonly CheckGap[], isFailure: boolean,
   return unreadSentence(nameUnreadData(unreadGaps), isFailure ? 'failed' : 'skipped');
 }
 
-/** Storages that are known to be away at times, or that the administrator knows about. They don't normally answer. */
+/**
+ * Returns the storages whose silence is no failure: they are known to be offline at times, or the administrator has accepted
+ * it.
+ */
 function findExcusedStorages({ findings, accepted }: HealthVerdict): ReadonlySet<string | undefined> {
   const excusedFindings = [...findings.filter(({ severity }) => severity === 'info'), ...accepted];
   return new Set(
@@ -79,7 +81,7 @@ function findExcusedStorages({ findings, accepted }: HealthVerdict): ReadonlySet
 
 function nameUnreadData(gaps: readonly CheckGap[]): string {
   const listNames = (names: readonly string[]): string => inSentence(unique(names), 'and', MAX_NAMED) || INVENTORY;
-  // All kinds of data are missing from a node, guest or storage that wasn't read, so it stands for them.
+  // A node, guest or storage that wasn't read lacks every kind of data, so it is named instead of those kinds.
   const downNodeGaps = gaps.filter(({ isDown }) => isDown);
   const places = [
     ...(downNodeGaps.length === 0 ? [] : [nameNodes(downNodeGaps)]),
@@ -96,6 +98,7 @@ function nameNodes(gaps: readonly CheckGap[]): string {
   return few(unique(gaps.flatMap(({ nodes = [] }) => nodes)).toSorted(), 'node');
 }
 
+/** Names the kinds of missing data. Gaps that count guests are merged into one: `details of 12 guests`. */
 export function namesOf(gaps: readonly CheckGap[]): readonly string[] {
   const guests = gaps.reduce((largest, { guests = 0 }) => Math.max(largest, guests), 0);
   const details = guests === 0 ? [] : [`details of ${counted(guests, 'guest')}`];

@@ -83,7 +83,7 @@ function tally(words: readonly string[]): readonly string[] | undefined {
   return nonEmpty(counts);
 }
 
-/** From what the checks have read already. */
+/** Finds where writes to storages have stopped, using only what the checks have read already. */
 function findWriteStops({ inventory, facts, verdict }: Examination): readonly WriteStop[] {
   return inventory.nodes.flatMap(({ node }) => {
     const pools = {

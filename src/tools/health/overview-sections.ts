@@ -99,7 +99,7 @@ function sumStorageSpace(storages: readonly Storage[]) {
 export function nodeRows({ base: { guests }, inventory, facts }: Examination) {
   const counts = guestCounts(inventory, guests);
   const placement = facts.placement.data?.model.facts;
-  // It was read before the guests' live states.
+  // The placement model was built before the guests' live states were read, so it is rebuilt with them.
   const model = placement && modelOf({ ...placement, inventory });
   return [...inventory.nodes]
     .sort(
@@ -148,7 +148,10 @@ export function guestSummary({ inventory: { guests, nodes }, facts: { running } 
   return Object.values(summary).every((names) => names === undefined) ? undefined : summary;
 }
 
-/** Such a node can list tasks that have ended, because pvestatd closes the entry of a worker that has died. */
+/**
+ * Whether a node's pvestatd is silent or late. The node can then list tasks that have ended, because it is pvestatd that
+ * closes the entry of a worker that has died.
+ */
 function hasStaleReports({ reports, reportedAgo }: Node): boolean {
   return !reports || reportedAgo !== undefined;
 }

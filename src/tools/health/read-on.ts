@@ -1,4 +1,12 @@
-/** How a health check that has run out of time goes on: with a cursor, or else with a narrower call. */
+/**
+ * Decides how a health check continues after running out of time: with a cursor, or else with a narrower call.
+ *
+ * A page's position, `from`, is one number:
+ * - 0 for the first page
+ * - a vmid, to continue after that guest
+ * - `GROUP_PAGES` plus an offset, to continue with the backup servers' groups
+ * - `DISK_PAGES` plus an offset, to continue with the nodes' disks
+ */
 
 import { shortId } from '../../findings/check.ts';
 import { isPerGroupCheck, MORE_GROUPS } from '../../health/backups/server-checks.ts';
@@ -33,7 +41,7 @@ export function pageAfterGuests({ facts }: Examination, from: number): NextPage 
   return diskPosition === undefined ? undefined : { from: diskPosition, why: 'time ran out before all disks were read' };
 }
 
-/** The calls that read what time left out, and the next page won't read. */
+/** Suggests calls for the data that time didn't reach, and that the next page won't read either. */
 export function lateSteps(
   { verdict, facts }: Examination,
   requestedChecks: readonly Check[],
@@ -52,7 +60,7 @@ export function lateSteps(
   ];
 }
 
-/** Undefined if nothing is late, or the call can't be narrowed. */
+/** Returns the arguments of a smaller call, such as `check=D01 node=pve1`. Undefined if nothing is late, or none is smaller. */
 function narrowerScope(
   lateGaps: readonly CheckGap[],
   requestedChecks: readonly Check[],

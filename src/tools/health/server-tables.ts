@@ -1,4 +1,7 @@
-/** What a health check has read of the backup servers, for the page and the report. Asking again would list every snapshot twice. */
+/**
+ * The backup servers' tables for the page and the report. They are filled from what the health check has read, because a
+ * separate call would list every snapshot again.
+ */
 
 import { type Columns, extra, table, text } from '../../answer/spec.ts';
 import { findingName } from '../../health/backup-server/check.ts';
@@ -9,6 +12,7 @@ import { groupName, groupText } from '../../pbs/snapshots/read-groups.ts';
 import { datastoreRows, datastoresTable, hostRows, hostsTable, jobRows, jobsTable } from '../backup-server/briefing-tables.ts';
 import { groupsTable } from '../backup-server/snapshot-tables.ts';
 
+/** Copies a table's declaration with every column marked `extra`, which keeps it out of the text. */
 function viewOnlyTable({ columns }: { readonly columns: Columns }, addedColumns: Columns = {}) {
   return table(
     Object.fromEntries(Object.entries({ ...columns, ...addedColumns }).map(([name, column]) => [name, extra(column)])),

@@ -20,6 +20,10 @@ import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { stepFor, textFor } from '../../util/words/phrase.ts';
 import { labelOf, type RowContext } from './finding-rows.ts';
 
+/**
+ * `troubles` lists the problems, each a cause with its consequences. `details` lists their findings, joined by the key
+ * `trouble`. `unseen` lists the gaps. These names are published.
+ */
 export const viewTables = {
   troubles: table({ trouble: extra(text()), id: extra(text()), severity: extra(text()), what: extra(text()) }),
   details: table({
@@ -104,6 +108,7 @@ function detailRows(group: FindingGroup<Problem>, context: RowContext) {
   });
 }
 
+/** For each object with several findings, maps the first of them to the evidence of them all. */
 function combineEvidence(findings: readonly Finding[]): ReadonlyMap<Finding, string | undefined> {
   const objectsWithSeveralFaults = [...groupBy(findings, ({ on }) => on.name).values()].filter(({ length }) => length > 1);
   return new Map(objectsWithSeveralFaults.map((faults) => [faults[0], evidenceByObject(faults)[0]?.evidence]));
@@ -135,7 +140,7 @@ function toDetailRow({ check, finding, severity }: CheckFinding, context: RowCon
   };
 }
 
-/** What the checks did without, one row for each cause. A node that failed is among the answer's problems already. */
+/** Lists the data that the checks lacked, one row per cause. Failed nodes are left out: the answer's problems name them. */
 export function unseenRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
   const isNodeProblem = ({ isDown, kind, needs, nodes, skipped }: CheckGap): boolean =>
     isDown === true || (kind !== undefined && nodes !== undefined && needs === undefined && skipped === undefined);
