@@ -22,60 +22,60 @@ interface Problem {
   readonly isFailure: boolean;
 }
 
-const MAX_FURTHER = 4;
+const MAX_NAMED = 4;
 
 /** For example, `ZFS pool tank on pve1 is degraded.`, followed by the other problems and the counts. */
 export function diskLines(
-  parts: readonly NodeDisks[],
+  hosts: readonly NodeDisks[],
   gaps: Gaps,
   isOver: IsOver,
   hasSmart: boolean,
 ): { readonly headline: string; readonly subline?: string; readonly gapsInHeadline?: Gaps } {
-  const amount = amounts(parts);
+  const amount = describeAmounts(hosts);
   if (amount === '')
     return {
       headline: gaps.hidden.length > 0 ? "This token can't see the disks." : "The disks can't be read right now.",
       gapsInHeadline: gaps,
     };
-  const place = parts.length === 1 ? `${parts[0]?.node}` : counted(parts.length, 'node');
-  const disks = parts.flatMap((part) => part.disks ?? []);
+  const place = hosts.length === 1 ? `${hosts[0]?.node}` : counted(hosts.length, 'node');
+  const disks = hosts.flatMap((host) => host.disks ?? []);
   // Every node has a disk, but Proxmox VE lists only some kinds.
-  const listsNone = disks.length === 0 && parts.every((part) => part.disks !== undefined);
-  const count = listsNone ? `Proxmox VE lists no disks on ${place}.` : `Found ${amount} on ${place}.`;
+  const listsNone = disks.length === 0 && hosts.every((host) => host.disks !== undefined);
+  const countSentence = listsNone ? `Proxmox VE lists no disks on ${place}.` : `Found ${amount} on ${place}.`;
   const caveat = smartCaveat(disks, hasSmart);
-  const [worst, ...others] = parts
-    .flatMap((part) => problemsOn(part, isOver))
+  const [worst, ...others] = hosts
+    .flatMap((host) => problemsOn(host, isOver))
     .sort((a, b) => Number(b.isFailure) - Number(a.isFailure))
     .map(({ text }) => text);
   if (worst !== undefined) {
-    const further = others.length === 0 ? '' : `Also, ${inSentence(others, 'and', MAX_FURTHER)}. `;
-    return { headline: `${capitalise(worst)}.`, subline: `${further}${count}${caveat}` };
+    const otherProblems = others.length === 0 ? '' : `Also, ${inSentence(others, 'and', MAX_NAMED)}. `;
+    return { headline: `${capitalise(worst)}.`, subline: `${otherProblems}${countSentence}${caveat}` };
   }
-  const blind = parts.filter((part) => unreadOn(part).length > 0);
+  const blind = hosts.filter((host) => nameUnreadSections(host).length > 0);
   // The renderer names what is hidden from the token.
   if (blind.length > 0 && gaps.hidden.length === 0) {
     const nodes = blind.map(({ node }) => node);
     const said = { ...gaps, problems: gaps.problems.filter(({ where: { node = '' } }) => nodes.includes(node)) };
-    const unread = inSentence(unique(blind.flatMap(unreadOn)), 'or');
+    const unread = inSentence(unique(blind.flatMap(nameUnreadSections)), 'or');
     return {
-      headline: `Couldn't read the ${unread} of ${inSentence(nodes, 'and', MAX_FURTHER)}.`,
-      subline: count + caveat,
+      headline: `Couldn't read the ${unread} of ${inSentence(nodes, 'and', MAX_NAMED)}.`,
+      subline: countSentence + caveat,
       gapsInHeadline: said,
     };
   }
   const seen = {
     disks: disks.filter(({ health }) => health !== undefined),
-    'ZFS pools': parts.flatMap(({ zfs = [] }) => zfs),
-    'volume groups': parts.flatMap(({ groups = [] }) => groups),
-    'thin pools': parts.flatMap(({ thin = [] }) => thin),
+    'ZFS pools': hosts.flatMap(({ zfs = [] }) => zfs),
+    'volume groups': hosts.flatMap(({ groups = [] }) => groups),
+    'thin pools': hosts.flatMap(({ thin = [] }) => thin),
   };
   const judged = Object.entries(seen).flatMap(([kind, { length }]) => (length > 0 ? kind : []));
   if (judged.length === 0 || blind.length > 0 || seen['ZFS pools'].some(({ detail }) => detail === undefined))
-    return { headline: `${count}${caveat}` };
-  return { headline: `No problems found in the ${inSentence(judged)} of ${place}.${caveat}`, subline: count };
+    return { headline: `${countSentence}${caveat}` };
+  return { headline: `No problems found in the ${inSentence(judged)} of ${place}.${caveat}`, subline: countSentence };
 }
 
-function unreadOn({ asked, disks, groups, thin, zfs, directories }: NodeDisks): readonly string[] {
+function nameUnreadSections({ asked, disks, groups, thin, zfs, directories }: NodeDisks): readonly string[] {
   const read = { disks, lvm: groups, lvmthin: thin, zfs, directories };
   return [...asked].flatMap((section) => (read[section] === undefined ? WORDS[section] : []));
 }
@@ -91,46 +91,54 @@ function smartCaveat(disks: readonly Disk[], hasSmart: boolean): string {
 export function smartHeadline(node: string, disk: Disk, isOver: IsOver): string {
   const { failing, heat, lifeLeft, signs } = judgeDisk(disk);
   const failed = failedAttributes(disk.smart?.attributes ?? []).length;
-  const found = [
+  const symptoms = [
     ...(failed === 0 ? [] : [counted(failed, 'failed attribute')]),
     ...(heat === undefined ? [] : [`too hot (${heat})`]),
     ...signs.map(({ text }) => text),
     ...oddCounters(disk),
-    ...wear(lifeLeft, isOver),
+    ...describeWear(lifeLeft, isOver),
   ];
   const subject = `${disk.path} on ${node}`;
-  const signsText = found.length === 0 ? '' : `: ${found.join(', ')}`;
+  const signsText = symptoms.length === 0 ? '' : `: ${symptoms.join(', ')}`;
   if (failing) return `${subject} is failing${signsText}.`;
   const verdict = disk.health === undefined ? 'gives no SMART verdict' : 'passes its SMART check';
-  return found.length === 0 ? `${subject} ${verdict}.` : `${subject} ${verdict}, but reports${signsText}.`;
+  return symptoms.length === 0 ? `${subject} ${verdict}.` : `${subject} ${verdict}, but reports${signsText}.`;
 }
 
 /** Counts the disks or, if they weren't read, whatever else was. Empty if nothing was read. */
-function amounts(parts: readonly NodeDisks[]): string {
-  const count = (pick: (part: NodeDisks) => readonly unknown[] | undefined, one: string, many?: string): readonly string[] =>
-    parts.some((part) => pick(part) !== undefined) ? [counted(parts.flatMap((part) => pick(part) ?? []).length, one, many)] : [];
-  const [disks] = count((part) => part.disks, 'disk');
+function describeAmounts(hosts: readonly NodeDisks[]): string {
+  const count = (
+    pick: (host: NodeDisks) => readonly unknown[] | undefined,
+    singular: string,
+    plural?: string,
+  ): readonly string[] =>
+    hosts.some((host) => pick(host) !== undefined)
+      ? [counted(hosts.flatMap((host) => pick(host) ?? []).length, singular, plural)]
+      : [];
+  const [disks] = count((host) => host.disks, 'disk');
   return (
     disks ??
     [
-      ...count((part) => part.groups, 'volume group'),
-      ...count((part) => part.thin, 'thin pool'),
-      ...count((part) => part.zfs, 'ZFS pool'),
-      ...count((part) => part.directories, 'mounted directory', 'mounted directories'),
+      ...count((host) => host.groups, 'volume group'),
+      ...count((host) => host.thin, 'thin pool'),
+      ...count((host) => host.zfs, 'ZFS pool'),
+      ...count((host) => host.directories, 'mounted directory', 'mounted directories'),
     ].join(', ')
   );
 }
 
 function problemsOn({ node, disks = [], groups = [], thin = [], zfs = [] }: NodeDisks, isOver: IsOver): readonly Problem[] {
-  const about = (subject: string, found: readonly string[], isFailure: boolean): readonly Problem[] =>
-    found.length === 0 ? [] : [{ text: `${subject} on ${node} ${inSentence(found)}`, isFailure }];
+  const toProblem = (subject: string, symptoms: readonly string[], isFailure: boolean): readonly Problem[] =>
+    symptoms.length === 0 ? [] : [{ text: `${subject} on ${node} ${inSentence(symptoms)}`, isFailure }];
   return [
     ...zfs
       .toSorted((a, b) => Number(hasStopped(b.health)) - Number(hasStopped(a.health)))
-      .flatMap((pool) => about(`ZFS pool ${pool.name}`, poolProblems(pool, disks, isOver), hasFailed(pool))),
-    ...groups.flatMap((group) => about(`volume group ${group.name}`, missingDevices(group) > 0 ? ['has lost a disk'] : [], true)),
-    ...disks.flatMap((disk) => about(disk.path, diskProblems(disk, isOver), judgeDisk(disk).failing)),
-    ...thin.flatMap((pool) => about(`thin pool ${pool.name}`, thinProblems(pool, isOver), false)),
+      .flatMap((pool) => toProblem(`ZFS pool ${pool.name}`, poolProblems(pool, disks, isOver), hasFailed(pool))),
+    ...groups.flatMap((group) =>
+      toProblem(`volume group ${group.name}`, missingDevices(group) > 0 ? ['has lost a disk'] : [], true),
+    ),
+    ...disks.flatMap((disk) => toProblem(disk.path, diskProblems(disk, isOver), judgeDisk(disk).failing)),
+    ...thin.flatMap((pool) => toProblem(`thin pool ${pool.name}`, thinProblems(pool, isOver), false)),
   ];
 }
 
@@ -145,11 +153,11 @@ function diskProblems(disk: Disk, isOver: IsOver): readonly string[] {
   return [
     ...(hasErrors(verdict) ? ['has SMART errors'] : []),
     ...(verdict.heat === undefined ? [] : ['is too hot']),
-    ...wear(verdict.lifeLeft, isOver).map((worn) => `is ${worn}`),
+    ...describeWear(verdict.lifeLeft, isOver).map((worn) => `is ${worn}`),
   ];
 }
 
-function wear(lifeLeft: number | undefined, isOver: IsOver): readonly string[] {
+function describeWear(lifeLeft: number | undefined, isOver: IsOver): readonly string[] {
   const worn = lifeLeft === undefined ? undefined : 1 - lifeLeft;
   return isOver(worn, 'wear-warning') ? [`${formatPercent(worn)} worn`] : [];
 }

@@ -31,7 +31,7 @@ import { describeReboot } from './reboot-headline.ts';
 type NodeRecord = NonNullable<SectionsOf<typeof nodeOutput>['status']>;
 
 /** To be quick, the checks leave these out while a node looks healthy. */
-const SKIPPED: Gaps = { ...NO_GAPS, limits: [{ what: 'its disks, updates and firewall' }] };
+const SKIPPED_WHEN_HEALTHY: Gaps = { ...NO_GAPS, limits: [{ what: 'its disks, updates and firewall' }] };
 
 export const getNodeStatus = defineTool({
   name: 'get_node_status',
@@ -71,12 +71,12 @@ export const getNodeStatus = defineTool({
     const gaps = mergeGaps(
       told,
       toAnswerGaps(state?.examination.checkGaps ?? [], told),
-      state?.examination.isWrong === false ? SKIPPED : NO_GAPS,
+      state?.examination.isWrong === false ? SKIPPED_WHEN_HEALTHY : NO_GAPS,
     );
     const facts = { node: known, inventory, wantsStatus, status, services, clock, state, gaps };
     const verdict = reboot.data && describeReboot(reboot.data);
     const lines = verdict ?? nodeHeadline(facts, own.summaries, call.now());
-    const found = state && stateSections(state, call.now());
+    const found = state && diagnosisSections(state, call.now());
     const record = {
       ...statusRecord(status, known, inventory, seen),
       responds: known.responds,
@@ -119,20 +119,20 @@ export const getNodeStatus = defineTool({
 });
 
 /** From this share on, it matters what a node's used memory consists of. */
-const MUCH_MEMORY = 0.5;
+const MEMORY_BREAKDOWN_SHARE = 0.5;
 
 /** Leaves out what the first lines say, and what says nothing. */
-function briefStatus({ status, responds, uptime, cpu, mem, ksm, mem_used_by: usedBy, ...rest }: NodeRecord): NodeRecord {
-  return { ...rest, ksm: ksm || undefined, mem_used_by: (mem ?? 0) < MUCH_MEMORY ? undefined : usedBy };
+function briefStatus({ status, responds, uptime, cpu, mem, ksm, mem_used_by: usedBy, ...otherFields }: NodeRecord): NodeRecord {
+  return { ...otherFields, ksm: ksm || undefined, mem_used_by: (mem ?? 0) < MEMORY_BREAKDOWN_SHARE ? undefined : usedBy };
 }
 
-function stateSections({ examination, past, loads, running, waitsForDisks }: NodeDiagnosis, nowMs: number) {
+function diagnosisSections({ examination, past, loads, running, waitsForDisks }: NodeDiagnosis, nowMs: number) {
   // The status says how the node itself is.
   const dependencies = examination.dependencies.filter(({ kind }) => kind !== 'node');
-  const isTelling = ({ kind, settings, isBusy, isMissing }: Dependency): boolean =>
+  const isWorthShowing = ({ kind, settings, isBusy, isMissing }: Dependency): boolean =>
     settings !== undefined || isBusy === true || isMissing === true || (waitsForDisks && kind !== 'storage');
   const { sections } = findingSections({ ...examination, dependencies });
-  const { inText } = findingSections({ ...examination, dependencies: dependencies.filter(isTelling) });
+  const { inText } = findingSections({ ...examination, dependencies: dependencies.filter(isWorthShowing) });
   return {
     sections: { ...sections, ...pastSections(past, nowMs), strain: nonEmpty(loads), running_tasks: nonEmpty(running) },
     inText,
@@ -144,11 +144,11 @@ function memoryText(
   status: NodeStatus | undefined,
   state: NodeDiagnosis | undefined,
   { guests, storages }: Inventory,
-  seen: Gaps,
+  guestVisibility: Gaps,
 ): string | undefined {
   const used = status?.memory.used;
   if (used === undefined) return undefined;
-  const seesAllGuests = seen.coverage === 'complete';
+  const seesAllGuests = guestVisibility.coverage === 'complete';
   return describeMemoryUse(
     memoryUse({ node: name, used, cache: state?.cache, hasZfs: hasZfs(name, storages), guests, seesAllGuests }),
   );

@@ -58,7 +58,7 @@ type Section = (typeof SECTIONS)[number];
 const DEFAULT_SECTIONS: readonly Section[] = ['pci', 'usb', 'mappings'];
 const MAX_MACHINES = 5;
 /** The `guests` section is also read by default if there are no more than this many guests. */
-const FEW_GUESTS = 100;
+const MAX_GUESTS_BY_DEFAULT = 100;
 
 export const listHardware = defineTool({
   name: 'list_hardware',
@@ -107,8 +107,8 @@ export const listHardware = defineTool({
   async run(args, call) {
     const inventory = await readInventory(call);
     const nodes = args.node === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, args.node)];
-    const many = claimants(inventory, args.node).length;
-    const usual = many === 0 || many > FEW_GUESTS ? DEFAULT_SECTIONS : [...DEFAULT_SECTIONS, 'guests' as const];
+    const many = guestsToScan(inventory, args.node).length;
+    const usual = many === 0 || many > MAX_GUESTS_BY_DEFAULT ? DEFAULT_SECTIONS : [...DEFAULT_SECTIONS, 'guests' as const];
     const named = args.sections ?? [];
     const wanted = new Set<Section>(named.length === 0 ? usual : named);
     // These sections refer to PCI devices, so they need the list of devices, too.
@@ -155,7 +155,7 @@ export const listHardware = defineTool({
       wanted.has('mappings') && mappings.data === undefined && 'Mappings could not be read',
       found.length > 0 && `Found ${inSentence(found)}`,
       wanted.has('pci') && iommuSentence(devices),
-      guests && held && heldSentence(guests, held),
+      guests && held && deviceUsersSentence(guests, held),
       wanted.has('mdev') && !hasMdev && 'Mediated device types need Proxmox VE 8.0 or later',
     ]);
     return {
@@ -167,13 +167,18 @@ export const listHardware = defineTool({
         mappings: mapped,
         mdev: mdev?.data,
         guest_devices: held,
-        cpu_models: emulated?.results.map((r) => ({
-          node: r.item,
-          custom: r.data.cpuModels.filter((m) => m.custom).map((m) => m.name),
-          built_in: r.data.cpuModels.filter((m) => !m.custom).map((m) => m.name),
+        cpu_models: emulated?.results.map((result) => ({
+          node: result.item,
+          custom: result.data.cpuModels.filter((m) => m.custom).map((m) => m.name),
+          built_in: result.data.cpuModels.filter((m) => !m.custom).map((m) => m.name),
         })),
-        machines: emulated?.results.flatMap((r) =>
-          r.data.machines.map((m) => ({ node: r.item, type: m.type, newest: m.ids.slice(0, MAX_MACHINES), count: m.ids.length })),
+        machines: emulated?.results.flatMap((result) =>
+          result.data.machines.map((m) => ({
+            node: result.item,
+            type: m.type,
+            newest: m.ids.slice(0, MAX_MACHINES),
+            count: m.ids.length,
+          })),
         ),
       },
       gaps,
@@ -185,7 +190,7 @@ export const listHardware = defineTool({
           : [
               suggestCall(
                 'list_hardware',
-                `sections=guests shows which guests use devices (reads ${claimants(inventory, args.node).length} guest configurations)`,
+                `sections=guests shows which guests use devices (reads ${guestsToScan(inventory, args.node).length} guest configurations)`,
               ),
             ],
     };
@@ -199,42 +204,42 @@ async function readUsb(call: Call, nodes: readonly string[]) {
     const hidden: Gaps = hiddenGaps([{ what: 'USB devices', privilege: 'Sys.Modify', path: '/' }]);
     return { data: undefined, ...mergeGaps(allowed, hidden) };
   }
-  const out = await eachNode(call, nodes, readUsbDevices);
-  const data = out.results.flatMap((r) =>
-    r.data.map((d) => ({
+  const reads = await eachNode(call, nodes, readUsbDevices);
+  const data = reads.results.flatMap((result) =>
+    result.data.map((d) => ({
       ...d,
-      node: r.item,
+      node: result.item,
       mbits: d.speed,
     })),
   );
-  return { data, ...out.gaps };
+  return { data, ...reads.gaps };
 }
 
 function pciRows(
   devices: ReadonlyMap<string, readonly PciDevice[]>,
   entries: readonly MappingEntry[],
-  wanted: string | undefined,
+  query: string | undefined,
 ) {
-  const part = wanted?.toLowerCase();
-  return [...devices].flatMap(([name, list]) =>
+  const searchText = query?.toLowerCase();
+  return [...devices].flatMap(([node, list]) =>
     list
       .filter(
         (d) =>
-          part === undefined ||
-          [d.address, d.kind, d.vendor, d.device, d.ids].some((value) => value?.toLowerCase().includes(part) === true),
+          searchText === undefined ||
+          [d.address, d.kind, d.vendor, d.device, d.ids].some((value) => value?.toLowerCase().includes(searchText) === true),
       )
       .map((d) => ({
         ...d,
-        node: name,
+        node,
         iommu_group: d.iommuGroup,
-        mapping: mappingsOf(d, name, entries),
+        mapping: mappingsOf(d, node, entries),
         mediated: d.mediated ? true : undefined,
       })),
   );
 }
 
-function mappingsOf(device: PciDevice, name: string, entries: readonly MappingEntry[]): readonly string[] | undefined {
-  const ids = entries.filter((m) => m.node === name && checkPciMapping(m, [device]) === 'yes').map((m) => m.id);
+function mappingsOf(device: PciDevice, node: string, entries: readonly MappingEntry[]): readonly string[] | undefined {
+  const ids = entries.filter((m) => m.node === node && checkPciMapping(m, [device]) === 'yes').map((m) => m.id);
   return ids.length === 0 ? undefined : [...new Set(ids)];
 }
 
@@ -248,24 +253,24 @@ function mappingRows(entries: readonly MappingEntry[], devices: ReadonlyMap<stri
 
 async function readMdev(call: Call, devices: ReadonlyMap<string, readonly PciDevice[]>) {
   const cards = [...devices].flatMap(([name, list]) => list.filter((d) => d.mediated).map((d) => ({ name, address: d.address })));
-  const out = await fanOut(
+  const reads = await fanOut(
     call,
     cards,
     (card) => ({ node: card.name }),
     (card) => readMediatedTypes(call, card.name, card.address),
   );
-  const data = out.results.flatMap((r) =>
-    r.data.map((t) => ({
+  const data = reads.results.flatMap((result) =>
+    result.data.map((t) => ({
       ...t,
-      node: r.item.name,
-      address: r.item.address,
+      node: result.item.name,
+      address: result.item.address,
     })),
   );
-  return { data, ...out.gaps };
+  return { data, ...reads.gaps };
 }
 
-function claimants(inventory: Inventory, name: string | undefined) {
-  return readableGuests(inventory).filter((g) => name === undefined || g.node === name);
+function guestsToScan(inventory: Inventory, node: string | undefined) {
+  return readableGuests(inventory).filter((g) => node === undefined || g.node === node);
 }
 
 interface Claim {
@@ -274,13 +279,24 @@ interface Claim {
 }
 
 function claimRow(
-  { guest: { vmid, name, node: home }, tie }: Claim,
+  { guest: { vmid, name, node: guestNode }, tie }: Claim,
   devices: ReadonlyMap<string, readonly PciDevice[]>,
   usb: readonly (UsbDevice & { readonly node: string })[] | undefined,
   mappings: readonly MappingEntry[] | undefined,
 ) {
-  const known = { pci: devices.get(home) ?? [], usb: usb?.filter((d) => d.node === home) ?? [], mappings: mappings ?? [] };
-  return { vmid, name, node: home, device: deviceName(tie, home, known), key: tie.key, setting: tie.device.split(',')[0] };
+  const known = {
+    pci: devices.get(guestNode) ?? [],
+    usb: usb?.filter((d) => d.node === guestNode) ?? [],
+    mappings: mappings ?? [],
+  };
+  return {
+    vmid,
+    name,
+    node: guestNode,
+    device: deviceName(tie, guestNode, known),
+    key: tie.key,
+    setting: tie.device.split(',')[0],
+  };
 }
 
 /** Merges the rows for a device that a guest's configuration refers to both by address and by mapping. */
@@ -302,29 +318,30 @@ interface Claims {
 }
 
 /** Device assignments appear only in guest configurations, so this takes one request per guest. */
-async function readClaims(call: Call, inventory: Inventory, name: string | undefined): Promise<Reading<Claims>> {
-  const [scan, coverage] = await Promise.all([scanGuestConfigs(call, claimants(inventory, name)), guestCoverage(call)]);
-  const late = unreadGaps(scan.stoppedAfter !== undefined, `time ran out after guest ${scan.stoppedAfter}`);
+async function readClaims(call: Call, inventory: Inventory, node: string | undefined): Promise<Reading<Claims>> {
+  const [scan, coverage] = await Promise.all([scanGuestConfigs(call, guestsToScan(inventory, node)), guestCoverage(call)]);
+  const timeoutGaps = unreadGaps(scan.stoppedAfter !== undefined, `time ran out after guest ${scan.stoppedAfter}`);
   const claims = scan.configs.flatMap(({ guest, config }) =>
     [...claimedDevices(config), ...hostPaths(config)].map((tie) => ({ guest, tie })),
   );
-  const all = inventory.guests.filter((g) => name === undefined || g.node === name).length;
-  return { data: { claims, unread: all - scan.configs.length }, ...mergeGaps(scan.gaps, coverage, late) };
+  const guestCount = inventory.guests.filter((g) => node === undefined || g.node === node).length;
+  return { data: { claims, unread: guestCount - scan.configs.length }, ...mergeGaps(scan.gaps, coverage, timeoutGaps) };
 }
 
-function heldSentence(claims: Reading<Claims>, held: readonly Pick<Guest, 'vmid' | 'name'>[]): string {
+function deviceUsersSentence(claims: Reading<Claims>, rows: readonly Pick<Guest, 'vmid' | 'name'>[]): string {
   const { unread } = claims.data;
-  const rest = unread === 0 ? '' : ` (${counted(unread, 'guest')} not checked)`;
-  if (held.length === 0) return `Found no ${visiblePrefix(claims)}guest that uses a device or host folder${rest}`;
-  const users = namesThat(unique(held.map(labelInSentence)), 'uses', 'use');
-  return `${users} ${counted(held.length, 'device or host folder', 'devices or host folders')}${rest}`;
+  const uncheckedRemark = unread === 0 ? '' : ` (${counted(unread, 'guest')} not checked)`;
+  if (rows.length === 0) return `Found no ${visiblePrefix(claims)}guest that uses a device or host folder${uncheckedRemark}`;
+  const users = namesThat(unique(rows.map(labelInSentence)), 'uses', 'use');
+  return `${users} ${counted(rows.length, 'device or host folder', 'devices or host folders')}${uncheckedRemark}`;
 }
 
 function iommuSentence(devices: ReadonlyMap<string, readonly PciDevice[]>): Sentence {
-  const without = [...devices]
+  const nodesWithoutIommu = [...devices]
     .filter(([, list]) => list.length > 0 && list.every((d) => d.iommuGroup === undefined))
     .map(([n]) => n);
   return (
-    without.length > 0 && `The IOMMU is off on ${inSentence(without, 'and', 4)}, so no PCI device can be passed through there`
+    nodesWithoutIommu.length > 0 &&
+    `The IOMMU is off on ${inSentence(nodesWithoutIommu, 'and', 4)}, so no PCI device can be passed through there`
   );
 }

@@ -32,7 +32,7 @@ import { diskLines, type IsOver, smartHeadline } from './disk-headline.ts';
 /** Default sections when the answer covers all nodes: those that show whether a disk or its data is at risk. */
 const DEFAULT_CLUSTER_SECTIONS: readonly DiskSection[] = ['disks', 'zfs'];
 /** With more guests than this, only those of nodes that have a fault are named. Each takes a request. */
-const MANY_GUESTS = 60;
+const MAX_GUESTS_TO_MAP = 60;
 const DISK_DAEMONS = ['zed', 'zpool', 'smartd', 'lvm', 'dmeventd', 'mdadm', 'multipathd'];
 
 export const listNodeDisks = defineTool({
@@ -138,7 +138,7 @@ export const listNodeDisks = defineTool({
           sections: smartSections(disk),
           gaps: NO_GAPS,
           notes: smartNotes(disk),
-          next: toTimeline(isAiling(disk) ? only : undefined, only),
+          next: timelineStep(isFaultyDisk(disk) ? only : undefined, only),
         };
       }
     }
@@ -146,23 +146,23 @@ export const listNodeDisks = defineTool({
     const usual = args.node === undefined ? DEFAULT_CLUSTER_SECTIONS : DISK_SECTIONS;
     const wanted = new Set<DiskSection>(args.sections === undefined || args.sections.length === 0 ? usual : args.sections);
     const out = await eachNode(call, nodes, (c, name) => readNodeDisks(c, name, wanted, health));
-    const parts = out.results.map(({ data }) => data.data);
+    const hosts = out.results.map(({ data }) => data.data);
     const smart =
       path === undefined || only === undefined
         ? complete(undefined)
-        : await attempt({ node: only }, () => readOneDisk(call, only, path, parts[0]?.disks));
-    const listed = parts.filter((part) => (part.disks?.length ?? 0) > 0);
-    const withGuests = guestsOn(inventory, listed).length <= MANY_GUESTS ? listed : listed.filter(hasFault);
+        : await attempt({ node: only }, () => readOneDisk(call, only, path, hosts[0]?.disks));
+    const listed = hosts.filter((host) => (host.disks?.length ?? 0) > 0);
+    const withGuests = guestsOn(inventory, listed).length <= MAX_GUESTS_TO_MAP ? listed : listed.filter(hasFault);
     const map =
       listed.length === 0 ? complete(undefined) : await readStorageMap(call, inventory, listed, guestsOn(inventory, withGuests));
-    const ailing = parts.filter(hasFault);
+    const ailing = hosts.filter(hasFault);
     const journal = await readDiskLines(call, ailing);
     /** Collects the rows from all nodes. Returns undefined if no node could be read. */
-    const rows = <T>(pick: (part: NodeDisks) => readonly T[] | undefined) => {
-      const found = parts.flatMap(
-        (part) => pick(part)?.map((row) => ({ ...row, node: args.node === undefined ? part.node : undefined })) ?? [],
+    const rows = <T>(pick: (host: NodeDisks) => readonly T[] | undefined) => {
+      const found = hosts.flatMap(
+        (host) => pick(host)?.map((row) => ({ ...row, node: args.node === undefined ? host.node : undefined })) ?? [],
       );
-      return found.length > 0 || parts.some((part) => pick(part) !== undefined) ? found : undefined;
+      return found.length > 0 || hosts.some((host) => pick(host) !== undefined) ? found : undefined;
     };
     const gaps = mergeGaps(
       out.gaps,
@@ -171,79 +171,84 @@ export const listNodeDisks = defineTool({
       args.node === undefined ? offlineGaps(inventory) : NO_GAPS,
       ...out.results.map(({ data }) => data),
     );
-    const disks = rows((part) => part.disks?.map((disk) => diskRow(disk, part.node, map.data)));
-    const notes = [...smartNotes(smart.data), ...spaceNotes(parts, map.data)];
+    const disks = rows((host) => host.disks?.map((disk) => diskRow(disk, host.node, map.data)));
+    const notes = [...smartNotes(smart.data), ...spaceNotes(hosts, map.data)];
     if (withGuests.length < listed.length)
-      notes.push(`With more than ${MANY_GUESTS} guests, only those of nodes with a fault are named.`);
-    const steps = toSmart(parts, path);
+      notes.push(`With more than ${MAX_GUESTS_TO_MAP} guests, only those of nodes with a fault are named.`);
+    const steps = smartStep(hosts, path);
     return {
-      ...diskLines(parts, gaps, isOver, health),
+      ...diskLines(hosts, gaps, isOver, health),
       sections: {
         disks: args.node === undefined ? disks?.sort(worstFirst) : disks,
-        lvm: rows((part) => part.groups?.map(groupRow)),
-        lvmthin: rows((part) => part.thin?.map(thinRow)),
-        zfs: rows((part) => part.zfs?.map(zfsRow)),
-        zfs_faults: rows((part) => faultRows(part)),
+        lvm: rows((host) => host.groups?.map(groupRow)),
+        lvmthin: rows((host) => host.thin?.map(thinRow)),
+        zfs: rows((host) => host.zfs?.map(zfsRow)),
+        zfs_faults: rows((host) => faultRows(host)),
         journal: journal.data,
-        directories: rows((part) => part.directories),
+        directories: rows((host) => host.directories),
         ...smartSections(smart.data),
       },
       gaps: mergeGaps(gaps, journal),
       notes,
       next: [
         ...steps,
-        ...(health && gaps.isLate ? [toRest(args.node)] : []),
-        ...(journal.data === undefined ? toTimeline(ailing[0]?.node, health ? args.node : undefined) : []),
+        ...(health && gaps.isLate ? [remainingDisksStep(args.node)] : []),
+        ...(journal.data === undefined ? timelineStep(ailing[0]?.node, health ? args.node : undefined) : []),
       ],
     };
   },
 });
 
 /** A disk's counters aren't read unbidden, because it may be asleep. */
-function toSmart(parts: readonly NodeDisks[], asked: string | undefined): readonly Words[] {
-  const [first] = parts.flatMap((part) => {
-    const ofPools = (faultRows(part) ?? []).flatMap(({ disk }) => disk ?? []);
-    const odd = (part.disks ?? []).filter((disk) => isAiling(disk) || oddCounters(disk).length > 0).map(({ path }) => path);
-    return [...ofPools, ...odd].filter((disk) => disk !== asked).map((disk) => `node=${part.node} smart=${disk}`);
+function smartStep(hosts: readonly NodeDisks[], shownDisk: string | undefined): readonly Words[] {
+  const [first] = hosts.flatMap((host) => {
+    const faultyPoolDisks = (faultRows(host) ?? []).flatMap(({ disk }) => disk ?? []);
+    const suspectDisks = (host.disks ?? [])
+      .filter((disk) => isFaultyDisk(disk) || oddCounters(disk).length > 0)
+      .map(({ path }) => path);
+    return [...faultyPoolDisks, ...suspectDisks]
+      .filter((disk) => disk !== shownDisk)
+      .map((disk) => `node=${host.node} smart=${disk}`);
   });
   return first === undefined ? [] : [suggestCall('list_node_disks', `${first} shows its counters, also those of its cable.`)];
 }
 
-function toRest(node: string | undefined): Words {
+function remainingDisksStep(node: string | undefined): Words {
   return suggestCall('check_health', `area=disks${node === undefined ? '' : ` node=${node}`} reads all disks, page by page`);
 }
 
-/** @param examined the node whose SMART values were asked for */
-function toTimeline(ailing: string | undefined, examined: string | undefined): readonly Words[] {
-  const node = ailing ?? examined;
+/** @param smartNode the node whose SMART values were asked for */
+function timelineStep(faultyNode: string | undefined, smartNode: string | undefined): readonly Words[] {
+  const node = faultyNode ?? smartNode;
   const shows =
-    ailing === undefined
+    faultyNode === undefined
       ? "since=7d shows any I/O errors and resets, which SMART doesn't count"
       : 'since=7d looks for when the fault began';
   return node === undefined ? [] : [withJournal(node, suggestCall('get_incident_timeline', `node=${node} ${shows}.`))];
 }
 
-async function readDiskLines(call: Call, ailing: readonly NodeDisks[]): Promise<Reading<string | undefined>> {
-  const nodes = ailing.map((part) => part.node);
+async function readDiskLines(call: Call, faultyHosts: readonly NodeDisks[]): Promise<Reading<string | undefined>> {
+  const nodes = faultyHosts.map((host) => host.node);
   const lines = await readLinesAbout(call, nodes, { hardware: 'disk', programs: DISK_DAEMONS });
   return withGaps(pickedText(lines.data, call.now()), lines);
 }
 
 /** Says why a pool shows more room than its storages have. */
-function spaceNotes(parts: readonly NodeDisks[], map: StorageMap | undefined): readonly string[] {
-  const pools = parts.flatMap(({ node, zfs = [] }) => zfs.map((pool) => ({ ...pool, node })));
+function spaceNotes(hosts: readonly NodeDisks[], map: StorageMap | undefined): readonly string[] {
+  const pools = hosts.flatMap(({ node, zfs = [] }) => zfs.map((pool) => ({ ...pool, node })));
   const withParity = pools.filter(({ detail }) => detail?.tree[0]?.children.some(({ name }) => /^(?:raidz|draid)/.test(name)));
-  const reserved = pools.filter((pool) => {
-    const onPool = map?.definitions.filter((one) => zfsPoolOf(one) === pool.name).map(({ storage }) => storage) ?? [];
+  const withReservations = pools.filter((pool) => {
+    const storagesOnPool =
+      map?.definitions.filter((definition) => zfsPoolOf(definition) === pool.name).map(({ storage }) => storage) ?? [];
     return map?.inventory.storages.some(
-      (row) => row.node === pool.node && onPool.includes(row.storage) && isFullerThanPool(row, pool),
+      (row) => row.node === pool.node && storagesOnPool.includes(row.storage) && isFullerThanPool(row, pool),
     );
   });
-  const note = (some: readonly ZfsPool[], words: string): readonly string[] =>
-    some.length === 0 ? [] : [`The figures of ${shortList(unique(some.map(({ name }) => name)))} ${words}.`];
+  const note = (affectedPools: readonly ZfsPool[], words: string): readonly string[] =>
+    affectedPools.length === 0 ? [] : [`The figures of ${shortList(unique(affectedPools.map(({ name }) => name)))} ${words}.`];
   return [
     ...note(withParity, 'include parity, so less is usable, and padding on RAIDZ can make a VM disk take more than its size'),
-    ...note(reserved, 'leave out reservations and quotas, so the storages there are fuller'),
+    ...note(withReservations, 'leave out reservations and quotas, so the storages there are fuller'),
   ];
 }
 
@@ -251,34 +256,34 @@ function smartNotes(disk: Disk | undefined): readonly string[] {
   return disk?.smart !== undefined && isBlank(disk.smart) ? [BEHIND_CONTROLLER] : [];
 }
 
-function isAiling(disk: Disk): boolean {
+function isFaultyDisk(disk: Disk): boolean {
   const verdict = judgeDisk(disk);
   return verdict.failing || hasErrors(verdict);
 }
 
 function hasFault({ disks = [], zfs = [], groups = [] }: NodeDisks): boolean {
-  if (disks.some(isAiling)) return true;
+  if (disks.some(isFaultyDisk)) return true;
   if (groups.some((group) => missingDevices(group) > 0)) return true;
   return zfs
     .map(judgePool)
     .some(({ badState, dataErrors, faults }) => (badState ?? dataErrors) !== undefined || faults.length > 0);
 }
 
-function guestsOn({ guests }: Inventory, parts: readonly NodeDisks[]) {
-  return guests.filter((guest) => parts.some((part) => part.node === guest.node));
+function guestsOn({ guests }: Inventory, hosts: readonly NodeDisks[]) {
+  return guests.filter((guest) => hosts.some((host) => host.node === guest.node));
 }
 
 /** Reads one disk with its SMART values. It must be in the node's list of disks. */
-async function readOneDisk(call: Call, name: string, path: string, known?: readonly Disk[]): Promise<Disk> {
-  const disks = known ?? (await readDisks(call, name, false));
+async function readOneDisk(call: Call, node: string, path: string, listedDisks?: readonly Disk[]): Promise<Disk> {
+  const disks = listedDisks ?? (await readDisks(call, node, false));
   const disk = disks.find((d) => d.path === path);
   if (disk === undefined)
     throw noSuch(
-      `disk of ${name}`,
+      `disk of ${node}`,
       path,
       disks.map((d) => d.path),
     );
-  const smart = await readSmart(call, name, path);
+  const smart = await readSmart(call, node, path);
   return { ...disk, health: smart.health, smart };
 }
 
@@ -293,9 +298,9 @@ function worstFirst(a: DiskRow, b: DiskRow): number {
 
 type DiskRow = ReturnType<typeof diskRow>;
 
-function diskRow(disk: Disk, name: string, map: StorageMap | undefined) {
+function diskRow(disk: Disk, node: string, map: StorageMap | undefined) {
   const { failing, lifeLeft, signs } = judgeDisk(disk);
-  const { pools = [], storages = [], guests = [] } = map === undefined ? {} : loadOnDisk(map, name, disk);
+  const { pools = [], storages = [], guests = [] } = map === undefined ? {} : loadOnDisk(map, node, disk);
   // Proxmox VE names only the first partition, which on a system disk is the boot loader's.
   const uses = new Set(pools.map(({ kind }) => (kind === 'ZFS pool' ? 'ZFS' : 'LVM')));
   const keepsUse = uses.size === 0 || disk.use?.startsWith('Ceph') === true;
@@ -314,47 +319,47 @@ function diskRow(disk: Disk, name: string, map: StorageMap | undefined) {
   };
 }
 
-function groupRow(g: VolumeGroup) {
-  return { ...g, group: g.name };
+function groupRow(group: VolumeGroup) {
+  return { ...group, group: group.name };
 }
 
-function thinRow(p: ThinPool) {
+function thinRow(pool: ThinPool) {
   return {
-    pool: p.name,
-    size: p.size,
-    used: shareOf(p.used, p.size),
-    metadata_size: p.metadataSize,
-    metadata_used: shareOf(p.metadataUsed, p.metadataSize),
+    pool: pool.name,
+    size: pool.size,
+    used: shareOf(pool.used, pool.size),
+    metadata_size: pool.metadataSize,
+    metadata_used: shareOf(pool.metadataUsed, pool.metadataSize),
   };
 }
 
 /** ZFS advises a restore after any failed read, and an upgrade for sound pools, which can keep a node from booting. */
-const RASH_ACTION = /zpool upgrade|\b(?:restore|destroy)\b/i;
+const RISKY_ZFS_ADVICE = /zpool upgrade|\b(?:restore|destroy)\b/i;
 
-function zfsRow(p: ZfsPool) {
+function zfsRow(pool: ZfsPool) {
   return {
-    ...p,
-    ...p.detail,
-    pool: p.name,
-    scan: p.detail?.scan ?? p.detail?.errorScrub,
-    action: RASH_ACTION.test(p.detail?.action ?? '') ? undefined : p.detail?.action,
-    remark: poolAdvice(p).remark?.toString(),
-    layout: nonEmpty(layoutOf(p)),
-    used: shareOf(p.used, p.size),
-    dedup: p.dedup === 1 ? undefined : p.dedup,
+    ...pool,
+    ...pool.detail,
+    pool: pool.name,
+    scan: pool.detail?.scan ?? pool.detail?.errorScrub,
+    action: RISKY_ZFS_ADVICE.test(pool.detail?.action ?? '') ? undefined : pool.detail?.action,
+    remark: poolAdvice(pool).remark?.toString(),
+    layout: nonEmpty(layoutOf(pool)),
+    used: shareOf(pool.used, pool.size),
+    dedup: pool.dedup === 1 ? undefined : pool.dedup,
   };
 }
 
 function faultRows({ zfs = [], disks = [] }: NodeDisks) {
   const rows = zfs.flatMap((pool) =>
-    judgePool(pool).faults.map((f) => ({
-      ...f,
+    judgePool(pool).faults.map((fault) => ({
+      ...fault,
       pool: pool.name,
-      device: f.name,
-      disk: diskNamed(f.name, disks)?.path,
-      read_errors: f.readErrors,
-      write_errors: f.writeErrors,
-      checksum_errors: f.checksumErrors,
+      device: fault.name,
+      disk: diskNamed(fault.name, disks)?.path,
+      read_errors: fault.readErrors,
+      write_errors: fault.writeErrors,
+      checksum_errors: fault.checksumErrors,
     })),
   );
   return nonEmpty(rows);

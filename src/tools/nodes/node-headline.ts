@@ -35,32 +35,32 @@ export interface NodeFacts {
 /** @param summaries of the sections that were asked for by name */
 export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], nowMs: number) {
   const { node, inventory, wantsStatus, services = [], clock, state, gaps } = facts;
-  const silence = silenceOf(node);
-  const ofOutsider = node.status === 'online' ? [] : toClauses(stoppedServices(services));
-  const halted = wantsStatus ? haltedGuests(node, inventory) : undefined;
-  const ofClock = toClauses(clock && clockText(clock));
+  const missingReports = describeMissingReports(node);
+  const offlineReason = node.status === 'online' ? [] : toClauses(describeStoppedServices(services));
+  const halted = wantsStatus ? describeHaltedGuests(node, inventory) : undefined;
+  const clockClauses = toClauses(clock && clockText(clock));
   const candidates =
     state === undefined
-      ? [ofClock, toClauses(failedServices(services)), toClauses(summaries[0])]
-      : [...inOrderOfImportance(state, [toClauses(halted), ofClock], nowMs), [allClear(state.examination, gaps)]];
-  const lead = firstToSay([ofOutsider, toClauses(silence), ...candidates]);
+      ? [clockClauses, toClauses(describeFailedServices(services)), toClauses(summaries[0])]
+      : [...inOrderOfImportance(state, [toClauses(halted), clockClauses], nowMs), [allClear(state.examination, gaps)]];
+  const lead = firstToSay([offlineReason, toClauses(missingReports), ...candidates]);
   const { examination } = state ?? {};
-  const told = examination?.findings.find((found) => findingClauses(found, examination)[0] === lead[0]);
+  const findingInHeadline = examination?.findings.find((finding) => findingClauses(finding, examination)[0] === lead[0]);
   return firstLines(
-    [opening(facts), lead],
-    asSentences([silence, halted], lead),
-    examination && otherProblems(examination, [told]),
-    asSentences([wantsStatus ? absentServices(services, inventory) : undefined, ...summaries, usageText(facts)], lead),
+    [openingSentence(facts), lead],
+    asSentences([missingReports, halted], lead),
+    examination && otherProblems(examination, [findingInHeadline]),
+    asSentences([wantsStatus ? describeAbsentServices(services, inventory) : undefined, ...summaries, usageText(facts)], lead),
   );
 }
 
-function silenceOf({ status, reports }: Node): string | undefined {
+function describeMissingReports({ status, reports }: Node): string | undefined {
   if (reports) return undefined;
   const why = status === 'online' ? 'its pvestatd reports nothing' : "its reports don't arrive";
   return `${why}, so the states of its guests and storages are unknown`;
 }
 
-function opening({ node, wantsStatus, status, gaps }: NodeFacts): string {
+function openingSentence({ node, wantsStatus, status, gaps }: NodeFacts): string {
   const mode = node.haState === 'maintenance' ? ' and in maintenance mode' : '';
   const lead = `Node ${node.node} is ${stateText(node)}${mode}`;
   if (node.status !== 'online' || status !== undefined || !wantsStatus) return lead;
@@ -70,25 +70,27 @@ function opening({ node, wantsStatus, status, gaps }: NodeFacts): string {
 
 /** Its own worst finding that is critical or that its guests feel, or else a lost quorum. */
 export function leadingFault({ findings, subject }: Examined): RankedFinding | undefined {
-  const own = findings.find((found) => isOwn(found, subject) && (found.severity === 'critical' || hinders(found)));
-  return own ?? findings.find((found) => found.check.area === 'cluster' && hinders(found));
+  const nodeFault = findings.find((finding) => isOwn(finding, subject) && (finding.severity === 'critical' || hinders(finding)));
+  return nodeFault ?? findings.find((finding) => finding.check.area === 'cluster' && hinders(finding));
 }
 
 /** What its guests feel now comes first. */
 function inOrderOfImportance(
   { examination, past, loads }: NodeDiagnosis,
-  oddities: readonly Clauses[],
+  otherSymptoms: readonly Clauses[],
   nowMs: number,
 ): readonly Clauses[] {
-  const own = examination.findings.filter((found) => found.severity !== 'info' && isOwn(found, examination.subject));
+  const nodeFindings = examination.findings.filter(
+    (finding) => finding.severity !== 'info' && isOwn(finding, examination.subject),
+  );
   return [
     findingClauses(leadingFault(examination), examination),
-    ...oddities,
+    ...otherSymptoms,
     ...loads.map((load) => [loadText(load), load.what]),
-    findingClauses(own.find(isFault), examination),
+    findingClauses(nodeFindings.find(isFault), examination),
     findingClauses(examination.findings.find(hinders), examination),
     ...pastClauses(past, nowMs),
-    findingClauses(own[0], examination),
+    findingClauses(nodeFindings[0], examination),
   ];
 }
 
@@ -106,28 +108,30 @@ function usageText({ node, status }: NodeFacts): string | undefined {
 }
 
 /** Guests that are neither running nor stopped, and that the counts would hide. */
-function haltedGuests({ node }: Node, { guests }: Inventory): string | undefined {
+function describeHaltedGuests({ node }: Node, { guests }: Inventory): string | undefined {
   const halted = guests.filter((guest) => guest.node === node && HALTED.has(guest.status));
-  const named = halted.map((guest) => `${labelOf(guest)} (${guest.status})`);
-  return named.length === 0 ? undefined : `halted guests: ${shortList(named, 3)}`;
+  const descriptions = halted.map((guest) => `${labelOf(guest)} (${guest.status})`);
+  return descriptions.length === 0 ? undefined : `halted guests: ${shortList(descriptions, 3)}`;
 }
 
-function stoppedServices(services: readonly Service[]): string | undefined {
+function describeStoppedServices(services: readonly Service[]): string | undefined {
   const down = downCoreServices(services, { isClustered: true, usesHa: false });
-  const named = down.map((one) => `${one.service} ${serviceVerdict(one) === 'failed' ? 'failed' : 'is stopped'}`);
-  return named.length === 0 ? undefined : `service ${shortList(named)}`;
+  const descriptions = down.map(
+    (service) => `${service.service} ${serviceVerdict(service) === 'failed' ? 'failed' : 'is stopped'}`,
+  );
+  return descriptions.length === 0 ? undefined : `service ${shortList(descriptions)}`;
 }
 
-function failedServices(services: readonly Service[]): string | undefined {
-  const failed = services.filter((one) => serviceVerdict(one) === 'failed').map(({ service }) => service);
+function describeFailedServices(services: readonly Service[]): string | undefined {
+  const failed = services.filter((service) => serviceVerdict(service) === 'failed').map(({ service }) => service);
   return failed.length === 0 ? undefined : `service ${shortList(failed)} failed`;
 }
 
 /** Every node lists some optional services that it lacks, so only those that it needs are named. */
-function absentServices(services: readonly Service[], { nodes }: Inventory): string | undefined {
+function describeAbsentServices(services: readonly Service[], { nodes }: Inventory): string | undefined {
   const isClustered = nodes.length > 1;
   const absent = services.filter(
-    (one) => serviceVerdict(one) === 'absent' && isNeeded(one, { isClustered, usesHa: isClustered }),
+    (service) => serviceVerdict(service) === 'absent' && isNeeded(service, { isClustered, usesHa: isClustered }),
   );
   return absent.length === 0 ? undefined : `not installed: ${shortList(absent.map(({ service }) => service))}`;
 }

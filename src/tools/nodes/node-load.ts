@@ -15,13 +15,13 @@ export interface Load {
 
 const MAX_GUESTS = 3;
 /** A guest that takes less isn't named. */
-const BUSY = { cores: 0.25, bytes: 2 ** 28, bytesPerSecond: 2 ** 17, traffic: 10 * 2 ** 20 };
+const MIN_GUEST_USE = { cores: 0.25, bytes: 2 ** 28, bytesPerSecond: 2 ** 17, traffic: 10 * 2 ** 20 };
 /** The shares of its CPUs from which a node is busy, and from which a rise in its history still holds. */
-const BUSY_NODE = 0.5;
-const BUSIER_NODE = 0.2;
+const BUSY_CPU_SHARE = 0.5;
+const RISEN_CPU_SHARE = 0.2;
 
 /** The checks whose findings raise the question of who uses a resource. */
-const CHECKS_OF = {
+const SHORTAGE_CHECKS = {
   cpu: ['PVE-N03', 'PVE-N06'],
   disks: ['PVE-N07'],
   memory: ['PVE-N01', 'PVE-N05'],
@@ -31,23 +31,23 @@ export function loadText({ what, guests }: Load): string {
   return guests === undefined ? what : `${what}; guests: ${guests.join(', ')}`;
 }
 
-export function isShortOf(resource: keyof typeof CHECKS_OF, findings: readonly RankedFinding[]): boolean {
-  return findings.some(({ check, severity }) => severity !== 'info' && CHECKS_OF[resource].some((id) => id === check.id));
+export function isShortOf(resource: keyof typeof SHORTAGE_CHECKS, findings: readonly RankedFinding[]): boolean {
+  return findings.some(({ check, severity }) => severity !== 'info' && SHORTAGE_CHECKS[resource].some((id) => id === check.id));
 }
 
 /** @param hasRisen whether its history shows a lasting rise */
 export function isBusy({ cpu = 0 }: Node, hasRisen: boolean): boolean {
-  return cpu >= (hasRisen ? BUSIER_NODE : BUSY_NODE);
+  return cpu >= (hasRisen ? RISEN_CPU_SHARE : BUSY_CPU_SHARE);
 }
 
 /**
  * A container at its limit reads its own files again and again, which loads the node's disks while its memory is free.
  *
- * @param limit in per cent
+ * @param thresholdPercent in per cent
  */
-export function containersAtLimit(guests: readonly Guest[], limit: number): readonly Load[] {
+export function containersAtLimit(guests: readonly Guest[], thresholdPercent: number): readonly Load[] {
   return guests
-    .filter(({ type, mem, maxMem }) => type === 'lxc' && (shareOf(mem, maxMem) ?? 0) * 100 >= limit)
+    .filter(({ type, mem, maxMem }) => type === 'lxc' && (shareOf(mem, maxMem) ?? 0) * 100 >= thresholdPercent)
     .map((guest) => ({ what: `container ${labelOf(guest)} is at its memory limit of ${formatBytes(guest.maxMem ?? 0)}` }));
 }
 
@@ -56,31 +56,31 @@ export function diskLoad(ioDelay: number | undefined, guests: readonly Guest[], 
   const what = ioDelay === undefined ? 'IO delay' : `IO delay ${formatPercent(ioDelay)} now`;
   const diskOf = ({ vmid }: Guest): number | undefined => use.get(vmid)?.disk;
   const trafficOf = ({ vmid }: Guest): number => use.get(vmid)?.network ?? 0;
-  const least = Math.max(BUSY.traffic, 2 * sum(guests.map(diskOf)));
-  const byDisk = busiest(guests, diskOf, BUSY.bytesPerSecond, formatRate);
+  const minTraffic = Math.max(MIN_GUEST_USE.traffic, 2 * sum(guests.map(diskOf)));
+  const diskUsers = describeBusiest(guests, diskOf, MIN_GUEST_USE.bytesPerSecond, formatRate);
   const heaviest = guests.toSorted((a, b) => trafficOf(b) - trafficOf(a))[0];
-  if (byDisk === undefined || heaviest === undefined || trafficOf(heaviest) < least) return { what, guests: byDisk };
-  const byTraffic = `${labelOf(heaviest)} (${formatRate(trafficOf(heaviest))} over the network, which matters if it uses a share of this node)`;
-  const hasDiskUser = guests.some((guest) => (diskOf(guest) ?? 0) >= BUSY.bytesPerSecond);
-  return { what, guests: hasDiskUser ? [...byDisk, byTraffic] : [byTraffic] };
+  if (diskUsers === undefined || heaviest === undefined || trafficOf(heaviest) < minTraffic) return { what, guests: diskUsers };
+  const networkUser = `${labelOf(heaviest)} (${formatRate(trafficOf(heaviest))} over the network, which matters if it uses a share of this node)`;
+  const hasDiskUser = guests.some((guest) => (diskOf(guest) ?? 0) >= MIN_GUEST_USE.bytesPerSecond);
+  return { what, guests: hasDiskUser ? [...diskUsers, networkUser] : [networkUser] };
 }
 
 export function cpuLoad({ cpu = 0, maxCpu = 0 }: Node, guests: readonly Guest[]): Load {
   const used = cpu * maxCpu;
-  const isOthers = sum(guests.map(coresOf)) < used / 2;
+  const isMostlyOtherWork = sum(guests.map(coresOf)) < used / 2;
   return {
-    what: `${used.toFixed(1)} of ${maxCpu} CPUs in use now${isOthers ? ', mostly not by the guests that this token sees' : ''}`,
-    guests: busiest(guests, coresOf, BUSY.cores, (cpus) => `${cpus.toFixed(1)} CPUs`),
+    what: `${used.toFixed(1)} of ${maxCpu} CPUs in use now${isMostlyOtherWork ? ', mostly not by the guests that this token sees' : ''}`,
+    guests: describeBusiest(guests, coresOf, MIN_GUEST_USE.cores, (cpus) => `${cpus.toFixed(1)} CPUs`),
   };
 }
 
 export function busiestOnCpu(guests: readonly Guest[]): Guest | undefined {
   const useOf = (guest: Guest): number => coresOf(guest) ?? 0;
-  return guests.filter((guest) => useOf(guest) >= BUSY.cores).sort((a, b) => useOf(b) - useOf(a))[0];
+  return guests.filter((guest) => useOf(guest) >= MIN_GUEST_USE.cores).sort((a, b) => useOf(b) - useOf(a))[0];
 }
 
 export function memoryLoad(guests: readonly Guest[]): Load {
-  return { what: 'memory', guests: busiest(guests, ({ mem }) => mem, BUSY.bytes, formatBytes) };
+  return { what: 'memory', guests: describeBusiest(guests, ({ mem }) => mem, MIN_GUEST_USE.bytes, formatBytes) };
 }
 
 function coresOf({ cpu, maxCpu = 0 }: Guest): number | undefined {
@@ -88,10 +88,10 @@ function coresOf({ cpu, maxCpu = 0 }: Guest): number | undefined {
 }
 
 /** Undefined if no guest's use is known. */
-function busiest(
+function describeBusiest(
   guests: readonly Guest[],
   useOf: (guest: Guest) => number | undefined,
-  least: number,
+  minUse: number,
   format: (use: number) => string,
 ): readonly string[] | undefined {
   const measured = guests.flatMap((guest) => {
@@ -99,7 +99,7 @@ function busiest(
     return use === undefined ? [] : [{ guest, use }];
   });
   if (measured.length === 0) return undefined;
-  const busy = measured.filter(({ use }) => use >= least).sort((a, b) => b.use - a.use);
+  const busy = measured.filter(({ use }) => use >= minUse).sort((a, b) => b.use - a.use);
   if (busy.length === 0) return [`none of the ${counted(measured.length, 'guest')} measured takes much`];
   return busy.slice(0, MAX_GUESTS).map(({ guest, use }) => `${labelOf(guest)} (${format(use)})`);
 }

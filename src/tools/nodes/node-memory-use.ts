@@ -25,12 +25,12 @@ export interface MemoryUse {
 }
 
 export function memoryUse({ node, used, cache, hasZfs, guests, seesAllGuests }: MemoryFacts): MemoryUse {
-  const ofGuests = sumOn(node, guests, ({ mem, memHost }) => memHost || mem);
+  const usedByGuests = sumOn(node, guests, ({ mem, memHost }) => memHost || mem);
   // Before 9.0 a VM reports what it uses inside, which is less than what it has taken from the host.
   const isUnderstated = sumOn(node, guests, ({ type, mem, memHost }) => (type === 'qemu' && !memHost ? mem : 0)) > 0;
-  const rest = used - ofGuests - (cache ?? 0);
+  const rest = used - usedByGuests - (cache ?? 0);
   return {
-    guests: ofGuests,
+    guests: usedByGuests,
     cache,
     rest: rest < 0 ? undefined : rest,
     restHolds: [
@@ -51,6 +51,6 @@ const REST_WORDS = {
 export function describeMemoryUse({ guests, cache, rest, restHolds }: MemoryUse): string {
   const parts = [`guests ${formatBytes(guests)}`, ...(cache ? [`ZFS cache (ARC) ${formatBytes(cache)}`] : [])].join(', ');
   if (rest === undefined) return `${parts}: more than is used, as guests also count pages that are shared or swapped out`;
-  const holds = restHolds.map((part) => REST_WORDS[part]).join(', and ');
-  return `${parts}, the rest ${formatBytes(rest)}${holds === '' ? '' : `, including ${holds}`}`;
+  const contents = restHolds.map((part) => REST_WORDS[part]).join(', and ');
+  return `${parts}, the rest ${formatBytes(rest)}${contents === '' ? '' : `, including ${contents}`}`;
 }

@@ -19,42 +19,44 @@ export function nextForNode(facts: NodeFacts): readonly Words[] {
   const { node } = facts.node;
   if (state === undefined) return [];
   const { examination, past } = state;
-  const hasBooted = (status?.uptime ?? DAY) < DAY;
-  const found = leadingFault(examination) ?? worstFinding(examination);
+  const bootedInLastDay = (status?.uptime ?? DAY) < DAY;
+  const mainFinding = leadingFault(examination) ?? worstFinding(examination);
   const steps = [
-    ...outsiderSteps(facts),
-    ...(hasBooted ? [suggestCall('get_incident_timeline', `node=${node} since=24h shows what led up to its boot.`)] : []),
-    ...stepToDetails(found, 'get_node_status'),
+    ...outOfClusterSteps(facts),
+    ...(bootedInLastDay ? [suggestCall('get_incident_timeline', `node=${node} since=24h shows what led up to its boot.`)] : []),
+    ...stepToDetails(mainFinding, 'get_node_status'),
     ...state.running.slice(0, 1).map(({ upid }) => suggestCall('get_task', `upid=${upid} shows what that task is doing.`)),
     ...historySteps(node, state),
     ...busyGuestStep(facts),
     ...unquotedStep(node, past.journal?.lines ?? []),
-    ...(hasBooted ? [] : journalStep(node, state)),
-    ...stepToAdvice(found),
+    ...(bootedInLastDay ? [] : journalStep(node, state)),
+    ...stepToAdvice(mainFinding),
   ];
   return [...steps.slice(0, MAX_STEPS), ...optionalSteps(examination.findings)].map(asClause);
 }
 
-function outsiderSteps({ node, inventory }: NodeFacts): readonly Words[] {
+function outOfClusterSteps({ node, inventory }: NodeFacts): readonly Words[] {
   const steps = isOutsider(node) ? [serviceStep(node.node, 'corosync')] : [];
-  const guest = inventory.guests.find((one) => one.node === node.node && !one.template);
+  const guest = inventory.guests.find((candidate) => candidate.node === node.node && !candidate.template);
   if (node.responds !== true || guest === undefined) return steps;
   return [...steps, suggestCall('get_guest_status', `vmid=${guest.vmid} node=${node.node} asks it whether that guest runs.`)];
 }
 
 function busyGuestStep({ node, inventory }: NodeFacts): readonly Words[] {
   if (!isBusy(node, false)) return [];
-  const guest = busiestOnCpu(inventory.guests.filter((one) => one.node === node.node));
+  const guest = busiestOnCpu(inventory.guests.filter((candidate) => candidate.node === node.node));
   return guest === undefined ? [] : [suggestCall('get_guest', `vmid=${guest.vmid} examines its busiest guest.`)];
 }
 
 function historySteps(node: string, { examination, past, waitsForDisks }: NodeDiagnosis): readonly Words[] {
-  const ofHistory = historyNext(past.history);
-  if (!waitsForDisks) return ofHistory;
-  const since =
-    ofHistory.length > 0 ? ofHistory : [suggestCall('get_metrics', `node=${node} shows since when it has waited for its disks.`)];
-  if (examination.dependencies.some((one) => one.isBusy === true)) return since;
-  return [...since, suggestCall('list_node_disks', `node=${node} health=true reads SMART, which wakes disks.`)];
+  const stepsFromHistory = historyNext(past.history);
+  if (!waitsForDisks) return stepsFromHistory;
+  const metricsSteps =
+    stepsFromHistory.length > 0
+      ? stepsFromHistory
+      : [suggestCall('get_metrics', `node=${node} shows since when it has waited for its disks.`)];
+  if (examination.dependencies.some((candidate) => candidate.isBusy === true)) return metricsSteps;
+  return [...metricsSteps, suggestCall('list_node_disks', `node=${node} health=true reads SMART, which wakes disks.`)];
 }
 
 function journalStep(node: string, { past: { journal } }: NodeDiagnosis): readonly Words[] {

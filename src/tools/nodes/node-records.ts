@@ -10,9 +10,9 @@ import type { NodeClock, NodeStatus, Pressure, Subscription } from '../../pve/no
 import { kernelPending, type NodeVersions } from '../../pve/nodes/read-node-versions.ts';
 
 /** The node's live status or, if that is unavailable, the status it last reported to the cluster. */
-export function statusRecord(live: NodeStatus | undefined, known: Node, inventory: Inventory, seen: Gaps) {
-  const counts = guestCounts(inventory, seen).get(known.node);
-  const { status, cpu, mem, maxMem, disk, maxDisk, uptime } = known;
+export function statusRecord(live: NodeStatus | undefined, listedNode: Node, inventory: Inventory, guestVisibility: Gaps) {
+  const counts = guestCounts(inventory, guestVisibility).get(listedNode.node);
+  const { status, cpu, mem, maxMem, disk, maxDisk, uptime } = listedNode;
   if (live === undefined)
     return {
       status,
@@ -51,12 +51,12 @@ export function serviceRows(services: readonly Service[]) {
 }
 
 export function serviceClauses(services: readonly Service[]): readonly string[] {
-  const running = services.filter((one) => serviceVerdict(one) === 'running').length;
+  const running = services.filter((service) => serviceVerdict(service) === 'running').length;
   const down = serviceRows(services).map(({ service }) => service);
-  const absent = services.filter((one) => serviceVerdict(one) === 'absent').map(({ service }) => service);
-  const ofDown = down.length === 0 ? 'and none is stopped or has failed' : `but not ${inSentence(down, 'or', 4)}`;
+  const absent = services.filter((service) => serviceVerdict(service) === 'absent').map(({ service }) => service);
+  const downClause = down.length === 0 ? 'and none is stopped or has failed' : `but not ${inSentence(down, 'or', 4)}`;
   return [
-    `it runs ${counted(running, 'service')}, ${ofDown}`,
+    `it runs ${counted(running, 'service')}, ${downClause}`,
     ...(absent.length === 0 ? [] : [`not installed: ${absent.join(', ')}`]),
   ];
 }
@@ -79,17 +79,17 @@ export function clockText({ ahead, of }: ClockFault): string {
   return `its clock is ${formatDuration(Math.abs(ahead))} ${ahead > 0 ? 'ahead of' : 'behind'} ${OTHER_CLOCKS[of]}`;
 }
 
-export function versionRecord(v: NodeVersions) {
+export function versionRecord(versions: NodeVersions) {
   return {
-    pve_manager: v.manager,
-    running_kernel: v.runningKernel,
-    newest_kernel: v.newestKernel,
-    reboot_pending: kernelPending(v.runningKernel, v.newestKernel),
+    pve_manager: versions.manager,
+    running_kernel: versions.runningKernel,
+    newest_kernel: versions.newestKernel,
+    reboot_pending: kernelPending(versions.runningKernel, versions.newestKernel),
   };
 }
 
-export function packageRows(v: NodeVersions) {
-  return v.packages
+export function packageRows(versions: NodeVersions) {
+  return versions.packages
     .filter((p) => p.installed !== undefined)
     .map((p) => ({ package: p.name, installed: p.installed, available: p.candidate === p.installed ? undefined : p.candidate }));
 }
@@ -100,17 +100,17 @@ export function versionClauses({ manager = '(version unknown)', runningKernel, n
   return [running, `kernel ${newestKernel} is installed and needs a reboot, unless the kernel is pinned`];
 }
 
-export function subscriptionRecord(s: Subscription) {
-  return { ...s, status: s.status === 'notfound' ? 'none' : s.status };
+export function subscriptionRecord(subscription: Subscription) {
+  return { ...subscription, status: subscription.status === 'notfound' ? 'none' : subscription.status };
 }
 
-export function pressureRecord(p: Pressure) {
+export function pressureRecord(pressure: Pressure) {
   return {
-    sample: p.time,
-    cpu_some: p.cpuSome,
-    memory_some: p.memorySome,
-    memory_full: p.memoryFull,
-    io_some: p.ioSome,
-    io_full: p.ioFull,
+    sample: pressure.time,
+    cpu_some: pressure.cpuSome,
+    memory_some: pressure.memorySome,
+    memory_full: pressure.memoryFull,
+    io_some: pressure.ioSome,
+    io_full: pressure.ioFull,
   };
 }

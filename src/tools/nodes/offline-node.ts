@@ -16,18 +16,21 @@ import { type LostGuest, readLostGuests } from './read-lost-guests.ts';
 import { historyText } from './read-node-past.ts';
 
 /** The answer for an offline node: its guests, any copies of them elsewhere, and what the others know of how it went. */
-export async function readOfflineAnswer(call: Call, inventory: Inventory, name: string, known: Node | undefined) {
+export async function readOfflineAnswer(call: Call, inventory: Inventory, name: string, listedNode: Node | undefined) {
   const seesMetrics = (await attempt({}, () => call.rights.has('Sys.Audit', `/nodes/${name}`))).data === true;
   const offline = offlineGaps(inventory, new Set([name]));
   // Errors from the offline node itself would only repeat that it is down.
-  const elsewhere = <R extends Gaps>(read: R): R => ({ ...read, problems: read.problems.filter((p) => p.where.node !== name) });
-  const seen = guestCoverage(call);
-  const lostRead = readLostGuests(call, inventory, name).then(elsewhere);
-  const historyRead = seesMetrics ? readNodeHistory(call, inventory, name).then(elsewhere) : withGaps([]);
+  const withoutOwnErrors = <R extends Gaps>(read: R): R => ({
+    ...read,
+    problems: read.problems.filter((p) => p.where.node !== name),
+  });
+  const guestVisibility = guestCoverage(call);
+  const guestsRead = readLostGuests(call, inventory, name).then(withoutOwnErrors);
+  const historyRead = seesMetrics ? readNodeHistory(call, inventory, name).then(withoutOwnErrors) : withGaps([]);
   const { data, ...gaps } = await gather({
     offline,
-    seen,
-    lost: lostRead,
+    seen: guestVisibility,
+    lost: guestsRead,
     history: historyRead,
     journal: readLinesAbout(call, onlineNodes(inventory).slice(0, 1), { names: [name], programs: ['corosync'] }),
     corosync: readCorosyncAddresses(call, inventory, name),
@@ -35,30 +38,33 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
   const { lost, history, journal, corosync } = data;
   const managed = lost.filter(({ guest }) => isManaged(guest.haState)).length;
   const jobs = lost.flatMap(({ replication = [] }) => replication);
-  const gone = lost.filter(isGone);
-  const unsure = lost.filter((one) => isWithoutCopy(one) && !isGone(one));
+  const gone = lost.filter(isUnrecoverable);
+  const unsure = lost.filter((one) => isWithoutCopy(one) && !isUnrecoverable(one));
   // If the token can't list disks, there may be copies that we can't see, so the headline says "no backup or replica" instead of
   // "no backup or copy".
   const copy = lost.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
-  const { problems, hidden } = await lostRead;
+  const { problems, hidden } = await guestsRead;
   const searched = problems.length === 0 && hidden.length === 0 ? 'elsewhere' : 'on the storages that could be read';
-  const opening = `Node ${name} is ${known ? stateText(known) : 'in an unknown state'}`;
-  const guests = `it has ${counted(lost.length, `${visiblePrefix(await seen)}guest`)}, ${managed} managed by HA`;
+  const opening = `Node ${name} is ${listedNode ? stateText(listedNode) : 'in an unknown state'}`;
+  const guests = `it has ${counted(lost.length, `${visiblePrefix(await guestVisibility)}guest`)}, ${managed} managed by HA`;
   return {
     outages: outagesBeside(inventory, name, gaps),
     notes: lostSourceNotes(jobs, inventory.nodes),
     headline: firstLines([opening, lost.length === 0 ? [] : [guests]]).headline,
     subline: asSentences([
-      gone.length === 0 ? undefined : `no backup or ${copy} of ${vmidsOf(gone)} was found ${searched}`,
-      unsure.length === 0 ? undefined : `${vmidsOf(unsure)} may have a replica, but no backup was found`,
+      gone.length === 0 ? undefined : `no backup or ${copy} of ${nameGuests(gone)} was found ${searched}`,
+      unsure.length === 0 ? undefined : `${nameGuests(unsure)} may have a replica, but no backup was found`,
     ]),
     gapsInHeadline: offline,
     sections: {
-      status: { status: known?.status ?? 'unknown', responds: known?.responds },
+      status: { status: listedNode?.status ?? 'unknown', responds: listedNode?.responds },
       corosync,
       history: historyText(history, call.now()),
       journal: pickedText(journal, call.now()),
-      guests_on_node: lost.length === 0 ? undefined : lost.toSorted((a, b) => Number(isGone(b)) - Number(isGone(a))).map(lostRow),
+      guests_on_node:
+        lost.length === 0
+          ? undefined
+          : lost.toSorted((a, b) => Number(isUnrecoverable(b)) - Number(isUnrecoverable(a))).map(guestRow),
     },
     gaps,
     next: seesMetrics
@@ -69,17 +75,17 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
 
 /** The first line itself says whether the node is in the cluster. */
 export function outagesBeside({ nodes }: Inventory, name: string, gaps: Gaps): readonly Outage[] {
-  const others = nodes.filter(({ node, lacksCorosync }) => node !== name || lacksCorosync);
-  return [...membershipOutages({ nodes: others }), ...brokenIn(gaps.problems)];
+  const otherNodes = nodes.filter(({ node, lacksCorosync }) => node !== name || lacksCorosync);
+  return [...membershipOutages({ nodes: otherNodes }), ...brokenIn(gaps.problems)];
 }
 
 /** Above this many guests, the headline shows a count instead of listing them. */
 const MAX_NAMED = 8;
 
-function vmidsOf(lost: readonly LostGuest[]): string {
-  return lost.length > MAX_NAMED
-    ? `${lost.length} of them`
-    : `${lost.length === 1 ? 'guest' : 'guests'} ${lost.map(({ guest }) => guest.vmid).join(', ')}`;
+function nameGuests(lostGuests: readonly LostGuest[]): string {
+  return lostGuests.length > MAX_NAMED
+    ? `${lostGuests.length} of them`
+    : `${lostGuests.length === 1 ? 'guest' : 'guests'} ${lostGuests.map(({ guest }) => guest.vmid).join(', ')}`;
 }
 
 /** True if no backup or disk of the guest was found elsewhere. */
@@ -88,11 +94,11 @@ function isWithoutCopy({ backup, unasked, disks }: LostGuest): boolean {
 }
 
 /** True if the guest has no replication job, and no backups or disks anywhere but on the offline node. */
-function isGone(lost: LostGuest): boolean {
-  return isWithoutCopy(lost) && lost.replication?.length === 0;
+function isUnrecoverable(lostGuest: LostGuest): boolean {
+  return isWithoutCopy(lostGuest) && lostGuest.replication?.length === 0;
 }
 
-function lostRow({ guest, backup, unasked, disks, replication }: LostGuest) {
+function guestRow({ guest, backup, unasked, disks, replication }: LostGuest) {
   return {
     ...guest,
     ha: guest.haState,
@@ -102,6 +108,6 @@ function lostRow({ guest, backup, unasked, disks, replication }: LostGuest) {
       replication?.length === 0
         ? undefined
         : replication?.map((job) => `${job.disabled ? 'disabled ' : ''}replication to ${job.target ?? '?'}, last sync unknown`),
-    disks_on: disks?.map(({ storage, node: home }) => (home === undefined ? storage : `${storage} (${home})`)),
+    disks_on: disks?.map(({ storage, node: diskNode }) => (diskNode === undefined ? storage : `${storage} (${diskNode})`)),
   };
 }

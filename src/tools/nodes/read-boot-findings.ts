@@ -17,29 +17,34 @@ const POOL_CHECKS = ['PVE-D03', 'PVE-D09'];
 export async function readBootFindings(call: Call, node: string): Promise<Reading<BootChecks>> {
   const base = await readHealthBase(call);
   const checks = healthChecks.filter(({ atBoot }) => atBoot !== undefined);
-  const comparing = checks.filter(({ needs }) => needs.includes('peers'));
-  const local = checks.filter((check) => !comparing.includes(check));
+  const crossGuestChecks = checks.filter(({ needs }) => needs.includes('peers'));
+  const localChecks = checks.filter((check) => !crossGuestChecks.includes(check));
   // The names of a pool's disks and guests would cost slow requests, and change no verdict.
-  const ofPools = healthChecks.filter(({ id }) => POOL_CHECKS.includes(id)).map((check) => ({ ...check, uses: [] }));
-  const own = await examine(call, base, { checks: [...local, ...ofPools], node, host: node, isAboutAll: false });
-  const verdicts = [own.verdict];
+  const poolChecks = healthChecks.filter(({ id }) => POOL_CHECKS.includes(id)).map((check) => ({ ...check, uses: [] }));
+  const nodeExamination = await examine(call, base, {
+    checks: [...localChecks, ...poolChecks],
+    node,
+    host: node,
+    isAboutAll: false,
+  });
+  const verdicts = [nodeExamination.verdict];
   // Only a guest that is off now can bring a new clash, but that may be with a guest of any node.
-  if ([...(own.facts.details.data?.values() ?? [])].some(startsAnew))
-    verdicts.push((await examine(call, base, { checks: comparing, node, isAboutAll: false })).verdict);
+  if ([...(nodeExamination.facts.details.data?.values() ?? [])].some(wouldStartAtBoot))
+    verdicts.push((await examine(call, base, { checks: crossGuestChecks, node, isAboutAll: false })).verdict);
   const checkGaps = verdicts.flatMap((verdict) => verdict.checkGaps).filter(hidesProblem);
   const gaps = gapsOf(checkGaps, hiddenData);
-  const skipped = checkGaps.filter((one) => !isReportedElsewhere(one));
-  const unexplained = unreadGaps(skipped.length > 0, `not checked: ${inSentence(missingData(skipped))}`);
+  const unreportedGaps = checkGaps.filter((gap) => !isReportedElsewhere(gap));
+  const unexplained = unreadGaps(unreportedGaps.length > 0, `not checked: ${inSentence(missingData(unreportedGaps))}`);
   const findings = verdicts.flatMap((verdict) => [...verdict.findings, ...verdict.accepted]);
   const poolFaults = findings.filter(({ check }) => POOL_CHECKS.includes(check.id));
-  return withGaps({ findings, poolFaults, isCutShort: checkGaps.some(isAccidental) }, gaps, unexplained);
+  return withGaps({ findings, poolFaults, isCutShort: checkGaps.some(cutsChecksShort) }, gaps, unexplained);
 }
 
 /** What the token or the settings rule out is missing from every plan, and is only reported. */
-function isAccidental({ needs, isDown, skipped }: CheckGap): boolean {
+function cutsChecksShort({ needs, isDown, skipped }: CheckGap): boolean {
   return needs === undefined && isDown !== true && (skipped === undefined || skipped === 'budget');
 }
 
-function startsAnew({ guest, config }: GuestDetail): boolean {
+function wouldStartAtBoot({ guest, config }: GuestDetail): boolean {
   return guest.status === 'stopped' && !guest.template && config !== undefined && summarizeConfig(config).onBoot;
 }

@@ -12,7 +12,7 @@ import { readRecentIoDelay } from '../../pve/nodes/read-io-delay.ts';
 import { cpuLoad, diskLoad, isBusy, isShortOf, type Load, memoryLoad } from './node-load.ts';
 import { readDiskUse } from './read-disk-use.ts';
 
-interface Signs {
+interface LoadSymptoms {
   readonly findings: readonly RankedFinding[];
   readonly ioDelay: number | undefined;
   readonly waitsForDisks: boolean;
@@ -24,8 +24,13 @@ export function activeOn({ node }: Node, { guests }: Inventory): readonly Guest[
 }
 
 /** Sends requests only if the node waits for its disks. */
-export async function readLoads(call: Call, inventory: Inventory, node: Node, signs: Signs): Promise<Reading<readonly Load[]>> {
-  const { findings, ioDelay, waitsForDisks, isCpuBusy } = signs;
+export async function readLoads(
+  call: Call,
+  inventory: Inventory,
+  node: Node,
+  symptoms: LoadSymptoms,
+): Promise<Reading<readonly Load[]>> {
+  const { findings, ioDelay, waitsForDisks, isCpuBusy } = symptoms;
   const guests = activeOn(node, inventory);
   const diskUse = waitsForDisks ? await readDiskUse(call, inventory, node.node) : NOT_ASKED;
   const loads = [
@@ -40,21 +45,21 @@ export async function readLoads(call: Call, inventory: Inventory, node: Node, si
 export async function readLoadsAround(
   call: Call,
   { guest, inventory, history }: { readonly guest: Guest; readonly inventory: Inventory; readonly history: readonly Explained[] },
-  { findings, run }: SubjectExamination,
+  { findings, run: checksRun }: SubjectExamination,
 ): Promise<Reading<readonly Load[] | undefined>> {
-  const node = inventory.nodes.find((one) => one.node === guest.node && one.status === 'online');
+  const node = inventory.nodes.find((candidate) => candidate.node === guest.node && candidate.status === 'online');
   if (node === undefined || !isActive(guest)) return NOT_ASKED;
   const { thresholds } = call.session.health;
   // The check has sent the same request, or said why it couldn't.
-  const isKnown = run.some(({ needs }) => needs.includes('ioWait'));
-  const ioDelay = isKnown ? await attempt({ node: node.node }, () => readRecentIoDelay(call, node.node)) : NOT_ASKED;
-  const isSlowed = history.some(({ isOfHost, observation }) => isOfHost && observation.isOngoing);
-  const waitsNow = (ioDelay.data ?? 0) * 100 >= thresholdOf(thresholds, 'io-wait-warning');
+  const wasIoDelayChecked = checksRun.some(({ needs }) => needs.includes('ioWait'));
+  const ioDelay = wasIoDelayChecked ? await attempt({ node: node.node }, () => readRecentIoDelay(call, node.node)) : NOT_ASKED;
+  const isSlowedByHost = history.some(({ isOfHost, observation }) => isOfHost && observation.isOngoing);
+  const hasHighIoDelay = (ioDelay.data ?? 0) * 100 >= thresholdOf(thresholds, 'io-wait-warning');
   const loads = await readLoads(call, inventory, node, {
     findings,
     ioDelay: ioDelay.data,
-    waitsForDisks: isSlowed || waitsNow || isShortOf('disks', findings),
-    isCpuBusy: (isSlowed && isBusy(node, true)) || (node.cpu ?? 0) * 100 >= thresholdOf(thresholds, 'cpu-warning'),
+    waitsForDisks: isSlowedByHost || hasHighIoDelay || isShortOf('disks', findings),
+    isCpuBusy: (isSlowedByHost && isBusy(node, true)) || (node.cpu ?? 0) * 100 >= thresholdOf(thresholds, 'cpu-warning'),
   });
   return withGaps(loads.data, ioDelay, loads);
 }

@@ -34,49 +34,53 @@ const MAX_SERVER_READS = 50;
  */
 export async function readLostGuests(call: Call, inventory: Inventory, node: string): Promise<Reading<readonly LostGuest[]>> {
   const guests = inventory.guests.filter((g) => g.node === node);
-  const [storages, everywhere, replication, volumes] = await Promise.all([
+  const [storageGaps, clusterBackups, replication, volumes] = await Promise.all([
     storageCoverage(call),
     readClusterBackups(call, inventory),
     attemptReading(() => readReplication(call, inventory, node)),
     attemptReading(() => readGuestVolumes(call, inventory)),
   ]);
-  const [server, listed] = await Promise.all([
-    readServerBackups(call, inventory, guests, everywhere.data.byGuest, MAX_SERVER_READS),
-    withSnapshots(call, everywhere.data, guests),
+  const [serverBackups, backupsWithSnapshots] = await Promise.all([
+    readServerBackups(call, inventory, guests, clusterBackups.data.byGuest, MAX_SERVER_READS),
+    withSnapshots(call, clusterBackups.data, guests),
   ]);
-  const logged = await withLogs(call, inventory, listed.data, server, { guests });
-  const { backups, byGuest, places } = logged.data;
-  const isSkipped = ({ vmid }: Guest): boolean => byGuest.length > 0 && (!server.asked.has(vmid) || server.failed.has(vmid));
+  const backupsWithLogs = await withLogs(call, inventory, backupsWithSnapshots.data, serverBackups, { guests });
+  const { backups, byGuest, places } = backupsWithLogs.data;
+  const wasSkippedOnServer = ({ vmid }: Guest): boolean =>
+    byGuest.length > 0 && (!serverBackups.asked.has(vmid) || serverBackups.failed.has(vmid));
   // The logs of a guest's last backups are on the node that is down.
-  const isUnlisted = ({ vmid }: Guest): boolean => places.some((place) => usesLogs(place) && !place.listed?.has(vmid));
+  const dependsOnLostLogs = ({ vmid }: Guest): boolean => places.some((place) => usesLogs(place) && !place.listed?.has(vmid));
   // When the guests were created can't be read while their node is down.
-  const copiesOf = copiesByGuest([...backups, ...server.backups], NO_CREATION_TIMES);
+  const copiesOf = copiesByGuest([...backups, ...serverBackups.backups], NO_CREATION_TIMES);
   const jobs = replication.problems.every(({ where }) => where.node === node) ? replication.data?.jobs : undefined;
   const data = guests.map((guest) => ({
     guest,
     backup: bestCopy(copiesOf(guest).own.filter((backup) => flawOf(backup, call.now() / 1000) === undefined)),
-    unasked: isSkipped(guest) || isUnlisted(guest),
+    unasked: wasSkippedOnServer(guest) || dependsOnLostLogs(guest),
     disks: volumes.data?.of(guest.vmid),
     replication: jobs?.flatMap(({ job }) => (job.vmid === guest.vmid ? [job] : [])),
   }));
-  const details = await hiddenDetails(
+  const detailGaps = await hiddenDetails(
     call,
     data.flatMap(({ backup }) => backup ?? []),
   );
   return {
     data,
     ...mergeGaps(
-      storages,
-      everywhere,
-      listed,
-      logged,
-      unreadGaps(guests.some(isUnlisted), `this token can't list all backups, and the logs of the last ones are on ${node}`),
-      server.gaps,
-      details,
+      storageGaps,
+      clusterBackups,
+      backupsWithSnapshots,
+      backupsWithLogs,
+      unreadGaps(
+        guests.some(dependsOnLostLogs),
+        `this token can't list all backups, and the logs of the last ones are on ${node}`,
+      ),
+      serverBackups.gaps,
+      detailGaps,
       capGaps(
-        server.stoppedAfter !== undefined,
+        serverBackups.stoppedAfter !== undefined,
         "some guests' backups",
-        `${guests.length - server.asked.size} guests were not checked on backup servers; use check_backup_coverage node=${node}`,
+        `${guests.length - serverBackups.asked.size} guests were not checked on backup servers; use check_backup_coverage node=${node}`,
       ),
       deniedAsHidden(replication, 'replication jobs'),
       deniedAsHidden(volumes, 'guest disks'),

@@ -39,16 +39,17 @@ export async function readNodePast(call: Call, inventory: Inventory, node: strin
     digests: readLastDayDigests(call, [node]),
   });
   const [digest] = data.digests;
-  const isOut = inventory.nodes.some((one) => one.node === node && isOutsider(one));
+  const isOutOfCluster = inventory.nodes.some((candidate) => candidate.node === node && isOutsider(candidate));
   // Once corosync is gone, the complaints of all that need it outnumber its own last lines.
-  const ofCorosync = (group: LineGroup): number => (isOut && isAbout(group, COROSYNC) ? group.last : 0);
-  const lines = problemLinesIn(digest?.news ?? []).toSorted((a, b) => ofCorosync(b) - ofCorosync(a));
+  const corosyncRecency = (group: LineGroup): number => (isOutOfCluster && isAbout(group, COROSYNC) ? group.last : 0);
+  const lines = problemLinesIn(digest?.news ?? []).toSorted((a, b) => corosyncRecency(b) - corosyncRecency(a));
   const journal = digest && { lines, boots: digest.boots, isWhole: digest.isWhole };
   return withGaps({ history: data.history, journal }, gaps);
 }
 
 export function pastSections({ history, journal }: NodePast, nowMs: number) {
-  const lines = journal === undefined || onlyBoot(journal) !== undefined ? [] : summaryLines(journal.lines, journal.boots, nowMs);
+  const lines =
+    journal === undefined || findLoneCleanBoot(journal) !== undefined ? [] : summaryLines(journal.lines, journal.boots, nowMs);
   return {
     history: historyText(history, nowMs),
     journal: lines.length === 0 ? undefined : lines.join('\n'),
@@ -57,13 +58,13 @@ export function pastSections({ history, journal }: NodePast, nowMs: number) {
 
 /** A clean reboot of a healthy node takes one line, and no section. */
 export function lastBootText({ journal }: NodePast): string | undefined {
-  const boot = journal && onlyBoot(journal);
+  const boot = journal && findLoneCleanBoot(journal);
   return boot && bootText(boot);
 }
 
-function onlyBoot({ lines, boots }: LastDayJournal): Boot | undefined {
-  const [boot, another] = boots;
-  return lines.length === 0 && another === undefined && boot?.after === 'clean' ? boot : undefined;
+function findLoneCleanBoot({ lines, boots }: LastDayJournal): Boot | undefined {
+  const [boot, secondBoot] = boots;
+  return lines.length === 0 && secondBoot === undefined && boot?.after === 'clean' ? boot : undefined;
 }
 
 export function historyText(history: readonly Explained[], nowMs: number): string | undefined {

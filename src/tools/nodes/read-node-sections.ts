@@ -50,13 +50,13 @@ type Section = (typeof SECTIONS)[number];
 const DEFAULT_SECTIONS: readonly Section[] = ['status', 'services', 'time'];
 
 /** `all` leaves out `reboot`, which reads every guest of the node. */
-export function wantedSections(asked: readonly (Section | 'all' | 'reboot')[] | undefined): readonly Section[] {
-  if (asked === undefined || asked.length === 0) return DEFAULT_SECTIONS;
-  return asked.includes('all') ? SECTIONS : SECTIONS.filter((s) => asked.includes(s));
+export function wantedSections(requested: readonly (Section | 'all' | 'reboot')[] | undefined): readonly Section[] {
+  if (requested === undefined || requested.length === 0) return DEFAULT_SECTIONS;
+  return requested.includes('all') ? SECTIONS : SECTIONS.filter((s) => requested.includes(s));
 }
 
 export async function readNodeSections(call: Call, node: string, wanted: readonly Section[]) {
-  const readIf = <T>(isWanted: boolean, reader: (c: Call, n: string) => Promise<T>) =>
+  const readIf = <T>(isWanted: boolean, reader: (call: Call, node: string) => Promise<T>) =>
     isWanted ? attempt({ node }, () => reader(call, node)) : NOT_ASKED;
   const wants = (section: Section): boolean => wanted.includes(section);
   const pressureRead = readIf(wants('pressure'), readPressure);

@@ -35,7 +35,7 @@ export interface NodeDiagnosis {
   readonly running: readonly Task[];
 }
 
-const MAX_RUNNING = 20;
+const MAX_RUNNING_TASKS = 20;
 
 export async function readNodeState(
   call: Call,
@@ -53,26 +53,30 @@ export async function readNodeState(
     past: readNodePast(call, inventory, name),
   });
   const { caches, ioDelay, past } = data;
-  const waitsNow = (ioDelay ?? 0) * 100 >= thresholdOf(thresholds, 'io-wait-warning');
-  const aged = markStaleNodes(call.session, inventory, new Map(status.uptime === undefined ? [] : [[name, status.uptime]]));
-  const examined = await examineSubject(call, aged, {
+  const hasHighIoDelay = (ioDelay ?? 0) * 100 >= thresholdOf(thresholds, 'io-wait-warning');
+  const markedInventory = markStaleNodes(
+    call.session,
+    inventory,
+    new Map(status.uptime === undefined ? [] : [[name, status.uptime]]),
+  );
+  const examination = await examineSubject(call, markedInventory, {
     isNode: true,
     needs: { node: name, storages: 'all' },
-    symptoms: waitsNow ? ['infrastructure'] : [],
+    symptoms: hasHighIoDelay ? ['infrastructure'] : [],
     preloadedFacts: clock && { clocks: { data: new Map([[name, clock]]), factGaps: [] } },
   });
 
-  const { findings } = examined.data;
-  const waitsForDisks = waitsNow || isShortOf('disks', findings);
-  const signs = { findings, ioDelay, waitsForDisks, isCpuBusy: isBusy(node, hasCpuRisen(past)) };
-  const loaded = await readLoads(call, inventory, node, signs);
-  const loads = [...containersAtLimit(activeOn(node, inventory), thresholdOf(thresholds, 'guest-memory')), ...loaded.data];
+  const { findings } = examination.data;
+  const waitsForDisks = hasHighIoDelay || isShortOf('disks', findings);
+  const symptoms = { findings, ioDelay, waitsForDisks, isCpuBusy: isBusy(node, hasCpuRisen(past)) };
+  const resourceLoads = await readLoads(call, inventory, node, symptoms);
+  const loads = [...containersAtLimit(activeOn(node, inventory), thresholdOf(thresholds, 'guest-memory')), ...resourceLoads.data];
   const tasks =
     loads.length === 0
       ? NOT_ASKED
-      : await attemptReading(() => readTasks(call, inventory, { node: name, states: ['running'], perNode: MAX_RUNNING }));
-  const state = {
-    examination: examined.data,
+      : await attemptReading(() => readTasks(call, inventory, { node: name, states: ['running'], perNode: MAX_RUNNING_TASKS }));
+  const diagnosis = {
+    examination: examination.data,
     past,
     ioDelay,
     cache: caches.get(name),
@@ -80,5 +84,5 @@ export async function readNodeState(
     loads,
     running: tasks.data?.tasks.filter((task) => task.state === 'running' && !isTaskType(task, 'console')) ?? [],
   };
-  return withGaps(state, gaps, examined, loaded, deniedAsHidden(tasks, 'running tasks'));
+  return withGaps(diagnosis, gaps, examination, resourceLoads, deniedAsHidden(tasks, 'running tasks'));
 }

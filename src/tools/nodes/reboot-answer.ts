@@ -95,26 +95,36 @@ export async function readReboot(
     checked: checks,
   });
   const { model, options, pending, tasks, network, checked } = data;
-  const named = propertiesOf(options?.values.get('ha')).get('shutdown_policy');
+  const policyName = propertiesOf(options?.values.get('ha')).get('shutdown_policy');
   // The options leave the policy out for a token that can't see HA, and HA takes a policy that it doesn't know for the default.
-  const policy = options === undefined || model.ha === undefined ? undefined : isPolicy(named) ? named : 'conditional';
+  const policy = options === undefined || model.ha === undefined ? undefined : isPolicy(policyName) ? policyName : 'conditional';
   const changes = new Map(pending.results.map(({ item, data }) => [item.vmid, data.changes]));
-  const images = await readMissingImages(call, inventory, configuredGuests(model, guests));
-  const used = storagesUsedBy(model, running);
-  const storages = storagesOf(node, mergeStorages(inventory, model.facts.storages ?? [])).filter((s) => used.includes(s.storage));
-  const others = model.online.map((host) => host.node).filter((name) => name !== node);
+  const missingImages = await readMissingImages(call, inventory, configuredGuests(model, guests));
+  const usedStorageNames = storagesUsedBy(model, running);
+  const storages = storagesOf(node, mergeStorages(inventory, model.facts.storages ?? [])).filter((s) =>
+    usedStorageNames.includes(s.storage),
+  );
+  const otherNodes = model.online.map((host) => host.node).filter((name) => name !== node);
   const { data: verdicts, ...checkGaps } = await gather({
     stops: readWriteStops(call, inventory, { storages, node }),
-    judged: judgeTargets(call, model, running, others),
+    judged: judgeTargets(call, model, running, otherNodes),
   });
   const writeStops = storages.flatMap((storage) => stopOf(storage, verdicts.stops) ?? []);
   const report = {
-    ...rebootOf({ model: verdicts.judged, node, policy, pending: changes, lostImages: images.data, writeStops, ...checked }),
+    ...rebootOf({
+      model: verdicts.judged,
+      node,
+      policy,
+      pending: changes,
+      lostImages: missingImages.data,
+      writeStops,
+      ...checked,
+    }),
     tasks: tasks?.filter((task) => task.node === node && task.state === 'running' && !isTaskType(task, 'console')) ?? [],
     hasNetworkChanges: network?.data.pending !== undefined,
     setPolicy: policy,
   };
-  return withGaps(report, gaps, images, checkGaps);
+  return withGaps(report, gaps, missingImages, checkGaps);
 }
 
 function isPolicy(name: string | undefined): name is ShutdownPolicy {
@@ -133,7 +143,7 @@ export function rebootSections(reboot: RebootReport) {
       quorum: quorum === 'not needed' ? undefined : quorum,
       fenced: nonEmpty(fenced),
       ceph: ceph === undefined ? reboot.cephDamage : describeStall(ceph),
-      lost_storages: nonEmpty(lostStorages.map((lost) => `${lost.storage}: ${describeServer(lost)}`)),
+      lost_storages: nonEmpty(lostStorages.map((lostStorage) => `${lostStorage.storage}: ${describeServer(lostStorage)}`)),
       stalled_guests: nonEmpty(stalled.map(({ vmid }) => String(vmid))),
       shutdown_policy: usesHa(reboot) ? setPolicy : undefined,
       aborted_tasks: tasks.length === 0 ? undefined : tasks.map(({ type, id = '' }) => `${type} ${id}`.trim()),
@@ -171,28 +181,28 @@ export function rebootNotes(reboot: RebootReport): readonly string[] {
     );
   const reason = policy === reboot.setPolicy ? `Shutdown policy ${policy}` : 'Maintenance mode overrides the shutdown policy';
   if (policy !== undefined && usesHa(reboot)) notes.push(`${reason}: ${POLICIES[policy]}.`);
-  const stuck = steps.find((step) => step.action === 'stop it first' && deadManagerOf(step) === undefined)?.guest;
-  if (stuck !== undefined) {
-    const set = `ha-manager set ${stuck.type === 'lxc' ? 'ct' : 'vm'}:${stuck.vmid} --state`;
+  const guestToStop = steps.find((step) => step.action === 'stop it first' && deadManagerOf(step) === undefined)?.guest;
+  if (guestToStop !== undefined) {
+    const command = `ha-manager set ${guestToStop.type === 'lxc' ? 'ct' : 'vm'}:${guestToStop.vmid} --state`;
     notes.push(
-      `To stop an HA guest first: \`${set} stopped\`. That shuts it down, and it stays off until you run \`${set} started\`.`,
+      `To stop an HA guest first: \`${command} stopped\`. That shuts it down, and it stays off until you run \`${command} started\`.`,
     );
   }
   if (reboot.hasOsds && reboot.verdict !== 'yes') notes.push(`If you do reboot, first ${SET_NOOUT}. ${asSentence(UNSET_NOOUT)}`);
   notes.push(...bootOrderNotes(reboot));
-  const unseen = unseenServersNote(model, node);
-  if (unseen !== undefined) notes.push(unseen);
+  const serverNote = unseenServersNote(model, node);
+  if (serverNote !== undefined) notes.push(serverNote);
   if (steps.some(({ obstacles }) => obstacles.some(({ what }) => what === 'memory'))) notes.push(memoryNote(model));
   return notes;
 }
 
 function bootOrderNotes({ model, steps, lostStorages }: Reboot): readonly string[] {
-  const staying = steps.filter(({ isHaActing }) => !isHaActing).map(({ guest }) => guest);
-  return lostStorages.flatMap((lost) => {
-    const users = guestsWithDisksOn(model, staying, [lost]).filter(({ vmid }) => vmid !== lost.guest?.vmid);
-    if (lost.guest === undefined || users.length === 0) return [];
+  const stayingGuests = steps.filter(({ isHaActing }) => !isHaActing).map(({ guest }) => guest);
+  return lostStorages.flatMap((lostStorage) => {
+    const users = guestsWithDisksOn(model, stayingGuests, [lostStorage]).filter(({ vmid }) => vmid !== lostStorage.guest?.vmid);
+    if (lostStorage.guest === undefined || users.length === 0) return [];
     return [
-      `${vmidsOf(users)} can start only once guest ${lost.guest.vmid} serves ${lost.storage}: check the start order and delay.`,
+      `${vmidsOf(users)} can start only once guest ${lostStorage.guest.vmid} serves ${lostStorage.storage}: check the start order and delay.`,
     ];
   });
 }

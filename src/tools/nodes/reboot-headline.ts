@@ -15,7 +15,7 @@ export const SET_NOOUT = 'run `ceph osd set noout`';
 export const UNSET_NOOUT = 'afterwards run `ceph osd unset noout`: until then, Ceph replaces no lost copies';
 
 const MAX_NAMED = 4;
-const BY_HAND: readonly Action[] = ['migrate live', 'migrate offline'];
+const MANUAL_MIGRATIONS: readonly Action[] = ['migrate live', 'migrate offline'];
 
 interface Plan extends Reboot {
   readonly tasks: readonly Task[];
@@ -25,60 +25,64 @@ export function describeReboot(plan: Plan): { readonly headline: string; readonl
   const { node, verdict, hasOsds } = plan;
   const sentences = (clauses: readonly string[]) => clauses.map(asSentence).join(' ') || undefined;
   if (verdict === 'yes')
-    return { headline: goAhead(plan), subline: sentences([...effectsOf(plan), ...(hasOsds ? [UNSET_NOOUT] : [])]) };
-  const [worst, ...others] = [...dangersOf(plan), ...doubtsOf(plan)];
-  const stopping = guestsThat(plan, stops).length;
-  const downtime = stopping === 0 ? [] : [`${counted(stopping, 'guest')} on ${node} would stop`];
+    return {
+      headline: describeSafeReboot(plan),
+      subline: sentences([...listSideEffects(plan), ...(hasOsds ? [UNSET_NOOUT] : [])]),
+    };
+  const [mainReason, ...otherReasons] = [...listDangers(plan), ...listDoubts(plan)];
+  const stoppingCount = guestsThat(plan, stopsWithNode).length;
+  const downtime = stoppingCount === 0 ? [] : [`${counted(stoppingCount, 'guest')} on ${node} would stop`];
   return {
-    headline: `It ${verdict === 'no' ? 'is not' : 'may not be'} safe to reboot ${node}: ${worst}.`,
-    subline: sentences([...others, ...downtime, ...effectsOf(plan)]),
+    headline: `It ${verdict === 'no' ? 'is not' : 'may not be'} safe to reboot ${node}: ${mainReason}.`,
+    subline: sentences([...otherReasons, ...downtime, ...listSideEffects(plan)]),
   };
 }
 
-function goAhead(plan: Plan): string {
-  const movable = guestsThat(plan, ({ action }) => BY_HAND.includes(action));
-  const staying = guestsThat(plan, stops).length - movable.length;
-  const downtime = staying === 0 ? '' : `, but ${counted(staying, 'guest')} will be down until it is back`;
-  const first: string[] = [];
-  if (movable.length > 0) first.push(`migrate ${vmidsOf(movable)}, or ${movable.length === 1 ? 'it stops' : 'they stop'}`);
-  if (plan.hasOsds) first.push(SET_NOOUT);
+function describeSafeReboot(plan: Plan): string {
+  const movable = guestsThat(plan, ({ action }) => MANUAL_MIGRATIONS.includes(action));
+  const stayingCount = guestsThat(plan, stopsWithNode).length - movable.length;
+  const downtime = stayingCount === 0 ? '' : `, but ${counted(stayingCount, 'guest')} will be down until it is back`;
+  const preparations: string[] = [];
+  if (movable.length > 0) preparations.push(`migrate ${vmidsOf(movable)}, or ${movable.length === 1 ? 'it stops' : 'they stop'}`);
+  if (plan.hasOsds) preparations.push(SET_NOOUT);
   const answer = `You can reboot ${plan.node}${downtime}.`;
-  return first.length === 0 ? answer : `${answer} First ${first.join(', and ')}.`;
+  return preparations.length === 0 ? answer : `${answer} First ${preparations.join(', and ')}.`;
 }
 
 /** The reasons for a no. */
-function dangersOf(plan: Plan): readonly string[] {
+function listDangers(plan: Plan): readonly string[] {
   const { quorum, fenced, ceph, cephDamage, lostStorages, stalled, findings, policy } = plan;
-  const stuck = guestsThat(plan, ({ action }) => action === 'stop it first');
+  const stuckGuests = guestsThat(plan, ({ action }) => action === 'stop it first');
   const stayingOff = guestsThat(plan, ({ staysOff }) => staysOff !== undefined);
-  const [dead] = plan.steps.flatMap((step) => deadManagerOf(step) ?? []);
-  const until = dead === undefined ? '' : ` while pve-ha-lrm is dead on ${dead}`;
-  const harms = findings.filter(({ isHarmful }) => isHarmful);
-  const parts: string[] = [];
-  if (quorum === 'lost') parts.push(describeQuorumLoss(fenced));
-  if (ceph?.isCertain === true) parts.push(describeStall(ceph));
-  if (cephDamage !== undefined) parts.push('Ceph has damaged or unavailable data, and may need the copies on this node');
-  if (stalled.length > 0) parts.push(`${describeLostStorages(lostStorages)}, stalling ${vmidsOf(stalled)} on other nodes`);
-  if (stuck.length > 0) parts.push(`HA can't ${policy === 'migrate' ? 'move' : 'restart'} ${vmidsOf(stuck)} safely${until}`);
-  if (stayingOff.length > 0) parts.push(`${vmidsOf(stayingOff)} won't come back`);
-  if (harms.length > 0) parts.push(`its next boot would go wrong (${titlesOf(harms)})`);
-  return parts;
+  const [deadLrmNode] = plan.steps.flatMap((step) => deadManagerOf(step) ?? []);
+  const lrmRemark = deadLrmNode === undefined ? '' : ` while pve-ha-lrm is dead on ${deadLrmNode}`;
+  const harmfulFindings = findings.filter(({ isHarmful }) => isHarmful);
+  const clauses: string[] = [];
+  if (quorum === 'lost') clauses.push(describeQuorumLoss(fenced));
+  if (ceph?.isCertain === true) clauses.push(describeStall(ceph));
+  if (cephDamage !== undefined) clauses.push('Ceph has damaged or unavailable data, and may need the copies on this node');
+  if (stalled.length > 0) clauses.push(`${describeLostStorages(lostStorages)}, stalling ${vmidsOf(stalled)} on other nodes`);
+  if (stuckGuests.length > 0)
+    clauses.push(`HA can't ${policy === 'migrate' ? 'move' : 'restart'} ${vmidsOf(stuckGuests)} safely${lrmRemark}`);
+  if (stayingOff.length > 0) clauses.push(`${vmidsOf(stayingOff)} won't come back`);
+  if (harmfulFindings.length > 0) clauses.push(`its next boot would go wrong (${titlesOf(harmfulFindings)})`);
+  return clauses;
 }
 
 /** The reasons why a yes isn't certain. */
-function doubtsOf(plan: Plan): readonly string[] {
+function listDoubts(plan: Plan): readonly string[] {
   const { model, quorum, ceph, unread } = plan;
   const undecided = guestsThat(plan, ({ action, isHaActing }) => action === "can't tell" && isHaActing);
-  const parts = [...unique(plan.poolFaults.map(describePoolFault))];
-  if (quorum === 'unknown') parts.push("the cluster's votes are unknown");
-  if (ceph?.isCertain === false) parts.push(describeStall(ceph));
+  const clauses = [...unique(plan.poolFaults.map(describePoolFault))];
+  if (quorum === 'unknown') clauses.push("the cluster's votes are unknown");
+  if (ceph?.isCertain === false) clauses.push(describeStall(ceph));
   for (const { storage, extent } of plan.writeStops)
-    parts.push(`storage ${storage} ${STOP_WORDS[extent]}, so its guests may not come back`);
-  if (undecided.length > 0) parts.push(`what HA would do with ${vmidsOf(undecided)} is unknown`);
-  if (unread.length > 0) parts.push(`${vmidsOf(unread)} couldn't be checked`);
-  if (plan.isCutShort) parts.push('some checks for the next start are incomplete');
-  if (!model.facts.allGuests) parts.push('some guests may be hidden');
-  return parts;
+    clauses.push(`storage ${storage} ${STOP_WORDS[extent]}, so its guests may not come back`);
+  if (undecided.length > 0) clauses.push(`what HA would do with ${vmidsOf(undecided)} is unknown`);
+  if (unread.length > 0) clauses.push(`${vmidsOf(unread)} couldn't be checked`);
+  if (plan.isCutShort) clauses.push('some checks for the next start are incomplete');
+  if (!model.facts.allGuests) clauses.push('some guests may be hidden');
+  return clauses;
 }
 
 function describePoolFault({ check, finding }: CheckFinding): string {
@@ -86,18 +90,18 @@ function describePoolFault({ check, finding }: CheckFinding): string {
   return `ZFS pool ${finding.on.object} ${state}, so check your backups first`;
 }
 
-function effectsOf(plan: Plan): readonly string[] {
+function listSideEffects(plan: Plan): readonly string[] {
   const { policy, tasks, lostStorages, stalled, findings } = plan;
-  const moved = guestsThat(plan, ({ action }) => action === 'HA moves it' || action === 'HA restarts it elsewhere').length;
+  const movedCount = guestsThat(plan, ({ action }) => action === 'HA moves it' || action === 'HA restarts it elsewhere').length;
   const starting = guestsThat(plan, ({ action }) => action === 'starts at boot');
   const doubts = findings.filter(({ isHarmful }) => !isHarmful);
-  const parts: string[] = [];
-  if (doubts.length > 0) parts.push(`check first: ${titlesOf(doubts)}`);
-  if (tasks.length > 0) parts.push(`${counted(tasks.length, 'running task')} would be aborted`);
-  if (moved > 0) parts.push(`HA ${policy === 'migrate' ? 'moves' : 'restarts'} ${counted(moved, 'guest')} elsewhere`);
-  if (lostStorages.length > 0 && stalled.length === 0) parts.push(describeLostStorages(lostStorages));
-  if (starting.length > 0) parts.push(`${vmidsOf(starting)} (off now) would start`);
-  return parts;
+  const clauses: string[] = [];
+  if (doubts.length > 0) clauses.push(`check first: ${titlesOf(doubts)}`);
+  if (tasks.length > 0) clauses.push(`${counted(tasks.length, 'running task')} would be aborted`);
+  if (movedCount > 0) clauses.push(`HA ${policy === 'migrate' ? 'moves' : 'restarts'} ${counted(movedCount, 'guest')} elsewhere`);
+  if (lostStorages.length > 0 && stalled.length === 0) clauses.push(describeLostStorages(lostStorages));
+  if (starting.length > 0) clauses.push(`${vmidsOf(starting)} (off now) would start`);
+  return clauses;
 }
 
 /** The node whose dead LRM is all that keeps the guest from moving. */
@@ -109,7 +113,7 @@ function guestsThat({ steps }: Reboot, applies: (step: Step) => boolean): readon
   return steps.filter(applies).map(({ guest }) => guest);
 }
 
-function stops({ isHaActing, action }: Step): boolean {
+function stopsWithNode({ isHaActing, action }: Step): boolean {
   return !isHaActing && action !== 'starts at boot';
 }
 
