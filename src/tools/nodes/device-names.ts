@@ -15,18 +15,27 @@ export interface KnownDevices {
  */
 export function deviceName({ key, device, mapping }: ClaimedDevice, node: string, known: KnownDevices): string | undefined {
   const entries = known.mappings.filter((m) => m.id === mapping && m.node === node);
-  const named = mapping === undefined ? [device.split(',')[0] ?? ''] : entries.flatMap((m) => m.path ?? m.ids ?? []);
-  const found = key.startsWith('hostpci')
-    ? named.flatMap((path) => pciDevicesAt(path, known.pci)[0]?.[0] ?? []).map((d) => [d.vendor, d.device])
-    : key.startsWith('usb')
-      ? named
-          .flatMap((host) => known.usb.find((d) => [d.port, d.ids].includes(host.replace(/^host=/, ''))) ?? [])
-          .map((d) => [d.vendor, d.product])
-      : [];
-  const names = found.map((parts) => parts.filter((part) => part !== undefined).join(' '));
+  // A setting's first part is the device: `0000:01:00.0,pcie=1`.
+  const addresses =
+    mapping === undefined ? [device.split(',')[0] ?? ''] : entries.flatMap((entry) => entry.path ?? entry.ids ?? []);
+  const names = addresses.flatMap((address) => lookUpName(key, address, known) ?? []);
   if (names.length > 0) return [...new Set(names)].join(', ');
-  // Report "not found" only if the guest uses a raw PCI address and the node's PCI devices are known.
-  return key.startsWith('hostpci') && mapping === undefined && known.pci.length > 0
-    ? `not found on ${node}`
-    : entries[0]?.comment;
+  const isRawPciAddress = key.startsWith('hostpci') && mapping === undefined;
+  return isRawPciAddress && known.pci.length > 0 ? `not found on ${node}` : entries[0]?.comment;
+}
+
+/** @param key the key in the guest's configuration, such as `hostpci0` or `usb1` */
+function lookUpName(key: string, address: string, known: KnownDevices): string | undefined {
+  if (key.startsWith('hostpci')) {
+    const pci = pciDevicesAt(address, known.pci)[0]?.[0];
+    return pci && joinKnownParts(pci.vendor, pci.device);
+  }
+  if (!key.startsWith('usb')) return undefined;
+  const portOrIds = address.replace(/^host=/, '');
+  const usb = known.usb.find(({ port, ids }) => port === portOrIds || ids === portOrIds);
+  return usb && joinKnownParts(usb.vendor, usb.product);
+}
+
+function joinKnownParts(...parts: readonly (string | undefined)[]): string {
+  return parts.filter((part) => part !== undefined).join(' ');
 }

@@ -51,28 +51,34 @@ export function diskLines(
     const otherProblems = others.length === 0 ? '' : `Also, ${inSentence(others, 'and', MAX_NAMED)}. `;
     return { headline: `${capitalise(worst)}.`, subline: `${otherProblems}${countSentence}${caveat}` };
   }
-  const blind = hosts.filter((host) => nameUnreadSections(host).length > 0);
+  const incompleteHosts = hosts.filter((host) => nameUnreadSections(host).length > 0);
   // The renderer names what is hidden from the token.
-  if (blind.length > 0 && gaps.hidden.length === 0) {
-    const nodes = blind.map(({ node }) => node);
-    const said = { ...gaps, problems: gaps.problems.filter(({ where: { node = '' } }) => nodes.includes(node)) };
-    const unread = inSentence(unique(blind.flatMap(nameUnreadSections)), 'or');
+  if (incompleteHosts.length > 0 && gaps.hidden.length === 0) {
+    const nodes = incompleteHosts.map(({ node }) => node);
+    const sections = inSentence(unique(incompleteHosts.flatMap(nameUnreadSections)), 'or');
     return {
-      headline: `Couldn't read the ${unread} of ${inSentence(nodes, 'and', MAX_NAMED)}.`,
+      headline: `Couldn't read the ${sections} of ${inSentence(nodes, 'and', MAX_NAMED)}.`,
       subline: countSentence + caveat,
-      gapsInHeadline: said,
+      gapsInHeadline: { ...gaps, problems: gaps.problems.filter(({ where: { node = '' } }) => nodes.includes(node)) },
     };
   }
-  const seen = {
+
+  const checkedKinds = nameCheckedKinds(hosts, disks);
+  const lacksPoolDetails = hosts.some(({ zfs = [] }) => zfs.some(({ detail }) => detail === undefined));
+  const canGiveAllClear = checkedKinds.length > 0 && incompleteHosts.length === 0 && !lacksPoolDetails;
+  if (!canGiveAllClear) return { headline: `${countSentence}${caveat}` };
+  return { headline: `No problems found in the ${inSentence(checkedKinds)} of ${place}.${caveat}`, subline: countSentence };
+}
+
+/** Names the kinds of object whose health is known. */
+function nameCheckedKinds(hosts: readonly NodeDisks[], disks: readonly Disk[]): readonly string[] {
+  const objectsByKind = {
     disks: disks.filter(({ health }) => health !== undefined),
     'ZFS pools': hosts.flatMap(({ zfs = [] }) => zfs),
     'volume groups': hosts.flatMap(({ groups = [] }) => groups),
     'thin pools': hosts.flatMap(({ thin = [] }) => thin),
   };
-  const judged = Object.entries(seen).flatMap(([kind, { length }]) => (length > 0 ? kind : []));
-  if (judged.length === 0 || blind.length > 0 || seen['ZFS pools'].some(({ detail }) => detail === undefined))
-    return { headline: `${countSentence}${caveat}` };
-  return { headline: `No problems found in the ${inSentence(judged)} of ${place}.${caveat}`, subline: countSentence };
+  return Object.entries(objectsByKind).flatMap(([kind, { length }]) => (length > 0 ? kind : []));
 }
 
 function nameUnreadSections({ asked, disks, groups, thin, zfs, directories }: NodeDisks): readonly string[] {

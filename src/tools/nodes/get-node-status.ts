@@ -1,12 +1,15 @@
 import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
 import type { SectionsOf } from '../../answer/spec.ts';
 import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
 import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
 import type { Dependency } from '../../models/needs/dependencies.ts';
 import { hasZfs } from '../../models/nodes/node-memory.ts';
+import type { Call } from '../../pve/api/call.ts';
 import { isReachable } from '../../pve/inventory/node-state.ts';
 import { readInventoryAbout } from '../../pve/inventory/out-of-cluster.ts';
+import type { Node } from '../../pve/inventory/read-inventory.ts';
 import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode, resolveNodeName } from '../../pve/inventory/resolve.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
@@ -53,70 +56,100 @@ export const getNodeStatus = defineTool({
     const name = await resolveNodeName(call, args.node);
     const inventory = await readInventoryAbout(call, name);
     requireNode(inventory, name);
-    const known = inventory.nodes.find((n) => n.node === name);
-    if (known === undefined || !isReachable(known)) return readOfflineAnswer(call, inventory, name, known);
-    const wanted = wantedSections(args.sections);
-    const wantsStatus = wanted.includes('status');
-    const [own, seen, corosync, reboot] = await Promise.all([
-      readNodeSections(call, name, wanted),
-      wantsStatus ? guestCoverage(call) : NO_GAPS,
-      wantsStatus ? readCorosyncAddresses(call, inventory, name) : NOT_ASKED,
-      args.sections?.includes('reboot') === true ? readReboot(call, inventory, name, readBootFindings(call, name)) : NOT_ASKED,
-    ]);
-    const { status, services, clockFault: clock } = own;
-    // A node that doesn't even report its status is asked for nothing more.
-    const current = status === undefined ? NOT_ASKED : await readNodeState(call, inventory, known, status, own.clock);
-    const { data: state } = current;
-    const told = mergeGaps(seen, own.gaps, current, corosync, reboot);
-    const gaps = mergeGaps(
-      told,
-      toAnswerGaps(state?.examination.checkGaps ?? [], told),
-      state?.examination.isWrong === false ? SKIPPED_WHEN_HEALTHY : NO_GAPS,
-    );
-    const facts = { node: known, inventory, wantsStatus, status, services, clock, state, gaps };
-    const verdict = reboot.data && describeReboot(reboot.data);
-    const lines = verdict ?? nodeHeadline(facts, own.summaries, call.now());
-    const found = state && diagnosisSections(state, call.now());
-    const record = {
-      ...statusRecord(status, known, inventory, seen),
-      responds: known.responds,
-      last_boot: state && lastBootText(state.past),
-      io_delay: state?.ioDelay,
-      // Without the node's reports, its guests would seem to use nothing.
-      mem_used_by: known.reports ? memoryText(name, status, state, inventory, seen) : undefined,
-    };
-    const { time, services_not_running: stopped = [] } = own.sections;
-    // corosync runs only in a cluster.
-    const unexpected = stopped.filter(({ service }) => service !== 'corosync' || inventory.nodes.length > 1);
-    return {
-      outages: outagesBeside(inventory, name, gaps),
-      ...lines,
-      sections: {
-        ...(reboot.data && rebootSections(reboot.data)),
-        ...found?.sections,
-        ...own.sections,
-        corosync: corosync.data,
-        status: wantsStatus ? record : undefined,
-      },
-      inText: {
-        ...found?.inText,
-        ...(status && reboot.data === undefined && { status: briefStatus(record) }),
-        services_not_running: nonEmpty(unexpected),
-        time: time && { ...time, clock_offset_from_api_node: time.clock_offset_from_api_node || undefined },
-      },
-      gaps,
-      notes: [
-        ...(state === undefined ? [] : pastNotes(state.past, status?.uptime)),
-        ...(reboot.data === undefined ? [] : rebootNotes(reboot.data)),
-        // The headline is about the reboot then.
-        ...(reboot.data === undefined || clock === undefined ? [] : [`${name}: ${clockText(clock)}.`]),
-        ...(state?.examination.isWrong === true ? infoNotes(state.examination) : []),
-        ...(verdict === undefined ? [] : own.summaries.map(asSentence)),
-      ],
-      next: nextForNode(facts),
-    };
+    const host = inventory.nodes.find(({ node }) => node === name);
+    if (host === undefined || !isReachable(host)) return readOfflineAnswer(call, inventory, name, host);
+    return buildAnswer(await readNode(call, inventory, host, args.sections), call.now());
   },
 });
+
+type RequestedSections = Parameters<typeof wantedSections>[0];
+type NodeData = Awaited<ReturnType<typeof readNode>>;
+
+/** Reads the requested sections and, if the status is among them, runs the node's health checks. */
+async function readNode(call: Call, inventory: Inventory, host: Node, requested: RequestedSections) {
+  const name = host.node;
+  const wanted = wantedSections(requested);
+  const wantsStatus = wanted.includes('status');
+  const [details, guestVisibility, corosync, reboot] = await Promise.all([
+    readNodeSections(call, name, wanted),
+    wantsStatus ? guestCoverage(call) : NO_GAPS,
+    wantsStatus ? readCorosyncAddresses(call, inventory, name) : NOT_ASKED,
+    requested?.includes('reboot') ? readReboot(call, inventory, name, readBootFindings(call, name)) : NOT_ASKED,
+  ]);
+  // A node that doesn't even report its status is asked for nothing more.
+  const diagnosis =
+    details.status === undefined ? NOT_ASKED : await readNodeState(call, inventory, host, details.status, details.clock);
+  const examination = diagnosis.data?.examination;
+  const looksHealthy = examination !== undefined && !examination.isWrong;
+  const readGaps = mergeGaps(guestVisibility, details.gaps, diagnosis, corosync, reboot);
+  const gaps = mergeGaps(
+    readGaps,
+    toAnswerGaps(examination?.checkGaps ?? [], readGaps),
+    looksHealthy ? SKIPPED_WHEN_HEALTHY : NO_GAPS,
+  );
+  return {
+    inventory,
+    host,
+    wantsStatus,
+    details,
+    guestVisibility,
+    corosync: corosync.data,
+    reboot: reboot.data,
+    diagnosis: diagnosis.data,
+    gaps,
+  };
+}
+
+function buildAnswer(data: NodeData, nowMs: number): Answer<typeof nodeOutput> {
+  const { inventory, host, wantsStatus, details, corosync, reboot, diagnosis, gaps } = data;
+  const { status, services, clockFault } = details;
+  const facts = { node: host, inventory, wantsStatus, status, services, clock: clockFault, state: diagnosis, gaps };
+  const diagnosisOutput = diagnosis && diagnosisSections(diagnosis, nowMs);
+  const record = fullStatus(data);
+  const { time, services_not_running: stoppedServices = [] } = details.sections;
+  // corosync runs only in a cluster.
+  const unexpectedlyStopped = stoppedServices.filter(({ service }) => service !== 'corosync' || inventory.nodes.length > 1);
+  return {
+    outages: outagesBeside(inventory, host.node, gaps),
+    ...(reboot === undefined ? nodeHeadline(facts, details.summaries, nowMs) : describeReboot(reboot)),
+    sections: {
+      ...(reboot && rebootSections(reboot)),
+      ...diagnosisOutput?.sections,
+      ...details.sections,
+      corosync,
+      status: wantsStatus ? record : undefined,
+    },
+    inText: {
+      ...diagnosisOutput?.inText,
+      ...(status && reboot === undefined && { status: briefStatus(record) }),
+      services_not_running: nonEmpty(unexpectedlyStopped),
+      time: time && { ...time, clock_offset_from_api_node: time.clock_offset_from_api_node || undefined },
+    },
+    gaps,
+    notes: buildNotes(data),
+    next: nextForNode(facts),
+  };
+}
+
+function buildNotes({ host, details: { status, clockFault, summaries }, reboot, diagnosis }: NodeData): readonly string[] {
+  const bootNotes = diagnosis === undefined ? [] : pastNotes(diagnosis.past, status?.uptime);
+  const findingNotes = diagnosis?.examination.isWrong ? infoNotes(diagnosis.examination) : [];
+  if (reboot === undefined) return [...bootNotes, ...findingNotes];
+  // The reboot plan takes the first lines, so a wrong clock and the sections' summaries become notes.
+  const clockNotes = clockFault === undefined ? [] : [`${host.node}: ${clockText(clockFault)}.`];
+  return [...bootNotes, ...rebootNotes(reboot), ...clockNotes, ...findingNotes, ...summaries.map(asSentence)];
+}
+
+function fullStatus({ inventory, host, details: { status }, guestVisibility, diagnosis }: NodeData): NodeRecord {
+  return {
+    ...statusRecord(status, host, inventory, guestVisibility),
+    responds: host.responds,
+    last_boot: diagnosis && lastBootText(diagnosis.past),
+    io_delay: diagnosis?.ioDelay,
+    // Without the node's reports, its guests would seem to use nothing.
+    mem_used_by: host.reports ? memoryText(host.node, status, diagnosis, inventory, guestVisibility) : undefined,
+  };
+}
 
 /** From this share on, it matters what a node's used memory consists of. */
 const MEMORY_BREAKDOWN_SHARE = 0.5;

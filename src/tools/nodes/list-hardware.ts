@@ -106,96 +106,113 @@ export const listHardware = defineTool({
   nodeOf: (args) => args.node,
   async run(args, call) {
     const inventory = await readInventory(call);
-    const nodes = args.node === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, args.node)];
-    const many = guestsToScan(inventory, args.node).length;
-    const usual = many === 0 || many > MAX_GUESTS_BY_DEFAULT ? DEFAULT_SECTIONS : [...DEFAULT_SECTIONS, 'guests' as const];
-    const named = args.sections ?? [];
-    const wanted = new Set<Section>(named.length === 0 ? usual : named);
-    // These sections refer to PCI devices, so they need the list of devices, too.
-    const needsPci = (['pci', 'mappings', 'mdev', 'guests'] as const).some((section) => wanted.has(section));
-    const needsMappings = wanted.has('pci') || wanted.has('mappings') || wanted.has('guests');
-    const mappingsRead = needsMappings ? attemptReading(() => readMappings(call)) : NOT_ASKED;
-    const claimsRead = wanted.has('guests') ? readClaims(call, inventory, args.node) : undefined;
-    // For the guests' section, USB devices only supply names, so their gaps don't count.
-    const usbNames =
-      wanted.has('guests') && !wanted.has('usb') ? readUsb(call, nodes).then((usb) => withGaps(usb.data)) : NOT_ASKED;
-    const { data, ...unread } = await gather({
-      devices: hiddenAs('PCI devices', readByNode(call, needsPci ? nodes : [], readPciDevices)),
-      usb: wanted.has('usb') ? readUsb(call, nodes) : usbNames,
-      mappings: mappingsRead,
-      claims: claimsRead ?? NOT_ASKED,
-      emulated: wanted.has('emulated') ? eachNode(call, nodes, readEmulatedHardware) : NOT_ASKED,
-    });
-    const { devices, usb, emulated } = data;
-    const [mappings, guests] = await Promise.all([mappingsRead, claimsRead]);
-    const entries = (mappings.data ?? []).filter((m) => args.node === undefined || m.node === args.node);
-    const hasMdev = wanted.has('mdev') && atLeast(await call.release(), '8.0');
-    const mdev = hasMdev ? await readMdev(call, devices) : undefined;
-    const rows = pciRows(devices, entries, args.query);
-    const gaps = mergeGaps(unread, mdev ?? NO_GAPS, args.node === undefined ? offlineGaps(inventory) : NO_GAPS);
-    const held = guests && oncePerDevice(guests.data.claims.map((claim) => claimRow(claim, devices, usb, mappings.data)));
-    const matching = args.query === undefined ? '' : ` matching ${JSON.stringify(args.query)}`;
-    const visible = visiblePrefix(mappings);
-    const found = [
-      wanted.has('pci') &&
-        devices.size > 0 &&
-        `${counted(rows.length, 'PCI device')}${matching} on ${counted(devices.size, 'node')}`,
-      wanted.has('usb') && usb && counted(usb.length, 'USB device'),
-      wanted.has('mappings') && mappings.data && counted(entries.length, `${visible}mapping entry`, `${visible}mapping entries`),
-      mdev && devices.size > 0 && counted(mdev.data.length, 'mediated device type'),
-      emulated && `the CPU models and machine types of ${counted(emulated.results.length, 'node')}`,
-    ].flatMap((part) => part || []);
-    const mapped = wanted.has('mappings') ? mappingRows(entries, devices) : undefined;
-    const lost = (mapped ?? [])
-      .filter(({ present }) => present === 'no' || present === 'differs')
-      .map((m) => `${m.id} on ${m.node}`);
-    const lines = firstLines([
-      lost.length > 0 && `The mapped device is missing or different for ${inSentence(lost, 'and', 3)}`,
-      wanted.has('pci') && devices.size === 0 && 'PCI devices could not be read',
-      wanted.has('mappings') && mappings.data === undefined && 'Mappings could not be read',
-      found.length > 0 && `Found ${inSentence(found)}`,
-      wanted.has('pci') && iommuSentence(devices),
-      guests && held && deviceUsersSentence(guests, held),
-      wanted.has('mdev') && !hasMdev && 'Mediated device types need Proxmox VE 8.0 or later',
-    ]);
+    const requested = args.sections ?? [];
+    const guestCount = guestsToScan(inventory, args.node).length;
+    const wanted = new Set(requested.length > 0 ? requested : defaultSections(guestCount));
+    const hardware = await readHardware(call, inventory, args.node, wanted);
+    const tables = buildTables(hardware, args.query);
+    const { headline, subline } = summarise(hardware, tables, args.query);
+    const { mappings, entries, gaps } = hardware;
     return {
-      headline: lines.headline || "The devices can't be listed.",
-      subline: lines.subline,
-      sections: {
-        pci: wanted.has('pci') && devices.size > 0 ? { rows, key: (row) => [row.node ?? '', row.address ?? ''] } : undefined,
-        usb: wanted.has('usb') ? usb : undefined,
-        mappings: mapped,
-        mdev: mdev?.data,
-        guest_devices: held,
-        cpu_models: emulated?.results.map((result) => ({
-          node: result.item,
-          custom: result.data.cpuModels.filter((m) => m.custom).map((m) => m.name),
-          built_in: result.data.cpuModels.filter((m) => !m.custom).map((m) => m.name),
-        })),
-        machines: emulated?.results.flatMap((result) =>
-          result.data.machines.map((m) => ({
-            node: result.item,
-            type: m.type,
-            newest: m.ids.slice(0, MAX_MACHINES),
-            count: m.ids.length,
-          })),
-        ),
-      },
+      headline: headline || "The devices can't be listed.",
+      subline,
+      sections: { ...tables, pci: tables.pci && { rows: tables.pci, key: (row) => [row.node ?? '', row.address ?? ''] } },
       gaps,
       gapsInHeadline: wanted.has('mappings') && mappings.data === undefined ? mappings : undefined,
-      essentialGaps: named.length > 0 ? gaps : undefined,
-      next:
-        wanted.has('guests') || entries.length === 0
-          ? []
-          : [
-              suggestCall(
-                'list_hardware',
-                `sections=guests shows which guests use devices (reads ${guestsToScan(inventory, args.node).length} guest configurations)`,
-              ),
-            ],
+      essentialGaps: requested.length > 0 ? gaps : undefined,
+      next: wanted.has('guests') || entries.length === 0 ? [] : [guestsSectionStep(guestCount)],
     };
   },
 });
+
+type Hardware = Awaited<ReturnType<typeof readHardware>>;
+type Tables = ReturnType<typeof buildTables>;
+
+function defaultSections(guestCount: number): readonly Section[] {
+  return guestCount === 0 || guestCount > MAX_GUESTS_BY_DEFAULT ? DEFAULT_SECTIONS : [...DEFAULT_SECTIONS, 'guests'];
+}
+
+async function readHardware(call: Call, inventory: Inventory, onlyNode: string | undefined, wanted: ReadonlySet<Section>) {
+  const nodes = onlyNode === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, onlyNode)];
+  const wantsAny = (...sections: readonly Section[]): boolean => sections.some((section) => wanted.has(section));
+  // These sections refer to PCI devices, so they need the list of devices, too.
+  const needsPci = wantsAny('pci', 'mappings', 'mdev', 'guests');
+  const mappingsRead = wantsAny('pci', 'mappings', 'guests') ? attemptReading(() => readMappings(call)) : NOT_ASKED;
+  const claimsRead = wanted.has('guests') ? readClaims(call, inventory, onlyNode) : undefined;
+  // For the guests' section, USB devices only supply names, so their gaps don't count.
+  const usbNames =
+    wanted.has('guests') && !wanted.has('usb') ? readUsb(call, nodes).then((usb) => withGaps(usb.data)) : NOT_ASKED;
+  const { data, ...readGaps } = await gather({
+    pciByNode: hiddenAs('PCI devices', readByNode(call, needsPci ? nodes : [], readPciDevices)),
+    usb: wanted.has('usb') ? readUsb(call, nodes) : usbNames,
+    mappings: mappingsRead,
+    claims: claimsRead ?? NOT_ASKED,
+    emulated: wanted.has('emulated') ? eachNode(call, nodes, readEmulatedHardware) : NOT_ASKED,
+  });
+  const { pciByNode, usb, emulated } = data;
+  // The headline needs these two with their own gaps.
+  const [mappings, claims] = await Promise.all([mappingsRead, claimsRead]);
+  const entries = (mappings.data ?? []).filter((entry) => onlyNode === undefined || entry.node === onlyNode);
+  const readsMdev = wanted.has('mdev') && atLeast(await call.release(), '8.0');
+  const mdev = readsMdev ? await readMdev(call, pciByNode) : undefined;
+  const gaps = mergeGaps(readGaps, mdev ?? NO_GAPS, onlyNode === undefined ? offlineGaps(inventory) : NO_GAPS);
+  return { wanted, pciByNode, usb, emulated, mappings, entries, claims, mdev, gaps };
+}
+
+function buildTables({ wanted, pciByNode, usb, emulated, mappings, entries, claims, mdev }: Hardware, query: string | undefined) {
+  return {
+    pci: wanted.has('pci') && pciByNode.size > 0 ? pciRows(pciByNode, entries, query) : undefined,
+    usb: wanted.has('usb') ? usb : undefined,
+    mappings: wanted.has('mappings') ? mappingRows(entries, pciByNode) : undefined,
+    mdev: mdev?.data,
+    guest_devices: claims && oncePerDevice(claims.data.claims.map((claim) => claimRow(claim, pciByNode, usb, mappings.data))),
+    cpu_models: emulated?.results.map(({ item: node, data: { cpuModels } }) => ({
+      node,
+      custom: cpuModels.filter(({ custom }) => custom).map(({ name }) => name),
+      built_in: cpuModels.filter(({ custom }) => !custom).map(({ name }) => name),
+    })),
+    machines: emulated?.results.flatMap(({ item: node, data: { machines } }) =>
+      machines.map(({ type, ids }) => ({ node, type, newest: ids.slice(0, MAX_MACHINES), count: ids.length })),
+    ),
+  };
+}
+
+function summarise(hardware: Hardware, tables: Tables, query: string | undefined) {
+  const { wanted, pciByNode, mappings, claims, mdev } = hardware;
+  const counts = describeCounts(hardware, tables, query);
+  const brokenMappings = (tables.mappings ?? [])
+    .filter(({ present }) => present === 'no' || present === 'differs')
+    .map(({ id, node }) => `${id} on ${node}`);
+  return firstLines([
+    brokenMappings.length > 0 && `The mapped device is missing or different for ${inSentence(brokenMappings, 'and', 3)}`,
+    wanted.has('pci') && pciByNode.size === 0 && 'PCI devices could not be read',
+    wanted.has('mappings') && mappings.data === undefined && 'Mappings could not be read',
+    counts.length > 0 && `Found ${inSentence(counts)}`,
+    wanted.has('pci') && iommuSentence(pciByNode),
+    claims && tables.guest_devices && deviceUsersSentence(claims, tables.guest_devices),
+    wanted.has('mdev') && mdev === undefined && 'Mediated device types need Proxmox VE 8.0 or later',
+  ]);
+}
+
+function describeCounts(hardware: Hardware, { pci, usb, mdev }: Tables, query: string | undefined): readonly string[] {
+  const { wanted, pciByNode, mappings, entries, emulated } = hardware;
+  const matching = query === undefined ? '' : ` matching ${JSON.stringify(query)}`;
+  const visible = visiblePrefix(mappings);
+  return [
+    pci && `${counted(pci.length, 'PCI device')}${matching} on ${counted(pciByNode.size, 'node')}`,
+    usb && counted(usb.length, 'USB device'),
+    wanted.has('mappings') && mappings.data && counted(entries.length, `${visible}mapping entry`, `${visible}mapping entries`),
+    mdev && pciByNode.size > 0 && counted(mdev.length, 'mediated device type'),
+    emulated && `the CPU models and machine types of ${counted(emulated.results.length, 'node')}`,
+  ].filter((count) => typeof count === 'string');
+}
+
+function guestsSectionStep(guestCount: number) {
+  return suggestCall(
+    'list_hardware',
+    `sections=guests shows which guests use devices (reads ${guestCount} guest configurations)`,
+  );
+}
 
 /** Reads the USB devices on these nodes. Requires Sys.Modify on /. */
 async function readUsb(call: Call, nodes: readonly string[]) {
@@ -275,11 +292,11 @@ function guestsToScan(inventory: Inventory, node: string | undefined) {
 
 interface Claim {
   readonly guest: Guest;
-  readonly tie: ClaimedDevice;
+  readonly claimed: ClaimedDevice;
 }
 
 function claimRow(
-  { guest: { vmid, name, node: guestNode }, tie }: Claim,
+  { guest: { vmid, name, node: guestNode }, claimed }: Claim,
   devices: ReadonlyMap<string, readonly PciDevice[]>,
   usb: readonly (UsbDevice & { readonly node: string })[] | undefined,
   mappings: readonly MappingEntry[] | undefined,
@@ -293,22 +310,27 @@ function claimRow(
     vmid,
     name,
     node: guestNode,
-    device: deviceName(tie, guestNode, known),
-    key: tie.key,
-    setting: tie.device.split(',')[0],
+    device: deviceName(claimed, guestNode, known),
+    key: claimed.key,
+    setting: claimed.device.split(',')[0],
   };
 }
 
 /** Merges the rows for a device that a guest's configuration refers to both by address and by mapping. */
 function oncePerDevice(rows: readonly ReturnType<typeof claimRow>[]) {
-  const by = new Map<string, ReturnType<typeof claimRow>>();
+  const byGuestAndDevice = new Map<string, ReturnType<typeof claimRow>>();
   for (const row of rows) {
-    const id = row.device ?? `${row.key} ${row.setting}`;
-    const same = by.get(`${row.vmid} ${id}`);
-    const both = same && { ...row, key: `${same.key}, ${row.key}`, setting: `${same.setting}, ${row.setting}` };
-    by.set(`${row.vmid} ${id}`, both ?? row);
+    const device = row.device ?? `${row.key} ${row.setting}`;
+    const id = `${row.vmid} ${device}`;
+    const earlierRow = byGuestAndDevice.get(id);
+    const mergedRow = earlierRow && {
+      ...row,
+      key: `${earlierRow.key}, ${row.key}`,
+      setting: `${earlierRow.setting}, ${row.setting}`,
+    };
+    byGuestAndDevice.set(id, mergedRow ?? row);
   }
-  return [...by.values()];
+  return [...byGuestAndDevice.values()];
 }
 
 interface Claims {
@@ -322,7 +344,7 @@ async function readClaims(call: Call, inventory: Inventory, node: string | undef
   const [scan, coverage] = await Promise.all([scanGuestConfigs(call, guestsToScan(inventory, node)), guestCoverage(call)]);
   const timeoutGaps = unreadGaps(scan.stoppedAfter !== undefined, `time ran out after guest ${scan.stoppedAfter}`);
   const claims = scan.configs.flatMap(({ guest, config }) =>
-    [...claimedDevices(config), ...hostPaths(config)].map((tie) => ({ guest, tie })),
+    [...claimedDevices(config), ...hostPaths(config)].map((claimed) => ({ guest, claimed })),
   );
   const guestCount = inventory.guests.filter((g) => node === undefined || g.node === node).length;
   return { data: { claims, unread: guestCount - scan.configs.length }, ...mergeGaps(scan.gaps, coverage, timeoutGaps) };

@@ -121,85 +121,135 @@ export const listNodeDisks = defineTool({
   },
   nodeOf: (args) => args.node,
   async run(args, call) {
-    const path = args.smart === undefined ? undefined : devicePath(args.smart);
+    const smartPath = args.smart === undefined ? undefined : devicePath(args.smart);
     const inventory = await readInventory(call);
     const nodes = args.node === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, args.node)];
-    const [only, ...others] = nodes;
-    const { thresholds } = call.session.health;
-    const isOver: IsOver = (share, limit): share is number =>
-      share !== undefined && share * 100 >= thresholdOf(thresholds, limit);
-    if (path !== undefined && only !== undefined) {
-      if (others.length > 0)
-        throw new ApiError('bad-argument', `Which node has ${path}? Give node=.`, { hint: `${nodes.join(', ')}.` });
-      if (args.sections === undefined) {
-        const disk = await readOneDisk(call, only, path);
-        return {
-          headline: smartHeadline(only, disk, isOver),
-          sections: smartSections(disk),
-          gaps: NO_GAPS,
-          notes: smartNotes(disk),
-          next: timelineStep(isFaultyDisk(disk) ? only : undefined, only),
-        };
-      }
-    }
-    const health = args.health === true;
-    const usual = args.node === undefined ? DEFAULT_CLUSTER_SECTIONS : DISK_SECTIONS;
-    const wanted = new Set<DiskSection>(args.sections === undefined || args.sections.length === 0 ? usual : args.sections);
-    const out = await eachNode(call, nodes, (c, name) => readNodeDisks(c, name, wanted, health));
-    const hosts = out.results.map(({ data }) => data.data);
-    const smart =
-      path === undefined || only === undefined
-        ? complete(undefined)
-        : await attempt({ node: only }, () => readOneDisk(call, only, path, hosts[0]?.disks));
-    const listed = hosts.filter((host) => (host.disks?.length ?? 0) > 0);
-    const withGuests = guestsOn(inventory, listed).length <= MAX_GUESTS_TO_MAP ? listed : listed.filter(hasFault);
-    const map =
-      listed.length === 0 ? complete(undefined) : await readStorageMap(call, inventory, listed, guestsOn(inventory, withGuests));
-    const ailing = hosts.filter(hasFault);
-    const journal = await readDiskLines(call, ailing);
-    /** Collects the rows from all nodes. Returns undefined if no node could be read. */
-    const rows = <T>(pick: (host: NodeDisks) => readonly T[] | undefined) => {
-      const found = hosts.flatMap(
-        (host) => pick(host)?.map((row) => ({ ...row, node: args.node === undefined ? host.node : undefined })) ?? [],
-      );
-      return found.length > 0 || hosts.some((host) => pick(host) !== undefined) ? found : undefined;
-    };
-    const gaps = mergeGaps(
-      out.gaps,
-      smart,
-      map,
-      args.node === undefined ? offlineGaps(inventory) : NO_GAPS,
-      ...out.results.map(({ data }) => data),
-    );
-    const disks = rows((host) => host.disks?.map((disk) => diskRow(disk, host.node, map.data)));
-    const notes = [...smartNotes(smart.data), ...spaceNotes(hosts, map.data)];
-    if (withGuests.length < listed.length)
-      notes.push(`With more than ${MAX_GUESTS_TO_MAP} guests, only those of nodes with a fault are named.`);
-    const steps = smartStep(hosts, path);
+    const smartTarget = resolveSmartTarget(smartPath, nodes);
+    if (smartTarget !== undefined && args.sections === undefined) return answerForOneDisk(call, smartTarget);
+
+    const isClusterWide = args.node === undefined;
+    const withSmart = args.health === true;
+    const sections = selectSections(args.sections ?? [], isClusterWide);
+    const data = await readDiskData(call, inventory, { nodes, isClusterWide, sections, withSmart, smartTarget });
+    const { hosts, faultyHosts, journal, gaps } = data;
+    const smartNode = withSmart ? args.node : undefined;
     return {
-      ...diskLines(hosts, gaps, isOver, health),
-      sections: {
-        disks: args.node === undefined ? disks?.sort(worstFirst) : disks,
-        lvm: rows((host) => host.groups?.map(groupRow)),
-        lvmthin: rows((host) => host.thin?.map(thinRow)),
-        zfs: rows((host) => host.zfs?.map(zfsRow)),
-        zfs_faults: rows((host) => faultRows(host)),
-        journal: journal.data,
-        directories: rows((host) => host.directories),
-        ...smartSections(smart.data),
-      },
+      ...diskLines(hosts, gaps, thresholdTest(call), withSmart),
+      sections: buildSections(data, isClusterWide),
       gaps: mergeGaps(gaps, journal),
-      notes,
+      notes: buildNotes(data),
       next: [
-        ...steps,
-        ...(health && gaps.isLate ? [remainingDisksStep(args.node)] : []),
-        ...(journal.data === undefined ? timelineStep(ailing[0]?.node, health ? args.node : undefined) : []),
+        ...smartStep(hosts, smartPath),
+        ...(withSmart && gaps.isLate ? [remainingDisksStep(args.node)] : []),
+        ...(journal.data === undefined ? timelineStep(faultyHosts[0]?.node, smartNode) : []),
       ],
     };
   },
 });
 
-/** A disk's counters aren't read unbidden, because it may be asleep. */
+/** The disk that `smart=` names. */
+interface SmartTarget {
+  readonly node: string;
+  readonly path: string;
+}
+
+interface DiskQuery {
+  readonly nodes: readonly string[];
+  readonly isClusterWide: boolean;
+  readonly sections: ReadonlySet<DiskSection>;
+  /** True to read the SMART status of every disk. */
+  readonly withSmart: boolean;
+  readonly smartTarget: SmartTarget | undefined;
+}
+
+type DiskData = Awaited<ReturnType<typeof readDiskData>>;
+
+function resolveSmartTarget(path: string | undefined, nodes: readonly string[]): SmartTarget | undefined {
+  const [node] = nodes;
+  if (path === undefined || node === undefined) return undefined;
+  if (nodes.length > 1)
+    throw new ApiError('bad-argument', `Which node has ${path}? Give node=.`, { hint: `${nodes.join(', ')}.` });
+  return { node, path };
+}
+
+function selectSections(requested: readonly DiskSection[], isClusterWide: boolean): ReadonlySet<DiskSection> {
+  if (requested.length > 0) return new Set(requested);
+  return new Set(isClusterWide ? DEFAULT_CLUSTER_SECTIONS : DISK_SECTIONS);
+}
+
+function thresholdTest(call: Call): IsOver {
+  const { thresholds } = call.session.health;
+  return (share, limit): share is number => share !== undefined && share * 100 >= thresholdOf(thresholds, limit);
+}
+
+async function answerForOneDisk(call: Call, { node, path }: SmartTarget) {
+  const disk = await readOneDisk(call, node, path);
+  return {
+    headline: smartHeadline(node, disk, thresholdTest(call)),
+    sections: smartSections(disk),
+    gaps: NO_GAPS,
+    notes: smartNotes(disk),
+    next: timelineStep(isFaultyDisk(disk) ? node : undefined, node),
+  };
+}
+
+/** Reads the nodes' disks and pools, the storages and guests on them, and what nodes with a fault have logged. */
+async function readDiskData(call: Call, inventory: Inventory, query: DiskQuery) {
+  const { nodes, isClusterWide, sections, withSmart, smartTarget } = query;
+  const reads = await eachNode(call, nodes, (nodeCall, node) => readNodeDisks(nodeCall, node, sections, withSmart));
+  const readings = reads.results.map(({ data }) => data);
+  const hosts = readings.map(({ data }) => data);
+  const smart =
+    smartTarget === undefined
+      ? complete(undefined)
+      : await attempt({ node: smartTarget.node }, () => readOneDisk(call, smartTarget.node, smartTarget.path, hosts[0]?.disks));
+
+  const hostsWithDisks = hosts.filter(({ disks = [] }) => disks.length > 0);
+  const hasManyGuests = guestsOn(inventory, hostsWithDisks).length > MAX_GUESTS_TO_MAP;
+  const hostsToMap = hasManyGuests ? hostsWithDisks.filter(hasFault) : hostsWithDisks;
+  const storageMap =
+    hostsWithDisks.length === 0
+      ? complete(undefined)
+      : await readStorageMap(call, inventory, hostsWithDisks, guestsOn(inventory, hostsToMap));
+
+  const faultyHosts = hosts.filter(hasFault);
+  return {
+    hosts,
+    faultyHosts,
+    smartDisk: smart.data,
+    storageMap: storageMap.data,
+    omitsGuests: hostsToMap.length < hostsWithDisks.length,
+    journal: await readDiskLines(call, faultyHosts),
+    gaps: mergeGaps(reads.gaps, smart, storageMap, isClusterWide ? offlineGaps(inventory) : NO_GAPS, ...readings),
+  };
+}
+
+function buildSections({ hosts, smartDisk, storageMap, journal }: DiskData, isClusterWide: boolean) {
+  /** Collects a table's rows from all nodes. Returns undefined if no node has that table. */
+  function collectRows<T>(toRows: (host: NodeDisks) => readonly T[] | undefined) {
+    const tables = hosts.map((host) => toRows(host)?.map((row) => ({ ...row, node: isClusterWide ? host.node : undefined })));
+    return tables.every((rows) => rows === undefined) ? undefined : tables.flatMap((rows) => rows ?? []);
+  }
+  const disks = collectRows((host) => host.disks?.map((disk) => diskRow(disk, host.node, storageMap)));
+  return {
+    disks: isClusterWide ? disks?.sort(worstFirst) : disks,
+    lvm: collectRows((host) => host.groups?.map(groupRow)),
+    lvmthin: collectRows((host) => host.thin?.map(thinRow)),
+    zfs: collectRows((host) => host.zfs?.map(zfsRow)),
+    zfs_faults: collectRows(faultRows),
+    journal: journal.data,
+    directories: collectRows((host) => host.directories),
+    ...smartSections(smartDisk),
+  };
+}
+
+function buildNotes({ hosts, smartDisk, storageMap, omitsGuests }: DiskData): readonly string[] {
+  const notes = [...smartNotes(smartDisk), ...spaceNotes(hosts, storageMap)];
+  if (omitsGuests) notes.push(`With more than ${MAX_GUESTS_TO_MAP} guests, only those of nodes with a fault are named.`);
+  return notes;
+}
+
+/** Suggests reading the counters of the first suspect disk. They aren't read unless requested, because the disk may be asleep. */
 function smartStep(hosts: readonly NodeDisks[], shownDisk: string | undefined): readonly Words[] {
   const [first] = hosts.flatMap((host) => {
     const faultyPoolDisks = (faultRows(host) ?? []).flatMap(({ disk }) => disk ?? []);
@@ -266,7 +316,7 @@ function hasFault({ disks = [], zfs = [], groups = [] }: NodeDisks): boolean {
   if (groups.some((group) => missingDevices(group) > 0)) return true;
   return zfs
     .map(judgePool)
-    .some(({ badState, dataErrors, faults }) => (badState ?? dataErrors) !== undefined || faults.length > 0);
+    .some(({ badState, dataErrors, faults }) => badState !== undefined || dataErrors !== undefined || faults.length > 0);
 }
 
 function guestsOn({ guests }: Inventory, hosts: readonly NodeDisks[]) {

@@ -44,7 +44,7 @@ export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], now
       ? [clockClauses, toClauses(describeFailedServices(services)), toClauses(summaries[0])]
       : [...inOrderOfImportance(state, [toClauses(halted), clockClauses], nowMs), [allClear(state.examination, gaps)]];
   const lead = firstToSay([offlineReason, toClauses(missingReports), ...candidates]);
-  const { examination } = state ?? {};
+  const examination = state?.examination;
   const findingInHeadline = examination?.findings.find((finding) => findingClauses(finding, examination)[0] === lead[0]);
   return firstLines(
     [openingSentence(facts), lead],

@@ -16,8 +16,9 @@ export interface Load {
 const MAX_GUESTS = 3;
 /** A guest that takes less isn't named. */
 const MIN_GUEST_USE = { cores: 0.25, bytes: 2 ** 28, bytesPerSecond: 2 ** 17, traffic: 10 * 2 ** 20 };
-/** The shares of its CPUs from which a node is busy, and from which a rise in its history still holds. */
+/** A node is busy from this share of its CPUs. */
 const BUSY_CPU_SHARE = 0.5;
+/** This lower share is enough if the node's history shows a lasting rise. */
 const RISEN_CPU_SHARE = 0.2;
 
 /** The checks whose findings raise the question of who uses a resource. */

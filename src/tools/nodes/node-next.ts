@@ -19,7 +19,7 @@ export function nextForNode(facts: NodeFacts): readonly Words[] {
   const { node } = facts.node;
   if (state === undefined) return [];
   const { examination, past } = state;
-  const bootedInLastDay = (status?.uptime ?? DAY) < DAY;
+  const bootedInLastDay = status?.uptime !== undefined && status.uptime < DAY;
   const mainFinding = leadingFault(examination) ?? worstFinding(examination);
   const steps = [
     ...outOfClusterSteps(facts),

@@ -29,48 +29,51 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
   const historyRead = seesMetrics ? readNodeHistory(call, inventory, name).then(withoutOwnErrors) : withGaps([]);
   const { data, ...gaps } = await gather({
     offline,
-    seen: guestVisibility,
-    lost: guestsRead,
+    guestVisibility,
+    lostGuests: guestsRead,
     history: historyRead,
     journal: readLinesAbout(call, onlineNodes(inventory).slice(0, 1), { names: [name], programs: ['corosync'] }),
     corosync: readCorosyncAddresses(call, inventory, name),
   });
-  const { lost, history, journal, corosync } = data;
-  const managed = lost.filter(({ guest }) => isManaged(guest.haState)).length;
-  const jobs = lost.flatMap(({ replication = [] }) => replication);
-  const gone = lost.filter(isUnrecoverable);
-  const unsure = lost.filter((one) => isWithoutCopy(one) && !isUnrecoverable(one));
-  // If the token can't list disks, there may be copies that we can't see, so the headline says "no backup or replica" instead of
-  // "no backup or copy".
-  const copy = lost.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
-  const { problems, hidden } = await guestsRead;
-  const searched = problems.length === 0 && hidden.length === 0 ? 'elsewhere' : 'on the storages that could be read';
+  const { lostGuests, history, journal, corosync } = data;
+  const haGuestCount = lostGuests.filter(({ guest }) => isManaged(guest.haState)).length;
+  const jobs = lostGuests.flatMap(({ replication = [] }) => replication);
+  const subline = describeMissingCopies(lostGuests, await guestsRead);
   const opening = `Node ${name} is ${listedNode ? stateText(listedNode) : 'in an unknown state'}`;
-  const guests = `it has ${counted(lost.length, `${visiblePrefix(await guestVisibility)}guest`)}, ${managed} managed by HA`;
+  const guestCount = counted(lostGuests.length, `${visiblePrefix(await guestVisibility)}guest`);
+  const guestClauses = lostGuests.length === 0 ? [] : [`it has ${guestCount}, ${haGuestCount} managed by HA`];
+  const unrecoverableFirst = lostGuests.toSorted((a, b) => Number(isUnrecoverable(b)) - Number(isUnrecoverable(a)));
   return {
     outages: outagesBeside(inventory, name, gaps),
     notes: lostSourceNotes(jobs, inventory.nodes),
-    headline: firstLines([opening, lost.length === 0 ? [] : [guests]]).headline,
-    subline: asSentences([
-      gone.length === 0 ? undefined : `no backup or ${copy} of ${nameGuests(gone)} was found ${searched}`,
-      unsure.length === 0 ? undefined : `${nameGuests(unsure)} may have a replica, but no backup was found`,
-    ]),
+    headline: firstLines([opening, guestClauses]).headline,
+    subline,
     gapsInHeadline: offline,
     sections: {
       status: { status: listedNode?.status ?? 'unknown', responds: listedNode?.responds },
       corosync,
       history: historyText(history, call.now()),
       journal: pickedText(journal, call.now()),
-      guests_on_node:
-        lost.length === 0
-          ? undefined
-          : lost.toSorted((a, b) => Number(isUnrecoverable(b)) - Number(isUnrecoverable(a))).map(guestRow),
+      guests_on_node: lostGuests.length === 0 ? undefined : unrecoverableFirst.map(guestRow),
     },
     gaps,
     next: seesMetrics
       ? [suggestCall('get_metrics', `node=${name} timeframe=week shows its metrics from before it went offline`)]
       : [],
   };
+}
+
+/** Names the guests for which no backup or copy was found. Undefined if there are none. */
+function describeMissingCopies(lostGuests: readonly LostGuest[], { problems, hidden }: Gaps): string | undefined {
+  const unrecoverable = lostGuests.filter(isUnrecoverable);
+  const perhapsReplicated = lostGuests.filter((guest) => isWithoutCopy(guest) && !isUnrecoverable(guest));
+  // If the token can't list disks, there may be copies that we can't see, so only a replica can be ruled out.
+  const copy = lostGuests.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
+  const where = problems.length === 0 && hidden.length === 0 ? 'elsewhere' : 'on the storages that could be read';
+  return asSentences([
+    unrecoverable.length === 0 ? undefined : `no backup or ${copy} of ${nameGuests(unrecoverable)} was found ${where}`,
+    perhapsReplicated.length === 0 ? undefined : `${nameGuests(perhapsReplicated)} may have a replica, but no backup was found`,
+  ]);
 }
 
 /** The first line itself says whether the node is in the cluster. */
@@ -83,9 +86,8 @@ export function outagesBeside({ nodes }: Inventory, name: string, gaps: Gaps): r
 const MAX_NAMED = 8;
 
 function nameGuests(lostGuests: readonly LostGuest[]): string {
-  return lostGuests.length > MAX_NAMED
-    ? `${lostGuests.length} of them`
-    : `${lostGuests.length === 1 ? 'guest' : 'guests'} ${lostGuests.map(({ guest }) => guest.vmid).join(', ')}`;
+  if (lostGuests.length > MAX_NAMED) return `${lostGuests.length} of them`;
+  return `${lostGuests.length === 1 ? 'guest' : 'guests'} ${lostGuests.map(({ guest }) => guest.vmid).join(', ')}`;
 }
 
 /** True if no backup or disk of the guest was found elsewhere. */

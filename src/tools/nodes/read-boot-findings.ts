@@ -28,9 +28,12 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
     isAboutAll: false,
   });
   const verdicts = [nodeExamination.verdict];
-  // Only a guest that is off now can bring a new clash, but that may be with a guest of any node.
-  if ([...(nodeExamination.facts.details.data?.values() ?? [])].some(wouldStartAtBoot))
-    verdicts.push((await examine(call, base, { checks: crossGuestChecks, node, isAboutAll: false })).verdict);
+  // Only a guest that is off now can bring a new conflict, but that may be with a guest of any node.
+  const guestDetails = [...(nodeExamination.facts.details.data?.values() ?? [])];
+  if (guestDetails.some(wouldStartAtBoot)) {
+    const comparison = await examine(call, base, { checks: crossGuestChecks, node, isAboutAll: false });
+    verdicts.push(comparison.verdict);
+  }
   const checkGaps = verdicts.flatMap((verdict) => verdict.checkGaps).filter(hidesProblem);
   const gaps = gapsOf(checkGaps, hiddenData);
   const unreportedGaps = checkGaps.filter((gap) => !isReportedElsewhere(gap));

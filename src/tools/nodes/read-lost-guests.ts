@@ -52,7 +52,8 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
   const dependsOnLostLogs = ({ vmid }: Guest): boolean => places.some((place) => usesLogs(place) && !place.listed?.has(vmid));
   // When the guests were created can't be read while their node is down.
   const copiesOf = copiesByGuest([...backups, ...serverBackups.backups], NO_CREATION_TIMES);
-  const jobs = replication.problems.every(({ where }) => where.node === node) ? replication.data?.jobs : undefined;
+  const onlyThisNodeFailed = replication.problems.every(({ where }) => where.node === node);
+  const jobs = onlyThisNodeFailed ? replication.data?.jobs : undefined;
   const data = guests.map((guest) => ({
     guest,
     backup: bestCopy(copiesOf(guest).own.filter((backup) => flawOf(backup, call.now() / 1000) === undefined)),

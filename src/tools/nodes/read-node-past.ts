@@ -87,8 +87,9 @@ export function pastClauses({ journal }: NodePast, nowMs: number): readonly Clau
   ];
 }
 
-/** After a crash or a power cycle, the node's present state says nothing about the cause. */
-export function pastNotes({ journal }: NodePast, uptime = DAY): readonly string[] {
-  const isUnexplained = uptime < DAY && (journal === undefined || journal.boots.length === 0);
+/** Says where to look if the node booted in the last day and the journal didn't show why. Its present state can't reveal that. */
+export function pastNotes({ journal }: NodePast, uptime?: number): readonly string[] {
+  const bootedInLastDay = uptime !== undefined && uptime < DAY;
+  const isUnexplained = bootedInLastDay && (journal === undefined || journal.boots.length === 0);
   return isUnexplained ? ['On the node, journalctl -b -1 -e shows what it logged last before this boot.'] : [];
 }

@@ -76,6 +76,8 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
   const { status, services, clock, versions, subscription, dns, pressure, config, hosts, netstat, backup } = data;
   const fault = clock && clockFault(clock, (name) => thresholdOf(call.session.health.thresholds, name));
   const lacksPressure = wants('pressure') && pressure === undefined && (await pressureRead).problems.length === 0;
+  // With the status, the health checks judge the services and the clock, so those need no summary.
+  const isUnchecked = !wants('status');
   return {
     status,
     services,
@@ -97,17 +99,25 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
     },
     summaries: [
       ...(versions === undefined ? [] : versionClauses(versions)),
-      subscription?.status &&
-        (subscription.status === 'notfound' ? 'it has no subscription' : `its subscription is ${subscription.status}`),
-      dns && (dns.servers.length === 0 ? 'it has no name server' : `it resolves names with ${inSentence(dns.servers)}`),
-      // With the status, the checks judge these two.
-      ...(wants('status') || services === undefined ? [] : serviceClauses(services)),
-      !wants('status') &&
-        clock?.ahead !== undefined &&
-        fault === undefined &&
-        `its clock is within ${formatDuration(Math.max(1, Math.abs(clock.ahead)))} of this MCP server's`,
+      subscription?.status && describeSubscription(subscription.status),
+      dns && describeNameServers(dns.servers),
+      ...(isUnchecked && services !== undefined ? serviceClauses(services) : []),
+      isUnchecked && fault === undefined && describeCorrectClock(clock?.ahead),
       lacksPressure && 'it has no pressure samples, which only release 9.0 and later record',
     ].filter((clause) => typeof clause === 'string'),
     gaps,
   };
+}
+
+function describeSubscription(status: string): string {
+  return status === 'notfound' ? 'it has no subscription' : `its subscription is ${status}`;
+}
+
+function describeNameServers(servers: readonly string[]): string {
+  return servers.length === 0 ? 'it has no name server' : `it resolves names with ${inSentence(servers)}`;
+}
+
+function describeCorrectClock(secondsAhead: number | undefined): string | undefined {
+  if (secondsAhead === undefined) return undefined;
+  return `its clock is within ${formatDuration(Math.max(1, Math.abs(secondsAhead)))} of this MCP server's`;
 }

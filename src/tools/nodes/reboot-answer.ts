@@ -82,7 +82,7 @@ export async function readReboot(
   const running = guests.filter(isActive);
   const { data, ...gaps } = await gather({
     model: readPlacementOf(call, inventory, node, inventory.nodes.length > 1 ? running : []),
-    seen: guestCoverage(call),
+    guestVisibility: guestCoverage(call),
     options: attempt({}, () => readDatacenterOptions(call)),
     pending: fanOut(
       call,
@@ -96,8 +96,9 @@ export async function readReboot(
   });
   const { model, options, pending, tasks, network, checked } = data;
   const policyName = propertiesOf(options?.values.get('ha')).get('shutdown_policy');
-  // The options leave the policy out for a token that can't see HA, and HA takes a policy that it doesn't know for the default.
-  const policy = options === undefined || model.ha === undefined ? undefined : isPolicy(policyName) ? policyName : 'conditional';
+  // The options leave the policy out for a token that can't see HA.
+  const isPolicyVisible = options !== undefined && model.ha !== undefined;
+  const policy = isPolicyVisible ? parsePolicy(policyName) : undefined;
   const changes = new Map(pending.results.map(({ item, data }) => [item.vmid, data.changes]));
   const missingImages = await readMissingImages(call, inventory, configuredGuests(model, guests));
   const usedStorageNames = storagesUsedBy(model, running);
@@ -125,6 +126,11 @@ export async function readReboot(
     setPolicy: policy,
   };
   return withGaps(report, gaps, missingImages, checkGaps);
+}
+
+/** HA treats a missing or unknown policy as the default, `conditional`. */
+function parsePolicy(name: string | undefined): ShutdownPolicy {
+  return isPolicy(name) ? name : 'conditional';
 }
 
 function isPolicy(name: string | undefined): name is ShutdownPolicy {

@@ -15,6 +15,7 @@ export const SET_NOOUT = 'run `ceph osd set noout`';
 export const UNSET_NOOUT = 'afterwards run `ceph osd unset noout`: until then, Ceph replaces no lost copies';
 
 const MAX_NAMED = 4;
+const ZFS_DATA_ERRORS = 'PVE-D09';
 const MANUAL_MIGRATIONS: readonly Action[] = ['migrate live', 'migrate offline'];
 
 interface Plan extends Reboot {
@@ -86,7 +87,7 @@ function listDoubts(plan: Plan): readonly string[] {
 }
 
 function describePoolFault({ check, finding }: CheckFinding): string {
-  const state = check.id === 'PVE-D09' ? 'lists damaged data' : "isn't healthy";
+  const state = check.id === ZFS_DATA_ERRORS ? 'lists damaged data' : "isn't healthy";
   return `ZFS pool ${finding.on.object} ${state}, so check your backups first`;
 }
 
