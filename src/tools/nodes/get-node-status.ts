@@ -154,13 +154,13 @@ function fullStatus({ inventory, host, details: { status }, guestVisibility, dia
 /** From this share on, it matters what a node's used memory consists of. */
 const MEMORY_BREAKDOWN_SHARE = 0.5;
 
-/** Leaves out what the first lines say, and what says nothing. */
+/** Shortens the status for the text: drops the fields that the first lines already give, and values too low to matter. */
 function briefStatus({ status, responds, uptime, cpu, mem, ksm, mem_used_by: usedBy, ...otherFields }: NodeRecord): NodeRecord {
   return { ...otherFields, ksm: ksm || undefined, mem_used_by: (mem ?? 0) < MEMORY_BREAKDOWN_SHARE ? undefined : usedBy };
 }
 
 function diagnosisSections({ examination, past, loads, running, waitsForDisks }: NodeDiagnosis, nowMs: number) {
-  // The status says how the node itself is.
+  // The node isn't listed among its own dependencies, because the status section covers it.
   const dependencies = examination.dependencies.filter(({ kind }) => kind !== 'node');
   const isWorthShowing = ({ kind, settings, isBusy, isMissing }: Dependency): boolean =>
     settings !== undefined || isBusy === true || isMissing === true || (waitsForDisks && kind !== 'storage');

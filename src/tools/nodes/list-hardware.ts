@@ -268,6 +268,7 @@ function mappingRows(entries: readonly MappingEntry[], devices: ReadonlyMap<stri
   }));
 }
 
+/** Reads the types of mediated device, such as vGPUs, into which each card can be split. */
 async function readMdev(call: Call, devices: ReadonlyMap<string, readonly PciDevice[]>) {
   const cards = [...devices].flatMap(([name, list]) => list.filter((d) => d.mediated).map((d) => ({ name, address: d.address })));
   const reads = await fanOut(
@@ -290,6 +291,7 @@ function guestsToScan(inventory: Inventory, node: string | undefined) {
   return readableGuests(inventory).filter((g) => node === undefined || g.node === node);
 }
 
+/** A guest's use of a device or folder of its host. */
 interface Claim {
   readonly guest: Guest;
   readonly claimed: ClaimedDevice;

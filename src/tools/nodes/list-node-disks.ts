@@ -267,7 +267,7 @@ function remainingDisksStep(node: string | undefined): Words {
   return suggestCall('check_health', `area=disks${node === undefined ? '' : ` node=${node}`} reads all disks, page by page`);
 }
 
-/** @param smartNode the node whose SMART values were asked for */
+/** Suggests the timeline of the node that has a fault or, failing that, of the node whose SMART values were requested. */
 function timelineStep(faultyNode: string | undefined, smartNode: string | undefined): readonly Words[] {
   const node = faultyNode ?? smartNode;
   const shows =
@@ -351,7 +351,8 @@ type DiskRow = ReturnType<typeof diskRow>;
 function diskRow(disk: Disk, node: string, map: StorageMap | undefined) {
   const { failing, lifeLeft, signs } = judgeDisk(disk);
   const { pools = [], storages = [], guests = [] } = map === undefined ? {} : loadOnDisk(map, node, disk);
-  // Proxmox VE names only the first partition, which on a system disk is the boot loader's.
+  // The disk's pools say best what it is used for. Proxmox VE names only the first partition, which on a system disk is the
+  // boot loader's.
   const uses = new Set(pools.map(({ kind }) => (kind === 'ZFS pool' ? 'ZFS' : 'LVM')));
   const keepsUse = uses.size === 0 || disk.use?.startsWith('Ceph') === true;
   return {
@@ -383,7 +384,10 @@ function thinRow(pool: ThinPool) {
   };
 }
 
-/** ZFS advises a restore after any failed read, and an upgrade for sound pools, which can keep a node from booting. */
+/**
+ * Advice that isn't passed on. ZFS advises a restore after any failed read, and an upgrade for sound pools, which can keep a
+ * node from booting.
+ */
 const RISKY_ZFS_ADVICE = /zpool upgrade|\b(?:restore|destroy)\b/i;
 
 function zfsRow(pool: ZfsPool) {

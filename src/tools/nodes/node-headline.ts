@@ -1,4 +1,7 @@
-/** The first two lines of get_node_status for a node that is online, or responds although it isn't. */
+/**
+ * Words the headline and subline of get_node_status, for a node that is online, or that responds although the cluster lists
+ * it as offline. The headline gives the node's state, and then the most important of several candidate statements.
+ */
 
 import { formatDuration, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
@@ -68,13 +71,13 @@ function openingSentence({ node, wantsStatus, status, gaps }: NodeFacts): string
   return `${lead} according to the cluster, but its own status can't be read right now`;
 }
 
-/** Its own worst finding that is critical or that its guests feel, or else a lost quorum. */
+/** Returns the node's worst finding that is critical or hinders its guests or, failing that, a lost quorum. */
 export function leadingFault({ findings, subject }: Examined): RankedFinding | undefined {
   const nodeFault = findings.find((finding) => isOwn(finding, subject) && (finding.severity === 'critical' || hinders(finding)));
   return nodeFault ?? findings.find((finding) => finding.check.area === 'cluster' && hinders(finding));
 }
 
-/** What its guests feel now comes first. */
+/** Lists the candidates for the headline. Whatever affects the node's guests right now comes first. */
 function inOrderOfImportance(
   { examination, past, loads }: NodeDiagnosis,
   otherSymptoms: readonly Clauses[],
@@ -127,7 +130,7 @@ function describeFailedServices(services: readonly Service[]): string | undefine
   return failed.length === 0 ? undefined : `service ${shortList(failed)} failed`;
 }
 
-/** Every node lists some optional services that it lacks, so only those that it needs are named. */
+/** Names the services that the node needs but lacks. Every node also lists optional services that aren't installed. */
 function describeAbsentServices(services: readonly Service[], { nodes }: Inventory): string | undefined {
   const isClustered = nodes.length > 1;
   const absent = services.filter(

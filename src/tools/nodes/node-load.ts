@@ -1,4 +1,4 @@
-/** What loads a node right now, and the guests behind it. Whether that is too much, the health checks say. */
+/** Describes what loads a node right now, and which guests cause it. The health checks decide whether the load is too high. */
 
 import { counted, formatBytes, formatPercent, formatRate, shareOf, sum } from '../../answer/units.ts';
 import type { RankedFinding } from '../../findings/check.ts';
@@ -14,14 +14,17 @@ export interface Load {
 }
 
 const MAX_GUESTS = 3;
-/** A guest that takes less isn't named. */
+/**
+ * A guest is named only if it uses this much: a quarter of a CPU, 256 MiB of memory, 128 KiB/s of disk or 10 MiB/s of
+ * network.
+ */
 const MIN_GUEST_USE = { cores: 0.25, bytes: 2 ** 28, bytesPerSecond: 2 ** 17, traffic: 10 * 2 ** 20 };
 /** A node is busy from this share of its CPUs. */
 const BUSY_CPU_SHARE = 0.5;
 /** This lower share is enough if the node's history shows a lasting rise. */
 const RISEN_CPU_SHARE = 0.2;
 
-/** The checks whose findings raise the question of who uses a resource. */
+/** By resource, the health checks whose findings mean that the node is short of it. */
 const SHORTAGE_CHECKS = {
   cpu: ['PVE-N03', 'PVE-N06'],
   disks: ['PVE-N07'],
@@ -42,9 +45,8 @@ export function isBusy({ cpu = 0 }: Node, hasRisen: boolean): boolean {
 }
 
 /**
- * A container at its limit reads its own files again and again, which loads the node's disks while its memory is free.
- *
- * @param thresholdPercent in per cent
+ * Lists the containers at their memory limit. Such a container rereads its own files constantly, which loads the node's
+ * disks even while the node has free memory.
  */
 export function containersAtLimit(guests: readonly Guest[], thresholdPercent: number): readonly Load[] {
   return guests
@@ -52,7 +54,10 @@ export function containersAtLimit(guests: readonly Guest[], thresholdPercent: nu
     .map((guest) => ({ what: `container ${labelOf(guest)} is at its memory limit of ${formatBytes(guest.maxMem ?? 0)}` }));
 }
 
-/** Heavy traffic that the guests' disks don't account for can end on a share of the node. */
+/**
+ * Names the guests that load the node's disks. A guest whose network traffic far exceeds all guests' disk I/O is named too,
+ * because it may be using a network share that the node serves.
+ */
 export function diskLoad(ioDelay: number | undefined, guests: readonly Guest[], use: ReadonlyMap<number, DiskUse>): Load {
   const what = ioDelay === undefined ? 'IO delay' : `IO delay ${formatPercent(ioDelay)} now`;
   const diskOf = ({ vmid }: Guest): number | undefined => use.get(vmid)?.disk;
@@ -88,7 +93,7 @@ function coresOf({ cpu, maxCpu = 0 }: Guest): number | undefined {
   return cpu === undefined ? undefined : cpu * maxCpu;
 }
 
-/** Undefined if no guest's use is known. */
+/** Names the top users of a resource, each with its use. Returns undefined if no guest's use is known. */
 function describeBusiest(
   guests: readonly Guest[],
   useOf: (guest: Guest) => number | undefined,

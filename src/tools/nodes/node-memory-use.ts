@@ -15,6 +15,7 @@ export interface MemoryFacts {
   readonly seesAllGuests: boolean;
 }
 
+/** The parts of a node's used memory, in bytes. */
 export interface MemoryUse {
   readonly guests: number;
   readonly cache: number | undefined;

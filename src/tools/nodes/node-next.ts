@@ -1,4 +1,4 @@
-/** The calls that would settle what get_node_status leaves open. None of them leads back to it. */
+/** Suggests the calls that would answer what get_node_status leaves open, most useful first. None is get_node_status itself. */
 
 import { historyNext } from '../../models/metrics/read-recent-history.ts';
 import { isOutsider } from '../../pve/inventory/node-state.ts';
@@ -35,6 +35,7 @@ export function nextForNode(facts: NodeFacts): readonly Words[] {
   return [...steps.slice(0, MAX_STEPS), ...optionalSteps(examination.findings)].map(asClause);
 }
 
+/** For a node that responds although it isn't in the cluster: look at corosync, and ask the node itself about a guest. */
 function outOfClusterSteps({ node, inventory }: NodeFacts): readonly Words[] {
   const steps = isOutsider(node) ? [serviceStep(node.node, 'corosync')] : [];
   const guest = inventory.guests.find((candidate) => candidate.node === node.node && !candidate.template);
@@ -48,6 +49,7 @@ function busyGuestStep({ node, inventory }: NodeFacts): readonly Words[] {
   return guest === undefined ? [] : [suggestCall('get_guest', `vmid=${guest.vmid} examines its busiest guest.`)];
 }
 
+/** Suggests the node's metrics. For IO delay it adds SMART, unless a busy pool already explains the delay. */
 function historySteps(node: string, { examination, past, waitsForDisks }: NodeDiagnosis): readonly Words[] {
   const stepsFromHistory = historyNext(past.history);
   if (!waitsForDisks) return stepsFromHistory;

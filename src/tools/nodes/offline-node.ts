@@ -15,7 +15,7 @@ import { asSentences, firstLines } from '../common/first-lines.ts';
 import { type LostGuest, readLostGuests } from './read-lost-guests.ts';
 import { historyText } from './read-node-past.ts';
 
-/** The answer for an offline node: its guests, any copies of them elsewhere, and what the others know of how it went. */
+/** Answers for an offline node: its guests, any copies of them elsewhere, and what the other nodes recorded of its failure. */
 export async function readOfflineAnswer(call: Call, inventory: Inventory, name: string, listedNode: Node | undefined) {
   const seesMetrics = (await attempt({}, () => call.rights.has('Sys.Audit', `/nodes/${name}`))).data === true;
   const offline = offlineGaps(inventory, new Set([name]));
@@ -76,7 +76,7 @@ function describeMissingCopies(lostGuests: readonly LostGuest[], { problems, hid
   ]);
 }
 
-/** The first line itself says whether the node is in the cluster. */
+/** Returns the outages to announce before the headline, without this node's absence, which the headline reports itself. */
 export function outagesBeside({ nodes }: Inventory, name: string, gaps: Gaps): readonly Outage[] {
   const otherNodes = nodes.filter(({ node, lacksCorosync }) => node !== name || lacksCorosync);
   return [...membershipOutages({ nodes: otherNodes }), ...brokenIn(gaps.problems)];

@@ -11,15 +11,19 @@ import type { BootChecks } from '../../models/placement/next-boot.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 
+/** The checks for a ZFS pool that is unhealthy (D03) or lists damaged data (D09). */
 const POOL_CHECKS = ['PVE-D03', 'PVE-D09'];
 
-/** Runs the health checks whose findings bite when a node starts. An accepted finding bites all the same. */
+/**
+ * Runs the health checks for problems that take effect when a node boots. Accepted findings count too: they still take
+ * effect.
+ */
 export async function readBootFindings(call: Call, node: string): Promise<Reading<BootChecks>> {
   const base = await readHealthBase(call);
   const checks = healthChecks.filter(({ atBoot }) => atBoot !== undefined);
   const crossGuestChecks = checks.filter(({ needs }) => needs.includes('peers'));
   const localChecks = checks.filter((check) => !crossGuestChecks.includes(check));
-  // The names of a pool's disks and guests would cost slow requests, and change no verdict.
+  // Drop the optional facts (`uses`): the names of a pool's disks and guests cost slow requests, and change no verdict.
   const poolChecks = healthChecks.filter(({ id }) => POOL_CHECKS.includes(id)).map((check) => ({ ...check, uses: [] }));
   const nodeExamination = await examine(call, base, {
     checks: [...localChecks, ...poolChecks],
@@ -43,7 +47,10 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
   return withGaps({ findings, poolFaults, isCutShort: checkGaps.some(cutsChecksShort) }, gaps, unexplained);
 }
 
-/** What the token or the settings rule out is missing from every plan, and is only reported. */
+/**
+ * Whether a gap comes from a failed read or from the request budget, and so casts doubt on a reboot plan. What the token or
+ * the settings rule out is missing from every plan, and is only reported.
+ */
 function cutsChecksShort({ needs, isDown, skipped }: CheckGap): boolean {
   return needs === undefined && isDown !== true && (skipped === undefined || skipped === 'budget');
 }

@@ -13,11 +13,14 @@ const RECENT_POINTS = 10;
 export interface DiskUse {
   /** Reads and writes together. */
   readonly disk: number;
-  /** What a guest does on a share of its node counts only here. What it only passes on, as a router does, is left out. */
+  /**
+   * The difference between traffic in and out, so that what a router merely forwards cancels out. A guest's I/O on a network
+   * share of its node shows only here.
+   */
   readonly network: number;
 }
 
-/** What each running guest of a node has moved in the last ten minutes, by vmid. */
+/** Returns the mean disk and network rates of a node's running guests over the last ten minutes, by vmid. */
 export async function readDiskUse(
   call: Call,
   inventory: Inventory,

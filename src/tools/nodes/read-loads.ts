@@ -23,7 +23,7 @@ export function activeOn({ node }: Node, { guests }: Inventory): readonly Guest[
   return guests.filter((guest) => guest.node === node && isActive(guest));
 }
 
-/** Sends requests only if the node waits for its disks. */
+/** Describes each resource that is under load, with its top users. Sends requests only if the node has IO delay. */
 export async function readLoads(
   call: Call,
   inventory: Inventory,
@@ -41,7 +41,7 @@ export async function readLoads(
   return withGaps(loads, diskUse);
 }
 
-/** The loads that a running guest can feel. The checks judge an hour's mean, so these can be there without a finding. */
+/** Returns the loads on a running guest's node. The checks judge an hour's mean, so there can be a load without a finding. */
 export async function readLoadsAround(
   call: Call,
   { guest, inventory, history }: { readonly guest: Guest; readonly inventory: Inventory; readonly history: readonly Explained[] },
@@ -50,7 +50,7 @@ export async function readLoadsAround(
   const node = inventory.nodes.find((candidate) => candidate.node === guest.node && candidate.status === 'online');
   if (node === undefined || !isActive(guest)) return NOT_ASKED;
   const { thresholds } = call.session.health;
-  // The check has sent the same request, or said why it couldn't.
+  // If the IO delay check ran, it has sent this request already. If not, it has reported why it couldn't.
   const wasIoDelayChecked = checksRun.some(({ needs }) => needs.includes('ioWait'));
   const ioDelay = wasIoDelayChecked ? await attempt({ node: node.node }, () => readRecentIoDelay(call, node.node)) : NOT_ASKED;
   const isSlowedByHost = history.some(({ isOfHost, observation }) => isOfHost && observation.isOngoing);

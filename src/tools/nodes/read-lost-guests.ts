@@ -48,7 +48,7 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
   const { backups, byGuest, places } = backupsWithLogs.data;
   const wasSkippedOnServer = ({ vmid }: Guest): boolean =>
     byGuest.length > 0 && (!serverBackups.asked.has(vmid) || serverBackups.failed.has(vmid));
-  // The logs of a guest's last backups are on the node that is down.
+  // Backups that the token can't list are inferred from task logs, but the latest logs are on the node that is down.
   const dependsOnLostLogs = ({ vmid }: Guest): boolean => places.some((place) => usesLogs(place) && !place.listed?.has(vmid));
   // When the guests were created can't be read while their node is down.
   const copiesOf = copiesByGuest([...backups, ...serverBackups.backups], NO_CREATION_TIMES);

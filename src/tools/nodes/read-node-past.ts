@@ -17,13 +17,14 @@ import { DAY } from '../../util/time/durations.ts';
 import { type Clauses, toClauses, withQuote } from '../common/first-lines.ts';
 
 export interface NodePast {
+  /** What stands out in the node's metrics. */
   readonly history: readonly Explained[];
   /** Undefined if the journal wasn't read. */
   readonly journal: LastDayJournal | undefined;
 }
 
 interface LastDayJournal {
-  /** The lines that report trouble, most telling first. */
+  /** The lines that report a problem, most significant first. */
   readonly lines: readonly LineGroup[];
   /** The boots of the last day, oldest first. */
   readonly boots: readonly Boot[];
@@ -40,7 +41,8 @@ export async function readNodePast(call: Call, inventory: Inventory, node: strin
   });
   const [digest] = data.digests;
   const isOutOfCluster = inventory.nodes.some((candidate) => candidate.node === node && isOutsider(candidate));
-  // Once corosync is gone, the complaints of all that need it outnumber its own last lines.
+  // If the node has left the cluster, corosync's own lines go first, newest on top. They would otherwise be buried by the
+  // complaints of every service that needs corosync.
   const corosyncRecency = (group: LineGroup): number => (isOutOfCluster && isAbout(group, COROSYNC) ? group.last : 0);
   const lines = problemLinesIn(digest?.news ?? []).toSorted((a, b) => corosyncRecency(b) - corosyncRecency(a));
   const journal = digest && { lines, boots: digest.boots, isWhole: digest.isWhole };
@@ -56,7 +58,7 @@ export function pastSections({ history, journal }: NodePast, nowMs: number) {
   };
 }
 
-/** A clean reboot of a healthy node takes one line, and no section. */
+/** Describes a clean reboot if the journal shows nothing else. That takes one line of the status, instead of a section. */
 export function lastBootText({ journal }: NodePast): string | undefined {
   const boot = journal && findLoneCleanBoot(journal);
   return boot && bootText(boot);
@@ -75,7 +77,7 @@ export function hasCpuRisen({ history }: NodePast): boolean {
   return history.some(({ observation }) => 'series' in observation && [observation, ...observation.along].some(isCpuRise));
 }
 
-/** For the first line: an abrupt end, and the most telling error. */
+/** Returns two candidates for the headline: the last crash, and the most significant error. */
 export function pastClauses({ journal }: NodePast, nowMs: number): readonly Clauses[] {
   const crash = journal?.boots.findLast(({ after }) => after === 'abrupt');
   const error = journal?.lines.find(({ level }) => level === 'error');

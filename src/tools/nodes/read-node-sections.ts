@@ -49,7 +49,7 @@ type Section = (typeof SECTIONS)[number];
 /** The default sections, which are cheap to read and the first ones an administrator checks. */
 const DEFAULT_SECTIONS: readonly Section[] = ['status', 'services', 'time'];
 
-/** `all` leaves out `reboot`, which reads every guest of the node. */
+/** Resolves `sections=`. `all` leaves out `reboot`, which reads every guest of the node. */
 export function wantedSections(requested: readonly (Section | 'all' | 'reboot')[] | undefined): readonly Section[] {
   if (requested === undefined || requested.length === 0) return DEFAULT_SECTIONS;
   return requested.includes('all') ? SECTIONS : SECTIONS.filter((s) => requested.includes(s));

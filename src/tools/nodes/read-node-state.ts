@@ -29,9 +29,10 @@ export interface NodeDiagnosis {
   readonly ioDelay: number | undefined;
   /** The size of the ZFS cache, in bytes. */
   readonly cache: number | undefined;
+  /** True if IO delay is high now, or a check reports it. */
   readonly waitsForDisks: boolean;
   readonly loads: readonly Load[];
-  /** Only read if something loads the node. */
+  /** The running tasks. They are read only if something loads the node. */
   readonly running: readonly Task[];
 }
 

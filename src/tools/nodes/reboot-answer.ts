@@ -1,4 +1,7 @@
-/** The section `reboot` of get_node_status. */
+/**
+ * Reads and presents the section `reboot` of get_node_status: whether a node can be rebooted safely, and what its guests
+ * would do.
+ */
 
 import { bool, int, list, record, table, text, whole } from '../../answer/spec.ts';
 import { fanOut } from '../../api/fan-out.ts';
@@ -61,14 +64,15 @@ export const rebootOutput = {
 };
 
 export interface RebootReport extends Reboot {
+  /** The running tasks that a reboot would abort. */
   readonly tasks: readonly Task[];
   readonly hasNetworkChanges: boolean;
-  /** As it is set. In maintenance mode, HA follows another. */
+  /** The configured shutdown policy. In maintenance mode, HA follows another, which `policy` gives. */
   readonly setPolicy: ShutdownPolicy | undefined;
 }
 
 /**
- * Takes up to three requests for each guest of the node, and one for each snapshot.
+ * Works out what a reboot would do. Takes up to three requests for each guest of the node, and one for each snapshot.
  *
  * @param checks the findings of the health checks that matter at boot
  */
@@ -202,6 +206,7 @@ export function rebootNotes(reboot: RebootReport): readonly string[] {
   return notes;
 }
 
+/** Warns of guests whose disks are on a storage that another guest of the node serves. */
 function bootOrderNotes({ model, steps, lostStorages }: Reboot): readonly string[] {
   const stayingGuests = steps.filter(({ isHaActing }) => !isHaActing).map(({ guest }) => guest);
   return lostStorages.flatMap((lostStorage) => {

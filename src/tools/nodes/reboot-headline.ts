@@ -50,7 +50,7 @@ function describeSafeReboot(plan: Plan): string {
   return preparations.length === 0 ? answer : `${answer} First ${preparations.join(', and ')}.`;
 }
 
-/** The reasons for a no. */
+/** Lists the reasons why the reboot isn't safe. */
 function listDangers(plan: Plan): readonly string[] {
   const { quorum, fenced, ceph, cephDamage, lostStorages, stalled, findings, policy } = plan;
   const stuckGuests = guestsThat(plan, ({ action }) => action === 'stop it first');
@@ -70,7 +70,7 @@ function listDangers(plan: Plan): readonly string[] {
   return clauses;
 }
 
-/** The reasons why a yes isn't certain. */
+/** Lists the reasons why the reboot may not be safe. */
 function listDoubts(plan: Plan): readonly string[] {
   const { model, quorum, ceph, unread } = plan;
   const undecided = guestsThat(plan, ({ action, isHaActing }) => action === "can't tell" && isHaActing);
@@ -105,7 +105,7 @@ function listSideEffects(plan: Plan): readonly string[] {
   return clauses;
 }
 
-/** The node whose dead LRM is all that keeps the guest from moving. */
+/** If only a dead LRM (HA's local resource manager) keeps the guest from moving, returns that LRM's node. */
 export function deadManagerOf({ obstacles }: Step): string | undefined {
   return obstacles.every(({ deadManager }) => deadManager) ? obstacles[0]?.deadManager : undefined;
 }
