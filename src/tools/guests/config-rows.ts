@@ -11,24 +11,24 @@ import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 
 /** Keys that are already in the `config` record. */
-const SUMMARIZED: ReadonlySet<string> = new Set(
+const SUMMARY_KEYS: ReadonlySet<string> = new Set(
   'name hostname ostype memory balloon swap cores sockets vcpus cpulimit agent onboot protection template unprivileged lock machine bios cpu boot startup tags snaptime'.split(
     ' ',
   ),
 );
 
 /** Identifiers, and what only sets up a login: they explain no trouble, and aren't worth comparing. */
-const UNTELLING: ReadonlySet<string> = new Set(['smbios1', 'vmgenid', 'meta', 'parent', 'ciuser', 'cipassword']);
+const UNINFORMATIVE_KEYS: ReadonlySet<string> = new Set(['smbios1', 'vmgenid', 'meta', 'parent', 'ciuser', 'cipassword']);
 
 export function isTelling(key: string): boolean {
-  return !UNTELLING.has(key);
+  return !UNINFORMATIVE_KEYS.has(key);
 }
 
-/** @param known the guest's tags in the inventory */
-export function summaryRow(config: GuestConfig, node: string, known: readonly string[]) {
+/** @param inventoryTags the guest's tags in the inventory */
+export function summaryRow(config: GuestConfig, node: string, inventoryTags: readonly string[]) {
   const summary = summarizeConfig(config);
-  const own = tagsOf(config.values.get('tags'));
-  const tags = own.length === 0 ? known : own;
+  const configTags = tagsOf(config.values.get('tags'));
+  const tags = configTags.length === 0 ? inventoryTags : configTags;
   const { values } = config;
   return {
     ...summary,
@@ -55,20 +55,21 @@ export function summaryRow(config: GuestConfig, node: string, known: readonly st
 
 export function otherEntries(config: GuestConfig): readonly (readonly [string, Cell])[] {
   const controller = defaultController(config);
-  const rest: Record<string, Cell> = controller === undefined ? {} : { scsihw: `${controller} (default)` };
+  const entries: Record<string, Cell> = controller === undefined ? {} : { scsihw: `${controller} (default)` };
   for (const [key, value] of config.values) {
-    if (SUMMARIZED.has(key) || isDiskOrNicKey(key, config.type)) continue;
+    if (SUMMARY_KEYS.has(key) || isDiskOrNicKey(key, config.type)) continue;
     // Addresses from `ipconfigN` already appear in the interface's row.
     if (/^ipconfig\d+$/.test(key) && config.nics.some((nic) => nic.key === key.replace('ipconfig', 'net'))) continue;
     // The summary already shows the creation time. `rtime`, when the guest got its uid, would be mistaken for it.
     const shown = key === 'meta' ? value.replace(/(?:^|,)[cr]time=\d+/g, '').replace(/^,/, '') : value;
-    if (shown !== '') rest[key] = shown;
+    if (shown !== '') entries[key] = shown;
   }
   for (const { key, value } of config.rawLines) {
-    const before = rest[key];
-    rest[key] = before === undefined ? value : [...(Array.isArray(before) ? before : [String(before)]), value];
+    const earlierValues = entries[key];
+    entries[key] =
+      earlierValues === undefined ? value : [...(Array.isArray(earlierValues) ? earlierValues : [String(earlierValues)]), value];
   }
-  return Object.entries(rest);
+  return Object.entries(entries);
 }
 
 /** Columns of the interface table; `nicRow` builds the rows. */
@@ -122,10 +123,10 @@ function withUnit(key: string, value: string | undefined): string | undefined {
 }
 
 /** Volume kinds that appear in the disk list but don't count as disks. */
-const NO_DISKS: ReadonlySet<GuestDisk['kind']> = new Set(['unused', 'cdrom', 'cloud-init', 'state']);
+const NON_DISK_KINDS: ReadonlySet<GuestDisk['kind']> = new Set(['unused', 'cdrom', 'cloud-init', 'state']);
 
 export function describeDisks(config: GuestConfig): string {
-  const disks = config.disks.filter(({ kind }) => !NO_DISKS.has(kind));
+  const disks = config.disks.filter(({ kind }) => !NON_DISK_KINDS.has(kind));
   const sizes = disks.flatMap(({ size }) => size ?? []);
   const isSized = sizes.length > 0 && sizes.length === disks.length;
   return `${counted(disks.length, 'disk')}${isSized ? ` (${formatBytes(sum(sizes))})` : ''}`;

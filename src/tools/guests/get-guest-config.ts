@@ -100,7 +100,7 @@ export const getGuestConfig = defineTool({
     const { guest: target } = resolved;
     requireOnlineNode(resolved.inventory, target.node);
     const [read, pending, cloudInit] = await readParts(target);
-    if (!('config' in read)) return withoutConfig(call, target, read.error, resolved.notes);
+    if (!('config' in read)) return answerFromStatus(call, target, read.error, resolved.notes);
 
     const { data: config, ...jobs } = await readSkippedVolumes(call, read.config, target);
     const image = hasCloudInit(target, config) ? cloudInit : undefined;
@@ -125,7 +125,7 @@ export const getGuestConfig = defineTool({
       notes: [
         ...resolved.notes,
         ...memoryNotes,
-        ...(isMultiGuest ? [leftOutOfSeveral(args.notes === true)] : []),
+        ...(isMultiGuest ? [multiGuestNote(args.notes === true)] : []),
         ...(hasExpiredSecureBootKeys(config)
           ? ['The Secure Boot certificates of 2011 have expired, and efidisk0 lacks ms-cert=2023k.']
           : []),
@@ -152,7 +152,7 @@ async function readLostMemoryNotes(call: Call, guest: Guest, config: GuestConfig
   ];
 }
 
-function leftOutOfSeveral(hasNotes: boolean): string {
+function multiGuestNote(hasNotes: boolean): string {
   const notes = hasNotes ? `, and notes lose their HTML and end after ${MAX_NOTES_CHARS} characters` : '';
   return `With several guests, identifiers, SSH keys and cloud-init logins are left out${notes}. Ask for one guest to see all.`;
 }
@@ -169,22 +169,22 @@ function checkSnapshotName(name: string): void {
     });
 }
 
-type Read = { readonly config: GuestConfig } | { readonly error: ApiError };
+type ConfigResult = { readonly config: GuestConfig } | { readonly error: ApiError };
 
 /** Reads the configuration and, unless it is a snapshot's, the changes that are waiting. */
 function readWithChanges(call: Call, guest: Guest, query: ConfigQuery) {
   const where = { node: guest.node, vmid: guest.vmid };
-  const isNow = query.snapshot === undefined;
+  const hasPendingState = query.snapshot === undefined;
   return Promise.all([
     readOrExplain(call, guest, query),
-    isNow ? attempt(where, () => readPending(call, guest)) : undefined,
+    hasPendingState ? attempt(where, () => readPending(call, guest)) : undefined,
     // Request the cloud-init changes even though the VM may not use cloud-init. This is faster than checking its configuration first.
-    isNow && guest.type === 'qemu' ? attempt(where, () => readCloudInitChanges(call, guest)) : undefined,
+    hasPendingState && guest.type === 'qemu' ? attempt(where, () => readCloudInitChanges(call, guest)) : undefined,
   ]);
 }
 
 /** Returns the configuration, or the error if the API fails because of a container's environment variables. */
-async function readOrExplain(call: Call, target: Guest, query: ConfigQuery): Promise<Read> {
+async function readOrExplain(call: Call, target: Guest, query: ConfigQuery): Promise<ConfigResult> {
   try {
     return { config: await readGuestConfig(call, target, query) };
   } catch (thrown) {
@@ -207,14 +207,14 @@ async function noSuchSnapshot(call: Call, target: Guest, name: string, original:
 }
 
 /** Fallback answer for when the API can't return a container's configuration because of its environment variables. */
-async function withoutConfig(call: Call, target: Guest, error: ApiError, notes: readonly string[]) {
+async function answerFromStatus(call: Call, target: Guest, error: ApiError, notes: readonly string[]) {
   const where = { node: target.node, vmid: target.vmid };
   const status = await attempt(where, () => readGuestStatus(call, target));
-  const refused: Gaps = { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
+  const configGaps: Gaps = { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
   return {
     headline: `The configuration of ${guestTitle(target)} can't be read, so only its status is shown.`,
-    gapsInHeadline: refused,
-    essentialGaps: refused,
+    gapsInHeadline: configGaps,
+    essentialGaps: configGaps,
     sections: {
       config: {
         name: status.data?.name ?? target.name,
@@ -227,14 +227,14 @@ async function withoutConfig(call: Call, target: Guest, error: ApiError, notes: 
         tags: nonEmpty(target.tags),
       },
     },
-    gaps: mergeGaps(refused, status),
+    gaps: mergeGaps(configGaps, status),
     notes: [...notes, textFor(call.missing, ENVIRONMENT_HINT)],
   };
 }
 
 /** If a change appears in both the general and the cloud-init list of pending changes, show it only once. */
-function pendingRows(changes: readonly PendingChange[], outdated: readonly PendingChange[]) {
-  const inImage = outdated.map((change) => pendingRow(change, 'when the cloud-init image is regenerated'));
+function pendingRows(changes: readonly PendingChange[], cloudInitChanges: readonly PendingChange[]) {
+  const inImage = cloudInitChanges.map((change) => pendingRow(change, 'when the cloud-init image is regenerated'));
   const rows = changes.map((change) => {
     const row = pendingRow(change, 'at next start');
     const same = inImage.findIndex(({ key, after }) => key === row.key && after === row.after);

@@ -61,9 +61,9 @@ export function describeAddresses({ addresses, nics, nicsKnown, liveSource }: Gu
     if (liveSource !== undefined) return `no IP address, according to the ${liveSource}`;
     return nicsKnown && nics.length === 0 ? 'no network interface configured' : 'no known IP address';
   }
-  const live = addresses.filter(({ source }) => source !== 'config');
+  const liveAddresses = addresses.filter(({ source }) => source !== 'config');
   // Those of its inner bridges, such as Docker's, come last.
-  const shown = (live.length > 0 ? live : addresses).toSorted(
+  const shown = (liveAddresses.length > 0 ? liveAddresses : addresses).toSorted(
     (a, b) => Number(a.nic === undefined) - Number(b.nic === undefined),
   );
   const list = inSentence(
@@ -71,7 +71,7 @@ export function describeAddresses({ addresses, nics, nicsKnown, liveSource }: Gu
     'and',
     2,
   );
-  const named = `the IP ${shown.length === 1 ? 'address' : 'addresses'} ${list}`;
-  if (live.length > 0) return named;
-  return `${named} in its configuration${liveSource === undefined ? '' : ', but reports none'}`;
+  const description = `the IP ${shown.length === 1 ? 'address' : 'addresses'} ${list}`;
+  if (liveAddresses.length > 0) return description;
+  return `${description} in its configuration${liveSource === undefined ? '' : ', but reports none'}`;
 }

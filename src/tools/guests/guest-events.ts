@@ -32,8 +32,8 @@ export function guestEvents(review: GuestReview): readonly string[] {
     traffic === undefined ? undefined : 'since its start or migration, it has used its disks less than a boot takes',
     ...loads.map((load) => `on ${guest.node}: ${loadText(load)}`),
     lockText(review),
-    changesText(review),
-    ...logged.filter((problem) => !isFinding(problem, review)).map((problem) => describeLogged(problem, nowMs)),
+    recentChangesText(review),
+    ...logged.filter((problem) => !isReportedAsFinding(problem, review)).map((problem) => describeLogged(problem, nowMs)),
     interruptionText(review),
   ].filter((clause) => clause !== undefined);
 }
@@ -46,17 +46,17 @@ function interruptionText({ interruption }: GuestReview): string | undefined {
 }
 
 /** A check of its tasks reports the errors that its last backup survived. */
-function isFinding({ task, error }: LoggedProblem, { examination }: GuestReview): boolean {
-  const isReported = examination?.findings.some((found) => isNotable(found) && found.check.area === 'tasks') === true;
-  return isReported && error !== undefined && isTaskType(task, 'backup');
+function isReportedAsFinding({ task, error }: LoggedProblem, { examination }: GuestReview): boolean {
+  const hasTaskFinding = examination?.findings.some((finding) => isNotable(finding) && finding.check.area === 'tasks') === true;
+  return hasTaskFinding && error !== undefined && isTaskType(task, 'backup');
 }
 
 /** The journal's line about the end of the guest's last run. One from before its last start says nothing about why it is down. */
 export function endOfLastRun({ guest, journal, lastChange }: GuestReview): LineGroup | undefined {
   const end = journal?.end;
   if (end === undefined || guest.status !== 'stopped') return end;
-  const since = lastChange?.earlierStart?.start ?? lastChange?.task?.start ?? 0;
-  return end.last >= since ? end : undefined;
+  const lastStart = lastChange?.earlierStart?.start ?? lastChange?.task?.start ?? 0;
+  return end.last >= lastStart ? end : undefined;
 }
 
 /** Undefined for a start that is old, or by nobody known: the uptime says as much. */
@@ -74,8 +74,8 @@ export function lastChangeSummary(review: GuestReview): string | undefined {
   const { earlierStart } = lastChange;
   const ranSinceTime = stoppedUnexpectedly(lastChange) && earlierStart?.node === guest.node ? earlierStart.start : undefined;
   const crash = ranSinceTime !== undefined && (journal?.crash?.time ?? 0) > ranSinceTime ? journal?.crash : undefined;
-  const wentWithFenced = recovered !== undefined && recovered.fencing.time > (earlierStart?.start ?? Number.POSITIVE_INFINITY);
-  const isExplained = crash !== undefined || endOfLastRun(review) !== undefined || wentWithFenced;
+  const wasOnFencedNode = recovered !== undefined && recovered.fencing.time > (earlierStart?.start ?? Number.POSITIVE_INFINITY);
+  const isExplained = crash !== undefined || endOfLastRun(review) !== undefined || wasOnFencedNode;
   const staysOff = wentDownWithNode(lastChange) && details.config !== undefined && !startsByItself(details.config, guest);
   return [
     crash && `node ${guest.node} went down without a shutdown, and booted ${formatAge(crash.time, nowMs)}; `,
@@ -105,7 +105,7 @@ function lockText({ lockHolder, open }: GuestReview): string | undefined {
 }
 
 /** The last day's tasks that reached into it, if something is wrong. */
-function changesText({ details: { tasks = [] }, examination, lastChange, nowMs }: GuestReview): string | undefined {
+function recentChangesText({ details: { tasks = [] }, examination, lastChange, nowMs }: GuestReview): string | undefined {
   if (examination?.isWrong !== true) return undefined;
   const changes = tasks
     .filter((task) => hasSucceeded(task) && wasActiveAfter(task, nowMs / 1000 - DAY) && task.upid !== lastChange?.task?.upid)

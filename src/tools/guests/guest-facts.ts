@@ -18,9 +18,9 @@ export function factsOfGuest(
   { config, agent, replication, offlineJobs, tasks }: GuestDetails,
   start: StartFacts | undefined,
 ): Partial<HealthFacts> {
-  const inside = { guest, config, agent: agent && AGENT_STATES[agent.state], fileSystems: agent?.fileSystems };
-  const ofAgent = fact(config && new Map([[guest.vmid, inside]]));
-  const running = tasks?.filter(({ state }) => state === 'running');
+  const agentDetails = { guest, config, agent: agent && AGENT_STATES[agent.state], fileSystems: agent?.fileSystems };
+  const agentFact = toFact(config && new Map([[guest.vmid, agentDetails]]));
+  const runningTasks = tasks?.filter(({ state }) => state === 'running');
   const jobs = replication?.map(({ job, state }) => ({
     job: { ...job, source: guest.node },
     state,
@@ -28,19 +28,19 @@ export function factsOfGuest(
   }));
   const isLost = (volid: string): boolean => start?.lost?.some(({ volume }) => volume === volid) === true;
   return {
-    agents: ofAgent,
-    fileSystems: ofAgent,
+    agents: agentFact,
+    fileSystems: agentFact,
     // The task that holds a lock can run on another node.
-    ...(!hasLeftOverLock(guest, running ?? []) && { running: fact(running) }),
-    takenDevices: fact(new Map([[guest.vmid, start?.taken ?? []]])),
-    ...(start && { volumes: fact({ all: [], of: () => [], has: (volid: string) => (isLost(volid) ? false : undefined) }) }),
+    ...(!hasLeftOverLock(guest, runningTasks ?? []) && { running: toFact(runningTasks) }),
+    takenDevices: toFact(new Map([[guest.vmid, start?.taken ?? []]])),
+    ...(start && { volumes: toFact({ all: [], of: () => [], has: (volid: string) => (isLost(volid) ? false : undefined) }) }),
     // For a guest on an offline node, the checks read the jobs themselves.
-    ...(!offlineJobs?.length && { replication: fact(jobs && { jobs, clockOffset: 1000 * inventory.clockAhead }) }),
+    ...(!offlineJobs?.length && { replication: toFact(jobs && { jobs, clockOffset: 1000 * inventory.clockAhead }) }),
     // The jobs' errors have the reasons from their logs already.
-    replicationLogs: fact(new Map()),
+    replicationLogs: toFact(new Map()),
   };
 }
 
-function fact<T>(data: T | undefined): Fact<T> {
+function toFact<T>(data: T | undefined): Fact<T> {
   return data === undefined ? NOT_READ : { data, factGaps: [] };
 }

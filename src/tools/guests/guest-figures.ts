@@ -10,19 +10,19 @@ import { MINUTE } from '../../util/time/durations.ts';
 import type { GuestDetails } from './read-guest-details.ts';
 
 /** A kernel keeps some memory for itself: a large share of a small VM's, or a small share of a large one's. */
-const KERNEL_KEEPS = { bytes: 2 ** 30, share: 0.25 };
+const MAX_KERNEL_RESERVE = { bytes: 2 ** 30, share: 0.25 };
 /** A firmware and a boot loader read and write less than this, and any system that boots does more. */
-const BOOT_BYTES = 8 * 2 ** 20;
-const BOOT_TAKES = 2 * MINUTE;
-const HEAVY_PRESSURE = 0.25;
+const MIN_BOOT_IO_BYTES = 8 * 2 ** 20;
+const BOOT_DURATION_S = 2 * MINUTE;
+const SEVERE_PRESSURE = 0.25;
 /** Kerberos refuses a clock that is further off. */
-const FAR_OFF = 5 * MINUTE;
+const SEVERE_CLOCK_OFFSET_S = 5 * MINUTE;
 
 /** The memory that a VM sees, if that is far less than it was given. */
 export function memorySeen(live: GuestStatus | undefined): number | undefined {
   const { memSeen, balloon: given = 0, maxMem = given } = live ?? {};
   // What it keeps doesn't shrink with the balloon.
-  const kept = Math.max(KERNEL_KEEPS.bytes, maxMem * KERNEL_KEEPS.share);
+  const kept = Math.max(MAX_KERNEL_RESERVE.bytes, maxMem * MAX_KERNEL_RESERVE.share);
   return memSeen !== undefined && given - memSeen > kept ? memSeen : undefined;
 }
 
@@ -35,7 +35,7 @@ export function littleDiskTraffic({
   if (config !== undefined && mayRunWithoutDisks(config)) return undefined;
   const { diskRead, diskWrite, uptime = 0 } = live ?? {};
   if (agent === undefined || agent.state === 'responding' || diskRead === undefined || diskWrite === undefined) return undefined;
-  return uptime >= BOOT_TAKES && diskRead + diskWrite < BOOT_BYTES ? diskRead + diskWrite : undefined;
+  return uptime >= BOOT_DURATION_S && diskRead + diskWrite < MIN_BOOT_IO_BYTES ? diskRead + diskWrite : undefined;
 }
 
 export interface Figure {
@@ -52,9 +52,9 @@ export function notableFigures({ live, agent }: Pick<GuestDetails, 'live' | 'age
   const waits = live && highPressure(live);
   const ahead = agent?.clockAhead ?? 0;
   const waitsFor = (what: string, share: number | undefined, symptom: SuspectedCause) =>
-    share && { text: `it waits for ${what} ${formatPercent(share)} of the time`, symptom, isSlight: share < HEAVY_PRESSURE };
+    share && { text: `it waits for ${what} ${formatPercent(share)} of the time`, symptom, isSlight: share < SEVERE_PRESSURE };
   const clock = `its clock is ${formatDuration(Math.abs(ahead))} ${ahead > 0 ? 'ahead of' : 'behind'} the cluster's`;
-  const isSlight = Math.abs(ahead) < FAR_OFF;
+  const isSlight = Math.abs(ahead) < SEVERE_CLOCK_OFFSET_S;
   const ofMemory = (text: string): Figure => ({ text, symptom: 'self-evident' });
   const figures: readonly (Figure | false | 0 | undefined)[] = [
     isClockOff(ahead) && { text: clock, isSlight, symptom: isSlight ? 'clock' : 'infrastructure' },

@@ -53,13 +53,13 @@ interface GuestLines extends FirstLines {
 export function guestHeadline(review: GuestReview, migration: Migration | undefined, gaps: Gaps): GuestLines {
   if (review.sections === undefined) return defaultLines(review, gaps);
   const problemClauses = [strandedClauses(review), ...taskClauses(review)].flatMap((clauses) => clauses.slice(0, 1));
-  const said = sectionSummaries(review, migration, problemClauses);
-  return { ...firstLines([opening(review), toClauses(said[0])], asSentences(said.slice(1))), said };
+  const summaries = sectionSummaries(review, migration, problemClauses);
+  return { ...firstLines([openingSentence(review), toClauses(summaries[0])], asSentences(summaries.slice(1))), said: summaries };
 }
 
 function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
   const { guest, examination, figures, details } = review;
-  const problem = inOrderOfImportance(review).find(({ length }) => length > 0);
+  const problem = listProblemCandidates(review).find(({ length }) => length > 0);
   const isJudged =
     examination !== undefined && details.live !== undefined && details.config !== undefined && !HALTED.has(guest.status);
   const lacksBackup = details.backups !== undefined && hasNoBackup(details.backups);
@@ -68,10 +68,10 @@ function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
   const backups = problem === undefined || (lacksBackup && !hasBackupFinding(review)) ? backupsText(review) : undefined;
   const state = guest.status === 'running' ? undefined : change;
   const ofProtection = lacksBackup ? [backups, verdict] : [verdict, backups];
-  const leading = examination?.findings.filter((found) => clausesOf(found, review)[0] === problem?.[0]) ?? [];
+  const leading = examination?.findings.filter((found) => describeFinding(found, review)[0] === problem?.[0]) ?? [];
   const lead = firstToSay([problem ?? [], toClauses(state), ...ofProtection.map(toClauses)]);
-  const cause = writeStopClauses(review).includes(lead[0] ?? '') ? hindrance(review) : undefined;
-  const told = examination?.findings.filter((found) => isToldByState(found, review)) ?? [];
+  const cause = writeStopClauses(review).includes(lead[0] ?? '') ? worstDependencyFault(review) : undefined;
+  const told = examination?.findings.filter((found) => isImpliedByState(found, review)) ?? [];
   const circumstances = [
     guest.status === 'stopped' && guest.haState === 'ignored' ? `its HA state is "ignored", so HA won't start it` : undefined,
     settingChangeText(review),
@@ -82,7 +82,7 @@ function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
   const figure = figures.find(({ isSlight }) => problem === undefined || isSlight !== true);
   const closing = [figure?.text, lacksBackup ? undefined : backups];
   return {
-    ...firstLines([opening(review, leading), lead], asSentences(circumstances, lead), others, asSentences(closing, lead)),
+    ...firstLines([openingSentence(review, leading), lead], asSentences(circumstances, lead), others, asSentences(closing, lead)),
     said: [lead[0], ...circumstances, ...closing].flatMap(toClauses),
     hasProblem: problem !== undefined,
   };
@@ -96,33 +96,35 @@ export function conditionOf({ guest, examination, lastChange }: GuestReview): Su
 }
 
 /** What explains its state comes first, then its own trouble, what hinders it, and only then what protects it. */
-function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
+function listProblemCandidates(review: GuestReview): readonly Clauses[] {
   const { examination, figures, history, journal } = review;
-  const finding = (found: RankedFinding | undefined): Clauses => clausesOf(found, review);
-  const allOwn = examination?.findings.filter((found) => isOwn(found, examination.subject)) ?? [];
-  const own = allOwn.filter((found) => !isToldByState(found, review));
-  const causes = allOwn.filter((found) => !own.includes(found)).flatMap((found) => found.causes);
-  const severe = history.filter(({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere);
-  const ongoing = severe.find(({ observation }) => observation.isOngoing);
-  const ownLine = journal?.own.find((group) => isSymptom(group) && !hasWorkedSince(group, review));
+  const describe = (found: RankedFinding | undefined): Clauses => describeFinding(found, review);
+  const allGuestFindings = examination?.findings.filter((found) => isOwn(found, examination.subject)) ?? [];
+  const guestFindings = allGuestFindings.filter((found) => !isImpliedByState(found, review));
+  const causesOfState = allGuestFindings.filter((found) => !guestFindings.includes(found)).flatMap((found) => found.causes);
+  const severeObservations = history.filter(({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere);
+  const ongoing = severeObservations.find(({ observation }) => observation.isOngoing);
+  const guestLine = journal?.own.find((group) => isSymptom(group) && !hasWorkedSince(group, review));
   return [
     startClauses(review),
-    endClauses(review),
+    crashClauses(review),
     writeStopClauses(review),
-    finding(examination?.findings.find((found) => causes.some((cause) => cause.finding === found.finding))),
-    finding(own.find(isFault)),
+    describe(examination?.findings.find((found) => causesOfState.some((cause) => cause.finding === found.finding))),
+    describe(guestFindings.find(isFault)),
     toClauses(loopText(review)),
-    downClauses(review),
+    unexpectedStopClauses(review),
     ...taskClauses(review),
-    finding(hindrance(review)),
+    describe(worstDependencyFault(review)),
     toClauses(figures.find(({ isSlight }) => isSlight !== true)?.text),
     toClauses(ongoing && observationText(ongoing.observation)),
-    quoting('its node logged a problem', ownLine),
-    finding(own.find(({ check }) => check.affectsRunningGuest)),
-    finding(own.find(isNotable)),
+    withJournalQuote('its node logged a problem', guestLine),
+    describe(guestFindings.find(({ check }) => check.affectsRunningGuest)),
+    describe(guestFindings.find(isNotable)),
     toClauses(figures.find(({ symptom }) => symptom !== 'clock')?.text),
-    quoting('its node logged a problem', journal?.below.find(isSymptom)),
-    toClauses(severe[0] && review.guest.status === 'running' ? observationText(severe[0].observation) : undefined),
+    withJournalQuote('its node logged a problem', journal?.below.find(isSymptom)),
+    toClauses(
+      severeObservations[0] && review.guest.status === 'running' ? observationText(severeObservations[0].observation) : undefined,
+    ),
     ...minorFailures(review),
   ];
 }
@@ -131,13 +133,16 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
 function minorFailures(review: GuestReview): readonly Clauses[] {
   return [
     ...openFailureLines(review).map((group) =>
-      quoting(`its node logged ${faultTypeOf(group)?.name ?? 'a problem'} ${formatAge(group.last, review.nowMs)}`, group),
+      withJournalQuote(
+        `its node logged ${faultTypeOf(group)?.name ?? 'a problem'} ${formatAge(group.last, review.nowMs)}`,
+        group,
+      ),
     ),
     ...openFailureTasks(review).map((task) => failureClauses(task, review)),
   ];
 }
 
-function clausesOf(found: RankedFinding | undefined, { examination, isBrief }: GuestReview): Clauses {
+function describeFinding(found: RankedFinding | undefined, { examination, isBrief }: GuestReview): Clauses {
   // The opening says that it is not responding.
   if (found !== undefined && deadVmChecks.some(({ id }) => id === found.check.id)) return [found.finding.evidence];
   const clauses = examination === undefined ? [] : findingClauses(found, examination);
@@ -146,7 +151,7 @@ function clausesOf(found: RankedFinding | undefined, { examination, isBrief }: G
 }
 
 /** That a guest is halted, or is down and why, the first line says in its own words. */
-function isToldByState({ check }: RankedFinding, review: GuestReview): boolean {
+function isImpliedByState({ check }: RankedFinding, review: GuestReview): boolean {
   if (check.id === 'PVE-G37') return stoppedUnexpectedly(review.lastChange) || review.start?.failure !== undefined;
   if (check.id === 'PVE-G30') return obstaclesOf(review).length > 0;
   return check.id === 'PVE-G02';
@@ -165,15 +170,17 @@ function startClauses(review: GuestReview): Clauses {
 /** A guest whose writes wait or fail is still listed as running, and that matters more than its past. */
 function writeStopClauses(review: GuestReview): Clauses {
   const { guest, examination } = review;
-  const stopped = examination?.dependencies.find(({ writeStop }) => writeStop !== undefined && writeStop.extent !== 'maybe');
-  if (stopped === undefined || !isActive(guest)) return [];
-  const state = `its storage, ${stopped.name}, is ${stopped.figures}`;
-  const cause = clausesOf(hindrance(review), review);
+  const stoppedStorage = examination?.dependencies.find(
+    ({ writeStop }) => writeStop !== undefined && writeStop.extent !== 'maybe',
+  );
+  if (stoppedStorage === undefined || !isActive(guest)) return [];
+  const state = `its storage, ${stoppedStorage.name}, is ${stoppedStorage.figures}`;
+  const cause = describeFinding(worstDependencyFault(review), review);
   return cause.length === 0 ? [state] : cause.map((clause) => `${state}. ${clause}`);
 }
 
 /** The last time that it went down unasked. A migration since then doesn't make the last day's fencing old news, but a stop does. */
-function downClauses(review: GuestReview): Clauses {
+function unexpectedStopClauses(review: GuestReview): Clauses {
   const { guest, lastChange, recovered, nowMs } = review;
   const fencedAt = recovered?.fencing.time ?? 0;
   if (stoppedUnexpectedly(lastChange))
@@ -183,7 +190,7 @@ function downClauses(review: GuestReview): Clauses {
 }
 
 /** The worst fault in what it depends on that stops or slows it. A busy node slows only the guests that run. */
-function hindrance({ guest, examination }: GuestReview): RankedFinding | undefined {
+function worstDependencyFault({ guest, examination }: GuestReview): RankedFinding | undefined {
   const faults = examination?.findings.filter((found) => hinders(found) && !isOwn(found, examination.subject));
   return faults?.find(({ check }) => isActive(guest) || check.affectsRunningGuest !== true);
 }
@@ -191,7 +198,9 @@ function hindrance({ guest, examination }: GuestReview): RankedFinding | undefin
 /** Its own worst fault, or else the worst that it feels. */
 export function worstFault(review: GuestReview): RankedFinding | undefined {
   const { examination } = review;
-  return examination?.findings.find((found) => isFault(found) && isOwn(found, examination.subject)) ?? hindrance(review);
+  return (
+    examination?.findings.find((found) => isFault(found) && isOwn(found, examination.subject)) ?? worstDependencyFault(review)
+  );
 }
 
 /** What its backups leave out is a finding. */
@@ -204,7 +213,7 @@ export function hasBackupFinding({ examination }: GuestReview): boolean {
 }
 
 /** @param leading the findings that follow it in the first line */
-function opening(review: GuestReview, leading: readonly RankedFinding[] = []): string {
+function openingSentence(review: GuestReview, leading: readonly RankedFinding[] = []): string {
   const { inventory } = review;
   const guest = { ...review.guest, name: review.guest.name && shorten(review.guest.name, NAME_CHARS) };
   if (isOffline(inventory, guest.node)) return onOfflineNode(guest);
@@ -215,38 +224,38 @@ function opening(review: GuestReview, leading: readonly RankedFinding[] = []): s
   return guestAndState(isLockNamed ? { ...guest, lock: undefined } : guest);
 }
 
-function endClauses(review: GuestReview): Clauses {
+function crashClauses(review: GuestReview): Clauses {
   const end = endOfLastRun(review);
   if (end === undefined) return [];
   const ago = formatAge(end.last, review.nowMs);
   if (faultTypeOf(end)?.part === 'memory') return [`node ${review.guest.node} ran out of memory and killed it ${ago}`];
-  return quoting(`it crashed ${ago}`, end);
+  return withJournalQuote(`it crashed ${ago}`, end);
 }
 
-function quoting(lead: string, group: LineGroup | undefined): Clauses {
+function withJournalQuote(lead: string, group: LineGroup | undefined): Clauses {
   return group === undefined ? [] : withQuote(lead, 'the journal says', groupText(group));
 }
 
 /** A task that is at work on it, the newest failure that still stands, and one that only a log shows. */
 function taskClauses(review: GuestReview): readonly Clauses[] {
   const { open, failed, logged, nowMs } = review;
-  const atWork = open.find(isAtWork);
-  const span = formatDuration(Math.max(0, nowMs / 1000 - (atWork?.start ?? 0)));
-  const serious = logged.find(isSerious);
+  const runningTask = open.find(isAtWork);
+  const span = formatDuration(Math.max(0, nowMs / 1000 - (runningTask?.start ?? 0)));
+  const loggedProblem = logged.find(isSerious);
   return [
-    toClauses(atWork && `${nameOf(atWork)} has been running for ${span}`),
+    toClauses(runningTask && `${taskName(runningTask)} has been running for ${span}`),
     ...failed.slice(0, 1).map((task) => failureClauses(task, review)),
-    toClauses(serious && describeLogged(serious, nowMs)),
+    toClauses(loggedProblem && describeLogged(loggedProblem, nowMs)),
   ];
 }
 
 function failureClauses(task: Task, { guest, causes, nowMs }: GuestReview): Clauses {
   const where = task.node === guest.node ? '' : ` on ${task.node}`;
   const outcome = task.state === 'warning' ? 'ended with a warning' : 'failed';
-  const lead = `${nameOf(task)} ${outcome}${where}${task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`}`;
+  const lead = `${taskName(task)} ${outcome}${where}${task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`}`;
   return withQuote(lead, 'reason', causes.get(task.upid) ?? task.status ?? 'no reason given');
 }
 
-function nameOf(task: Task): string {
+function taskName(task: Task): string {
   return isMultiGuestBackup(task) ? 'a backup job' : `its ${actionName(task)}`;
 }

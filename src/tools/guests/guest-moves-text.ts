@@ -28,51 +28,57 @@ export function recoveryClauses({ recovered, nowMs }: GuestReview): Clauses {
 }
 
 /** Only a migration takes local disks along. HA's recovery, like a move by hand, takes just the configuration. */
-function formerNodeOf({ guest, recovered, details: { tasks = [] } }: GuestReview): string | undefined {
+function findFormerNode({ guest, recovered, details: { tasks = [] } }: GuestReview): string | undefined {
   if (guest.status !== 'stopped') return undefined;
-  const last = tasks.find(
+  const lastTask = tasks.find(
     (task) =>
       isTaskType(task, 'start', 'migrate', 'restore') && hasSucceeded(task) && migrationBehind(task, tasks)?.state !== 'failed',
   );
-  const isRecoveryNewer = recovered !== undefined && (last?.start ?? 0) < recovered.recovery.time;
-  const node = isRecoveryNewer ? recovered.recovery.from : isTaskType(last, 'start') ? last?.node : undefined;
+  const isRecoveryNewer = recovered !== undefined && (lastTask?.start ?? 0) < recovered.recovery.time;
+  const node = isRecoveryNewer ? recovered.recovery.from : isTaskType(lastTask, 'start') ? lastTask?.node : undefined;
   return node === guest.node ? undefined : node;
 }
 
-function strandedOf(review: GuestReview): { readonly node: string; readonly volumes: string } | undefined {
+function findStrandedDisks(review: GuestReview): { readonly node: string; readonly volumes: string } | undefined {
   const { guest, details, inventory, failed, recovered } = review;
-  const node = formerNodeOf(review);
+  const node = findFormerNode(review);
   const disks = localDisksOf(details.config, inventory);
-  const isGone = failed.some(({ status = '' }) => MISSING_DISK.test(status));
+  const failedOnMissingDisk = failed.some(({ status = '' }) => MISSING_DISK.test(status));
   // Replication puts a copy here, and so may somebody who moves a configuration by hand.
   const hasNoCopy = details.replication?.length === 0 && (recovered !== undefined || guest.haState === 'error');
   if (node === undefined) return undefined;
-  if (details.config === undefined) return isGone ? { node, volumes: 'they' } : undefined;
-  if (disks.length === 0 || !(isGone || hasNoCopy)) return undefined;
+  if (details.config === undefined) return failedOnMissingDisk ? { node, volumes: 'they' } : undefined;
+  if (disks.length === 0 || !(failedOnMissingDisk || hasNoCopy)) return undefined;
   const volumes = disks.map(({ volume }) => volume);
   return { node, volumes: inSentence(volumes, 'and', 2) };
 }
 
 export function strandedClauses(review: GuestReview): Clauses {
-  const { node, volumes } = strandedOf(review) ?? {};
+  const { node, volumes } = findStrandedDisks(review) ?? {};
   if (node === undefined) return [];
-  const moved = review.recovered === undefined ? 'it came here' : `when ${node} was lost, HA moved it here`;
-  return [`it can't start: ${moved} without its local disks; ${volumes} should still be on ${node}`];
+  const howItMoved = review.recovered === undefined ? 'it came here' : `when ${node} was lost, HA moved it here`;
+  return [`it can't start: ${howItMoved} without its local disks; ${volumes} should still be on ${node}`];
 }
 
 /** One clause for each. */
 export function moveEvents(review: GuestReview): readonly (string | undefined)[] {
-  return [recoveryClauses(review)[0], leftBehindText(review), replicaText(review), relocationText(review), restingText(review)];
+  return [
+    recoveryClauses(review)[0],
+    leftBehindText(review),
+    replicaText(review),
+    relocationText(review),
+    maintenanceModeText(review),
+  ];
 }
 
 function leftBehindText(review: GuestReview): string | undefined {
   const { guest, inventory, recovered } = review;
-  const node = formerNodeOf(review);
+  const node = findFormerNode(review);
   if (node === undefined) return undefined;
-  if (strandedOf(review) === undefined)
+  if (findStrandedDisks(review) === undefined)
     return recovered === undefined ? `it last started on ${node}, and no migration has finished since` : undefined;
   const warning = `look on ${node} before you restore a backup, which lacks all that was written since`;
-  if (!inventory.nodes.some((one) => one.node === node))
+  if (!inventory.nodes.some((member) => member.node === node))
     return `${warning}. It is no longer a member, so copy the disks off it, and don't boot it on the cluster's network`;
   const folder = guest.type === 'qemu' ? 'qemu-server' : 'lxc';
   const steps = [
@@ -96,17 +102,19 @@ function relocationText({ guest, details: { tasks = [] }, nowMs }: GuestReview):
   if (move === undefined || !isManaged(guest.haState) || !canBeOfHa(move) || !wasActiveAfter(move, nowMs / 1000 - RECENT))
     return undefined;
   const { start: movedAt = 0 } = move;
-  const before = tasks.slice(tasks.indexOf(move) + 1).find((task) => isTaskType(task, 'start') && task.node === move.node);
-  if (before?.state !== 'failed' || !wasActiveAfter(before, movedAt - FENCING_SPAN)) return undefined;
-  const reason = shortenError(before.status ?? 'no reason given', REASON_CHARS);
+  const precedingStart = tasks
+    .slice(tasks.indexOf(move) + 1)
+    .find((task) => isTaskType(task, 'start') && task.node === move.node);
+  if (precedingStart?.state !== 'failed' || !wasActiveAfter(precedingStart, movedAt - FENCING_SPAN)) return undefined;
+  const reason = shortenError(precedingStart.status ?? 'no reason given', REASON_CHARS);
   return `it was moved off ${move.node} ${formatAge(movedAt, nowMs)}, after its start had failed there: ${reason}`;
 }
 
 /** Only the guest's own node, and those that it has left, explain where it is. */
-function restingText({ guest, inventory, details: { tasks = [] } }: GuestReview): string | undefined {
+function maintenanceModeText({ guest, inventory, details: { tasks = [] } }: GuestReview): string | undefined {
   if (!isManaged(guest.haState) || guest.haState === 'error') return undefined;
-  const resting = inMaintenance(inventory.nodes);
-  if (resting.includes(guest.node)) return `its node ${maintenanceText([guest.node])}, so HA tries to move it away`;
-  const left = resting.filter((node) => tasks.some((task) => task.node === node));
-  return left.length === 0 ? undefined : `HA keeps it away from where it ran before: ${maintenanceText(left)}`;
+  const maintenanceNodes = inMaintenance(inventory.nodes);
+  if (maintenanceNodes.includes(guest.node)) return `its node ${maintenanceText([guest.node])}, so HA tries to move it away`;
+  const formerNodes = maintenanceNodes.filter((node) => tasks.some((task) => task.node === node));
+  return formerNodes.length === 0 ? undefined : `HA keeps it away from where it ran before: ${maintenanceText(formerNodes)}`;
 }

@@ -26,27 +26,27 @@ export function guestNext(review: GuestReview): readonly Words[] {
   const { guest, inventory, examination, journal } = review;
   if (isOffline(inventory, guest.node)) return [asClause(offlineNodeHint(guest))];
   if (examination === undefined) return taskStep(review).map(asClause);
-  const shown = journal === undefined ? [] : [...journal.own, ...journal.below, ...journal.ofBoot, ...journal.nearby];
-  const near = examination.findings.filter((found) => !isBackground(found, examination.subject));
+  const shownLines = journal === undefined ? [] : [...journal.own, ...journal.below, ...journal.ofBoot, ...journal.nearby];
+  const relevantFindings = examination.findings.filter((found) => !isBackground(found, examination.subject));
   const fault = worstFault(review) ?? urgentFault(examination);
-  const ofFinding = findingSteps(fault ?? near.find(isNotable), 'get_guest').slice(0, 1);
-  const ofJournal = unquotedStep(guest.node, shown);
+  const ofFinding = findingSteps(fault ?? relevantFindings.find(isNotable), 'get_guest').slice(0, 1);
+  const journalSteps = unquotedStep(guest.node, shownLines);
   if (examination.symptoms.every((symptom) => symptom === 'clock'))
     return [
       ...fencingStep(review),
       ...ofFinding,
-      ...ofJournal,
+      ...journalSteps,
       ...backupStep(review),
       ...optionalSteps(examination.findings),
     ].map(asClause);
   const steps = [
     ...(isOldFencing(review) ? [] : fencingStep(review)),
-    ...downStep(review),
+    ...unexpectedStopStep(review),
     ...oldBootStep(review),
     ...taskStep(review),
     ...stepToDetails(fault, 'get_guest'),
     ...historyStep(review),
-    ...ofJournal,
+    ...journalSteps,
     ...stepToAdvice(fault),
     suggestCall('get_incident_timeline', `vmid=${guest.vmid} since=${RECENT / DAY}d shows who changed what.`),
     ...(examination.symptoms.includes('unexplained')
@@ -54,11 +54,11 @@ export function guestNext(review: GuestReview): readonly Words[] {
       : [suggestCall('check_health', `vmid=${guest.vmid} compares it with other guests.`)]),
   ];
   const isFirstForItsTool = (step: Words): boolean => steps.find((other) => toolOf(other) === toolOf(step)) === step;
-  const optional = [
+  const optionalToolSteps = [
     ...optionalSteps(examination.findings, examination.dependencies),
     ...sdnSteps(inventory, guest.node, review.details.config?.nics ?? []),
   ];
-  return [...steps.filter(isFirstForItsTool).slice(0, MAX_STEPS), ...optional.slice(0, 1)].map(asClause);
+  return [...steps.filter(isFirstForItsTool).slice(0, MAX_STEPS), ...optionalToolSteps.slice(0, 1)].map(asClause);
 }
 
 /** If its node made it wait, the node's history names the guests that were busy. */
@@ -89,10 +89,10 @@ function fencingStep({ guest, recovered, inventory }: GuestReview): readonly Wor
   return [suggestCall('get_incident_timeline', `vmid=${guest.vmid} since=${days}d shows the fencing on all its nodes.`)];
 }
 
-function downStep({ guest, journal, lastChange, history, inventory }: GuestReview): readonly Words[] {
+function unexpectedStopStep({ guest, journal, lastChange, history, inventory }: GuestReview): readonly Words[] {
   if (!stoppedUnexpectedly(lastChange) || journal?.end !== undefined) return [];
-  const ended = history.find(({ observation }) => observation.kind === 'end')?.observation.from;
-  const time = lastChange?.time ?? ended;
+  const metricsEnd = history.find(({ observation }) => observation.kind === 'end')?.observation.from;
+  const time = lastChange?.time ?? metricsEnd;
   const days = time === undefined ? RECENT / DAY : Math.floor((inventory.readAt - time) / DAY) + 1;
   // The node's timeline, because what took the guest down needn't name it.
   const node = lastChange?.earlierStart?.node ?? guest.node;

@@ -22,16 +22,16 @@ import { snapshotBlockers } from './snapshot-blockers.ts';
 
 export const LEFT_OUT_OF_SEVERAL = 'Ask for one guest, or name sections=, to see more.';
 
-/** @param said what the first lines say */
+/** @param statedClauses what the first lines say */
 export function guestNotes(
   review: GuestReview,
-  said: readonly string[],
+  statedClauses: readonly string[],
   thresholds: HealthSettings['thresholds'],
 ): readonly string[] {
   const { guest, details, sections, excerpt, open, journal, examination } = review;
   const { config, network } = details;
-  const isNamed = (section: string): boolean => sections?.includes(section) ?? false;
-  const lacksDrive = isNamed('cloudinit') && config !== undefined && !hasCloudInit(guest, config);
+  const isRequested = (section: string): boolean => sections?.includes(section) ?? false;
+  const lacksCloudInitDrive = isRequested('cloudinit') && config !== undefined && !hasCloudInit(guest, config);
   const clauses = [
     ...guestEvents(review),
     hookStatusMeaning(excerpt?.text ?? '', config),
@@ -43,15 +43,15 @@ export function guestNotes(
   return [
     ...clauses
       .filter((clause) => clause !== undefined)
-      .filter((clause) => !said.includes(clause))
+      .filter((clause) => !statedClauses.includes(clause))
       .map(asSentence),
     ...replicaNotes(review),
     ...shutdownNotes(open, config),
     ...(excerpt?.text === undefined || open.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
     ...addressNotes(review),
     ...backupSourceNotes(details.backups),
-    ...(hasBackupFinding(review) ? [] : backupNotes(details.backups, isNamed('backups'))),
-    ...(lacksDrive ? ['The guest has no cloud-init drive.'] : []),
+    ...(hasBackupFinding(review) ? [] : backupNotes(details.backups, isRequested('backups'))),
+    ...(lacksCloudInitDrive ? ['The guest has no cloud-init drive.'] : []),
     ...(network === undefined ? [] : cloudInitNotes(guest, config)),
     ...cpuNotes(guest, config),
     ...(examination === undefined ? [] : infoNotes(examination)),

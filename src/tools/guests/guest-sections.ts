@@ -65,11 +65,11 @@ export class More {
   }
 
   /** Returns the first `most` rows, or undefined if the list was not read or is empty. */
-  cut<T>(rows: readonly T[] | undefined, most: number, what: string, tool?: string): readonly T[] | undefined {
+  cut<T>(rows: readonly T[] | undefined, maxRows: number, what: string, tool?: string): readonly T[] | undefined {
     if (rows === undefined || rows.length === 0) return undefined;
-    const rest = rows.length - most;
-    if (rest > 0) this.#cut.push(`${rest} more ${what}${tool === undefined ? '' : ` (${tool} vmid=${this.#vmid})`}`);
-    return rest > 0 ? rows.slice(0, most) : rows;
+    const excess = rows.length - maxRows;
+    if (excess > 0) this.#cut.push(`${excess} more ${what}${tool === undefined ? '' : ` (${tool} vmid=${this.#vmid})`}`);
+    return excess > 0 ? rows.slice(0, maxRows) : rows;
   }
 
   notes(): readonly string[] {
@@ -111,7 +111,11 @@ export function guestSections(call: Call, review: GuestReview, migration: Migrat
     ...(review.examination && findingSections(review.examination).sections),
     journal: journalRows(review, lists, MAX_ROWS.journal),
     history: nonEmpty(
-      review.history.map((one) => ({ time: one.observation.from, what: historyLine(one, call.now()), event: historyText(one) })),
+      review.history.map((item) => ({
+        time: item.observation.from,
+        what: historyLine(item, call.now()),
+        event: historyText(item),
+      })),
     ),
     last_change: lastChangeRow(review),
     // The agent's data is shown in this record, so asking for the agent brings it.
@@ -137,27 +141,28 @@ export function guestSections(call: Call, review: GuestReview, migration: Migrat
   };
 }
 
-function journalRows({ guest, journal }: GuestReview, lists: Lists, most: number) {
+function journalRows({ guest, journal }: GuestReview, lists: Lists, maxRows: number) {
   if (journal === undefined) return undefined;
-  const own = lists.cut([...journal.own, ...journal.below], most, 'kinds of journal lines', 'get_incident_timeline') ?? [];
-  const ofNode = lists.cut([...journal.ofBoot, ...journal.nearby], most - 1, "kinds of its node's lines") ?? [];
+  const guestLines =
+    lists.cut([...journal.own, ...journal.below], maxRows, 'kinds of journal lines', 'get_incident_timeline') ?? [];
+  const nodeLines = lists.cut([...journal.ofBoot, ...journal.nearby], maxRows - 1, "kinds of its node's lines") ?? [];
   return nonEmpty([
-    ...own.map((group) => ({ time: group.first, line: groupText(group) })),
-    ...ofNode.map((group) => ({
+    ...guestLines.map((group) => ({ time: group.first, line: groupText(group) })),
+    ...nodeLines.map((group) => ({
       time: group.first,
       line: `node ${guest.node} logged ${journal.ofBoot.includes(group) ? 'at its boot' : 'meanwhile'}: ${groupText(group)}`,
     })),
   ]);
 }
 
-function fileSystemRows({ details }: GuestReview, lists: Lists, most: number) {
+function fileSystemRows({ details }: GuestReview, lists: Lists, maxRows: number) {
   const measured = details.agent?.fileSystems?.filter((system) => fullness(system) !== undefined);
-  return lists.cut(measured?.map(fileSystemRow), most, 'file systems');
+  return lists.cut(measured?.map(fileSystemRow), maxRows, 'file systems');
 }
 
 function lastChangeRow(review: GuestReview) {
   if (review.lastChange === undefined) return undefined;
   const { event, time, by, task } = review.lastChange;
-  const ended = review.history.find(({ observation }) => observation.kind === 'end')?.observation.from;
-  return { event, time: time ?? ended, by: by && actorText(by), summary: lastChangeSummary(review), upid: task?.upid };
+  const metricsEnd = review.history.find(({ observation }) => observation.kind === 'end')?.observation.from;
+  return { event, time: time ?? metricsEnd, by: by && actorText(by), summary: lastChangeSummary(review), upid: task?.upid };
 }

@@ -4,13 +4,13 @@ import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-conf
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 
 /** The newest shutdown or reboot that the VM didn't obey. One that failed on a lock never reached it. */
-function ignoredShutdown(open: readonly Task[]): Task | undefined {
-  return open.find(({ state, status = '' }) => state === 'failed' && status.includes('powerdown failed'));
+function findIgnoredShutdown(unresolvedTasks: readonly Task[]): Task | undefined {
+  return unresolvedTasks.find(({ state, status = '' }) => state === 'failed' && status.includes('powerdown failed'));
 }
 
 /** The task's log doesn't say how the request was sent. */
-export function shutdownNotes(open: readonly Task[], config: GuestConfig | undefined): readonly string[] {
-  if (config === undefined || ignoredShutdown(open) === undefined) return [];
+export function shutdownNotes(unresolvedTasks: readonly Task[], config: GuestConfig | undefined): readonly string[] {
+  if (config === undefined || findIgnoredShutdown(unresolvedTasks) === undefined) return [];
   return [
     agentEnabled(config.values.get('agent'))
       ? 'With the agent option on, a shutdown goes to the guest agent instead of by ACPI, so the agent must power the system off. Newer releases use ACPI if the agent is silent.'

@@ -19,34 +19,34 @@ const USUAL_OPTIONS: ReadonlySet<string> = new Set(['arch: amd64', 'numa: 0']);
 /** These lines only repeat the task's status. */
 const STATUS_LINE = /^\d+: TASK (?:ERROR|WARNINGS):/;
 
-/** @param said what the first lines say */
-export function shortenedForText(shown: Sections, review: GuestReview, said: readonly string[]): TextSections {
+/** @param statedClauses what the first lines say */
+export function shortenedForText(sections: Sections, review: GuestReview, statedClauses: readonly string[]): TextSections {
   const { examination, excerpt } = review;
   if (examination === undefined) return { last_change: undefined };
-  const addsToStatus = excerpt?.text?.split('\n').some((line) => !STATUS_LINE.test(line)) === true;
-  const isQuoted = (upid: string | undefined): boolean => addsToStatus && upid === excerpt?.of.upid;
+  const excerptAddsDetail = excerpt?.text?.split('\n').some((line) => !STATUS_LINE.test(line)) === true;
+  const isQuoted = (upid: string | undefined): boolean => excerptAddsDetail && upid === excerpt?.of.upid;
   const findings = examination.findings.map(withoutStartError);
   return {
     ...findingSections({ ...examination, findings }).inText,
     last_change: undefined,
-    guest: shown.guest && { ...shown.guest, status: undefined },
-    disks: shown.disks?.map((disk) => ({ ...disk, storage_used: undefined })),
-    notable_tasks: shown.notable_tasks?.map((task) =>
+    guest: sections.guest && { ...sections.guest, status: undefined },
+    disks: sections.disks?.map((disk) => ({ ...disk, storage_used: undefined })),
+    notable_tasks: sections.notable_tasks?.map((task) =>
       isQuoted(task.upid) ? { ...task, status: 'see log_excerpt', why: undefined } : task,
     ),
-    log_excerpt: addsToStatus ? shown.log_excerpt : undefined,
-    ...(!examination.isWrong && whileHealthy(shown, said.includes(backupsText(review) ?? ''))),
+    log_excerpt: excerptAddsDetail ? sections.log_excerpt : undefined,
+    ...(!examination.isWrong && shortenForHealthyGuest(sections, statedClauses.includes(backupsText(review) ?? ''))),
   };
 }
 
 /** Leaves out what only helps to find a fault, and what the first line or another column says. */
-function whileHealthy(shown: Sections, isBackupSaid: boolean): TextSections {
-  const { guest, options = {}, disks, nics = [], addresses = [], backups = [], firewall } = shown;
-  const unusual = Object.entries(options).filter(([key, value]) => !USUAL_OPTIONS.has(`${key}: ${value}`));
-  const isFiltered = nics.length === 0 || nics.some((nic) => nic.firewall);
+function shortenForHealthyGuest(sections: Sections, isBackupInFirstLines: boolean): TextSections {
+  const { guest, options = {}, disks, nics = [], addresses = [], backups = [], firewall } = sections;
+  const unusualOptions = Object.entries(options).filter(([key, value]) => !USUAL_OPTIONS.has(`${key}: ${value}`));
+  const showsFirewall = nics.length === 0 || nics.some((nic) => nic.firewall);
   return {
     guest: guest && { ...guest, status: undefined, kernel: undefined },
-    options: nonEmpty(unusual) && Object.fromEntries(unusual),
+    options: nonEmpty(unusualOptions) && Object.fromEntries(unusualOptions),
     disks: disks?.map(({ storage_type, storage_used, ...disk }) => ({
       ...disk,
       storage_options: nonEmpty(notableOptions(disk.storage_options)),
@@ -54,15 +54,15 @@ function whileHealthy(shown: Sections, isBackupSaid: boolean): TextSections {
     })),
     nics: nonEmpty(nics)?.map((nic) => ({
       ...nic,
-      firewall: isFiltered ? nic.firewall : undefined,
+      firewall: showsFirewall ? nic.firewall : undefined,
       bridge_ports: nic.bridge_ports?.includes(NO_PORTS) ? nic.bridge_ports : undefined,
     })),
     // One on an interface of its configuration is as expected, unless it is only configured.
-    addresses: nonEmpty(addresses)?.map((one) =>
-      one.nic === undefined || one.source === 'config' ? one : { address: one.address, nic: one.nic },
+    addresses: nonEmpty(addresses)?.map((row) =>
+      row.nic === undefined || row.source === 'config' ? row : { address: row.address, nic: row.nic },
     ),
-    backups: isBackupSaid && backups.length === 1 ? undefined : nonEmpty(backups)?.map(({ oldest, ...row }) => row),
-    firewall: isFiltered ? firewall : undefined,
+    backups: isBackupInFirstLines && backups.length === 1 ? undefined : nonEmpty(backups)?.map(({ oldest, ...row }) => row),
+    firewall: showsFirewall ? firewall : undefined,
   };
 }
 

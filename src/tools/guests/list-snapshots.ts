@@ -83,47 +83,47 @@ async function listAllSnapshots(
   call: Call,
   { node, guest_type: type }: { readonly node?: string | undefined; readonly guest_type?: GuestType | undefined },
 ) {
-  const [inventory, visible] = await Promise.all([readInventory(call), guestCoverage(call)]);
+  const [inventory, guestVisibility] = await Promise.all([readInventory(call), guestCoverage(call)]);
   const guests = readableGuests(inventory).filter(
     (g) => !g.template && (node === undefined || g.node === node) && (type === undefined || g.type === type),
   );
   if (node !== undefined) requireOnlineNode(inventory, node);
-  const scan = await readByGuest(call, guests, (one) => readSnapshots(call, one), { most: MAX_GUESTS });
-  const all = scan.results.flatMap(({ guest: { vmid, name, node }, data }) =>
+  const scan = await readByGuest(call, guests, (guest) => readSnapshots(call, guest), { most: MAX_GUESTS });
+  const snapshots = scan.results.flatMap(({ guest: { vmid, name, node }, data }) =>
     data.snapshots.map((snapshot) => ({ ...snapshot, vmid, guest: name, node })),
   );
-  const read = counted(scan.results.length, `${visiblePrefix(visible)}guest`);
+  const read = counted(scan.results.length, `${visiblePrefix(guestVisibility)}guest`);
   const unread = guests.length - scan.results.length;
   const ofUnread = unread > 0 && scan.results.length > 0 ? ` Those of ${counted(unread, 'guest')} weren't read.` : '';
   const owners = unique(
-    all.toSorted((a, b) => (a.time ?? 0) - (b.time ?? 0)).map(({ vmid, guest: name }) => labelOf({ vmid, name })),
+    snapshots.toSorted((a, b) => (a.time ?? 0) - (b.time ?? 0)).map(({ vmid, guest: name }) => labelOf({ vmid, name })),
   );
   const none = scan.results.length === 0 ? "No guest's snapshots were read." : `No snapshots found on ${read}.`;
-  const found = `${owners.length} of ${read} ${owners.length === 1 ? 'has' : 'have'} ${describeSnapshots({ snapshots: all }, call.now())}.`;
+  const found = `${owners.length} of ${read} ${owners.length === 1 ? 'has' : 'have'} ${describeSnapshots({ snapshots }, call.now())}.`;
   return {
-    headline: all.length === 0 ? `${none}${ofUnread}` : found,
+    headline: snapshots.length === 0 ? `${none}${ofUnread}` : found,
     subline:
-      all.length === 0
+      snapshots.length === 0
         ? undefined
-        : `${all.length === 1 ? 'It belongs' : 'Oldest first, they belong'} to ${inSentence(owners, 'and', 5)}.`,
+        : `${snapshots.length === 1 ? 'It belongs' : 'Oldest first, they belong'} to ${inSentence(owners, 'and', 5)}.`,
     sections: {
       snapshots: {
         // Parent and depth only make sense in the tree of a single guest.
-        rows: all.map(({ parent: _, depth: __, ...row }) => ({
+        rows: snapshots.map(({ parent: _, depth: __, ...row }) => ({
           ...row,
           vmstate: row.vmState || undefined,
           unfinished: row.state,
         })),
-        key: ({ time: made, vmid, name }: SnapshotRow): SortKey => [made ?? 0, vmid ?? 0, name ?? ''],
+        key: ({ time: takenAt, vmid, name }: SnapshotRow): SortKey => [takenAt ?? 0, vmid ?? 0, name ?? ''],
       },
     },
     gaps: mergeGaps(
-      visible,
+      guestVisibility,
       scan.gaps,
       unreadGuestGaps(scan.stoppedAfter, guests),
       offlineGaps(inventory, node === undefined ? undefined : new Set([node])),
     ),
-    next: stepToTasks(all.find(({ state }) => state !== undefined)?.vmid),
+    next: stepToTasks(snapshots.find(({ state }) => state !== undefined)?.vmid),
   };
 }
 

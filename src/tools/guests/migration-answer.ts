@@ -32,19 +32,21 @@ export const migrationOutput = {
 
 export async function readMigration(call: Call, guest: Guest, inventory: Inventory): Promise<Reading<Migration>> {
   // Only their own configurations tell which VMs are linked clones of a template.
-  const isBase = guest.template && guest.type === 'qemu';
-  const guests = isBase ? inventory.guests.filter(({ node, type }) => node === guest.node && type === 'qemu') : [guest];
+  const isVmTemplate = guest.template && guest.type === 'qemu';
+  const guests = isVmTemplate ? inventory.guests.filter(({ node, type }) => node === guest.node && type === 'qemu') : [guest];
   const query = isOnline(inventory.nodes, guest.node) ? { guests, moving: [guest] } : {};
   const { data: model, ...gaps } = await readPlacement(call, inventory, query);
-  const open = migrationOf(model, guest).targets.filter((to) => to.live !== 'no' || to.offline !== 'no' || to.recovery !== 'no');
-  const nodes = open.map(({ host }) => host.node);
-  const judged = await judgeTargets(call, model, [guest], nodes);
-  return withGaps(migrationOf(judged.data, guest), gaps, judged, offlineGaps(inventory, new Set([guest.node])));
+  const possibleTargets = migrationOf(model, guest).targets.filter(
+    (target) => target.live !== 'no' || target.offline !== 'no' || target.recovery !== 'no',
+  );
+  const nodes = possibleTargets.map(({ host }) => host.node);
+  const checkedModel = await judgeTargets(call, model, [guest], nodes);
+  return withGaps(migrationOf(checkedModel.data, guest), gaps, checkedModel, offlineGaps(inventory, new Set([guest.node])));
 }
 
 /** @param targets the targets to show */
 export function migrationSections(
-  { live, offline, recovery, copies, obstacles, ifNodeFails }: Migration,
+  { live, offline, recovery, copies: bytesToCopy, obstacles, ifNodeFails }: Migration,
   targets: readonly TargetNode[] | undefined,
 ) {
   const isOff = isStopped(ifNodeFails.guest);
@@ -54,7 +56,7 @@ export function migrationSections(
       offline_migration: offline,
       ha_recovery: recovery,
       if_node_fails: describeRecovery(ifNodeFails),
-      data_to_copy: copies === 0 ? undefined : copies,
+      data_to_copy: bytesToCopy === 0 ? undefined : bytesToCopy,
     },
     obstacles: obstacles.length === 0 ? undefined : obstacles.map((obstacle) => ({ ...obstacle, effect: effectOf(obstacle) })),
     targets: targets?.map((target) => ({

@@ -41,14 +41,16 @@ function isFailure({ level, fault, example = '' }: LineGroup): boolean {
 }
 
 /** Whether the replication job or the kind of task that logged these lines has had a later, successful run. */
-export function hasWorkedSince({ example = '', isOfTask, last }: LineGroup, { details }: GuestReview): boolean {
+export function hasWorkedSince({ example = '', isOfTask, last: loggedAt }: LineGroup, { details }: GuestReview): boolean {
   const { replication = [], tasks = [], backups } = details;
   const jobId = REPLICATION_ERROR.exec(example)?.[1];
-  if (jobId !== undefined) return replication.some(({ job, state }) => job.id === jobId && (state.lastSync ?? 0) > last);
+  if (jobId !== undefined) return replication.some(({ job, state }) => job.id === jobId && (state.lastSync ?? 0) > loggedAt);
   if (!isOfTask) return false;
-  const atTheTime = tasks.filter((task) => timeOfTask(task).from <= last && last <= timeOfTask(task).to);
+  const concurrentTasks = tasks.filter((task) => timeOfTask(task).from <= loggedAt && loggedAt <= timeOfTask(task).to);
   // A backup job's runs aren't among the guest's own tasks.
-  if (atTheTime.length === 0) return (backups?.storages[0]?.newest?.time ?? 0) > last;
-  const later = tasks.filter((task) => hasSucceeded(task) && (task.start ?? 0) > last && !atTheTime.includes(task));
-  return later.some(({ type }) => atTheTime.some((task) => task.type === type));
+  if (concurrentTasks.length === 0) return (backups?.storages[0]?.newest?.time ?? 0) > loggedAt;
+  const laterSuccesses = tasks.filter(
+    (task) => hasSucceeded(task) && (task.start ?? 0) > loggedAt && !concurrentTasks.includes(task),
+  );
+  return laterSuccesses.some(({ type }) => concurrentTasks.some((task) => task.type === type));
 }

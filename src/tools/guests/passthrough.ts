@@ -31,14 +31,14 @@ export async function passthroughAnswer(
   const readable = guests.filter(({ node }) => isOnline(inventory.nodes, node));
   const scan = await scanGuestConfigs(call, remainingGuests(readable, after, STAGE) ?? []);
   const rows = scan.configs.flatMap(({ guest: { vmid, name, node }, config }) => {
-    const all = [...claimedDevices(config), ...hostPaths(config)];
-    const devices = all.filter((used) => !isFolder(used)).map(labelOf);
-    return all.length === 0 ? [] : [{ vmid, name, node, devices, folders: all.filter(isFolder).map(labelOf) }];
+    const claims = [...claimedDevices(config), ...hostPaths(config)];
+    const devices = claims.filter((claim) => !isFolder(claim)).map(labelOf);
+    return claims.length === 0 ? [] : [{ vmid, name, node, devices, folders: claims.filter(isFolder).map(labelOf) }];
   });
-  const read = `Read ${scan.configs.length} of ${counted(guests.length, `${visiblePrefix(coverage)}guest`)}`;
-  const named = rows.length === 0 ? '' : `: ${inSentence(rows.map(labelInSentence), 'and', 3)}`;
+  const progress = `Read ${scan.configs.length} of ${counted(guests.length, `${visiblePrefix(coverage)}guest`)}`;
+  const nameList = rows.length === 0 ? '' : `: ${inSentence(rows.map(labelInSentence), 'and', 3)}`;
   return {
-    ...firstLines([`Found ${counted(rows.length, 'guest')} with passthrough or host folders${named}`, read]),
+    ...firstLines([`Found ${counted(rows.length, 'guest')} with passthrough or host folders${nameList}`, progress]),
     essentialGaps: scan.gaps,
     sections: {
       passthrough: {

@@ -49,11 +49,11 @@ interface AgentOptions {
  */
 export async function queryAgent(call: Call, guest: Guest, config: GuestConfig | undefined, query: AgentOptions) {
   const where = { node: guest.node, vmid: guest.vmid };
-  const enabled = agentEnabled(config?.values.get('agent'));
-  if (!canQueryAgent(guest, enabled)) {
+  const isEnabled = agentEnabled(config?.values.get('agent'));
+  if (!canQueryAgent(guest, isEnabled)) {
     const live = query.network ? await readVmAddresses(call, guest, config) : undefined;
     // Without the configuration, it is unknown whether there is an agent.
-    const agent = query.agent && config !== undefined ? report(enabled ? 'enabled' : 'disabled') : undefined;
+    const agent = query.agent && config !== undefined ? toReport(isEnabled ? 'enabled' : 'disabled') : undefined;
     return { agent, live: undefined, gaps: live ?? NO_GAPS };
   }
   if (!query.agent) {
@@ -64,8 +64,8 @@ export async function queryAgent(call: Call, guest: Guest, config: GuestConfig |
   const os = await attempt(where, () => osRead);
   // An old agent that doesn't support one command may still support the others.
   if (os.problems.some((p) => p.kind !== 'upstream')) {
-    const silent = await osRead.then(() => false, isAgentSilent);
-    return { agent: report(silent ? 'not responding' : 'enabled'), live: undefined, gaps: os };
+    const isSilent = await osRead.then(() => false, isAgentSilent);
+    return { agent: toReport(isSilent ? 'not responding' : 'enabled'), live: undefined, gaps: os };
   }
   const { data, ...gaps } = await gather({
     live: query.network ? readVmAddresses(call, guest, config) : NOT_ASKED,
@@ -73,22 +73,22 @@ export async function queryAgent(call: Call, guest: Guest, config: GuestConfig |
     hostName: query.everything ? attempt(where, () => readAgentHostName(call, guest)) : NOT_ASKED,
     users: query.everything ? attempt(where, () => readAgentUsers(call, guest)) : NOT_ASKED,
     timezone: query.everything ? attempt(where, () => readAgentTimezone(call, guest)) : NOT_ASKED,
-    clock: query.everything ? attempt(where, () => readAgentClock(call, guest)) : readClockUnasked(call, guest),
+    clock: query.everything ? attempt(where, () => readAgentClock(call, guest)) : readOptionalClock(call, guest),
     cpus: query.everything ? attempt(where, () => readAgentCpus(call, guest)) : NOT_ASKED,
   });
   const { live, clock, ...details } = data;
   const clockAhead = query.everything || isClockOff(clock) ? clock : undefined;
-  return { agent: report('responding', { os: os.data, ...details, clockAhead }), live, gaps: mergeGaps(os, gaps) };
+  return { agent: toReport('responding', { os: os.data, ...details, clockAhead }), live, gaps: mergeGaps(os, gaps) };
 }
 
 /** An agent can be set to refuse single commands. That is no problem for an answer that wasn't asked for the clock. */
-async function readClockUnasked(call: Call, guest: Guest): Promise<Reading<number | undefined>> {
+async function readOptionalClock(call: Call, guest: Guest): Promise<Reading<number | undefined>> {
   const clock = await attempt({ node: guest.node, vmid: guest.vmid }, () => readAgentClock(call, guest));
   return clock.problems.every((problem) => problem.kind === 'upstream' || isNotApplicable(problem))
     ? complete(clock.data)
     : clock;
 }
 
-function report(state: AgentReport['state'], facts: Partial<Omit<AgentReport, 'state'>> = {}): AgentReport {
+function toReport(state: AgentReport['state'], facts: Partial<Omit<AgentReport, 'state'>> = {}): AgentReport {
   return { state, ...facts };
 }

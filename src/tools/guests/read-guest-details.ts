@@ -74,7 +74,7 @@ type LiveGuest = Pick<GuestQuestion, 'guest' | 'inventory'> & Pick<GuestDetails,
 const MAX_STORAGES = 20;
 
 /** Sections that need the guest's configuration, for example to check whether the agent is enabled. */
-const NEED_CONFIG: readonly GuestSection[] = [
+const SECTIONS_NEEDING_CONFIG: readonly GuestSection[] = [
   'disks',
   'network',
   'agent',
@@ -92,17 +92,22 @@ export function wants({ sections, skip = [] }: Pick<GuestQuestion, 'sections' | 
 }
 
 /** The inventory is only pvestatd's cache, so the guest's live status decides its state in every part of the answer. */
-export async function readLiveGuest(call: Call, listed: Guest, cached: Inventory): Promise<Reading<LiveGuest>> {
-  const { node, vmid } = listed;
-  const live = isOnline(cached.nodes, node) ? await attempt({ node, vmid }, () => readGuestStatus(call, listed)) : NOT_ASKED;
-  const current = live.data === undefined ? cached : withLiveGuests(cached, new Map([[vmid, live.data]]));
-  const guest = current.guests.find((one) => one.vmid === vmid) ?? listed;
-  const stale = staleInventoryGaps(current, new Set([node]));
+export async function readLiveGuest(call: Call, listedGuest: Guest, cachedInventory: Inventory): Promise<Reading<LiveGuest>> {
+  const { node, vmid } = listedGuest;
+  const live = isOnline(cachedInventory.nodes, node)
+    ? await attempt({ node, vmid }, () => readGuestStatus(call, listedGuest))
+    : NOT_ASKED;
+  const liveInventory = live.data === undefined ? cachedInventory : withLiveGuests(cachedInventory, new Map([[vmid, live.data]]));
+  const guest = liveInventory.guests.find((candidate) => candidate.vmid === vmid) ?? listedGuest;
+  const stale = staleInventoryGaps(liveInventory, new Set([node]));
   // With the live status, a stale cache is worth a line, but is no outage for this answer.
   const problems = stale.problems.map((problem) =>
     live.data === undefined ? problem : { ...problem, broken: undefined, hasFallback: true },
   );
-  return withGaps({ guest, inventory: { ...cached, guests: current.guests }, live: live.data }, live, { ...stale, problems });
+  return withGaps({ guest, inventory: { ...cachedInventory, guests: liveInventory.guests }, live: live.data }, live, {
+    ...stale,
+    problems,
+  });
 }
 
 /**
@@ -117,7 +122,7 @@ export async function readGuestDetails(
 ): Promise<Reading<GuestDetails>> {
   const { guest, inventory, live, sections, isBrief } = question;
   const isWanted = (section: GuestSection): boolean => wants(question, section);
-  const named = (section: GuestSection): boolean => sections?.includes(section) ?? false;
+  const isRequested = (section: GuestSection): boolean => sections?.includes(section) ?? false;
   if (!isOnline(inventory.nodes, guest.node)) return readOfflineDetails(call, guest, inventory, question);
 
   const where = { node: guest.node, vmid: guest.vmid };
@@ -126,51 +131,57 @@ export async function readGuestDetails(
   const isClustered = inventory.nodes.length > 1;
 
   const snapshots = readIf(isWanted('snapshots'), () => readSnapshots(call, guest));
-  const features = named('snapshots') ? readGuestFeatures(call, guest) : NOT_ASKED;
-  const replication = readIf(named('replication') || (isWanted('replication') && isClustered), () =>
+  const features = isRequested('snapshots') ? readGuestFeatures(call, guest) : NOT_ASKED;
+  const replication = readIf(isRequested('replication') || (isWanted('replication') && isClustered), () =>
     readGuestReplication(call, guest),
   );
   // They tell whether HA has moved it away from its disks, which bears on every section.
   const tasks = isWanted('tasks') || guest.haState === 'error' ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED;
   const containerRead = isContainer && isWanted('network') ? readContainerAddresses(call, guest) : Promise.resolve(NOT_ASKED);
-  const pending = await readIf(sections === undefined || NEED_CONFIG.some(named), () => readPending(call, guest));
+  const pending = await readIf(sections === undefined || SECTIONS_NEEDING_CONFIG.some(isRequested), () =>
+    readPending(call, guest),
+  );
   const parsed = pending.data && parseGuestConfig(pending.data.running, guest.type);
-  const { data: config, ...jobs } = parsed === undefined ? NOT_ASKED : await readSkippedVolumes(call, parsed, guest);
+  const { data: config, ...backupJobGaps } = parsed === undefined ? NOT_ASKED : await readSkippedVolumes(call, parsed, guest);
   // The pending configuration lacks a container's raw lxc.* lines.
-  const hasRawLines = isContainer && config !== undefined && sections === undefined && !isBrief;
-  const rawRead = readIf(hasRawLines, () => readGuestConfig(call, guest, { current: true }));
+  const needsRawLines = isContainer && config !== undefined && sections === undefined && !isBrief;
+  const rawRead = readIf(needsRawLines, () => readGuestConfig(call, guest, { current: true }));
 
   const filtered = isContainer && config === undefined ? true : (config?.nics.some((nic) => nic.firewall) ?? false);
   const firewall = readIf(isWanted('firewall') && filtered, () =>
     readFirewallOptions(call, { scope: 'guest', ...where, type: guest.type }),
   );
-  const cloudInit = readIf(named('cloudinit') && config !== undefined && hasCloudInit(guest, config), () =>
+  const cloudInit = readIf(isRequested('cloudinit') && config !== undefined && hasCloudInit(guest, config), () =>
     readCloudInitNetwork(call, guest),
   );
   const backups = isWanted('backups')
-    ? readGuestBackups(call, guest, inventory, { limit: MAX_STORAGES, thorough: named('backups'), config })
+    ? readGuestBackups(call, guest, inventory, { limit: MAX_STORAGES, thorough: isRequested('backups'), config })
     : NOT_ASKED;
-  const fromGuest = isContainer
+  const selfReportRead = isContainer
     ? containerRead.then((addresses) => ({ agent: undefined, live: addresses.data, gaps: addresses }))
-    : queryAgent(call, guest, config, { network: isWanted('network'), agent: isWanted('agent'), everything: named('agent') });
+    : queryAgent(call, guest, config, {
+        network: isWanted('network'),
+        agent: isWanted('agent'),
+        everything: isRequested('agent'),
+      });
 
-  const [parts, inside, raw] = await Promise.all([
+  const [sectionReads, selfReport, rawConfig] = await Promise.all([
     gather({ snapshots, features, cloudInit, replication, tasks, firewall, backups }),
-    fromGuest,
+    selfReportRead,
     rawRead,
   ]);
   // That a guest can't be asked for its addresses matters only to someone who asked for them.
-  const insideGaps = inside.gaps.limits !== undefined && !named('network') ? NO_GAPS : inside.gaps;
+  const insideGaps = selfReport.gaps.limits !== undefined && !isRequested('network') ? NO_GAPS : selfReport.gaps;
   const hidden = deniedAsHidden(insideGaps, isContainer ? undefined : 'what the guest agent reports');
   const details = {
-    ...parts.data,
-    config: config && { ...config, rawLines: raw.data?.rawLines ?? [] },
+    ...sectionReads.data,
+    config: config && { ...config, rawLines: rawConfig.data?.rawLines ?? [] },
     pending: pending.data,
-    network: isWanted('network') ? assembleNetwork(config?.nics, inside.live) : undefined,
-    agent: inside.agent,
+    network: isWanted('network') ? assembleNetwork(config?.nics, selfReport.live) : undefined,
+    agent: selfReport.agent,
     live,
   };
-  return withGaps(details, pending, jobs, parts, hidden, raw);
+  return withGaps(details, pending, backupJobGaps, sectionReads, hidden, rawConfig);
 }
 
 /** Whether a start failed on another node says little about the next one on this node. */
@@ -179,10 +190,10 @@ export function tasksHere({ node }: Guest, { tasks = [] }: Pick<GuestDetails, 't
 }
 
 async function readAllTasks(call: Call, guest: Guest, inventory: Inventory, isBrief: boolean) {
-  const own = await readGuestTasks(call, guest, inventory);
-  if (own.data === undefined) return own;
-  const all = await withTasksElsewhere(call, { guest, inventory, own: own.data }, isBrief);
-  return { data: all.data, ...mergeGaps(own, all) };
+  const localTasks = await readGuestTasks(call, guest, inventory);
+  if (localTasks.data === undefined) return localTasks;
+  const allTasks = await withTasksElsewhere(call, { guest, inventory, own: localTasks.data }, isBrief);
+  return { data: allTasks.data, ...mergeGaps(localTasks, allTasks) };
 }
 
 /** If the node is down, only backups on shared storages and the replication jobs can be read; a recovery needs just those. */

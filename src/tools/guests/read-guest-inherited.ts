@@ -33,26 +33,29 @@ export async function readInherited(
 ): Promise<Reading<Inherited>> {
   const { node } = guest;
   const { config } = details;
-  const hasDns = wants('agent') && config !== undefined && inheritedDnsKeys(config).length > 0;
+  const inheritsDns = wants('agent') && config !== undefined && inheritedDnsKeys(config).length > 0;
   const hasBridge = wants('network') && config?.nics.some(({ bridge }) => bridge !== undefined) === true;
-  const isFiltered = details.firewall !== undefined && levelEnabled('guest', details.firewall);
-  const keys = wants('agent') ? datacenterKeys(guest, details, call.now() / 1000) : [];
-  const inherited = 'settings that it inherits';
+  const hasFirewallOn = details.firewall !== undefined && levelEnabled('guest', details.firewall);
+  const optionKeys = wants('agent') ? relevantDatacenterKeys(guest, details, call.now() / 1000) : [];
+  const hiddenLabel = 'settings that it inherits';
   const { data, ...gaps } = await gather({
-    dns: hiddenAs(inherited, hasDns ? attempt({ node }, () => readDns(call, node)) : NOT_ASKED),
-    firewall: hiddenAs(inherited, isFiltered ? attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })) : NOT_ASKED),
+    dns: hiddenAs(hiddenLabel, inheritsDns ? attempt({ node }, () => readDns(call, node)) : NOT_ASKED),
+    firewall: hiddenAs(
+      hiddenLabel,
+      hasFirewallOn ? attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })) : NOT_ASKED,
+    ),
     network: hasBridge ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
     definitions: wants('disks') && config !== undefined ? attemptReading(() => readStorageDefinitions(call)) : NOT_ASKED,
-    options: keys.length > 0 ? attempt({}, () => readDatacenterOptions(call)) : NOT_ASKED,
+    options: optionKeys.length > 0 ? attempt({}, () => readDatacenterOptions(call)) : NOT_ASKED,
   });
   const { options, ...settings } = data;
   const ofDatacenter = [...(options?.values ?? [])].flatMap(([key, value]) =>
-    keys.includes(key) ? [`${key} (${value}) from the datacenter`] : [],
+    optionKeys.includes(key) ? [`${key} (${value}) from the datacenter`] : [],
   );
   return withGaps({ ...settings, ofDatacenter }, gaps);
 }
 
-function datacenterKeys({ haState }: Guest, { tasks = [] }: GuestDetails, now: number): readonly string[] {
+function relevantDatacenterKeys({ haState }: Guest, { tasks = [] }: GuestDetails, now: number): readonly string[] {
   const types = recentTasks(tasks, now).map(({ type }) => type);
   return [
     ...(types.some((type) => isTaskType({ type }, 'migrate', 'restore', 'clone', 'move-disk')) ? ['bwlimit'] : []),

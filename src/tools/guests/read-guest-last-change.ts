@@ -8,7 +8,7 @@ import { readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { parseTasks, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 
 /** A task about all guests ends after those that it causes, so it is among the first in its node's list. */
-const TASKS_AROUND = 50;
+const MAX_NODE_TASKS = 50;
 
 /**
  * Finds who or what last started or stopped a guest. The node does so as root, so if root did it, or no task, one more request looks
@@ -28,34 +28,38 @@ export async function readLastChange(
   const uptime = inventory.nodes.find(({ node }) => node === guest.node)?.uptime;
   // A token that can't see the node's uptime can't see other users' tasks either, so "no task" would be a guess.
   if (tasks === undefined || uptime === undefined) return withGaps(undefined);
-  const facts = await withTrueBoot(call, { guest, tasks, nodeTasks: [], now, boot: now - uptime });
-  const first = lastChangeOf(facts);
-  const time = first?.task?.start ?? first?.time;
-  if (time === undefined || (first?.task !== undefined && first.task.user !== 'root@pam')) return withGaps(first);
-  const node = first?.task?.node ?? guest.node;
+  const facts = await confirmBootTime(call, { guest, tasks, nodeTasks: [], now, boot: now - uptime });
+  const firstGuess = lastChangeOf(facts);
+  const time = firstGuess?.task?.start ?? firstGuess?.time;
+  if (time === undefined || (firstGuess?.task !== undefined && firstGuess.task.user !== 'root@pam')) return withGaps(firstGuess);
+  const node = firstGuess?.task?.node ?? guest.node;
   // Its tasks on a node that it has left are known, but not when that node booted.
-  if (node !== guest.node) return withTrueActor(call, first, now);
-  const around = await attempt({ node }, async () => {
-    const query = { until: Math.ceil(time), limit: TASKS_AROUND, source: 'all' } as const;
+  if (node !== guest.node) return resolveHaOrRoot(call, firstGuess, now);
+  const nodeTasks = await attempt({ node }, async () => {
+    const query = { until: Math.ceil(time), limit: MAX_NODE_TASKS, source: 'all' } as const;
     return parseTasks((await call.get('/nodes/{node}/tasks', { node }, query)).data);
   });
-  const change = await withTrueActor(call, lastChangeOf({ ...facts, nodeTasks: around.data ?? [] }), now);
-  return withGaps(change.data, around, change);
+  const change = await resolveHaOrRoot(call, lastChangeOf({ ...facts, nodeTasks: nodeTasks.data ?? [] }), now);
+  return withGaps(change.data, nodeTasks, change);
 }
 
 /** Only a task's log tells HA from root. */
-async function withTrueActor(call: Call, change: LastChange | undefined, now: number): Promise<Reading<LastChange | undefined>> {
+async function resolveHaOrRoot(
+  call: Call,
+  change: LastChange | undefined,
+  now: number,
+): Promise<Reading<LastChange | undefined>> {
   const { by, task } = change ?? {};
   if (change === undefined || task === undefined || by?.kind !== 'HA or root' || !wasActiveAfter(task, now - RECENT))
     return withGaps(change);
   const byHa = await readRunByHa(call, [task]);
-  const isOfHa = byHa.data.get(task.upid);
-  if (isOfHa === undefined) return withGaps(change, byHa);
-  return withGaps({ ...change, by: isOfHa ? { kind: 'HA', user: undefined } : { kind: 'user', user: task.user } }, byHa);
+  const wasRunByHa = byHa.data.get(task.upid);
+  if (wasRunByHa === undefined) return withGaps(change, byHa);
+  return withGaps({ ...change, by: wasRunByHa ? { kind: 'HA', user: undefined } : { kind: 'user', user: task.user } }, byHa);
 }
 
 /** The inventory's uptime stands still while pvestatd hangs, so a boot is only blamed after asking the node. The checks report a failure. */
-async function withTrueBoot(call: Call, facts: PowerFacts): Promise<PowerFacts> {
+async function confirmBootTime(call: Call, facts: PowerFacts): Promise<PowerFacts> {
   if (lastChangeOf(facts)?.beside !== 'boot') return facts;
   const { node } = facts.guest;
   const uptime = (await attempt({ node }, () => readNodeStatus(call, node))).data?.uptime;

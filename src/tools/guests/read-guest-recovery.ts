@@ -23,22 +23,31 @@ export async function readRecovery(call: Call, question: GuestQuestion): Promise
   const { guest, inventory, details } = question;
   const { tasks = [] } = details;
   if (inventory.nodes.length === 1) return NOT_ASKED;
-  const { data, ...gaps } = await readFencings(call, inventory, tasks, nodesLostBefore(tasks.at(-1), question));
-  const all = data.flatMap((fencing) => fencing.recoveries.map((recovery) => ({ fencing, recovery })));
-  const last = all.findLast(({ recovery }) => recovery.vmid === guest.vmid);
-  if (last === undefined) return withGaps(undefined, gaps);
-  const { to, time } = last.recovery;
-  const isAfter = ({ start = 0 }: Task): boolean => Math.floor(time) <= start && start - time < FENCING_SPAN;
-  const starts = tasks.filter((task) => isTaskType(task, 'start') && task.node === to && isAfter(task));
-  return withGaps({ ...last, start: starts.find(hasSucceeded) ?? starts[0] }, gaps);
+  const { data, ...gaps } = await readFencings(call, inventory, tasks, findPossiblyFencedNodes(tasks.at(-1), question));
+  const recoveries = data.flatMap((fencing) => fencing.recoveries.map((recovery) => ({ fencing, recovery })));
+  const lastRecovery = recoveries.findLast(({ recovery }) => recovery.vmid === guest.vmid);
+  if (lastRecovery === undefined) return withGaps(undefined, gaps);
+  const { to: newNode, time } = lastRecovery.recovery;
+  const followsRecovery = ({ start = 0 }: Task): boolean => Math.floor(time) <= start && start - time < FENCING_SPAN;
+  const starts = tasks.filter((task) => isTaskType(task, 'start') && task.node === newNode && followsRecovery(task));
+  return withGaps({ ...lastRecovery, start: starts.find(hasSucceeded) ?? starts[0] }, gaps);
 }
 
 /** If its known past begins with a start by root, only the journal can tell where it came from. */
-function nodesLostBefore(oldest: Task | undefined, { guest, inventory: { nodes, readAt } }: GuestQuestion): readonly string[] {
-  if (oldest?.start === undefined || guest.haState === undefined || !isTaskType(oldest, 'start') || !canBeOfHa(oldest)) return [];
-  const age = readAt - oldest.start;
+function findPossiblyFencedNodes(
+  oldestTask: Task | undefined,
+  { guest, inventory: { nodes, readAt } }: GuestQuestion,
+): readonly string[] {
+  if (
+    oldestTask?.start === undefined ||
+    guest.haState === undefined ||
+    !isTaskType(oldestTask, 'start') ||
+    !canBeOfHa(oldestTask)
+  )
+    return [];
+  const age = readAt - oldestTask.start;
   const lost = nodes.filter(
-    ({ node, status, uptime = DAY }) => node !== oldest.node && (status === 'offline' || uptime < age + FENCING_SPAN),
+    ({ node, status, uptime = DAY }) => node !== oldestTask.node && (status === 'offline' || uptime < age + FENCING_SPAN),
   );
   return age < DAY ? lost.map(({ node }) => node) : [];
 }

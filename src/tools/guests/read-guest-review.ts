@@ -60,8 +60,8 @@ export interface GuestReview extends GuestEvidence {
 }
 
 /** A guest can seem healthy while its pool is broken, so the default answer always looks below it and back in time. */
-export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>): Promise<Reading<GuestReview>> {
-  const { data: question } = asked;
+export async function readGuestReview(call: Call, questionReading: Reading<GuestQuestion>): Promise<Reading<GuestReview>> {
+  const { data: question } = questionReading;
   const { guest, inventory, details, sections, isBrief } = question;
   const isDefault = sections === undefined && !guest.template;
   const isLongUp = guest.status === 'running' && (guest.uptime ?? 0) >= RECENT;
@@ -70,18 +70,20 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
     ceilings: details.config && ceilingsOf(details.config, guest.maxCpu),
     isSlowOrFrozen: HALTED.has(guest.status) || figures.length > 0,
   };
-  const soon = withTimeout(call, LIMIT_MS.optionalPart);
+  const limitedCall = withTimeout(call, LIMIT_MS.optionalPart);
   const { data, ...unread } = await gather({
     taskProblems: readTaskProblems(call, question),
     inherited: readInherited(assumingFullView(call), guest, details, (section) => wants(question, section) && !isBrief),
     change: isDefault && !(isBrief && isLongUp) ? readLastChange(call, guest, inventory, details.tasks) : NOT_ASKED,
     history:
-      isDefault && !isBrief ? attemptPart(soon, 'its history', readGuestHistory(call, inventory, guest, present)) : NOT_ASKED,
+      isDefault && !isBrief
+        ? attemptPart(limitedCall, 'its history', readGuestHistory(call, inventory, guest, present))
+        : NOT_ASKED,
     digests:
       isDefault && isOnline(inventory.nodes, guest.node)
-        ? attemptPart(soon, `the journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
+        ? attemptPart(limitedCall, `the journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
         : NOT_ASKED,
-    recovered: isBrief ? NOT_ASKED : attemptPart(soon, 'whether HA has recovered it', readRecovery(call, question)),
+    recovered: isBrief ? NOT_ASKED : attemptPart(limitedCall, 'whether HA has recovered it', readRecovery(call, question)),
   });
   const { taskProblems, inherited, change, history, digests, recovered } = data;
   const digest = digests?.[0];
@@ -98,22 +100,26 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
     lastChange: withStopTime(change, digest?.guestStops.get(guest.vmid)),
     history: (history ?? []).filter(({ observation }) => observation.from > since),
   };
-  const journal = digest === undefined ? NOT_ASKED : await readJournalOf(call, digest, evidence, since);
-  const examined = isDefault ? await examine(call, evidence, journal.data) : NOT_ASKED;
+  const journal = digest === undefined ? NOT_ASKED : await readGuestJournal(call, digest, evidence, since);
+  const examined = isDefault ? await runHealthChecks(call, evidence, journal.data) : NOT_ASKED;
   const { data: examination } = examined;
-  const around = examination === undefined || isBrief ? NOT_ASKED : await readAround(call, evidence, examination);
-  const gaps = mergeGaps(asked, unread, journal, examined, around);
+  const around = examination === undefined || isBrief ? NOT_ASKED : await readNodeLoads(call, evidence, examination);
+  const gaps = mergeGaps(questionReading, unread, journal, examined, around);
   const skipped = mergeGaps(await readSkippedOnGuest(call, examination, isBrief), skippedOnNode(examination));
   const review = { ...evidence, loads: around.data, journal: journal.data, examination };
   return withGaps(review, gaps, toAnswerGaps(examination?.checkGaps ?? [], gaps), skipped);
 }
 
-function readAround(call: Call, evidence: GuestEvidence, examination: SubjectExamination) {
-  const soon = withTimeout(call, LIMIT_MS.optionalPart);
-  return attemptPart(soon, "its node's load", readLoadsAround(call, evidence, examination));
+function readNodeLoads(call: Call, evidence: GuestEvidence, examination: SubjectExamination) {
+  const limitedCall = withTimeout(call, LIMIT_MS.optionalPart);
+  return attemptPart(limitedCall, "its node's load", readLoadsAround(call, evidence, examination));
 }
 
-function examine(call: Call, evidence: GuestEvidence, journal: GuestJournal | undefined): Promise<Reading<SubjectExamination>> {
+function runHealthChecks(
+  call: Call,
+  evidence: GuestEvidence,
+  journal: GuestJournal | undefined,
+): Promise<Reading<SubjectExamination>> {
   const { guest, inventory, details, start, failed, logged, figures, loop, lastChange, history } = evidence;
   const isUnexplained =
     failed.length > 0 ||
@@ -126,17 +132,25 @@ function examine(call: Call, evidence: GuestEvidence, journal: GuestJournal | un
   const symptoms = figures.map(({ symptom }) => symptom);
   if (isUnexplained) symptoms.push('unexplained');
   // A journal that didn't come in time isn't waited for again.
-  const known = { ...factsOfGuest(guest, inventory, details, start), ...(journal === undefined && { journal: NOT_READ }) };
+  const preloadedFacts = {
+    ...factsOfGuest(guest, inventory, details, start),
+    ...(journal === undefined && { journal: NOT_READ }),
+  };
   return examineSubject(call, inventory, {
     guest,
     needs: needsOfGuest(guest, details.config),
     symptoms,
-    preloadedFacts: known,
+    preloadedFacts,
     judgeReplicas,
   });
 }
 
-async function readJournalOf(call: Call, digest: Digest, evidence: GuestEvidence, since: number): Promise<Reading<GuestJournal>> {
+async function readGuestJournal(
+  call: Call,
+  digest: Digest,
+  evidence: GuestEvidence,
+  since: number,
+): Promise<Reading<GuestJournal>> {
   const { guest, inventory, details, lastChange } = evidence;
   // The examination reads the same, and reports what is missing.
   const { data: dependencies } = await readDependencies(assumingFullView(call), inventory, needsOfGuest(guest, details.config));

@@ -43,37 +43,37 @@ export async function readTaskProblems(call: Call, question: GuestQuestion): Pro
   const tasks = recentTasks(details.tasks ?? [], now);
   const open = openTasks(tasks);
   // A start that fails on a migration's target is that migration's failure.
-  const isOwn = (task: Task): boolean => migrationBehind(task, tasks) === undefined;
-  const failed = withoutRefusedRequests(guest, open.filter(isOwn)).filter(
+  const isStandalone = (task: Task): boolean => migrationBehind(task, tasks) === undefined;
+  const failed = withoutRefusedRequests(guest, open.filter(isStandalone)).filter(
     (task) => FAILURES.includes(task.state) && !isTaskType(task, 'console') && wasActiveAfter(task, now - RECENT),
   );
-  const quote = isBrief ? undefined : taskToQuote(withoutRefusedRequests(guest, tasks.filter(isOwn)));
+  const quotedTask = isBrief ? undefined : taskToQuote(withoutRefusedRequests(guest, tasks.filter(isStandalone)));
   const listsStorages = sections === undefined && !question.skip?.includes('storage-content');
-  const mayStart = listsStorages && config !== undefined && guest.status === 'stopped';
+  const checksNextStart = listsStorages && config !== undefined && guest.status === 'stopped';
   const searchesLogs = wants(question, 'backups') || wants(question, 'tasks');
   const { data, ...gaps } = await gather({
-    start: mayStart ? readStartFacts(call, guest, inventory, config, tasksHere(guest, details)) : NOT_ASKED,
-    evidence: readEvidence(call, inventory.guests, { explain: open.filter(hasProblem), max: MAX_LOGS, quote }),
+    start: checksNextStart ? readStartFacts(call, guest, inventory, config, tasksHere(guest, details)) : NOT_ASKED,
+    evidence: readEvidence(call, inventory.guests, { explain: open.filter(hasProblem), max: MAX_LOGS, quote: quotedTask }),
     logged: searchesLogs ? readLoggedProblems(call, guest, inventory, details) : withGaps(NOTHING_LOGGED),
     events: sections?.includes('tasks') ? readBackupEvents(call, inventory, { vmid: guest.vmid, from: now - RECENT }) : NOT_ASKED,
-    lockHolder: isBrief ? NOT_ASKED : readLockHolderOf(call, inventory, open),
+    lockHolder: isBrief ? NOT_ASKED : readLockHolder(call, inventory, open),
   });
   const { start, evidence, logged, lockHolder, events } = data;
   const allTasks = details.tasks && [...details.tasks, ...tasksOfEvents(events)].sort(newestTaskFirst);
   const causes = new Map([...evidence.causes, ...reasonsOfEvents(events)]);
-  const excerpt = quote && call.logExcerpts ? { of: quote, text: evidence.excerpt } : undefined;
+  const excerpt = quotedTask && call.logExcerpts ? { of: quotedTask, text: evidence.excerpt } : undefined;
   const taskProblems = { ...logged, allTasks, open, failed, causes, excerpt, start, lockHolder };
   return withGaps(taskProblems, gaps);
 }
 
-async function readLockHolderOf(
+async function readLockHolder(
   call: Call,
   inventory: Inventory,
   open: readonly Task[],
 ): Promise<Reading<GuestTaskProblems['lockHolder']>> {
-  const newest = open.find(({ state }) => state === 'failed');
-  if (newest?.start === undefined || !metLock(newest.status)) return NOT_ASKED;
-  const failed = { ...newest, start: newest.start };
+  const newestFailure = open.find(({ state }) => state === 'failed');
+  if (newestFailure?.start === undefined || !metLock(newestFailure.status)) return NOT_ASKED;
+  const failed = { ...newestFailure, start: newestFailure.start };
   const { data, ...gaps } = await readBeforeTask(call, inventory, failed);
   return withGaps(data.lockHolder && { task: data.lockHolder, failed }, gaps);
 }

@@ -27,42 +27,50 @@ const MAX_NODES = 7;
  */
 export async function withTasksElsewhere(
   call: Call,
-  { guest, inventory, own }: { readonly guest: Guest; readonly inventory: Inventory; readonly own: readonly Task[] },
+  { guest, inventory, own: localTasks }: { readonly guest: Guest; readonly inventory: Inventory; readonly own: readonly Task[] },
   isBrief: boolean,
 ): Promise<Reading<readonly Task[]>> {
   const since = inventory.readAt - RECENT;
-  const isSettled = hasStayed(guest, own, since);
+  const hasStayedPut = hasStayedOnNode(guest, localTasks, since);
   // A request to HA is listed on any node, and a migration that failed leaves tasks on its target.
-  const reachesOut =
-    guest.haState !== undefined || own.some((task) => isTaskType(task, 'migrate') && wasActiveAfter(task, since));
-  if (inventory.nodes.length === 1 || (isSettled && !reachesOut)) return withGaps(sinceCreation(own));
-  const latest = await attempt({}, () => readClusterTasks(call));
-  const seen = (latest.data ?? []).filter((task) => task.node !== guest.node && taskVmid(task) === guest.vmid);
-  const isNamed = (node: string): boolean => seen.some((task) => task.node === node);
-  const others = onlineNodes(inventory).filter((node) => node !== guest.node);
-  const candidates = isBrief || isSettled ? [] : others.toSorted((a, b) => Number(isNamed(b)) - Number(isNamed(a)));
-  const out = await eachNode(call, candidates.slice(0, MAX_NODES), (_, node) => readTasksOn(call, node, guest.vmid));
-  const listed = [...seen, ...out.results.flatMap(({ data }) => data)];
+  const mayHaveRemoteTasks =
+    guest.haState !== undefined || localTasks.some((task) => isTaskType(task, 'migrate') && wasActiveAfter(task, since));
+  if (inventory.nodes.length === 1 || (hasStayedPut && !mayHaveRemoteTasks)) return withGaps(sinceCreation(localTasks));
+  const clusterTasks = await attempt({}, () => readClusterTasks(call));
+  const knownRemoteTasks = (clusterTasks.data ?? []).filter((task) => task.node !== guest.node && taskVmid(task) === guest.vmid);
+  const hasKnownTask = (node: string): boolean => knownRemoteTasks.some((task) => task.node === node);
+  const otherNodes = onlineNodes(inventory).filter((node) => node !== guest.node);
+  const candidates =
+    isBrief || hasStayedPut ? [] : otherNodes.toSorted((a, b) => Number(hasKnownTask(b)) - Number(hasKnownTask(a)));
+  const nodeLists = await eachNode(call, candidates.slice(0, MAX_NODES), (_, node) => readTasksOn(call, node, guest.vmid));
+  const listed = [...knownRemoteTasks, ...nodeLists.results.flatMap(({ data }) => data)];
   // However old, the start before the recent tasks tells where it ran when they began.
-  const starts = [...listed, ...own].filter((task) => isTaskType(task, 'start') && hasSucceeded(task)).sort(newestTaskFirst);
+  const starts = [...listed, ...localTasks]
+    .filter((task) => isTaskType(task, 'start') && hasSucceeded(task))
+    .sort(newestTaskFirst);
   const earlier = starts.find((task) => !wasActiveAfter(task, since));
   const elsewhere = listed.filter((task) =>
     wasActiveAfter(task, earlier?.node === guest.node ? since : (earlier?.start ?? since)),
   );
-  const all = [...new Map([...elsewhere, ...own].map((task) => [task.upid, task])).values()].sort(newestTaskFirst);
+  const all = [...new Map([...elsewhere, ...localTasks].map((task) => [task.upid, task])).values()].sort(newestTaskFirst);
   const why = `its earlier tasks were looked for on ${MAX_NODES} of ${candidates.length} other nodes`;
-  return withGaps(sinceCreation(all), latest, out.gaps, capGaps(candidates.length > MAX_NODES, 'the remaining nodes', why));
+  return withGaps(
+    sinceCreation(all),
+    clusterTasks,
+    nodeLists.gaps,
+    capGaps(candidates.length > MAX_NODES, 'the remaining nodes', why),
+  );
 }
 
 /**
  * Every move restarts the uptime. A stopped guest moves by a migration, which its node would list had it left and come back,
  * or by HA's recovery, which ends in the error state if it can't start.
  */
-function hasStayed({ uptime = 0, status, haState }: Guest, own: readonly Task[], since: number): boolean {
+function hasStayedOnNode({ uptime = 0, status, haState }: Guest, localTasks: readonly Task[], since: number): boolean {
   if (status !== 'stopped') return uptime >= RECENT;
   if (haState === 'error') return false;
-  const [last] = own;
-  return last !== undefined && !wasActiveAfter(last, since) && !isTaskType(last, 'migrate', 'ha-migrate');
+  const [newestTask] = localTasks;
+  return newestTask !== undefined && !wasActiveAfter(newestTask, since) && !isTaskType(newestTask, 'migrate', 'ha-migrate');
 }
 
 /** Tasks from before the id was last destroyed belong to another guest. */

@@ -41,30 +41,32 @@ export async function readLoggedProblems(
 ): Promise<Reading<Logged>> {
   if (guest.template || !isOnline(inventory.nodes, guest.node)) return withGaps(NOTHING_LOGGED);
   const now = call.now() / 1000;
-  const survived = (task: Task, errors: readonly SurvivedError[] | undefined): readonly LoggedProblem[] =>
+  const worstSurvivedError = (task: Task, errors: readonly SurvivedError[] | undefined): readonly LoggedProblem[] =>
     errorsThatStand({ task, errors }, guest, now)
       .slice(0, 1)
       .map((error) => ({ task, error, why: describeError(error, QUOTED_CHARS) }));
-  const copy = tasks.find(
+  const copyTask = tasks.find(
     (task) =>
       movesData(task) && !isTaskType(task, 'backup') && hasSucceeded(task) && wasActiveAfter(task, now - UNKNOWN_SCHEDULE),
   );
-  const [runs, log] = await Promise.all([
+  const [backupHistory, log] = await Promise.all([
     readBackupHistory(call, inventory, { guests: [guest] }),
-    attempt({ node: guest.node }, async () => copy && readTaskLogForSearch(call, copy.node, copy.upid)),
+    attempt({ node: guest.node }, async () => copyTask && readTaskLogForSearch(call, copyTask.node, copyTask.upid)),
   ]);
-  const [run] = recentRunsOf(runs.data, guest.vmid);
+  const [lastBackup] = recentRunsOf(backupHistory.data, guest.vmid);
   // A backup of this guest alone is among its own tasks.
-  const isMissed = run?.ok === false && run.task.id === undefined;
-  const found = [
-    ...(isMissed ? [{ task: run.task, error: undefined, why: shortenError(run.why ?? 'not finished', QUOTED_CHARS) }] : []),
-    ...(run === undefined ? [] : survived(run.task, run.errors)),
-    ...(copy === undefined ? [] : survived(copy, survivedErrors(log.data?.lines ?? []))),
+  const failedInJob = lastBackup?.ok === false && lastBackup.task.id === undefined;
+  const problems = [
+    ...(failedInJob
+      ? [{ task: lastBackup.task, error: undefined, why: shortenError(lastBackup.why ?? 'not finished', QUOTED_CHARS) }]
+      : []),
+    ...(lastBackup === undefined ? [] : worstSurvivedError(lastBackup.task, lastBackup.errors)),
+    ...(copyTask === undefined ? [] : worstSurvivedError(copyTask, survivedErrors(log.data?.lines ?? []))),
   ];
-  const isInterrupted = (run?.part?.mode ?? run?.part?.downtime) !== undefined;
-  const interruption = run?.part && isInterrupted ? { ...run.part, upid: run.task.upid } : undefined;
+  const isInterrupted = (lastBackup?.part?.mode ?? lastBackup?.part?.downtime) !== undefined;
+  const interruption = lastBackup?.part && isInterrupted ? { ...lastBackup.part, upid: lastBackup.task.upid } : undefined;
   // Its own list of tasks says whether other users' are hidden.
-  return withGaps({ logged: found, interruption }, { ...runs, hidden: [] }, log);
+  return withGaps({ logged: problems, interruption }, { ...backupHistory, hidden: [] }, log);
 }
 
 /** Whether it belongs in a headline. */

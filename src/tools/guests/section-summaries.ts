@@ -23,13 +23,13 @@ export function sectionSummaries(
   problemClauses: readonly string[],
 ): readonly string[] {
   const { details, inherited, nowMs } = review;
-  const { backups, snapshots, pending, network, config, agent, tasks: [task] = [] } = details;
+  const { backups, snapshots, pending, network, config, agent, tasks: [latestTask] = [] } = details;
   const firewall = wants(review, 'firewall') ? firewallRow(details, inherited?.firewall) : undefined;
   const [fullest] = agent?.fileSystems ?? [];
-  const share = fullest && fullness(fullest);
+  const fullestShare = fullest && fullness(fullest);
   const changes = pending?.changes.map(({ key }) => key) ?? [];
   return [
-    ...(migration === undefined ? [] : [describeMigration(migration), ...refusals(migration)]),
+    ...(migration === undefined ? [] : [describeMigration(migration), ...describeObstacles(migration)]),
     ...problemClauses,
     replicationText(review),
     network && `it has ${describeAddresses(network)}`,
@@ -37,39 +37,40 @@ export function sectionSummaries(
     snapshots && `it has ${describeSnapshots(snapshots, nowMs)}`,
     config && wants(review, 'disks') && `it has ${describeDisks(config)}`,
     agent && wants(review, 'agent') && `its guest agent is ${agent.state}`,
-    share !== undefined && `its fullest file system is ${wholePercent(share)} full`,
+    fullestShare !== undefined && `its fullest file system is ${wholePercent(fullestShare)} full`,
     firewall && `its firewall is ${firewall.state}`,
     changes.length > 0 && `it has ${counted(changes.length, 'pending change')}: ${inSentence(changes, 'and', 4)}`,
     pending && wants(review, 'pending') && changes.length === 0 && 'it has no pending changes',
-    task?.start !== undefined &&
+    latestTask?.start !== undefined &&
       problemClauses.length === 0 &&
-      `its latest task (${actionName(task)}) began ${formatAge(task.start, nowMs)}`,
+      `its latest task (${actionName(latestTask)}) began ${formatAge(latestTask.start, nowMs)}`,
   ].filter((part) => typeof part === 'string');
 }
 
 /** Why it can't move live, and why some nodes won't take it at all. */
-function refusals({ obstacles, targets, live, offline, ifNodeFails }: Migration): readonly string[] {
+function describeObstacles({ obstacles, targets, live, offline, ifNodeFails }: Migration): readonly string[] {
   if (targets.length === 0) return [];
-  const way = offline === 'no' || isStopped(ifNodeFails.guest) ? 'offline' : 'live';
-  const known = decisive(obstacles, way).filter((obstacle) => obstacle[way] !== 'unknown');
-  const isInVerdict = offline === 'no' && live === 'no' && known.every((one) => one.what === 'HA' && one.offline === 'no');
-  const own = isInVerdict ? '' : detailsOf(known);
-  const ofNodes = targets.flatMap(({ host, obstacles: there }) => {
-    const blockers = there.filter((obstacle) => obstacle.offline === 'no');
+  const mode = offline === 'no' || isStopped(ifNodeFails.guest) ? 'offline' : 'live';
+  const knownObstacles = decisive(obstacles, mode).filter((obstacle) => obstacle[mode] !== 'unknown');
+  const isInVerdict =
+    offline === 'no' && live === 'no' && knownObstacles.every((obstacle) => obstacle.what === 'HA' && obstacle.offline === 'no');
+  const generalObstacles = isInVerdict ? '' : detailsOf(knownObstacles);
+  const nodeRefusals = targets.flatMap(({ host, obstacles: nodeObstacles }) => {
+    const blockers = nodeObstacles.filter((obstacle) => obstacle.offline === 'no');
     return blockers.length === 0 ? [] : [`not to ${host.node}: ${detailsOf(blockers)}`];
   });
   return [
-    ...(own === '' ? [] : [`in the way${way === 'offline' ? '' : ' of a live migration'}: ${own}`]),
-    ...ofNodes.slice(0, MAX_REFUSING_NODES),
+    ...(generalObstacles === '' ? [] : [`in the way${mode === 'offline' ? '' : ' of a live migration'}: ${generalObstacles}`]),
+    ...nodeRefusals.slice(0, MAX_REFUSING_NODES),
   ];
 }
 
 function replicationText({ details: { replication }, nowMs }: GuestReview): string | undefined {
   if (replication === undefined) return undefined;
-  const shown =
+  const worstJob =
     replication.find(isFailing) ?? replication.toSorted((a, b) => (a.state?.lastSync ?? 0) - (b.state?.lastSync ?? 0))[0];
-  if (shown === undefined) return 'it has no replication job';
-  const lastSync = shown.state?.lastSync;
+  if (worstJob === undefined) return 'it has no replication job';
+  const lastSync = worstJob.state?.lastSync;
   const sync = lastSync === undefined ? 'has no known sync' : `last synced ${formatAge(lastSync, nowMs)}`;
-  return `its replication to ${shown.job.target} ${isFailing(shown) ? 'is failing, and ' : ''}${sync}`;
+  return `its replication to ${worstJob.job.target} ${isFailing(worstJob) ? 'is failing, and ' : ''}${sync}`;
 }

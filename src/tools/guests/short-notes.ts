@@ -3,12 +3,12 @@ import { lineOf } from '../../answer/shown-text.ts';
 /** As much as one line of an answer holds. */
 export const MAX_NOTES_CHARS = 1900;
 /** Only known tags, so that a placeholder such as `<user>` stays. */
-const TAG =
+const HTML_TAG =
   /<\/?(?:a|b|br|center|code|div|em|font|h[1-6]|hr|i|img|li|ol|p|pre|small|span|strong|table|tbody|t[dhr]|thead|u|ul)(?:\s[^<>]*)?\/?>/gi;
 const ENTITIES: Readonly<Record<string, string>> = { '&nbsp;': ' ', '&amp;': '&', '&lt;': '<', '&gt;': '>', '&quot;': '"' };
 
 /** Shortens a guest's notes to one line of their words. Installation scripts fill notes with kilobytes of HTML. */
 export function shortNotes(notes: string): string {
-  const words = notes.replace(TAG, ' ').replace(/&\w+;/g, (entity) => ENTITIES[entity] ?? entity);
+  const words = notes.replace(HTML_TAG, ' ').replace(/&\w+;/g, (entity) => ENTITIES[entity] ?? entity);
   return lineOf(words.replace(/[^\S\n]+/g, ' ').trim(), MAX_NOTES_CHARS);
 }

@@ -7,10 +7,10 @@ import type { SubjectExamination } from '../../health/subject/examine-subject.ts
 import type { Call } from '../../pve/api/call.ts';
 import { onlyWith, textFor } from '../../util/words/phrase.ts';
 
-type Names = Readonly<Partial<Record<FactName, string>>>;
+type FactLabels = Readonly<Partial<Record<FactName, string>>>;
 
-const OF_GUEST: Names = { peers: 'duplicates in other guests', placement: 'failover' };
-const OF_NODE: Names = { services: 'services', disks: 'disks' };
+const GUEST_FACT_LABELS: FactLabels = { peers: 'duplicates in other guests', placement: 'failover' };
+const NODE_FACT_LABELS: FactLabels = { services: 'services', disks: 'disks' };
 
 /** What `check_health vmid=` adds. The guests of one answer share the line, so it then names none of them. */
 export async function readSkippedOnGuest(
@@ -22,17 +22,17 @@ export async function readSkippedOnGuest(
   if (guest === undefined) return NO_GAPS;
   // Only a stopped guest's disks are looked for. Without this privilege, check_health can't do that either.
   const seesDisks = guest.status === 'running' ? await attempt({}, () => call.rights.has('VM.Config.Disk', '/vms')) : NOT_ASKED;
-  const names = inSentence([...nameSpared(OF_GUEST, examination), ...(seesDisks.data ? ['missing disks'] : [])]);
+  const names = inSentence([...nameSkippedFacts(GUEST_FACT_LABELS, examination), ...(seesDisks.data ? ['missing disks'] : [])]);
   const step = onlyWith('check_health', ` (see check_health vmid=${isOneOfSeveral ? '' : guest.vmid})`);
   return mergeGaps(seesDisks, names === '' ? NO_GAPS : { ...NO_GAPS, limits: [{ what: names + textFor(call.missing, step) }] });
 }
 
 /** What only a question about the node reads, as long as the guest shows no symptom. */
 export function skippedOnNode(examination: SubjectExamination | undefined, step = ''): Gaps {
-  const names = inSentence(nameSpared(OF_NODE, examination));
+  const names = inSentence(nameSkippedFacts(NODE_FACT_LABELS, examination));
   return names === '' ? NO_GAPS : { ...NO_GAPS, limits: [{ what: `the node's ${names}${step}` }] };
 }
 
-function nameSpared(names: Names, examination: SubjectExamination | undefined): readonly string[] {
-  return examination?.spared.flatMap((fact) => names[fact] ?? []) ?? [];
+function nameSkippedFacts(labels: FactLabels, examination: SubjectExamination | undefined): readonly string[] {
+  return examination?.spared.flatMap((fact) => labels[fact] ?? []) ?? [];
 }
