@@ -65,9 +65,11 @@ export function otherEntries(config: GuestConfig): readonly (readonly [string, C
     if (shown !== '') entries[key] = shown;
   }
   for (const { key, value } of config.rawLines) {
+    // A raw `lxc.*` key can occur several times, and then becomes a list.
     const earlierValues = entries[key];
-    entries[key] =
-      earlierValues === undefined ? value : [...(Array.isArray(earlierValues) ? earlierValues : [String(earlierValues)]), value];
+    if (earlierValues === undefined) entries[key] = value;
+    else if (Array.isArray(earlierValues)) entries[key] = [...earlierValues, value];
+    else entries[key] = [String(earlierValues), value];
   }
   return Object.entries(entries);
 }

@@ -95,51 +95,66 @@ export const getGuestConfig = defineTool({
   },
   async run(args, call, { isMultiGuest }) {
     if (args.snapshot !== undefined) checkSnapshotName(args.snapshot);
-    const readParts = readAhead(call, args, (guest) => readWithChanges(call, guest, args));
-    const resolved = await resolveGuest(call, args);
-    const { guest: target } = resolved;
-    requireOnlineNode(resolved.inventory, target.node);
-    const [read, pending, cloudInit] = await readParts(target);
-    if (!('config' in read)) return answerFromStatus(call, target, read.error, resolved.notes);
+    const readConfig = readAhead(call, args, (guest) => readWithChanges(call, guest, args));
+    const { guest: target, inventory, notes } = await resolveGuest(call, args);
+    requireOnlineNode(inventory, target.node);
+    const [result, pending, cloudInit] = await readConfig(target);
+    if ('error' in result) return answerFromStatus(call, target, result.error, notes);
 
-    const { data: config, ...jobs } = await readSkippedVolumes(call, read.config, target);
-    const image = hasCloudInit(target, config) ? cloudInit : undefined;
-    const changes = pending?.data?.changes ?? [];
-    const waiting = pendingRows(changes, image?.data ?? []);
-    const memoryNotes = args.snapshot === undefined && !isMultiGuest ? await readLostMemoryNotes(call, target, config) : [];
-    const other = otherEntries(config).filter(([key]) => !isMultiGuest || isTelling(key));
+    const display: Display = { isMultiGuest, isSnapshot: args.snapshot !== undefined, withNotes: args.notes === true };
+    const { data: config, ...backupJobGaps } = await readSkippedVolumes(call, result.config, target);
+    const cloudInitChanges = hasCloudInit(target, config) ? cloudInit : undefined;
+    const changes = pendingRows(pending?.data?.changes ?? [], cloudInitChanges?.data ?? []);
+    const memoryNotes = display.isSnapshot || isMultiGuest ? [] : await readLostMemoryNotes(call, target, config);
     return {
       headline: headline(guestTitle(target), config, args.snapshot),
-      subline: pendingText(waiting, args.current === true),
-      sections: {
-        // The config endpoint omits tags with unexpected characters, so take the tags from the inventory.
-        config: summaryRow(config, target.node, args.snapshot === undefined ? target.tags : []),
-        disks: config.disks.length === 0 ? undefined : config.disks.map(diskRow),
-        nics: config.nics.length === 0 ? undefined : config.nics.map(nicRow),
-        ssh_keys: isMultiGuest || config.sshKeys.length === 0 ? undefined : config.sshKeys,
-        other: other.length === 0 ? undefined : Object.fromEntries(other),
-        pending: nonEmpty(waiting),
-        notes: args.notes !== true ? undefined : isMultiGuest ? config.notes && shortNotes(config.notes) : (config.notes ?? ''),
-      },
-      gaps: mergeGaps(jobs, ...[pending, image].filter((gap) => gap !== undefined)),
-      notes: [
-        ...resolved.notes,
-        ...memoryNotes,
-        ...(isMultiGuest ? [multiGuestNote(args.notes === true)] : []),
-        ...(hasExpiredSecureBootKeys(config)
-          ? ['The Secure Boot certificates of 2011 have expired, and efidisk0 lacks ms-cert=2023k.']
-          : []),
-        ...(config.notes !== undefined && args.notes !== true
-          ? [`The ${args.snapshot === undefined ? 'guest' : 'snapshot'} has notes; notes=true shows them.`]
-          : []),
-      ],
-      next:
-        isMultiGuest || inheritedDnsKeys(config).length === 0
-          ? []
-          : [suggestCall('get_guest', `vmid=${target.vmid} shows the values that it takes from ${target.node}`)],
+      subline: pendingText(changes, args.current === true),
+      sections: { ...configSections(target, config, display), pending: nonEmpty(changes), notes: notesSection(config, display) },
+      gaps: mergeGaps(backupJobGaps, ...[pending, cloudInitChanges].filter((reading) => reading !== undefined)),
+      notes: [...notes, ...memoryNotes, ...answerNotes(config, display)],
+      next: isMultiGuest ? [] : inheritedDnsStep(target, config),
     };
   },
 });
+
+interface Display {
+  readonly isMultiGuest: boolean;
+  readonly isSnapshot: boolean;
+  readonly withNotes: boolean;
+}
+
+function configSections(target: Guest, config: GuestConfig, { isMultiGuest, isSnapshot }: Display) {
+  const otherOptions = otherEntries(config).filter(([key]) => !isMultiGuest || isTelling(key));
+  return {
+    // The config endpoint omits tags with unexpected characters, so take the tags from the inventory.
+    config: summaryRow(config, target.node, isSnapshot ? [] : target.tags),
+    disks: nonEmpty(config.disks.map(diskRow)),
+    nics: nonEmpty(config.nics.map(nicRow)),
+    ssh_keys: isMultiGuest ? undefined : nonEmpty(config.sshKeys),
+    other: otherOptions.length === 0 ? undefined : Object.fromEntries(otherOptions),
+  };
+}
+
+/** Returns the notes that the administrator wrote about the guest, if they were requested. */
+function notesSection({ notes }: GuestConfig, { isMultiGuest, withNotes }: Display): string | undefined {
+  if (!withNotes) return undefined;
+  return isMultiGuest ? notes && shortNotes(notes) : (notes ?? '');
+}
+
+function answerNotes(config: GuestConfig, { isMultiGuest, isSnapshot, withNotes }: Display): readonly string[] {
+  const notes: string[] = [];
+  if (isMultiGuest) notes.push(multiGuestNote(withNotes));
+  if (hasExpiredSecureBootKeys(config))
+    notes.push('The Secure Boot certificates of 2011 have expired, and efidisk0 lacks ms-cert=2023k.');
+  if (config.notes !== undefined && !withNotes)
+    notes.push(`The ${isSnapshot ? 'snapshot' : 'guest'} has notes; notes=true shows them.`);
+  return notes;
+}
+
+function inheritedDnsStep({ vmid, node }: Guest, config: GuestConfig) {
+  if (inheritedDnsKeys(config).length === 0) return [];
+  return [suggestCall('get_guest', `vmid=${vmid} shows the values that it takes from ${node}`)];
+}
 
 /** The API drops a line that it can't parse without saying so. Only the running VM shows that there was one. */
 async function readLostMemoryNotes(call: Call, guest: Guest, config: GuestConfig): Promise<readonly string[]> {
@@ -234,13 +249,15 @@ async function answerFromStatus(call: Call, target: Guest, error: ApiError, note
 
 /** If a change appears in both the general and the cloud-init list of pending changes, show it only once. */
 function pendingRows(changes: readonly PendingChange[], cloudInitChanges: readonly PendingChange[]) {
-  const inImage = cloudInitChanges.map((change) => pendingRow(change, 'when the cloud-init image is regenerated'));
+  const cloudInitRows = cloudInitChanges.map((change) => pendingRow(change, 'when the cloud-init image is regenerated'));
   const rows = changes.map((change) => {
     const row = pendingRow(change, 'at next start');
-    const same = inImage.findIndex(({ key, after }) => key === row.key && after === row.after);
-    return same < 0 ? row : { ...row, applies: `at next start, ${inImage.splice(same, 1)[0]?.applies}` };
+    const duplicateIndex = cloudInitRows.findIndex(({ key, after }) => key === row.key && after === row.after);
+    if (duplicateIndex < 0) return row;
+    const [duplicate] = cloudInitRows.splice(duplicateIndex, 1);
+    return { ...row, applies: `at next start, ${duplicate?.applies}` };
   });
-  return [...rows, ...inImage];
+  return [...rows, ...cloudInitRows];
 }
 
 function headline(title: string, config: GuestConfig, snapshot: string | undefined): string {

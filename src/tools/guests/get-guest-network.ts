@@ -2,8 +2,10 @@ import { table, text } from '../../answer/spec.ts';
 import { inSentence } from '../../answer/units.ts';
 import { cloudInitNotes } from '../../pve/guests/read-cloud-init.ts';
 import { type GuestNetwork, networkNotes, readGuestNetwork } from '../../pve/guests/read-guest-network.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { sdnSteps } from '../../pve/inventory/steps.ts';
+import type { Words } from '../../util/words/phrase.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guestAndState, guestTitle } from '../common/guest-text.ts';
@@ -42,18 +44,17 @@ export const getGuestNetwork = defineTool({
       gaps: reading,
       essentialGaps: reading,
       notes: [...notes, ...cloudInitNotes(target, network.config), ...networkNotes(network, target)],
-      next: isMultiGuest
-        ? []
-        : [
-            suggestCall(
-              'get_guest',
-              `vmid=${target.vmid} sections=network,firewall,agent adds its bridges' ports, its firewall and its DNS`,
-            ),
-            ...sdnSteps(inventory, target.node, network.nics),
-          ],
+      next: isMultiGuest ? [] : suggestNextCalls(target, inventory, network),
     };
   },
 });
+
+function suggestNextCalls({ vmid, node }: Guest, inventory: Inventory, { nics }: GuestNetwork): readonly Words[] {
+  return [
+    suggestCall('get_guest', `vmid=${vmid} sections=network,firewall,agent adds its bridges' ports, its firewall and its DNS`),
+    ...sdnSteps(inventory, node, nics),
+  ];
+}
 
 /** Follows "has". Never claims that a guest has no addresses just because it couldn't be queried. */
 export function describeAddresses({ addresses, nics, nicsKnown, liveSource }: GuestNetwork): string {

@@ -1,9 +1,14 @@
 import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
+import type { Gaps } from '../../api/reading.ts';
 import { deniedAsHidden, mergeGaps, NO_GAPS, NOT_ASKED, withGaps } from '../../api/reading.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
+import type { Migration } from '../../models/placement/migration.ts';
+import type { Call } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
 import { offlineGaps } from '../../pve/inventory/read-inventory.ts';
+import type { ResolvedGuest } from '../../pve/inventory/resolve.ts';
 import { resolveGuest } from '../../pve/inventory/resolve.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guest } from '../common/params.ts';
@@ -15,6 +20,7 @@ import { briefSections, guestSections, More, WHOLE_LISTS } from './guest-section
 import { shortenedForText } from './guest-text-sections.ts';
 import { migrationNotes, readMigration } from './migration-answer.ts';
 import { GUEST_SECTIONS, readGuestDetails, readLiveGuest } from './read-guest-details.ts';
+import type { GuestReview } from './read-guest-review.ts';
 import { readGuestReview } from './read-guest-review.ts';
 
 /** `migration` is not part of the default answer, because it queries other nodes. */
@@ -32,58 +38,95 @@ export const getGuest = defineTool({
   severalGuests: true,
   output: guestOutput,
   async run(args, call, { isMultiGuest }) {
-    const { sections } = args;
     const resolved = await resolveGuest(call, args);
-    const live = await readLiveGuest(call, resolved.guest, resolved.inventory);
-    const { guest: target, inventory } = live.data;
-    const isBrief = isMultiGuest && sections === undefined;
-    const [details, moving] = await Promise.all([
-      readGuestDetails(sections === undefined ? assumingFullView(call) : call, { ...live.data, sections, isBrief }),
-      sections?.includes('migration') === true ? readMigration(call, target, inventory) : NOT_ASKED,
-    ]);
-    const question = { guest: target, inventory, details: details.data, sections, isBrief };
-    const reviewed = await readGuestReview(call, withGaps(question, live, details));
-    const { data: review } = reviewed;
-    const { data: migration } = moving;
-    const gaps = mergeGaps(reviewed, moving);
-    const { said, hasProblem, ...lines } = guestHeadline(review, migration, gaps);
-    const { notes } = resolved;
-    const more = new More(target.vmid);
-    if (isBrief) {
-      const brief = briefSections(review, more);
-      const shortVerdict = hasProblem ? `${statusOf(target)} with a problem` : statusOf(target);
-      return { ...lines, shortVerdict, sections: brief, gaps, notes: [...notes, LEFT_OUT_OF_SEVERAL, ...more.notes()] };
-    }
-    const shown = guestSections(call, review, migration, more);
-    const missedBy = review.logged.flatMap(({ task, error }) => (error === undefined ? [task] : []));
-    const hidden = deniedAsHidden(mergeGaps(details, moving)).hidden.filter(
-      ({ privilege, path }) => privilege === 'VM.Config.Options' && path === `/vms/${target.vmid}`,
-    );
-    const ofSettings = { ...NO_GAPS, hidden };
-    return {
-      ...lines,
-      headline: hidden.length === 0 ? lines.headline : `${lines.headline} This token can't read its settings.`,
-      subject: {
-        kind: 'guest',
-        id: String(target.vmid),
-        name: target.name,
-        node: target.node,
-        status: target.status,
-        condition: conditionOf(review),
-      },
-      sections: shown,
-      inText: shortenedForText(shown, review, said),
-      inExport: guestSections(call, review, migration, WHOLE_LISTS),
-      gaps,
-      essentialGaps: ofSettings,
-      gapsInHeadline: mergeGaps(ofSettings, offlineGaps(inventory, new Set([target.node]))),
-      notes: [
-        ...notes,
-        ...(migration === undefined ? [] : migrationNotes(migration)),
-        ...guestNotes(review, said, call.session.health.thresholds),
-        ...more.notes(),
-      ],
-      next: [...(await readServerSideSteps(call, [...review.failed, ...missedBy])), ...guestNext(review)],
-    };
+    const isBrief = isMultiGuest && args.sections === undefined;
+    const data = await readGuest(call, resolved, args.sections, isBrief);
+    return isBrief ? briefAnswer(data, resolved.notes) : fullAnswer(call, data, resolved.notes);
   },
 });
+
+type GuestAnswer = Answer<typeof guestOutput>;
+
+interface GuestData {
+  readonly review: GuestReview;
+  readonly migration: Migration | undefined;
+  readonly gaps: Gaps;
+  /** The part of `gaps` that comes from reading the sections, rather than from the health checks and the history. */
+  readonly sectionGaps: readonly Gaps[];
+}
+
+/** @param sections undefined for the default answer */
+async function readGuest(
+  call: Call,
+  resolved: ResolvedGuest,
+  sections: readonly string[] | undefined,
+  isBrief: boolean,
+): Promise<GuestData> {
+  const live = await readLiveGuest(call, resolved.guest, resolved.inventory);
+  const { guest, inventory } = live.data;
+  const [details, migration] = await Promise.all([
+    readGuestDetails(sections === undefined ? assumingFullView(call) : call, { ...live.data, sections, isBrief }),
+    sections?.includes('migration') ? readMigration(call, guest, inventory) : NOT_ASKED,
+  ]);
+  const question = { guest, inventory, details: details.data, sections, isBrief };
+  const review = await readGuestReview(call, withGaps(question, live, details));
+  return {
+    review: review.data,
+    migration: migration.data,
+    gaps: mergeGaps(review, migration),
+    sectionGaps: [details, migration],
+  };
+}
+
+/** Answers for one of several guests. */
+function briefAnswer({ review, migration, gaps }: GuestData, argumentNotes: readonly string[]): GuestAnswer {
+  const { guest } = review;
+  const { headline, subline, hasProblem } = guestHeadline(review, migration, gaps);
+  const limiter = new More(guest.vmid);
+  const sections = briefSections(review, limiter);
+  const shortVerdict = hasProblem ? `${statusOf(guest)} with a problem` : statusOf(guest);
+  return { headline, subline, shortVerdict, sections, gaps, notes: [...argumentNotes, LEFT_OUT_OF_SEVERAL, ...limiter.notes()] };
+}
+
+async function fullAnswer(call: Call, data: GuestData, argumentNotes: readonly string[]): Promise<GuestAnswer> {
+  const { review, migration, gaps } = data;
+  const { guest, inventory } = review;
+  const { headline, subline, said: statedClauses } = guestHeadline(review, migration, gaps);
+  const limiter = new More(guest.vmid);
+  const sections = guestSections(call, review, migration, limiter);
+  const settingsGaps = hiddenSettingsGaps(data);
+  const failedBackupJobs = review.logged.flatMap(({ task, error }) => (error === undefined ? [task] : []));
+  return {
+    headline: settingsGaps.hidden.length === 0 ? headline : `${headline} This token can't read its settings.`,
+    subline,
+    subject: {
+      kind: 'guest',
+      id: String(guest.vmid),
+      name: guest.name,
+      node: guest.node,
+      status: guest.status,
+      condition: conditionOf(review),
+    },
+    sections,
+    inText: shortenedForText(sections, review, statedClauses),
+    inExport: guestSections(call, review, migration, WHOLE_LISTS),
+    gaps,
+    essentialGaps: settingsGaps,
+    gapsInHeadline: mergeGaps(settingsGaps, offlineGaps(inventory, new Set([guest.node]))),
+    notes: [
+      ...argumentNotes,
+      ...(migration === undefined ? [] : migrationNotes(migration)),
+      ...guestNotes(review, statedClauses, call.session.health.thresholds),
+      ...limiter.notes(),
+    ],
+    next: [...(await readServerSideSteps(call, [...review.failed, ...failedBackupJobs])), ...guestNext(review)],
+  };
+}
+
+/** Picks out the gaps that arise because the token can't read this guest's settings. */
+function hiddenSettingsGaps({ review, sectionGaps }: GuestData): Gaps {
+  const hidden = deniedAsHidden(mergeGaps(...sectionGaps)).hidden.filter(
+    ({ privilege, path }) => privilege === 'VM.Config.Options' && path === `/vms/${review.guest.vmid}`,
+  );
+  return { ...NO_GAPS, hidden };
+}

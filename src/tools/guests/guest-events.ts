@@ -69,12 +69,11 @@ export function lastChangeText(review: GuestReview): string | undefined {
 }
 
 export function lastChangeSummary(review: GuestReview): string | undefined {
-  const { lastChange, guest, inventory, details, journal, recovered, nowMs } = review;
+  const { lastChange, guest, inventory, details, recovered, nowMs } = review;
   if (lastChange === undefined) return undefined;
-  const { earlierStart } = lastChange;
-  const ranSinceTime = stoppedUnexpectedly(lastChange) && earlierStart?.node === guest.node ? earlierStart.start : undefined;
-  const crash = ranSinceTime !== undefined && (journal?.crash?.time ?? 0) > ranSinceTime ? journal?.crash : undefined;
-  const wasOnFencedNode = recovered !== undefined && recovered.fencing.time > (earlierStart?.start ?? Number.POSITIVE_INFINITY);
+  const crash = findNodeCrashDuringRun(review);
+  const startedAt = lastChange.earlierStart?.start;
+  const wasOnFencedNode = recovered !== undefined && startedAt !== undefined && recovered.fencing.time > startedAt;
   const isExplained = crash !== undefined || endOfLastRun(review) !== undefined || wasOnFencedNode;
   const staysOff = wentDownWithNode(lastChange) && details.config !== undefined && !startsByItself(details.config, guest);
   return [
@@ -84,6 +83,15 @@ export function lastChangeSummary(review: GuestReview): string | undefined {
   ]
     .filter(Boolean)
     .join('');
+}
+
+/** If the guest stopped without a task, and its node crashed after the guest had started there, returns the node's next boot. */
+function findNodeCrashDuringRun({ lastChange, guest, journal }: GuestReview) {
+  const startTask = lastChange?.earlierStart;
+  const crash = journal?.crash;
+  if (!stoppedUnexpectedly(lastChange) || crash === undefined) return undefined;
+  if (startTask?.node !== guest.node || startTask.start === undefined) return undefined;
+  return crash.time > startTask.start ? crash : undefined;
 }
 
 export function settingChangeText({ journal, nowMs }: GuestReview): string | undefined {

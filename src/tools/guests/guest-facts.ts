@@ -27,15 +27,18 @@ export function factsOfGuest(
     interval: longestPause(job.schedule),
   }));
   const isLost = (volid: string): boolean => start?.lost?.some(({ volume }) => volume === volid) === true;
+  // Only the missing volumes are known, so `has` answers "no" or "unknown".
+  const knownVolumes = { all: [], of: () => [], has: (volid: string) => (isLost(volid) ? false : undefined) };
+  const hasOfflineJobs = offlineJobs !== undefined && offlineJobs.length > 0;
   return {
     agents: agentFact,
     fileSystems: agentFact,
-    // The task that holds a lock can run on another node.
+    // If none of these tasks explains the guest's lock, the checks look further: the task that holds it can run on another node.
     ...(!hasLeftOverLock(guest, runningTasks ?? []) && { running: toFact(runningTasks) }),
     takenDevices: toFact(new Map([[guest.vmid, start?.taken ?? []]])),
-    ...(start && { volumes: toFact({ all: [], of: () => [], has: (volid: string) => (isLost(volid) ? false : undefined) }) }),
+    ...(start && { volumes: toFact(knownVolumes) }),
     // For a guest on an offline node, the checks read the jobs themselves.
-    ...(!offlineJobs?.length && { replication: toFact(jobs && { jobs, clockOffset: 1000 * inventory.clockAhead }) }),
+    ...(!hasOfflineJobs && { replication: toFact(jobs && { jobs, clockOffset: 1000 * inventory.clockAhead }) }),
     // The jobs' errors have the reasons from their logs already.
     replicationLogs: toFact(new Map()),
   };

@@ -20,10 +20,11 @@ const SEVERE_CLOCK_OFFSET_S = 5 * MINUTE;
 
 /** The memory that a VM sees, if that is far less than it was given. */
 export function memorySeen(live: GuestStatus | undefined): number | undefined {
-  const { memSeen, balloon: given = 0, maxMem = given } = live ?? {};
-  // What it keeps doesn't shrink with the balloon.
-  const kept = Math.max(MAX_KERNEL_RESERVE.bytes, maxMem * MAX_KERNEL_RESERVE.share);
-  return memSeen !== undefined && given - memSeen > kept ? memSeen : undefined;
+  if (live?.memSeen === undefined) return undefined;
+  const givenBytes = live.balloon ?? 0;
+  // The kernel's reserve doesn't shrink with the balloon.
+  const reserve = Math.max(MAX_KERNEL_RESERVE.bytes, (live.maxMem ?? givenBytes) * MAX_KERNEL_RESERVE.share);
+  return givenBytes - live.memSeen > reserve ? live.memSeen : undefined;
 }
 
 /** What a VM has read and written since its start or its last migration, if that is less than a boot takes. */
@@ -45,26 +46,40 @@ export interface Figure {
   readonly isSlight?: boolean;
 }
 
-/** For the first line. The guest's record has each of them too. */
+/** Returns the figures worth a place in the first lines. The guest's record has each of them too. */
 export function notableFigures({ live, agent }: Pick<GuestDetails, 'live' | 'agent'>): readonly Figure[] {
-  const balloon = live && describeBalloon(live);
-  const seen = memorySeen(live);
-  const waits = live && highPressure(live);
-  const ahead = agent?.clockAhead ?? 0;
-  const waitsFor = (what: string, share: number | undefined, symptom: SuspectedCause) =>
-    share && { text: `it waits for ${what} ${formatPercent(share)} of the time`, symptom, isSlight: share < SEVERE_PRESSURE };
-  const clock = `its clock is ${formatDuration(Math.abs(ahead))} ${ahead > 0 ? 'ahead of' : 'behind'} the cluster's`;
-  const isSlight = Math.abs(ahead) < SEVERE_CLOCK_OFFSET_S;
-  const ofMemory = (text: string): Figure => ({ text, symptom: 'self-evident' });
-  const figures: readonly (Figure | false | 0 | undefined)[] = [
-    isClockOff(ahead) && { text: clock, isSlight, symptom: isSlight ? 'clock' : 'infrastructure' },
-    seen && ofMemory(`it sees only ${formatBytes(seen)} of its ${formatBytes(live?.balloon ?? 0)} of memory`),
-    balloon !== undefined && ofMemory(balloon),
-    waitsFor('memory', waits?.pressure_memory, 'self-evident'),
-    waitsFor('IO', waits?.pressure_io, 'infrastructure'),
-    waitsFor('CPU', waits?.pressure_cpu, 'self-evident'),
+  const pressure = live && highPressure(live);
+  return [
+    ...clockFigure(agent?.clockAhead ?? 0),
+    ...memoryFigures(live),
+    ...pressureFigure('memory', pressure?.pressure_memory, 'self-evident'),
+    ...pressureFigure('IO', pressure?.pressure_io, 'infrastructure'),
+    ...pressureFigure('CPU', pressure?.pressure_cpu, 'self-evident'),
   ];
-  return figures.filter((figure) => typeof figure === 'object');
+}
+
+function clockFigure(secondsAhead: number): readonly Figure[] {
+  if (!isClockOff(secondsAhead)) return [];
+  const offset = Math.abs(secondsAhead);
+  const text = `its clock is ${formatDuration(offset)} ${secondsAhead > 0 ? 'ahead of' : 'behind'} the cluster's`;
+  const isSlight = offset < SEVERE_CLOCK_OFFSET_S;
+  return [{ text, isSlight, symptom: isSlight ? 'clock' : 'infrastructure' }];
+}
+
+function memoryFigures(live: GuestStatus | undefined): readonly Figure[] {
+  if (live === undefined) return [];
+  const seenBytes = memorySeen(live);
+  const shortfall = seenBytes
+    ? `it sees only ${formatBytes(seenBytes)} of its ${formatBytes(live.balloon ?? 0)} of memory`
+    : undefined;
+  return [shortfall, describeBalloon(live)]
+    .filter((text) => text !== undefined)
+    .map((text) => ({ text, symptom: 'self-evident' }));
+}
+
+function pressureFigure(resource: string, share: number | undefined, symptom: SuspectedCause): readonly Figure[] {
+  if (share === undefined) return [];
+  return [{ text: `it waits for ${resource} ${formatPercent(share)} of the time`, symptom, isSlight: share < SEVERE_PRESSURE }];
 }
 
 /** Waiting for this share of the time makes a guest slow. */

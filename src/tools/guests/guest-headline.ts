@@ -43,6 +43,10 @@ import { sectionSummaries } from './section-summaries.ts';
 
 /** A name can be far longer than a line. */
 const NAME_CHARS = 40;
+const STALE_LOCK = 'PVE-G01';
+const VM_HALTED = 'PVE-G02';
+const CANNOT_START = 'PVE-G30';
+const DOWN_DESPITE_START = 'PVE-G37';
 
 interface GuestLines extends FirstLines {
   /** The longest wording of each thing that they say. */
@@ -57,35 +61,66 @@ export function guestHeadline(review: GuestReview, migration: Migration | undefi
   return { ...firstLines([openingSentence(review), toClauses(summaries[0])], asSentences(summaries.slice(1))), said: summaries };
 }
 
+/** Words the lines of a call without `sections=`. */
 function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
-  const { guest, examination, figures, details } = review;
+  const { guest, examination, figures, details, lastChange } = review;
   const problem = listProblemCandidates(review).find(({ length }) => length > 0);
-  const isJudged =
-    examination !== undefined && details.live !== undefined && details.config !== undefined && !HALTED.has(guest.status);
+  const hasProblem = problem !== undefined;
   const lacksBackup = details.backups !== undefined && hasNoBackup(details.backups);
-  const verdict = isJudged && problem === undefined ? allClear(examination, gaps, lacksBackup) : undefined;
+  const mentionsBackups = !hasProblem || (lacksBackup && !hasBackupFinding(review));
+  const backups = mentionsBackups ? backupsText(review) : undefined;
+  const verdict = hasProblem ? undefined : allClearText(review, gaps, lacksBackup);
   const change = lastChangeText(review);
-  const backups = problem === undefined || (lacksBackup && !hasBackupFinding(review)) ? backupsText(review) : undefined;
-  const state = guest.status === 'running' ? undefined : change;
-  const ofProtection = lacksBackup ? [backups, verdict] : [verdict, backups];
-  const leading = examination?.findings.filter((found) => describeFinding(found, review)[0] === problem?.[0]) ?? [];
-  const lead = firstToSay([problem ?? [], toClauses(state), ...ofProtection.map(toClauses)]);
-  const cause = writeStopClauses(review).includes(lead[0] ?? '') ? worstDependencyFault(review) : undefined;
-  const told = examination?.findings.filter((found) => isImpliedByState(found, review)) ?? [];
+
+  // Without a problem, the headline says why the guest isn't running, that it has no backup, or that all is well.
+  const whyNotRunning = guest.status === 'running' ? undefined : change;
+  const fallbacks = lacksBackup ? [whyNotRunning, backups, verdict] : [whyNotRunning, verdict, backups];
+  const lead = problem ?? firstToSay(fallbacks.map(toClauses));
+  const leadFindings = examination?.findings.filter((found) => describeFinding(found, review)[0] === problem?.[0]) ?? [];
+
+  // The subline has the circumstances, the remaining findings and the closing remarks, without what the headline says.
   const circumstances = [
-    guest.status === 'stopped' && guest.haState === 'ignored' ? `its HA state is "ignored", so HA won't start it` : undefined,
+    ignoredByHaText(review),
     settingChangeText(review),
-    ...(lacksBackup ? ofProtection : [verdict]),
-    problem === undefined || review.lastChange?.event !== 'started' ? change : undefined,
+    lacksBackup ? backups : undefined,
+    verdict,
+    hasProblem && lastChange?.event === 'started' ? undefined : change,
   ];
-  const others = examination && otherProblems(examination, [cause, ...leading, ...told]);
-  const figure = figures.find(({ isSlight }) => problem === undefined || isSlight !== true);
+  const remainingFindings = describeRemainingFindings(review, lead, leadFindings);
+  const figure = figures.find(({ isSlight }) => !hasProblem || !isSlight);
   const closing = [figure?.text, lacksBackup ? undefined : backups];
   return {
-    ...firstLines([openingSentence(review, leading), lead], asSentences(circumstances, lead), others, asSentences(closing, lead)),
+    ...firstLines(
+      [openingSentence(review, leadFindings), lead],
+      asSentences(circumstances, lead),
+      remainingFindings,
+      asSentences(closing, lead),
+    ),
     said: [lead[0], ...circumstances, ...closing].flatMap(toClauses),
-    hasProblem: problem !== undefined,
+    hasProblem,
   };
+}
+
+/** Returns the all-clear, unless the guest is halted, or too little was read to give one. */
+function allClearText({ guest, examination, details }: GuestReview, gaps: Gaps, lacksBackup: boolean): string | undefined {
+  if (examination === undefined || details.live === undefined || details.config === undefined) return undefined;
+  return HALTED.has(guest.status) ? undefined : allClear(examination, gaps, lacksBackup);
+}
+
+function ignoredByHaText({ guest }: GuestReview): string | undefined {
+  return guest.status === 'stopped' && guest.haState === 'ignored'
+    ? `its HA state is "ignored", so HA won't start it`
+    : undefined;
+}
+
+/** Sums up the findings that the headline doesn't cover. */
+function describeRemainingFindings(review: GuestReview, lead: Clauses, leadFindings: readonly RankedFinding[]) {
+  const { examination } = review;
+  if (examination === undefined) return undefined;
+  const leadsWithWriteStop = writeStopClauses(review).includes(lead[0] ?? '');
+  const writeStopCause = leadsWithWriteStop ? worstDependencyFault(review) : undefined;
+  const impliedFindings = examination.findings.filter((found) => isImpliedByState(found, review));
+  return otherProblems(examination, [writeStopCause, ...leadFindings, ...impliedFindings]);
 }
 
 export function conditionOf({ guest, examination, lastChange }: GuestReview): Subject['condition'] {
@@ -152,9 +187,9 @@ function describeFinding(found: RankedFinding | undefined, { examination, isBrie
 
 /** That a guest is halted, or is down and why, the first line says in its own words. */
 function isImpliedByState({ check }: RankedFinding, review: GuestReview): boolean {
-  if (check.id === 'PVE-G37') return stoppedUnexpectedly(review.lastChange) || review.start?.failure !== undefined;
-  if (check.id === 'PVE-G30') return obstaclesOf(review).length > 0;
-  return check.id === 'PVE-G02';
+  if (check.id === DOWN_DESPITE_START) return stoppedUnexpectedly(review.lastChange) || review.start?.failure !== undefined;
+  if (check.id === CANNOT_START) return obstaclesOf(review).length > 0;
+  return check.id === VM_HALTED;
 }
 
 function obstaclesOf({ start }: GuestReview): readonly StartObstacle[] {
@@ -183,8 +218,11 @@ function writeStopClauses(review: GuestReview): Clauses {
 function unexpectedStopClauses(review: GuestReview): Clauses {
   const { guest, lastChange, recovered, nowMs } = review;
   const fencedAt = recovered?.fencing.time ?? 0;
-  if (stoppedUnexpectedly(lastChange))
-    return fencedAt > (lastChange?.earlierStart?.start ?? nowMs) ? recoveryClauses(review) : toClauses(lastChangeText(review));
+  if (stoppedUnexpectedly(lastChange)) {
+    const startedAt = lastChange?.earlierStart?.start;
+    const wasFencedSinceStart = startedAt !== undefined && fencedAt > startedAt;
+    return wasFencedSinceStart ? recoveryClauses(review) : toClauses(lastChangeText(review));
+  }
   if (nowMs / 1000 - fencedAt >= DAY) return [];
   return guest.status === 'stopped' ? toClauses(lastChangeText(review)) : recoveryClauses(review);
 }
@@ -220,7 +258,7 @@ function openingSentence(review: GuestReview, leading: readonly RankedFinding[] 
   if (conditionOf(review) === 'not responding') return `${guestTitle(guest)} is not responding, although shown as running`;
   // The next sentence names a lock that is stale, or keeps it from starting.
   const isLockNamed =
-    leading.some(({ check }) => check.id === 'PVE-G01') || obstaclesOf(review).some(({ kind }) => kind === 'lock');
+    leading.some(({ check }) => check.id === STALE_LOCK) || obstaclesOf(review).some(({ kind }) => kind === 'lock');
   return guestAndState(isLockNamed ? { ...guest, lock: undefined } : guest);
 }
 

@@ -35,7 +35,8 @@ function findFormerNode({ guest, recovered, details: { tasks = [] } }: GuestRevi
       isTaskType(task, 'start', 'migrate', 'restore') && hasSucceeded(task) && migrationBehind(task, tasks)?.state !== 'failed',
   );
   const isRecoveryNewer = recovered !== undefined && (lastTask?.start ?? 0) < recovered.recovery.time;
-  const node = isRecoveryNewer ? recovered.recovery.from : isTaskType(lastTask, 'start') ? lastTask?.node : undefined;
+  const lastStartNode = isTaskType(lastTask, 'start') ? lastTask?.node : undefined;
+  const node = isRecoveryNewer ? recovered.recovery.from : lastStartNode;
   return node === guest.node ? undefined : node;
 }
 
@@ -54,8 +55,9 @@ function findStrandedDisks(review: GuestReview): { readonly node: string; readon
 }
 
 export function strandedClauses(review: GuestReview): Clauses {
-  const { node, volumes } = findStrandedDisks(review) ?? {};
-  if (node === undefined) return [];
+  const stranded = findStrandedDisks(review);
+  if (stranded === undefined) return [];
+  const { node, volumes } = stranded;
   const howItMoved = review.recovered === undefined ? 'it came here' : `when ${node} was lost, HA moved it here`;
   return [`it can't start: ${howItMoved} without its local disks; ${volumes} should still be on ${node}`];
 }

@@ -27,18 +27,21 @@ export function guestNext(review: GuestReview): readonly Words[] {
   if (isOffline(inventory, guest.node)) return [asClause(offlineNodeHint(guest))];
   if (examination === undefined) return taskStep(review).map(asClause);
   const shownLines = journal === undefined ? [] : [...journal.own, ...journal.below, ...journal.ofBoot, ...journal.nearby];
-  const relevantFindings = examination.findings.filter((found) => !isBackground(found, examination.subject));
   const fault = worstFault(review) ?? urgentFault(examination);
-  const ofFinding = findingSteps(fault ?? relevantFindings.find(isNotable), 'get_guest').slice(0, 1);
   const journalSteps = unquotedStep(guest.node, shownLines);
-  if (examination.symptoms.every((symptom) => symptom === 'clock'))
+  // True if there is no symptom at all, or only a clock that is slightly off.
+  const seemsHealthy = examination.symptoms.every((symptom) => symptom === 'clock');
+  if (seemsHealthy) {
+    const relevantFindings = examination.findings.filter((found) => !isBackground(found, examination.subject));
     return [
       ...fencingStep(review),
-      ...ofFinding,
+      ...findingSteps(fault ?? relevantFindings.find(isNotable), 'get_guest').slice(0, 1),
       ...journalSteps,
       ...backupStep(review),
       ...optionalSteps(examination.findings),
     ].map(asClause);
+  }
+
   const steps = [
     ...(isOldFencing(review) ? [] : fencingStep(review)),
     ...unexpectedStopStep(review),

@@ -75,6 +75,6 @@ function addressNotes({ guest, details: { network }, sections }: GuestReview): r
   if (network === undefined) return [];
   if (sections !== undefined) return networkNotes(network, guest);
   // On a network without IPv6, the wait for DHCPv6 can slow a start, and does no harm afterwards.
-  const startedLately = (guest.uptime ?? DAY) < DAY;
+  const startedLately = guest.uptime !== undefined && guest.uptime < DAY;
   return [...missingAddressNotes(network), ...(startedLately ? dhcp6Notes(network) : [])];
 }

@@ -92,21 +92,14 @@ export function guestSections(call: Call, review: GuestReview, migration: Migrat
   const { config, network, agent, pending } = details;
   const isDefault = sections === undefined;
   const options = lists.cut(config && isDefault ? optionEntries(config) : [], MAX_ROWS.options, 'options', 'get_guest_config');
-  const storages = inventory.storages.filter(({ node }) => node === guest.node);
-  const disks = wants(review, 'disks')
-    ? config?.disks.map((disk) => ({
-        ...diskCells(disk, storages, inherited),
-        secure_boot: disk.kind === 'efi' && hasSecureBootKeys(config) ? true : undefined,
-      }))
-    : undefined;
+  const disks = wants(review, 'disks') ? diskRows(review) : undefined;
   const nics = network?.nics.map((nic) => nicCells(nic, inherited));
   const snapshots = newestFirst(details.snapshots?.snapshots)?.map(snapshotCells);
   const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
   const replication = replicationRows(details, inventory.readAt, intervals);
   const changes = wants(review, 'pending') ? pending?.changes.map(pendingCells) : undefined;
-  const tasks = (isDefault ? review.open : review.allTasks?.slice(0, LATEST_TASKS))?.map((task) =>
-    taskRow(task, causes, guest.node),
-  );
+  const shownTasks = isDefault ? review.open : review.allTasks?.slice(0, LATEST_TASKS);
+  const tasks = shownTasks?.map((task) => taskRow(task, causes, guest.node));
   return {
     ...(review.examination && findingSections(review.examination).sections),
     journal: journalRows(review, lists, MAX_ROWS.journal),
@@ -141,6 +134,15 @@ export function guestSections(call: Call, review: GuestReview, migration: Migrat
   };
 }
 
+function diskRows({ guest, inventory, details: { config }, inherited }: GuestReview) {
+  const storages = inventory.storages.filter(({ node }) => node === guest.node);
+  return config?.disks.map((disk) => ({
+    ...diskCells(disk, storages, inherited),
+    secure_boot: disk.kind === 'efi' && hasSecureBootKeys(config) ? true : undefined,
+  }));
+}
+
+/** Lists the lines about the guest and what it depends on, and then what its node logged at its boot or at the same time. */
 function journalRows({ guest, journal }: GuestReview, lists: Lists, maxRows: number) {
   if (journal === undefined) return undefined;
   const guestLines =

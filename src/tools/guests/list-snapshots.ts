@@ -7,7 +7,9 @@ import { readSnapshots, type Snapshot, type SnapshotTree } from '../../pve/guest
 import { readByGuest, unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { readAhead } from '../../pve/inventory/read-ahead.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type GuestType, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
+import type { GuestQuery } from '../../pve/inventory/resolve.ts';
 import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
@@ -43,37 +45,42 @@ export const listSnapshots = defineTool({
     snapshots: table(snapshotColumns),
   },
   async run(args, call) {
-    if (args.vmid === undefined && args.name === undefined) return listAllSnapshots(call, args);
-    const readTree = readAhead(call, args, (guest) => readSnapshots(call, guest));
-    const { guest: target, inventory, notes } = await resolveGuest(call, args);
-    requireOnlineNode(inventory, target.node);
-    const tree = await readTree(target);
-    const unfinished = tree.snapshots.filter((s) => s.state !== undefined);
-    const position = new Map(tree.snapshots.map((snapshot, index) => [snapshot.name, index]));
-    return {
-      headline: `${guestTitle(target)} has ${describeSnapshots(tree, call.now())}.`,
-      shortVerdict: tree.snapshots.length === 0 ? 'without snapshots' : 'with snapshots',
-      sections: { snapshots: { rows: tree.snapshots.map(snapshotRow), key: (row) => [position.get(row.name ?? '') ?? 0] } },
-      gaps: NO_GAPS,
-      notes: [
-        ...notes,
-        ...(tree.snapshots.length === 0
-          ? []
-          : [
-              tree.parentOfCurrent === undefined
-                ? 'The current state is not based on any snapshot.'
-                : `The current state is based on snapshot "${tree.parentOfCurrent}".`,
-            ]),
-        ...(unfinished.length > 0
-          ? [
-              `Creation or deletion of ${inSentence(unfinished.map((s) => `"${s.name}"`))} was interrupted or is still running${target.lock === undefined ? '' : `; the guest is locked (${target.lock})`}.`,
-            ]
-          : []),
-      ],
-      next: stepToTasks(unfinished.length > 0 ? target.vmid : undefined),
-    };
+    const namesGuest = args.vmid !== undefined || args.name !== undefined;
+    return namesGuest ? listGuestSnapshots(call, args) : listAllSnapshots(call, args);
   },
 });
+
+/** Lists one guest's snapshots in the order of their tree. */
+async function listGuestSnapshots(call: Call, query: GuestQuery) {
+  const readTree = readAhead(call, query, (guest) => readSnapshots(call, guest));
+  const { guest, inventory, notes } = await resolveGuest(call, query);
+  requireOnlineNode(inventory, guest.node);
+  const tree = await readTree(guest);
+  const unfinished = tree.snapshots.filter(({ state }) => state !== undefined);
+  const position = new Map(tree.snapshots.map((snapshot, index) => [snapshot.name, index]));
+  const key = (row: SnapshotRow): SortKey => [position.get(row.name ?? '') ?? 0];
+  return {
+    headline: `${guestTitle(guest)} has ${describeSnapshots(tree, call.now())}.`,
+    shortVerdict: tree.snapshots.length === 0 ? 'without snapshots' : 'with snapshots',
+    sections: { snapshots: { rows: tree.snapshots.map(snapshotRow), key } },
+    gaps: NO_GAPS,
+    notes: [...notes, ...currentStateNotes(tree), ...unfinishedNotes(unfinished, guest)],
+    next: stepToTasks(unfinished.length > 0 ? guest.vmid : undefined),
+  };
+}
+
+function currentStateNotes({ snapshots, parentOfCurrent }: SnapshotTree): readonly string[] {
+  if (snapshots.length === 0) return [];
+  if (parentOfCurrent === undefined) return ['The current state is not based on any snapshot.'];
+  return [`The current state is based on snapshot "${parentOfCurrent}".`];
+}
+
+function unfinishedNotes(unfinished: readonly Snapshot[], { lock }: Guest): readonly string[] {
+  if (unfinished.length === 0) return [];
+  const names = inSentence(unfinished.map(({ name }) => `"${name}"`));
+  const lockRemark = lock === undefined ? '' : `; the guest is locked (${lock})`;
+  return [`Creation or deletion of ${names} was interrupted or is still running${lockRemark}.`];
+}
 
 /** Maximum number of guests whose snapshots are read in one call, with one request each. */
 const MAX_GUESTS = 500;
@@ -92,20 +99,14 @@ async function listAllSnapshots(
   const snapshots = scan.results.flatMap(({ guest: { vmid, name, node }, data }) =>
     data.snapshots.map((snapshot) => ({ ...snapshot, vmid, guest: name, node })),
   );
-  const read = counted(scan.results.length, `${visiblePrefix(guestVisibility)}guest`);
-  const unread = guests.length - scan.results.length;
-  const ofUnread = unread > 0 && scan.results.length > 0 ? ` Those of ${counted(unread, 'guest')} weren't read.` : '';
-  const owners = unique(
-    snapshots.toSorted((a, b) => (a.time ?? 0) - (b.time ?? 0)).map(({ vmid, guest: name }) => labelOf({ vmid, name })),
-  );
-  const none = scan.results.length === 0 ? "No guest's snapshots were read." : `No snapshots found on ${read}.`;
-  const found = `${owners.length} of ${read} ${owners.length === 1 ? 'has' : 'have'} ${describeSnapshots({ snapshots }, call.now())}.`;
+  const readCount = scan.results.length;
+  const guestsRead = counted(readCount, `${visiblePrefix(guestVisibility)}guest`);
+  const lines =
+    snapshots.length === 0
+      ? { headline: noSnapshotsHeadline(guestsRead, readCount, guests.length), subline: undefined }
+      : summariseSnapshots(snapshots, guestsRead, call.now());
   return {
-    headline: snapshots.length === 0 ? `${none}${ofUnread}` : found,
-    subline:
-      snapshots.length === 0
-        ? undefined
-        : `${snapshots.length === 1 ? 'It belongs' : 'Oldest first, they belong'} to ${inSentence(owners, 'and', 5)}.`,
+    ...lines,
     sections: {
       snapshots: {
         // Parent and depth only make sense in the tree of a single guest.
@@ -127,15 +128,31 @@ async function listAllSnapshots(
   };
 }
 
+/** @param guestsRead the number of guests that were read, with its noun: `12 visible guests` */
+function noSnapshotsHeadline(guestsRead: string, readCount: number, guestCount: number): string {
+  if (readCount === 0) return "No guest's snapshots were read.";
+  const caveat = readCount < guestCount ? ` Those of ${counted(guestCount - readCount, 'guest')} weren't read.` : '';
+  return `No snapshots found on ${guestsRead}.${caveat}`;
+}
+
+type GuestSnapshot = Snapshot & { readonly vmid: number; readonly guest: string | undefined };
+
+function summariseSnapshots(snapshots: readonly GuestSnapshot[], guestsRead: string, nowMs: number) {
+  const oldestFirst = snapshots.toSorted((a, b) => (a.time ?? 0) - (b.time ?? 0));
+  const owners = unique(oldestFirst.map(({ vmid, guest: name }) => labelOf({ vmid, name })));
+  return {
+    headline: `${owners.length} of ${guestsRead} ${owners.length === 1 ? 'has' : 'have'} ${describeSnapshots({ snapshots }, nowMs)}.`,
+    subline: `${snapshots.length === 1 ? 'It belongs' : 'Oldest first, they belong'} to ${inSentence(owners, 'and', 5)}.`,
+  };
+}
+
 /** Summarises the snapshots, e.g. `3 snapshots, the oldest 52 d old, with 1 unfinished ("half-done" in the prepare state)`. */
 export function describeSnapshots(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: number): string {
   const { snapshots } = tree;
   if (snapshots.length === 0) return 'no snapshots';
   const times = snapshots.flatMap((s) => s.time ?? []);
-  const oldest =
-    times.length === 0
-      ? ''
-      : `, ${snapshots.length === 1 ? '' : 'the oldest '}${formatDuration(Math.max(0, nowMs / 1000 - Math.min(...times)))} old`;
+  const ageLabel = snapshots.length === 1 ? '' : 'the oldest ';
+  const oldest = times.length === 0 ? '' : `, ${ageLabel}${formatDuration(Math.max(0, nowMs / 1000 - Math.min(...times)))} old`;
   const unfinished = snapshots.filter((s) => s.state !== undefined);
   const unfinishedText =
     unfinished.length === 0

@@ -53,7 +53,8 @@ export async function queryAgent(call: Call, guest: Guest, config: GuestConfig |
   if (!canQueryAgent(guest, isEnabled)) {
     const live = query.network ? await readVmAddresses(call, guest, config) : undefined;
     // Without the configuration, it is unknown whether there is an agent.
-    const agent = query.agent && config !== undefined ? toReport(isEnabled ? 'enabled' : 'disabled') : undefined;
+    const state = isEnabled ? 'enabled' : 'disabled';
+    const agent = query.agent && config !== undefined ? toReport(state) : undefined;
     return { agent, live: undefined, gaps: live ?? NO_GAPS };
   }
   if (!query.agent) {
@@ -67,18 +68,23 @@ export async function queryAgent(call: Call, guest: Guest, config: GuestConfig |
     const isSilent = await osRead.then(() => false, isAgentSilent);
     return { agent: toReport(isSilent ? 'not responding' : 'enabled'), live: undefined, gaps: os };
   }
-  const { data, ...gaps } = await gather({
-    live: query.network ? readVmAddresses(call, guest, config) : NOT_ASKED,
-    fileSystems: attempt(where, () => readFileSystems(call, guest)),
-    hostName: query.everything ? attempt(where, () => readAgentHostName(call, guest)) : NOT_ASKED,
-    users: query.everything ? attempt(where, () => readAgentUsers(call, guest)) : NOT_ASKED,
-    timezone: query.everything ? attempt(where, () => readAgentTimezone(call, guest)) : NOT_ASKED,
-    clock: query.everything ? attempt(where, () => readAgentClock(call, guest)) : readOptionalClock(call, guest),
-    cpus: query.everything ? attempt(where, () => readAgentCpus(call, guest)) : NOT_ASKED,
-  });
+  const { data, ...gaps } = await readAgentDetails(call, guest, config, query);
   const { live, clock, ...details } = data;
   const clockAhead = query.everything || isClockOff(clock) ? clock : undefined;
   return { agent: toReport('responding', { os: os.data, ...details, clockAhead }), live, gaps: mergeGaps(os, gaps) };
+}
+
+function readAgentDetails(call: Call, guest: Guest, config: GuestConfig | undefined, { network, everything }: AgentOptions) {
+  const where = { node: guest.node, vmid: guest.vmid };
+  return gather({
+    live: network ? readVmAddresses(call, guest, config) : NOT_ASKED,
+    fileSystems: attempt(where, () => readFileSystems(call, guest)),
+    hostName: everything ? attempt(where, () => readAgentHostName(call, guest)) : NOT_ASKED,
+    users: everything ? attempt(where, () => readAgentUsers(call, guest)) : NOT_ASKED,
+    timezone: everything ? attempt(where, () => readAgentTimezone(call, guest)) : NOT_ASKED,
+    clock: everything ? attempt(where, () => readAgentClock(call, guest)) : readOptionalClock(call, guest),
+    cpus: everything ? attempt(where, () => readAgentCpus(call, guest)) : NOT_ASKED,
+  });
 }
 
 /** An agent can be set to refuse single commands. That is no problem for an answer that wasn't asked for the clock. */

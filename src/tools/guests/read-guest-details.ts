@@ -1,3 +1,4 @@
+import type { Gaps } from '../../api/reading.ts';
 import { attempt, deniedAsHidden, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { HealthSettings } from '../../config/settings.ts';
 import { type GuestBackups, readGuestBackups } from '../../models/backups/read-guest-backups.ts';
@@ -88,7 +89,7 @@ const SECTIONS_NEEDING_CONFIG: readonly GuestSection[] = [
 export function wants({ sections, skip = [] }: Pick<GuestQuestion, 'sections' | 'skip'>, section: GuestSection): boolean {
   if (skip.includes('storage-content') && section === 'backups') return false;
   if (skip.includes('agents') && (section === 'agent' || section === 'network')) return false;
-  return sections?.includes(section) ?? true;
+  return sections === undefined || sections.includes(section);
 }
 
 /** The inventory is only pvestatd's cache, so the guest's live status decides its state in every part of the answer. */
@@ -138,6 +139,8 @@ export async function readGuestDetails(
   // They tell whether HA has moved it away from its disks, which bears on every section.
   const tasks = isWanted('tasks') || guest.haState === 'error' ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED;
   const containerRead = isContainer && isWanted('network') ? readContainerAddresses(call, guest) : Promise.resolve(NOT_ASKED);
+
+  // The list of pending changes includes the running configuration.
   const pending = await readIf(sections === undefined || SECTIONS_NEEDING_CONFIG.some(isRequested), () =>
     readPending(call, guest),
   );
@@ -147,8 +150,9 @@ export async function readGuestDetails(
   const needsRawLines = isContainer && config !== undefined && sections === undefined && !isBrief;
   const rawRead = readIf(needsRawLines, () => readGuestConfig(call, guest, { current: true }));
 
-  const filtered = isContainer && config === undefined ? true : (config?.nics.some((nic) => nic.firewall) ?? false);
-  const firewall = readIf(isWanted('firewall') && filtered, () =>
+  // Start the reads that depend on the configuration.
+  const mayUseFirewall = config === undefined ? isContainer : config.nics.some((nic) => nic.firewall);
+  const firewall = readIf(isWanted('firewall') && mayUseFirewall, () =>
     readFirewallOptions(call, { scope: 'guest', ...where, type: guest.type }),
   );
   const cloudInit = readIf(isRequested('cloudinit') && config !== undefined && hasCloudInit(guest, config), () =>
@@ -170,9 +174,6 @@ export async function readGuestDetails(
     selfReportRead,
     rawRead,
   ]);
-  // That a guest can't be asked for its addresses matters only to someone who asked for them.
-  const insideGaps = selfReport.gaps.limits !== undefined && !isRequested('network') ? NO_GAPS : selfReport.gaps;
-  const hidden = deniedAsHidden(insideGaps, isContainer ? undefined : 'what the guest agent reports');
   const details = {
     ...sectionReads.data,
     config: config && { ...config, rawLines: rawConfig.data?.rawLines ?? [] },
@@ -181,7 +182,23 @@ export async function readGuestDetails(
     agent: selfReport.agent,
     live,
   };
-  return withGaps(details, pending, backupJobGaps, sectionReads, hidden, rawConfig);
+  return withGaps(
+    details,
+    pending,
+    backupJobGaps,
+    sectionReads,
+    selfReportGaps(selfReport.gaps, guest, isRequested('network')),
+    rawConfig,
+  );
+}
+
+/** Returns the gaps in what a guest reports about itself. That it can't be asked for its addresses matters only if they were requested. */
+function selfReportGaps(gaps: Gaps, { type }: Guest, isNetworkRequested: boolean): Gaps {
+  const isExpected = gaps.limits !== undefined;
+  return deniedAsHidden(
+    isExpected && !isNetworkRequested ? NO_GAPS : gaps,
+    type === 'lxc' ? undefined : 'what the guest agent reports',
+  );
 }
 
 /** Whether a start failed on another node says little about the next one on this node. */

@@ -31,7 +31,8 @@ export async function readLastChange(
   const facts = await confirmBootTime(call, { guest, tasks, nodeTasks: [], now, boot: now - uptime });
   const firstGuess = lastChangeOf(facts);
   const time = firstGuess?.task?.start ?? firstGuess?.time;
-  if (time === undefined || (firstGuess?.task !== undefined && firstGuess.task.user !== 'root@pam')) return withGaps(firstGuess);
+  const isByOtherUser = firstGuess?.task !== undefined && firstGuess.task.user !== 'root@pam';
+  if (time === undefined || isByOtherUser) return withGaps(firstGuess);
   const node = firstGuess?.task?.node ?? guest.node;
   // Its tasks on a node that it has left are known, but not when that node booted.
   if (node !== guest.node) return resolveHaOrRoot(call, firstGuess, now);
@@ -49,9 +50,9 @@ async function resolveHaOrRoot(
   change: LastChange | undefined,
   now: number,
 ): Promise<Reading<LastChange | undefined>> {
-  const { by, task } = change ?? {};
-  if (change === undefined || task === undefined || by?.kind !== 'HA or root' || !wasActiveAfter(task, now - RECENT))
-    return withGaps(change);
+  if (change?.task === undefined || change.by?.kind !== 'HA or root') return withGaps(change);
+  const { task } = change;
+  if (!wasActiveAfter(task, now - RECENT)) return withGaps(change);
   const byHa = await readRunByHa(call, [task]);
   const wasRunByHa = byHa.data.get(task.upid);
   if (wasRunByHa === undefined) return withGaps(change, byHa);

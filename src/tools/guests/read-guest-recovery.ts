@@ -38,16 +38,12 @@ function findPossiblyFencedNodes(
   oldestTask: Task | undefined,
   { guest, inventory: { nodes, readAt } }: GuestQuestion,
 ): readonly string[] {
-  if (
-    oldestTask?.start === undefined ||
-    guest.haState === undefined ||
-    !isTaskType(oldestTask, 'start') ||
-    !canBeOfHa(oldestTask)
-  )
-    return [];
-  const age = readAt - oldestTask.start;
-  const lost = nodes.filter(
-    ({ node, status, uptime = DAY }) => node !== oldestTask.node && (status === 'offline' || uptime < age + FENCING_SPAN),
-  );
-  return age < DAY ? lost.map(({ node }) => node) : [];
+  if (oldestTask?.start === undefined || guest.haState === undefined) return [];
+  if (!isTaskType(oldestTask, 'start') || !canBeOfHa(oldestTask)) return [];
+  const taskAge = readAt - oldestTask.start;
+  if (taskAge >= DAY) return [];
+  const mayHaveBootedSince = (uptime: number | undefined): boolean => (uptime ?? DAY) < taskAge + FENCING_SPAN;
+  return nodes
+    .filter(({ node, status, uptime }) => node !== oldestTask.node && (status === 'offline' || mayHaveBootedSince(uptime)))
+    .map(({ node }) => node);
 }

@@ -62,52 +62,66 @@ export interface GuestReview extends GuestEvidence {
 /** A guest can seem healthy while its pool is broken, so the default answer always looks below it and back in time. */
 export async function readGuestReview(call: Call, questionReading: Reading<GuestQuestion>): Promise<Reading<GuestReview>> {
   const { data: question } = questionReading;
-  const { guest, inventory, details, sections, isBrief } = question;
-  const isDefault = sections === undefined && !guest.template;
-  const isLongUp = guest.status === 'running' && (guest.uptime ?? 0) >= RECENT;
+  const { guest, inventory, details, isBrief } = question;
+  const tasks = details.tasks ?? [];
   const figures = notableFigures(details);
-  const present = {
+  const { data: background, ...backgroundGaps } = await readBackground(call, question, figures);
+  const digest = background.digests?.[0];
+
+  // Anything older than this concerns an earlier guest with the same vmid.
+  const since = idFreedAt(tasks);
+  const loggedStarts = digest?.containerStarts.get(guest.vmid)?.filter((time) => time > since) ?? [];
+  const evidence: GuestEvidence = {
+    ...question,
+    ...background.taskProblems,
+    nowMs: call.now(),
+    inherited: background.inherited,
+    figures,
+    recovered: background.recovered,
+    loop: startLoopIn(tasks, loggedStarts, inventory.readAt, guest),
+    lastChange: withStopTime(background.lastChange, digest?.guestStops.get(guest.vmid)),
+    history: (background.history ?? []).filter(({ observation }) => observation.from > since),
+  };
+
+  const journal = digest === undefined ? NOT_ASKED : await readGuestJournal(call, digest, evidence, since);
+  const checks = needsDiagnosis(question) ? await runHealthChecks(call, evidence, journal.data) : NOT_ASKED;
+  const examination = checks.data;
+  const loads = examination === undefined || isBrief ? NOT_ASKED : await readNodeLoads(call, evidence, examination);
+
+  const gaps = mergeGaps(questionReading, backgroundGaps, journal, checks, loads);
+  const skippedChecks = mergeGaps(await readSkippedOnGuest(call, examination, isBrief), skippedOnNode(examination));
+  const review = { ...evidence, loads: loads.data, journal: journal.data, examination };
+  return withGaps(review, gaps, toAnswerGaps(examination?.checkGaps ?? [], gaps), skippedChecks);
+}
+
+function needsDiagnosis({ sections, guest }: GuestQuestion): boolean {
+  return sections === undefined && !guest.template;
+}
+
+/** Reads, in parallel, the guest's inherited settings and the sources of its recent past. */
+function readBackground(call: Call, question: GuestQuestion, figures: readonly Figure[]) {
+  const { guest, inventory, details, isBrief } = question;
+  const isLongUp = guest.status === 'running' && (guest.uptime ?? 0) >= RECENT;
+  const wantsLastChange = needsDiagnosis(question) && !(isBrief && isLongUp);
+  const wantsHistory = needsDiagnosis(question) && !isBrief;
+  const wantsJournal = needsDiagnosis(question) && isOnline(inventory.nodes, guest.node);
+  const currentState = {
     ceilings: details.config && ceilingsOf(details.config, guest.maxCpu),
     isSlowOrFrozen: HALTED.has(guest.status) || figures.length > 0,
   };
   const limitedCall = withTimeout(call, LIMIT_MS.optionalPart);
-  const { data, ...unread } = await gather({
+  return gather({
     taskProblems: readTaskProblems(call, question),
     inherited: readInherited(assumingFullView(call), guest, details, (section) => wants(question, section) && !isBrief),
-    change: isDefault && !(isBrief && isLongUp) ? readLastChange(call, guest, inventory, details.tasks) : NOT_ASKED,
-    history:
-      isDefault && !isBrief
-        ? attemptPart(limitedCall, 'its history', readGuestHistory(call, inventory, guest, present))
-        : NOT_ASKED,
-    digests:
-      isDefault && isOnline(inventory.nodes, guest.node)
-        ? attemptPart(limitedCall, `the journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
-        : NOT_ASKED,
+    lastChange: wantsLastChange ? readLastChange(call, guest, inventory, details.tasks) : NOT_ASKED,
+    history: wantsHistory
+      ? attemptPart(limitedCall, 'its history', readGuestHistory(call, inventory, guest, currentState))
+      : NOT_ASKED,
+    digests: wantsJournal
+      ? attemptPart(limitedCall, `the journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
+      : NOT_ASKED,
     recovered: isBrief ? NOT_ASKED : attemptPart(limitedCall, 'whether HA has recovered it', readRecovery(call, question)),
   });
-  const { taskProblems, inherited, change, history, digests, recovered } = data;
-  const digest = digests?.[0];
-  const since = idFreedAt(details.tasks ?? []);
-  const loggedStarts = digest?.containerStarts.get(guest.vmid)?.filter((time) => time > since) ?? [];
-  const evidence = {
-    ...question,
-    ...taskProblems,
-    nowMs: call.now(),
-    inherited,
-    figures,
-    recovered,
-    loop: startLoopIn(details.tasks ?? [], loggedStarts, inventory.readAt, guest),
-    lastChange: withStopTime(change, digest?.guestStops.get(guest.vmid)),
-    history: (history ?? []).filter(({ observation }) => observation.from > since),
-  };
-  const journal = digest === undefined ? NOT_ASKED : await readGuestJournal(call, digest, evidence, since);
-  const examined = isDefault ? await runHealthChecks(call, evidence, journal.data) : NOT_ASKED;
-  const { data: examination } = examined;
-  const around = examination === undefined || isBrief ? NOT_ASKED : await readNodeLoads(call, evidence, examination);
-  const gaps = mergeGaps(questionReading, unread, journal, examined, around);
-  const skipped = mergeGaps(await readSkippedOnGuest(call, examination, isBrief), skippedOnNode(examination));
-  const review = { ...evidence, loads: around.data, journal: journal.data, examination };
-  return withGaps(review, gaps, toAnswerGaps(examination?.checkGaps ?? [], gaps), skipped);
 }
 
 function readNodeLoads(call: Call, evidence: GuestEvidence, examination: SubjectExamination) {
@@ -180,7 +194,8 @@ function timesOfProblems(evidence: GuestEvidence): readonly Period[] {
 
 function hasUndatedProblem({ guest, details, figures, lastChange }: GuestEvidence): boolean {
   // If it went down on another node, this node's journal can't tell why.
-  const ranHere = (lastChange?.earlierStart?.node ?? guest.node) === guest.node;
+  const formerNode = lastChange?.earlierStart?.node;
+  const ranHere = formerNode === undefined || formerNode === guest.node;
   if (stoppedUnexpectedly(lastChange) && ranHere) return lastChange?.time === undefined || guest.status !== 'stopped';
   const isHalted = HALTED.has(guest.status) && lastChange?.event !== 'paused';
   return isHalted || details.agent?.state === 'not responding' || figures.length > 0;

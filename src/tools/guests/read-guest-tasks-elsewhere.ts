@@ -43,23 +43,24 @@ export async function withTasksElsewhere(
   const candidates =
     isBrief || hasStayedPut ? [] : otherNodes.toSorted((a, b) => Number(hasKnownTask(b)) - Number(hasKnownTask(a)));
   const nodeLists = await eachNode(call, candidates.slice(0, MAX_NODES), (_, node) => readTasksOn(call, node, guest.vmid));
-  const listed = [...knownRemoteTasks, ...nodeLists.results.flatMap(({ data }) => data)];
-  // However old, the start before the recent tasks tells where it ran when they began.
-  const starts = [...listed, ...localTasks]
-    .filter((task) => isTaskType(task, 'start') && hasSucceeded(task))
-    .sort(newestTaskFirst);
-  const earlier = starts.find((task) => !wasActiveAfter(task, since));
-  const elsewhere = listed.filter((task) =>
-    wasActiveAfter(task, earlier?.node === guest.node ? since : (earlier?.start ?? since)),
-  );
-  const all = [...new Map([...elsewhere, ...localTasks].map((task) => [task.upid, task])).values()].sort(newestTaskFirst);
+  const remoteTasks = [...knownRemoteTasks, ...nodeLists.results.flatMap(({ data }) => data)];
+  const cutOff = findCutOff(guest, [...remoteTasks, ...localTasks], since);
+  const recentRemoteTasks = remoteTasks.filter((task) => wasActiveAfter(task, cutOff));
+  const byUpid = new Map([...recentRemoteTasks, ...localTasks].map((task) => [task.upid, task]));
+  const tasks = sinceCreation([...byUpid.values()].sort(newestTaskFirst));
   const why = `its earlier tasks were looked for on ${MAX_NODES} of ${candidates.length} other nodes`;
-  return withGaps(
-    sinceCreation(all),
-    clusterTasks,
-    nodeLists.gaps,
-    capGaps(candidates.length > MAX_NODES, 'the remaining nodes', why),
-  );
+  return withGaps(tasks, clusterTasks, nodeLists.gaps, capGaps(candidates.length > MAX_NODES, 'the remaining nodes', why));
+}
+
+/**
+ * Returns the time from which other nodes' tasks are kept: `since`, or the last start before it if that was on another node.
+ * However old, that start shows where the guest ran when its recent tasks began.
+ */
+function findCutOff(guest: Guest, tasks: readonly Task[], since: number): number {
+  const starts = tasks.filter((task) => isTaskType(task, 'start') && hasSucceeded(task)).sort(newestTaskFirst);
+  const earlierStart = starts.find((task) => !wasActiveAfter(task, since));
+  if (earlierStart === undefined || earlierStart.node === guest.node) return since;
+  return earlierStart.start ?? since;
 }
 
 /**

@@ -63,7 +63,7 @@ export async function readLoggedProblems(
     ...(lastBackup === undefined ? [] : worstSurvivedError(lastBackup.task, lastBackup.errors)),
     ...(copyTask === undefined ? [] : worstSurvivedError(copyTask, survivedErrors(log.data?.lines ?? []))),
   ];
-  const isInterrupted = (lastBackup?.part?.mode ?? lastBackup?.part?.downtime) !== undefined;
+  const isInterrupted = lastBackup?.part?.mode !== undefined || lastBackup?.part?.downtime !== undefined;
   const interruption = lastBackup?.part && isInterrupted ? { ...lastBackup.part, upid: lastBackup.task.upid } : undefined;
   // Its own list of tasks says whether other users' are hidden.
   return withGaps({ logged: problems, interruption }, { ...backupHistory, hidden: [] }, log);

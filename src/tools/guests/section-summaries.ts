@@ -23,7 +23,8 @@ export function sectionSummaries(
   problemClauses: readonly string[],
 ): readonly string[] {
   const { details, inherited, nowMs } = review;
-  const { backups, snapshots, pending, network, config, agent, tasks: [latestTask] = [] } = details;
+  const { backups, snapshots, pending, network, config, agent } = details;
+  const latestTask = details.tasks?.[0];
   const firewall = wants(review, 'firewall') ? firewallRow(details, inherited?.firewall) : undefined;
   const [fullest] = agent?.fileSystems ?? [];
   const fullestShare = fullest && fullness(fullest);
