@@ -1,4 +1,4 @@
-/** Divides a guest's options between the summary and the remaining entries of get_guest_config. */
+/** Turns a guest's configuration into the records and rows that get_guest_config and related tools show. */
 
 import { bool, type Cell, int, number, text } from '../../answer/spec.ts';
 import { counted, formatBytes, sum } from '../../answer/units.ts';
@@ -17,14 +17,13 @@ const SUMMARY_KEYS: ReadonlySet<string> = new Set(
   ),
 );
 
-/** Identifiers, and what only sets up a login: they explain no trouble, and aren't worth comparing. */
+/** Identifiers and login settings: they explain no problem, and aren't worth comparing. */
 const UNINFORMATIVE_KEYS: ReadonlySet<string> = new Set(['smbios1', 'vmgenid', 'meta', 'parent', 'ciuser', 'cipassword']);
 
 export function isTelling(key: string): boolean {
   return !UNINFORMATIVE_KEYS.has(key);
 }
 
-/** @param inventoryTags the guest's tags in the inventory */
 export function summaryRow(config: GuestConfig, node: string, inventoryTags: readonly string[]) {
   const summary = summarizeConfig(config);
   const configTags = tagsOf(config.values.get('tags'));
@@ -53,6 +52,7 @@ export function summaryRow(config: GuestConfig, node: string, inventoryTags: rea
   };
 }
 
+/** Returns the options that neither the summary nor the tables of disks and interfaces show. */
 export function otherEntries(config: GuestConfig): readonly (readonly [string, Cell])[] {
   const controller = defaultController(config);
   const entries: Record<string, Cell> = controller === undefined ? {} : { scsihw: `${controller} (default)` };

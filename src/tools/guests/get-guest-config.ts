@@ -156,7 +156,10 @@ function inheritedDnsStep({ vmid, node }: Guest, config: GuestConfig) {
   return [suggestCall('get_guest', `vmid=${vmid} shows the values that it takes from ${node}`)];
 }
 
-/** The API drops a line that it can't parse without saying so. Only the running VM shows that there was one. */
+/**
+ * Warns if a VM has no `memory` line, but runs with another size than the default. The API drops a line that it can't parse
+ * without saying so. Only the running VM shows that there was one.
+ */
 async function readLostMemoryNotes(call: Call, guest: Guest, config: GuestConfig): Promise<readonly string[]> {
   if (!isRunningVm(guest) || config.values.has('memory')) return [];
   const { data } = await attempt({}, () => readGuestStatus(call, guest));

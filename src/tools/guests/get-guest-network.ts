@@ -56,14 +56,14 @@ function suggestNextCalls({ vmid, node }: Guest, inventory: Inventory, { nics }:
   ];
 }
 
-/** Follows "has". Never claims that a guest has no addresses just because it couldn't be queried. */
+/** Completes the sentence "The guest has …". Never claims that a guest has no addresses just because it couldn't be queried. */
 export function describeAddresses({ addresses, nics, nicsKnown, liveSource }: GuestNetwork): string {
   if (addresses.length === 0) {
     if (liveSource !== undefined) return `no IP address, according to the ${liveSource}`;
     return nicsKnown && nics.length === 0 ? 'no network interface configured' : 'no known IP address';
   }
   const liveAddresses = addresses.filter(({ source }) => source !== 'config');
-  // Those of its inner bridges, such as Docker's, come last.
+  // Addresses on interfaces created inside the guest, such as Docker's bridges, come last.
   const shown = (liveAddresses.length > 0 ? liveAddresses : addresses).toSorted(
     (a, b) => Number(a.nic === undefined) - Number(b.nic === undefined),
   );

@@ -1,4 +1,4 @@
-/** What happened to a guest lately, and who did it: quoted from its tasks and the journal, not explained. */
+/** Words what happened to a guest lately, and who did it, from its tasks and the journal. Draws no conclusions. */
 
 import { formatAge, formatDuration, inSentence } from '../../answer/units.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
@@ -45,13 +45,19 @@ function interruptionText({ interruption }: GuestReview): string | undefined {
   return `its last backup ${facts.filter(Boolean).join(' and ')}`;
 }
 
-/** A check of its tasks reports the errors that its last backup survived. */
+/**
+ * Whether a finding already covers the problem: a check of tasks reports the errors that the last backup logged but
+ * survived.
+ */
 function isReportedAsFinding({ task, error }: LoggedProblem, { examination }: GuestReview): boolean {
   const hasTaskFinding = examination?.findings.some((finding) => isNotable(finding) && finding.check.area === 'tasks') === true;
   return hasTaskFinding && error !== undefined && isTaskType(task, 'backup');
 }
 
-/** The journal's line about the end of the guest's last run. One from before its last start says nothing about why it is down. */
+/**
+ * Returns the journal line that says that the guest crashed or was killed. For a stopped guest, a line from before its last
+ * start is ignored, because that doesn't explain why it is down now.
+ */
 export function endOfLastRun({ guest, journal, lastChange }: GuestReview): LineGroup | undefined {
   const end = journal?.end;
   if (end === undefined || guest.status !== 'stopped') return end;
@@ -59,7 +65,10 @@ export function endOfLastRun({ guest, journal, lastChange }: GuestReview): LineG
   return end.last >= lastStart ? end : undefined;
 }
 
-/** Undefined for a start that is old, or by nobody known: the uptime says as much. */
+/**
+ * Like {@link lastChangeSummary}, but undefined for an ordinary start that is old or by nobody known: the uptime says as
+ * much.
+ */
 export function lastChangeText(review: GuestReview): string | undefined {
   const { lastChange, guest, inventory } = review;
   const isRecent = lastChange?.by !== undefined && inventory.readAt - (lastChange.time ?? 0) < DAY;
@@ -68,6 +77,7 @@ export function lastChangeText(review: GuestReview): string | undefined {
   return isWorthSaying ? lastChangeSummary(review) : undefined;
 }
 
+/** Says who or what last started or stopped the guest. */
 export function lastChangeSummary(review: GuestReview): string | undefined {
   const { lastChange, guest, inventory, details, recovered, nowMs } = review;
   if (lastChange === undefined) return undefined;
@@ -107,12 +117,13 @@ export function loopText({ loop, nowMs }: GuestReview): string | undefined {
   return `within ${span}, it has ${loop.hasFailed ? 'failed to start' : 'been started'} ${timesText(loop.starts)}${stops}`;
 }
 
+/** Names the task that held the lock on which another task failed, unless it is the one that is still running. */
 function lockText({ lockHolder, open }: GuestReview): string | undefined {
   if (lockHolder === undefined || lockHolder.task.upid === open.find(isAtWork)?.upid) return undefined;
   return `when its ${actionName(lockHolder.failed)} began, ${lockHolderText(lockHolder.task, lockHolder.failed)}`;
 }
 
-/** The last day's tasks that reached into it, if something is wrong. */
+/** If something is wrong with the guest, lists the tasks that changed it in the last day. */
 function recentChangesText({ details: { tasks = [] }, examination, lastChange, nowMs }: GuestReview): string | undefined {
   if (examination?.isWrong !== true) return undefined;
   const changes = tasks

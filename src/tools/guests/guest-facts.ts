@@ -1,4 +1,4 @@
-/** Hands the health checks what get_guest has read in its own way, so that they needn't ask again. */
+/** Converts what get_guest has read into facts for the health checks, so that they needn't read it again. */
 
 import type { HealthFacts } from '../../health/all-facts.ts';
 import type { Fact } from '../../health/engine/define-fact.ts';
@@ -9,9 +9,14 @@ import { hasLeftOverLock } from '../../pve/tasks/left-over-lock.ts';
 import { longestPause } from '../../util/time/schedule.ts';
 import type { GuestDetails } from './read-guest-details.ts';
 
+/** Maps get_guest's agent states to those of the checks. Undefined means that the agent wasn't queried. */
 const AGENT_STATES = { responding: 'answers', 'not responding': 'silent', enabled: undefined, disabled: undefined } as const;
 
-/** @param start only for a stopped guest */
+/**
+ * Returns the facts that are already known. Any fact that is left out is for the checks to read.
+ *
+ * @param start what the next start depends on; only for a stopped guest
+ */
 export function factsOfGuest(
   guest: Guest,
   inventory: Inventory,

@@ -14,6 +14,7 @@ const MAX_KERNEL_RESERVE = { bytes: 2 ** 30, share: 0.25 };
 /** A firmware and a boot loader read and write less than this, and any system that boots does more. */
 const MIN_BOOT_IO_BYTES = 8 * 2 ** 20;
 const BOOT_DURATION_S = 2 * MINUTE;
+/** A guest that waits for this share of the time has more than a slight problem. */
 const SEVERE_PRESSURE = 0.25;
 /** Kerberos refuses a clock that is further off. */
 const SEVERE_CLOCK_OFFSET_S = 5 * MINUTE;
@@ -41,6 +42,7 @@ export function littleDiskTraffic({
 
 export interface Figure {
   readonly text: string;
+  /** Where the cause can lie, which decides what the health checks read. */
   readonly symptom: SuspectedCause;
   /** True if guests that work well have it too, so that it leads only if nothing else does. */
   readonly isSlight?: boolean;

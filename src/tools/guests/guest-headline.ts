@@ -1,4 +1,9 @@
-/** The first two lines of get_guest's answer. */
+/**
+ * Words the headline and subline of get_guest. The headline gives the guest's state, and then its most important problem.
+ *
+ * Each `…Clauses` function returns one candidate statement: its full wording first, then any shorter one. An empty list
+ * means that it has nothing to say.
+ */
 
 import type { Subject } from '../../answer/answer.ts';
 import { formatAge, formatDuration } from '../../answer/units.ts';
@@ -49,7 +54,7 @@ const CANNOT_START = 'PVE-G30';
 const DOWN_DESPITE_START = 'PVE-G37';
 
 interface GuestLines extends FirstLines {
-  /** The longest wording of each thing that they say. */
+  /** The full wording of each statement in the two lines, so that notes and sections don't repeat it. */
   readonly said: readonly string[];
   readonly hasProblem?: boolean;
 }
@@ -123,6 +128,7 @@ function describeRemainingFindings(review: GuestReview, lead: Clauses, leadFindi
   return otherProblems(examination, [writeStopCause, ...leadFindings, ...impliedFindings]);
 }
 
+/** Returns what the guest's status doesn't show: that it went down without a task, or that it hangs. */
 export function conditionOf({ guest, examination, lastChange }: GuestReview): Subject['condition'] {
   if (guest.status === 'stopped') return stoppedUnexpectedly(lastChange) ? 'went down' : undefined;
   const saysItHangs = ({ check, finding }: RankedFinding): boolean =>
@@ -130,7 +136,10 @@ export function conditionOf({ guest, examination, lastChange }: GuestReview): Su
   return examination?.findings.some(saysItHangs) === true ? 'not responding' : undefined;
 }
 
-/** What explains its state comes first, then its own trouble, what hinders it, and only then what protects it. */
+/**
+ * Lists the candidates for the headline, most important first: what explains the guest's state, its own faults, faults in
+ * what it depends on, and only then risks such as a missing backup.
+ */
 function listProblemCandidates(review: GuestReview): readonly Clauses[] {
   const { examination, figures, history, journal } = review;
   const describe = (found: RankedFinding | undefined): Clauses => describeFinding(found, review);
@@ -178,14 +187,14 @@ function minorFailures(review: GuestReview): readonly Clauses[] {
 }
 
 function describeFinding(found: RankedFinding | undefined, { examination, isBrief }: GuestReview): Clauses {
-  // The opening says that it is not responding.
+  // The opening sentence already says that the VM is not responding.
   if (found !== undefined && deadVmChecks.some(({ id }) => id === found.check.id)) return [found.finding.evidence];
   const clauses = examination === undefined ? [] : findingClauses(found, examination);
-  // The evidence of several guests' findings stands in their table.
+  // With several guests, the shortest wording is enough, because their table has the evidence.
   return isBrief ? clauses.slice(-1) : clauses;
 }
 
-/** That a guest is halted, or is down and why, the first line says in its own words. */
+/** Whether a finding only repeats what the headline says in its own words: that the guest is halted, or is down and why. */
 function isImpliedByState({ check }: RankedFinding, review: GuestReview): boolean {
   if (check.id === DOWN_DESPITE_START) return stoppedUnexpectedly(review.lastChange) || review.start?.failure !== undefined;
   if (check.id === CANNOT_START) return obstaclesOf(review).length > 0;
@@ -202,7 +211,10 @@ function startClauses(review: GuestReview): Clauses {
   return stranded.length > 0 ? stranded : toClauses(start && describeStartObstacles(start, nowMs));
 }
 
-/** A guest whose writes wait or fail is still listed as running, and that matters more than its past. */
+/**
+ * Reports a storage of the guest that takes no more writes. A guest whose writes wait or fail is still listed as running,
+ * and that matters more than its past.
+ */
 function writeStopClauses(review: GuestReview): Clauses {
   const { guest, examination } = review;
   const stoppedStorage = examination?.dependencies.find(
@@ -214,7 +226,10 @@ function writeStopClauses(review: GuestReview): Clauses {
   return cause.length === 0 ? [state] : cause.map((clause) => `${state}. ${clause}`);
 }
 
-/** The last time that it went down unasked. A migration since then doesn't make the last day's fencing old news, but a stop does. */
+/**
+ * Describes the last time that the guest went down without a task. A fencing in the last day still counts after a migration,
+ * but not after the guest was stopped.
+ */
 function unexpectedStopClauses(review: GuestReview): Clauses {
   const { guest, lastChange, recovered, nowMs } = review;
   const fencedAt = recovered?.fencing.time ?? 0;
@@ -227,13 +242,13 @@ function unexpectedStopClauses(review: GuestReview): Clauses {
   return guest.status === 'stopped' ? toClauses(lastChangeText(review)) : recoveryClauses(review);
 }
 
-/** The worst fault in what it depends on that stops or slows it. A busy node slows only the guests that run. */
+/** Returns the worst fault in the guest's dependencies that stops or slows it. A busy node slows only running guests. */
 function worstDependencyFault({ guest, examination }: GuestReview): RankedFinding | undefined {
   const faults = examination?.findings.filter((found) => hinders(found) && !isOwn(found, examination.subject));
   return faults?.find(({ check }) => isActive(guest) || check.affectsRunningGuest !== true);
 }
 
-/** Its own worst fault, or else the worst that it feels. */
+/** Returns the guest's own worst fault or, failing that, the worst in its dependencies. */
 export function worstFault(review: GuestReview): RankedFinding | undefined {
   const { examination } = review;
   return (
@@ -241,7 +256,7 @@ export function worstFault(review: GuestReview): RankedFinding | undefined {
   );
 }
 
-/** What its backups leave out is a finding. */
+/** Describes the guest's backups, without the volumes that they leave out: a finding reports those. */
 export function backupsText({ details: { backups }, nowMs }: GuestReview): string | undefined {
   return backups && describeBackups({ ...backups, leftOut: NOTHING_LEFT_OUT }, nowMs);
 }
@@ -250,7 +265,11 @@ export function hasBackupFinding({ examination }: GuestReview): boolean {
   return examination?.findings.some((found) => isNotable(found) && found.check.area === 'backups') === true;
 }
 
-/** @param leading the findings that follow it in the first line */
+/**
+ * Names the guest and its state.
+ *
+ * @param leading the findings that follow this sentence in the headline
+ */
 function openingSentence(review: GuestReview, leading: readonly RankedFinding[] = []): string {
   const { inventory } = review;
   const guest = { ...review.guest, name: review.guest.name && shorten(review.guest.name, NAME_CHARS) };
@@ -274,7 +293,7 @@ function withJournalQuote(lead: string, group: LineGroup | undefined): Clauses {
   return group === undefined ? [] : withQuote(lead, 'the journal says', groupText(group));
 }
 
-/** A task that is at work on it, the newest failure that still stands, and one that only a log shows. */
+/** Returns three candidates: a running task, the newest unresolved failure, and a failure that only a task's log shows. */
 function taskClauses(review: GuestReview): readonly Clauses[] {
   const { open, failed, logged, nowMs } = review;
   const runningTask = open.find(isAtWork);

@@ -1,4 +1,7 @@
-/** Why a guest is on the node that it is on, and what it left behind. */
+/**
+ * Explains how a guest came to its node, above all after HA recovered it from a fenced one. A guest is "stranded" if its
+ * configuration has moved, but its local disks are still on the former node.
+ */
 
 import { formatAge, inSentence } from '../../answer/units.ts';
 import { shortenError } from '../../logs/error-line.ts';
@@ -27,7 +30,10 @@ export function recoveryClauses({ recovered, nowMs }: GuestReview): Clauses {
   return [`${fencingText(fencing, when)}. ${outcome}`];
 }
 
-/** Only a migration takes local disks along. HA's recovery, like a move by hand, takes just the configuration. */
+/**
+ * Returns the node that a stopped guest left without a migration, if any. Only a migration takes local disks along: HA's
+ * recovery, like a move by hand, takes just the configuration.
+ */
 function findFormerNode({ guest, recovered, details: { tasks = [] } }: GuestReview): string | undefined {
   if (guest.status !== 'stopped') return undefined;
   const lastTask = tasks.find(
@@ -40,6 +46,7 @@ function findFormerNode({ guest, recovered, details: { tasks = [] } }: GuestRevi
   return node === guest.node ? undefined : node;
 }
 
+/** If the guest is stranded, returns the node that has its disks, and their names for use in a sentence. */
 function findStrandedDisks(review: GuestReview): { readonly node: string; readonly volumes: string } | undefined {
   const { guest, details, inventory, failed, recovered } = review;
   const node = findFormerNode(review);
@@ -62,7 +69,7 @@ export function strandedClauses(review: GuestReview): Clauses {
   return [`it can't start: ${howItMoved} without its local disks; ${volumes} should still be on ${node}`];
 }
 
-/** One clause for each. */
+/** Returns the clauses about the guest's moves, with undefined for each that doesn't apply. */
 export function moveEvents(review: GuestReview): readonly (string | undefined)[] {
   return [
     recoveryClauses(review)[0],
@@ -73,6 +80,7 @@ export function moveEvents(review: GuestReview): readonly (string | undefined)[]
   ];
 }
 
+/** Says where the guest last ran and, if it is stranded, how to get its disks back. */
 function leftBehindText(review: GuestReview): string | undefined {
   const { guest, inventory, recovered } = review;
   const node = findFormerNode(review);
@@ -98,7 +106,10 @@ function replicaText({ recovered, details: { config, replication = [] }, invento
   return `it started from its replica, which lacks what it wrote on ${recovered.recovery.from} after the last sync; the next sync to that node overwrites that`;
 }
 
-/** A start that succeeds on the next node takes the failed ones off the list of its open tasks. */
+/**
+ * Reports that HA moved the guest after a failed start. Nothing else would: a successful start on the next node takes the
+ * failed ones off the list of unresolved tasks.
+ */
 function relocationText({ guest, details: { tasks = [] }, nowMs }: GuestReview): string | undefined {
   const move = tasks.find((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
   if (move === undefined || !isManaged(guest.haState) || !canBeOfHa(move) || !wasActiveAfter(move, nowMs / 1000 - RECENT))
@@ -112,7 +123,7 @@ function relocationText({ guest, details: { tasks = [] }, nowMs }: GuestReview):
   return `it was moved off ${move.node} ${formatAge(movedAt, nowMs)}, after its start had failed there: ${reason}`;
 }
 
-/** Only the guest's own node, and those that it has left, explain where it is. */
+/** Mentions maintenance mode on the guest's node, or on one where it ran before. Other nodes don't explain where it is. */
 function maintenanceModeText({ guest, inventory, details: { tasks = [] } }: GuestReview): string | undefined {
   if (!isManaged(guest.haState) || guest.haState === 'error') return undefined;
   const maintenanceNodes = inMaintenance(inventory.nodes);

@@ -1,4 +1,4 @@
-/** The next steps of get_guest's answer. */
+/** Chooses the follow-up calls that get_guest suggests. Each `…Step` function returns an empty list if it doesn't apply. */
 
 import { isBackground } from '../../health/subject/subject.ts';
 import { stoppedUnexpectedly } from '../../models/guests/last-change.ts';
@@ -21,7 +21,7 @@ import { isSerious } from './read-logged-problems.ts';
 
 const MAX_STEPS = 3;
 
-/** The likeliest to show the cause comes first. */
+/** Returns the suggestions, starting with the one likeliest to show the cause. */
 export function guestNext(review: GuestReview): readonly Words[] {
   const { guest, inventory, examination, journal } = review;
   if (isOffline(inventory, guest.node)) return [asClause(offlineNodeHint(guest))];
@@ -64,7 +64,7 @@ export function guestNext(review: GuestReview): readonly Words[] {
   return [...steps.filter(isFirstForItsTool).slice(0, MAX_STEPS), ...optionalToolSteps.slice(0, 1)].map(asClause);
 }
 
-/** If its node made it wait, the node's history names the guests that were busy. */
+/** Suggests metrics. If the node made the guest wait, the node's come first, because they name the guests that were busy. */
 function historyStep({ guest, history, figures }: GuestReview): readonly Words[] {
   const steps = historyNext([...history.filter(({ isOfHost }) => isOfHost), ...history]);
   return steps.length > 0 || figures.length === 0 ? steps : [suggestCall('get_metrics', `vmid=${guest.vmid} shows its history.`)];
@@ -74,14 +74,14 @@ function backupStep({ interruption }: GuestReview): readonly Words[] {
   return interruption === undefined ? [] : [suggestCall('get_task', `upid=${interruption.upid} shows the log of that backup.`)];
 }
 
-/** For a task whose log wasn't read for the excerpt. */
+/** Suggests the log of a problem task, unless the answer already quotes it. */
 function taskStep({ logged, failed, excerpt }: GuestReview): readonly Words[] {
   const tasks = [...logged.filter(isSerious).map(({ task }) => task), ...failed.slice(0, 1)];
   const task = tasks.find(({ upid }) => upid !== excerpt?.of.upid);
   return task === undefined ? [] : [suggestCall('get_task', `upid=${task.upid} shows its log.`)];
 }
 
-/** What is wrong today then has another cause, unless the guest has been down since. */
+/** Whether a fencing is too old to explain today's problem. In HA's error state it never is: the guest has been down since. */
 function isOldFencing({ guest, recovered, inventory }: GuestReview): boolean {
   return guest.haState !== 'error' && inventory.readAt - (recovered?.fencing.time ?? 0) > DAY;
 }
@@ -102,7 +102,10 @@ function unexpectedStopStep({ guest, journal, lastChange, history, inventory }: 
   return [suggestCall('get_incident_timeline', `node=${node} since=${days}d shows what happened when it went down.`)];
 }
 
-/** The answer itself quotes a boot of the last day. */
+/**
+ * If every start has failed since the node booted, suggests that boot's timeline. The answer itself quotes a boot of the
+ * last day.
+ */
 function oldBootStep({ guest, inventory, details, journal }: GuestReview): readonly Words[] {
   const uptime = inventory.nodes.find(({ node }) => node === guest.node)?.uptime ?? 0;
   if (journal === undefined || guest.status !== 'stopped' || uptime < DAY) return [];

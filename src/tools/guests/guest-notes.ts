@@ -22,7 +22,7 @@ import { snapshotBlockers } from './snapshot-blockers.ts';
 
 export const LEFT_OUT_OF_SEVERAL = 'Ask for one guest, or name sections=, to see more.';
 
-/** @param statedClauses what the first lines say */
+/** @param statedClauses what the headline and subline already say, which the notes leave out */
 export function guestNotes(
   review: GuestReview,
   statedClauses: readonly string[],
@@ -58,7 +58,10 @@ export function guestNotes(
   ];
 }
 
-/** The web interface doesn't offer a snapshot that would be refused, so no failed task need show the trouble. */
+/**
+ * Says what rules out snapshots. No failed task need show that, because the web interface doesn't offer an impossible
+ * snapshot.
+ */
 function snapshotText({ guest, inventory, details: { config, snapshots, features } }: GuestReview): string | undefined {
   if (config === undefined || snapshots === undefined || features?.snapshot === true || guest.template) return undefined;
   const blockers = snapshotBlockers(config, inventory.storages);

@@ -1,4 +1,4 @@
-/** The sections of get_guest's answer, and what their limits leave out. */
+/** Assembles the sections of get_guest's answer, and cuts long lists to their limits. */
 
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { hasSecureBootKeys } from '../../health/guests/secure-boot.ts';
@@ -53,6 +53,7 @@ const BRIEF_ROWS = { journal: 2, filesystems: 3 };
 
 export type Lists = Pick<More, 'cut'>;
 
+/** Stands in for the limiter in an export, where nothing is cut. */
 export const WHOLE_LISTS: Lists = { cut: (rows) => rows && nonEmpty(rows) };
 
 /** Truncates lists and records what was omitted. */
@@ -64,7 +65,10 @@ export class More {
     this.#vmid = vmid;
   }
 
-  /** Returns the first `most` rows, or undefined if the list was not read or is empty. */
+  /**
+   * Returns the first `maxRows` rows, or undefined if the list was not read or is empty. `tool` is the one that shows them
+   * all.
+   */
   cut<T>(rows: readonly T[] | undefined, maxRows: number, what: string, tool?: string): readonly T[] | undefined {
     if (rows === undefined || rows.length === 0) return undefined;
     const excess = rows.length - maxRows;

@@ -1,14 +1,14 @@
-/** A VM that was asked to shut down, and didn't. */
+/** Explains why a VM may have ignored a request to shut down. */
 
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 
-/** The newest shutdown or reboot that the VM didn't obey. One that failed on a lock never reached it. */
+/** Returns the newest shutdown or reboot that the VM didn't obey. A task that failed on a lock never reached the VM. */
 function findIgnoredShutdown(unresolvedTasks: readonly Task[]): Task | undefined {
   return unresolvedTasks.find(({ state, status = '' }) => state === 'failed' && status.includes('powerdown failed'));
 }
 
-/** The task's log doesn't say how the request was sent. */
+/** After an ignored shutdown, says whether the request went to the agent or by ACPI. The task's log doesn't show that. */
 export function shutdownNotes(unresolvedTasks: readonly Task[], config: GuestConfig | undefined): readonly string[] {
   if (config === undefined || findIgnoredShutdown(unresolvedTasks) === undefined) return [];
   return [

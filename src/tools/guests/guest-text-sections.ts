@@ -1,4 +1,4 @@
-/** Shortens get_guest's sections for the text, where each fact stands once. Programs get them whole. */
+/** Shortens get_guest's sections for the text, so that it states each fact only once. Structured output keeps them whole. */
 
 import type { SectionsOf } from '../../answer/spec.ts';
 import type { RankedFinding } from '../../findings/check.ts';
@@ -16,10 +16,14 @@ type TextSections = SectionsOf<typeof guestOutput>;
 
 const USUAL_OPTIONS: ReadonlySet<string> = new Set(['arch: amd64', 'numa: 0']);
 
-/** These lines only repeat the task's status. */
+/** Matches a numbered log line that only repeats the task's status: `12: TASK ERROR: …`. */
 const STATUS_LINE = /^\d+: TASK (?:ERROR|WARNINGS):/;
 
-/** @param statedClauses what the first lines say */
+/**
+ * Returns the sections that differ in the text. A value of undefined removes a section or a field.
+ *
+ * @param statedClauses what the headline and subline already say
+ */
 export function shortenedForText(sections: Sections, review: GuestReview, statedClauses: readonly string[]): TextSections {
   const { examination, excerpt } = review;
   if (examination === undefined) return { last_change: undefined };
@@ -57,7 +61,7 @@ function shortenForHealthyGuest(sections: Sections, isBackupInFirstLines: boolea
       firewall: showsFirewall ? nic.firewall : undefined,
       bridge_ports: nic.bridge_ports?.includes(NO_PORTS) ? nic.bridge_ports : undefined,
     })),
-    // One on an interface of its configuration is as expected, unless it is only configured.
+    // An address that the guest reports on a configured interface is the normal case, and needs no source or inner name.
     addresses: nonEmpty(addresses)?.map((row) =>
       row.nic === undefined || row.source === 'config' ? row : { address: row.address, nic: row.nic },
     ),
@@ -66,7 +70,7 @@ function shortenForHealthyGuest(sections: Sections, isBackupInFirstLines: boolea
   };
 }
 
-/** The failed start's own row or log has its error. */
+/** Drops the error message from a finding about a failed start, because the task's own row or log has it. */
 function withoutStartError(found: RankedFinding): RankedFinding {
   const { fault, evidence, figures = evidence } = found.finding;
   return fault === 'start' ? { ...found, finding: { ...found.finding, evidence: figures } } : found;

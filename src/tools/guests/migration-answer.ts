@@ -30,8 +30,9 @@ export const migrationOutput = {
   }),
 };
 
+/** Works out where a guest can move: first from the configuration, and then with the health checks of the possible targets. */
 export async function readMigration(call: Call, guest: Guest, inventory: Inventory): Promise<Reading<Migration>> {
-  // Only their own configurations tell which VMs are linked clones of a template.
+  // For a template, all VMs of its node are read: only their own configurations show which are its linked clones.
   const isVmTemplate = guest.template && guest.type === 'qemu';
   const guests = isVmTemplate ? inventory.guests.filter(({ node, type }) => node === guest.node && type === 'qemu') : [guest];
   const query = isOnline(inventory.nodes, guest.node) ? { guests, moving: [guest] } : {};

@@ -1,4 +1,7 @@
-/** A guest's failures of the last day that no later success has ended. Many raise no alarm, but each rules out an all-clear. */
+/**
+ * Finds a guest's "open" failures: those of the last day that no later success has resolved. Many raise no alarm, but each
+ * rules out an all-clear.
+ */
 
 import type { LineGroup } from '../../logs/digest.ts';
 import { kindOf, wordsOf } from '../../logs/error-line.ts';
@@ -7,8 +10,9 @@ import { FAILURES, hasSucceeded, type Task, timeOfTask, wasActiveAfter } from '.
 import { DAY } from '../../util/time/durations.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
-/** Most of a task's warnings are advice, such as on a missing EFI disk. */
+/** Matches a task's warning about a step that failed. Most warnings are only advice, such as on a missing EFI disk. */
 const FAILED_STEP = /\b(?:failed|error|unable)\b/i;
+/** Captures the job's id, such as `100-0`. */
 const REPLICATION_ERROR = /^(\d+-\d+): got unexpected replication job error/;
 
 export function openFailureTasks({ open, causes, details, nowMs }: GuestReview): readonly Task[] {
@@ -29,12 +33,16 @@ export function openFailureLines(review: GuestReview): readonly LineGroup[] {
   return failures.filter((group) => !isAccepted(group) && !hasWorkedSince(group, review));
 }
 
-/** A backup job's closing lines are filed under its last guest, so a task's line must name the guest. */
+/**
+ * Whether the lines concern this guest. A backup job's closing lines are filed under its last guest, so a task's line must
+ * name the guest.
+ */
 function isAbout(vmid: number, { vmids, isOfTask, example = '' }: LineGroup): boolean {
   if (!vmids.includes(vmid)) return false;
   return !isOfTask || example.split(/\D+/).includes(String(vmid));
 }
 
+/** True for errors, and for warnings that name a known fault or are worded like an error. */
 function isFailure({ level, fault, example = '' }: LineGroup): boolean {
   if (level !== 'warning') return level === 'error';
   return fault !== undefined || ['specific', 'vague'].includes(kindOf(example));

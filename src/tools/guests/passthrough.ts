@@ -19,7 +19,7 @@ export const passthroughTable = table({
   folders: list('bind mounts and virtiofs'),
 });
 
-/** The scan has only one stage. */
+/** A cursor is a stage and a vmid. This scan has only one stage. */
 const STAGE = 0;
 
 /** Reads one configuration per guest, and continues behind a cursor if time runs out. */

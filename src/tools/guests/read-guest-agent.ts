@@ -38,14 +38,17 @@ export interface AgentReport {
 }
 
 interface AgentOptions {
+  /** Read the guest's addresses. */
   readonly network: boolean;
+  /** Read the agent's state, the OS, the file systems and the clock. */
   readonly agent: boolean;
+  /** With `agent`, also read the host name, users, time zone and CPUs. */
   readonly everything: boolean;
 }
 
 /**
- * Probes the agent with one command first, so that an unresponsive agent costs one timeout rather than one per command. Addresses
- * from the configuration are still shown.
+ * Returns the agent's report, and in `live` the VM's interfaces. Probes the agent with one command first, so that an
+ * unresponsive agent costs one timeout rather than one per command. Addresses from the configuration are still shown.
  */
 export async function queryAgent(call: Call, guest: Guest, config: GuestConfig | undefined, query: AgentOptions) {
   const where = { node: guest.node, vmid: guest.vmid };
@@ -63,7 +66,7 @@ export async function queryAgent(call: Call, guest: Guest, config: GuestConfig |
   }
   const osRead = readOsInfo(call, guest);
   const os = await attempt(where, () => osRead);
-  // An old agent that doesn't support one command may still support the others.
+  // An `upstream` error doesn't end the query: an old agent that doesn't support one command may still support the others.
   if (os.problems.some((p) => p.kind !== 'upstream')) {
     const isSilent = await osRead.then(() => false, isAgentSilent);
     return { agent: toReport(isSilent ? 'not responding' : 'enabled'), live: undefined, gaps: os };
@@ -87,7 +90,10 @@ function readAgentDetails(call: Call, guest: Guest, config: GuestConfig | undefi
   });
 }
 
-/** An agent can be set to refuse single commands. That is no problem for an answer that wasn't asked for the clock. */
+/**
+ * Reads the clock without reporting a refusal as a gap: an agent can be set to refuse single commands, and nobody asked for
+ * this.
+ */
 async function readOptionalClock(call: Call, guest: Guest): Promise<Reading<number | undefined>> {
   const clock = await attempt({ node: guest.node, vmid: guest.vmid }, () => readAgentClock(call, guest));
   return clock.problems.every((problem) => problem.kind === 'upstream' || isNotApplicable(problem))

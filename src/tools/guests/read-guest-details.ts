@@ -57,7 +57,7 @@ export interface GuestDetails {
 }
 
 export interface GuestQuestion {
-  /** Both as its live status shows them. */
+  /** The guest, here and in `inventory`, as its live status shows it. */
   readonly guest: Guest;
   readonly inventory: Inventory;
   readonly details: GuestDetails;
@@ -86,13 +86,17 @@ const SECTIONS_NEEDING_CONFIG: readonly GuestSection[] = [
   'backups',
 ];
 
+/** Whether the answer includes a section, by default or on request. */
 export function wants({ sections, skip = [] }: Pick<GuestQuestion, 'sections' | 'skip'>, section: GuestSection): boolean {
   if (skip.includes('storage-content') && section === 'backups') return false;
   if (skip.includes('agents') && (section === 'agent' || section === 'network')) return false;
   return sections === undefined || sections.includes(section);
 }
 
-/** The inventory is only pvestatd's cache, so the guest's live status decides its state in every part of the answer. */
+/**
+ * Updates a guest with its live status. The inventory is only pvestatd's cache, so the guest's live status decides its state
+ * in every part of the answer.
+ */
 export async function readLiveGuest(call: Call, listedGuest: Guest, cachedInventory: Inventory): Promise<Reading<LiveGuest>> {
   const { node, vmid } = listedGuest;
   const live = isOnline(cachedInventory.nodes, node)
@@ -131,12 +135,13 @@ export async function readGuestDetails(
   const isContainer = guest.type === 'lxc';
   const isClustered = inventory.nodes.length > 1;
 
+  // Start the reads that don't depend on the configuration.
   const snapshots = readIf(isWanted('snapshots'), () => readSnapshots(call, guest));
   const features = isRequested('snapshots') ? readGuestFeatures(call, guest) : NOT_ASKED;
   const replication = readIf(isRequested('replication') || (isWanted('replication') && isClustered), () =>
     readGuestReplication(call, guest),
   );
-  // They tell whether HA has moved it away from its disks, which bears on every section.
+  // In HA's error state, the tasks show whether HA has moved the guest away from its disks, which bears on every section.
   const tasks = isWanted('tasks') || guest.haState === 'error' ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED;
   const containerRead = isContainer && isWanted('network') ? readContainerAddresses(call, guest) : Promise.resolve(NOT_ASKED);
 
@@ -201,7 +206,10 @@ function selfReportGaps(gaps: Gaps, { type }: Guest, isNetworkRequested: boolean
   );
 }
 
-/** Whether a start failed on another node says little about the next one on this node. */
+/**
+ * Returns the guest's tasks on its current node. Whether a start failed on another node says little about the next one on
+ * this node.
+ */
 export function tasksHere({ node }: Guest, { tasks = [] }: Pick<GuestDetails, 'tasks'>): readonly Task[] {
   return tasks.filter((task) => task.node === node);
 }

@@ -33,6 +33,7 @@ export async function readInherited(
 ): Promise<Reading<Inherited>> {
   const { node } = guest;
   const { config } = details;
+  // DNS and the datacenter's options appear in the guest's main record, which comes with the section `agent`.
   const inheritsDns = wants('agent') && config !== undefined && inheritedDnsKeys(config).length > 0;
   const hasBridge = wants('network') && config?.nics.some(({ bridge }) => bridge !== undefined) === true;
   const hasFirewallOn = details.firewall !== undefined && levelEnabled('guest', details.firewall);
@@ -55,12 +56,13 @@ export async function readInherited(
   return withGaps({ ...settings, ofDatacenter }, gaps);
 }
 
+/** Picks the datacenter options that bear on the guest's recent tasks and on its HA state. */
 function relevantDatacenterKeys({ haState }: Guest, { tasks = [] }: GuestDetails, now: number): readonly string[] {
   const types = recentTasks(tasks, now).map(({ type }) => type);
   return [
     ...(types.some((type) => isTaskType({ type }, 'migrate', 'restore', 'clone', 'move-disk')) ? ['bwlimit'] : []),
     ...(types.some((type) => isTaskType({ type }, 'migrate', 'ha-migrate')) ? ['migration'] : []),
-    // It holds what HA does with its guests when their node shuts down.
+    // The option `ha` says what HA does with its guests when their node shuts down.
     ...(isManaged(haState) ? ['ha'] : []),
   ];
 }

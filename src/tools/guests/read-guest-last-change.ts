@@ -7,12 +7,15 @@ import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { parseTasks, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 
-/** A task about all guests ends after those that it causes, so it is among the first in its node's list. */
+/**
+ * This many tasks are enough: a bulk task, such as "stop all", ends after those that it causes, so it is near the top of the
+ * list.
+ */
 const MAX_NODE_TASKS = 50;
 
 /**
- * Finds who or what last started or stopped a guest. The node does so as root, so if root did it, or no task, one more request looks
- * for a boot, a shutdown or a backup around that time.
+ * Finds who or what last started or stopped a guest. A node's own actions are recorded under root. So if root made the
+ * change, or no task did, one more request looks for a boot, a shutdown or a backup around that time.
  *
  * Source: GET /nodes/{node}/tasks?until=.
  *
@@ -34,7 +37,7 @@ export async function readLastChange(
   const isByOtherUser = firstGuess?.task !== undefined && firstGuess.task.user !== 'root@pam';
   if (time === undefined || isByOtherUser) return withGaps(firstGuess);
   const node = firstGuess?.task?.node ?? guest.node;
-  // Its tasks on a node that it has left are known, but not when that node booted.
+  // The guest's tasks on a node that it has left are known, but not when that node booted.
   if (node !== guest.node) return resolveHaOrRoot(call, firstGuess, now);
   const nodeTasks = await attempt({ node }, async () => {
     const query = { until: Math.ceil(time), limit: MAX_NODE_TASKS, source: 'all' } as const;
@@ -44,7 +47,7 @@ export async function readLastChange(
   return withGaps(change.data, nodeTasks, change);
 }
 
-/** Only a task's log tells HA from root. */
+/** Settles whether HA or root made a recent change. Only the task's log tells them apart. */
 async function resolveHaOrRoot(
   call: Call,
   change: LastChange | undefined,
@@ -59,7 +62,10 @@ async function resolveHaOrRoot(
   return withGaps({ ...change, by: wasRunByHa ? { kind: 'HA', user: undefined } : { kind: 'user', user: task.user } }, byHa);
 }
 
-/** The inventory's uptime stands still while pvestatd hangs, so a boot is only blamed after asking the node. The checks report a failure. */
+/**
+ * Asks the node for its uptime before a boot is blamed, because the inventory's uptime stands still while pvestatd hangs. If
+ * this read fails, the health checks report that.
+ */
 async function confirmBootTime(call: Call, facts: PowerFacts): Promise<PowerFacts> {
   if (lastChangeOf(facts)?.beside !== 'boot') return facts;
   const { node } = facts.guest;

@@ -14,11 +14,11 @@ import type { GuestQuestion } from './read-guest-details.ts';
 export interface Recovered {
   readonly fencing: Fencing;
   readonly recovery: Recovery;
-  /** The start that followed on that node: the one that succeeded, or else the last. */
+  /** The start that followed on the new node: the one that succeeded, or else the last. */
   readonly start: Task | undefined;
 }
 
-/** Its last recovery of the last week. */
+/** Returns the guest's latest recovery in the last week, if it had one. */
 export async function readRecovery(call: Call, question: GuestQuestion): Promise<Reading<Recovered | undefined>> {
   const { guest, inventory, details } = question;
   const { tasks = [] } = details;
@@ -33,7 +33,10 @@ export async function readRecovery(call: Call, question: GuestQuestion): Promise
   return withGaps({ ...lastRecovery, start: starts.find(hasSucceeded) ?? starts[0] }, gaps);
 }
 
-/** If its known past begins with a start by root, only the journal can tell where it came from. */
+/**
+ * Returns the nodes that the guest may have been recovered from, if its oldest known task is a start by root in the last
+ * day. Only the journal can then show where it came from.
+ */
 function findPossiblyFencedNodes(
   oldestTask: Task | undefined,
   { guest, inventory: { nodes, readAt } }: GuestQuestion,

@@ -46,20 +46,27 @@ interface GuestEvidence extends GuestQuestion, GuestTaskProblems {
   /** Its live figures that stand out. */
   readonly figures: readonly Figure[];
   readonly lastChange: LastChange | undefined;
+  /** Set if HA has lately recovered the guest from a fenced node. */
   readonly recovered: Recovered | undefined;
+  /** Set if the guest has been started again and again. */
   readonly loop: StartLoop | undefined;
+  /** What stands out in the metrics. */
   readonly history: readonly Explained[];
 }
 
 export interface GuestReview extends GuestEvidence {
   /** Undefined if the journal wasn't read. */
   readonly journal: GuestJournal | undefined;
-  /** Only in the default answer. */
+  /** The result of the health checks. Only the default answer has one. */
   readonly examination: SubjectExamination | undefined;
+  /** What loads the guest's node. */
   readonly loads?: readonly Load[] | undefined;
 }
 
-/** A guest can seem healthy while its pool is broken, so the default answer always looks below it and back in time. */
+/**
+ * Adds the guest's recent past and the health checks' verdict to its details. A guest can seem healthy while its pool is
+ * broken, so the default answer always checks its dependencies and its history.
+ */
 export async function readGuestReview(call: Call, questionReading: Reading<GuestQuestion>): Promise<Reading<GuestReview>> {
   const { data: question } = questionReading;
   const { guest, inventory, details, isBrief } = question;
@@ -129,6 +136,7 @@ function readNodeLoads(call: Call, evidence: GuestEvidence, examination: Subject
   return attemptPart(limitedCall, "its node's load", readLoadsAround(call, evidence, examination));
 }
 
+/** Runs the checks on the guest. Its symptoms decide how much they read: `unexplained` makes them look everywhere. */
 function runHealthChecks(
   call: Call,
   evidence: GuestEvidence,
@@ -166,7 +174,7 @@ async function readGuestJournal(
   since: number,
 ): Promise<Reading<GuestJournal>> {
   const { guest, inventory, details, lastChange } = evidence;
-  // The examination reads the same, and reports what is missing.
+  // The gaps are dropped here, because the health checks read the same and report them.
   const { data: dependencies } = await readDependencies(assumingFullView(call), inventory, needsOfGuest(guest, details.config));
   const past = {
     guest,
@@ -179,7 +187,7 @@ async function readGuestJournal(
   return readGuestLines(assumingFullView(call), digest, { ...details, guest, needs: dependencies.list }, past);
 }
 
-/** The times to hold its node's journal against. */
+/** Returns the periods in which the guest had a problem, so that its node's journal lines from those times can be shown. */
 function timesOfProblems(evidence: GuestEvidence): readonly Period[] {
   const { guest, failed, logged, history, lastChange, nowMs } = evidence;
   const isUndated = hasUndatedProblem(evidence);
@@ -192,6 +200,7 @@ function timesOfProblems(evidence: GuestEvidence): readonly Period[] {
   ];
 }
 
+/** Whether the guest has a problem whose start is unknown, so that any line of the last day may explain it. */
 function hasUndatedProblem({ guest, details, figures, lastChange }: GuestEvidence): boolean {
   // If it went down on another node, this node's journal can't tell why.
   const formerNode = lastChange?.earlierStart?.node;

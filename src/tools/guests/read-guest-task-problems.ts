@@ -16,23 +16,23 @@ import { type FailedTask, metLock } from '../tasks/read-lock-holder.ts';
 import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';
 import { type Logged, NOTHING_LOGGED, readLoggedProblems } from './read-logged-problems.ts';
 
-/** Maximum number of logs that are read to explain its tasks. */
+/** Maximum number of task logs that are read for the causes of failures. */
 const MAX_LOGS = 2;
 
 export interface GuestTaskProblems extends Logged {
-  /** Its latest tasks that are running, or had problems and haven't succeeded since. */
+  /** The guest's latest tasks that are running, or had problems and haven't succeeded since. */
   readonly open: readonly Task[];
-  /** Those of them that failed in the last week. */
+  /** The tasks in `open` that failed in the last week. */
   readonly failed: readonly Task[];
-  /** Its tasks, newest first. If they were asked for, the job runs that failed for it and its deletions are among them. */
+  /** The guest's tasks, newest first. `sections=tasks` adds the backup jobs that failed for it, and deletions of its backups. */
   readonly allTasks: readonly Task[] | undefined;
   /** What the logs of its tasks add to their status, by UPID. */
   readonly causes: ReadonlyMap<string, string>;
-  /** It has no text if the log says no more than the task's status. */
+  /** An excerpt from one task's log. `text` is undefined if the log says no more than the task's status. */
   readonly excerpt: { readonly of: Task; readonly text: string | undefined } | undefined;
   /** What its next start depends on. Only for a stopped guest. */
   readonly start: StartFacts | undefined;
-  /** The task that was at work when its newest failed task met a lock. */
+  /** If the newest failed task (`failed`) ran into a lock, `task` is the one that was running then. */
   readonly lockHolder: { readonly task: Task; readonly failed: FailedTask } | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** A guest's tasks stay on the node where they ran, so those from before a migration are missing from its own node's list. */
+/**
+ * Finds a guest's tasks on other nodes. A guest's tasks stay on the node where they ran, so those from before a migration
+ * are missing from its own node's list.
+ */
 
 import { eachNode } from '../../api/fan-out.ts';
 import { attempt, capGaps, type Reading, withGaps } from '../../api/reading.ts';
@@ -64,8 +67,9 @@ function findCutOff(guest: Guest, tasks: readonly Task[], since: number): number
 }
 
 /**
- * Every move restarts the uptime. A stopped guest moves by a migration, which its node would list had it left and come back,
- * or by HA's recovery, which ends in the error state if it can't start.
+ * Whether the guest has been on its node the whole time since `since`. Every move restarts the uptime. A stopped guest moves
+ * by a migration, which its node would list had it left and come back, or by HA's recovery, which ends in the error state if
+ * it can't start.
  */
 function hasStayedOnNode({ uptime = 0, status, haState }: Guest, localTasks: readonly Task[], since: number): boolean {
   if (status !== 'stopped') return uptime >= RECENT;
@@ -74,7 +78,7 @@ function hasStayedOnNode({ uptime = 0, status, haState }: Guest, localTasks: rea
   return newestTask !== undefined && !wasActiveAfter(newestTask, since) && !isTaskType(newestTask, 'migrate', 'ha-migrate');
 }
 
-/** Tasks from before the id was last destroyed belong to another guest. */
+/** Drops the tasks of an earlier, destroyed guest that had the same vmid. */
 function sinceCreation(tasks: readonly Task[]): readonly Task[] {
   const since = idFreedAt(tasks);
   return tasks.filter(({ start = 0 }) => start >= since);

@@ -1,4 +1,7 @@
-/** What went wrong for a guest that its own list of tasks doesn't show: in a backup of several guests, or under an OK. */
+/**
+ * Finds the problems that a guest's task list doesn't show, but logs do: a backup job for several guests that failed on this
+ * one, and errors in a task that ended with OK.
+ */
 
 import { formatDuration } from '../../answer/units.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
@@ -19,20 +22,20 @@ const QUOTED_CHARS = 140;
 
 export interface LoggedProblem {
   readonly task: Task;
-  /** The most severe error under an OK. Undefined if the task failed on this guest. */
+  /** The most severe error of a task that ended with OK. Undefined if the task failed on this guest. */
   readonly error: SurvivedError | undefined;
   readonly why: string;
 }
 
 export interface Logged {
   readonly logged: readonly LoggedProblem[];
-  /** Its last backup, if that suspended or stopped it. */
+  /** The last backup, if it suspended or stopped the guest. */
   readonly interruption: (GuestOutcome & Pick<Task, 'upid'>) | undefined;
 }
 
 export const NOTHING_LOGGED: Logged = { logged: [], interruption: undefined };
 
-/** Reads the logs of the guest's last backup on its node, and of its last other copy among its tasks, if they are recent. */
+/** Reads the logs of the guest's last backup on its node, and of its last other task that copied data, if they are recent. */
 export async function readLoggedProblems(
   call: Call,
   guest: Guest,
@@ -54,7 +57,7 @@ export async function readLoggedProblems(
     attempt({ node: guest.node }, async () => copyTask && readTaskLogForSearch(call, copyTask.node, copyTask.upid)),
   ]);
   const [lastBackup] = recentRunsOf(backupHistory.data, guest.vmid);
-  // A backup of this guest alone is among its own tasks.
+  // Only a job for several guests, whose task has no id, counts here: a backup of this guest alone is in its task list.
   const failedInJob = lastBackup?.ok === false && lastBackup.task.id === undefined;
   const problems = [
     ...(failedInJob
@@ -65,11 +68,11 @@ export async function readLoggedProblems(
   ];
   const isInterrupted = lastBackup?.part?.mode !== undefined || lastBackup?.part?.downtime !== undefined;
   const interruption = lastBackup?.part && isInterrupted ? { ...lastBackup.part, upid: lastBackup.task.upid } : undefined;
-  // Its own list of tasks says whether other users' are hidden.
+  // `hidden` is dropped, because the guest's task list already says whether other users' tasks are hidden.
   return withGaps({ logged: problems, interruption }, { ...backupHistory, hidden: [] }, log);
 }
 
-/** Whether it belongs in a headline. */
+/** Whether the problem belongs in a headline. */
 export function isSerious({ error }: LoggedProblem): boolean {
   return error === undefined || isHarmful(error);
 }

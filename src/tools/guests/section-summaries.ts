@@ -1,4 +1,4 @@
-/** What the sections that get_guest was asked for hold, for its first two lines. */
+/** Sums up the requested sections of get_guest, one clause each, for its headline and subline. */
 
 import { counted, formatAge, inSentence, wholePercent } from '../../answer/units.ts';
 import { describeMigration, isStopped, type Migration } from '../../models/placement/migration.ts';
@@ -16,7 +16,7 @@ import type { GuestReview } from './read-guest-review.ts';
 
 const MAX_REFUSING_NODES = 2;
 
-/** @param troubles what its tasks say went wrong */
+/** @param problemClauses what the guest's tasks say went wrong */
 export function sectionSummaries(
   review: GuestReview,
   migration: Migration | undefined,
@@ -48,11 +48,12 @@ export function sectionSummaries(
   ].filter((part) => typeof part === 'string');
 }
 
-/** Why it can't move live, and why some nodes won't take it at all. */
+/** Says what hinders a migration to any node, and why particular nodes can't take the guest at all. */
 function describeObstacles({ obstacles, targets, live, offline, ifNodeFails }: Migration): readonly string[] {
   if (targets.length === 0) return [];
   const mode = offline === 'no' || isStopped(ifNodeFails.guest) ? 'offline' : 'live';
   const knownObstacles = decisive(obstacles, mode).filter((obstacle) => obstacle[mode] !== 'unknown');
+  // If only HA blocks the move, the verdict from `describeMigration` already says so.
   const isInVerdict =
     offline === 'no' && live === 'no' && knownObstacles.every((obstacle) => obstacle.what === 'HA' && obstacle.offline === 'no');
   const generalObstacles = isInVerdict ? '' : detailsOf(knownObstacles);
@@ -66,6 +67,7 @@ function describeObstacles({ obstacles, targets, live, offline, ifNodeFails }: M
   ];
 }
 
+/** Describes a failing replication job or, if none fails, the one that synced longest ago. */
 function replicationText({ details: { replication }, nowMs }: GuestReview): string | undefined {
   if (replication === undefined) return undefined;
   const worstJob =

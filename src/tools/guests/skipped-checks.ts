@@ -12,7 +12,10 @@ type FactLabels = Readonly<Partial<Record<FactName, string>>>;
 const GUEST_FACT_LABELS: FactLabels = { peers: 'duplicates in other guests', placement: 'failover' };
 const NODE_FACT_LABELS: FactLabels = { services: 'services', disks: 'disks' };
 
-/** What `check_health vmid=` adds. The guests of one answer share the line, so it then names none of them. */
+/**
+ * Returns an expected gap that names what `check_health vmid=` would check in addition. Several guests in one answer share
+ * that line, so the vmid is then left blank.
+ */
 export async function readSkippedOnGuest(
   call: Call,
   examination: SubjectExamination | undefined,
@@ -20,14 +23,15 @@ export async function readSkippedOnGuest(
 ): Promise<Gaps> {
   const guest = examination?.subject.guest;
   if (guest === undefined) return NO_GAPS;
-  // Only a stopped guest's disks are looked for. Without this privilege, check_health can't do that either.
+  // get_guest looks for missing disks only if the guest is stopped. check_health also does for a running one, given this
+  // privilege.
   const seesDisks = guest.status === 'running' ? await attempt({}, () => call.rights.has('VM.Config.Disk', '/vms')) : NOT_ASKED;
   const names = inSentence([...nameSkippedFacts(GUEST_FACT_LABELS, examination), ...(seesDisks.data ? ['missing disks'] : [])]);
   const step = onlyWith('check_health', ` (see check_health vmid=${isOneOfSeveral ? '' : guest.vmid})`);
   return mergeGaps(seesDisks, names === '' ? NO_GAPS : { ...NO_GAPS, limits: [{ what: names + textFor(call.missing, step) }] });
 }
 
-/** What only a question about the node reads, as long as the guest shows no symptom. */
+/** Returns an expected gap for the node's data that was skipped because the guest shows no symptom. `step` is appended. */
 export function skippedOnNode(examination: SubjectExamination | undefined, step = ''): Gaps {
   const names = inSentence(nameSkippedFacts(NODE_FACT_LABELS, examination));
   return names === '' ? NO_GAPS : { ...NO_GAPS, limits: [{ what: `the node's ${names}${step}` }] };
