@@ -13,7 +13,7 @@ export type AddressQuery =
   | { readonly kind: 'mac'; readonly hex: string }
   | { readonly kind: 'vlan'; readonly vlan: number };
 
-const VLAN = /^(?:vlan|vid|tag)(?:[\s_-]?(?:id|tag))?[\s:=-]*(\d{1,4})$/i;
+const VLAN_QUERY = /^(?:vlan|vid|tag)(?:[\s_-]?(?:id|tag))?[\s:=-]*(\d{1,4})$/i;
 /** Matches a partial IPv4 address, such as `10.20.0`, `10.20.` or `10.20.0.x`. */
 const ADDRESS_PREFIX = /^(\d{1,3}\.\d{1,3})(?:\.|(?:\.[*x]){1,2}|(\.\d{1,3})(?:\.[*x]?)?)$/i;
 const WITH_NETMASK = /^([\d.]+)(?:\/|\s+(?:(?:net)?mask\s+)?)(255\.\d+\.\d+\.\d+)$/i;
@@ -23,17 +23,17 @@ const WITH_NETMASK = /^([\d.]+)(?:\/|\s+(?:(?:net)?mask\s+)?)(255\.\d+\.\d+\.\d+
  * address or a part of one, or `vlan 20`. Undefined for anything else.
  */
 export function parseAddressQuery(text: string): AddressQuery | undefined {
-  const given = text.trim();
-  const vlan = VLAN.exec(given)?.[1];
+  const query = text.trim();
+  const vlan = VLAN_QUERY.exec(query)?.[1];
   if (vlan !== undefined) return Number(vlan) >= 1 && Number(vlan) <= 4094 ? { kind: 'vlan', vlan: Number(vlan) } : undefined;
-  const hex = macDigitsOf(given);
+  const hex = macDigitsOf(query);
   if (hex !== undefined) return { kind: 'mac', hex };
-  const range = parseIpRange(given.replace(WITH_NETMASK, (_, ip: string, mask: string) => `${ip}/${prefixLengthOf(mask)}`));
+  const range = parseIpRange(query.replace(WITH_NETMASK, (_, ip: string, mask: string) => `${ip}/${prefixLengthOf(mask)}`));
   if (range !== undefined) return { kind: 'ip', range };
-  const prefixMatch = ADDRESS_PREFIX.exec(given);
+  const prefixMatch = ADDRESS_PREFIX.exec(query);
   if (prefixMatch === null) return undefined;
-  const [, two = '', third] = prefixMatch;
-  const subnet = parseIpRange(third === undefined ? `${two}.0.0/16` : `${two}${third}.0/24`);
+  const [, firstOctets = '', thirdOctet] = prefixMatch;
+  const subnet = parseIpRange(thirdOctet === undefined ? `${firstOctets}.0.0/16` : `${firstOctets}${thirdOctet}.0/24`);
   return subnet === undefined ? undefined : { kind: 'ip', range: subnet };
 }
 
@@ -54,19 +54,19 @@ const MAC_FORMS: readonly RegExp[] = [
 
 /** The digits of a MAC address in any notation. Undefined for anything else. */
 export function macDigitsOf(text: string): string | undefined {
-  if (MAC_FORMS.some((form) => form.test(text))) return hexOf(text);
+  if (MAC_FORMS.some((form) => form.test(text))) return hexDigits(text);
   // macOS and BSD leave out leading zeros.
-  if (/^[0-9a-f]{1,2}(?::[0-9a-f]{1,2}){5}$/i.test(text)) return hexOf(text.replace(/\b\w\b/g, '0$&'));
+  if (/^[0-9a-f]{1,2}(?::[0-9a-f]{1,2}){5}$/i.test(text)) return hexDigits(text.replace(/\b\w\b/g, '0$&'));
   // A DHCP server's client ID is the address after 01.
-  return /^01(?:[:.-]?[0-9a-f]{2}){6}$/i.test(text) ? hexOf(text).slice(2) : undefined;
+  return /^01(?:[:.-]?[0-9a-f]{2}){6}$/i.test(text) ? hexDigits(text).slice(2) : undefined;
 }
 
 /** @param digits those of a whole address, or of its beginning or end */
 export function isMacOf(mac: string, digits: string): boolean {
-  return hexOf(mac).startsWith(digits) || hexOf(mac).endsWith(digits);
+  return hexDigits(mac).startsWith(digits) || hexDigits(mac).endsWith(digits);
 }
 
-function hexOf(text: string): string {
+function hexDigits(text: string): string {
   return text.toLowerCase().replace(/[^0-9a-f]/g, '');
 }
 
@@ -105,9 +105,17 @@ export function entriesOfConfig(vmid: number, config: GuestConfig, vnets: readon
   for (const nic of config.nics) {
     const at = nic.key;
     if (nic.mac !== undefined)
-      entries.push({ holder, what: 'mac', value: nic.mac, at: place(at, nic.bridge), nic: at, origin: 'config', unique: true });
+      entries.push({
+        holder,
+        what: 'mac',
+        value: nic.mac,
+        at: describeAttachment(at, nic.bridge),
+        nic: at,
+        origin: 'config',
+        unique: true,
+      });
     for (const ip of [nic.ip, nic.ip6]) {
-      if (ip === undefined || isIP(bare(ip)) === 0) continue;
+      if (ip === undefined || isIP(withoutPrefixLength(ip)) === 0) continue;
       entries.push({
         holder,
         what: 'ip',
@@ -120,14 +128,14 @@ export function entriesOfConfig(vmid: number, config: GuestConfig, vnets: readon
     }
     const vlan = (value: string, where: string) =>
       entries.push({ holder, what: 'vlan', value, at: where, nic: at, origin: 'config', unique: false });
-    if (nic.vlan !== undefined) vlan(String(nic.vlan), place(at, nic.bridge));
-    if (nic.trunks !== undefined) vlan(nic.trunks, `${place(at, nic.bridge)}, trunk`);
+    if (nic.vlan !== undefined) vlan(String(nic.vlan), describeAttachment(at, nic.bridge));
+    if (nic.trunks !== undefined) vlan(nic.trunks, `${describeAttachment(at, nic.bridge)}, trunk`);
     for (const vnet of vnets) if (vnet.vnet === nic.bridge) vlan(String(vnet.vlan), `${at} on VNet ${vnet.vnet}`);
   }
   return entries;
 }
 
-function place(nic: string, bridge: string | undefined): string {
+function describeAttachment(nic: string, bridge: string | undefined): string {
   return bridge === undefined ? nic : `${nic} on ${bridge}`;
 }
 
@@ -145,11 +153,11 @@ export function entriesOfLive(vmid: number, config: GuestConfig | undefined, liv
     const nic = config?.nics.find((n) => (mac !== undefined && n.mac === mac) || (n.name !== undefined && n.name === name));
     // If the configuration couldn't be read, assume that `eth*`, `ens*` and `enp*` are the guest's configured NICs.
     const unique = nic !== undefined || (config === undefined && /^(?:eth|ens|enp)\d/.test(name));
-    const known = addresses
+    const usableAddresses = addresses
       .map(({ ip, prefix }) => ({ ip: ip.replace(/%.*$/, ''), prefix }))
       .filter(({ ip }) => isIP(ip) !== 0 && !isLocal(ip));
     return [
-      ...known.map(({ ip, prefix }) => ({
+      ...usableAddresses.map(({ ip, prefix }) => ({
         holder,
         what: 'ip' as const,
         value: prefix === undefined ? ip : `${ip}/${prefix}`,
@@ -204,7 +212,7 @@ export function matchEntries(entries: readonly AddressEntry[], query: AddressQue
 
 function isMatch(entry: AddressEntry, query: AddressQuery): boolean {
   if (query.kind === 'ip') {
-    const range = entry.what === 'ip' ? parseIpRange(bare(entry.value)) : undefined;
+    const range = entry.what === 'ip' ? parseIpRange(withoutPrefixLength(entry.value)) : undefined;
     return range !== undefined && relationOf(range, query.range) === 'inside';
   }
   if (query.kind === 'mac') return entry.what === 'mac' && isMacOf(entry.value, query.hex);
@@ -218,7 +226,7 @@ const MAX_VALUES = 6;
 export function describeEntries(entries: readonly AddressEntry[]): readonly string[] {
   const values = new Map<string, { shown: string; sources: string[] }>();
   for (const entry of entries) {
-    const key = canonical(entry);
+    const key = canonicalKey(entry);
     const group = values.get(key) ?? { shown: shownValue(entry), sources: [] };
     // If an address is reported both with and without a prefix length, show the form that includes the length.
     const shown = group.shown.includes('/') ? group.shown : shownValue(entry);
@@ -234,10 +242,10 @@ function shownValue({ what, value }: AddressEntry): string {
 }
 
 /** Returns a key that is the same for all notations of an address. */
-function canonical({ what, value }: AddressEntry): string {
-  if (what === 'mac') return `mac ${hexOf(value)}`;
+function canonicalKey({ what, value }: AddressEntry): string {
+  if (what === 'mac') return `mac ${hexDigits(value)}`;
   if (what !== 'ip') return `${what} ${value.toLowerCase()}`;
-  const range = parseIpRange(bare(value));
+  const range = parseIpRange(withoutPrefixLength(value));
   return range === undefined ? `ip ${value}` : `ip ${range.family} ${range.low}`;
 }
 
@@ -253,20 +261,20 @@ export interface Duplicate {
  */
 export function duplicatesOf(entries: readonly AddressEntry[]): readonly Duplicate[] {
   const addresses = entries.filter(({ unique, what }) => unique && (what === 'ip' || what === 'mac'));
-  return [...groupBy(addresses, canonical)]
+  return [...groupBy(addresses, canonicalKey)]
     .sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
     .flatMap(([, group]): Duplicate[] => {
       const [first] = group;
       const holders = new Map<string, { holder: Holder; sources: string[] }>();
       for (const { holder, origin, at } of group) {
         const name = holderName(holder);
-        const known = holders.get(name) ?? { holder, sources: [] };
+        const earlier = holders.get(name) ?? { holder, sources: [] };
         const source = at === undefined ? origin : `${origin} ${at}`;
-        holders.set(name, { holder, sources: [...new Set([...known.sources, source])] });
+        holders.set(name, { holder, sources: [...new Set([...earlier.sources, source])] });
       }
       // Several sources may report the same address for one guest, so count distinct owners.
       if (holders.size < 2 || (first.what !== 'ip' && first.what !== 'mac')) return [];
-      const value = first.what === 'ip' ? bare(first.value) : first.value;
+      const value = first.what === 'ip' ? withoutPrefixLength(first.value) : first.value;
       return [{ what: first.what, value, holders: [...holders.values()] }];
     });
 }
@@ -297,10 +305,10 @@ export function describeDuplicates(duplicates: readonly Duplicate[]): readonly s
 
 /** Whether any interface has no address in the configuration, because it uses DHCP or is set up inside the guest. */
 export function hasUnknownAddresses(config: GuestConfig): boolean {
-  return config.nics.some((nic) => ![nic.ip, nic.ip6].some((ip) => ip !== undefined && isIP(bare(ip)) !== 0));
+  return config.nics.some((nic) => ![nic.ip, nic.ip6].some((ip) => ip !== undefined && isIP(withoutPrefixLength(ip)) !== 0));
 }
 
 /** Strips the prefix length and converts to lower case. */
-function bare(ip: string): string {
+function withoutPrefixLength(ip: string): string {
   return (ip.split('/')[0] ?? '').toLowerCase();
 }

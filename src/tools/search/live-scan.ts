@@ -42,9 +42,9 @@ export interface LiveScan {
 }
 
 /** If there are no more than this many VMs, query their agents without checking the token's privileges first. */
-const FEW = 24;
+const MAX_VMS_WITHOUT_PRIVILEGE_CHECK = 24;
 /** Number of guests to query per batch. Kept close to the concurrency limit, so that results arrive roughly in order. */
-const CHUNK = 16;
+const GUESTS_PER_BATCH = 16;
 
 /** Returns the running guests that can be queried. Containers report their interfaces but not their host names. */
 export function queryableGuests(guests: readonly Guest[], query: LiveQuery): readonly Guest[] {
@@ -68,27 +68,29 @@ export async function scanLive(
   query: LiveQuery,
 ): Promise<LiveScan> {
   const release = await call.release();
-  const few = guests.filter((g) => g.type === 'qemu').length <= FEW;
-  const right = few ? undefined : await agentPrivilege(call);
-  const refused = right?.held === false;
-  const containers = atLeast(release, '8.1');
-  const asked = guests.filter((g) => (g.type === 'qemu' ? !refused : containers));
-  const scan = await readByGuest(call, asked, (guest) => ask(call, guest, configs, query), { chunk: CHUNK });
-  const agents: Gaps = refused
-    ? hiddenGaps([{ what: 'what guest agents report', privilege: right.privilege, path: '/vms' }])
+  const hasFewVms = guests.filter((g) => g.type === 'qemu').length <= MAX_VMS_WITHOUT_PRIVILEGE_CHECK;
+  const agentAccess = hasFewVms ? undefined : await agentPrivilege(call);
+  const lacksAgentPrivilege = agentAccess?.held === false;
+  const canQueryContainers = atLeast(release, '8.1');
+  const guestsToQuery = guests.filter((g) => (g.type === 'qemu' ? !lacksAgentPrivilege : canQueryContainers));
+  const scan = await readByGuest(call, guestsToQuery, (guest) => queryGuest(call, guest, configs, query), {
+    chunk: GUESTS_PER_BATCH,
+  });
+  const privilegeGaps: Gaps = lacksAgentPrivilege
+    ? hiddenGaps([{ what: 'what guest agents report', privilege: agentAccess.privilege, path: '/vms' }])
     : NO_GAPS;
-  const old: Gaps =
-    !containers && guests.some((g) => g.type === 'lxc')
+  const releaseGaps: Gaps =
+    !canQueryContainers && guests.some((g) => g.type === 'lxc')
       ? { ...NO_GAPS, coverage: 'unknown', why: ['addresses of containers (needs Proxmox VE 8.1 or later)'] }
       : NO_GAPS;
   return {
     answers: scan.results.map(({ data }) => data),
-    gaps: mergeGaps(scan.gaps, agents, old),
+    gaps: mergeGaps(scan.gaps, privilegeGaps, releaseGaps),
     stoppedAfter: scan.stoppedAfter,
   };
 }
 
-async function ask(
+async function queryGuest(
   call: Call,
   guest: Guest,
   configs: ReadonlyMap<number, GuestConfig | undefined>,
@@ -106,13 +108,13 @@ async function ask(
     return { guest, config, live, hostName: undefined, asked: true };
   }
   const config = configs.has(guest.vmid) ? configs.get(guest.vmid) : await readConfig();
-  const none = { guest, config, live: undefined, hostName: undefined };
+  const emptyAnswer = { guest, config, live: undefined, hostName: undefined };
   // Skip VMs whose configuration doesn't enable the agent.
-  if (!canQueryAgent(guest, agentEnabled(config?.values.get('agent')))) return { ...none, asked: false };
+  if (!canQueryAgent(guest, agentEnabled(config?.values.get('agent')))) return { ...emptyAnswer, asked: false };
   const interfaces = query.interfaces ? await readAgentInterfaces(call, guest) : undefined;
   const hostName = query.hostNames ? await readAgentHostName(call, guest) : undefined;
   return {
-    ...none,
+    ...emptyAnswer,
     live: interfaces === undefined ? undefined : { source: 'agent', interfaces },
     hostName,
     os: query.os === true ? await readOsInfo(call, guest) : undefined,

@@ -41,8 +41,8 @@ export function foundGuest(guest: Guest): Candidate {
 
 /** Searches the cluster resource list by name, ID, tag and pool. */
 export function searchInventory(inventory: Inventory, search: Search): readonly SearchHit[] {
-  const findings: SearchHit[] = search.setting === undefined ? [] : [...guestsListedWith(inventory, search.setting)];
-  const add = (base: Candidate, fields: Fields) => findings.push(...matchFields(base, fields, search));
+  const hits: SearchHit[] = search.setting === undefined ? [] : [...guestsListedWith(inventory, search.setting)];
+  const add = (candidate: Candidate, fields: Fields) => hits.push(...matchFields(candidate, fields, search));
   for (const g of inventory.guests) {
     add(foundGuest(g), [
       ['name', g.name],
@@ -59,7 +59,7 @@ export function searchInventory(inventory: Inventory, search: Search): readonly 
     add({ ...NO_GUEST_FIELDS, kind: 'pool', id: pool, node: undefined, status: undefined }, [['name', pool]]);
   for (const [id, network] of mergedNetworks(inventory))
     add({ ...NO_GUEST_FIELDS, kind: 'network', id, node: network.nodes, status: network.status }, [['name', id]]);
-  return findings;
+  return hits;
 }
 
 function guestsListedWith({ guests }: Inventory, setting: Setting): readonly SearchHit[] {
@@ -77,27 +77,27 @@ export function searchStorageDefinitions(
   inventory: Inventory,
   search: Search,
 ): readonly SearchHit[] {
-  const listed = mergedStorages(inventory);
+  const listedStorages = mergedStorages(inventory);
   return definitions.flatMap(({ storage: id, enabled, server, externalMonitors }) => {
-    const { nodes, status } = listed.find(({ storage }) => storage === id) ?? {};
-    const base: Candidate = { ...NO_GUEST_FIELDS, kind: 'storage', id, node: nodes, status: enabled ? status : 'disabled' };
+    const { nodes, status } = listedStorages.find(({ storage }) => storage === id) ?? {};
+    const candidate: Candidate = { ...NO_GUEST_FIELDS, kind: 'storage', id, node: nodes, status: enabled ? status : 'disabled' };
     const servers = [server ?? [], externalMonitors?.split(/[\s,;]+/) ?? []].flat();
     const fields = servers
       .filter((host) => matches(host.replace(/^([\d.]+):\d+$/, '$1'), search))
       .map((host) => [`server ${host}`, host] as const);
-    return matchFields(base, enabled ? fields : [['name', id], ...fields], search);
+    return matchFields(candidate, enabled ? fields : [['name', id], ...fields], search);
   });
 }
 
 /** Returns the candidate as a finding if any of its fields contains the text, or the text refers to it by its name or VMID. */
-function matchFields(base: Candidate, fields: Fields, { text, names, setting }: Search): readonly SearchHit[] {
-  const meant = setting?.name === base.kind ? [...names, setting.value] : names;
-  const isMeant = ([what, value = '']: Fields[number]): boolean =>
-    (what === 'name' || what === 'vmid') && meant.includes(value.toLowerCase());
-  const hits = fields.filter((field) => isMeant(field) || field[1]?.toLowerCase().includes(text) === true);
+function matchFields(candidate: Candidate, fields: Fields, { text, names, setting }: Search): readonly SearchHit[] {
+  const referencedNames = setting?.name === candidate.kind ? [...names, setting.value] : names;
+  const isReferenced = ([what, value = '']: Fields[number]): boolean =>
+    (what === 'name' || what === 'vmid') && referencedNames.includes(value.toLowerCase());
+  const hits = fields.filter((field) => isReferenced(field) || field[1]?.toLowerCase().includes(text) === true);
   if (hits.length === 0) return [];
-  const ranks = hits.map((field) => (isMeant(field) ? 0 : rankOf(field[1] ?? '', text)));
-  return [{ ...base, match: hits.map(([what]) => what), rank: ranks.includes(0) ? 0 : ranks.includes(1) ? 1 : 2 }];
+  const ranks = hits.map((field) => (isReferenced(field) ? 0 : rankOf(field[1] ?? '', text)));
+  return [{ ...candidate, match: hits.map(([what]) => what), rank: ranks.includes(0) ? 0 : ranks.includes(1) ? 1 : 2 }];
 }
 
 function rankOf(value: string, text: string): 0 | 1 | 2 {
@@ -148,7 +148,7 @@ const MAX_VALUE_CHARS = 120;
  * notes is shown as `notes`, without the text.
  */
 export function searchConfig(config: GuestConfig, search: Search, reported?: OsInfo): readonly ConfigHit[] {
-  const hits: ConfigHit[] = linesOf(config, search)
+  const hits: ConfigHit[] = searchableLines(config, search)
     .filter((line) => matchesLine(line, config, search))
     .map(({ key, value, isDefault }) => ({ key, text: `${key}: ${matchingPart(value, search)}${isDefault ? ' (not set)' : ''}` }))
     .sort((a, b) => byText(a.text, b.text));
@@ -167,7 +167,7 @@ interface ConfigHit {
 }
 
 /** Secrets were redacted when the configuration was read, so no match can rest on one. */
-function linesOf(config: GuestConfig, { setting }: Pick<Search, 'setting'>): readonly SettingLine[] {
+function searchableLines(config: GuestConfig, { setting }: Pick<Search, 'setting'>): readonly SettingLine[] {
   const lines = [...[...config.values].map(([key, value]) => ({ key, value })), ...config.rawLines];
   if (setting === undefined || isListed(setting)) return lines.filter(({ key }) => !SKIPPED.has(key));
   // `onboot=` asks who has that line.
@@ -178,7 +178,7 @@ function linesOf(config: GuestConfig, { setting }: Pick<Search, 'setting'>): rea
 
 /** The values that a guest has for a setting, whatever the query's own value is. */
 export function valuesOf(config: GuestConfig, setting: Setting): readonly string[] {
-  return linesOf(config, { setting }).flatMap((line) => valueNamed(setting.name, line, config) ?? []);
+  return searchableLines(config, { setting }).flatMap((line) => valueNamed(setting.name, line, config) ?? []);
 }
 
 function matchesLine(line: SettingLine, config: GuestConfig, search: Search): boolean {
@@ -187,9 +187,9 @@ function matchesLine(line: SettingLine, config: GuestConfig, search: Search): bo
   if (setting === undefined) return isKey(text, line.key) || matches(line.value, search) || matchesPair(line, text);
   const value = valueNamed(setting.name, line, config);
   // Raw lines and QEMU's arguments have settings of their own inside, and a line's options may be pasted together.
-  const isInside =
+  const matchesInsideValue =
     (value === undefined || text.includes(',')) && line.value.includes('=') && hasPart(line.value.toLowerCase(), text);
-  return isInside || (value !== undefined && hasValue(value, setting));
+  return matchesInsideValue || (value !== undefined && hasValue(value, setting));
 }
 
 /** `cpu:host` and `cpu host` can be a setting as well as a volume or two words. */
@@ -213,7 +213,7 @@ export function osMatches(
   // Most distributions leave Linux out of their name, and an OS type of Windows stands for its servers too.
   const isLinux = os.source === 'reported' && !/windows|bsd|solaris/i.test(os.name);
   const words = [...wordsOfOs(os.name), ...(isLinux ? ['linux'] : []), ...(os.source === 'configured' ? ['server'] : [])];
-  const isNamed = wanted.every((word) => words.some((own) => (/^\d/.test(word) ? own === word : own.includes(word))));
+  const isNamed = wanted.every((word) => words.some((osWord) => (/^\d/.test(word) ? osWord === word : osWord.includes(word))));
   return isNamed ? [`OS ${os.name}: ${os.source}`] : [];
 }
 
@@ -228,19 +228,19 @@ function matchingPart(value: string, search: Search): string {
 
 function matches(value: string, search: Search): boolean {
   const lower = value.toLowerCase();
-  if (search.ip) return asWhole(lower, search.text);
+  if (search.ip) return containsWholeAddress(lower, search.text);
   const { mac, volume, text } = search;
   if (mac !== undefined) {
-    const found = lower.match(/\b[0-9a-f]{2}(?:[:-][0-9a-f]{2}){5}\b/g) ?? [];
+    const macAddresses = lower.match(/\b[0-9a-f]{2}(?:[:-][0-9a-f]{2}){5}\b/g) ?? [];
     // Digits without colons can also be a serial number or a date.
-    return found.some((address) => isMacOf(address, mac)) || (!text.includes(':') && lower.includes(text));
+    return macAddresses.some((address) => isMacOf(address, mac)) || (!text.includes(':') && lower.includes(text));
   }
   const isOnStorage = volume?.storage === undefined || lower.startsWith(`${volume.storage}:`);
   return lower.includes(text) || (volume !== undefined && isOnStorage && lower.includes(volume.name));
 }
 
 /** Whether `text` contains `address` other than as part of a longer address. A trailing prefix length is allowed. */
-function asWhole(text: string, address: string): boolean {
+function containsWholeAddress(text: string, address: string): boolean {
   let at = text.indexOf(address);
   while (at >= 0) {
     const before = text.charAt(at - 1);

@@ -27,7 +27,7 @@ export function isListed({ name }: Setting): boolean {
 }
 
 /** The names that our answers use, with Proxmox's. */
-const NAMES: ReadonlyMap<string, string> = new Map([
+const SETTING_ALIASES: ReadonlyMap<string, string> = new Map([
   ['cpu_type', 'cpu'],
   ['cputype', 'cpu'],
   ['cpu_limit', 'cpulimit'],
@@ -45,7 +45,9 @@ const NAMES: ReadonlyMap<string, string> = new Map([
 export function parseSetting(text: string): Setting | undefined {
   const [, name, value = ''] = /^([a-z][\w.-]*)\s*(?:=|:\s|:$)\s*(.*)$/.exec(text) ?? /^--([a-z]\w*)[\s=]+(.+)$/.exec(text) ?? [];
   if (name === 'type' && /^(?:qemu|lxc)$/.test(value)) return { name: 'guest_type', value };
-  return name === undefined ? undefined : { name: NAMES.get(name) ?? name, value: value.replace(/^(["'])(.*)\1$/, '$2') };
+  return name === undefined
+    ? undefined
+    : { name: SETTING_ALIASES.get(name) ?? name, value: value.replace(/^(["'])(.*)\1$/, '$2') };
 }
 
 /** One line of a configuration. `isDefault` marks a value that applies because there is no such line. */
@@ -58,9 +60,9 @@ export interface SettingLine {
 /** What a line says under this name: all of it if that is its key, or else one of its options. `net` stands for `net0`, `net1` and so on. */
 export function valueNamed(name: string, { key, value }: SettingLine, config: GuestConfig): string | undefined {
   if (isKey(name, key)) return value;
-  const nic = config.nics.find((one) => one.key === key);
-  const disk = config.disks.find((one) => one.key === key);
-  const implied = new Map(
+  const nic = config.nics.find((device) => device.key === key);
+  const disk = config.disks.find((device) => device.key === key);
+  const parsedOptions = new Map(
     Object.entries({
       model: nic?.model,
       firewall: nic?.firewall,
@@ -69,23 +71,24 @@ export function valueNamed(name: string, { key, value }: SettingLine, config: Gu
       backup: disk?.backup,
     }),
   );
-  return implied.get(name)?.toString() ?? propertiesOf(value).get(name);
+  return parsedOptions.get(name)?.toString() ?? propertiesOf(value).get(name);
 }
 
 export function isKey(name: string, key: string): boolean {
   return name === key || name === key.replace(/\d+$/, '');
 }
 
-const IN_MIB: ReadonlySet<string> = new Set(['memory', 'balloon', 'swap']);
+const SETTINGS_IN_MIB: ReadonlySet<string> = new Set(['memory', 'balloon', 'swap']);
 
 /** A value must match in whole parts, so that `bridge=vmbr1` doesn't find vmbr10, nor `agent=1` an option of a disabled agent. */
-export function hasValue(given: string, { name, value: wanted }: Setting): boolean {
-  const value = given.toLowerCase();
+export function hasValue(actual: string, { name, value: wanted }: Setting): boolean {
+  const value = actual.toLowerCase();
   if (wanted === '' || wanted.endsWith('*')) return value.includes(wanted.replace(/^\*|\*$/g, ''));
   const options = propertiesOf(value);
-  const main = ['', 'enabled', 'current', 'order'].map((key) => options.get(key)).find((part) => part !== undefined) ?? '';
-  if (/^[\d.]+ ?[kmgt]i?b?$/.test(wanted)) return bytesOf(wanted) === bytesOf(IN_MIB.has(name) ? `${main}m` : main);
-  if (/^\d+$/.test(asNumber(wanted))) return asNumber(main) === asNumber(wanted);
+  const mainValue = ['', 'enabled', 'current', 'order'].map((key) => options.get(key)).find((part) => part !== undefined) ?? '';
+  if (/^[\d.]+ ?[kmgt]i?b?$/.test(wanted))
+    return bytesOf(wanted) === bytesOf(SETTINGS_IN_MIB.has(name) ? `${mainValue}m` : mainValue);
+  if (/^\d+$/.test(booleanToDigit(wanted))) return booleanToDigit(mainValue) === booleanToDigit(wanted);
   // A machine type can carry a version, as in pc-q35-8.1, and `pc` alone is i440fx.
   if (name === 'machine' && /^(?:q35|i440fx)$/.test(wanted)) return value.replace(/^pc(?:,|$)/, 'i440fx').includes(wanted);
   return hasPart(value, wanted);
@@ -93,11 +96,11 @@ export function hasValue(given: string, { name, value: wanted }: Setting): boole
 
 /** Whether the text has this part between separators. */
 export function hasPart(text: string, part: string): boolean {
-  const parted = (words: string): string => ` ${words.replace(/[\s,;:=/.]+/g, ' ').trim()} `;
-  return parted(text).includes(parted(part));
+  const spaceSeparated = (words: string): string => ` ${words.replace(/[\s,;:=/.]+/g, ' ').trim()} `;
+  return spaceSeparated(text).includes(spaceSeparated(part));
 }
 
-function asNumber(value: string): string {
+function booleanToDigit(value: string): string {
   if (/^(?:yes|on|true|enabled)$/.test(value)) return '1';
   return /^(?:no|off|false|disabled)$/.test(value) ? '0' : value;
 }

@@ -33,16 +33,16 @@ export function parseSearch(query: string, seesSettings = true): Search {
     .trim()
     .toLowerCase()
     .replace(/^(["'`])(.+)\1$/, '$2')
-    .replace(OUR_REMARK, '');
-  const address = addressIn(unquoted);
+    .replace(TRAILING_REMARK, '');
+  const address = extractAddress(unquoted);
   const text = address ?? unquoted.replace(/^\*+(?=[^*])|(?<=[^*])\*+$/g, '');
   const ip = isIP(text) !== 0;
   const mac = macDigitsOf(text);
-  const named = address === undefined ? parseSetting(unquoted) : undefined;
-  const setting = named !== undefined && (seesSettings || isListed(named)) ? named : undefined;
+  const parsedSetting = address === undefined ? parseSetting(unquoted) : undefined;
+  const setting = parsedSetting !== undefined && (seesSettings || isListed(parsedSetting)) ? parsedSetting : undefined;
   const isOs = setting?.name === 'os';
   const os = isOs ? setting.value : setting === undefined && namesOs(text) ? text : undefined;
-  const volume = setting === undefined ? volumeIn(text) : undefined;
+  const volume = setting === undefined ? extractVolume(text) : undefined;
   return {
     text,
     ip,
@@ -58,14 +58,14 @@ export function parseSearch(query: string, seesSettings = true): Search {
 }
 
 /** What our own answers add after a value. */
-const OUR_REMARK = / \((?:reported(?: on .+)?|configured|default(?:: .+)?|not set)\)$/;
+const TRAILING_REMARK = / \((?:reported(?: on .+)?|configured|default(?:: .+)?|not set)\)$/;
 const ADDRESS_LABEL = /^(?:ip(?:v?[46])?|mac|hwaddr|macaddr|inet6?|ether)(?: address)?\s*[\s:=]\s*/;
 /** An address in a URL, after a user name or before a port. */
-const HOST = /^(?:[a-z]+:\/\/)?(?:[\w.-]+@)?(?:\[([\da-f:.]+)\]|(\d+\.\d+\.\d+\.\d+))(?::\d+)?(?:\/(?!\d).*)?$/;
+const EMBEDDED_ADDRESS = /^(?:[a-z]+:\/\/)?(?:[\w.-]+@)?(?:\[([\da-f:.]+)\]|(\d+\.\d+\.\d+\.\d+))(?::\d+)?(?:\/(?!\d).*)?$/;
 
-function addressIn(text: string): string | undefined {
+function extractAddress(text: string): string | undefined {
   const unlabelled = text.replace(ADDRESS_LABEL, '');
-  const [, v6, v4] = HOST.exec(unlabelled) ?? [];
+  const [, v6, v4] = EMBEDDED_ADDRESS.exec(unlabelled) ?? [];
   const address = v6 ?? v4 ?? unlabelled;
   return parseAddressQuery(address) === undefined ? undefined : address;
 }
@@ -91,7 +91,7 @@ const REFERENCES: readonly RegExp[] = [
 const VOLUME_NAME = /(?:vm|base|subvol|basevol)-\d+-(?:disk-\d+|cloudinit|state-[\w-]+)|\biso\/[^/]+$/g;
 
 /** Finds a volume in its ID, its path, its dataset or snapshot, or its device, whose dashes the device mapper doubles. */
-function volumeIn(text: string): Search['volume'] {
+function extractVolume(text: string): Search['volume'] {
   // A linked clone's volume follows its template's.
   const name = text.replaceAll('--', '-').match(VOLUME_NAME)?.at(-1);
   return name === undefined ? undefined : { storage: /^([a-z][\w.-]*):/.exec(text)?.[1], name };
@@ -108,8 +108,8 @@ function namesOs(text: string): boolean {
 }
 
 function osWordsOf(text: string): readonly string[] {
-  const spelt = text.replace(/\b(?:rhel|redhat|sles|archlinux)/, (name) => OS_SPELLINGS[name] ?? name);
-  return wordsOfOs(spelt).filter((word) => !['microsoft', 'ms', 'gnu'].includes(word));
+  const normalised = text.replace(/\b(?:rhel|redhat|sles|archlinux)/, (name) => OS_SPELLINGS[name] ?? name);
+  return wordsOfOs(normalised).filter((word) => !['microsoft', 'ms', 'gnu'].includes(word));
 }
 
 export function wordsOfOs(name: string): readonly string[] {

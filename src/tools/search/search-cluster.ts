@@ -57,17 +57,17 @@ import { searchNotes } from './search-notes.ts';
  */
 type Stage = 0 | 1 | 2;
 
-interface Found {
+interface StagedHit {
   readonly stage: Stage;
   readonly finding: SearchHit;
 }
 
 /** The search terms and search depth. */
-type Plan = Readonly<ReturnType<typeof planOf>>;
+type Plan = Readonly<ReturnType<typeof planSearch>>;
 
 const HOST_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
 
-function planOf(text: string, deep: boolean, seesSettings: boolean) {
+function planSearch(text: string, deep: boolean, seesSettings: boolean) {
   const search = parseSearch(text, seesSettings);
   const address = parseAddressQuery(search.text);
   const live: LiveQuery = {
@@ -97,7 +97,7 @@ export interface SearchResults extends Pick<Answer, 'headline' | 'subline' | 'ga
  * the nodes. With `deep`, configurations are searched for any text, and running guests are queried for their addresses, host names or OS.
  */
 export async function searchCluster(call: Call, text: string, deep: boolean, page: PageRequest): Promise<SearchResults> {
-  const plan = planOf(text, deep, call.guestSettings);
+  const plan = planSearch(text, deep, call.guestSettings);
   const { search, address } = plan;
   const [inventory, guests, storages] = await Promise.all([readInventory(call), guestCoverage(call), storageCoverage(call)]);
   const sources =
@@ -111,7 +111,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
   // Configurations that could not be read stay undefined, so that the next stage doesn't try again.
   const configs = new Map<number, GuestConfig | undefined>(toScan?.map(({ vmid }) => [vmid, undefined]));
   for (const { guest, config } of scan?.configs ?? []) configs.set(guest.vmid, config);
-  const asked =
+  const liveScan =
     plan.live !== undefined && scan?.stoppedAfter === undefined
       ? await scanLive(call, remainingGuests(queryableGuests(readable, plan.live), page.after, 2) ?? [], configs, plan.live)
       : undefined;
@@ -124,27 +124,28 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
   };
   const listed = searchInventory(inventory, search);
   // Reading the storages' definitions costs a round trip, so skip it if the search is clearly for something else.
-  const mayBeStorage = (address === undefined || search.ip) && (listed.length === 0 || listed.some((f) => f.kind === 'storage'));
+  const mayBeStorage =
+    (address === undefined || search.ip) && (listed.length === 0 || listed.some((hit) => hit.kind === 'storage'));
   const defined = mayBeStorage ? await attemptReading(() => readStorageDefinitions(call)) : undefined;
   const first = [
     ...listed,
     ...searchStorageDefinitions(defined?.data ?? [], inventory, search),
-    ...(sources === undefined ? [] : sourceFindings(match(entriesOfSources(sources.data)), inventory)),
+    ...(sources === undefined ? [] : addressOwnerHits(match(entriesOfSources(sources.data)), inventory)),
   ];
-  const named = new Set(first.map((f) => (f.kind === 'guest' ? f.id : '')));
+  const named = new Set(first.map((hit) => (hit.kind === 'guest' ? hit.id : '')));
   const vnets = sources?.data.vnets ?? [];
-  const scanned = scannedFindings(plan, scan, asked, match, vnets);
+  const scanned = perGuestHits(plan, scan, liveScan, match, vnets);
   // A guest that the inventory has matched keeps that one row.
-  const isNamed = ({ finding }: Found): boolean => address === undefined && named.has(finding.id);
-  const merged = mergeSame([...first, ...scanned.filter(isNamed).map(({ finding }) => finding)]);
+  const isNamed = ({ finding }: StagedHit): boolean => address === undefined && named.has(finding.id);
+  const merged = mergeByObject([...first, ...scanned.filter(isNamed).map(({ finding }) => finding)]);
   const second = scanned.filter((found) => !isNamed(found));
   // Cluster-wide results come first, so skip them if the cursor has already reached the per-guest results.
   const further = page.after !== undefined && page.after[0] !== 0;
-  const rows: Found[] = [...(further ? [] : merged.map((finding) => ({ stage: 0 as const, finding }))), ...second];
+  const rows: StagedHit[] = [...(further ? [] : merged.map((finding) => ({ stage: 0 as const, finding }))), ...second];
   const nameless = address === undefined ? namelessNote(inventory) : undefined;
   const unfinished =
     resumePoint(1, scan?.stoppedAfter, 'time ran out before every guest configuration was read') ??
-    resumePoint(2, asked?.stoppedAfter, 'time ran out before every running guest was queried');
+    resumePoint(2, liveScan?.stoppedAfter, 'time ran out before every running guest was queried');
   const duplicates = duplicatesOf(matched);
   const repeated = duplicates.map(({ value }) => value);
   const noun = `${further ? 'further ' : ''}${visiblePrefix(mergeGaps(guests, storages))}result`;
@@ -152,9 +153,9 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
     ...firstLines(
       [foundSentence(text, noun, rows), repeated.length > 0 && `${namesThat(repeated, 'is', 'are')} used more than once`],
       scan && `Checked ${counted(scan.configs.length, 'guest configuration')}`,
-      asked && `Queried ${counted(asked.answers.filter((a) => a.asked).length, 'running guest')}`,
+      liveScan && `Queried ${counted(liveScan.answers.filter((a) => a.asked).length, 'running guest')}`,
     ),
-    essentialGaps: rows.length === 0 ? mergeGaps(scan?.gaps ?? NO_GAPS, asked?.gaps ?? NO_GAPS) : undefined,
+    essentialGaps: rows.length === 0 ? mergeGaps(scan?.gaps ?? NO_GAPS, liveScan?.gaps ?? NO_GAPS) : undefined,
     rows: paged(rows, unfinished),
     gaps: mergeGaps(
       guests,
@@ -164,21 +165,21 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
       readable.length < inventory.guests.length ? staleInventoryGaps(inventory) : NO_GAPS,
       sources ?? NO_GAPS,
       scan?.gaps ?? NO_GAPS,
-      asked?.gaps ?? NO_GAPS,
-      unknownAddressGaps(plan, scan, asked),
+      liveScan?.gaps ?? NO_GAPS,
+      unknownAddressGaps(plan, scan, liveScan),
     ),
     notes: [
       ...describeDuplicates(duplicates),
       ...(nameless === undefined ? [] : [nameless]),
       ...externalIpamNotes(address, sources?.data),
-      ...searchNotes({ ...plan, scan, asked, hasServers: defined?.data !== undefined }, rows.length),
+      ...searchNotes({ ...plan, scan, asked: liveScan, hasServers: defined?.data !== undefined }, rows.length),
     ],
     next: unfinished === undefined ? nextStep(plan, rows.length, readable, scan) : [],
   };
 }
 
 /** Sorts cluster-wide results (stage 0) first, by relevance, followed by per-guest results in scan order. */
-function paged(rows: readonly Found[], unfinished: Paged<object>['unfinished']): SearchResults['rows'] {
+function paged(rows: readonly StagedHit[], unfinished: Paged<object>['unfinished']): SearchResults['rows'] {
   const keys = new Map<object, SortKey>();
   const shown = rows.map(({ stage, finding }) => {
     const row = toRow(finding);
@@ -190,59 +191,63 @@ function paged(rows: readonly Found[], unfinished: Paged<object>['unfinished']):
 
 const KINDS: readonly SearchHit['kind'][] = ['guest', 'node', 'storage', 'pool', 'network'];
 
-function keyOf(stage: Stage, f: SearchHit): readonly (string | number)[] {
-  return stage === 0 ? [0, f.rank, KINDS.indexOf(f.kind), f.kind === 'guest' ? Number(f.id) : f.id] : [stage, Number(f.id)];
+function keyOf(stage: Stage, hit: SearchHit): readonly (string | number)[] {
+  return stage === 0
+    ? [0, hit.rank, KINDS.indexOf(hit.kind), hit.kind === 'guest' ? Number(hit.id) : hit.id]
+    : [stage, Number(hit.id)];
 }
 
-function toRow(f: SearchHit) {
+function toRow(hit: SearchHit) {
   return {
-    ...f,
-    tags: nonEmpty(f.tags),
+    ...hit,
+    tags: nonEmpty(hit.tags),
   };
 }
 
-function guestFinding(guest: Guest, match: readonly string[], rank: SearchHit['rank']): SearchHit {
+function guestHit(guest: Guest, match: readonly string[], rank: SearchHit['rank']): SearchHit {
   return { ...foundGuest(guest), match, rank };
 }
 
 /** Builds one row per address owner. A guest that isn't in the inventory gets a row with only its vmid. */
-function sourceFindings(entries: readonly AddressEntry[], inventory: Inventory): readonly SearchHit[] {
+function addressOwnerHits(entries: readonly AddressEntry[], inventory: Inventory): readonly SearchHit[] {
   const groups = groupBy(entries, ({ holder }) => JSON.stringify(holder));
   return [...groups.values()].flatMap((group): SearchHit[] => {
     const [{ holder }] = group;
     const match = describeEntries(group);
-    const bare = { name: undefined, node: undefined, status: undefined, pool: undefined, tags: [], match, rank: 0 as const };
-    if (holder.kind === 'network') return [{ ...bare, kind: 'network', id: holder.id }];
+    const defaults = { name: undefined, node: undefined, status: undefined, pool: undefined, tags: [], match, rank: 0 as const };
+    if (holder.kind === 'network') return [{ ...defaults, kind: 'network', id: holder.id }];
     if (holder.kind === 'node')
       return [
         {
-          ...bare,
+          ...defaults,
           kind: 'node',
           id: holder.node,
           status: inventory.nodes.find((n) => n.node === holder.node)?.status ?? 'unknown',
         },
       ];
     const guest = inventory.guests.find((g) => g.vmid === holder.vmid);
-    return [guest === undefined ? { ...bare, kind: 'guest', id: String(holder.vmid) } : guestFinding(guest, match, 0)];
+    return [guest === undefined ? { ...defaults, kind: 'guest', id: String(holder.vmid) } : guestHit(guest, match, 0)];
   });
 }
 
 /** Merges findings for the same object into one row. */
-function mergeSame(findings: readonly SearchHit[]): readonly SearchHit[] {
+function mergeByObject(hits: readonly SearchHit[]): readonly SearchHit[] {
   const groups = new Map<string, SearchHit>();
-  for (const f of findings) {
-    const key = `${f.kind} ${f.id}`;
-    const known = groups.get(key);
+  for (const hit of hits) {
+    const key = `${hit.kind} ${hit.id}`;
+    const earlier = groups.get(key);
     groups.set(
       key,
-      known === undefined ? f : { ...known, match: [...known.match, ...f.match], rank: better(known.rank, f.rank) },
+      earlier === undefined
+        ? hit
+        : { ...earlier, match: [...earlier.match, ...hit.match], rank: betterRank(earlier.rank, hit.rank) },
     );
   }
   return [...groups.values()];
 }
 
 /** Returns the better rank. Math.min would widen the type to `number`. */
-function better(a: SearchHit['rank'], b: SearchHit['rank']): SearchHit['rank'] {
+function betterRank(a: SearchHit['rank'], b: SearchHit['rank']): SearchHit['rank'] {
   return b < a ? b : a;
 }
 
@@ -250,26 +255,29 @@ function better(a: SearchHit['rank'], b: SearchHit['rank']): SearchHit['rank'] {
  * Returns the guests that match by configuration, followed by those that match only by live data. Skips guests that were shown on
  * an earlier page.
  */
-function scannedFindings(
+function perGuestHits(
   plan: Plan,
   scan: ConfigScan | undefined,
-  asked: LiveScan | undefined,
-  match: (entries: readonly AddressEntry[]) => readonly AddressEntry[],
+  liveScan: LiveScan | undefined,
+  matchAddresses: (entries: readonly AddressEntry[]) => readonly AddressEntry[],
   vnets: AddressSources['vnets'],
-): readonly Found[] {
-  const answers = new Map(asked?.answers.map((answer) => [answer.guest.vmid, answer]));
-  const rows: Found[] = [];
+): readonly StagedHit[] {
+  const answers = new Map(liveScan?.answers.map((answer) => [answer.guest.vmid, answer]));
+  const rows: StagedHit[] = [];
   for (const { guest, config } of scan?.configs ?? []) {
-    const own = match(entriesOfConfig(guest.vmid, config, vnets));
-    if (own.length === 0 && searchConfig(config, plan.search).length === 0) continue;
+    const configuredAddresses = matchAddresses(entriesOfConfig(guest.vmid, config, vnets));
+    if (configuredAddresses.length === 0 && searchConfig(config, plan.search).length === 0) continue;
     const answer = answers.get(guest.vmid);
     const texts = searchConfig(config, plan.search, answer?.os).flatMap(({ key, text }) =>
-      own.some((entry) => repeats(key, entry)) ? [] : text,
+      configuredAddresses.some((entry) => isKeyOfEntry(key, entry)) ? [] : text,
     );
     // Its agent can report another OS than its configuration suggests.
-    if (own.length === 0 && texts.length === 0) continue;
-    const live = answer === undefined ? [] : match(liveEntries(plan, answer));
-    rows.push({ stage: 1, finding: guestFinding(guest, [...describeEntries([...own, ...live]), ...texts], 2) });
+    if (configuredAddresses.length === 0 && texts.length === 0) continue;
+    const liveAddresses = answer === undefined ? [] : matchAddresses(liveEntries(plan, answer));
+    rows.push({
+      stage: 1,
+      finding: guestHit(guest, [...describeEntries([...configuredAddresses, ...liveAddresses]), ...texts], 2),
+    });
     answers.delete(guest.vmid);
   }
   for (const answer of answers.values()) {
@@ -277,9 +285,9 @@ function scannedFindings(
     const hits =
       plan.address === undefined
         ? [...hostNameHits(guest, hostName, plan.search), ...osMatches(undefined, answer.os, plan.search)]
-        : describeEntries(match(liveEntries(plan, answer)));
+        : describeEntries(matchAddresses(liveEntries(plan, answer)));
     if (hits.length === 0 || (config !== undefined && matchesByConfig(plan, guest.vmid, config, vnets))) continue;
-    rows.push({ stage: 2, finding: guestFinding(guest, hits, 2) });
+    rows.push({ stage: 2, finding: guestHit(guest, hits, 2) });
   }
   return rows;
 }
@@ -291,12 +299,12 @@ function matchesByConfig(
   vnets: AddressSources['vnets'],
 ): boolean {
   const { address } = plan;
-  const hit = address !== undefined && matchEntries(entriesOfConfig(vmid, config, vnets), address).length > 0;
-  return hit || searchConfig(config, plan.search).length > 0;
+  const hasAddress = address !== undefined && matchEntries(entriesOfConfig(vmid, config, vnets), address).length > 0;
+  return hasAddress || searchConfig(config, plan.search).length > 0;
 }
 
 /** Whether this configuration key describes an interface that is already listed as an address match. */
-function repeats(key: string | undefined, { nic }: AddressEntry): boolean {
+function isKeyOfEntry(key: string | undefined, { nic }: AddressEntry): boolean {
   return nic !== undefined && (key === nic || key === nic.replace('net', 'ipconfig'));
 }
 
@@ -311,7 +319,7 @@ function hostNameHits({ name }: Guest, hostName: string | undefined, { text, nam
   return lower !== undefined && (lower.includes(text) || names.includes(lower)) ? [`host name ${hostName}: agent`] : [];
 }
 
-function foundSentence(text: string, noun: string, rows: readonly Found[]): string {
+function foundSentence(text: string, noun: string, rows: readonly StagedHit[]): string {
   const count = `Found ${counted(rows.length, noun)} for ${JSON.stringify(text)}`;
   const names = inOrder(rows, ({ stage, finding }) => keyOf(stage, finding)).map(({ finding: { kind, id, name, node } }) => {
     if (kind !== 'guest') return `${kind} ${id}`;
@@ -325,20 +333,20 @@ function foundSentence(text: string, noun: string, rows: readonly Found[]): stri
  * Reports guests with unknown addresses (neither configured nor reported by the guest), because one of them may have the
  * address being searched for. VMs without an agent never report addresses.
  */
-function unknownAddressGaps(plan: Plan, scan: ConfigScan | undefined, asked: LiveScan | undefined): Gaps {
+function unknownAddressGaps(plan: Plan, scan: ConfigScan | undefined, liveScan: LiveScan | undefined): Gaps {
   if (plan.address?.kind !== 'ip' || scan === undefined) return NO_GAPS;
-  const answered = new Set(asked?.answers.filter((a) => a.asked).map((a) => a.guest.vmid));
-  const open = scan.configs.filter(
+  const answered = new Set(liveScan?.answers.filter((a) => a.asked).map((a) => a.guest.vmid));
+  const unknownGuests = scan.configs.filter(
     ({ guest, config }) => !guest.template && !answered.has(guest.vmid) && hasUnknownAddresses(config),
   );
-  if (open.length === 0) return NO_GAPS;
-  const end = asked?.stoppedAfter ?? Number.POSITIVE_INFINITY;
-  const silent = open.filter(({ guest }) => guest.status !== 'running' || guest.vmid <= end);
-  if (asked !== undefined && silent.length === 0) return NO_GAPS;
+  if (unknownGuests.length === 0) return NO_GAPS;
+  const lastQueriedVmid = liveScan?.stoppedAfter ?? Number.POSITIVE_INFINITY;
+  const silentGuests = unknownGuests.filter(({ guest }) => guest.status !== 'running' || guest.vmid <= lastQueriedVmid);
+  if (liveScan !== undefined && silentGuests.length === 0) return NO_GAPS;
   const why =
-    asked === undefined
-      ? `${counted(open.length, 'guest')} may have addresses that are not in their configuration (DHCP, or set inside the guest)`
-      : `addresses of ${counted(silent.length, 'guest')} are unknown (guest not running, or no agent response)`;
+    liveScan === undefined
+      ? `${counted(unknownGuests.length, 'guest')} may have addresses that are not in their configuration (DHCP, or set inside the guest)`
+      : `addresses of ${counted(silentGuests.length, 'guest')} are unknown (guest not running, or no agent response)`;
   return { ...NO_GAPS, coverage: 'unknown', why: [why] };
 }
 
@@ -349,14 +357,15 @@ function externalIpamNotes(address: AddressQuery | undefined, sources: AddressSo
 
 /** Suggests a deep search, and says how many guests it would query. */
 function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: ConfigScan | undefined): readonly Words[] {
-  const deep = (cost: string): Words => suggestCall('search_inventory', `query=${JSON.stringify(plan.text)} deep=true (${cost})`);
+  const deepSearchStep = (cost: string): Words =>
+    suggestCall('search_inventory', `query=${JSON.stringify(plan.text)} deep=true (${cost})`);
   if (plan.live !== undefined || plan.search.setting !== undefined || readable.length === 0) return [];
   if (scan === undefined) {
     const { inConfigs, os, text } = plan.search;
     if (count > 0 && !inConfigs && os === undefined) return [];
     const asks = os === undefined ? HOST_NAME.test(text) && !inConfigs && 'host names' : 'OS';
     const machines = asks === false ? '' : `, then queries running VMs for their ${asks}`;
-    return [deep(`reads ${readable.length} guest configurations${machines}`)];
+    return [deepSearchStep(`reads ${readable.length} guest configurations${machines}`)];
   }
   // The MAC addresses that a guest reports are usually already in its configuration, so for a MAC search, only suggest querying the
   // guests if nothing has matched.
@@ -366,7 +375,7 @@ function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: C
   const containers = readable.filter((g) => g.type === 'lxc' && g.status === 'running').length;
   if (agents + containers === 0) return [];
   return [
-    deep(
+    deepSearchStep(
       `also queries ${counted(agents, 'guest agent')} and ${counted(containers, 'container')}; may take a few seconds if one doesn't respond`,
     ),
   ];

@@ -26,34 +26,37 @@ const NO_SETTINGS = "Searching by a setting's name or by OS needs the guests too
 const MAX_VALUES = 6;
 const VALUE_CHARS = 40;
 
-export function searchNotes(searched: Searched, count: number): readonly string[] {
+export function searchNotes(searched: Searched, hitCount: number): readonly string[] {
   const { search, scan } = searched;
   const { setting, os, inConfigs } = search;
-  if (setting !== undefined) return count === 0 ? [settingNote(setting, scan)] : [];
-  if (!search.matchesKeys && count === 0) return [comparedNote(searched), NO_SETTINGS];
-  const isShallow = scan === undefined && (inConfigs || os !== undefined);
-  return [...(count === 0 || isShallow ? [comparedNote(searched)] : []), ...(os === undefined ? [] : osNotes(searched))];
+  if (setting !== undefined) return hitCount === 0 ? [settingNote(setting, scan)] : [];
+  if (!search.matchesKeys && hitCount === 0) return [comparedNote(searched), NO_SETTINGS];
+  const skippedNeededConfigs = scan === undefined && (inConfigs || os !== undefined);
+  return [
+    ...(hitCount === 0 || skippedNeededConfigs ? [comparedNote(searched)] : []),
+    ...(os === undefined ? [] : osNotes(searched)),
+  ];
 }
 
 function comparedNote({ search, address, live, scan, asked, hasServers }: Searched): string {
   const hasSettings = scan !== undefined;
   const kind = address === undefined ? (search.os === undefined ? 'text' : 'text and as an OS') : ADDRESS_KINDS[address.kind];
-  const answered = asked?.answers.filter((one) => one.asked).length ?? 0;
+  const queriedCount = asked?.answers.filter((answer) => answer.asked).length ?? 0;
   const reported = [live?.interfaces && 'addresses', live?.hostNames && 'host names', live?.os && 'OS'].filter(Boolean);
   const compared = [
     'names, VMIDs, tags and pools',
     hasServers && "storages' servers",
     address !== undefined && 'the configured networks of guests, nodes and SDN',
     hasSettings && "guests' settings and notes",
-    answered > 0 && `the ${reported.join(' and ')} that ${counted(answered, 'running guest')} reported`,
+    queriedCount > 0 && `the ${reported.join(' and ')} that ${counted(queriedCount, 'running guest')} reported`,
   ];
-  const left = [
+  const notCompared = [
     hasSettings ? 'hidden values' : "guests' settings, volumes, OS and notes",
-    ...(answered === 0 ? ['what guests report'] : []),
+    ...(queriedCount === 0 ? ['what guests report'] : []),
     'snapshots',
     'files on storages',
   ];
-  return `Compared as ${kind} with ${compared.filter(Boolean).join('; ')}. Not compared: ${left.join('; ')}.`;
+  return `Compared as ${kind} with ${compared.filter(Boolean).join('; ')}. Not compared: ${notCompared.join('; ')}.`;
 }
 
 /** The values that do occur show whether the query was only spelt differently. */
@@ -61,21 +64,21 @@ function settingNote(setting: Setting, scan: ConfigScan | undefined): string {
   const { name } = setting;
   if (scan === undefined || isListed(setting))
     return `Compared with each guest's ${name}, as a whole; a * at the end finds a part.`;
-  const all = scan.configs.flatMap(({ config }) => valuesOf(config, setting));
-  const values = unique(all.map((value) => oneLine(value, VALUE_CHARS))).toSorted();
-  const found =
+  const allValues = scan.configs.flatMap(({ config }) => valuesOf(config, setting));
+  const values = unique(allValues.map((value) => oneLine(value, VALUE_CHARS))).toSorted();
+  const outcome =
     values.length === 0
       ? 'no configuration that was read has it, so it has its default or is not a setting'
       : `its values are ${shortList(values, MAX_VALUES)}`;
-  const hidden = all.some((value) => value.includes(REDACTED)) ? ' Hidden values are not compared.' : '';
-  return `Compared with the setting or option ${name} of each guest: ${found}.${hidden} Notes were compared as text.`;
+  const hidden = allValues.some((value) => value.includes(REDACTED)) ? ' Hidden values are not compared.' : '';
+  return `Compared with the setting or option ${name} of each guest: ${outcome}.${hidden} Notes were compared as text.`;
 }
 
 function osNotes({ scan, asked }: Searched): readonly string[] {
   const reported = new Set(asked?.answers.filter(({ os }) => os?.name !== undefined).map(({ guest }) => guest.vmid));
-  const others = scan?.configs.filter(({ guest }) => !reported.has(guest.vmid)) ?? [];
-  if (others.length === 0) return [];
+  const unreportedGuests = scan?.configs.filter(({ guest }) => !reported.has(guest.vmid)) ?? [];
+  if (unreportedGuests.length === 0) return [];
   return [
-    `Of ${counted(others.length, 'guest')}, only the configured OS type was compared. It can be wrong, and names neither a VM's distribution nor a container's release.`,
+    `Of ${counted(unreportedGuests.length, 'guest')}, only the configured OS type was compared. It can be wrong, and names neither a VM's distribution nor a container's release.`,
   ];
 }
