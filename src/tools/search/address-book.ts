@@ -16,7 +16,9 @@ export type AddressQuery =
 const VLAN_QUERY = /^(?:vlan|vid|tag)(?:[\s_-]?(?:id|tag))?[\s:=-]*(\d{1,4})$/i;
 /** Matches a partial IPv4 address, such as `10.20.0`, `10.20.` or `10.20.0.x`. */
 const ADDRESS_PREFIX = /^(\d{1,3}\.\d{1,3})(?:\.|(?:\.[*x]){1,2}|(\.\d{1,3})(?:\.[*x]?)?)$/i;
+/** Matches `10.20.0.0/255.255.0.0` or `10.20.0.0 netmask 255.255.0.0`. */
 const WITH_NETMASK = /^([\d.]+)(?:\/|\s+(?:(?:net)?mask\s+)?)(255\.\d+\.\d+\.\d+)$/i;
+const MAX_VLAN_ID = 4094;
 
 /**
  * Parses a search string as an IP address, a network with its prefix length or netmask, a range, an IP prefix (`10.20.0`), a MAC
@@ -25,7 +27,8 @@ const WITH_NETMASK = /^([\d.]+)(?:\/|\s+(?:(?:net)?mask\s+)?)(255\.\d+\.\d+\.\d+
 export function parseAddressQuery(text: string): AddressQuery | undefined {
   const query = text.trim();
   const vlan = VLAN_QUERY.exec(query)?.[1];
-  if (vlan !== undefined) return Number(vlan) >= 1 && Number(vlan) <= 4094 ? { kind: 'vlan', vlan: Number(vlan) } : undefined;
+  if (vlan !== undefined)
+    return Number(vlan) >= 1 && Number(vlan) <= MAX_VLAN_ID ? { kind: 'vlan', vlan: Number(vlan) } : undefined;
   const hex = macDigitsOf(query);
   if (hex !== undefined) return { kind: 'mac', hex };
   const range = parseIpRange(query.replace(WITH_NETMASK, (_, ip: string, mask: string) => `${ip}/${prefixLengthOf(mask)}`));
@@ -39,7 +42,10 @@ export function parseAddressQuery(text: string): AddressQuery | undefined {
 
 /** Undefined for a mask whose ones aren't in one row. */
 function prefixLengthOf(mask: string): number | undefined {
-  return /^(1*)0*$/.exec(parseIpRange(mask)?.low.toString(2) ?? '?')?.[1]?.length;
+  const bits = parseIpRange(mask)?.low.toString(2);
+  if (bits === undefined) return undefined;
+  const leadingOnes = /^(1*)0*$/.exec(bits)?.[1];
+  return leadingOnes?.length;
 }
 
 /** `x` stands for a hexadecimal digit. */
@@ -262,7 +268,7 @@ export interface Duplicate {
 export function duplicatesOf(entries: readonly AddressEntry[]): readonly Duplicate[] {
   const addresses = entries.filter(({ unique, what }) => unique && (what === 'ip' || what === 'mac'));
   return [...groupBy(addresses, canonicalKey)]
-    .sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
+    .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([, group]): Duplicate[] => {
       const [first] = group;
       const holders = new Map<string, { holder: Holder; sources: string[] }>();
@@ -287,20 +293,21 @@ function holderName(holder: Holder): string {
 
 /** Maximum number of duplicates listed; the rest are only counted. */
 const MAX_DUPLICATES = 6;
+const MAX_HOLDERS = 6;
 
 /** Describes each duplicate in a sentence. */
 export function describeDuplicates(duplicates: readonly Duplicate[]): readonly string[] {
-  const words = duplicates.slice(0, MAX_DUPLICATES).map(
-    ({ value, holders }) =>
-      `${value} used by ${holders
-        .slice(0, 6)
-        .map(({ holder, sources }) => `${holderName(holder)} (${sources.join(', ')})`)
-        .join(' and ')}${holders.length > 6 ? ` and ${holders.length - 6} more` : ''}`,
-  );
-  if (words.length === 0) return [];
-  const rest = duplicates.length > MAX_DUPLICATES ? `; and ${duplicates.length - MAX_DUPLICATES} more addresses` : '';
-  const shared = duplicates.some((d) => d.what === 'ip') ? ' A virtual IP that moves between guests looks the same.' : '';
-  return [`Duplicate addresses: ${words.join('; ')}${rest}.${shared}`];
+  if (duplicates.length === 0) return [];
+  const descriptions = duplicates.slice(0, MAX_DUPLICATES).map(describeDuplicate);
+  const remainder = duplicates.length > MAX_DUPLICATES ? `; and ${duplicates.length - MAX_DUPLICATES} more addresses` : '';
+  const caveat = duplicates.some(({ what }) => what === 'ip') ? ' A virtual IP that moves between guests looks the same.' : '';
+  return [`Duplicate addresses: ${descriptions.join('; ')}${remainder}.${caveat}`];
+}
+
+function describeDuplicate({ value, holders }: Duplicate): string {
+  const names = holders.slice(0, MAX_HOLDERS).map(({ holder, sources }) => `${holderName(holder)} (${sources.join(', ')})`);
+  const remainder = holders.length > MAX_HOLDERS ? ` and ${holders.length - MAX_HOLDERS} more` : '';
+  return `${value} used by ${names.join(' and ')}${remainder}`;
 }
 
 /** Whether any interface has no address in the configuration, because it uses DHCP or is set up inside the guest. */

@@ -32,6 +32,11 @@ type Candidate = Omit<SearchHit, 'match' | 'rank'>;
 type Fields = readonly (readonly [what: string, value: string | undefined])[];
 
 const NO_GUEST_FIELDS = { name: undefined, pool: undefined, tags: [] };
+/** Captures the address in `192.0.2.1:6789`. */
+const IPV4_WITH_PORT = /^([\d.]+):\d+$/;
+const MAC_ADDRESS = /\b[0-9a-f]{2}(?:[:-][0-9a-f]{2}){5}\b/g;
+/** Separates options (`a=1,b=2`) and QEMU's arguments (`-cpu host -smp 2`). */
+const OPTION_SEPARATOR = /,| (?=-)/;
 
 /** Builds a guest's row, regardless of how the guest was found. */
 export function foundGuest(guest: Guest): Candidate {
@@ -83,7 +88,7 @@ export function searchStorageDefinitions(
     const candidate: Candidate = { ...NO_GUEST_FIELDS, kind: 'storage', id, node: nodes, status: enabled ? status : 'disabled' };
     const servers = [server ?? [], externalMonitors?.split(/[\s,;]+/) ?? []].flat();
     const fields = servers
-      .filter((host) => matches(host.replace(/^([\d.]+):\d+$/, '$1'), search))
+      .filter((host) => matches(host.replace(IPV4_WITH_PORT, '$1'), search))
       .map((host) => [`server ${host}`, host] as const);
     return matchFields(candidate, enabled ? fields : [['name', id], ...fields], search);
   });
@@ -97,12 +102,14 @@ function matchFields(candidate: Candidate, fields: Fields, { text, names, settin
   const hits = fields.filter((field) => isReferenced(field) || field[1]?.toLowerCase().includes(text) === true);
   if (hits.length === 0) return [];
   const ranks = hits.map((field) => (isReferenced(field) ? 0 : rankOf(field[1] ?? '', text)));
-  return [{ ...candidate, match: hits.map(([what]) => what), rank: ranks.includes(0) ? 0 : ranks.includes(1) ? 1 : 2 }];
+  const bestRank = ranks.reduce((best, rank) => (rank < best ? rank : best));
+  return [{ ...candidate, match: hits.map(([what]) => what), rank: bestRank }];
 }
 
 function rankOf(value: string, text: string): 0 | 1 | 2 {
   const lower = value.toLowerCase();
-  return lower === text ? 0 : lower.startsWith(text) ? 1 : 2;
+  if (lower === text) return 0;
+  return lower.startsWith(text) ? 1 : 2;
 }
 
 /** One row per storage, however many nodes have it. */
@@ -153,8 +160,8 @@ export function searchConfig(config: GuestConfig, search: Search, reported?: OsI
     .map(({ key, value, isDefault }) => ({ key, text: `${key}: ${matchingPart(value, search)}${isDefault ? ' (not set)' : ''}` }))
     .sort((a, b) => byText(a.text, b.text));
   const { setting } = search;
-  if (setting?.value === 'not set' && !isListed(setting) && valuesOf(config, { ...setting, value: '' }).length === 0)
-    hits.push({ text: `${setting.name}: not set` });
+  const seeksUnset = setting?.value === 'not set' && !isListed(setting);
+  if (seeksUnset && valuesOf(config, { ...setting, value: '' }).length === 0) hits.push({ text: `${setting.name}: not set` });
   const isOsShown = reported?.name === undefined && hits.some(({ key }) => key === 'ostype');
   if (!isOsShown) hits.unshift(...osMatches(config, reported, search).map((text) => ({ text })));
   if (config.notes !== undefined && matchesNotes(scrubFreeText(config.notes).text, search)) hits.push({ text: 'notes' });
@@ -220,7 +227,7 @@ export function osMatches(
 /** Of a long list of options, only the first and those that match are shown. */
 function matchingPart(value: string, search: Search): string {
   if (value.length <= MAX_VALUE_CHARS) return oneLine(value, MAX_VALUE_CHARS);
-  const [first = '', ...options] = value.split(/,| (?=-)/);
+  const [first = '', ...options] = value.split(OPTION_SEPARATOR);
   const matching = options.filter((option) => matches(option, search) || option.startsWith(`${search.setting?.name}=`));
   if (matching.length === 0) return oneLine(value, MAX_VALUE_CHARS);
   return oneLine([oneLine(first, MAX_VALUE_CHARS / 3), '…', ...matching].join(','), MAX_VALUE_CHARS);
@@ -231,7 +238,7 @@ function matches(value: string, search: Search): boolean {
   if (search.ip) return containsWholeAddress(lower, search.text);
   const { mac, volume, text } = search;
   if (mac !== undefined) {
-    const macAddresses = lower.match(/\b[0-9a-f]{2}(?:[:-][0-9a-f]{2}){5}\b/g) ?? [];
+    const macAddresses = lower.match(MAC_ADDRESS) ?? [];
     // Digits without colons can also be a serial number or a date.
     return macAddresses.some((address) => isMacOf(address, mac)) || (!text.includes(':') && lower.includes(text));
   }
@@ -245,7 +252,9 @@ function containsWholeAddress(text: string, address: string): boolean {
   while (at >= 0) {
     const before = text.charAt(at - 1);
     const after = text.slice(at + address.length);
-    if (!/[0-9a-f.:]/.test(before) && !/^[0-9a-f:]|^\.\d/.test(after)) return true;
+    const extendsLeft = /[0-9a-f.:]/.test(before);
+    const extendsRight = /^[0-9a-f:]|^\.\d/.test(after);
+    if (!extendsLeft && !extendsRight) return true;
     at = text.indexOf(address, at + 1);
   }
   return false;

@@ -41,13 +41,17 @@ const SETTING_ALIASES: ReadonlyMap<string, string> = new Map([
   ['tags', 'tag'],
 ]);
 
-/** Reads `cpu=host`, `cpu: host` and `--cpu host`. A colon needs a space after it, or it is a volume's. */
+/** Matches `cpu=host` and `cpu: host`. A colon needs a space after it, or the text is a volume, such as `local:iso`. */
+const ASSIGNMENT = /^([a-z][\w.-]*)\s*(?:=|:\s|:$)\s*(.*)$/;
+/** Matches `--cpu host`. */
+const COMMAND_LINE_OPTION = /^--([a-z]\w*)[\s=]+(.+)$/;
+const QUOTED = /^(["'])(.*)\1$/;
+
 export function parseSetting(text: string): Setting | undefined {
-  const [, name, value = ''] = /^([a-z][\w.-]*)\s*(?:=|:\s|:$)\s*(.*)$/.exec(text) ?? /^--([a-z]\w*)[\s=]+(.+)$/.exec(text) ?? [];
-  if (name === 'type' && /^(?:qemu|lxc)$/.test(value)) return { name: 'guest_type', value };
-  return name === undefined
-    ? undefined
-    : { name: SETTING_ALIASES.get(name) ?? name, value: value.replace(/^(["'])(.*)\1$/, '$2') };
+  const [, name, value = ''] = ASSIGNMENT.exec(text) ?? COMMAND_LINE_OPTION.exec(text) ?? [];
+  if (name === undefined) return undefined;
+  if (name === 'type' && (value === 'qemu' || value === 'lxc')) return { name: 'guest_type', value };
+  return { name: SETTING_ALIASES.get(name) ?? name, value: value.replace(QUOTED, '$2') };
 }
 
 /** One line of a configuration. `isDefault` marks a value that applies because there is no such line. */
@@ -79,15 +83,18 @@ export function isKey(name: string, key: string): boolean {
 }
 
 const SETTINGS_IN_MIB: ReadonlySet<string> = new Set(['memory', 'balloon', 'swap']);
+/** Matches `4g`, `512 mb` or `1.5 tib`. */
+const SIZE_WITH_UNIT = /^[\d.]+ ?[kmgt]i?b?$/;
+/** The option that holds a setting's main value: the unnamed one, or one as in `agent: enabled=1`. */
+const MAIN_OPTIONS = ['', 'enabled', 'current', 'order'];
 
 /** A value must match in whole parts, so that `bridge=vmbr1` doesn't find vmbr10, nor `agent=1` an option of a disabled agent. */
 export function hasValue(actual: string, { name, value: wanted }: Setting): boolean {
   const value = actual.toLowerCase();
   if (wanted === '' || wanted.endsWith('*')) return value.includes(wanted.replace(/^\*|\*$/g, ''));
   const options = propertiesOf(value);
-  const mainValue = ['', 'enabled', 'current', 'order'].map((key) => options.get(key)).find((part) => part !== undefined) ?? '';
-  if (/^[\d.]+ ?[kmgt]i?b?$/.test(wanted))
-    return bytesOf(wanted) === bytesOf(SETTINGS_IN_MIB.has(name) ? `${mainValue}m` : mainValue);
+  const mainValue = MAIN_OPTIONS.map((key) => options.get(key)).find((part) => part !== undefined) ?? '';
+  if (SIZE_WITH_UNIT.test(wanted)) return bytesOf(wanted) === bytesOf(SETTINGS_IN_MIB.has(name) ? `${mainValue}m` : mainValue);
   if (/^\d+$/.test(booleanToDigit(wanted))) return booleanToDigit(mainValue) === booleanToDigit(wanted);
   // A machine type can carry a version, as in pc-q35-8.1, and `pc` alone is i440fx.
   if (name === 'machine' && /^(?:q35|i440fx)$/.test(wanted)) return value.replace(/^pc(?:,|$)/, 'i440fx').includes(wanted);

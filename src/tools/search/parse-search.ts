@@ -29,19 +29,14 @@ export interface Search {
  *   can't list settings by their names, or ask for an OS
  */
 export function parseSearch(query: string, seesSettings = true): Search {
-  const unquoted = query
-    .trim()
-    .toLowerCase()
-    .replace(/^(["'`])(.+)\1$/, '$2')
-    .replace(TRAILING_REMARK, '');
+  const unquoted = query.trim().toLowerCase().replace(QUOTED, '$2').replace(TRAILING_REMARK, '');
   const address = extractAddress(unquoted);
-  const text = address ?? unquoted.replace(/^\*+(?=[^*])|(?<=[^*])\*+$/g, '');
+  const text = address ?? unquoted.replace(OUTER_WILDCARDS, '');
   const ip = isIP(text) !== 0;
   const mac = macDigitsOf(text);
   const parsedSetting = address === undefined ? parseSetting(unquoted) : undefined;
   const setting = parsedSetting !== undefined && (seesSettings || isListed(parsedSetting)) ? parsedSetting : undefined;
-  const isOs = setting?.name === 'os';
-  const os = isOs ? setting.value : setting === undefined && namesOs(text) ? text : undefined;
+  const os = extractOsName(text, setting);
   const volume = setting === undefined ? extractVolume(text) : undefined;
   return {
     text,
@@ -49,13 +44,18 @@ export function parseSearch(query: string, seesSettings = true): Search {
     mac,
     names: REFERENCES.flatMap((pattern) => pattern.exec(text)?.[1] ?? []),
     volume,
-    setting: isOs ? undefined : setting,
+    setting: setting?.name === 'os' ? undefined : setting,
     matchesKeys: seesSettings,
     os: seesSettings && os !== undefined ? osWordsOf(os) : undefined,
-    inConfigs:
-      ip || mac !== undefined || volume !== undefined || /^[a-z][\w.-]*:\S|(?:vm|base|subvol)-\d+-|^\d+\.\d+\.\d*/.test(text),
+    inConfigs: ip || mac !== undefined || volume !== undefined || PARTIAL_VOLUME_OR_ADDRESS.test(text),
   };
 }
+
+const QUOTED = /^(["'`])(.+)\1$/;
+/** Matches the asterisks of `*web*`, but not a text of asterisks only. */
+const OUTER_WILDCARDS = /^\*+(?=[^*])|(?<=[^*])\*+$/g;
+/** Matches `local-lvm:vm`, `vm-100-` or `10.20.`. */
+const PARTIAL_VOLUME_OR_ADDRESS = /^[a-z][\w.-]*:\S|(?:vm|base|subvol)-\d+-|^\d+\.\d+\.\d*/;
 
 /** What our own answers add after a value. */
 const TRAILING_REMARK = / \((?:reported(?: on .+)?|configured|default(?:: .+)?|not set)\)$/;
@@ -102,7 +102,13 @@ const OS_NAME =
 /** Names that a system doesn't call itself by. */
 const OS_SPELLINGS: Readonly<Record<string, string>> = { rhel: 'red hat', redhat: 'red hat', sles: 'suse', archlinux: 'arch' };
 
-/** Words with dashes, such as `debian-12-base`, are a guest's or a file's name. */
+/** Returns the value of `os=`, or a plain text that names an operating system. */
+function extractOsName(text: string, setting: Setting | undefined): string | undefined {
+  if (setting === undefined) return namesOs(text) ? text : undefined;
+  return setting.name === 'os' ? setting.value : undefined;
+}
+
+/** True for `debian12` or `windows server`. Words with dashes, such as `debian-12-base`, are a guest's or a file's name. */
 function namesOs(text: string): boolean {
   return OS_NAME.test(text) && /^[a-z]+[\d.]*$|\s/.test(text);
 }

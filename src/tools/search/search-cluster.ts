@@ -50,16 +50,23 @@ import { isListed } from './match-settings.ts';
 import { parseSearch, type Search } from './parse-search.ts';
 import { searchNotes } from './search-notes.ts';
 
-/**
- * The search stage that found a row, which also determines its position in the answer: 0 for sources that need no per-guest
- * request, 1 for guest configurations, 2 for live data from running guests. Rows of stages 1 and 2 are in scan order, so that a
- * cursor can resume the scan.
- */
-type Stage = 0 | 1 | 2;
+/** Sources that need no request per guest. */
+const CLUSTER_STAGE = 0;
+const CONFIG_STAGE = 1;
+/** What running guests report. */
+const LIVE_STAGE = 2;
+const AFTER_ALL_STAGES = 9;
+
+/** The stage that found a row determines its position. Rows of the last two are in scan order, so that a cursor can resume the scan. */
+type Stage = typeof CLUSTER_STAGE | typeof CONFIG_STAGE | typeof LIVE_STAGE;
+
+/** Values of `SearchHit.rank`. */
+const EXACT_MATCH = 0;
+const OTHER_MATCH = 2;
 
 interface StagedHit {
   readonly stage: Stage;
-  readonly finding: SearchHit;
+  readonly hit: SearchHit;
 }
 
 /** The search terms and search depth. */
@@ -98,103 +105,128 @@ export interface SearchResults extends Pick<Answer, 'headline' | 'subline' | 'ga
  */
 export async function searchCluster(call: Call, text: string, deep: boolean, page: PageRequest): Promise<SearchResults> {
   const plan = planSearch(text, deep, call.guestSettings);
-  const { search, address } = plan;
-  const [inventory, guests, storages] = await Promise.all([readInventory(call), guestCoverage(call), storageCoverage(call)]);
-  const sources =
-    address === undefined
-      ? undefined
-      : await readAddressSources(call, inventory, { addresses: address.kind !== 'vlan', vnets: address.kind === 'vlan' });
-  const readable = readableGuests(inventory);
-  const toScan = plan.configs ? remainingGuests(readable, page.after, 1) : undefined;
-  // Address searches use the running configuration, because pending addresses aren't in use yet.
-  const scan = toScan === undefined ? undefined : await scanGuestConfigs(call, toScan, { current: address !== undefined });
-  // Configurations that could not be read stay undefined, so that the next stage doesn't try again.
-  const configs = new Map<number, GuestConfig | undefined>(toScan?.map(({ vmid }) => [vmid, undefined]));
-  for (const { guest, config } of scan?.configs ?? []) configs.set(guest.vmid, config);
-  const liveScan =
-    plan.live !== undefined && scan?.stoppedAfter === undefined
-      ? await scanLive(call, remainingGuests(queryableGuests(readable, plan.live), page.after, 2) ?? [], configs, plan.live)
-      : undefined;
-
-  const matched: AddressEntry[] = [];
-  const match = (entries: readonly AddressEntry[]): readonly AddressEntry[] => {
-    const hits = address === undefined ? [] : matchEntries(entries, address);
-    matched.push(...hits);
-    return hits;
-  };
-  const listed = searchInventory(inventory, search);
-  // Reading the storages' definitions costs a round trip, so skip it if the search is clearly for something else.
-  const mayBeStorage =
-    (address === undefined || search.ip) && (listed.length === 0 || listed.some((hit) => hit.kind === 'storage'));
-  const defined = mayBeStorage ? await attemptReading(() => readStorageDefinitions(call)) : undefined;
-  const first = [
-    ...listed,
-    ...searchStorageDefinitions(defined?.data ?? [], inventory, search),
-    ...(sources === undefined ? [] : addressOwnerHits(match(entriesOfSources(sources.data)), inventory)),
-  ];
-  const named = new Set(first.map((hit) => (hit.kind === 'guest' ? hit.id : '')));
-  const vnets = sources?.data.vnets ?? [];
-  const scanned = perGuestHits(plan, scan, liveScan, match, vnets);
-  // A guest that the inventory has matched keeps that one row.
-  const isNamed = ({ finding }: StagedHit): boolean => address === undefined && named.has(finding.id);
-  const merged = mergeByObject([...first, ...scanned.filter(isNamed).map(({ finding }) => finding)]);
-  const second = scanned.filter((found) => !isNamed(found));
-  // Cluster-wide results come first, so skip them if the cursor has already reached the per-guest results.
-  const further = page.after !== undefined && page.after[0] !== 0;
-  const rows: StagedHit[] = [...(further ? [] : merged.map((finding) => ({ stage: 0 as const, finding }))), ...second];
-  const nameless = address === undefined ? namelessNote(inventory) : undefined;
+  const data = await readSearchData(call, plan, page.after);
+  const { scan, liveScan } = data;
+  const isPastClusterStage = page.after !== undefined && page.after[0] !== CLUSTER_STAGE;
+  const { rows, duplicates } = findHits(plan, data, isPastClusterStage);
   const unfinished =
-    resumePoint(1, scan?.stoppedAfter, 'time ran out before every guest configuration was read') ??
-    resumePoint(2, liveScan?.stoppedAfter, 'time ran out before every running guest was queried');
-  const duplicates = duplicatesOf(matched);
+    resumePoint(CONFIG_STAGE, scan?.stoppedAfter, 'time ran out before every guest configuration was read') ??
+    resumePoint(LIVE_STAGE, liveScan?.stoppedAfter, 'time ran out before every running guest was queried');
   const repeated = duplicates.map(({ value }) => value);
-  const noun = `${further ? 'further ' : ''}${visiblePrefix(mergeGaps(guests, storages))}result`;
+  const noun = `${isPastClusterStage ? 'further ' : ''}${visiblePrefix(mergeGaps(...data.visibility))}result`;
   return {
     ...firstLines(
       [foundSentence(text, noun, rows), repeated.length > 0 && `${namesThat(repeated, 'is', 'are')} used more than once`],
       scan && `Checked ${counted(scan.configs.length, 'guest configuration')}`,
-      liveScan && `Queried ${counted(liveScan.answers.filter((a) => a.asked).length, 'running guest')}`,
+      liveScan && `Queried ${counted(liveScan.answers.filter(({ asked }) => asked).length, 'running guest')}`,
     ),
     essentialGaps: rows.length === 0 ? mergeGaps(scan?.gaps ?? NO_GAPS, liveScan?.gaps ?? NO_GAPS) : undefined,
     rows: paged(rows, unfinished),
-    gaps: mergeGaps(
-      guests,
-      storages,
-      defined ?? NO_GAPS,
-      // Guests on offline nodes have no name or state in the inventory, and their configurations and live data can't be read.
-      readable.length < inventory.guests.length ? staleInventoryGaps(inventory) : NO_GAPS,
-      sources ?? NO_GAPS,
-      scan?.gaps ?? NO_GAPS,
-      liveScan?.gaps ?? NO_GAPS,
-      unknownAddressGaps(plan, scan, liveScan),
-    ),
-    notes: [
-      ...describeDuplicates(duplicates),
-      ...(nameless === undefined ? [] : [nameless]),
-      ...externalIpamNotes(address, sources?.data),
-      ...searchNotes({ ...plan, scan, asked: liveScan, hasServers: defined?.data !== undefined }, rows.length),
-    ],
-    next: unfinished === undefined ? nextStep(plan, rows.length, readable, scan) : [],
+    gaps: collectGaps(plan, data),
+    notes: [...describeDuplicates(duplicates), ...scopeNotes(plan, data, rows.length)],
+    next: unfinished === undefined ? nextStep(plan, rows.length, data.readable, scan) : [],
   };
 }
 
-/** Sorts cluster-wide results (stage 0) first, by relevance, followed by per-guest results in scan order. */
-function paged(rows: readonly StagedHit[], unfinished: Paged<object>['unfinished']): SearchResults['rows'] {
-  const keys = new Map<object, SortKey>();
-  const shown = rows.map(({ stage, finding }) => {
-    const row = toRow(finding);
-    keys.set(row, keyOf(stage, finding));
-    return row;
-  });
-  return { rows: shown, key: (row) => keys.get(row) ?? [9], unfinished };
+type SearchData = Awaited<ReturnType<typeof readSearchData>>;
+
+/** Reads the sources that the plan calls for. The others are undefined. */
+async function readSearchData(call: Call, plan: Plan, after: SortKey | undefined) {
+  const { search, address } = plan;
+  const [inventory, ...visibility] = await Promise.all([readInventory(call), guestCoverage(call), storageCoverage(call)]);
+  const isVlan = address?.kind === 'vlan';
+  const addressSources = address && (await readAddressSources(call, inventory, { addresses: !isVlan, vnets: isVlan }));
+  const readable = readableGuests(inventory);
+  const { scan, liveScan } = await scanGuests(call, plan, readable, after);
+  const inventoryHits = searchInventory(inventory, search);
+  // Reading the storages' definitions costs a round trip, so skip it if the search is clearly for something else.
+  const isNameOrIp = address === undefined || search.ip;
+  const mayBeStorage = isNameOrIp && (inventoryHits.length === 0 || inventoryHits.some(({ kind }) => kind === 'storage'));
+  const definitions = mayBeStorage ? await attemptReading(() => readStorageDefinitions(call)) : undefined;
+  return { inventory, visibility, addressSources, readable, scan, liveScan, inventoryHits, definitions };
 }
 
-const KINDS: readonly SearchHit['kind'][] = ['guest', 'node', 'storage', 'pool', 'network'];
+/** Reads the guests' configurations and, once all are read, queries the running guests. */
+async function scanGuests(call: Call, plan: Plan, guests: readonly Guest[], after: SortKey | undefined) {
+  const guestsToRead = plan.configs ? remainingGuests(guests, after, CONFIG_STAGE) : undefined;
+  // Address searches use the running configuration, because pending addresses aren't in use yet.
+  const scan = guestsToRead && (await scanGuestConfigs(call, guestsToRead, { current: plan.address !== undefined }));
+  if (plan.live === undefined || scan?.stoppedAfter !== undefined) return { scan, liveScan: undefined };
 
-function keyOf(stage: Stage, hit: SearchHit): readonly (string | number)[] {
-  return stage === 0
-    ? [0, hit.rank, KINDS.indexOf(hit.kind), hit.kind === 'guest' ? Number(hit.id) : hit.id]
-    : [stage, Number(hit.id)];
+  // Configurations that could not be read stay undefined, so that the next stage doesn't try again.
+  const configs = new Map<number, GuestConfig | undefined>(guestsToRead?.map(({ vmid }) => [vmid, undefined]));
+  for (const { guest, config } of scan?.configs ?? []) configs.set(guest.vmid, config);
+  const guestsToQuery = remainingGuests(queryableGuests(guests, plan.live), after, LIVE_STAGE) ?? [];
+  return { scan, liveScan: await scanLive(call, guestsToQuery, configs, plan.live) };
+}
+
+/** Returns this page's hits, and the matching addresses that have more than one owner. */
+function findHits(plan: Plan, data: SearchData, isPastClusterStage: boolean) {
+  const { search, address } = plan;
+  const { inventory, addressSources, scan, liveScan, inventoryHits, definitions } = data;
+  const allMatches: AddressEntry[] = [];
+  /** Returns the entries that match, and records them for the search for duplicates. */
+  function matchAddresses(entries: readonly AddressEntry[]): readonly AddressEntry[] {
+    const matches = address === undefined ? [] : matchEntries(entries, address);
+    allMatches.push(...matches);
+    return matches;
+  }
+  const clusterHits = [
+    ...inventoryHits,
+    ...searchStorageDefinitions(definitions?.data ?? [], inventory, search),
+    ...(addressSources === undefined ? [] : addressOwnerHits(matchAddresses(entriesOfSources(addressSources.data)), inventory)),
+  ];
+  const guestHits = perGuestHits(plan, scan, liveScan, matchAddresses, addressSources?.data.vnets ?? []);
+
+  // A guest that the inventory has matched keeps that one row.
+  const matchedVmids = new Set(clusterHits.filter(({ kind }) => kind === 'guest').map(({ id }) => id));
+  const hasClusterRow = ({ hit }: StagedHit): boolean => address === undefined && matchedVmids.has(hit.id);
+  const mergedHits = mergeByObject([...clusterHits, ...guestHits.filter(hasClusterRow).map(({ hit }) => hit)]);
+  const clusterRows = isPastClusterStage ? [] : mergedHits.map((hit): StagedHit => ({ stage: CLUSTER_STAGE, hit }));
+  return { rows: [...clusterRows, ...guestHits.filter((row) => !hasClusterRow(row))], duplicates: duplicatesOf(allMatches) };
+}
+
+function collectGaps(plan: Plan, data: SearchData): Gaps {
+  const { inventory, visibility, addressSources, readable, scan, liveScan, definitions } = data;
+  return mergeGaps(
+    ...visibility,
+    definitions ?? NO_GAPS,
+    // Guests on offline nodes have no name or state in the inventory, and their configurations and live data can't be read.
+    readable.length < inventory.guests.length ? staleInventoryGaps(inventory) : NO_GAPS,
+    addressSources ?? NO_GAPS,
+    scan?.gaps ?? NO_GAPS,
+    liveScan?.gaps ?? NO_GAPS,
+    unknownAddressGaps(plan, scan, liveScan),
+  );
+}
+
+/** Says what was compared, and what wasn't. */
+function scopeNotes(plan: Plan, data: SearchData, hitCount: number): readonly string[] {
+  const { inventory, addressSources, scan, liveScan, definitions } = data;
+  const nameless = plan.address === undefined ? namelessNote(inventory) : undefined;
+  return [
+    ...(nameless === undefined ? [] : [nameless]),
+    ...externalIpamNotes(plan.address, addressSources?.data),
+    ...searchNotes({ ...plan, scan, asked: liveScan, hasServers: definitions?.data !== undefined }, hitCount),
+  ];
+}
+
+function paged(rows: readonly StagedHit[], unfinished: Paged<object>['unfinished']): SearchResults['rows'] {
+  const keys = new Map<object, SortKey>();
+  const shown = rows.map((stagedHit) => {
+    const row = toRow(stagedHit.hit);
+    keys.set(row, sortKey(stagedHit));
+    return row;
+  });
+  return { rows: shown, key: (row) => keys.get(row) ?? [AFTER_ALL_STAGES], unfinished };
+}
+
+const KIND_ORDER: readonly SearchHit['kind'][] = ['guest', 'node', 'storage', 'pool', 'network'];
+
+/** Sorts cluster-wide results first, by relevance, followed by per-guest results in scan order. */
+function sortKey({ stage, hit: { rank, kind, id } }: StagedHit): SortKey {
+  if (stage !== CLUSTER_STAGE) return [stage, Number(id)];
+  return [stage, rank, KIND_ORDER.indexOf(kind), kind === 'guest' ? Number(id) : id];
 }
 
 function toRow(hit: SearchHit) {
@@ -214,7 +246,15 @@ function addressOwnerHits(entries: readonly AddressEntry[], inventory: Inventory
   return [...groups.values()].flatMap((group): SearchHit[] => {
     const [{ holder }] = group;
     const match = describeEntries(group);
-    const defaults = { name: undefined, node: undefined, status: undefined, pool: undefined, tags: [], match, rank: 0 as const };
+    const defaults = {
+      name: undefined,
+      node: undefined,
+      status: undefined,
+      pool: undefined,
+      tags: [],
+      match,
+      rank: EXACT_MATCH,
+    } as const;
     if (holder.kind === 'network') return [{ ...defaults, kind: 'network', id: holder.id }];
     if (holder.kind === 'node')
       return [
@@ -226,7 +266,7 @@ function addressOwnerHits(entries: readonly AddressEntry[], inventory: Inventory
         },
       ];
     const guest = inventory.guests.find((g) => g.vmid === holder.vmid);
-    return [guest === undefined ? { ...defaults, kind: 'guest', id: String(holder.vmid) } : guestHit(guest, match, 0)];
+    return [guest === undefined ? { ...defaults, kind: 'guest', id: String(holder.vmid) } : guestHit(guest, match, EXACT_MATCH)];
   });
 }
 
@@ -274,10 +314,8 @@ function perGuestHits(
     // Its agent can report another OS than its configuration suggests.
     if (configuredAddresses.length === 0 && texts.length === 0) continue;
     const liveAddresses = answer === undefined ? [] : matchAddresses(liveEntries(plan, answer));
-    rows.push({
-      stage: 1,
-      finding: guestHit(guest, [...describeEntries([...configuredAddresses, ...liveAddresses]), ...texts], 2),
-    });
+    const matches = [...describeEntries([...configuredAddresses, ...liveAddresses]), ...texts];
+    rows.push({ stage: CONFIG_STAGE, hit: guestHit(guest, matches, OTHER_MATCH) });
     answers.delete(guest.vmid);
   }
   for (const answer of answers.values()) {
@@ -287,7 +325,7 @@ function perGuestHits(
         ? [...hostNameHits(guest, hostName, plan.search), ...osMatches(undefined, answer.os, plan.search)]
         : describeEntries(matchAddresses(liveEntries(plan, answer)));
     if (hits.length === 0 || (config !== undefined && matchesByConfig(plan, guest.vmid, config, vnets))) continue;
-    rows.push({ stage: 2, finding: guestHit(guest, hits, 2) });
+    rows.push({ stage: LIVE_STAGE, hit: guestHit(guest, hits, OTHER_MATCH) });
   }
   return rows;
 }
@@ -321,7 +359,7 @@ function hostNameHits({ name }: Guest, hostName: string | undefined, { text, nam
 
 function foundSentence(text: string, noun: string, rows: readonly StagedHit[]): string {
   const count = `Found ${counted(rows.length, noun)} for ${JSON.stringify(text)}`;
-  const names = inOrder(rows, ({ stage, finding }) => keyOf(stage, finding)).map(({ finding: { kind, id, name, node } }) => {
+  const names = inOrder(rows, sortKey).map(({ hit: { kind, id, name, node } }) => {
     if (kind !== 'guest') return `${kind} ${id}`;
     const label = labelInSentence({ vmid: Number(id), name });
     return rows.length === 1 && node !== undefined ? `${label} on ${node}` : label;
@@ -363,9 +401,10 @@ function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: C
   if (scan === undefined) {
     const { inConfigs, os, text } = plan.search;
     if (count > 0 && !inConfigs && os === undefined) return [];
-    const asks = os === undefined ? HOST_NAME.test(text) && !inConfigs && 'host names' : 'OS';
-    const machines = asks === false ? '' : `, then queries running VMs for their ${asks}`;
-    return [deepSearchStep(`reads ${readable.length} guest configurations${machines}`)];
+    const configCost = `reads ${readable.length} guest configurations`;
+    if (os !== undefined) return [deepSearchStep(`${configCost}, then queries running VMs for their OS`)];
+    const mayBeHostName = HOST_NAME.test(text) && !inConfigs;
+    return [deepSearchStep(mayBeHostName ? `${configCost}, then queries running VMs for their host names` : configCost)];
   }
   // The MAC addresses that a guest reports are usually already in its configuration, so for a MAC search, only suggest querying the
   // guests if nothing has matched.

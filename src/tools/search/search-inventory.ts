@@ -47,7 +47,8 @@ export const searchInventoryTool = defineTool({
     }),
   },
   async run(args, call, page) {
-    if ((args.query === undefined) === (args.depends_on === undefined)) {
+    const questions = [args.query, args.depends_on].filter((question) => question !== undefined);
+    if (questions.length !== 1) {
       throw new ApiError('bad-argument', 'Give query (what to find) or depends_on (what to list dependents of).', {
         hint: 'search_inventory query="10.20.0.5", or depends_on="storage:local-lvm".',
       });

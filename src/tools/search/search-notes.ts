@@ -40,7 +40,8 @@ export function searchNotes(searched: Searched, hitCount: number): readonly stri
 
 function comparedNote({ search, address, live, scan, asked, hasServers }: Searched): string {
   const hasSettings = scan !== undefined;
-  const kind = address === undefined ? (search.os === undefined ? 'text' : 'text and as an OS') : ADDRESS_KINDS[address.kind];
+  const textKind = search.os === undefined ? 'text' : 'text and as an OS';
+  const kind = address === undefined ? textKind : ADDRESS_KINDS[address.kind];
   const queriedCount = asked?.answers.filter((answer) => answer.asked).length ?? 0;
   const reported = [live?.interfaces && 'addresses', live?.hostNames && 'host names', live?.os && 'OS'].filter(Boolean);
   const compared = [
