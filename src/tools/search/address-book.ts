@@ -1,3 +1,8 @@
+/**
+ * Searches for IP addresses, MAC addresses and VLANs: parses the query, collects addresses from all sources, and finds
+ * duplicates.
+ */
+
 import { isIP } from 'node:net';
 import { holdsVlan } from '../../pve/guests/guest-nics.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -13,6 +18,7 @@ export type AddressQuery =
   | { readonly kind: 'mac'; readonly hex: string }
   | { readonly kind: 'vlan'; readonly vlan: number };
 
+/** Matches `vlan 20`, `tag=20` or `VLAN-ID: 20`, and captures the number. */
 const VLAN_QUERY = /^(?:vlan|vid|tag)(?:[\s_-]?(?:id|tag))?[\s:=-]*(\d{1,4})$/i;
 /** Matches a partial IPv4 address, such as `10.20.0`, `10.20.` or `10.20.0.x`. */
 const ADDRESS_PREFIX = /^(\d{1,3}\.\d{1,3})(?:\.|(?:\.[*x]){1,2}|(\.\d{1,3})(?:\.[*x]?)?)$/i;
@@ -40,7 +46,7 @@ export function parseAddressQuery(text: string): AddressQuery | undefined {
   return subnet === undefined ? undefined : { kind: 'ip', range: subnet };
 }
 
-/** Undefined for a mask whose ones aren't in one row. */
+/** Converts a netmask to its prefix length. Undefined if the mask's ones aren't contiguous. */
 function prefixLengthOf(mask: string): number | undefined {
   const bits = parseIpRange(mask)?.low.toString(2);
   if (bits === undefined) return undefined;

@@ -1,3 +1,5 @@
+/** Matches a search against the cluster's inventory, the storages' definitions and single guest configurations. */
+
 import { byText } from '../../api/lenient.ts';
 import { defaultValues } from '../../pve/guests/config-defaults.ts';
 import { guestOs } from '../../pve/guests/guest-os.ts';
@@ -67,6 +69,7 @@ export function searchInventory(inventory: Inventory, search: Search): readonly 
   return hits;
 }
 
+/** Finds guests by a setting that the inventory has, such as `pool=prod`. */
 function guestsListedWith({ guests }: Inventory, setting: Setting): readonly SearchHit[] {
   return guests.flatMap((guest): SearchHit[] => {
     const values = [LISTED.get(setting.name)?.(guest) ?? []].flat().filter((value) => hasValue(value, setting));
@@ -94,7 +97,7 @@ export function searchStorageDefinitions(
   });
 }
 
-/** Returns the candidate as a finding if any of its fields contains the text, or the text refers to it by its name or VMID. */
+/** Returns the candidate as a hit if any of its fields contains the text, or the text refers to it by its name or VMID. */
 function matchFields(candidate: Candidate, fields: Fields, { text, names, setting }: Search): readonly SearchHit[] {
   const referencedNames = setting?.name === candidate.kind ? [...names, setting.value] : names;
   const isReferenced = ([what, value = '']: Fields[number]): boolean =>
@@ -173,11 +176,14 @@ interface ConfigHit {
   readonly text: string;
 }
 
-/** Secrets were redacted when the configuration was read, so no match can rest on one. */
+/**
+ * Returns the configuration lines to compare, with the defaults if the search is for a setting's value. Secrets were
+ * redacted when the configuration was read, so no match can rest on one.
+ */
 function searchableLines(config: GuestConfig, { setting }: Pick<Search, 'setting'>): readonly SettingLine[] {
   const lines = [...[...config.values].map(([key, value]) => ({ key, value })), ...config.rawLines];
   if (setting === undefined || isListed(setting)) return lines.filter(({ key }) => !SKIPPED.has(key));
-  // `onboot=` asks who has that line.
+  // An empty value, as in `onboot=`, asks which guests have that line, so defaults don't count.
   if (setting.value === '') return lines;
   const defaults = [...defaultValues(config), ['cpus', summarizeConfig(config).cpus?.toString()] as const];
   return [...lines, ...defaults.flatMap(([key, value]) => (value === undefined ? [] : { key, value, isDefault: true }))];
@@ -199,7 +205,7 @@ function matchesLine(line: SettingLine, config: GuestConfig, search: Search): bo
   return matchesInsideValue || (value !== undefined && hasValue(value, setting));
 }
 
-/** `cpu:host` and `cpu host` can be a setting as well as a volume or two words. */
+/** Tries `cpu:host` or `cpu host` as a setting and its value. Such a text could also be a volume, or two words. */
 function matchesPair({ key, value }: SettingLine, text: string): boolean {
   const [, name, wanted] = /^(\w+)[: ](.+)$/.exec(text) ?? [];
   return name !== undefined && wanted !== undefined && isKey(name, key) && hasValue(value, { name, value: wanted });
@@ -220,6 +226,7 @@ export function osMatches(
   // Most distributions leave Linux out of their name, and an OS type of Windows stands for its servers too.
   const isLinux = os.source === 'reported' && !/windows|bsd|solaris/i.test(os.name);
   const words = [...wordsOfOs(os.name), ...(isLinux ? ['linux'] : []), ...(os.source === 'configured' ? ['server'] : [])];
+  // Version numbers must match exactly; other words can be a part of one.
   const isNamed = wanted.every((word) => words.some((osWord) => (/^\d/.test(word) ? osWord === word : osWord.includes(word))));
   return isNamed ? [`OS ${os.name}: ${os.source}`] : [];
 }

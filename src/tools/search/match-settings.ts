@@ -4,7 +4,7 @@ import { propertiesOf, sizeOf } from '../../api/lenient.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 
-/** In lower case. An empty value stands for any. */
+/** A setting that is searched for, in lower case. An empty value matches any value. */
 export interface Setting {
   readonly name: string;
   readonly value: string;
@@ -26,7 +26,7 @@ export function isListed({ name }: Setting): boolean {
   return LISTED.has(name);
 }
 
-/** The names that our answers use, with Proxmox's. */
+/** Maps other names for a setting, such as our own columns', to the name that is compared. */
 const SETTING_ALIASES: ReadonlyMap<string, string> = new Map([
   ['cpu_type', 'cpu'],
   ['cputype', 'cpu'],
@@ -61,7 +61,7 @@ export interface SettingLine {
   readonly isDefault?: boolean;
 }
 
-/** What a line says under this name: all of it if that is its key, or else one of its options. `net` stands for `net0`, `net1` and so on. */
+/** Returns the line's whole value if `name` is its key, and otherwise its option of that name, such as `bridge` in `net0`. */
 export function valueNamed(name: string, { key, value }: SettingLine, config: GuestConfig): string | undefined {
   if (isKey(name, key)) return value;
   const nic = config.nics.find((device) => device.key === key);
@@ -78,6 +78,7 @@ export function valueNamed(name: string, { key, value }: SettingLine, config: Gu
   return parsedOptions.get(name)?.toString() ?? propertiesOf(value).get(name);
 }
 
+/** Whether `name` refers to this key. `net` stands for `net0`, `net1` and so on. */
 export function isKey(name: string, key: string): boolean {
   return name === key || name === key.replace(/\d+$/, '');
 }
@@ -88,7 +89,10 @@ const SIZE_WITH_UNIT = /^[\d.]+ ?[kmgt]i?b?$/;
 /** The option that holds a setting's main value: the unnamed one, or one as in `agent: enabled=1`. */
 const MAIN_OPTIONS = ['', 'enabled', 'current', 'order'];
 
-/** A value must match in whole parts, so that `bridge=vmbr1` doesn't find vmbr10, nor `agent=1` an option of a disabled agent. */
+/**
+ * Whether a guest's value matches the wanted one, as a wildcard, a size, a number or text. A value must match in whole
+ * parts, so that `bridge=vmbr1` doesn't find vmbr10, nor `agent=1` an option of a disabled agent.
+ */
 export function hasValue(actual: string, { name, value: wanted }: Setting): boolean {
   const value = actual.toLowerCase();
   if (wanted === '' || wanted.endsWith('*')) return value.includes(wanted.replace(/^\*|\*$/g, ''));

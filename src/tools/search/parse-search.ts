@@ -1,4 +1,7 @@
-/** Works out what a query stands for, as people, their equipment and our own answers write it. */
+/**
+ * Works out what a search text refers to. The text may be typed, or pasted from a log, a network device or one of our
+ * answers.
+ */
 
 import { isIP } from 'node:net';
 import { macDigitsOf, parseAddressQuery } from './address-book.ts';
@@ -57,8 +60,9 @@ const OUTER_WILDCARDS = /^\*+(?=[^*])|(?<=[^*])\*+$/g;
 /** Matches `local-lvm:vm`, `vm-100-` or `10.20.`. */
 const PARTIAL_VOLUME_OR_ADDRESS = /^[a-z][\w.-]*:\S|(?:vm|base|subvol)-\d+-|^\d+\.\d+\.\d*/;
 
-/** What our own answers add after a value. */
+/** Matches what our own answers add after a value, such as ` (configured)`. */
 const TRAILING_REMARK = / \((?:reported(?: on .+)?|configured|default(?:: .+)?|not set)\)$/;
+/** Matches a label before an address, such as `inet ` or `mac address: `. */
 const ADDRESS_LABEL = /^(?:ip(?:v?[46])?|mac|hwaddr|macaddr|inet6?|ether)(?: address)?\s*[\s:=]\s*/;
 /** An address in a URL, after a user name or before a port. */
 const EMBEDDED_ADDRESS = /^(?:[a-z]+:\/\/)?(?:[\w.-]+@)?(?:\[([\da-f:.]+)\]|(\d+\.\d+\.\d+\.\d+))(?::\d+)?(?:\/(?!\d).*)?$/;
@@ -79,7 +83,9 @@ const REFERENCES: readonly RegExp[] = [
   // 100 web, 100 (web), web (100), and the replication job 100-0.
   /^(\d{3,9})(?:\s+\(?[a-z]\S*|-\d)$/,
   /\((\d{3,9})\)$/,
+  /** A guest's files and its systemd scope: 100.conf, 100.fw, 100.scope. */
   /(?:^|\/)(\d{3,9})\.(?:conf|fw|scope)$/,
+  /** A task's UPID. */
   /^upid:(?:[^:]*:){5}(\d{3,9}):/,
   // node pve1, storage:local, storage/pve1/local, /pool/prod.
   /^\/?(?:nodes?|storage|pool)[\s:/]+(?:\S+\/)?(\S+)$/,
@@ -88,18 +94,19 @@ const REFERENCES: readonly RegExp[] = [
   /^[\w.-]+@([a-z][a-z\d-]*)/,
 ];
 
+/** Matches `vm-100-disk-0`, `vm-100-cloudinit` or `iso/debian.iso`. */
 const VOLUME_NAME = /(?:vm|base|subvol|basevol)-\d+-(?:disk-\d+|cloudinit|state-[\w-]+)|\biso\/[^/]+$/g;
 
 /** Finds a volume in its ID, its path, its dataset or snapshot, or its device, whose dashes the device mapper doubles. */
 function extractVolume(text: string): Search['volume'] {
-  // A linked clone's volume follows its template's.
+  // The last match counts, because a linked clone's volume follows its template's.
   const name = text.replaceAll('--', '-').match(VOLUME_NAME)?.at(-1);
   return name === undefined ? undefined : { storage: /^([a-z][\w.-]*):/.exec(text)?.[1], name };
 }
 
 const OS_NAME =
   /\b(?:win(?:dows)?|linux|debian|ubuntu|devuan|mint|centos|rocky|alma(?:linux)?|rhel|red ?hat|oracle|fedora|(?:open)?suse|sles|alpine|arch(?:linux)?|gentoo|nixos|(?:free|open|net)?bsd|solaris)(?![a-z])/;
-/** Names that a system doesn't call itself by. */
+/** Maps common short names to the words that these systems report. */
 const OS_SPELLINGS: Readonly<Record<string, string>> = { rhel: 'red hat', redhat: 'red hat', sles: 'suse', archlinux: 'arch' };
 
 /** Returns the value of `os=`, or a plain text that names an operating system. */

@@ -1,3 +1,5 @@
+/** Answers `search_inventory query=`. Searches in up to three stages, from the cheapest source to the most expensive. */
+
 import type { Answer } from '../../answer/answer.ts';
 import { inOrder } from '../../answer/page.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
@@ -270,7 +272,6 @@ function addressOwnerHits(entries: readonly AddressEntry[], inventory: Inventory
   });
 }
 
-/** Merges findings for the same object into one row. */
 function mergeByObject(hits: readonly SearchHit[]): readonly SearchHit[] {
   const groups = new Map<string, SearchHit>();
   for (const hit of hits) {
@@ -311,7 +312,7 @@ function perGuestHits(
     const texts = searchConfig(config, plan.search, answer?.os).flatMap(({ key, text }) =>
       configuredAddresses.some((entry) => isKeyOfEntry(key, entry)) ? [] : text,
     );
-    // Its agent can report another OS than its configuration suggests.
+    // A match on the configured OS type falls away if the guest's agent reports another OS.
     if (configuredAddresses.length === 0 && texts.length === 0) continue;
     const liveAddresses = answer === undefined ? [] : matchAddresses(liveEntries(plan, answer));
     const matches = [...describeEntries([...configuredAddresses, ...liveAddresses]), ...texts];

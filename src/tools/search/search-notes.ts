@@ -15,7 +15,9 @@ interface Searched {
   readonly search: Search;
   readonly address: AddressQuery | undefined;
   readonly live: LiveQuery | undefined;
+  /** The guests' configurations. Undefined if none were searched. */
   readonly scan: ConfigScan | undefined;
+  /** What running guests answered to `live`. Undefined if none were queried. */
   readonly asked: LiveScan | undefined;
   /** Whether the storages' servers were compared. */
   readonly hasServers: boolean;
@@ -60,7 +62,7 @@ function comparedNote({ search, address, live, scan, asked, hasServers }: Search
   return `Compared as ${kind} with ${compared.filter(Boolean).join('; ')}. Not compared: ${notCompared.join('; ')}.`;
 }
 
-/** The values that do occur show whether the query was only spelt differently. */
+/** Explains an empty search for a setting. Lists the values that do occur, in case the query was only spelt differently. */
 function settingNote(setting: Setting, scan: ConfigScan | undefined): string {
   const { name } = setting;
   if (scan === undefined || isListed(setting))
