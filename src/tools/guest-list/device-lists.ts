@@ -93,10 +93,11 @@ interface DiskQuery {
 const CONFIGURED_ADDRESSES_NOTE = 'Addresses are as configured. With ip in fields=, running guests are asked for theirs.';
 
 const DEFAULT_OPTIONS_NOTE = 'An option that is not set has its default: replicate is then on, and the other switches are off.';
-const FLAG_NOTE = "firewall is the card's flag only. Without list=, fields=firewall shows whether each guest's firewall is on.";
+const FIREWALL_FLAG_NOTE =
+  "firewall is the card's flag only. Without list=, fields=firewall shows whether each guest's firewall is on.";
 
 /** Sorts after the position of any device within its guest. */
-const LAST = Number.MAX_SAFE_INTEGER;
+const AFTER_LAST_DEVICE = Number.MAX_SAFE_INTEGER;
 
 export async function listDisks(call: Call, selection: Selection, query: DiskQuery, page: PageRequest): Promise<Answer> {
   const { inventory } = selection;
@@ -120,9 +121,9 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
   const unread = guests.length - readCount(scan);
   const others = disks.filter((row) => !row.holdsData).length;
   const besides = others === 0 ? '' : `, and ${counted(others, 'CD drive or bind mount', 'CD drives or bind mounts')}`;
-  const bySize = (row: Row): SortKey => [-Number(row['size'] ?? 0), ...keyOf(row)];
-  const section = isLargestFirst ? { rows, key: bySize } : byGuest(rows, scan);
-  const owned = await withOwnerCells(call, inventory, section, fields.ofOwner, page);
+  const bySize = (row: Row): SortKey => [-Number(row['size'] ?? 0), ...guestOrderKey(row)];
+  const section = isLargestFirst ? { rows, key: bySize } : pagedByGuest(rows, scan);
+  const withOwners = await withOwnerCells(call, inventory, section, fields.ofOwner, page);
   const [top] = isLargestFirst
     ? inOrder(
         disks.filter(({ holdsData }) => holdsData),
@@ -139,23 +140,23 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
     ...firstLines([largest, ...foundSentences(found, scan, selection, page)]),
     essentialGaps: scan.gaps,
     sections: {
-      disks: owned.section,
+      disks: withOwners.section,
       storages: page.after === undefined ? totalsOf(disks, inventory) : undefined,
     },
     gaps: mergeGaps(
-      gapsOf(scan, selection),
-      owned.gaps,
+      collectGaps(scan, selection),
+      withOwners.gaps,
       unreadGaps(isWhole && scan.why !== undefined, `${scan.why}; node= or pool= selects fewer`),
       unreadGaps(isWhole && unread > 0, `the totals lack the disks of ${counted(unread, 'guest')}`),
     ),
-    notes: [CONFIGURED_SIZES_NOTE, ...owned.notes, ...(settings.length === 0 ? [] : [DEFAULT_OPTIONS_NOTE])],
+    notes: [CONFIGURED_SIZES_NOTE, ...withOwners.notes, ...(settings.length === 0 ? [] : [DEFAULT_OPTIONS_NOTE])],
   };
 }
 
 /** A disk can name a storage that no longer exists, so only a name that nothing has is refused. */
 async function requireStorage(call: Call, storage: string, { storages }: Inventory): Promise<void> {
-  const known = storages.map((row) => row.storage);
-  if (!known.includes(storage)) throw noSuch('storage', storage, known, await storageCoverage(call));
+  const storageNames = storages.map((row) => row.storage);
+  if (!storageNames.includes(storage)) throw noSuch('storage', storage, storageNames, await storageCoverage(call));
 }
 
 export async function listNics(call: Call, selection: Selection, page: PageRequest): Promise<Answer> {
@@ -168,7 +169,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
     asksGuests ? ['config', 'vnets', 'interfaces'] : ['config', 'vnets'],
   );
   const scan = await scanGuests(call, inventory, guestsAfter(selection, page), asksGuests ? MAX_ENTERED : MAX_GUESTS, read);
-  const facts = [...scan.data.values()].filter((known) => known !== undefined);
+  const facts = [...scan.data.values()].filter((guestFacts) => guestFacts !== undefined);
   const rows = facts.flatMap((known) =>
     (known.config?.nics ?? []).map((nic, position) => ({
       ...nicRow(nic),
@@ -181,21 +182,25 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
     })),
   );
   const showsFlag = rows.some(({ firewall }) => firewall) && (fields.names.length === 0 || fields.names.includes('firewall'));
-  const configured = { ...scan, data: new Map(facts.map(({ guest, config }) => [guest.vmid, config])) };
-  const owned = await withOwnerCells(call, inventory, byGuest(rows, scan), fields.ofOwner, page);
+  const configScan = { ...scan, data: new Map(facts.map(({ guest, config }) => [guest.vmid, config])) };
+  const withOwners = await withOwnerCells(call, inventory, pagedByGuest(rows, scan), fields.ofOwner, page);
   const unplugged = rows.filter(({ link }) => link === 'disconnected').map(({ nic, vmid }) => `${nic} of ${vmid}`);
   return {
     keepsFields: true,
     leadingFields: leadingFieldsOf(fields),
     output: { nics: fields.table },
     ...firstLines([
-      ...foundSentences(counted(rows.length, 'network card'), configured, selection, page),
+      ...foundSentences(counted(rows.length, 'network card'), configScan, selection, page),
       unplugged.length > 0 && `${namesThat(unplugged, 'is', 'are')} disconnected`,
     ]),
-    sections: { nics: owned.section },
+    sections: { nics: withOwners.section },
     essentialGaps: scan.gaps,
-    gaps: mergeGaps(gapsOf(scan, selection), owned.gaps, asksGuests ? unreportedGaps(facts) : NO_GAPS),
-    notes: [...(fields.names.length > 0 ? [] : [CONFIGURED_ADDRESSES_NOTE]), ...(showsFlag ? [FLAG_NOTE] : []), ...owned.notes],
+    gaps: mergeGaps(collectGaps(scan, selection), withOwners.gaps, asksGuests ? unreportedGaps(facts) : NO_GAPS),
+    notes: [
+      ...(fields.names.length > 0 ? [] : [CONFIGURED_ADDRESSES_NOTE]),
+      ...(showsFlag ? [FIREWALL_FLAG_NOTE] : []),
+      ...withOwners.notes,
+    ],
   };
 }
 
@@ -204,33 +209,37 @@ function leadingFieldsOf(fields: Fields): readonly string[] {
   return fields.ofOwner.length === 0 ? [] : namingFields(fields);
 }
 
-function keyOf(row: Row): SortKey {
+function guestOrderKey(row: Row): SortKey {
   return [Number(row['vmid']), Number(row['position'])];
 }
 
 /** A page can end within a guest, which is then read again. */
 function guestsAfter({ guests }: Selection, { after }: PageRequest): readonly Guest[] {
-  return guests.filter(({ vmid }) => after === undefined || compareSortKeys([vmid, LAST], after) > 0);
+  return guests.filter(({ vmid }) => after === undefined || compareSortKeys([vmid, AFTER_LAST_DEVICE], after) > 0);
 }
 
-function byGuest(rows: readonly Row[], { reached, why }: ListScan<unknown>): Paged<Row> {
-  return { rows, key: keyOf, unfinished: why === undefined ? undefined : { after: [reached.at(-1)?.vmid ?? 0, LAST], why } };
+function pagedByGuest(rows: readonly Row[], { reached, why }: ListScan<unknown>): Paged<Row> {
+  return {
+    rows,
+    key: guestOrderKey,
+    unfinished: why === undefined ? undefined : { after: [reached.at(-1)?.vmid ?? 0, AFTER_LAST_DEVICE], why },
+  };
 }
 
-/** @param found what the guests that were read have */
+/** @param devicesText what the guests that were read have */
 function foundSentences(
-  found: string,
+  devicesText: string,
   scan: ListScan<unknown>,
   { guests, coverage }: Selection,
   { after }: PageRequest,
 ): readonly Sentence[] {
-  const read = readCount(scan);
-  const all = counted(guests.length, `${visiblePrefix(coverage)}guest`);
-  if (after !== undefined) return [`This page has ${found}`, `Read ${read} of ${all}`];
-  if (read === 0 && guests.length > 0) return [`None of ${all} could be read`];
-  return [`Found ${found}`, read < guests.length && `Read ${read} of ${all}`];
+  const guestsRead = readCount(scan);
+  const allGuests = counted(guests.length, `${visiblePrefix(coverage)}guest`);
+  if (after !== undefined) return [`This page has ${devicesText}`, `Read ${guestsRead} of ${allGuests}`];
+  if (guestsRead === 0 && guests.length > 0) return [`None of ${allGuests} could be read`];
+  return [`Found ${devicesText}`, guestsRead < guests.length && `Read ${guestsRead} of ${allGuests}`];
 }
 
-function gapsOf({ gaps }: ListScan<unknown>, { guests, inventory, coverage }: Selection): Gaps {
+function collectGaps({ gaps }: ListScan<unknown>, { guests, inventory, coverage }: Selection): Gaps {
   return mergeGaps(coverage, gaps, offlineGaps(inventory, new Set(guests.map(({ node }) => node))));
 }

@@ -84,8 +84,8 @@ function toRow(guest: Guest, disk: GuestDisk, config: GuestConfig) {
 /** Only files and subvolumes have the format in their name. */
 function formatOf({ volume, storage, options }: GuestDisk): string | undefined {
   if (storage === undefined) return undefined;
-  const named = /\.(qcow2|raw|vmdk|iso)$/.exec(volume)?.[1] ?? optionOf(options, 'format');
-  return named ?? (/subvol|basevol/.test(volume) ? 'subvol' : 'raw');
+  const explicitFormat = /\.(qcow2|raw|vmdk|iso)$/.exec(volume)?.[1] ?? optionOf(options, 'format');
+  return explicitFormat ?? (/subvol|basevol/.test(volume) ? 'subvol' : 'raw');
 }
 
 export function optionOf(options: readonly string[], name: string): string | undefined {
@@ -94,16 +94,16 @@ export function optionOf(options: readonly string[], name: string): string | und
 
 /** A local storage has a row for each node. Largest first. */
 export function totalsOf(rows: readonly DiskRow[], { storages }: Inventory): readonly RowOf<typeof totalsTable.columns>[] {
-  const shared = new Set(storages.flatMap(({ storage, shared }) => (shared ? [storage] : [])));
-  const homeOf = ({ storage = '', node }: DiskRow): string | undefined => (shared.has(storage) ? undefined : node);
+  const sharedNames = new Set(storages.flatMap(({ storage, shared: sharedNames }) => (sharedNames ? [storage] : [])));
+  const nodeIfLocal = ({ storage = '', node }: DiskRow): string | undefined => (sharedNames.has(storage) ? undefined : node);
   const onStorages = rows.filter((row) => row.holdsData && row.storage !== undefined);
-  return [...groupBy(onStorages, (row) => `${row.storage} ${homeOf(row)}`).values()]
+  return [...groupBy(onStorages, (row) => `${row.storage} ${nodeIfLocal(row)}`).values()]
     .map((disks) => {
       const [first] = disks;
       const space = storages.find(({ storage, node }) => storage === first.storage && node === first.node);
       return {
         storage: first.storage,
-        node: homeOf(first),
+        node: nodeIfLocal(first),
         guests: new Set(disks.map(({ vmid }) => vmid)).size,
         disks: disks.length,
         size: totalSize(disks),

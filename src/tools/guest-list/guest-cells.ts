@@ -49,58 +49,58 @@ export interface ReadColumn {
 }
 
 /** A column of words or lists from the configuration. `cell` returns nothing for what isn't set. */
-function configured(column: Column, cell: (config: GuestConfig, facts: GuestFacts) => Cell, part?: Need): ReadColumn {
-  const word = (one: string): Cell => (column.kind === 'list' ? [one] : one);
+function configColumn(column: Column, cell: (config: GuestConfig, facts: GuestFacts) => Cell, extraNeed?: Need): ReadColumn {
+  const placeholder = (word: string): Cell => (column.kind === 'list' ? [word] : word);
   return {
     column,
-    needs: part === undefined ? ['config'] : ['config', part],
+    needs: extraNeed === undefined ? ['config'] : ['config', extraNeed],
     cell(facts) {
-      if (facts.config === undefined) return word(UNKNOWN);
+      if (facts.config === undefined) return placeholder(UNKNOWN);
       const value = cell(facts.config, facts) ?? [];
-      return Array.isArray(value) && value.length === 0 ? word(NOT_SET) : value;
+      return Array.isArray(value) && value.length === 0 ? placeholder(NOT_SET) : value;
     },
   };
 }
 
-function perNic(about: string, cell: (nic: GuestNic) => string | number | undefined): ReadColumn {
-  return configured(list(`${about} of each network card`), ({ nics }) => nics.map((nic) => String(cell(nic) ?? NOT_SET)));
+function perNicColumn(about: string, cell: (nic: GuestNic) => string | number | undefined): ReadColumn {
+  return configColumn(list(`${about} of each network card`), ({ nics }) => nics.map((nic) => String(cell(nic) ?? NOT_SET)));
 }
 
 const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
-  storages: configured(list('of its disks'), ({ disks }) =>
+  storages: configColumn(list('of its disks'), ({ disks }) =>
     unique(disks.flatMap(({ kind, storage }) => (kind === 'cdrom' ? [] : (storage ?? [])))),
   ),
   ip: { column: list('each marked as reported or configured'), needs: ['config', 'interfaces'], cell: addressesOf },
-  mac: perNic('address', ({ mac }) => mac),
-  bridge: perNic('bridge or VNet', ({ bridge }) => bridge),
-  vlan: configured(
+  mac: perNicColumn('address', ({ mac }) => mac),
+  bridge: perNicColumn('bridge or VNet', ({ bridge }) => bridge),
+  vlan: configColumn(
     list('tag of each network card, or of its VNet'),
     ({ nics }, facts) => nics.map((nic) => `${vlanOf(nic, facts) ?? NOT_SET}${nic.trunks ? ` (trunks ${nic.trunks})` : ''}`),
     'vnets',
   ),
-  gateway: perNic('configured gateway', ({ gateway, gateway6 }) => gateway ?? gateway6),
-  nic_model: perNic('model', ({ model }) => model),
-  firewall: configured(text('whether it filters, as in get_guest'), (_, { firewall }) => firewall ?? UNKNOWN, 'firewall'),
-  os: configured(text('marked as reported or configured'), osOf, 'os'),
-  kernel: configured(
+  gateway: perNicColumn('configured gateway', ({ gateway, gateway6 }) => gateway ?? gateway6),
+  nic_model: perNicColumn('model', ({ model }) => model),
+  firewall: configColumn(text('whether it filters, as in get_guest'), (_, { firewall }) => firewall ?? UNKNOWN, 'firewall'),
+  os: configColumn(text('marked as reported or configured'), osOf, 'os'),
+  kernel: configColumn(
     text("as a VM's agent reports it"),
-    (config, { inside }) => reported(config, inside, inside?.os?.kernel),
+    (config, { inside }) => agentValue(config, inside, inside?.os?.kernel),
     'os',
   ),
-  hostname: configured(text("a container's, or as a VM's agent reports it"), hostNameOf, 'hostName'),
-  agent: configured(text('responding, not responding, enabled (if not asked), disabled or not set'), agentOf, 'ping'),
-  cpu_type: configured(text(), cpuTypeOf),
-  vcpus: configured(text(), (config) => config.values.get('vcpus') ?? `${summarizeConfig(config).cpus ?? 'all'} (default)`),
-  disks: configured(list(), ({ disks }) => disks.filter(holdsData).map(diskText)),
+  hostname: configColumn(text("a container's, or as a VM's agent reports it"), hostNameOf, 'hostName'),
+  agent: configColumn(text('responding, not responding, enabled (if not asked), disabled or not set'), agentOf, 'ping'),
+  cpu_type: configColumn(text(), cpuTypeOf),
+  vcpus: configColumn(text(), (config) => config.values.get('vcpus') ?? `${summarizeConfig(config).cpus ?? 'all'} (default)`),
+  disks: configColumn(list(), ({ disks }) => disks.filter(holdsData).map(diskText)),
   disk_size: {
     column: bytes('configured size of all its disks; blank if unknown'),
     needs: ['config'],
     cell: ({ config }) => config && totalSize(config.disks),
   },
-  iso: configured(list('images in its drives'), ({ disks }) => disks.filter(isIsoImage).map(({ volume }) => volume)),
-  clone_of: configured(text('the template of a linked clone'), templateOf),
-  created: configured(text(), ({ values }) => isoTime(timeOf(propertiesOf(values.get('meta')).get('ctime')) ?? 0) ?? UNKNOWN),
-  notes: configured(text(), ({ notes }) => notes && shortNotes(notes)),
+  iso: configColumn(list('images in its drives'), ({ disks }) => disks.filter(isIsoImage).map(({ volume }) => volume)),
+  clone_of: configColumn(text('the template of a linked clone'), templateOf),
+  created: configColumn(text(), ({ values }) => isoTime(timeOf(propertiesOf(values.get('meta')).get('ctime')) ?? 0) ?? UNKNOWN),
+  notes: configColumn(text(), ({ notes }) => notes && shortNotes(notes)),
   snapshots: {
     column: list(),
     needs: ['snapshots'],
@@ -178,7 +178,7 @@ export function isSettingOf(type: Guest['type'], name: string): boolean {
 
 /** @param name a column's, or a setting's */
 export function readColumnOf(name: string): ReadColumn {
-  return READ_COLUMNS[name] ?? configured(text(), (config) => settingOf(config, name));
+  return READ_COLUMNS[name] ?? configColumn(text(), (config) => settingOf(config, name));
 }
 
 function settingOf(config: GuestConfig, name: string): string | undefined {
@@ -187,10 +187,10 @@ function settingOf(config: GuestConfig, name: string): string | undefined {
   if (name === 'sshkeys') return sshKeys.map((key) => key.comment ?? key.fingerprint ?? key.type).join('; ') || undefined;
   const byDefault = defaultValues(config).get(name);
   if (byDefault !== undefined) return `${NOT_SET} (default: ${byDefault})`;
-  const numbered = [...values].map(([key, value]) => ({ key, value })).filter(({ key }) => isKey(name, key));
-  const raw = rawLines.filter(({ key }) => `${key}.`.startsWith(`${name}.`));
-  const all = [...numbered, ...raw].map(({ key, value }) => (key === name ? value : `${key}: ${value}`));
-  return values.get(name) ?? (all.sort().join('; ') || undefined);
+  const matchingOptions = [...values].map(([key, value]) => ({ key, value })).filter(({ key }) => isKey(name, key));
+  const matchingRawLines = rawLines.filter(({ key }) => `${key}.`.startsWith(`${name}.`));
+  const lines = [...matchingOptions, ...matchingRawLines].map(({ key, value }) => (key === name ? value : `${key}: ${value}`));
+  return values.get(name) ?? (lines.sort().join('; ') || undefined);
 }
 
 /** A VNet tags the traffic of its network cards, which then have no tag of their own. */
@@ -212,16 +212,16 @@ function unknownText(inside: Inside | undefined): string {
 /** @param nic only the addresses of this network card */
 export function addressesOf({ config, inside }: GuestFacts, nic?: GuestNic): readonly string[] {
   const { addresses, nics, nicsKnown } = assembleNetwork(config?.nics, inside?.live);
-  const known = addresses
+  const labelledAddresses = addresses
     .filter((address) => nic === undefined || address.nic === nic.key)
     .map(({ address, source, nic: key, interface: name }) => {
       if (source === 'config') return `${address} (configured)`;
       return key === undefined && nicsKnown ? `${address} (reported on ${name})` : `${address} (reported)`;
     });
-  if (inside?.live !== undefined) return known.length > 0 ? known : ['none (reported)'];
+  if (inside?.live !== undefined) return labelledAddresses.length > 0 ? labelledAddresses : ['none (reported)'];
   const usesDhcp = (nic === undefined ? nics : [nic]).some(({ ip }) => ip === 'dhcp');
-  if (usesDhcp) return [...known, 'dhcp (configured)'];
-  if (known.length > 0) return known;
+  if (usesDhcp) return [...labelledAddresses, 'dhcp (configured)'];
+  if (labelledAddresses.length > 0) return labelledAddresses;
   return [config !== undefined && isIsolated(config) ? NOT_SET : unknownText(inside)];
 }
 
@@ -230,12 +230,12 @@ function osOf(config: GuestConfig, { inside }: GuestFacts): string | undefined {
   return os && `${os.name} (${os.source})`;
 }
 
-function reported({ type }: GuestConfig, inside: Inside | undefined, value: string | undefined): string {
+function agentValue({ type }: GuestConfig, inside: Inside | undefined, value: string | undefined): string {
   return type === 'lxc' ? NOT_APPLICABLE : (value ?? unknownText(inside));
 }
 
 function hostNameOf(config: GuestConfig, { inside }: GuestFacts): string | undefined {
-  return config.type === 'lxc' ? config.values.get('hostname') : reported(config, inside, inside?.hostName);
+  return config.type === 'lxc' ? config.values.get('hostname') : agentValue(config, inside, inside?.hostName);
 }
 
 function agentOf({ type, values }: GuestConfig, { inside }: GuestFacts): string | undefined {
@@ -269,7 +269,7 @@ function totalSize(disks: readonly GuestDisk[]): number | undefined {
 }
 
 /** The storage types that name the base in a linked clone's volume, or have no linked clones. LVM-thin and btrfs do neither. */
-const SHOWS_CLONES = /^(?:dir|nfs|cifs|glusterfs|cephfs|zfspool|zfs|rbd|lvm|iscsi|iscsidirect|nvmeof)$/;
+const TYPES_SHOWING_CLONES = /^(?:dir|nfs|cifs|glusterfs|cephfs|zfspool|zfs|rbd|lvm|iscsi|iscsidirect|nvmeof)$/;
 
 function templateOf({ disks }: GuestConfig, { inventory }: GuestFacts): string | undefined {
   const templates = unique(disks.flatMap(({ cloneOf }) => cloneOf ?? []));
@@ -278,8 +278,8 @@ function templateOf({ disks }: GuestConfig, { inventory }: GuestFacts): string |
     .filter(holdsData)
     .flatMap(({ storage }) => storage ?? [])
     .map((id) => inventory.storages.find(({ storage }) => storage === id)?.plugin ?? `storage ${id}`);
-  const silent = plugins.find((plugin) => !SHOWS_CLONES.test(plugin));
-  return silent === undefined ? undefined : `${UNKNOWN} (${silent} doesn't show it)`;
+  const inconclusiveType = plugins.find((plugin) => !TYPES_SHOWING_CLONES.test(plugin));
+  return inconclusiveType === undefined ? undefined : `${UNKNOWN} (${inconclusiveType} doesn't show it)`;
 }
 
 function lastBackupOf({ backups }: GuestFacts): string {

@@ -40,50 +40,50 @@ export function keyOf(sort: Sort, row: InventoryRow): SortKey {
 }
 
 /** Returns a function that sorts these guests, once for each order. */
-export function sorterOf(all: readonly Listed[]): (sort: Sort) => readonly Listed[] {
-  const known = new Map<Sort, readonly Listed[]>();
+export function sorterOf(guests: readonly Listed[]): (sort: Sort) => readonly Listed[] {
+  const cache = new Map<Sort, readonly Listed[]>();
   return (sort) => {
-    const sorted = known.get(sort) ?? inOrder(all, ({ row }) => keyOf(sort, row));
-    known.set(sort, sorted);
+    const sorted = cache.get(sort) ?? inOrder(guests, ({ row }) => keyOf(sort, row));
+    cache.set(sort, sorted);
     return sorted;
   };
 }
 
-const LEADS: Readonly<Record<Figure, (value: number, row: InventoryRow) => string>> = {
+const LEADER_PHRASES: Readonly<Record<Figure, (value: number, row: InventoryRow) => string>> = {
   cpu: (share) => `uses the largest share of its own CPUs: ${formatPercent(share)}`,
   cpus_used: (cpus) => `keeps the most CPUs busy: ${formatNumber(cpus)}`,
   mem: (share, row) =>
-    `uses the largest share of its own memory: ${formatPercent(share)} of ${formatBytes(row.memory ?? 0)}${whose(row)}`,
-  mem_used: (bytes, row) => `uses the most memory: ${formatBytes(bytes)}${whose(row)}`,
+    `uses the largest share of its own memory: ${formatPercent(share)} of ${formatBytes(row.memory ?? 0)}${memorySourceRemark(row)}`,
+  mem_used: (bytes, row) => `uses the most memory: ${formatBytes(bytes)}${memorySourceRemark(row)}`,
   uptime: (seconds) => `has been running longest: ${formatDuration(seconds)}`,
-  disk_read: (bytes, row) => `has read the most from disk: ${total(bytes, row)}`,
-  disk_written: (bytes, row) => `has written the most to disk: ${total(bytes, row)}`,
-  net_in: (bytes, row) => `has received the most traffic: ${total(bytes, row)}`,
-  net_out: (bytes, row) => `has sent the most traffic: ${total(bytes, row)}`,
+  disk_read: (bytes, row) => `has read the most from disk: ${describeCounter(bytes, row)}`,
+  disk_written: (bytes, row) => `has written the most to disk: ${describeCounter(bytes, row)}`,
+  net_in: (bytes, row) => `has received the most traffic: ${describeCounter(bytes, row)}`,
+  net_out: (bytes, row) => `has sent the most traffic: ${describeCounter(bytes, row)}`,
 };
 
-function whose(row: InventoryRow): string {
+function memorySourceRemark(row: InventoryRow): string {
   return row.mem_from_host ? " (the host's figure)" : '';
 }
 
-function total(bytes: number, { uptime }: InventoryRow): string {
+function describeCounter(bytes: number, { uptime }: InventoryRow): string {
   return `${formatBytes(bytes)}${uptime === undefined ? '' : ` in ${formatDuration(uptime)}`}`;
 }
 
 /** Someone who ranks by a share often wants to know the amount. */
-const AMOUNTS: Partial<Record<Sort, Figure>> = { mem: 'mem_used', cpu: 'cpus_used' };
+const ABSOLUTE_SORTS: Partial<Record<Sort, Figure>> = { mem: 'mem_used', cpu: 'cpus_used' };
 
 /** Empty if the order is no ranking. */
-export function leaderSentences(sort: Sort, foundBy: (sort: Sort) => readonly Listed[]): readonly string[] {
+export function leaderSentences(sort: Sort, sortedBy: (sort: Sort) => readonly Listed[]): readonly string[] {
   if (sort === 'vmid' || sort === 'name') return [];
-  const [top] = foundBy(sort);
+  const [top] = sortedBy(sort);
   if (top === undefined) return [];
   const value = top.row[sort];
   if (!value) return [`These guests can't be ranked by ${sort}, because none reports any`];
-  const leader = `${guestTitle(top.guest)} ${LEADS[sort](value, top.row)}`;
-  const amount = AMOUNTS[sort];
-  if (amount === undefined) return [leader];
-  return foundBy(amount)[0] === top
+  const leader = `${guestTitle(top.guest)} ${LEADER_PHRASES[sort](value, top.row)}`;
+  const absoluteSort = ABSOLUTE_SORTS[sort];
+  if (absoluteSort === undefined) return [leader];
+  return sortedBy(absoluteSort)[0] === top
     ? [leader, 'It also uses the most in absolute terms']
-    : [leader, ...leaderSentences(amount, foundBy)];
+    : [leader, ...leaderSentences(absoluteSort, sortedBy)];
 }

@@ -82,36 +82,36 @@ export function isInInventory(name: string): boolean {
 }
 
 /** Nodes report uptimes only about every ten seconds, so start times are rounded to keep them stable between reads. */
-const STEADY_S = 60;
+const START_ROUNDING_S = 60;
 
 export type InventoryRow = ReturnType<typeof inventoryRow>;
 
-export function inventoryRow(g: Guest, readAt: number) {
+export function inventoryRow(guest: Guest, readAt: number) {
   return {
-    vmid: g.vmid,
-    type: g.type,
-    name: g.name,
-    node: g.node,
-    status: statusOf(g),
-    cpu: g.cpu,
-    cpus: g.maxCpu,
-    mem: memoryShare(g),
-    memory: g.maxMem,
-    boot_disk: g.maxDisk === 0 ? undefined : g.maxDisk,
-    uptime: g.uptime,
-    started: g.uptime === undefined ? undefined : Math.round((readAt - g.uptime) / STEADY_S),
-    pool: g.pool,
-    tags: nonEmpty(g.tags),
-    ha: g.haState,
-    lock: g.lock,
-    template: g.template ? 'template' : undefined,
-    mem_from_host: showsHostMemory(g),
-    mem_used: memoryUsed(g),
-    cpus_used: g.cpu === undefined || g.maxCpu === undefined ? undefined : g.cpu * g.maxCpu,
-    disk_read: g.counters?.diskRead,
-    disk_written: g.counters?.diskWrite,
-    net_in: g.counters?.netIn,
-    net_out: g.counters?.netOut,
+    vmid: guest.vmid,
+    type: guest.type,
+    name: guest.name,
+    node: guest.node,
+    status: statusOf(guest),
+    cpu: guest.cpu,
+    cpus: guest.maxCpu,
+    mem: memoryShare(guest),
+    memory: guest.maxMem,
+    boot_disk: guest.maxDisk === 0 ? undefined : guest.maxDisk,
+    uptime: guest.uptime,
+    started: guest.uptime === undefined ? undefined : Math.round((readAt - guest.uptime) / START_ROUNDING_S),
+    pool: guest.pool,
+    tags: nonEmpty(guest.tags),
+    ha: guest.haState,
+    lock: guest.lock,
+    template: guest.template ? 'template' : undefined,
+    mem_from_host: showsHostMemory(guest),
+    mem_used: memoryUsed(guest),
+    cpus_used: guest.cpu === undefined || guest.maxCpu === undefined ? undefined : guest.cpu * guest.maxCpu,
+    disk_read: guest.counters?.diskRead,
+    disk_written: guest.counters?.diskWrite,
+    net_in: guest.counters?.netIn,
+    net_out: guest.counters?.netOut,
   };
 }
 
@@ -125,27 +125,33 @@ export async function guestRows<R extends object>(
 ): Promise<Omit<Answer, 'headline'>> {
   const { after } = page;
   const { table: guests, names } = fields;
-  const toRead = names.filter((name) => !isInInventory(name) && !guests.columns[name]?.deprecated);
+  const columnsToRead = names.filter((name) => !isInInventory(name) && !guests.columns[name]?.deprecated);
   const paged = (rows: readonly R[]) => ({ rows, key, ordered: true });
-  if (toRead.length === 0)
+  if (columnsToRead.length === 0)
     return { output: { guests }, sections: { guests: paged(listed.map(({ row }) => row)) }, gaps: NO_GAPS };
 
-  const rest = listed.filter(({ row }) => after === undefined || compareSortKeys(key(row), after) > 0);
-  const { cells, gaps, asked, why, isByLogs } = await readColumnsPage(
+  const remaining = listed.filter(({ row }) => after === undefined || compareSortKeys(key(row), after) > 0);
+  const {
+    cells,
+    gaps,
+    asked: essentialGaps,
+    why: stopReason,
+    isByLogs,
+  } = await readColumnsPage(
     call,
     inventory,
-    rest.map(({ guest }) => guest),
-    toRead,
+    remaining.map(({ guest }) => guest),
+    columnsToRead,
     page,
   );
-  const rows = rest.slice(0, cells.length).map(({ row }, index) => ({ ...row, ...cells[index] }));
-  const last = rows.at(-1);
-  const times = names.filter((name) => TIMES.has(name));
+  const rows = remaining.slice(0, cells.length).map(({ row }, index) => ({ ...row, ...cells[index] }));
+  const lastRow = rows.at(-1);
+  const timeColumns = names.filter((name) => TIME_COLUMNS.has(name));
   const section = {
     rows,
     key,
-    beyond: { before: listed.length - rest.length, behind: rest.length - rows.length },
-    unfinished: why === undefined || last === undefined ? undefined : { after: key(last), why },
+    beyond: { before: listed.length - remaining.length, behind: remaining.length - rows.length },
+    unfinished: stopReason === undefined || lastRow === undefined ? undefined : { after: key(lastRow), why: stopReason },
   };
   return {
     output: { guests },
@@ -153,11 +159,11 @@ export async function guestRows<R extends object>(
     leadingFields: namingFields(fields),
     sections: { guests: section },
     inText:
-      times.length === 0
+      timeColumns.length === 0
         ? undefined
-        : { guests: { ...section, rows: rows.map((row) => markStaleNodes(row, times, call.now())) } },
+        : { guests: { ...section, rows: rows.map((row) => formatTimeCells(row, timeColumns, call.now())) } },
     gaps,
-    essentialGaps: asked,
+    essentialGaps,
     notes: [
       ...(isByLogs ? [BY_LOGS_NOTE] : []),
       ...(names.includes('cores') && names.includes('sockets') ? ['cores counts the cores of all sockets.'] : []),
@@ -171,9 +177,12 @@ export function namingFields({ names }: Fields): readonly string[] {
 }
 
 /** These are text, because they can also say "unknown". A reader gets their age as for any time. */
-const TIMES: ReadonlySet<string> = new Set(['created', 'stopped_since', 'last_backup']);
+const TIME_COLUMNS: ReadonlySet<string> = new Set(['created', 'stopped_since', 'last_backup']);
 
-function markStaleNodes(row: Row, times: readonly string[], now: number): Row {
-  const known = times.filter((name) => /^\d/.test(String(row[name])));
-  return { ...row, ...Object.fromEntries(known.map((name) => [name, formatTime(Date.parse(String(row[name])) / 1000, now)])) };
+function formatTimeCells(row: Row, timeColumns: readonly string[], now: number): Row {
+  const datedColumns = timeColumns.filter((name) => /^\d/.test(String(row[name])));
+  return {
+    ...row,
+    ...Object.fromEntries(datedColumns.map((name) => [name, formatTime(Date.parse(String(row[name])) / 1000, now)])),
+  };
 }

@@ -92,7 +92,7 @@ export const listGuests = defineTool({
     await requireFilters(call, args, inventory, coverage);
     const wanted = () =>
       derive(inventory, listedGuests)
-        .filter(filterOf(args))
+        .filter(createFilter(args))
         .map(({ guest }) => guest);
     const devices = list === 'nics' || storage === undefined ? (list ?? 'guests') : 'disks';
     requireOneTable({ passthrough, devices, storage, sort: args.sort });
@@ -104,23 +104,23 @@ export const listGuests = defineTool({
       throw new ApiError('bad-argument', 'sort=disk shows how full file systems are, not disk_size.', {
         hint: 'Omit sort=, or use list=disks sort=disk for the largest disks.',
       });
-    if (args.sort === 'disk') return fullestFirst(call, wanted(), inventory, coverage);
+    if (args.sort === 'disk') return listFileSystems(call, wanted(), inventory, coverage);
     const sort = args.sort ?? 'vmid';
     const sorted = derive(derive(inventory, listedGuests), sorterOf);
     const isFiltered = Object.keys(args).some((key) => key !== 'sort');
-    const foundBy = (order: Sort) => (isFiltered ? sorted(order).filter(filterOf(args)) : sorted(order));
-    const found = foundBy(sort);
-    const guests = found.map(({ guest }) => guest);
+    const foundBy = (order: Sort) => (isFiltered ? sorted(order).filter(createFilter(args)) : sorted(order));
+    const matches = foundBy(sort);
+    const guests = matches.map(({ guest }) => guest);
     const fields = withSortColumn(resolveFields(GUEST_FIELDS, page.fields), sort);
     const shows = (...names: string[]) => fields.names.length === 0 || fields.names.some((name) => names.includes(name));
-    const shown = await guestRows(call, inventory, found, { key: (row) => keyOf(sort, row), fields }, page);
-    const gaps = mergeGaps(coverage, members, shown.gaps, staleInventoryGaps(inventory, derive(found, nodesOf)));
+    const shown = await guestRows(call, inventory, matches, { key: (row) => keyOf(sort, row), fields }, page);
+    const gaps = mergeGaps(coverage, members, shown.gaps, staleInventoryGaps(inventory, derive(matches, nodesOf)));
     const blind = noGuestsVisible(inventory, coverage);
-    const all = counted(inventory.guests.length, `${visiblePrefix(coverage)}guest`);
-    const count = blind ?? countSentence(found, all, args);
+    const allGuests = counted(inventory.guests.length, `${visiblePrefix(coverage)}guest`);
+    const count = blind ?? countSentence(matches, allGuests, args);
     const leaders = leaderSentences(sort, foundBy);
-    const odd = leaders.length === 0 && shows('lock', 'status') ? derive(found, oddGuest) : undefined;
-    const single = guests.length === 1 ? guests[0] : odd;
+    const stuckGuest = leaders.length === 0 && shows('lock', 'status') ? derive(matches, findHaltedOrLocked) : undefined;
+    const single = guests.length === 1 ? guests[0] : stuckGuest;
     const named = isFiltered && guests.length > 1 && `They are ${inSentence(guests.map(labelInSentence), 'and', MAX_NAMED)}`;
     const since = [sort, ...fields.names].some(isCounter) && COUNTERS_SINCE;
     return {
@@ -139,9 +139,9 @@ export const listGuests = defineTool({
         ...(shows('mem') ? listedMemoryNotes(guests) : []),
       ],
       next:
-        args.status === 'locked' && found.length > 0
+        args.status === 'locked' && matches.length > 0
           ? [suggestCall('check_health', 'check=G01 shows which locks are stale')]
-          : [...stepToOddGuest(odd), ...stepToAbsentNode(inventory, derive(found, nodesOf))],
+          : [...stuckGuestStep(stuckGuest), ...stepToAbsentNode(inventory, derive(matches, nodesOf))],
     };
   },
 });
@@ -176,42 +176,47 @@ function requireOneTable({ passthrough, devices, storage, sort = 'vmid' }: Table
   if (devices !== 'guests') throw refusal(`list=${devices} can't be sorted by ${sort}.`, 'Omit sort=.');
 }
 
-function oddGuest(listed: readonly Listed[]): Guest | undefined {
+function findHaltedOrLocked(listed: readonly Listed[]): Guest | undefined {
   const guests = listed.map(({ guest }) => guest);
   return guests.find(({ status }) => HALTED.has(status)) ?? guests.find(({ lock }) => lock !== undefined);
 }
 
-function stepToOddGuest(odd: Guest | undefined): readonly Words[] {
-  return odd === undefined
+function stuckGuestStep(stuckGuest: Guest | undefined): readonly Words[] {
+  return stuckGuest === undefined
     ? []
-    : [suggestCall('get_guest', `vmid=${odd.vmid} shows why it is ${HALTED.has(odd.status) ? 'halted' : 'locked'}`)];
+    : [
+        suggestCall(
+          'get_guest',
+          `vmid=${stuckGuest.vmid} shows why it is ${HALTED.has(stuckGuest.status) ? 'halted' : 'locked'}`,
+        ),
+      ];
 }
 
-async function fullestFirst(call: Call, guests: readonly Guest[], inventory: Inventory, coverage: Gaps) {
-  const inside = await readGuestFileSystems(call, guests, inventory);
-  const rows = inside.data.map(({ guest: { vmid, name, node }, ...system }) => ({ vmid, name, node, ...system }));
-  const seen = new Set(rows.map(({ vmid }) => vmid)).size;
+async function listFileSystems(call: Call, guests: readonly Guest[], inventory: Inventory, coverage: Gaps) {
+  const fileSystems = await readGuestFileSystems(call, guests, inventory);
+  const rows = fileSystems.data.map(({ guest: { vmid, name, node }, ...system }) => ({ vmid, name, node, ...system }));
+  const measuredGuestCount = new Set(rows.map(({ vmid }) => vmid)).size;
   const running = counted(guests.filter((g) => g.status === 'running').length, `${visiblePrefix(coverage)}running guest`);
-  const limit = thresholdOf(call.session.health.thresholds, 'guest-disk-warning');
-  const full = rows.filter(({ used }) => used * 100 >= limit).length;
+  const warningPercent = thresholdOf(call.session.health.thresholds, 'guest-disk-warning');
+  const nearlyFullCount = rows.filter(({ used }) => used * 100 >= warningPercent).length;
   const fullest = rows
     .toSorted((a, b) => b.used - a.used)
     .map((row) => `${row.mount} in ${labelInSentence(row)} at ${formatPercent(row.used)}`);
   const verdict =
-    full === 0
+    nearlyFullCount === 0
       ? `No file system that was read is nearly full. The fullest is ${fullest[0]}`
-      : `${counted(full, 'file system is', 'file systems are')} nearly full: ${inSentence(fullest.slice(0, full), 'and', MAX_NAMED)}`;
+      : `${counted(nearlyFullCount, 'file system is', 'file systems are')} nearly full: ${inSentence(fullest.slice(0, nearlyFullCount), 'and', MAX_NAMED)}`;
   return {
-    ...firstLines([seen > 0 && verdict, `File system usage is known for ${seen} of ${running}`]),
-    essentialGaps: inside,
-    gapsInHeadline: { ...NO_GAPS, why: inside.why },
+    ...firstLines([measuredGuestCount > 0 && verdict, `File system usage is known for ${measuredGuestCount} of ${running}`]),
+    essentialGaps: fileSystems,
+    gapsInHeadline: { ...NO_GAPS, why: fileSystems.why },
     sections: {
       filesystems: {
         rows,
         key: ({ used, vmid, mount }: RowOf<typeof fileSystemColumns>): SortKey => [-(used ?? 0), vmid ?? 0, mount ?? ''],
       },
     },
-    gaps: mergeGaps(coverage, inside, staleInventoryGaps(inventory, new Set(guests.map(({ node }) => node)))),
+    gaps: mergeGaps(coverage, fileSystems, staleInventoryGaps(inventory, new Set(guests.map(({ node }) => node)))),
   };
 }
 
@@ -240,27 +245,28 @@ async function requireFilters(call: Call, filters: Filters, inventory: Inventory
 }
 
 function resolveStatus(status: string, { guests }: Inventory): string {
-  const known = [...STATUSES, ...guests.map((g) => g.status)];
-  const meant = resolveValue(status, known);
-  if (meant === undefined) throw noSuch('status', status, known);
-  return meant;
+  const validStatuses = [...STATUSES, ...guests.map((g) => g.status)];
+  const resolved = resolveValue(status, validStatuses);
+  if (resolved === undefined) throw noSuch('status', status, validStatuses);
+  return resolved;
 }
 
 /** Returns notes about guests that might also match, but whose name or state is currently unknown. */
 function leftOutNotes(filters: Filters, listed: readonly Listed[], inventory: Inventory): readonly string[] {
   const { status, query } = filters;
   const nameless = query === undefined ? undefined : namelessNote(inventory);
-  const others = status === undefined || status === 'unknown' ? [] : listed.filter(filterOf({ ...filters, status: 'unknown' }));
+  const unknownGuests =
+    status === undefined || status === 'unknown' ? [] : listed.filter(createFilter({ ...filters, status: 'unknown' }));
   return [
     ...(/[*?|^$[,]/.test(query ?? '') ? ['query= is literal text: a part of one name, vmid or tag, without wildcards.'] : []),
     ...(nameless === undefined ? [] : [nameless]),
-    ...(others.length === 0
+    ...(unknownGuests.length === 0
       ? []
-      : [`The state of ${counted(others.length, 'more guest')} is currently unknown; use status=unknown to list them.`]),
+      : [`The state of ${counted(unknownGuests.length, 'more guest')} is currently unknown; use status=unknown to list them.`]),
   ];
 }
 
-function filterOf(filters: Filters): (listed: Listed) => boolean {
+function createFilter(filters: Filters): (listed: Listed) => boolean {
   const wanted = filters.query?.toLowerCase();
   return ({ guest, words }) =>
     (filters.node === undefined || guest.node === filters.node) &&
@@ -275,20 +281,20 @@ function filterOf(filters: Filters): (listed: Listed) => boolean {
     (wanted === undefined || words.includes(wanted));
 }
 
-/** @param all the number of all guests, with its noun */
-function countSentence(found: readonly Listed[], all: string, args: Filters): string {
+/** @param allGuests the number of all guests, with its noun */
+function countSentence(matches: readonly Listed[], allGuests: string, args: Filters): string {
   const filters = Object.keys(args).filter((key) => key !== 'sort');
-  const states = found.length === 0 ? '' : `: ${derive(found, statesText)}`;
-  if (filters.length === 0) return `Found ${all}${states}`;
-  const [be, match] = found.length === 1 ? ['is', 'matches'] : ['are', 'match'];
+  const states = matches.length === 0 ? '' : `: ${derive(matches, statesText)}`;
+  if (filters.length === 0) return `Found ${allGuests}${states}`;
+  const [be, match] = matches.length === 1 ? ['is', 'matches'] : ['are', 'match'];
   // Each of the other values of status= covers several states, or isn't an adjective.
-  if (args.status !== 'running' && args.status !== 'stopped') return `${found.length} of ${all} ${match}${states}`;
-  return `${found.length} of ${all} ${filters.length === 1 ? be : `${match} and ${be}`} ${args.status}`;
+  if (args.status !== 'running' && args.status !== 'stopped') return `${matches.length} of ${allGuests} ${match}${states}`;
+  return `${matches.length} of ${allGuests} ${filters.length === 1 ? be : `${match} and ${be}`} ${args.status}`;
 }
 
 /** Summarises the guests' states, e.g. `17 running, 3 unknown (on pve3), 3 templates`. */
-function statesText(found: readonly Listed[]): string {
-  const guests = found.map(({ guest }) => guest);
+function statesText(matches: readonly Listed[]): string {
+  const guests = matches.map(({ guest }) => guest);
   const unknown = guests.filter((g) => g.status === 'unknown' && !g.template);
   const nodes = [...new Set(unknown.map((g) => g.node))];
   const templates = guests.filter((g) => g.template).length;
@@ -313,8 +319,8 @@ function unconfirmedNotes(guests: readonly Guest[]): readonly string[] {
   ];
 }
 
-function nodesOf(found: readonly Listed[]): ReadonlySet<string> {
-  return new Set(found.map(({ guest }) => guest.node));
+function nodesOf(matches: readonly Listed[]): ReadonlySet<string> {
+  return new Set(matches.map(({ guest }) => guest.node));
 }
 
 /** Builds each guest's row and search text. This is slow with thousands of guests, so the result is cached per inventory. */

@@ -16,7 +16,7 @@ import { COUNTERS_SINCE, inventoryRow, isCounter, isInInventory } from './guest-
 import { readColumnsPage } from './read-columns.ts';
 import { withoutProgress } from './scan-guests.ts';
 
-interface Devices {
+interface DevicePage {
   readonly section: Paged<Row>;
   readonly gaps: Gaps;
   readonly notes: readonly string[];
@@ -28,37 +28,47 @@ export async function withOwnerCells(
   section: Paged<Row>,
   names: readonly string[],
   page: PageRequest,
-): Promise<Devices> {
+): Promise<DevicePage> {
   if (names.length === 0) return { section, gaps: NO_GAPS, notes: [] };
   const { key } = section;
-  const rest = inOrder(section.rows, key).filter((row) => page.after === undefined || compareSortKeys(key(row), page.after) > 0);
+  const remainingRows = inOrder(section.rows, key).filter(
+    (row) => page.after === undefined || compareSortKeys(key(row), page.after) > 0,
+  );
   const byVmid = new Map(inventory.guests.map((guest) => [guest.vmid, guest]));
-  const guests = unique(rest.flatMap((row) => byVmid.get(vmidOf(row)) ?? []));
-  const toRead = names.filter((name) => !isInInventory(name));
-  const { cells, gaps, why, isByLogs } = await readColumnsPage(withoutProgress(call), inventory, guests, toRead, page);
-  const reached = guests.slice(0, cells.length);
-  const owners = new Map(
-    reached.map((guest, index) => {
+  const guests = unique(remainingRows.flatMap((row) => byVmid.get(vmidOf(row)) ?? []));
+  const columnsToRead = names.filter((name) => !isInInventory(name));
+  const {
+    cells,
+    gaps,
+    why: stopReason,
+    isByLogs,
+  } = await readColumnsPage(withoutProgress(call), inventory, guests, columnsToRead, page);
+  const reachedGuests = guests.slice(0, cells.length);
+  const cellsByVmid = new Map(
+    reachedGuests.map((guest, index) => {
       const row: Row = { ...inventoryRow(guest, inventory.readAt), ...cells[index] };
       return [guest.vmid, Object.fromEntries(names.map((name) => [ownerKey(name), row[name]]))];
     }),
   );
-  const end = rest.findIndex((row) => !owners.has(vmidOf(row)));
-  const rows = (end < 0 ? rest : rest.slice(0, end)).map((row) => ({ ...row, ...owners.get(vmidOf(row)) }));
+  const end = remainingRows.findIndex((row) => !cellsByVmid.has(vmidOf(row)));
+  const rows = (end < 0 ? remainingRows : remainingRows.slice(0, end)).map((row) => ({
+    ...row,
+    ...cellsByVmid.get(vmidOf(row)),
+  }));
   const last = rows.at(-1);
-  const stopped = why === undefined || last === undefined ? undefined : { after: key(last), why };
+  const stopped = stopReason === undefined || last === undefined ? undefined : { after: key(last), why: stopReason };
   return {
     section: {
       rows,
       key,
-      beyond: { before: section.rows.length - rest.length, behind: rest.length - rows.length },
+      beyond: { before: section.rows.length - remainingRows.length, behind: remainingRows.length - rows.length },
       unfinished: end < 0 ? section.unfinished : stopped,
     },
     gaps,
     notes: [
       ...(isByLogs ? [BY_LOGS_NOTE] : []),
       ...(names.some(isCounter) ? [`${COUNTERS_SINCE}.`] : []),
-      ...(names.includes('mem') || names.includes('mem_used') ? hostMemoryNotes(reached) : []),
+      ...(names.includes('mem') || names.includes('mem_used') ? hostMemoryNotes(reachedGuests) : []),
     ],
   };
 }

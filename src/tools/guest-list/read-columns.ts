@@ -41,21 +41,21 @@ export async function readColumnsPage(
   inventory: Inventory,
   guests: readonly Guest[],
   names: readonly string[],
-  { limit, asked }: PageRequest,
+  { limit, asked: askedAt }: PageRequest,
 ): Promise<ColumnsPage> {
   const columns = names.map((name) => ({ name, ...readColumnOf(name) }));
   const needs = unique(columns.flatMap(({ needs }) => needs));
-  const quiet = withoutProgress(call);
-  const mayJudge = call.missing?.names.has('check_backup_coverage') !== true;
-  const judges = needs.includes('backups') && mayJudge;
-  const most = Math.min(
+  const quietCall = withoutProgress(call);
+  const hasBackupTools = call.missing?.names.has('check_backup_coverage') !== true;
+  const readsBackups = needs.includes('backups') && hasBackupTools;
+  const maxGuests = Math.min(
     limit ?? MAX_GUESTS,
     needs.some(isInsidePart) ? MAX_ENTERED : MAX_GUESTS,
-    judges ? guestsPerCall((await readClusterBackups(quiet, inventory)).data) : MAX_GUESTS,
+    readsBackups ? guestsPerCall((await readClusterBackups(quietCall, inventory)).data) : MAX_GUESTS,
   );
   const [scan, backups] = await Promise.all([
-    scanGuests(call, inventory, guests, most, factsReader(quiet, inventory, needs)),
-    judges ? readBackups(quiet, inventory, guests.slice(0, most), asked) : NOT_ASKED,
+    scanGuests(call, inventory, guests, maxGuests, factsReader(quietCall, inventory, needs)),
+    readsBackups ? readBackups(quietCall, inventory, guests.slice(0, maxGuests), askedAt) : NOT_ASKED,
   ]);
   // Every page has at least one guest, so that paging ends.
   const unjudged = scan.reached.findIndex(({ vmid }, index) => index > 0 && backups.data?.has(vmid) === false);
@@ -63,16 +63,19 @@ export async function readColumnsPage(
     (guest): GuestFacts => ({ guest, inventory, backups: backups.data?.get(guest.vmid), ...scan.data.get(guest.vmid) }),
   );
   return {
-    cells: facts.map((known) => Object.fromEntries(columns.map(({ name, cell }) => [name, cell(known)]))),
+    cells: facts.map((guestFacts) => Object.fromEntries(columns.map(({ name, cell }) => [name, cell(guestFacts)]))),
     gaps: mergeGaps(
       scan.gaps,
       backups,
-      unreadGaps(needs.includes('backups') && !mayJudge, 'backups were not read, because this caller lacks the backups tools'),
+      unreadGaps(
+        needs.includes('backups') && !hasBackupTools,
+        'backups were not read, because this caller lacks the backups tools',
+      ),
       unreportedGaps(needs.some((need) => isInsidePart(need) && need !== 'ping') ? facts : []),
     ),
     asked: scan.gaps,
-    isByLogs: facts.some((known) => known.backups !== undefined && restsOnLogs(known.backups)),
-    why: facts.length === limit ? undefined : whyStopped(facts.length, guests.length, most),
+    isByLogs: facts.some((guestFacts) => guestFacts.backups !== undefined && restsOnLogs(guestFacts.backups)),
+    why: facts.length === limit ? undefined : whyStopped(facts.length, guests.length, maxGuests),
   };
 }
 
@@ -106,18 +109,18 @@ export function factsReader(call: Call, inventory: Inventory, needs: readonly Ne
 
 async function readFirewallState(call: Call, guest: Guest, config: GuestConfig): Promise<Reading<string | undefined>> {
   const where = { node: guest.node, vmid: guest.vmid };
-  const isFlagged = config.nics.some(({ firewall }) => firewall);
+  const hasFilteredNic = config.nics.some(({ firewall }) => firewall);
   const level = { scope: 'guest', type: guest.type, ...where } as const;
-  const own = isFlagged ? await attempt(where, () => readFirewallOptions(call, level)) : NOT_ASKED;
-  const datacenter = isFlagged ? await attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })) : NOT_ASKED;
-  return withGaps(firewallRow({ firewall: own.data, config }, datacenter.data)?.state, own, datacenter);
+  const guestOptions = hasFilteredNic ? await attempt(where, () => readFirewallOptions(call, level)) : NOT_ASKED;
+  const datacenter = hasFilteredNic ? await attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })) : NOT_ASKED;
+  return withGaps(firewallRow({ firewall: guestOptions.data, config }, datacenter.data)?.state, guestOptions, datacenter);
 }
 
 /** Names the running guests that report nothing, since a configured address or OS may not be the real one. */
 export function unreportedGaps(facts: readonly GuestFacts[]): Gaps {
-  const silent = facts.filter(({ guest, inside }) => guest.status === 'running' && inside?.why !== undefined);
-  const clauses = [...groupBy(silent, ({ inside }) => inside?.why)].map(([why, those]) => {
-    const vmids = those.map(({ guest }) => guest.vmid);
+  const silentGuests = facts.filter(({ guest, inside }) => guest.status === 'running' && inside?.why !== undefined);
+  const clauses = [...groupBy(silentGuests, ({ inside }) => inside?.why)].map(([why, group]) => {
+    const vmids = group.map(({ guest }) => guest.vmid);
     return `only the configuration is known of ${shortList(vmids, 5)} (${why})`;
   });
   return mergeGaps(...clauses.map((clause) => unreadGaps(true, clause)));
@@ -128,9 +131,9 @@ async function readBackups(
   call: Call,
   inventory: Inventory,
   guests: readonly Guest[],
-  asked: number,
+  askedAt: number,
 ): Promise<Reading<ReadonlyMap<number, GuestCoverage>>> {
-  const page = { after: undefined, limit: undefined, fields: undefined, asked };
+  const page = { after: undefined, limit: undefined, fields: undefined, asked: askedAt };
   const { data, ...gaps } = await readCoveragePage(call, inventory, { guests, maxAge: undefined, byDay: false }, page);
   const unverified = `verification was read for ${data.part?.guests.length} of ${guests.length} guests' backups`;
   const byVmid = new Map(data.covered.map((coverage) => [coverage.guest.vmid, coverage]));

@@ -13,7 +13,7 @@ export const MAX_GUESTS = 1_000;
 /** A page with addresses has fewer rows, and guests shouldn't be entered for rows that it doesn't show. */
 export const MAX_ENTERED = 300;
 /** Each batch ends with idle connections, so batches are large. */
-const BATCH = 250;
+const GUESTS_PER_BATCH = 250;
 
 export interface ListScan<T> {
   /** The guests up to where the scan stopped, including those that couldn't be read. */
@@ -34,7 +34,7 @@ export async function scanGuests<T>(
   call: Call,
   { nodes }: Inventory,
   guests: readonly Guest[],
-  most: number,
+  maxGuests: number,
   read: (guest: Guest) => Promise<Reading<T>>,
 ): Promise<ListScan<T>> {
   async function readOne(guest: Guest): Promise<Reading<T | undefined>> {
@@ -44,22 +44,26 @@ export async function scanGuests<T>(
     if (reading.problems.length > 0 && isOutOfTime(call)) throw lateError(`Guest ${guest.vmid}`, 'details');
     return reading;
   }
-  const counting: Call = { ...call, progress: (done) => call.progress(done, guests.length) };
-  const { results, gaps, stoppedAfter } = await readByGuest(counting, guests, readOne, { most, chunk: BATCH, keepsOrder: true });
-  const count = stoppedAfter === undefined ? guests.length : guests.findIndex(({ vmid }) => vmid === stoppedAfter) + 1;
+  const callWithProgress: Call = { ...call, progress: (done) => call.progress(done, guests.length) };
+  const { results, gaps, stoppedAfter } = await readByGuest(callWithProgress, guests, readOne, {
+    most: maxGuests,
+    chunk: GUESTS_PER_BATCH,
+    keepsOrder: true,
+  });
+  const reachedCount = stoppedAfter === undefined ? guests.length : guests.findIndex(({ vmid }) => vmid === stoppedAfter) + 1;
   return {
-    reached: guests.slice(0, count),
+    reached: guests.slice(0, reachedCount),
     data: new Map(results.map(({ guest, data }) => [guest.vmid, data.data])),
     gaps: mergeGaps(gaps, ...results.map(({ data }) => data)),
-    why: whyStopped(count, guests.length, most),
+    why: whyStopped(reachedCount, guests.length, maxGuests),
   };
 }
 
 export function readCount({ data }: ListScan<unknown>): number {
-  return [...data.values()].filter((own) => own !== undefined).length;
+  return [...data.values()].filter((guestData) => guestData !== undefined).length;
 }
 
-export function whyStopped(count: number, of: number, most: number): string | undefined {
-  if (count === of) return undefined;
-  return `${count} of ${counted(of, 'guest')} read${count < most ? ' before time ran out' : ', the most for one call'}`;
+export function whyStopped(reachedCount: number, total: number, maxGuests: number): string | undefined {
+  if (reachedCount === total) return undefined;
+  return `${reachedCount} of ${counted(total, 'guest')} read${reachedCount < maxGuests ? ' before time ran out' : ', the most for one call'}`;
 }
