@@ -15,6 +15,7 @@ import { noSuch } from '../../toolkit/no-such.ts';
 import { type FieldRules, type Fields, resolveFields } from '../common/fields.ts';
 import { firstLines, namesThat, type Sentence } from '../common/first-lines.ts';
 import { nicColumns, nicRow } from '../guests/config-rows.ts';
+import type { DiskRow } from './disk-rows.ts';
 import {
   CONFIGURED_SIZES_NOTE,
   disksText,
@@ -27,6 +28,7 @@ import {
   totalsOf,
   totalsTable,
 } from './disk-rows.ts';
+import type { GuestFacts } from './guest-cells.ts';
 import { addressesOf, NOT_SET, vlanOf } from './guest-cells.ts';
 import { GUEST_FIELDS, namingFields } from './guest-table.ts';
 import { withOwnerCells } from './owner-cells.ts';
@@ -47,6 +49,8 @@ export const nicTable = table({
 
 const OWNER_ALIASES = { vmid: 'id', name: 'guest', type: 'guest_type' };
 const DISK_OPTIONS = 'aio discard iothread ssd replicate ro serial wwn acl quota mountoptions efitype'.split(' ');
+/** Matches a disk's I/O limits, such as `iops_rd` or `mbps_wr_max`. */
+const IO_LIMIT_OPTION = /^(?:iops|m?bps)(?:_[a-z]+)*$/;
 
 const DISK_FIELDS: FieldRules = {
   table: diskTable,
@@ -60,7 +64,7 @@ const DISK_FIELDS: FieldRules = {
     volume: 'volid file',
     mount: 'mp mountpoint',
   },
-  settings: { names: DISK_OPTIONS, has: (name) => DISK_OPTIONS.includes(name) || /^(?:iops|m?bps)(?:_[a-z]+)*$/.test(name) },
+  settings: { names: DISK_OPTIONS, has: (name) => DISK_OPTIONS.includes(name) || IO_LIMIT_OPTION.test(name) },
 };
 
 const NIC_FIELDS: FieldRules = {
@@ -103,54 +107,74 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
   const { inventory } = selection;
   const { storage, isLargestFirst } = query;
   const fields = resolveFields(DISK_FIELDS, page.fields);
+  const isFirstPage = page.after === undefined;
   // The totals on the first page take all guests, and so does an order by size.
-  const isWhole = page.after === undefined || isLargestFirst;
-  const guests = isWhole ? selection.guests : guestsAfter(selection, page);
-  const quiet = withoutProgress(call);
-  const scan = await scanGuests(call, inventory, guests, isWhole ? guests.length : MAX_GUESTS, (one) => readDiskRows(quiet, one));
-  const all = [...scan.data.values()].flatMap((own = []) => own.map((row, position) => ({ position, ...row })));
-  const disks = all.filter((row) => storage === undefined || row.storage === storage);
-  if (storage !== undefined && disks.length === 0 && page.after === undefined) await requireStorage(call, storage, inventory);
-  const settings = fields.names.filter((name) => !Object.hasOwn(diskTable.columns, name));
-  const sharing = new Map(inventory.storages.map(({ storage, shared }) => [storage, shared]));
-  const rows = disks.map((row) => ({
-    shared: optionOf(row.options ?? [], 'shared') === '1' || (row.storage !== undefined && sharing.get(row.storage)),
-    ...Object.fromEntries(settings.map((name) => [name, optionOf(row.options ?? [], name) ?? NOT_SET])),
-    ...row,
-  }));
-  const unread = guests.length - readCount(scan);
-  const others = disks.filter((row) => !row.holdsData).length;
-  const besides = others === 0 ? '' : `, and ${counted(others, 'CD drive or bind mount', 'CD drives or bind mounts')}`;
-  const bySize = (row: Row): SortKey => [-Number(row['size'] ?? 0), ...guestOrderKey(row)];
-  const section = isLargestFirst ? { rows, key: bySize } : pagedByGuest(rows, scan);
+  const readsAllGuests = isFirstPage || isLargestFirst;
+  const guests = readsAllGuests ? selection.guests : guestsAfter(selection, page);
+  const quietCall = withoutProgress(call);
+  const maxGuests = readsAllGuests ? guests.length : MAX_GUESTS;
+  const scan = await scanGuests(call, inventory, guests, maxGuests, (guest) => readDiskRows(quietCall, guest));
+
+  const disks = selectDisks(scan, storage);
+  if (storage !== undefined && disks.length === 0 && isFirstPage) await requireStorage(call, storage, inventory);
+  const optionNames = fields.names.filter((name) => !Object.hasOwn(diskTable.columns, name));
+  const rows = addOptionCells(disks, optionNames, inventory);
+  const section = isLargestFirst ? { rows, key: sizeOrderKey } : pagedByGuest(rows, scan);
   const withOwners = await withOwnerCells(call, inventory, section, fields.ofOwner, page);
-  const [top] = isLargestFirst
-    ? inOrder(
-        disks.filter(({ holdsData }) => holdsData),
-        bySize,
-      )
-    : [];
-  const largest =
-    top?.size !== undefined && `The largest disk is ${top.key} of ${labelInSentence(top)}, with ${formatBytes(top.size)}`;
-  const found = `${disksText(disks)}${storage === undefined ? '' : ` on ${storage}`}${besides}`;
+
+  const unreadCount = guests.length - readCount(scan);
   return {
     keepsFields: true,
     leadingFields: leadingFieldsOf(fields),
     output: { disks: fields.table, storages: totalsTable },
-    ...firstLines([largest, ...foundSentences(found, scan, selection, page)]),
+    ...firstLines([
+      isLargestFirst && largestDiskSentence(disks),
+      ...foundSentences(countDisks(disks, storage), scan, selection, page),
+    ]),
     essentialGaps: scan.gaps,
     sections: {
       disks: withOwners.section,
-      storages: page.after === undefined ? totalsOf(disks, inventory) : undefined,
+      storages: isFirstPage ? totalsOf(disks, inventory) : undefined,
     },
     gaps: mergeGaps(
       collectGaps(scan, selection),
       withOwners.gaps,
-      unreadGaps(isWhole && scan.why !== undefined, `${scan.why}; node= or pool= selects fewer`),
-      unreadGaps(isWhole && unread > 0, `the totals lack the disks of ${counted(unread, 'guest')}`),
+      unreadGaps(readsAllGuests && scan.why !== undefined, `${scan.why}; node= or pool= selects fewer`),
+      unreadGaps(readsAllGuests && unreadCount > 0, `the totals lack the disks of ${counted(unreadCount, 'guest')}`),
     ),
-    notes: [CONFIGURED_SIZES_NOTE, ...withOwners.notes, ...(settings.length === 0 ? [] : [DEFAULT_OPTIONS_NOTE])],
+    notes: [CONFIGURED_SIZES_NOTE, ...withOwners.notes, ...(optionNames.length === 0 ? [] : [DEFAULT_OPTIONS_NOTE])],
   };
+}
+
+/** Returns the disks on the storage, or all disks. Each gets its position within its guest, for the sort key. */
+function selectDisks(scan: ListScan<readonly DiskRow[]>, storage: string | undefined): readonly DiskRow[] {
+  return [...scan.data.values()]
+    .flatMap((guestDisks = []) => guestDisks.map((row, position) => ({ position, ...row })))
+    .filter((row) => storage === undefined || row.storage === storage);
+}
+
+/** Adds `shared`, and a cell for each disk option that `fields=` names. */
+function addOptionCells(disks: readonly DiskRow[], optionNames: readonly string[], { storages }: Inventory): readonly Row[] {
+  const isSharedByStorage = new Map(storages.map(({ storage, shared }) => [storage, shared]));
+  return disks.map((row) => ({
+    shared: optionOf(row.options ?? [], 'shared') === '1' || (row.storage !== undefined && isSharedByStorage.get(row.storage)),
+    ...Object.fromEntries(optionNames.map((name) => [name, optionOf(row.options ?? [], name) ?? NOT_SET])),
+    ...row,
+  }));
+}
+
+function largestDiskSentence(disks: readonly DiskRow[]): Sentence {
+  const dataDisks = disks.filter(({ holdsData }) => holdsData);
+  const [largest] = inOrder(dataDisks, sizeOrderKey);
+  if (largest?.size === undefined) return undefined;
+  return `The largest disk is ${largest.key} of ${labelInSentence(largest)}, with ${formatBytes(largest.size)}`;
+}
+
+function countDisks(disks: readonly DiskRow[], storage: string | undefined): string {
+  const otherCount = disks.filter((row) => !row.holdsData).length;
+  const otherDevices =
+    otherCount === 0 ? '' : `, and ${counted(otherCount, 'CD drive or bind mount', 'CD drives or bind mounts')}`;
+  return `${disksText(disks)}${storage === undefined ? '' : ` on ${storage}`}${otherDevices}`;
 }
 
 /** A disk can name a storage that no longer exists, so only a name that nothing has is refused. */
@@ -170,17 +194,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
   );
   const scan = await scanGuests(call, inventory, guestsAfter(selection, page), asksGuests ? MAX_ENTERED : MAX_GUESTS, read);
   const facts = [...scan.data.values()].filter((guestFacts) => guestFacts !== undefined);
-  const rows = facts.flatMap((known) =>
-    (known.config?.nics ?? []).map((nic, position) => ({
-      ...nicRow(nic),
-      ...ownerCells(known.guest),
-      position,
-      interface: nic.name,
-      link: nic.linkDown ? 'disconnected' : 'connected',
-      vlan: vlanOf(nic, known),
-      ip: asksGuests || (nic.ip ?? nic.ip6) !== undefined ? addressesOf(known, nic) : undefined,
-    })),
-  );
+  const rows = facts.flatMap((guestFacts) => nicRows(guestFacts, asksGuests));
   const showsFlag = rows.some(({ firewall }) => firewall) && (fields.names.length === 0 || fields.names.includes('firewall'));
   const configScan = { ...scan, data: new Map(facts.map(({ guest, config }) => [guest.vmid, config])) };
   const withOwners = await withOwnerCells(call, inventory, pagedByGuest(rows, scan), fields.ofOwner, page);
@@ -204,7 +218,22 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
   };
 }
 
-/** A choice of only the device's own columns stays as it is, because scripts rely on their places in CSV. */
+function nicRows(facts: GuestFacts, asksGuests: boolean) {
+  return (facts.config?.nics ?? []).map((nic, position) => ({
+    ...nicRow(nic),
+    ...ownerCells(facts.guest),
+    position,
+    interface: nic.name,
+    link: nic.linkDown ? 'disconnected' : 'connected',
+    vlan: vlanOf(nic, facts),
+    ip: asksGuests || nic.ip !== undefined || nic.ip6 !== undefined ? addressesOf(facts, nic) : undefined,
+  }));
+}
+
+/**
+ * Returns the columns to put in front so that each row names its guest. None are added if `fields=` has only the device's own
+ * columns, because scripts rely on their places in CSV.
+ */
 function leadingFieldsOf(fields: Fields): readonly string[] {
   return fields.ofOwner.length === 0 ? [] : namingFields(fields);
 }
@@ -213,7 +242,11 @@ function guestOrderKey(row: Row): SortKey {
   return [Number(row['vmid']), Number(row['position'])];
 }
 
-/** A page can end within a guest, which is then read again. */
+function sizeOrderKey(row: Row): SortKey {
+  return [-Number(row['size'] ?? 0), ...guestOrderKey(row)];
+}
+
+/** Returns the guests that remain after the cursor. A page can end within a guest, which is then read again. */
 function guestsAfter({ guests }: Selection, { after }: PageRequest): readonly Guest[] {
   return guests.filter(({ vmid }) => after === undefined || compareSortKeys([vmid, AFTER_LAST_DEVICE], after) > 0);
 }

@@ -94,7 +94,7 @@ export function optionOf(options: readonly string[], name: string): string | und
 
 /** A local storage has a row for each node. Largest first. */
 export function totalsOf(rows: readonly DiskRow[], { storages }: Inventory): readonly RowOf<typeof totalsTable.columns>[] {
-  const sharedNames = new Set(storages.flatMap(({ storage, shared: sharedNames }) => (sharedNames ? [storage] : [])));
+  const sharedNames = new Set(storages.flatMap(({ storage, shared }) => (shared ? [storage] : [])));
   const nodeIfLocal = ({ storage = '', node }: DiskRow): string | undefined => (sharedNames.has(storage) ? undefined : node);
   const onStorages = rows.filter((row) => row.holdsData && row.storage !== undefined);
   return [...groupBy(onStorages, (row) => `${row.storage} ${nodeIfLocal(row)}`).values()]

@@ -104,7 +104,10 @@ const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
   snapshots: {
     column: list(),
     needs: ['snapshots'],
-    cell: ({ snapshots }) => (snapshots?.length === 0 ? ['none'] : (snapshots?.map(({ name }) => name) ?? [UNKNOWN])),
+    cell({ snapshots }) {
+      if (snapshots === undefined) return [UNKNOWN];
+      return snapshots.length === 0 ? ['none'] : snapshots.map(({ name }) => name);
+    },
   },
   stopped_since: { column: text('time of the task that stopped it'), needs: ['lastChange'], cell: stopTimeOf },
   last_backup: { column: text('time of the newest usable one, none found or unknown'), needs: ['backups'], cell: lastBackupOf },

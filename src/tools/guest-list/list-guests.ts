@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, percent, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
 import { counted, formatPercent, inSentence, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
@@ -28,6 +29,7 @@ import { resolveValue } from '../../toolkit/synonyms.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
+import type { PageRequest } from '../common/define-tool.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { type Fields, resolveFields } from '../common/fields.ts';
 import { firstLines } from '../common/first-lines.ts';
@@ -85,68 +87,121 @@ export const listGuests = defineTool({
     storages: totalsTable,
     nics: nicTable,
   },
-  async run({ passthrough, list, storage, ...given }, call, page) {
-    const [coverage, members] = await Promise.all([guestCoverage(call), discountSilentMembers(call)]);
-    const inventory = await readInventory(call);
-    const args = given.status === undefined ? given : { ...given, status: resolveStatus(given.status, inventory) };
-    await requireFilters(call, args, inventory, coverage);
-    const wanted = () =>
-      derive(inventory, listedGuests)
-        .filter(createFilter(args))
-        .map(({ guest }) => guest);
-    const devices = list === 'nics' || storage === undefined ? (list ?? 'guests') : 'disks';
-    requireOneTable({ passthrough, devices, storage, sort: args.sort });
-    if (passthrough === true) return passthroughAnswer(call, wanted(), { inventory, coverage, after: page.after });
-    if (devices === 'nics') return listNics(call, { guests: wanted(), inventory, coverage }, page);
-    if (devices === 'disks')
-      return listDisks(call, { guests: wanted(), inventory, coverage }, { storage, isLargestFirst: args.sort === 'disk' }, page);
-    if (args.sort === 'disk' && page.fields?.includes('disk_size'))
-      throw new ApiError('bad-argument', 'sort=disk shows how full file systems are, not disk_size.', {
-        hint: 'Omit sort=, or use list=disks sort=disk for the largest disks.',
-      });
-    if (args.sort === 'disk') return listFileSystems(call, wanted(), inventory, coverage);
-    const sort = args.sort ?? 'vmid';
-    const sorted = derive(derive(inventory, listedGuests), sorterOf);
-    const isFiltered = Object.keys(args).some((key) => key !== 'sort');
-    const foundBy = (order: Sort) => (isFiltered ? sorted(order).filter(createFilter(args)) : sorted(order));
-    const matches = foundBy(sort);
-    const guests = matches.map(({ guest }) => guest);
-    const fields = withSortColumn(resolveFields(GUEST_FIELDS, page.fields), sort);
-    const shows = (...names: string[]) => fields.names.length === 0 || fields.names.some((name) => names.includes(name));
-    const shown = await guestRows(call, inventory, matches, { key: (row) => keyOf(sort, row), fields }, page);
-    const gaps = mergeGaps(coverage, members, shown.gaps, staleInventoryGaps(inventory, derive(matches, nodesOf)));
-    const blind = noGuestsVisible(inventory, coverage);
-    const allGuests = counted(inventory.guests.length, `${visiblePrefix(coverage)}guest`);
-    const count = blind ?? countSentence(matches, allGuests, args);
-    const leaders = leaderSentences(sort, foundBy);
-    const stuckGuest = leaders.length === 0 && shows('lock', 'status') ? derive(matches, findHaltedOrLocked) : undefined;
-    const single = guests.length === 1 ? guests[0] : stuckGuest;
-    const named = isFiltered && guests.length > 1 && `They are ${inSentence(guests.map(labelInSentence), 'and', MAX_NAMED)}`;
-    const since = [sort, ...fields.names].some(isCounter) && COUNTERS_SINCE;
-    return {
-      ...shown,
-      ...(leaders.length > 0
-        ? firstLines(leaders, since, count)
-        : firstLines([count, named, single && guestAndState(single)], since)),
-      outages: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
-      gaps,
-      gapsInHeadline: blind === undefined ? undefined : { ...NO_GAPS, hidden: coverage.hidden },
-      notes: [
-        ...(shown.notes ?? []),
-        ...leftOutNotes(args, sorted(sort), inventory),
-        ...(shows('mem', 'mem_used') ? hostMemoryNotes(guests) : []),
-        ...(shows('status', 'disk_read', 'disk_written') ? unconfirmedNotes(guests) : []),
-        ...(shows('mem') ? listedMemoryNotes(guests) : []),
-      ],
-      next:
-        args.status === 'locked' && matches.length > 0
-          ? [suggestCall('check_health', 'check=G01 shows which locks are stale')]
-          : [...stuckGuestStep(stuckGuest), ...stepToAbsentNode(inventory, derive(matches, nodesOf))],
-    };
+  async run({ passthrough, list, storage, ...otherArgs }, call, page) {
+    const scope = await resolveScope(call, otherArgs);
+    const { inventory, coverage, args } = scope;
+    const { sort = 'vmid' } = args;
+    const rowKind = chooseRowKind(list, storage);
+    requireOneTable({ passthrough, rowKind, storage, sort });
+
+    if (passthrough === true) return passthroughAnswer(call, selectGuests(scope), { inventory, coverage, after: page.after });
+    if (rowKind !== 'guests') {
+      const selection = { guests: selectGuests(scope), inventory, coverage };
+      if (rowKind === 'nics') return listNics(call, selection, page);
+      return listDisks(call, selection, { storage, isLargestFirst: sort === 'disk' }, page);
+    }
+    if (sort === 'disk') {
+      refuseDiskSizeField(page);
+      return listFileSystems(call, selectGuests(scope), inventory, coverage);
+    }
+    return listGuestRows(call, scope, sort, page);
   },
 });
 
 const MAX_NAMED = 3;
+/** Characters that suggest that `query=` was meant as a pattern or a list. */
+const PATTERN_SYNTAX = /[*?|^$[,]/;
+
+type RowKind = 'guests' | 'disks' | 'nics';
+
+interface Scope {
+  readonly inventory: Inventory;
+  /** Whether the token sees all guests. */
+  readonly coverage: Gaps;
+  readonly membershipGaps: Gaps;
+  readonly args: Filters & { readonly sort?: Sort | 'disk' | undefined };
+}
+
+/** Reads the inventory, and validates the filters against it. */
+async function resolveScope(call: Call, givenArgs: Scope['args']): Promise<Scope> {
+  const [coverage, membershipGaps] = await Promise.all([guestCoverage(call), discountSilentMembers(call)]);
+  const inventory = await readInventory(call);
+  const args = givenArgs.status === undefined ? givenArgs : { ...givenArgs, status: resolveStatus(givenArgs.status, inventory) };
+  await requireFilters(call, args, inventory, coverage);
+  return { inventory, coverage, membershipGaps, args };
+}
+
+/** `storage=` implies `list=disks`. */
+function chooseRowKind(list: RowKind | undefined, storage: string | undefined): RowKind {
+  if (storage !== undefined && list !== 'nics') return 'disks';
+  return list ?? 'guests';
+}
+
+function selectGuests({ inventory, args }: Scope): readonly Guest[] {
+  return derive(inventory, listedGuests)
+    .filter(createFilter(args))
+    .map(({ guest }) => guest);
+}
+
+/** Answers with a row for each guest. `derive(x, f)` is `f(x)`, cached for as long as `x` lives. */
+async function listGuestRows(call: Call, scope: Scope, sort: Sort, page: PageRequest): Promise<Answer> {
+  const { inventory, coverage, membershipGaps, args } = scope;
+  const allSortedBy = derive(derive(inventory, listedGuests), sorterOf);
+  const isFiltered = Object.keys(args).some((key) => key !== 'sort');
+  const matchesSortedBy = (order: Sort) => (isFiltered ? allSortedBy(order).filter(createFilter(args)) : allSortedBy(order));
+  const matches = matchesSortedBy(sort);
+  const guests = matches.map(({ guest }) => guest);
+
+  const fields = withSortColumn(resolveFields(GUEST_FIELDS, page.fields), sort);
+  const tableAnswer = await guestRows(call, inventory, matches, { key: (row) => keyOf(sort, row), fields }, page);
+  const nodes = derive(matches, nodesOf);
+  const gaps = mergeGaps(coverage, membershipGaps, tableAnswer.gaps, staleInventoryGaps(inventory, nodes));
+
+  const noGuestsSentence = noGuestsVisible(inventory, coverage);
+  const allGuests = counted(inventory.guests.length, `${visiblePrefix(coverage)}guest`);
+  const count = noGuestsSentence ?? countSentence(matches, allGuests, args);
+  const ranking = leaderSentences(sort, matchesSortedBy);
+  const isRanking = ranking.length > 0;
+  const stuckGuest = !isRanking && showsAny(fields, 'lock', 'status') ? derive(matches, findHaltedOrLocked) : undefined;
+  const counterRemark = [sort, ...fields.names].some(isCounter) && COUNTERS_SINCE;
+  const lines = isRanking
+    ? firstLines(ranking, counterRemark, count)
+    : firstLines([count, ...nameGuests(guests, stuckGuest, isFiltered)], counterRemark);
+  return {
+    ...tableAnswer,
+    ...lines,
+    outages: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
+    gaps,
+    gapsInHeadline: noGuestsSentence === undefined ? undefined : { ...NO_GAPS, hidden: coverage.hidden },
+    notes: [...(tableAnswer.notes ?? []), ...leftOutNotes(args, allSortedBy(sort), inventory), ...columnNotes(fields, guests)],
+    next:
+      args.status === 'locked' && matches.length > 0
+        ? [suggestCall('check_health', 'check=G01 shows which locks are stale')]
+        : [...stuckGuestStep(stuckGuest), ...stepToAbsentNode(inventory, nodes)],
+  };
+}
+
+/** Names the guests that match a filter, and gives the state of the only guest, or of one that is halted or locked. */
+function nameGuests(guests: readonly Guest[], stuckGuest: Guest | undefined, isFiltered: boolean) {
+  const featuredGuest = guests.length === 1 ? guests[0] : stuckGuest;
+  return [
+    isFiltered && guests.length > 1 && `They are ${inSentence(guests.map(labelInSentence), 'and', MAX_NAMED)}`,
+    featuredGuest && guestAndState(featuredGuest),
+  ];
+}
+
+/** True if `fields=` names one of these columns, or wasn't given. */
+function showsAny({ names }: Fields, ...columns: readonly string[]): boolean {
+  return names.length === 0 || names.some((name) => columns.includes(name));
+}
+
+function columnNotes(fields: Fields, guests: readonly Guest[]): readonly string[] {
+  return [
+    ...(showsAny(fields, 'mem', 'mem_used') ? hostMemoryNotes(guests) : []),
+    ...(showsAny(fields, 'status', 'disk_read', 'disk_written') ? unconfirmedNotes(guests) : []),
+    ...(showsAny(fields, 'mem') ? listedMemoryNotes(guests) : []),
+  ];
+}
 
 /** A ranking shows what it ranks, even if that column usually has to be asked for. */
 function withSortColumn(fields: Fields, sort: Sort): Fields {
@@ -157,23 +212,30 @@ function withSortColumn(fields: Fields, sort: Sort): Fields {
 
 interface TableChoice {
   readonly passthrough: boolean | undefined;
-  readonly devices: 'guests' | 'disks' | 'nics';
+  readonly rowKind: RowKind;
   readonly storage: string | undefined;
-  readonly sort: string | undefined;
+  readonly sort: string;
 }
 
 /** Refuses arguments that the chosen table would ignore. */
-function requireOneTable({ passthrough, devices, storage, sort = 'vmid' }: TableChoice): void {
+function requireOneTable({ passthrough, rowKind, storage, sort }: TableChoice): void {
   const refusal = (why: string, hint: string): ApiError => new ApiError('bad-argument', why, { hint });
-  if (storage !== undefined && devices !== 'disks')
+  if (storage !== undefined && rowKind !== 'disks')
     throw refusal('storage= selects disks, not network cards.', 'Omit list= or storage=.');
   // The table of passthrough=true has the node's disks and cards, so it answers for any list=.
   if (passthrough === true && storage !== undefined)
     throw refusal('A passed-through device is on no storage.', 'Omit storage= or passthrough=.');
   if (sort === 'vmid') return;
   if (passthrough === true) throw refusal('passthrough=true lists guests by vmid.', 'Omit sort=.');
-  if (sort === 'disk' && devices === 'disks') return;
-  if (devices !== 'guests') throw refusal(`list=${devices} can't be sorted by ${sort}.`, 'Omit sort=.');
+  if (sort === 'disk' && rowKind === 'disks') return;
+  if (rowKind !== 'guests') throw refusal(`list=${rowKind} can't be sorted by ${sort}.`, 'Omit sort=.');
+}
+
+function refuseDiskSizeField({ fields }: PageRequest): void {
+  if (fields?.includes('disk_size'))
+    throw new ApiError('bad-argument', 'sort=disk shows how full file systems are, not disk_size.', {
+      hint: 'Omit sort=, or use list=disks sort=disk for the largest disks.',
+    });
 }
 
 function findHaltedOrLocked(listed: readonly Listed[]): Guest | undefined {
@@ -182,14 +244,9 @@ function findHaltedOrLocked(listed: readonly Listed[]): Guest | undefined {
 }
 
 function stuckGuestStep(stuckGuest: Guest | undefined): readonly Words[] {
-  return stuckGuest === undefined
-    ? []
-    : [
-        suggestCall(
-          'get_guest',
-          `vmid=${stuckGuest.vmid} shows why it is ${HALTED.has(stuckGuest.status) ? 'halted' : 'locked'}`,
-        ),
-      ];
+  if (stuckGuest === undefined) return [];
+  const state = HALTED.has(stuckGuest.status) ? 'halted' : 'locked';
+  return [suggestCall('get_guest', `vmid=${stuckGuest.vmid} shows why it is ${state}`)];
 }
 
 async function listFileSystems(call: Call, guests: readonly Guest[], inventory: Inventory, coverage: Gaps) {
@@ -258,7 +315,7 @@ function leftOutNotes(filters: Filters, listed: readonly Listed[], inventory: In
   const unknownGuests =
     status === undefined || status === 'unknown' ? [] : listed.filter(createFilter({ ...filters, status: 'unknown' }));
   return [
-    ...(/[*?|^$[,]/.test(query ?? '') ? ['query= is literal text: a part of one name, vmid or tag, without wildcards.'] : []),
+    ...(PATTERN_SYNTAX.test(query ?? '') ? ['query= is literal text: a part of one name, vmid or tag, without wildcards.'] : []),
     ...(nameless === undefined ? [] : [nameless]),
     ...(unknownGuests.length === 0
       ? []
@@ -271,14 +328,18 @@ function createFilter(filters: Filters): (listed: Listed) => boolean {
   return ({ guest, words }) =>
     (filters.node === undefined || guest.node === filters.node) &&
     (filters.guest_type === undefined || guest.type === filters.guest_type) &&
-    (filters.status === undefined ||
-      statusOf(guest) === filters.status ||
-      (filters.status === 'locked' && guest.lock !== undefined) ||
-      (HALTED.has(filters.status) && (HALTED.has(guest.status) || guest.lock === 'suspended'))) &&
+    (filters.status === undefined || hasStatus(guest, filters.status)) &&
     (filters.pool === undefined || isInPool(guest, filters.pool)) &&
     (filters.tag === undefined || hasTag(guest, filters.tag)) &&
     (filters.template === undefined || guest.template === filters.template) &&
     (wanted === undefined || words.includes(wanted));
+}
+
+/** Any halted state, such as `paused`, matches all halted guests and those that are suspended to disk. */
+function hasStatus(guest: Guest, status: string): boolean {
+  if (statusOf(guest) === status) return true;
+  if (status === 'locked') return guest.lock !== undefined;
+  return HALTED.has(status) && (HALTED.has(guest.status) || guest.lock === 'suspended');
 }
 
 /** @param allGuests the number of all guests, with its noun */
@@ -299,16 +360,17 @@ function statesText(matches: readonly Listed[]): string {
   const nodes = [...new Set(unknown.map((g) => g.node))];
   const templates = guests.filter((g) => g.template).length;
   const byState = groupBy(guests.map(statusOf), (status) => (HALTED.has(status) ? 'halted' : status));
-  return [
-    ...(byState.has('running') || byState.has('unknown') ? [runningText(guests)] : []),
-    ...(unknown.length === 0 || unknown.length === guests.length
-      ? []
-      : [`${unknown.length} unknown (on ${nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')})`]),
-    ...[...byState].flatMap(([state, { length }]) =>
-      ['running', 'unknown', 'template'].includes(state) ? [] : `${length} ${state}`,
-    ),
-    ...(templates === 0 ? [] : [counted(templates, 'template')]),
-  ].join(', ');
+  const parts: string[] = [];
+  if (byState.has('running') || byState.has('unknown')) parts.push(runningText(guests));
+  if (unknown.length > 0 && unknown.length < guests.length) {
+    const where = nodes.length > MAX_NAMED ? `${nodes.length} nodes` : nodes.join(', ');
+    parts.push(`${unknown.length} unknown (on ${where})`);
+  }
+  for (const [state, { length }] of byState) {
+    if (!['running', 'unknown', 'template'].includes(state)) parts.push(`${length} ${state}`);
+  }
+  if (templates > 0) parts.push(counted(templates, 'template'));
+  return parts.join(', ');
 }
 
 function unconfirmedNotes(guests: readonly Guest[]): readonly string[] {

@@ -50,19 +50,20 @@ export async function withOwnerCells(
       return [guest.vmid, Object.fromEntries(names.map((name) => [ownerKey(name), row[name]]))];
     }),
   );
-  const end = remainingRows.findIndex((row) => !cellsByVmid.has(vmidOf(row)));
-  const rows = (end < 0 ? remainingRows : remainingRows.slice(0, end)).map((row) => ({
-    ...row,
-    ...cellsByVmid.get(vmidOf(row)),
-  }));
-  const last = rows.at(-1);
-  const stopped = stopReason === undefined || last === undefined ? undefined : { after: key(last), why: stopReason };
+
+  // The page ends before the first device whose guest wasn't reached.
+  const cutIndex = remainingRows.findIndex((row) => !cellsByVmid.has(vmidOf(row)));
+  const isCut = cutIndex >= 0;
+  const pageRows = isCut ? remainingRows.slice(0, cutIndex) : remainingRows;
+  const rows = pageRows.map((row) => ({ ...row, ...cellsByVmid.get(vmidOf(row)) }));
+  const lastRow = rows.at(-1);
+  const resumePoint = stopReason === undefined || lastRow === undefined ? undefined : { after: key(lastRow), why: stopReason };
   return {
     section: {
       rows,
       key,
       beyond: { before: section.rows.length - remainingRows.length, behind: remainingRows.length - rows.length },
-      unfinished: end < 0 ? section.unfinished : stopped,
+      unfinished: isCut ? resumePoint : section.unfinished,
     },
     gaps,
     notes: [

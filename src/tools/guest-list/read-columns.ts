@@ -23,6 +23,9 @@ import { readLastChange } from '../guests/read-guest-last-change.ts';
 import { type GuestFacts, type Need, readColumnOf } from './guest-cells.ts';
 import { MAX_ENTERED, MAX_GUESTS, scanGuests, whyStopped, withoutProgress } from './scan-guests.ts';
 
+/** Matches a bridge's conventional name, such as `vmbr0`, or no name. Any other name may be a VNet's. */
+const PLAIN_BRIDGE = /^(?:vmbr\d+)?$/;
+
 export interface ColumnsPage {
   /** The cells of the first guests, in their order. */
   readonly cells: readonly Row[];
@@ -46,7 +49,7 @@ export async function readColumnsPage(
   const columns = names.map((name) => ({ name, ...readColumnOf(name) }));
   const needs = unique(columns.flatMap(({ needs }) => needs));
   const quietCall = withoutProgress(call);
-  const hasBackupTools = call.missing?.names.has('check_backup_coverage') !== true;
+  const hasBackupTools = !call.missing?.names.has('check_backup_coverage');
   const readsBackups = needs.includes('backups') && hasBackupTools;
   const maxGuests = Math.min(
     limit ?? MAX_GUESTS,
@@ -57,9 +60,11 @@ export async function readColumnsPage(
     scanGuests(call, inventory, guests, maxGuests, factsReader(quietCall, inventory, needs)),
     readsBackups ? readBackups(quietCall, inventory, guests.slice(0, maxGuests), askedAt) : NOT_ASKED,
   ]);
-  // Every page has at least one guest, so that paging ends.
-  const unjudged = scan.reached.findIndex(({ vmid }, index) => index > 0 && backups.data?.has(vmid) === false);
-  const facts = (unjudged < 0 ? scan.reached : scan.reached.slice(0, unjudged)).map(
+  // The page ends before the first guest whose backups weren't read in time. It keeps at least one guest, so that paging ends.
+  const lacksBackupData = ({ vmid }: Guest): boolean => backups.data !== undefined && !backups.data.has(vmid);
+  const cutIndex = scan.reached.findIndex((guest, index) => index > 0 && lacksBackupData(guest));
+  const pageGuests = cutIndex < 0 ? scan.reached : scan.reached.slice(0, cutIndex);
+  const facts = pageGuests.map(
     (guest): GuestFacts => ({ guest, inventory, backups: backups.data?.get(guest.vmid), ...scan.data.get(guest.vmid) }),
   );
   return {
@@ -87,7 +92,7 @@ export function factsReader(call: Call, inventory: Inventory, needs: readonly Ne
     const config = needs.includes('config') ? await attempt(where, () => readGuestConfig(call, guest)) : NOT_ASKED;
     const tree = needs.includes('snapshots') ? await attempt(where, () => readSnapshots(call, guest)) : NOT_ASKED;
     const inside = await readInside(guest, config.data);
-    const mayUseVnet = config.data?.nics.some(({ bridge = '' }) => !/^(?:vmbr\d+)?$/.test(bridge)) === true;
+    const mayUseVnet = config.data?.nics.some(({ bridge = '' }) => !PLAIN_BRIDGE.test(bridge)) === true;
     const vnets = needs.includes('vnets') && mayUseVnet ? await readVlansOfVnets(call) : NOT_ASKED;
     const firewall = needs.includes('firewall') && config.data ? await readFirewallState(call, guest, config.data) : NOT_ASKED;
     const isOff = guest.status === 'stopped' && !guest.template;
