@@ -1,4 +1,4 @@
-/** The answers of `list_guests list=disks` and `list=nics`. */
+/** Answers `list_guests list=disks` and `list=nics`, with a row for each device. A device's guest is called its owner. */
 
 import type { Answer } from '../../answer/answer.ts';
 import { inOrder } from '../../answer/page.ts';
@@ -35,6 +35,7 @@ import { withOwnerCells } from './owner-cells.ts';
 import { factsReader, unreportedGaps } from './read-columns.ts';
 import { type ListScan, MAX_ENTERED, MAX_GUESTS, readCount, scanGuests, withoutProgress } from './scan-guests.ts';
 
+/** The table below redefines or reorders the columns that are taken out here. */
 const { name: _name, ip: _ip, ip6: _ip6, gateway, gateway6, ...cardColumns } = nicColumns;
 
 export const nicTable = table({
@@ -177,7 +178,7 @@ function countDisks(disks: readonly DiskRow[], storage: string | undefined): str
   return `${disksText(disks)}${storage === undefined ? '' : ` on ${storage}`}${otherDevices}`;
 }
 
-/** A disk can name a storage that no longer exists, so only a name that nothing has is refused. */
+/** Throws for an unknown storage. Called only if no disk matched, because a disk can name a storage that no longer exists. */
 async function requireStorage(call: Call, storage: string, { storages }: Inventory): Promise<void> {
   const storageNames = storages.map((row) => row.storage);
   if (!storageNames.includes(storage)) throw noSuch('storage', storage, storageNames, await storageCoverage(call));
@@ -196,6 +197,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
   const facts = [...scan.data.values()].filter((guestFacts) => guestFacts !== undefined);
   const rows = facts.flatMap((guestFacts) => nicRows(guestFacts, asksGuests));
   const showsFlag = rows.some(({ firewall }) => firewall) && (fields.names.length === 0 || fields.names.includes('firewall'));
+  // A guest counts as read only if its configuration was.
   const configScan = { ...scan, data: new Map(facts.map(({ guest, config }) => [guest.vmid, config])) };
   const withOwners = await withOwnerCells(call, inventory, pagedByGuest(rows, scan), fields.ofOwner, page);
   const unplugged = rows.filter(({ link }) => link === 'disconnected').map(({ nic, vmid }) => `${nic} of ${vmid}`);
@@ -259,7 +261,7 @@ function pagedByGuest(rows: readonly Row[], { reached, why }: ListScan<unknown>)
   };
 }
 
-/** @param devicesText what the guests that were read have */
+/** @param devicesText what was found, such as `3 network cards` */
 function foundSentences(
   devicesText: string,
   scan: ListScan<unknown>,

@@ -60,7 +60,7 @@ export const CONFIGURED_SIZES_NOTE =
 
 export type DiskRow = ReturnType<typeof toRow>;
 
-/** Empty drives have no row. */
+/** Returns a row for each of the guest's disks, except empty drives. */
 export async function readDiskRows(call: Call, guest: Guest): Promise<Reading<readonly DiskRow[]>> {
   const { data: config, ...gaps } = await readSkippedVolumes(call, await readGuestConfig(call, guest), guest);
   const rows = config.disks.filter(({ volume }) => volume !== 'none').map((disk) => toRow(guest, disk, config));
@@ -81,7 +81,10 @@ function toRow(guest: Guest, disk: GuestDisk, config: GuestConfig) {
   };
 }
 
-/** Only files and subvolumes have the format in their name. */
+/**
+ * Returns a volume's format. Only files and subvolumes have it in their name; others are raw unless an option says
+ * otherwise.
+ */
 function formatOf({ volume, storage, options }: GuestDisk): string | undefined {
   if (storage === undefined) return undefined;
   const explicitFormat = /\.(qcow2|raw|vmdk|iso)$/.exec(volume)?.[1] ?? optionOf(options, 'format');
@@ -92,7 +95,7 @@ export function optionOf(options: readonly string[], name: string): string | und
   return options.find((option) => option.startsWith(`${name}=`))?.slice(name.length + 1);
 }
 
-/** A local storage has a row for each node. Largest first. */
+/** Sums the disks by storage, largest first. A local storage has a row for each node. */
 export function totalsOf(rows: readonly DiskRow[], { storages }: Inventory): readonly RowOf<typeof totalsTable.columns>[] {
   const sharedNames = new Set(storages.flatMap(({ storage, shared }) => (shared ? [storage] : [])));
   const nodeIfLocal = ({ storage = '', node }: DiskRow): string | undefined => (sharedNames.has(storage) ? undefined : node);

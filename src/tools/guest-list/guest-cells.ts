@@ -31,6 +31,7 @@ export interface GuestFacts {
   readonly guest: Guest;
   readonly inventory: Inventory;
   readonly config?: GuestConfig | undefined;
+  /** What the running guest reports about itself. */
   readonly inside?: Inside | undefined;
   readonly snapshots?: readonly Snapshot[] | undefined;
   readonly backups?: GuestCoverage | undefined;
@@ -48,7 +49,7 @@ export interface ReadColumn {
   cell(facts: GuestFacts): Cell;
 }
 
-/** A column of words or lists from the configuration. `cell` returns nothing for what isn't set. */
+/** Defines a column that is filled from the configuration. If `cell` returns undefined or an empty list, it shows "not set". */
 function configColumn(column: Column, cell: (config: GuestConfig, facts: GuestFacts) => Cell, extraNeed?: Need): ReadColumn {
   const placeholder = (word: string): Cell => (column.kind === 'list' ? [word] : word);
   return {
@@ -121,6 +122,7 @@ const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
 
 export const readColumns = Object.fromEntries(Object.entries(READ_COLUMNS).map(([name, { column }]) => [name, extra(column)]));
 
+/** For each column or setting, the other names that `fields=` accepts, separated by spaces. */
 export const GUEST_ALIASES = {
   vmid: 'id vm_id',
   type: 'guest_type kind',
@@ -174,16 +176,20 @@ export const GUEST_ALIASES = {
   sshkeys: 'ssh_keys',
 };
 
-/** Also true for `hostpci`, which stands for all of `hostpci0`, `hostpci1` and so on. */
+/**
+ * Whether this type of guest has such a setting. Also true for `hostpci`, which stands for all of `hostpci0`, `hostpci1` and
+ * so on.
+ */
 export function isSettingOf(type: Guest['type'], name: string): boolean {
   return isSetting(type, name) || isSetting(type, `${name}0`) || (type === 'lxc' && /^lxc(?:\.[\w-]+)+$/.test(name));
 }
 
-/** @param name a column's, or a setting's */
+/** Returns the column of this name. Any other name is taken for a Proxmox setting. */
 export function readColumnOf(name: string): ReadColumn {
   return READ_COLUMNS[name] ?? configColumn(text(), (config) => settingOf(config, name));
 }
 
+/** Returns a setting's value or default. A name for a family of keys, such as `hostpci` or `lxc.mount`, lists them all. */
 function settingOf(config: GuestConfig, name: string): string | undefined {
   const { type, values, rawLines, sshKeys } = config;
   if (!isSettingOf(type, name)) return NOT_APPLICABLE;
@@ -196,7 +202,10 @@ function settingOf(config: GuestConfig, name: string): string | undefined {
   return values.get(name) ?? (lines.sort().join('; ') || undefined);
 }
 
-/** A VNet tags the traffic of its network cards, which then have no tag of their own. */
+/**
+ * Returns the card's VLAN tag, or its VNet's. A VNet tags the traffic of its network cards, which then have no tag of their
+ * own.
+ */
 export function vlanOf({ vlan, bridge }: GuestNic, { vnets }: GuestFacts): number | undefined {
   return vlan ?? vnets?.find(({ vnet }) => vnet === bridge)?.vlan;
 }
@@ -204,6 +213,7 @@ export function vlanOf({ vlan, bridge }: GuestNic, { vnets }: GuestFacts): numbe
 function stopTimeOf({ guest, lastChange }: GuestFacts): string {
   if (guest.status === 'unknown') return UNKNOWN;
   if (guest.status !== 'stopped' || guest.template) return NOT_APPLICABLE;
+  // `isoTime(0)` is undefined.
   const started = isoTime(lastChange?.earlierStart?.start ?? 0);
   return isoTime(lastChange?.time ?? 0) ?? (started === undefined ? UNKNOWN : `${UNKNOWN} (last started ${started})`);
 }
@@ -212,7 +222,11 @@ function unknownText(inside: Inside | undefined): string {
   return inside?.why === undefined ? UNKNOWN : `${UNKNOWN} (${inside.why})`;
 }
 
-/** @param nic only the addresses of this network card */
+/**
+ * Lists a guest's addresses, each marked as reported or configured.
+ *
+ * @param nic only the addresses of this network card
+ */
 export function addressesOf({ config, inside }: GuestFacts, nic?: GuestNic): readonly string[] {
   const { addresses, nics, nicsKnown } = assembleNetwork(config?.nics, inside?.live);
   const labelledAddresses = addresses
@@ -264,7 +278,10 @@ function diskText({ key, storage, volume, size }: GuestDisk): string {
   return `${key}: ${storage ?? volume}${size === undefined ? '' : ` ${formatBytes(size)}`}`;
 }
 
-/** Undefined if a disk in use has no size, as a sum without it would pass for the whole. Unused disks never have one. */
+/**
+ * Sums the sizes of the disks in use. Undefined if a disk in use has no size, as a sum without it would pass for the whole.
+ * Unused disks never have one.
+ */
 function totalSize(disks: readonly GuestDisk[]): number | undefined {
   const inUse = disks.filter((disk) => holdsData(disk) && disk.kind !== 'unused' && disk.kind !== 'state');
   const isUnknown = inUse.some(({ size, kind }) => !size && kind !== 'efi' && kind !== 'tpm');

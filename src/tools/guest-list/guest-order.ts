@@ -1,4 +1,4 @@
-/** The orders of list_guests, and what each says about the guest that comes first. */
+/** The sort orders of list_guests, and the sentence that each gives about the guest that comes first. */
 
 import { inOrder } from '../../answer/page.ts';
 import type { SortKey } from '../../answer/spec.ts';
@@ -70,10 +70,10 @@ function describeCounter(bytes: number, { uptime }: InventoryRow): string {
   return `${formatBytes(bytes)}${uptime === undefined ? '' : ` in ${formatDuration(uptime)}`}`;
 }
 
-/** Someone who ranks by a share often wants to know the amount. */
+/** Maps each sort by share to the sort by absolute amount, because someone who asks for the one often wants the other. */
 const ABSOLUTE_SORTS: Partial<Record<Sort, Figure>> = { mem: 'mem_used', cpu: 'cpus_used' };
 
-/** Empty if the order is no ranking. */
+/** Describes the guest at the top of a ranking. Returns nothing for a sort by vmid or name. */
 export function leaderSentences(sort: Sort, sortedBy: (sort: Sort) => readonly Listed[]): readonly string[] {
   if (sort === 'vmid' || sort === 'name') return [];
   const [top] = sortedBy(sort);

@@ -115,7 +115,11 @@ export function inventoryRow(guest: Guest, readAt: number) {
   };
 }
 
-/** @param listed the guests in their order, each with its row from the inventory */
+/**
+ * Builds the table. Columns that the inventory lacks are read for this page's guests only.
+ *
+ * @param listed the guests in their order, each with its row from the inventory
+ */
 export async function guestRows<R extends object>(
   call: Call,
   inventory: Inventory,
@@ -171,12 +175,12 @@ export async function guestRows<R extends object>(
   };
 }
 
-/** Without these, nobody could tell whose address or setting a row has. */
+/** Returns `vmid` and `name` as columns to add if `fields=` has neither, since nobody could tell whose row is whose. */
 export function namingFields({ names }: Fields): readonly string[] {
   return names.includes('vmid') || names.includes('name') ? [] : ['vmid', 'name'];
 }
 
-/** These are text, because they can also say "unknown". A reader gets their age as for any time. */
+/** Columns that hold a time as text, because they can also say "unknown". The text form shows their age, as for any time. */
 const TIME_COLUMNS: ReadonlySet<string> = new Set(['created', 'stopped_since', 'last_backup']);
 
 function formatTimeCells(row: Row, timeColumns: readonly string[], now: number): Row {

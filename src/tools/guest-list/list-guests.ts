@@ -203,7 +203,7 @@ function columnNotes(fields: Fields, guests: readonly Guest[]): readonly string[
   ];
 }
 
-/** A ranking shows what it ranks, even if that column usually has to be asked for. */
+/** Makes the sort column visible, even if it usually has to be asked for. */
 function withSortColumn(fields: Fields, sort: Sort): Fields {
   const column = fields.table.columns[sort];
   if (!column?.extra) return fields;
@@ -249,6 +249,7 @@ function stuckGuestStep(stuckGuest: Guest | undefined): readonly Words[] {
   return [suggestCall('get_guest', `vmid=${stuckGuest.vmid} shows why it is ${state}`)];
 }
 
+/** Answers `sort=disk` with the file systems inside the guests, fullest first. */
 async function listFileSystems(call: Call, guests: readonly Guest[], inventory: Inventory, coverage: Gaps) {
   const fileSystems = await readGuestFileSystems(call, guests, inventory);
   const rows = fileSystems.data.map(({ guest: { vmid, name, node }, ...system }) => ({ vmid, name, node, ...system }));

@@ -1,4 +1,4 @@
-/** Adds their guests' columns to rows of disks or network cards. Reads only for the guests of one page. */
+/** Adds columns about the owning guest to rows of disks or network cards. Reads only for the guests of one page. */
 
 import { inOrder } from '../../answer/page.ts';
 import type { Row } from '../../answer/sections.ts';
@@ -22,6 +22,7 @@ interface DevicePage {
   readonly notes: readonly string[];
 }
 
+/** @param names the guest's columns that `fields=` asks for */
 export async function withOwnerCells(
   call: Call,
   inventory: Inventory,

@@ -27,7 +27,7 @@ import { MAX_ENTERED, MAX_GUESTS, scanGuests, whyStopped, withoutProgress } from
 const PLAIN_BRIDGE = /^(?:vmbr\d+)?$/;
 
 export interface ColumnsPage {
-  /** The cells of the first guests, in their order. */
+  /** One row of cells for each guest that this page reached, in the guests' order. */
   readonly cells: readonly Row[];
   readonly gaps: Gaps;
   /** Those of `gaps` that leave a cell unknown. */
@@ -84,7 +84,7 @@ export async function readColumnsPage(
   };
 }
 
-/** Returns a function that reads these things about a guest. One that fails doesn't affect the others. */
+/** Returns a function that reads the needed data about a guest. A read that fails doesn't affect the others. */
 export function factsReader(call: Call, inventory: Inventory, needs: readonly Need[]) {
   const readInside = insideReader(call, needs.filter(isInsidePart));
   return async (guest: Guest): Promise<Reading<GuestFacts>> => {
@@ -131,7 +131,7 @@ export function unreportedGaps(facts: readonly GuestFacts[]): Gaps {
   return mergeGaps(...clauses.map((clause) => unreadGaps(true, clause)));
 }
 
-/** Lacks the guests that a backup server wasn't asked about in time. */
+/** Returns each guest's backup coverage by vmid, without the guests that a backup server wasn't asked about in time. */
 async function readBackups(
   call: Call,
   inventory: Inventory,

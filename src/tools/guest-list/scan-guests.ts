@@ -8,9 +8,12 @@ import type { Call } from '../../pve/api/call.ts';
 import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 
-/** More guests than a page has room for. */
+/** The most guests that one call reads, which is more than a page has room for. */
 export const MAX_GUESTS = 1_000;
-/** A page with addresses has fewer rows, and guests shouldn't be entered for rows that it doesn't show. */
+/**
+ * The lower limit if running guests are queried themselves. Such a page has fewer rows, and no guest should be queried in
+ * vain.
+ */
 export const MAX_ENTERED = 300;
 /** Each batch ends with idle connections, so batches are large. */
 const GUESTS_PER_BATCH = 250;
@@ -24,12 +27,12 @@ export interface ListScan<T> {
   readonly why: string | undefined;
 }
 
-/** For the reads within a scan, whose progress is counted in guests. */
+/** Returns a call that reports no progress, for the reads within a scan: the scan counts its own progress, in guests. */
 export function withoutProgress(call: Call): Call {
   return { ...call, progress: () => undefined };
 }
 
-/** Guests on offline nodes aren't read; the caller reports those nodes. */
+/** Calls `read` for up to `maxGuests` guests. Guests on offline nodes are skipped; the caller reports those nodes. */
 export async function scanGuests<T>(
   call: Call,
   { nodes }: Inventory,
