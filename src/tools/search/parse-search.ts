@@ -83,9 +83,9 @@ const REFERENCES: readonly RegExp[] = [
   // 100 web, 100 (web), web (100), and the replication job 100-0.
   /^(\d{3,9})(?:\s+\(?[a-z]\S*|-\d)$/,
   /\((\d{3,9})\)$/,
-  /** A guest's files and its systemd scope: 100.conf, 100.fw, 100.scope. */
+  // A guest's files and its systemd scope: 100.conf, 100.fw, 100.scope.
   /(?:^|\/)(\d{3,9})\.(?:conf|fw|scope)$/,
-  /** A task's UPID. */
+  // A task's UPID.
   /^upid:(?:[^:]*:){5}(\d{3,9}):/,
   // node pve1, storage:local, storage/pve1/local, /pool/prod.
   /^\/?(?:nodes?|storage|pool)[\s:/]+(?:\S+\/)?(\S+)$/,

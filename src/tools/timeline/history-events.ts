@@ -1,6 +1,6 @@
 /**
  * Turns observations about the metrics of a node or guest into events. An observation is either a change in a series, such
- * as a CPU peak, or a stretch in which nothing, or next to nothing, was recorded.
+ * as a CPU peak, or a stretch without measurements.
  */
 
 import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';

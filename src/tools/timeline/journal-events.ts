@@ -44,7 +44,7 @@ interface GuestInFocus {
 /** A node's digest with only one guest's lines. */
 export interface FocusedDigest extends NodeDigest {
   readonly vmid?: number;
-  /** The node's unusual errors and warnings that it leaves out, most telling first. One of them can still be the cause. */
+  /** The node's unusual errors and warnings that it leaves out, most significant first. One of them can still be the cause. */
   readonly otherProblems?: readonly LineGroup[];
 }
 

@@ -54,7 +54,7 @@ export function hangEvent({ guest, found, since, storages }: Hang, span: Period,
     name: check.what,
     reason,
     outage: 'hung',
-    /** A storage is known to be at fault only if the VM has an I/O error and uses no other. */
+    // A storage is known to be at fault only if the VM has an I/O error and uses no other.
     storages: guestStorages.map((row) => ({ ...row, isOnlyNeeded: guest.status !== 'io-error' || guestStorages.length > 1 })),
   };
 }

@@ -35,12 +35,12 @@ const BOOT_PHRASES = {
 /** The unusual errors and warnings of a guest's node that the guest's timeline leaves out. */
 export interface OtherProblems {
   readonly node: string;
-  /** Most telling first. */
+  /** Most significant first. */
   readonly lines: readonly [LineGroup, ...LineGroup[]];
 }
 
 interface Context {
-  /** Most telling first. */
+  /** Most significant first. */
   readonly incidents: readonly Incident[];
   /** Set in a guest's timeline. */
   readonly vmid?: number | undefined;
