@@ -1,6 +1,6 @@
 /**
  * The check_health tool. If time runs out on a large cluster, the cursor continues the check: first with the remaining
- * guests, then with the backup servers' groups, and then with the nodes' disks (see read-on.ts).
+ * guests, then with the backup servers' groups, and then with the nodes' disks.
  */
 
 import { z } from 'zod';

@@ -105,8 +105,13 @@ function matchFields(candidate: Candidate, fields: Fields, { text, names, settin
   const hits = fields.filter((field) => isReferenced(field) || field[1]?.toLowerCase().includes(text) === true);
   if (hits.length === 0) return [];
   const ranks = hits.map((field) => (isReferenced(field) ? 0 : rankOf(field[1] ?? '', text)));
-  const bestRank = ranks.reduce((best, rank) => (rank < best ? rank : best));
+  const bestRank = ranks.reduce(betterRank);
   return [{ ...candidate, match: hits.map(([what]) => what), rank: bestRank }];
+}
+
+/** Returns the better rank. Math.min would widen the type to `number`. */
+export function betterRank(a: SearchHit['rank'], b: SearchHit['rank']): SearchHit['rank'] {
+  return b < a ? b : a;
 }
 
 function rankOf(value: string, text: string): 0 | 1 | 2 {

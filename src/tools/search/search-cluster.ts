@@ -41,6 +41,7 @@ import {
 } from './address-book.ts';
 import { type LiveAnswer, type LiveQuery, type LiveScan, queryableGuests, scanLive } from './live-scan.ts';
 import {
+  betterRank,
   foundGuest,
   osMatches,
   type SearchHit,
@@ -285,11 +286,6 @@ function mergeByObject(hits: readonly SearchHit[]): readonly SearchHit[] {
     );
   }
   return [...groups.values()];
-}
-
-/** Returns the better rank. Math.min would widen the type to `number`. */
-function betterRank(a: SearchHit['rank'], b: SearchHit['rank']): SearchHit['rank'] {
-  return b < a ? b : a;
 }
 
 /**

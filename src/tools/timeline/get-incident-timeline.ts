@@ -256,7 +256,7 @@ function journalSearchStep(
   query: TimelineQuery,
 ): readonly Words[] {
   if (digests.length === 0) return [];
-  if (lead === undefined && (query.node ?? query.guest) === undefined) return [];
+  if (lead === undefined && query.node === undefined && query.guest === undefined) return [];
   if (lead === undefined)
     return [searchStep({ ...query, vmid: query.guest?.vmid, grep: '*' }, "lists the journal's ordinary lines too")];
   return digests.filter(({ node }) => node === lead.node).map(({ node }) => linesAroundStep(node, lead.time));
