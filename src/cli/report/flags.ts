@@ -35,10 +35,14 @@ export function planOf(flags: ReportFlags): ReportPlan {
   const isOnlyNews = ifChanged === true || send !== undefined;
   const isBrief = flags.brief === true && flags.json !== true;
   const series = out === undefined ? undefined : previous;
-  const comparing = { '--if-changed': ifChanged === true, '--remind': remind !== undefined, '--fail-on new': failOn === 'new' };
-  const [needsPrevious] = Object.entries(comparing).find(([, isGiven]) => isGiven) ?? [];
-  if (previous === undefined && needsPrevious !== undefined)
-    refuse(needsPrevious, 'needs a report to compare with', 'it with --out FILE --previous FILE');
+  const comparingFlags = {
+    '--if-changed': ifChanged === true,
+    '--remind': remind !== undefined,
+    '--fail-on new': failOn === 'new',
+  };
+  const [flagNeedingPrevious] = Object.entries(comparingFlags).find(([, isGiven]) => isGiven) ?? [];
+  if (previous === undefined && flagNeedingPrevious !== undefined)
+    refuse(flagNeedingPrevious, 'needs a report to compare with', 'it with --out FILE --previous FILE');
   // A shell runs an empty command with success, so every alarm would count as delivered.
   if (send?.trim() === '') refuse('--send', 'is empty', 'a command that reads the message from standard input');
   if (test === true && send === undefined) refuse('--test', 'needs a command to test', 'it with --send COMMAND');
@@ -51,12 +55,12 @@ export function planOf(flags: ReportFlags): ReportPlan {
     isOnlyNews,
     isBrief,
     series,
-    remindAfter: periodIn('--remind', remind),
-    heartbeatAfter: periodIn('--heartbeat', heartbeat),
+    remindAfter: parsePeriod('--remind', remind),
+    heartbeatAfter: parsePeriod('--heartbeat', heartbeat),
   };
 }
 
-function periodIn(flag: string, text: string | undefined): number | undefined {
+function parsePeriod(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   return secondsIn(text) ?? refuse(flag, 'is not a length of time', '36h, 7d or 2w');
 }

@@ -32,14 +32,14 @@ const LABELS = {
 const PLAIN_WORD = /^\w[\w.-]{0,63}$/;
 
 export function labelOf(cluster: string | undefined, occasion: keyof typeof LABELS): Label {
-  return named(cluster, LABELS[occasion]);
+  return withClusterName(cluster, LABELS[occasion]);
 }
 
 /**
  * cmd.exe reads a variable's value as part of the command, and sh splits an unquoted one into arguments. So all that a title takes
  * from the cluster is one plain word, at its start.
  */
-function named(cluster: string | undefined, { title, priority }: Label): Label {
+function withClusterName(cluster: string | undefined, { title, priority }: Label): Label {
   const name = cluster !== undefined && PLAIN_WORD.test(cluster) ? cluster : 'Proxmox';
   return { title: `${name}: ${title}`, priority };
 }
@@ -47,9 +47,9 @@ function named(cluster: string | undefined, { title, priority }: Label): Label {
 /** A saved title is made anew, because someone who can edit the page mustn't get words into the command. */
 export function savedLabel(title: string): Label {
   const [cluster, words] = title.split(': ');
-  if (words === 'Sign of life') return named(cluster, LABELS.heartbeat);
+  if (words === 'Sign of life') return withClusterName(cluster, LABELS.heartbeat);
   const label = Object.values(LABELS).find((known) => known.title === words);
-  return named(cluster, label ?? LABELS.unlabelled);
+  return withClusterName(cluster, label ?? LABELS.unlabelled);
 }
 
 /** Some `mail` programs run a line that begins with `~!`, and a line can begin with a name that the cluster gave. */
@@ -64,20 +64,20 @@ export function sizeOf(text: string): number {
 const MAX_LINE_BYTES = 500;
 
 /** For a message that exists only as text. Indented lines go first, and are never cut, because they may hold a command. */
-export function shortened(message: Message, bytes: number, note: string): Message {
-  if (sizeOf(message.text) < bytes) return message;
+export function shortened(message: Message, maxBytes: number, note: string): Message {
+  if (sizeOf(message.text) < maxBytes) return message;
   // A list of steps counts as one line, because a later step may hold the warning for an earlier one.
   const lines = message.text.split(/\n(?! {4})/).map((line, position) => {
     const isIndented = position > 0 && line.startsWith(' ');
     return { position, isIndented, text: isIndented ? line : withinBytes(line, MAX_LINE_BYTES) };
   });
-  const kept = new Set<number>();
+  const keptPositions = new Set<number>();
   let size = sizeOf(`\n${note}\n`);
   for (const { position, text } of lines.toSorted((a, b) => Number(a.isIndented) - Number(b.isIndented))) {
     size += sizeOf(`${text}\n`);
-    if (size >= bytes) break;
-    kept.add(position);
+    if (size >= maxBytes) break;
+    keptPositions.add(position);
   }
-  const rest = lines.filter(({ position }) => kept.has(position)).map(({ text }) => text);
-  return { ...message, text: `${rest.join('\n').trimEnd()}\n\n${note}\n` };
+  const keptLines = lines.filter(({ position }) => keptPositions.has(position)).map(({ text }) => text);
+  return { ...message, text: `${keptLines.join('\n').trimEnd()}\n\n${note}\n` };
 }

@@ -17,10 +17,10 @@ export interface Outbox {
 export const EMPTY_OUTBOX: Outbox = { unsent: [] };
 
 /** A message's title follows it in a tag of its own, so that 0.6.0 can still read the message. */
-const TAGS = /<meta name="mcp-proxmox-(unsent|unsent-title|silent-since)" content="([^"]*)">/g;
+const OUTBOX_TAGS = /<meta name="mcp-proxmox-(unsent|unsent-title|silent-since)" content="([^"]*)">/g;
 
 export function outboxIn(html: string): Outbox {
-  const tags = [...html.matchAll(TAGS)].map(([, name, value = '']) => ({ name, value: unescapeHtml(value) }));
+  const tags = [...html.matchAll(OUTBOX_TAGS)].map(([, name, value = '']) => ({ name, value: unescapeHtml(value) }));
   const unsent = tags.flatMap(({ name, value }, position) => {
     if (name !== 'unsent') return [];
     const next = tags[position + 1];
@@ -34,7 +34,7 @@ export function withOutbox(html: string, { unsent, silentSince }: Outbox): strin
   const tag = (name: string, value: string): string => `<meta name="mcp-proxmox-${name}" content="${escapeHtml(value)}">`;
   const messages = unsent.map(({ text, title }) => tag('unsent', text) + tag('unsent-title', title)).join('');
   const time = silentSince === undefined ? '' : tag('silent-since', String(silentSince));
-  return html.replace(TAGS, '').replace('</head>', (end) => `${messages}${time}${end}`);
+  return html.replace(OUTBOX_TAGS, '').replace('</head>', (end) => `${messages}${time}${end}`);
 }
 
 /** More would flood a phone when the command works again. */
@@ -63,18 +63,18 @@ export async function deliver(
   isJson = false,
 ): Promise<Delivery> {
   const failed = new Map<number, Message>();
-  const newSender = (): Send => (isJson ? retrying(send) : orShorter(retrying(send)));
+  const newSender = (): Send => (isJson ? retrying(send) : withShortFallback(retrying(send)));
   // Old messages that are always refused mustn't use up the fresh one's retries.
   const sendWaiting = newSender();
-  let last: SendFailure | undefined;
+  let lastFailure: SendFailure | undefined;
   for (const [position, message] of (fresh === undefined ? waiting : [...waiting, fresh]).entries()) {
     const attempt = position < waiting.length ? sendWaiting : newSender();
-    const failure: SendFailure | undefined = last?.hasHung === true ? last : await attempt(message);
+    const failure: SendFailure | undefined = lastFailure?.hasHung === true ? lastFailure : await attempt(message);
     if (failure === undefined) continue;
     failed.set(position, message);
-    last = failure;
+    lastFailure = failure;
   }
-  return { failed, failure: last };
+  return { failed, failure: lastFailure };
 }
 
 /** Pushover takes 1,024 characters, Discord 2,000, and Telegram 4,096. */
@@ -82,7 +82,7 @@ const SHORT_BYTES = 1_000;
 const SHORT_NOTE = 'The whole message was refused, so this is only a part. See the report for all that is open.';
 
 /** A service refuses a message that is too long for it every time. Its worst news can still arrive. */
-function orShorter(send: Send): Send {
+function withShortFallback(send: Send): Send {
   return async (message) => {
     const failure = await send(message);
     if (failure === undefined || failure.hasHung) return failure;

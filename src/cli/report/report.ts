@@ -62,10 +62,10 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   const notify: Notify = (line) => void notices.push(line);
   let send = plan.send === undefined ? undefined : senderFor(plan.send, undefined);
   try {
-    const opened = await open(plan, notify);
+    const opened = await openCluster(plan, notify);
     if (plan.send !== undefined) send = senderFor(plan.send, opened.secrets);
     const pageErrors: unknown[] = [];
-    const { code, output } = await outcomeOf(opened, { plan, send, notify, pageErrors }).finally(opened.close);
+    const { code, output } = await makeAndPassOn(opened, { plan, send, notify, pageErrors }).finally(opened.close);
     if (output !== undefined) process.stdout.write(output);
     if (pageErrors.length > 0) throw pageErrors[0];
     if (output !== undefined) notices.forEach(printLine);
@@ -73,37 +73,39 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   } catch (thrown) {
     // Nobody reads what a scheduled job prints, and silence means that all is well.
     const failure = send && (await retrying(send)(failedRunMessage(thrown, plan)));
-    if (failure !== undefined) notify(notDelivered(failure));
+    if (failure !== undefined) notify(describeSendFailure(failure));
     notices.forEach(printLine);
     throw thrown;
   }
 }
 
 /** Where the settings were found is worth saying to a person at a terminal, or if they are wrong, but not in every alarm. */
-async function open(plan: ReportPlan, notify: Notify): Promise<OneCluster> {
+async function openCluster(plan: ReportPlan, notify: Notify): Promise<OneCluster> {
   if (plan.demo === true || !plan.isOnlyNews) return openOneCluster(plan, notify);
-  const origin: string[] = [];
-  const { envFile, config } = await withUsualFile({ envFile: plan.settings, config: plan.config }, (line) => origin.push(line));
+  const originLines: string[] = [];
+  const { envFile, config } = await withUsualFile({ envFile: plan.settings, config: plan.config }, (line) =>
+    originLines.push(line),
+  );
   return openOneCluster({ ...plan, settings: envFile, config }, notify).catch((thrown: unknown) => {
-    origin.forEach(notify);
+    originLines.forEach(notify);
     throw thrown;
   });
 }
 
 /** The settings are read only to learn what the command mustn't inherit, so a command can be tested before there are any. */
 async function sendTest(plan: ReportPlan, command: string): Promise<ExitCode> {
-  const opened = await open(plan, printLine).catch((thrown: unknown) => {
+  const opened = await openCluster(plan, printLine).catch((thrown: unknown) => {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
     printLine(`warning: a real report would fail. ${thrown.message}`);
   });
   await opened?.close();
   const failure = await senderFor(command, opened?.secrets, process.stderr.isTTY)(testMessage(plan));
   if (failure === undefined) process.stdout.write('The command has accepted a test message. Check that it has arrived.\n');
-  else printLine(notDelivered(failure, process.stderr.isTTY));
+  else printLine(describeSendFailure(failure, process.stderr.isTTY));
   return failure === undefined ? EXIT.ok : EXIT.failed;
 }
 
-async function outcomeOf({ settings, others }: OneCluster, run: Run): Promise<Outcome> {
+async function makeAndPassOn({ settings, others }: OneCluster, run: Run): Promise<Outcome> {
   const { plan } = run;
   const { series, remindAfter, heartbeatAfter } = plan;
   const earlier = readEarlier(run);
@@ -111,7 +113,7 @@ async function outcomeOf({ settings, others }: OneCluster, run: Run): Promise<Ou
   const outbox = series === undefined || earlier === undefined ? EMPTY_OUTBOX : earlier.outbox;
   const hasWaitingMessage = run.send !== undefined && outbox.unsent.length > 0;
   // A clock that was set back mustn't put off the heartbeat.
-  const silence = Math.abs(now() - (outbox.silentSince ?? now()));
+  const silentSeconds = Math.abs(nowInSeconds() - (outbox.silentSince ?? nowInSeconds()));
   const { name } = subjectOf(settings);
   const options = {
     name,
@@ -120,9 +122,9 @@ async function outcomeOf({ settings, others }: OneCluster, run: Run): Promise<Ou
     others,
     remindAfter,
     failedSince: series === undefined ? undefined : failedSince(series),
-    isHeartbeatDue: heartbeatAfter !== undefined && !hasWaitingMessage && hasPassed(heartbeatAfter, silence),
+    isHeartbeatDue: heartbeatAfter !== undefined && !hasWaitingMessage && hasPassed(heartbeatAfter, silentSeconds),
   };
-  const report = await settledReport(settings, options, plan);
+  const report = await makeReportWithRetries(settings, options, plan);
   return 'error' in report ? passOnFailure(name || previous?.cluster, report, outbox, run) : passOnReport(report, outbox, run);
 }
 
@@ -139,8 +141,8 @@ function readEarlier({ plan, notify, pageErrors }: Run): EarlierReport | undefin
 /** The failure itself is never kept for later: every run repeats it while it lasts, and the first report after it names it. */
 async function passOnFailure(name: string | undefined, failure: Failure, outbox: Outbox, run: Run): Promise<Outcome> {
   const { plan, send, notify } = run;
-  const unnoted = plan.series === undefined ? undefined : await noteFailure(plan.series);
-  if (unnoted !== undefined) notify(unnoted);
+  const markerError = plan.series === undefined ? undefined : await noteFailure(plan.series);
+  if (markerError !== undefined) notify(markerError);
   const code = exitCodeFor(failure.kind);
   const message = unreadableMessage(name, failure, plan);
   if (send === undefined) {
@@ -160,7 +162,7 @@ async function passOnReport(report: Report, outbox: Outbox, run: Run): Promise<O
   const { plan, send, notify } = run;
   const { series, failOn } = plan;
   const hasMessage = !plan.isOnlyNews || report.isNews || report.isSignOfLife;
-  const silentSince = hasMessage ? now() : (outbox.silentSince ?? now());
+  const silentSince = hasMessage ? nowInSeconds() : (outbox.silentSince ?? nowInSeconds());
   const isToSend = send !== undefined && hasMessage;
   const waiting = isToSend ? [...outbox.unsent, delayedSummaryOf(report, plan)] : outbox.unsent;
   const unsent = withinLimit(waiting, droppedMessage(report.news.saved.cluster, plan));
@@ -174,8 +176,9 @@ async function passOnReport(report: Report, outbox: Outbox, run: Run): Promise<O
   if (send === undefined || unsent.length === 0) return { code, output: message?.text };
   const delayed = isToSend ? unsent.slice(0, -1) : unsent;
   const delivery = await deliver(fittedDelayed(delayed, plan), message, send, plan.json);
-  const left = unsent.filter((_, position) => delivery.failed.has(position));
-  if (series !== undefined && left.length < unsent.length) await savePage(report, { unsent: left, silentSince: now() }, run);
+  const stillUnsent = unsent.filter((_, position) => delivery.failed.has(position));
+  if (series !== undefined && stillUnsent.length < unsent.length)
+    await savePage(report, { unsent: stillUnsent, silentSince: nowInSeconds() }, run);
   return afterDelivery(code, delivery, notify);
 }
 
@@ -189,45 +192,45 @@ async function savePage({ html }: Report, outbox: Outbox, { plan, pageErrors }: 
 /** What wasn't delivered is printed, because the scheduler may mail or log it. */
 function afterDelivery(code: ExitCode, { failure, failed }: Delivery, notify: Notify): Outcome {
   if (failure === undefined) return { code, output: '' };
-  notify(notDelivered(failure));
+  notify(describeSendFailure(failure));
   notify('the next run tries again');
   return { code: EXIT.failed, output: [...failed.values()].map(({ text }) => text).join('\n') };
 }
 
-function notDelivered({ what }: SendFailure, wereErrorsShown = false): string {
+function describeSendFailure({ what }: SendFailure, wereErrorsShown = false): string {
   const line = `not delivered: the command of --send ${what}`;
   return wereErrorsShown ? line : `${line}. Its errors may hold a key, so only --test on a terminal shows them`;
 }
 
-function now(): number {
+function nowInSeconds(): number {
   return Math.floor(systemClock.now() / 1000);
 }
 
-function settledReport(settings: Settings, options: ReportOptions, flags: ReportPlan): Promise<Report | Failure> {
+function makeReportWithRetries(settings: Settings, options: ReportOptions, flags: ReportPlan): Promise<Report | Failure> {
   const { deep = false, demo = false } = flags;
   // V8 lets the heap grow fourfold between collections, which takes hundreds of MiB on a cluster with thousands of guests.
   setFlagsFromString('--heap-growing-percent=20');
   const runtime = createRuntime({
     ...settings,
-    clusters: unhurried(settings.clusters),
-    backupServers: unhurried(settings.backupServers),
+    clusters: markForReport(settings.clusters),
+    backupServers: markForReport(settings.backupServers),
   });
   const budgetMs = deep ? LIMIT_MS.everyGuest : LIMIT_MS.report;
-  async function look(signal?: AbortSignal): Promise<Report | Failure> {
+  async function attempt(signal?: AbortSignal): Promise<Report | Failure> {
     const data = await readForReport(runtime, deep, { budgetMs, signal }, options.previous?.unreached);
     return 'error' in data ? data : makeReport(data, options);
   }
-  function isUnsettled(seen: Report | Failure): boolean {
+  function isUnsettled(result: Report | Failure): boolean {
     // Without an earlier report nothing is news, and the demo's problems stay as they are.
     if (options.previous === undefined || demo) return false;
-    if ('error' in seen) return options.failedSince === undefined && SILENCES.has(seen.kind);
-    return seen.news.comparison !== undefined && recheckBeforeAlert(seen.news.comparison);
+    if ('error' in result) return options.failedSince === undefined && SILENCES.has(result.kind);
+    return result.news.comparison !== undefined && recheckBeforeAlert(result.news.comparison);
   }
   const restoreSignals = closeOnSignal(runtime.close);
-  return retryUntilSettled(runtime.clock, look, isUnsettled, budgetMs).finally(runtime.close).finally(restoreSignals);
+  return retryUntilSettled(runtime.clock, attempt, isUnsettled, budgetMs).finally(runtime.close).finally(restoreSignals);
 }
 
-function unhurried<C extends ConnectionSettings>(connections: ReadonlyMap<string, C>): ReadonlyMap<string, C> {
+function markForReport<C extends ConnectionSettings>(connections: ReadonlyMap<string, C>): ReadonlyMap<string, C> {
   return new Map([...connections].map(([name, connection]) => [name, { ...connection, isForReport: true }]));
 }
 

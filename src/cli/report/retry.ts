@@ -4,11 +4,11 @@ import { abortAfter, type Clock } from '../../util/time/clock.ts';
 import { linePrinter } from '../print-line.ts';
 
 /** In milliseconds. Each look reads everything, so there are few. */
-const PAUSES = [30_000, 90_000, 150_000];
+const PAUSES_MS = [30_000, 90_000, 150_000];
 /** A shorter pause changes nothing. */
 const MIN_PAUSE_MS = 10_000;
 
-type Look<T> = (signal?: AbortSignal) => Promise<T>;
+type Attempt<T> = (signal?: AbortSignal) => Promise<T>;
 
 /**
  * Returns the first look that shows nothing that may pass, or else the last that there is time for. Looks never overlap, and they
@@ -16,32 +16,32 @@ type Look<T> = (signal?: AbortSignal) => Promise<T>;
  */
 export async function retryUntilSettled<T>(
   clock: Clock,
-  look: Look<T>,
-  recheckBeforeAlert: (seen: T) => boolean,
+  attempt: Attempt<T>,
+  isUnsettled: (result: T) => boolean,
   budgetMs: number,
 ): Promise<T> {
   const deadline = clock.now() + budgetMs;
   let started = clock.now();
-  let seen = await look();
-  for (const longest of PAUSES) {
-    const took = clock.now() - started;
+  let result = await attempt();
+  for (const maxPause of PAUSES_MS) {
+    const lastDuration = clock.now() - started;
     // A server that is back has more to read.
-    const pause = Math.min(longest, deadline - clock.now() - 2 * took);
-    if (!recheckBeforeAlert(seen) || pause < MIN_PAUSE_MS) break;
+    const pause = Math.min(maxPause, deadline - clock.now() - 2 * lastDuration);
+    if (!isUnsettled(result) || pause < MIN_PAUSE_MS) break;
     if (process.stderr.isTTY)
       linePrinter('report')(`found a problem that may be temporary, such as a reboot: retrying in ${Math.round(pause / 1000)} s`);
     await clock.sleep(pause);
     started = clock.now();
-    seen = (await lookUntil(abortAfter(clock, deadline - started), look)) ?? seen;
+    result = (await attemptUntilAborted(abortAfter(clock, deadline - started), attempt)) ?? result;
   }
-  return seen;
+  return result;
 }
 
 /** Undefined if the time runs out: half a look could lack an accident that the one before it saw. */
-async function lookUntil<T>(signal: AbortSignal, look: Look<T>): Promise<T | undefined> {
+async function attemptUntilAborted<T>(signal: AbortSignal, attempt: Attempt<T>): Promise<T | undefined> {
   try {
-    const seen = await look(signal);
-    return signal.aborted ? undefined : seen;
+    const result = await attempt(signal);
+    return signal.aborted ? undefined : result;
   } catch (thrown) {
     if (signal.aborted) return undefined;
     throw thrown;

@@ -33,7 +33,7 @@ export function senderFor(command: string, secrets: readonly Secret[] | undefine
   return async ({ text, title, priority }) => {
     const env = { ...withoutTokens(process.env, secrets), MCP_PROXMOX_TITLE: title, MCP_PROXMOX_PRIORITY: String(priority) };
     try {
-      return await feed(start(command, env, showsErrors), withoutEscapes(text));
+      return await writeAndAwaitExit(spawnInShell(command, env, showsErrors), withoutEscapes(text));
     } catch (thrown) {
       // Node's own error quotes the command.
       return { what: `couldn't be started (${codeOf(thrown) ?? 'no error code'})`, hasHung: false };
@@ -54,7 +54,7 @@ export function retrying(send: Send): Send {
   };
 }
 
-function start(command: string, env: Environment, showsErrors: boolean): ChildProcess {
+function spawnInShell(command: string, env: Environment, showsErrors: boolean): ChildProcess {
   const stdio: StdioOptions = ['pipe', 'ignore', showsErrors ? 'inherit' : 'ignore'];
   if (process.platform === 'win32') return spawn(command, { env, stdio, shell: true, windowsHide: true });
   // Node's pipe is a socket, which a command can't open as /dev/stdin. `cat` puts a real pipe in between.
@@ -63,15 +63,15 @@ function start(command: string, env: Environment, showsErrors: boolean): ChildPr
   return spawn('/bin/sh', words, { env, stdio, detached: true });
 }
 
-async function feed(child: ChildProcess, message: string): Promise<SendFailure | undefined> {
+async function writeAndAwaitExit(child: ChildProcess, message: string): Promise<SendFailure | undefined> {
   // The pipe breaks if the command leaves its input unread. Its exit code alone says whether it has done its job.
   child.stdin?.on('error', () => undefined).end(message);
-  const limit = abortAfter(systemClock, LIMIT_MS.sendCommand);
+  const timeout = abortAfter(systemClock, LIMIT_MS.sendCommand);
   const restoreSignals = closeOnSignal(async () => stop(child));
   try {
-    await once(child, 'exit', { signal: limit });
+    await once(child, 'exit', { signal: timeout });
   } catch (thrown) {
-    if (!limit.aborted) throw thrown;
+    if (!timeout.aborted) throw thrown;
     stop(child);
     return { what: `took over ${LIMIT_MS.sendCommand / 1000} s`, hasHung: true };
   } finally {
@@ -102,7 +102,7 @@ function stop(child: ChildProcess): void {
 }
 
 /** Our variables, other Proxmox clients', and the folder in which systemd hands over the settings. */
-const OURS = /^(?:(?:PROXMOX|PBS|PVE)_|CREDENTIALS_DIRECTORY$)/i;
+const PROXMOX_VARIABLE = /^(?:(?:PROXMOX|PBS|PVE)_|CREDENTIALS_DIRECTORY$)/i;
 /** A token secret, or a line of headers for a reverse proxy. */
 const LIKE_A_SECRET = /^\s*(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\s*$|[\w-]{2,}:(?![\d/]))/im;
 
@@ -110,5 +110,7 @@ const LIKE_A_SECRET = /^\s*(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\s*$|[\
 function withoutTokens(env: Environment, secrets: readonly Secret[] | undefined): Environment {
   const holdsSecret = (value: string): boolean =>
     secrets === undefined ? LIKE_A_SECRET.test(value) : secrets.some((secret) => value.includes(secret.reveal()));
-  return Object.fromEntries(Object.entries(env).filter(([name, value = '']) => !OURS.test(name) && !holdsSecret(value)));
+  return Object.fromEntries(
+    Object.entries(env).filter(([name, value = '']) => !PROXMOX_VARIABLE.test(name) && !holdsSecret(value)),
+  );
 }

@@ -9,13 +9,13 @@ const NODE_OFFLINE = 'PVE-Q02';
  * Whether a node without guests or a vote is off, as an earlier report has seen it. That is then usual for it. A storage has a
  * history that tells the same.
  */
-export function isKnownAbsence(finding: SavedFinding, { told = [] }: SavedRun): boolean {
-  return isHarmlessAbsence(finding) && told.includes(objectKey(finding));
+export function isKnownAbsence(finding: SavedFinding, { told: savedKeys = [] }: SavedRun): boolean {
+  return isHarmlessAbsence(finding) && savedKeys.includes(objectKey(finding));
 }
 
 /** Returns the keys of the nodes that have been seen off, for `told`. */
-export function listKnownAbsences({ told = [], findings }: SavedRun): readonly string[] {
-  return [...told.filter((key) => key.startsWith(`${NODE_OFFLINE} `)), ...findings.filter(isHarmlessAbsence).map(objectKey)];
+export function listKnownAbsences({ told: savedKeys = [], findings }: SavedRun): readonly string[] {
+  return [...savedKeys.filter((key) => key.startsWith(`${NODE_OFFLINE} `)), ...findings.filter(isHarmlessAbsence).map(objectKey)];
 }
 
 function isHarmlessAbsence({ check, severity }: SavedFinding): boolean {
@@ -23,24 +23,28 @@ function isHarmlessAbsence({ check, severity }: SavedFinding): boolean {
 }
 
 /** Whether a storage that went away as usual has now stayed away for longer than usual. */
-export function hasOverslept(finding: CurrentFinding, { told = [] }: SavedRun): boolean {
-  return finding.isUnexpectedAbsence === true && told.includes(sleepKey(finding));
+export function hasOverslept(finding: CurrentFinding, { told: savedKeys = [] }: SavedRun): boolean {
+  return finding.isUnexpectedAbsence === true && savedKeys.includes(usualAbsenceKey(finding));
 }
 
 /**
  * Returns the keys of the storages that were seen to go away as usual, for `told`.
  *
- * @param olds has the findings that the earlier report had too
+ * @param earlierVersions has the findings that the earlier report had too
  */
 export function listSleeping(
   findings: readonly CurrentFinding[],
-  olds: ReadonlyMap<CurrentFinding, unknown>,
-  { told = [] }: SavedRun,
+  earlierVersions: ReadonlyMap<CurrentFinding, unknown>,
+  { told: savedKeys = [] }: SavedRun,
 ): readonly string[] {
-  const usual = findings.filter(({ isUnexpectedAbsence, severity }) => isUnexpectedAbsence === false && severity === 'info');
-  return usual.filter((finding) => !olds.has(finding) || told.includes(sleepKey(finding))).map(sleepKey);
+  const awayAsUsual = findings.filter(
+    ({ isUnexpectedAbsence, severity }) => isUnexpectedAbsence === false && severity === 'info',
+  );
+  return awayAsUsual
+    .filter((finding) => !earlierVersions.has(finding) || savedKeys.includes(usualAbsenceKey(finding)))
+    .map(usualAbsenceKey);
 }
 
-function sleepKey(finding: SavedFinding): string {
+function usualAbsenceKey(finding: SavedFinding): string {
   return `${objectKey(finding)} asleep`;
 }

@@ -29,7 +29,7 @@ export function pairFindings(
 ): Pairing {
   const [earlier, current] = [worstOfEach(before, keyOf), worstOfEach(now, keyOf)];
   const unmatched = [...earlier.values()].filter((old) => !current.has(keyOf(old.check, old.on, old.fault)));
-  const findRenamed = renamedAmong(unmatched, release, keyOf);
+  const findRenamed = createRenameLookup(unmatched, release, keyOf);
   const codeKeyOf = (finding: SavedFinding): string => `${finding.check} ${codeOf(finding)}`;
   const byCode = groupBy(before, codeKeyOf);
   const findMoved = (finding: CurrentFinding): CarriedFinding | undefined =>
@@ -40,7 +40,7 @@ export function pairFindings(
   for (const [identity, finding] of current) {
     const old = earlier.get(identity) ?? findRenamed(finding) ?? findMoved(finding);
     if (old === undefined) appeared.push(finding);
-    else if (leftOut(old, finding)) unshown.push(finding);
+    else if (wasFaultNotShown(old, finding)) unshown.push(finding);
     else kept.push([old, finding]);
   }
   const matched = new Set(kept.map(([old]) => old));
@@ -65,7 +65,7 @@ export function withoutNode({ on, node }: SavedFinding): string | undefined {
 }
 
 /** Returns a function that finds the same finding in the earlier run under another name or check, or as part of a finding that named no fault. */
-function renamedAmong(
+function createRenameLookup(
   unmatched: readonly CarriedFinding[],
   release: EarlierRelease,
   keyOf: KeyOf,
@@ -102,6 +102,6 @@ function renamedAmong(
  * A finding that named no fault stands only for those that its evidence showed. That can be told if evidence names a fault by its
  * key, as today's does.
  */
-function leftOut({ shown }: SavedFinding, { fault = '', namesFault }: CurrentFinding): boolean {
+function wasFaultNotShown({ shown }: SavedFinding, { fault = '', namesFault }: CurrentFinding): boolean {
   return shown !== undefined && namesFault === true && !mentions(shown, fault);
 }

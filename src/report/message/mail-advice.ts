@@ -5,9 +5,9 @@ import type { CurrentFinding } from '../../findings/health-run.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 
-const MAX_VARIANTS = 3;
+const MAX_STEPS = 3;
 /** Longer advice takes over three lines on a phone. */
-const MAX_SENTENCE = 140;
+const MAX_UNSPLIT_ADVICE_CHARS = 140;
 
 /** A command is always shown as it is. */
 export type Step = { readonly label: string; readonly advice: string } | { readonly command: string; readonly label?: string };
@@ -18,11 +18,11 @@ export function toDo(advice: string, label = 'To do'): Step {
 
 /** One step, unless the objects need different things. */
 export function stepsFor(findings: readonly CurrentFinding[], label = 'To do'): readonly Step[] {
-  const variants = [...groupBy(findings, ({ remark }) => remark)].slice(0, MAX_VARIANTS);
-  return variants.flatMap(([remark, same]) => {
+  const variants = [...groupBy(findings, ({ remark }) => remark)].slice(0, MAX_STEPS);
+  return variants.flatMap(([remark, group]) => {
     if (!remark) return [];
-    const isForAll = labelsOf(same).length === labelsOf(findings).length;
-    return toDo(remark, isForAll ? label : `${label} for ${shortList(labelsOf(same))}`);
+    const isForAll = labelsOf(group).length === labelsOf(findings).length;
+    return toDo(remark, isForAll ? label : `${label} for ${shortList(labelsOf(group))}`);
   });
 }
 
@@ -33,7 +33,7 @@ export function stepLine(step: Step): string {
 
 /** For a phone, where each clause of long advice gets its own line. */
 export function stepAsList(step: Step): readonly string[] {
-  if ('command' in step || step.advice.length <= MAX_SENTENCE) return [stepLine(step)];
+  if ('command' in step || step.advice.length <= MAX_UNSPLIT_ADVICE_CHARS) return [stepLine(step)];
   // A semicolon within quotes belongs to a name in a command.
   const clauses = step.advice.match(/(?:(?<!\w)'[^']*'|(?!; ).)+(?:; |$)/g) ?? [];
   if (clauses.length < 2) return [stepLine(step)];

@@ -25,17 +25,17 @@ export function lossHeadline({ comparison, newlyUnread }: News): string | undefi
   if (unexplained.places.length > 0) return unreadSentence(dataOn('some data', shortList(unexplained.places, 1)), 'lost');
   if (nowByLogs.length > 0) return 'Backups can no longer be listed, and are now judged by task logs';
   if (unexplained.checks.length === 0) return undefined;
-  const data = unique(unexplained.checks.flatMap(({ reasons }) => reasons.flatMap(({ what }) => what ?? [])));
+  const dataNames = unique(unexplained.checks.flatMap(({ reasons }) => reasons.flatMap(({ what }) => what ?? [])));
   const checks = checksText(unexplained.checks.map(({ check }) => check));
-  return unreadSentence(inSentence(data, 'and', MAX_NAMED) || `the data for ${checks}`, 'lost');
+  return unreadSentence(inSentence(dataNames, 'and', MAX_NAMED) || `the data for ${checks}`, 'lost');
 }
 
 export function lossExplanation({ comparison, newlyUnread }: News): Pick<Item, 'details' | 'advice'> {
   if (comparison === undefined || !hasLostVisibility(comparison)) return { details: [], advice: [] };
   // The alarm about a silent node has its own advice.
-  const hasAlarm = comparison.newlyUnanswered.length > 0;
-  const unread = newlyUnread.filter(({ fault }) => !hasAlarm || fault !== WHOLE_NODE);
-  if (hasAlarm || unread.length > 0)
+  const hasOutageAlarm = comparison.newlyUnanswered.length > 0;
+  const unread = newlyUnread.filter(({ fault }) => !hasOutageAlarm || fault !== WHOLE_NODE);
+  if (hasOutageAlarm || unread.length > 0)
     return {
       details: atMost(
         MAX_NAMED,
@@ -43,10 +43,10 @@ export function lossExplanation({ comparison, newlyUnread }: News): Pick<Item, '
       ),
       advice: stepsFor(unread),
     };
-  return { details: [], advice: [toDo(adviceOn(comparison))] };
+  return { details: [], advice: [toDo(chooseAdvice(comparison))] };
 }
 
-function adviceOn({ unexplained, lostPrivileges, newlyRefused }: Comparison): string {
+function chooseAdvice({ unexplained, lostPrivileges, newlyRefused }: Comparison): string {
   const [needs] = unexplained.checks.flatMap(({ reasons }) => reasons.flatMap((reason) => reason.needs ?? reason.helpedBy ?? []));
   if (needs !== undefined) return grantAdvice(needs);
   if (lostPrivileges.length + newlyRefused.length > 0) return `test the token with ${clusterCommand('check')}`;
