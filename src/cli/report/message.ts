@@ -73,7 +73,8 @@ export function shortened(message: Message, maxBytes: number, note: string): Mes
   });
   const keptPositions = new Set<number>();
   let size = sizeOf(`\n${note}\n`);
-  for (const { position, text } of lines.toSorted((a, b) => Number(a.isIndented) - Number(b.isIndented))) {
+  const byImportance = [...lines.filter(({ isIndented }) => !isIndented), ...lines.filter(({ isIndented }) => isIndented)];
+  for (const { position, text } of byImportance) {
     size += sizeOf(`${text}\n`);
     if (size >= maxBytes) break;
     keptPositions.add(position);

@@ -67,7 +67,8 @@ export async function deliver(
   // Old messages that are always refused mustn't use up the fresh one's retries.
   const sendWaiting = newSender();
   let lastFailure: SendFailure | undefined;
-  for (const [position, message] of (fresh === undefined ? waiting : [...waiting, fresh]).entries()) {
+  const messages = fresh === undefined ? waiting : [...waiting, fresh];
+  for (const [position, message] of messages.entries()) {
     const attempt = position < waiting.length ? sendWaiting : newSender();
     const failure: SendFailure | undefined = lastFailure?.hasHung === true ? lastFailure : await attempt(message);
     if (failure === undefined) continue;

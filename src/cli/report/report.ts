@@ -170,10 +170,13 @@ async function passOnReport(report: Report, outbox: Outbox, run: Run): Promise<O
   await savePage(report, { unsent, silentSince }, run);
   const isWritten = run.pageErrors.length === 0;
   if (isWritten && series !== undefined && report.news.failedSince !== undefined) await forgetFailure(series, notify);
+
   const message = hasMessage ? summaryOf(report, plan, isWritten) : undefined;
   const isPrinted = send === undefined && hasMessage;
   const code = exitCodeOf(report, failOn ?? (isPrinted ? 'critical' : 'never'));
   if (send === undefined || unsent.length === 0) return { code, output: message?.text };
+
+  // The last of `unsent` is the saved copy of today's message.
   const delayed = isToSend ? unsent.slice(0, -1) : unsent;
   const delivery = await deliver(fittedDelayed(delayed, plan), message, send, plan.json);
   const stillUnsent = unsent.filter((_, position) => delivery.failed.has(position));

@@ -47,9 +47,12 @@ export function pairFindings(
   return { kept, appeared, unshown, gone: unmatched.filter((old) => !matched.has(old)) };
 }
 
+/** Larger than the rank of any severity. */
+const ACCEPTED_PENALTY = 10;
+
 /** Of findings with one identity the worst stands for all, and an open one before an accepted one. */
 function worstOfEach<F extends SavedFinding>(findings: readonly F[], keyOf: KeyOf): ReadonlyMap<string, F> {
-  const weight = ({ accepted, severity }: F): number => (accepted === true ? 10 : 0) + rankOf(severity);
+  const weight = ({ accepted, severity }: F): number => (accepted === true ? ACCEPTED_PENALTY : 0) + rankOf(severity);
   const worst = new Map<string, F>();
   for (const finding of findings) {
     const identity = keyOf(finding.check, finding.on, finding.fault);
@@ -81,7 +84,9 @@ function createRenameLookup(
   const byGuest = indexBy(({ vmid }) => (release === 'unrecorded' ? vmid?.toString() : undefined));
 
   return (finding) => {
-    const faults = [finding.fault, finding.formerFault ?? finding.fault, ...(release === 'same' ? [] : [undefined])];
+    const faults = [finding.fault, finding.formerFault ?? finding.fault];
+    // Another release may have named no fault.
+    if (release !== 'same') faults.push(undefined);
     const lookUp = (index: typeof byName, name: string | undefined): readonly CarriedFinding[] =>
       name === undefined ? [] : faults.flatMap((fault) => index.get(keyOf(finding.check, name, fault)) ?? []);
     // A run of this release can have carried a finding over, or not have known its exact object.

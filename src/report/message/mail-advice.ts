@@ -8,6 +8,8 @@ import { unique } from '../../util/collections/unique.ts';
 const MAX_STEPS = 3;
 /** Longer advice takes over three lines on a phone. */
 const MAX_UNSPLIT_ADVICE_CHARS = 140;
+/** A clause up to its `; `. A semicolon within single quotes doesn't end one, because it belongs to a name in a command. */
+const CLAUSE = /(?:(?<!\w)'[^']*'|(?!; ).)+(?:; |$)/g;
 
 /** A command is always shown as it is. */
 export type Step = { readonly label: string; readonly advice: string } | { readonly command: string; readonly label?: string };
@@ -34,8 +36,7 @@ export function stepLine(step: Step): string {
 /** For a phone, where each clause of long advice gets its own line. */
 export function stepAsList(step: Step): readonly string[] {
   if ('command' in step || step.advice.length <= MAX_UNSPLIT_ADVICE_CHARS) return [stepLine(step)];
-  // A semicolon within quotes belongs to a name in a command.
-  const clauses = step.advice.match(/(?:(?<!\w)'[^']*'|(?!; ).)+(?:; |$)/g) ?? [];
+  const clauses = step.advice.match(CLAUSE) ?? [];
   if (clauses.length < 2) return [stepLine(step)];
   return [`  ${step.label}:`, ...clauses.map((clause) => `    * ${clause.replace(/; $/, '')}`)];
 }
