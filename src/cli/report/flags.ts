@@ -18,18 +18,22 @@ export interface ReportFlags extends ClusterFlags {
   readonly heartbeat?: string | undefined;
 }
 
+/** The flags, and what follows from them. */
 export interface ReportPlan extends ReportFlags {
   /** True if only news is passed on, to a mail or a phone. */
   readonly isOnlyNews: boolean;
   readonly isBrief: boolean;
-  /** The earlier report, if this run continues it. A run that writes no page leaves no other trace either. */
+  /**
+   * The path of `--previous`, if this run continues a series of reports. Undefined without `--out`, because a run that
+   * writes no page leaves no other trace either.
+   */
   readonly series: string | undefined;
   /** In seconds. */
   readonly remindAfter: number | undefined;
   readonly heartbeatAfter: number | undefined;
 }
 
-/** @throws ConfigErrors */
+/** @throws ConfigErrors if the flags don't go together */
 export function planOf(flags: ReportFlags): ReportPlan {
   const { out, previous, ifChanged, remind, failOn, send, test, heartbeat } = flags;
   const isOnlyNews = ifChanged === true || send !== undefined;

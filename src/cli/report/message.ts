@@ -36,15 +36,18 @@ export function labelOf(cluster: string | undefined, occasion: keyof typeof LABE
 }
 
 /**
- * cmd.exe reads a variable's value as part of the command, and sh splits an unquoted one into arguments. So all that a title takes
- * from the cluster is one plain word, at its start.
+ * Puts the cluster's name before the title, if it is one plain word. The title reaches the command in a variable: cmd.exe
+ * reads its value as part of the command, and sh splits an unquoted one into arguments.
  */
 function withClusterName(cluster: string | undefined, { title, priority }: Label): Label {
   const name = cluster !== undefined && PLAIN_WORD.test(cluster) ? cluster : 'Proxmox';
   return { title: `${name}: ${title}`, priority };
 }
 
-/** A saved title is made anew, because someone who can edit the page mustn't get words into the command. */
+/**
+ * Rebuilds a label from a saved title, using only known words. Someone who can edit the page mustn't get words into the
+ * command.
+ */
 export function savedLabel(title: string): Label {
   const [cluster, words] = title.split(': ');
   if (words === 'Sign of life') return withClusterName(cluster, LABELS.heartbeat);
@@ -52,7 +55,10 @@ export function savedLabel(title: string): Label {
   return withClusterName(cluster, label ?? LABELS.unlabelled);
 }
 
-/** Some `mail` programs run a line that begins with `~!`, and a line can begin with a name that the cluster gave. */
+/**
+ * Indents the lines that begin with `~`. Some `mail` programs run a line that begins with `~!`, and a line can begin with a
+ * name that the cluster gave.
+ */
 export function withoutEscapes(text: string): string {
   return text.replace(/^~/gm, ' ~');
 }
@@ -63,10 +69,14 @@ export function sizeOf(text: string): number {
 
 const MAX_LINE_BYTES = 500;
 
-/** For a message that exists only as text. Indented lines go first, and are never cut, because they may hold a command. */
+/**
+ * Drops lines until the message fits, and appends the note. Indented lines are dropped first, and are never cut, because
+ * they may hold a command.
+ */
 export function shortened(message: Message, maxBytes: number, note: string): Message {
   if (sizeOf(message.text) < maxBytes) return message;
-  // A list of steps counts as one line, because a later step may hold the warning for an earlier one.
+  // Lines indented by four spaces are steps, and stay with the line above. A list of steps counts as one line, because a
+  // later step may hold the warning for an earlier one.
   const lines = message.text.split(/\n(?! {4})/).map((line, position) => {
     const isIndented = position > 0 && line.startsWith(' ');
     return { position, isIndented, text: isIndented ? line : withinBytes(line, MAX_LINE_BYTES) };

@@ -16,7 +16,10 @@ export interface Outbox {
 
 export const EMPTY_OUTBOX: Outbox = { unsent: [] };
 
-/** A message's title follows it in a tag of its own, so that 0.6.0 can still read the message. */
+/**
+ * Matches the `<meta>` tags that hold the outbox. A message's title follows it in a tag of its own, so that 0.6.0 can still
+ * read the message.
+ */
 const OUTBOX_TAGS = /<meta name="mcp-proxmox-(unsent|unsent-title|silent-since)" content="([^"]*)">/g;
 
 export function outboxIn(html: string): Outbox {
@@ -48,11 +51,12 @@ export function withinLimit(unsent: readonly Message[], dropped: Message): reado
 export interface Delivery {
   /** The messages that weren't delivered, by their positions. */
   readonly failed: ReadonlyMap<number, Message>;
+  /** The last failure, or undefined if all messages were delivered. */
   readonly failure: SendFailure | undefined;
 }
 
 /**
- * A message that is refused holds up no other, but a hang ends the round.
+ * Sends the messages in order. A refused message holds up no other, but after a hang the rest aren't tried.
  *
  * @param waiting the messages of earlier runs, which go before this run's `fresh` one
  */
@@ -82,7 +86,10 @@ export async function deliver(
 const SHORT_BYTES = 1_000;
 const SHORT_NOTE = 'The whole message was refused, so this is only a part. See the report for all that is open.';
 
-/** A service refuses a message that is too long for it every time. Its worst news can still arrive. */
+/**
+ * Sends a shortened version if the message is refused. It may be too long for the service, and its worst news can still
+ * arrive.
+ */
 function withShortFallback(send: Send): Send {
   return async (message) => {
     const failure = await send(message);

@@ -49,7 +49,7 @@ interface Run {
 
 interface Outcome {
   readonly code: ExitCode;
-  /** For standard output. Undefined on a quiet morning. */
+  /** For standard output. Undefined if there is no news to print. */
   readonly output: string | undefined;
 }
 
@@ -57,7 +57,7 @@ interface Outcome {
 export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   const plan = planOf(flags);
   if (plan.send !== undefined && plan.test === true) return sendTest(plan, plan.send);
-  // Cron mails standard error too, and a push shows its first line. So these come last, and only if there is something to say.
+  // Notices go to standard error last, and only if there is output: cron mails them too, and a push shows the first line.
   const notices: string[] = [];
   const notify: Notify = (line) => void notices.push(line);
   let send = plan.send === undefined ? undefined : senderFor(plan.send, undefined);
@@ -71,7 +71,7 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
     if (output !== undefined) notices.forEach(printLine);
     return code;
   } catch (thrown) {
-    // Nobody reads what a scheduled job prints, and silence means that all is well.
+    // Send the failure too. Nobody reads what a scheduled job prints, and silence means that all is well.
     const failure = send && (await retrying(send)(failedRunMessage(thrown, plan)));
     if (failure !== undefined) notify(describeSendFailure(failure));
     notices.forEach(printLine);
@@ -79,7 +79,10 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   }
 }
 
-/** Where the settings were found is worth saying to a person at a terminal, or if they are wrong, but not in every alarm. */
+/**
+ * Loads the settings. A run that passes on only news says where it found them only if they are wrong, and not in every
+ * alarm.
+ */
 async function openCluster(plan: ReportPlan, notify: Notify): Promise<OneCluster> {
   if (plan.demo === true || !plan.isOnlyNews) return openOneCluster(plan, notify);
   const originLines: string[] = [];
@@ -138,7 +141,10 @@ function readEarlier({ plan, notify, pageErrors }: Run): EarlierReport | undefin
   }
 }
 
-/** The failure itself is never kept for later: every run repeats it while it lasts, and the first report after it names it. */
+/**
+ * Prints or sends the message that the cluster can't be read. That message is never kept for later: every run repeats it
+ * while the failure lasts, and the first report afterwards names it.
+ */
 async function passOnFailure(name: string | undefined, failure: Failure, outbox: Outbox, run: Run): Promise<Outcome> {
   const { plan, send, notify } = run;
   const markerError = plan.series === undefined ? undefined : await noteFailure(plan.series);
@@ -146,7 +152,7 @@ async function passOnFailure(name: string | undefined, failure: Failure, outbox:
   const code = exitCodeFor(failure.kind);
   const message = unreadableMessage(name, failure, plan);
   if (send === undefined) {
-    // Someone who reads only standard output, through a pipe, must not take a failure for a quiet morning.
+    // Someone who reads only standard output, through a pipe, mustn't take a failure for a lack of news.
     if (plan.isOnlyNews || plan.json === true) return { code, output: message.text };
     printLine(failure.error);
     return { code, output: '' };
@@ -158,6 +164,7 @@ async function passOnFailure(name: string | undefined, failure: Failure, outbox:
   return afterDelivery(code, delivery, notify);
 }
 
+/** Saves the page, and prints its summary or sends it after the messages that wait in the outbox. */
 async function passOnReport(report: Report, outbox: Outbox, run: Run): Promise<Outcome> {
   const { plan, send, notify } = run;
   const { series, failOn } = plan;
@@ -186,7 +193,7 @@ async function passOnReport(report: Report, outbox: Outbox, run: Run): Promise<O
 }
 
 async function savePage({ html }: Report, outbox: Outbox, { plan, pageErrors }: Run): Promise<void> {
-  // A file that couldn't be read may be someone else's, or hold messages that wait.
+  // Never overwrite a file that couldn't be read: it may be someone else's, or hold undelivered messages.
   if (plan.out === undefined || pageErrors.length > 0) return;
   const page = plan.series === undefined ? html : withOutbox(html, outbox);
   await writePage(plan.out, page).catch((thrown: unknown) => pageErrors.push(thrown));

@@ -1,9 +1,9 @@
-/** Before a report tells of a state that may pass, such as a server that is rebooting, it looks again. */
+/** Reads the cluster again before a report announces a problem that may be temporary, such as a server that is rebooting. */
 
 import { abortAfter, type Clock } from '../../util/time/clock.ts';
 import { linePrinter } from '../print-line.ts';
 
-/** In milliseconds. Each look reads everything, so there are few. */
+/** The pause before each retry. Each attempt reads everything, so there are few. */
 const PAUSES_MS = [30_000, 90_000, 150_000];
 /** A shorter pause changes nothing. */
 const MIN_PAUSE_MS = 10_000;
@@ -11,8 +11,8 @@ const MIN_PAUSE_MS = 10_000;
 type Attempt<T> = (signal?: AbortSignal) => Promise<T>;
 
 /**
- * Returns the first look that shows nothing that may pass, or else the last that there is time for. Looks never overlap, and they
- * must share their sessions: these know which requests may still hold a worker, and don't repeat them.
+ * Returns the first result without a problem that may be temporary, or else the last that there is time for. Attempts never
+ * overlap, and must share their sessions: these know which requests may still hold a worker, and don't repeat them.
  */
 export async function retryUntilSettled<T>(
   clock: Clock,
@@ -25,7 +25,7 @@ export async function retryUntilSettled<T>(
   let result = await attempt();
   for (const maxPause of PAUSES_MS) {
     const lastDuration = clock.now() - started;
-    // A server that is back has more to read.
+    // Leave twice the time of the last attempt, because a server that is back has more to read.
     const pause = Math.min(maxPause, deadline - clock.now() - 2 * lastDuration);
     if (!isUnsettled(result) || pause < MIN_PAUSE_MS) break;
     if (process.stderr.isTTY)
@@ -37,7 +37,7 @@ export async function retryUntilSettled<T>(
   return result;
 }
 
-/** Undefined if the time runs out: half a look could lack an accident that the one before it saw. */
+/** Returns undefined if the time runs out, because a partial result could lack a problem that the previous attempt found. */
 async function attemptUntilAborted<T>(signal: AbortSignal, attempt: Attempt<T>): Promise<T | undefined> {
   try {
     const result = await attempt(signal);

@@ -14,7 +14,7 @@ import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type Message, withoutEscapes } from './message.ts';
 
 export interface SendFailure {
-  /** Follows "the command". */
+  /** What went wrong, worded to follow "the command", e.g. `exited with code 1`. */
   readonly what: string;
   readonly hasHung: boolean;
 }
@@ -41,7 +41,10 @@ export function senderFor(command: string, secrets: readonly Secret[] | undefine
   };
 }
 
-/** All messages of the returned sender share its pauses. A command that has hung may have delivered, and isn't run again. */
+/**
+ * Returns a sender that retries after a failure. All its messages share one set of retries. A command that has hung may have
+ * delivered, and isn't run again.
+ */
 export function retrying(send: Send): Send {
   const pauses = [...LIMIT_MS.beforeResend];
   return async function attempt(message): ReturnType<Send> {
@@ -103,10 +106,13 @@ function stop(child: ChildProcess): void {
 
 /** Our variables, other Proxmox clients', and the folder in which systemd hands over the settings. */
 const PROXMOX_VARIABLE = /^(?:(?:PROXMOX|PBS|PVE)_|CREDENTIALS_DIRECTORY$)/i;
-/** A token secret, or a line of headers for a reverse proxy. */
+/** Matches a token secret, which is a UUID, or a header line for a reverse proxy, such as `X-Api-Key: abc`. */
 const LIKE_A_SECRET = /^\s*(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\s*$|[\w-]{2,}:(?![\d/]))/im;
 
-/** A configuration file can name any variable, so those are found by their values. The rest stays: the command's key may be there. */
+/**
+ * Removes the variables that may hold a Proxmox secret. A configuration file can name any variable, so values are searched
+ * too. The other variables stay, because the command's own key may be among them.
+ */
 function withoutTokens(env: Environment, secrets: readonly Secret[] | undefined): Environment {
   const holdsSecret = (value: string): boolean =>
     secrets === undefined ? LIKE_A_SECRET.test(value) : secrets.some((secret) => value.includes(secret.reveal()));

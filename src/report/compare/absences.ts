@@ -1,4 +1,7 @@
-/** What a report remembers of the nodes and storages that are away without harm, so that each gets one message at most. */
+/**
+ * Some nodes and storages are switched off regularly, and without harm. A report remembers them in `SavedRun.told`, so that
+ * each gets one message at most.
+ */
 
 import { type CurrentFinding, objectKey, type SavedFinding } from '../../findings/health-run.ts';
 import type { SavedRun } from '../runs.ts';
@@ -6,8 +9,8 @@ import type { SavedRun } from '../runs.ts';
 const NODE_OFFLINE = 'PVE-Q02';
 
 /**
- * Whether a node without guests or a vote is off, as an earlier report has seen it. That is then usual for it. A storage has a
- * history that tells the same.
+ * Whether the finding is about an offline node that an earlier report has already seen off without harm, so that this counts
+ * as usual. Storages don't need this, because their history shows what is usual.
  */
 export function isKnownAbsence(finding: SavedFinding, { told: savedKeys = [] }: SavedRun): boolean {
   return isHarmlessAbsence(finding) && savedKeys.includes(objectKey(finding));
@@ -18,6 +21,7 @@ export function listKnownAbsences({ told: savedKeys = [], findings }: SavedRun):
   return [...savedKeys.filter((key) => key.startsWith(`${NODE_OFFLINE} `)), ...findings.filter(isHarmlessAbsence).map(objectKey)];
 }
 
+/** An offline node is only an info finding if it has neither guests nor a vote. */
 function isHarmlessAbsence({ check, severity }: SavedFinding): boolean {
   return check === NODE_OFFLINE && severity === 'info';
 }
@@ -30,7 +34,7 @@ export function hasOverslept(finding: CurrentFinding, { told: savedKeys = [] }: 
 /**
  * Returns the keys of the storages that were seen to go away as usual, for `told`.
  *
- * @param earlierVersions has the findings that the earlier report had too
+ * @param earlierVersions has a key for each finding that the earlier report had too
  */
 export function listSleeping(
   findings: readonly CurrentFinding[],

@@ -8,6 +8,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import type { CarriedFinding } from '../runs.ts';
 
 export interface Pairing {
+  /** The findings that both runs have. */
   readonly kept: readonly (readonly [old: CarriedFinding, finding: CurrentFinding])[];
   readonly appeared: readonly CurrentFinding[];
   /** Faults that an earlier release's finding on their object didn't show. They may be new or old. */
@@ -50,7 +51,7 @@ export function pairFindings(
 /** Larger than the rank of any severity. */
 const ACCEPTED_PENALTY = 10;
 
-/** Of findings with one identity the worst stands for all, and an open one before an accepted one. */
+/** Maps each key to its most severe finding. An open finding wins over any accepted one. */
 function worstOfEach<F extends SavedFinding>(findings: readonly F[], keyOf: KeyOf): ReadonlyMap<string, F> {
   const weight = ({ accepted, severity }: F): number => (accepted === true ? ACCEPTED_PENALTY : 0) + rankOf(severity);
   const worst = new Map<string, F>();
@@ -62,7 +63,10 @@ function worstOfEach<F extends SavedFinding>(findings: readonly F[], keyOf: KeyO
   return worst;
 }
 
-/** A storage is named with its node only while no other node is affected. */
+/**
+ * Returns `nas` for `pve1/nas`, or undefined if the name doesn't begin with the node. A storage is named with its node only
+ * while no other node is affected.
+ */
 export function withoutNode({ on, node }: SavedFinding): string | undefined {
   return node !== undefined && on.startsWith(`${node}/`) ? on.slice(node.length + 1) : undefined;
 }
@@ -104,8 +108,8 @@ function createRenameLookup(
 }
 
 /**
- * A finding that named no fault stands only for those that its evidence showed. That can be told if evidence names a fault by its
- * key, as today's does.
+ * Whether the earlier finding, which named no fault, lacks today's fault in its evidence, and so doesn't stand for it. This
+ * can be known only for checks whose evidence includes the fault's key.
  */
 function wasFaultNotShown({ shown }: SavedFinding, { fault = '', namesFault }: CurrentFinding): boolean {
   return shown !== undefined && namesFault === true && !mentions(shown, fault);

@@ -11,14 +11,17 @@ const MAX_UNSPLIT_ADVICE_CHARS = 140;
 /** A clause up to its `; `. A semicolon within single quotes doesn't end one, because it belongs to a name in a command. */
 const CLAUSE = /(?:(?<!\w)'[^']*'|(?!; ).)+(?:; |$)/g;
 
-/** A command is always shown as it is. */
+/** A sentence of advice, or a command. A command is never split or given a full stop. */
 export type Step = { readonly label: string; readonly advice: string } | { readonly command: string; readonly label?: string };
 
 export function toDo(advice: string, label = 'To do'): Step {
   return { label, advice };
 }
 
-/** One step, unless the objects need different things. */
+/**
+ * Returns one step for each distinct advice (`remark`) among the findings. A step names its objects unless it applies to
+ * all.
+ */
 export function stepsFor(findings: readonly CurrentFinding[], label = 'To do'): readonly Step[] {
   const variants = [...groupBy(findings, ({ remark }) => remark)].slice(0, MAX_STEPS);
   return variants.flatMap(([remark, group]) => {
@@ -33,7 +36,7 @@ export function stepLine(step: Step): string {
   return step.label === undefined ? `  ${step.command}` : `  ${step.label}: ${step.command}`;
 }
 
-/** For a phone, where each clause of long advice gets its own line. */
+/** Formats a step for a phone, where each clause of long advice gets its own line. */
 export function stepAsList(step: Step): readonly string[] {
   if ('command' in step || step.advice.length <= MAX_UNSPLIT_ADVICE_CHARS) return [stepLine(step)];
   const clauses = step.advice.match(CLAUSE) ?? [];

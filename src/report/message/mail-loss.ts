@@ -1,4 +1,4 @@
-/** Words a loss of data that no finding accounts for: what is lost, why, and the step that ends it. */
+/** Describes data that can no longer be read, where no finding says why: what is missing, the reason, and what to do. */
 
 import { inSentence, shortList } from '../../answer/units.ts';
 import { dataOn, unreadSentence } from '../../answer/unread-words.ts';
@@ -16,12 +16,13 @@ import { atMost, type Item } from './mail-alarms.ts';
 
 const MAX_NAMED = 2;
 
+/** Names the most telling loss, or returns undefined if there is none. */
 export function lossHeadline({ comparison, newlyUnread }: News): string | undefined {
   if (comparison === undefined) return undefined;
   const { lostPrivileges, nowByLogs, unexplained } = comparison;
   if (lostPrivileges.length > 0) return `The token has lost ${shortList(lostPrivileges, 1)}`;
   if (newlyUnread.length > 0) return unreadSentence(unreadNames(newlyUnread), 'lost');
-  // One failed read is enough to put a node on this list.
+  // Say only "some data", because one failed read is enough to put a node on this list.
   if (unexplained.places.length > 0) return unreadSentence(dataOn('some data', shortList(unexplained.places, 1)), 'lost');
   if (nowByLogs.length > 0) return 'Backups can no longer be listed, and are now judged by task logs';
   if (unexplained.checks.length === 0) return undefined;
