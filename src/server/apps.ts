@@ -25,9 +25,9 @@ export function cardSupportOf(server: Server, { mcpReq }: ServerContext): CardSu
   // The accessor is deprecated, but for older clients there is nothing else.
   const capabilities = record(mcpReq.envelope)[CLIENT_CAPABILITIES_META_KEY] ?? server.getClientCapabilities();
   if (capabilities === undefined) return 'unknown';
-  const declared = record(record(capabilities)['extensions'])[EXTENSION];
-  const types = record(declared)['mimeTypes'];
-  return declared !== undefined && (!Array.isArray(types) || types.includes(MIME)) ? 'yes' : 'no';
+  const extension = record(record(capabilities)['extensions'])[EXTENSION];
+  const mimeTypes = record(extension)['mimeTypes'];
+  return extension !== undefined && (!Array.isArray(mimeTypes) || mimeTypes.includes(MIME)) ? 'yes' : 'no';
 }
 
 /** Adds the card's URI to each tool that has one. */
@@ -42,24 +42,26 @@ export function withCards(tools: readonly Tool[]): Tool[] {
  * so the data goes only to a client that shows cards, or to a card that asks for it.
  */
 export function cardCall(
-  { name, arguments: given, _meta }: CallToolRequest['params'],
+  { name, arguments: rawArgs, _meta }: CallToolRequest['params'],
   support: CardSupport,
 ): { readonly args: Answer | undefined; readonly forCard: boolean } {
-  if (support === 'no' || !isDrawn(name)) return { args: given, forCard: false };
-  const { [FROM_CARD]: mark = _meta?.[FROM_CARD], ...args } = given ?? {};
+  if (support === 'no' || !isDrawn(name)) return { args: rawArgs, forCard: false };
+  const { [FROM_CARD]: mark = _meta?.[FROM_CARD], ...args } = rawArgs ?? {};
   return { args, forCard: support === 'yes' || mark === true };
 }
 
 /** Attaches the whole answer, and the name of the card that shows it, as metadata. */
-export function withCardData(result: CallToolResult, tool: string, whole: Answer | undefined): CallToolResult {
-  return whole === undefined ? result : { ...result, _meta: { ...result._meta, card: cardFor(tool, whole), whole } };
+export function withCardData(result: CallToolResult, tool: string, viewData: Answer | undefined): CallToolResult {
+  return viewData === undefined
+    ? result
+    : { ...result, _meta: { ...result._meta, card: chooseCard(tool, viewData), whole: viewData } };
 }
 
-function cardFor(tool: string, whole: Answer): CardName {
-  const usual = CARDS.get(tool);
+function chooseCard(tool: string, viewData: Answer): CardName {
+  const toolCard = CARDS.get(tool);
   // The other cards rely on columns that `fields` may have left out.
-  if (usual === undefined || record(whole['asked'])['fields'] !== undefined) return 'tables';
-  return usual === 'guest' && whole['subject'] === undefined ? 'guests' : usual;
+  if (toolCard === undefined || record(viewData['asked'])['fields'] !== undefined) return 'tables';
+  return toolCard === 'guest' && viewData['subject'] === undefined ? 'guests' : toolCard;
 }
 
 /** Returns a card's page, or undefined if the URI isn't that of a card. */

@@ -36,14 +36,14 @@ export interface AuditLog {
 }
 
 /** Maximum length of each string in the log. */
-const MAX_TEXT = 200;
+const MAX_LOGGED_CHARS = 200;
 /** Maximum number of characters per string to scan for secrets. The rest is never logged. */
-const MAX_READ = 2_000;
+const MAX_SCANNED_CHARS = 2_000;
 /** Maximum number of entries in one list or object. */
 const MAX_ENTRIES = 40;
 const MAX_DEPTH = 4;
 /** Maximum number of entries in all lists and objects together; a request could send tens of thousands. */
-const MAX_ALL = 100;
+const MAX_TOTAL_ENTRIES = 100;
 
 /** JSON leaves these as they are, but they can control a terminal, end a line or reverse the text around them. */
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
@@ -51,21 +51,23 @@ const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 /**
  * Formats a call as a log line, without the trailing newline.
  *
- * @param known redacts the configured secrets; this function also redacts any secrets sent with the call
+ * @param scrubber redacts the configured secrets; this function also redacts any secrets sent with the call
  */
-export function auditLine(call: CallRecord, known: Scrubber): string {
+export function auditLine(call: CallRecord, scrubber: Scrubber): string {
   const { outcome, caller } = call;
-  const carried = [...(caller.secrets ?? []), ...[...(caller.tokens?.values() ?? [])].map((token) => token.secret)];
+  const callerSecrets = [...(caller.secrets ?? []), ...[...(caller.tokens?.values() ?? [])].map((token) => token.secret)];
   // Truncating could split a secret and make it unrecognisable. To avoid that, cut at a word boundary first, then redact, and only
   // then shorten the text to MAX_TEXT.
-  const read = (text: string) => (text.length > MAX_READ ? text.slice(0, MAX_READ).replace(/\S{1,300}$/, '') : text);
-  const clean = (text: string) => shorten(known.text(scrubFreeText(without(carried, read(text))).text).text, MAX_TEXT);
+  const read = (text: string) =>
+    text.length > MAX_SCANNED_CHARS ? text.slice(0, MAX_SCANNED_CHARS).replace(/\S{1,300}$/, '') : text;
+  const clean = (text: string) =>
+    shorten(scrubber.text(scrubFreeText(redactLiterally(callerSecrets, read(text))).text).text, MAX_LOGGED_CHARS);
   const line = JSON.stringify({
     time: new Date(call.started).toISOString(),
     caller: clean(caller.name),
     user: caller.user === undefined ? undefined : clean(caller.user),
     tool: clean(call.tool),
-    args: plain(call.args ?? {}, clean, { entries: MAX_ALL }, 0),
+    args: toLoggable(call.args ?? {}, clean, { entries: MAX_TOTAL_ENTRIES }, 0),
     clusters: outcome?.clusters ?? [],
     as: outcome?.identities ?? [],
     requests: outcome?.stats.requests ?? 0,
@@ -89,22 +91,25 @@ export function outcomeOf(outcome: Dispatched | undefined): string {
  * Redacts the secrets sent with the request. Only literal occurrences are replaced, because searching for encoded forms would take
  * longer than the tool call itself.
  */
-function without(secrets: readonly Secret[], text: string): string {
-  return secrets.reduce((rest, secret) => rest.replaceAll(secret.reveal(), REDACTED), text);
+function redactLiterally(secrets: readonly Secret[], text: string): string {
+  return secrets.reduce((redacted, secret) => redacted.replaceAll(secret.reveal(), REDACTED), text);
 }
 
 /** Prepares the arguments for logging by limiting their size and redacting every string. */
-function plain(value: unknown, clean: (text: string) => string, left: { entries: number }, depth: number): unknown {
-  left.entries -= 1;
-  if (depth >= MAX_DEPTH || left.entries < 0) return '…';
+function toLoggable(value: unknown, clean: (text: string) => string, budget: { entries: number }, depth: number): unknown {
+  budget.entries -= 1;
+  if (depth >= MAX_DEPTH || budget.entries < 0) return '…';
   if (typeof value === 'string') return clean(value);
   if (typeof value !== 'object' || value === null) return value;
-  const most = Math.min(MAX_ENTRIES, left.entries);
-  if (Array.isArray(value)) return value.slice(0, most).map((item: unknown) => plain(item, clean, left, depth + 1));
+  const maxEntries = Math.min(MAX_ENTRIES, budget.entries);
+  if (Array.isArray(value)) return value.slice(0, maxEntries).map((item: unknown) => toLoggable(item, clean, budget, depth + 1));
   return Object.fromEntries(
     Object.entries(value)
-      .slice(0, most)
-      .map(([key, item]): [string, unknown] => [clean(key), isSecretName(key) ? REDACTED : plain(item, clean, left, depth + 1)]),
+      .slice(0, maxEntries)
+      .map(([key, item]): [string, unknown] => [
+        clean(key),
+        isSecretName(key) ? REDACTED : toLoggable(item, clean, budget, depth + 1),
+      ]),
   );
 }
 
@@ -117,11 +122,11 @@ function plain(value: unknown, clean: (text: string) => string, left: { entries:
  * @throws ConfigErrors if the file can't be opened: the server must not start without its log
  */
 export async function openAuditLog(path: string, settings: Settings, printLine: (line: string) => void): Promise<AuditLog> {
-  const known = knownSecrets(configuredSecrets(settings));
+  const scrubber = knownSecrets(configuredSecrets(settings));
   if (path === '-') {
     return {
       record: (call) => {
-        process.stderr.write(`${auditLine(call, known)}\n`);
+        process.stderr.write(`${auditLine(call, scrubber)}\n`);
       },
       close: async () => {},
     };
@@ -132,14 +137,14 @@ export async function openAuditLog(path: string, settings: Settings, printLine: 
     throw unusable('--audit-log', thrown, 'a writable file, or - for standard error');
   }
   const stream = createWriteStream(path, { flags: 'a', mode: 0o600 });
-  let failed = false;
+  let hasFailed = false;
   stream.on('error', (error) => {
-    if (!failed) printLine(`the audit log can't be written: ${error.message}`);
-    failed = true;
+    if (!hasFailed) printLine(`the audit log can't be written: ${error.message}`);
+    hasFailed = true;
   });
   return {
     record: (call) => {
-      stream.write(`${auditLine(call, known)}\n`);
+      stream.write(`${auditLine(call, scrubber)}\n`);
     },
     close: () => new Promise((resolve) => stream.end(resolve)),
   };

@@ -21,12 +21,12 @@ export async function callTool(
   runtime: Runtime,
   name: string,
   args: unknown,
-  context: ToolCallOptions,
+  options: ToolCallOptions,
 ): Promise<CallToolResult | undefined> {
-  const { caller, signal, progress, audit, forCard } = context;
+  const { caller, signal, progress, audit, forCard } = options;
   const { settings, clock } = runtime;
   const started = clock.now();
-  const tool = await TOOL_INDEX.find((t) => t.name === name && isChosen(settings, t))?.load();
+  const tool = await TOOL_INDEX.find((entry) => entry.name === name && isChosen(settings, entry))?.load();
   if (tool === undefined) {
     audit?.({ started, finished: clock.now(), caller, tool: name, args, outcome: undefined });
     return undefined;

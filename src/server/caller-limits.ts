@@ -14,10 +14,10 @@ export function callerLimits(
   cluster: string | undefined,
 ): Pick<CallContext, 'missing' | 'logExcerpts' | 'journal' | 'guestSettings'> {
   const missing = missingTools(runtime, cluster);
-  const showsTaskLogs = cluster === undefined ? 'list_backup_server_tasks' : 'get_task';
+  const taskLogTool = cluster === undefined ? 'list_backup_server_tasks' : 'get_task';
   return {
     missing,
-    logExcerpts: runtime.settings.logExcerpts !== false && !missing.names.has(showsTaskLogs),
+    logExcerpts: runtime.settings.logExcerpts !== false && !missing.names.has(taskLogTool),
     journal: journalAccess(runtime, cluster),
     guestSettings: cluster !== undefined && !missing.names.has('get_guest'),
   };

@@ -33,26 +33,26 @@ export interface Caller {
 export function scopeRuntime(runtime: Runtime, caller: Caller): Runtime {
   const { settings } = runtime;
   const clusters = new Map([...settings.clusters].filter(([name]) => caller.clusters?.has(name) ?? true));
-  const hasServers = seesBackupServers(caller);
-  const somewhere = (name: ToolsetName) =>
+  const hasBackupServers = seesBackupServers(caller);
+  const isOfferedAnywhere = (name: ToolsetName) =>
     name === BACKUP_SERVER_TOOLSET
-      ? hasServers
+      ? hasBackupServers
       : [...clusters.values()].some((cluster) => cluster.toolsets?.includes(name) ?? true);
-  const toolsets = settings.toolsets.filter((name) => (caller.toolsets?.has(name) ?? true) && somewhere(name));
-  const own = caller.tokens !== undefined && caller.tokens.size > 0;
+  const toolsets = settings.toolsets.filter((name) => (caller.toolsets?.has(name) ?? true) && isOfferedAnywhere(name));
+  const hasOwnTokens = caller.tokens !== undefined && caller.tokens.size > 0;
 
   return {
     ...runtime,
-    settings: { ...settings, clusters, toolsets, backupServers: hasServers ? settings.backupServers : new Map() },
+    settings: { ...settings, clusters, toolsets, backupServers: hasBackupServers ? settings.backupServers : new Map() },
     lacksClusters: clusters.size < settings.clusters.size,
     lacksLogs: caller.toolsets?.has('logs') === false,
-    isLimited: seesPart(caller) || caller.toolsets !== undefined,
-    backupServers: () => (hasServers ? runtime.backupServers() : []),
+    isLimited: hasPartialView(caller) || caller.toolsets !== undefined,
+    backupServers: () => (hasBackupServers ? runtime.backupServers() : []),
     session(name) {
       const cluster = pickCluster(clusters, name);
       const token = caller.tokens?.get(cluster.name);
       if (token !== undefined) return runtime.sessionFor(cluster.name, token.id, token.secret.reveal(), caller.name);
-      if (own || caller.ownTokensOnly === true) {
+      if (hasOwnTokens || caller.ownTokensOnly === true) {
         throw new ApiError('unauthenticated', `This request has no Proxmox token for cluster ${cluster.name}.`, {
           hint: `Send it in the header ${ownTokenHeader(settings.clusters.size > 1 ? cluster.name : undefined)}: user@realm!name=secret`,
         });
@@ -67,10 +67,10 @@ export function scopeRuntime(runtime: Runtime, caller: Caller): Runtime {
  * own Proxmox token can see, never reaches one, not even through the tools for a cluster.
  */
 function seesBackupServers(caller: Caller): boolean {
-  return !seesPart(caller) && (caller.toolsets?.has(BACKUP_SERVER_TOOLSET) ?? true);
+  return !hasPartialView(caller) && (caller.toolsets?.has(BACKUP_SERVER_TOOLSET) ?? true);
 }
 
-function seesPart({ clusters, tokens, ownTokensOnly }: Caller): boolean {
+function hasPartialView({ clusters, tokens, ownTokensOnly }: Caller): boolean {
   return clusters !== undefined || (tokens?.size ?? 0) > 0 || ownTokensOnly === true;
 }
 
@@ -85,9 +85,9 @@ function ownTokenHeader(cluster: string | undefined): string {
 function pickCluster(clusters: ReadonlyMap<string, ClusterSettings>, name: string | undefined): ClusterSettings {
   const [only, another] = clusters.values();
   if (name === undefined && only !== undefined && another === undefined) return only;
-  const found = name === undefined ? undefined : clusters.get(name);
-  if (found === undefined) throw whichCluster([...clusters.keys()], name);
-  return found;
+  const cluster = name === undefined ? undefined : clusters.get(name);
+  if (cluster === undefined) throw whichCluster([...clusters.keys()], name);
+  return cluster;
 }
 
 /** Builds the error for a missing or unknown cluster name. A cluster that this caller can't query counts as unknown. */

@@ -56,36 +56,36 @@ export function createMcpServer({
     },
   );
   // With several clusters, a card wouldn't know which one to query, and the small preset lacks the tools behind its links.
-  const cards = (ctx: ServerContext): CardSupport => (clusters === 1 && !small ? cardSupportOf(server, ctx) : 'no');
+  const cardSupport = (ctx: ServerContext): CardSupport => (clusters === 1 && !small ? cardSupportOf(server, ctx) : 'no');
   server.setRequestHandler('tools/list', ({ params }, ctx) =>
-    onePage(params, async () => ({ tools: cards(ctx) === 'no' ? await tools() : withCards(await tools()) })),
+    onePage(params, async () => ({ tools: cardSupport(ctx) === 'no' ? await tools() : withCards(await tools()) })),
   );
   server.setRequestHandler('tools/call', ({ params }, ctx) =>
     guarded(async () => {
       const { name } = params;
-      const { args, forCard } = cardCall(params, cards(ctx));
+      const { args, forCard } = cardCall(params, cardSupport(ctx));
       const [{ callTool }, opened] = await Promise.all([import('./call-tool.ts'), runtime()]);
       const result = await callTool(opened, name, args, {
         caller,
         signal: ctx.mcpReq.signal,
-        progress: progressOf(ctx),
+        progress: createProgressReporter(ctx),
         audit,
         forCard,
       });
       if (result !== undefined) return result;
-      const what = `There is no tool ${JSON.stringify(name.slice(0, 60))}; tools/list shows all tools.`;
-      throw new ProtocolError(ProtocolErrorCode.InvalidParams, what);
+      const message = `There is no tool ${JSON.stringify(name.slice(0, 60))}; tools/list shows all tools.`;
+      throw new ProtocolError(ProtocolErrorCode.InvalidParams, message);
     }),
   );
-  const scoped = async () => {
+  const callerRuntime = async () => {
     const [{ scopeRuntime }, opened] = await Promise.all([import('./caller.ts'), runtime()]);
     return scopeRuntime(opened, caller);
   };
-  registerContext(server, scoped, { caller, audit, cards });
+  registerContext(server, callerRuntime, { caller, audit, cards: cardSupport });
   return server;
 }
 
-function progressOf(ctx: ServerContext): ProgressReporter | undefined {
+function createProgressReporter(ctx: ServerContext): ProgressReporter | undefined {
   const progressToken = ctx.mcpReq._meta?.progressToken;
   if (progressToken === undefined) return undefined;
   return throttled((done, total) => {

@@ -58,19 +58,24 @@ export interface Declaration {
  */
 export function declarationOf(tool: Tool, clusters: readonly string[], hideNames: boolean): Declaration {
   if (clusters.length < 2 || tool.product === pbs) return { input: tool.schema, output: tool.output };
-  const wide = isClusterWide(tool);
-  const names = hideNames ? z.string().min(1).max(32) : z.enum(wide ? [...clusters, ALL] : clusters);
-  const cluster = wide ? names.describe(hideNames ? 'Name or all (default)' : 'Default: all').optional() : names;
+  const canQueryAll = isClusterWide(tool);
+  const names = hideNames ? z.string().min(1).max(32) : z.enum(canQueryAll ? [...clusters, ALL] : clusters);
+  const cluster = canQueryAll ? names.describe(hideNames ? 'Name or all (default)' : 'Default: all').optional() : names;
   return {
     input: z.strictObject({ cluster, ...tool.schema.shape }),
-    output: wide ? multiClusterOutput(tool.output) : tool.output,
+    output: canQueryAll ? multiClusterOutput(tool.output) : tool.output,
   };
 }
 
 /** Runs a tool on the cluster or clusters specified in its arguments. Never throws. */
-export async function dispatch(named: Tool, raw: unknown, runtime: Runtime, given: DispatchOptions): Promise<Dispatched> {
-  const tool = formFor(named, runtime.settings);
-  const options = { ...given, missing: missingTools(runtime), lacksClusters: runtime.lacksClusters };
+export async function dispatch(
+  requestedTool: Tool,
+  rawArgs: unknown,
+  runtime: Runtime,
+  baseOptions: DispatchOptions,
+): Promise<Dispatched> {
+  const tool = formFor(requestedTool, runtime.settings);
+  const options = { ...baseOptions, missing: missingTools(runtime), lacksClusters: runtime.lacksClusters };
   let sessions: readonly Session[] = [];
   const servers = runtime.backupServers();
   const run = async (): Promise<ToolOutcome> => {
@@ -86,9 +91,9 @@ export async function dispatch(named: Tool, raw: unknown, runtime: Runtime, give
     }
     if (tool.product === pbs) {
       sessions = clustersWithBackups(runtime);
-      return runTool(tool, raw, [...servers, ...sessions], { ...options, ...callerLimits(runtime, undefined) });
+      return runTool(tool, rawArgs, [...servers, ...sessions], { ...options, ...callerLimits(runtime, undefined) });
     }
-    const { target, args } = targetOf(tool, givenArguments(raw), runtime, options.configured);
+    const { target, args } = chooseTarget(tool, givenArguments(rawArgs), runtime, options.configured);
     if (target !== ALL) {
       const session = openSession(tool, runtime, target);
       sessions = [session];
@@ -96,9 +101,9 @@ export async function dispatch(named: Tool, raw: unknown, runtime: Runtime, give
     }
     const targets = [...runtime.settings.clusters.keys()].map((cluster) => openOrError(tool, runtime, cluster));
     sessions = targets.flatMap(({ session }) => (session instanceof Error ? [] : [session]));
-    return askAll(tool, args, targets, runtime, options);
+    return runOnAllClusters(tool, args, targets, runtime, options);
   };
-  const outcome = await run().catch((thrown: unknown) => failure(thrown, runtime, options));
+  const outcome = await run().catch((thrown: unknown) => errorOutcome(thrown, runtime, options));
   return {
     ...outcome,
     clusters: sessions.map((session) => session.name),
@@ -116,26 +121,26 @@ function clustersWithBackups(runtime: Runtime): readonly Session[] {
 }
 
 /** Splits the raw arguments into the target cluster and the tool's own arguments. */
-function targetOf(tool: Tool, raw: unknown, runtime: Runtime, configured: number): { target: string; args: unknown } {
+function chooseTarget(tool: Tool, rawArgs: unknown, runtime: Runtime, configured: number): { target: string; args: unknown } {
   const names = [...runtime.settings.clusters.keys()];
   const [first] = names;
-  if (configured === 1 && first !== undefined) return { target: first, args: raw };
-  const { cluster, ...args }: Record<string, unknown> = typeof raw === 'object' && raw !== null ? { ...raw } : {};
+  if (configured === 1 && first !== undefined) return { target: first, args: rawArgs };
+  const { cluster, ...args }: Record<string, unknown> = typeof rawArgs === 'object' && rawArgs !== null ? { ...rawArgs } : {};
   if (cluster !== undefined && typeof cluster !== 'string') throw new ApiError('bad-argument', 'cluster: give one name.');
   // A follow-up call may pass only the cursor, so work out the cluster from that.
   const cursorCluster =
-    cluster === undefined && typeof args['cursor'] === 'string' ? homeOf(args['cursor'], tool, runtime) : undefined;
+    cluster === undefined && typeof args['cursor'] === 'string' ? findCursorCluster(args['cursor'], tool, runtime) : undefined;
   const wanted = cursorCluster ?? cluster?.trim().toLowerCase();
-  const wide = isClusterWide(tool);
-  if (names.length === 1 && first !== undefined && (wanted === undefined || (wanted === ALL && wide)))
+  const canQueryAll = isClusterWide(tool);
+  if (names.length === 1 && first !== undefined && (wanted === undefined || (wanted === ALL && canQueryAll)))
     return { target: first, args };
-  if (names.length > 0 && wide && (wanted ?? ALL) === ALL) return { target: ALL, args };
+  if (names.length > 0 && canQueryAll && (wanted ?? ALL) === ALL) return { target: ALL, args };
   if (wanted === undefined || !runtime.settings.clusters.has(wanted)) throw whichCluster(names, wanted);
   return { target: wanted, args };
 }
 
 /** Finds the cluster that a cursor belongs to. */
-function homeOf(cursor: string, tool: Tool, runtime: Runtime): string | undefined {
+function findCursorCluster(cursor: string, tool: Tool, runtime: Runtime): string | undefined {
   return [...runtime.settings.clusters.keys()].find((name) => {
     const { session } = openOrError(tool, runtime, name);
     return !(session instanceof Error) && isCursorOf(cursor, session.key);
@@ -164,9 +169,9 @@ function openOrError(tool: Tool, runtime: Runtime, cluster: string): Target {
 }
 
 /** Queries all clusters concurrently. A failure in one cluster doesn't affect the others. */
-function askAll(
+function runOnAllClusters(
   tool: Tool,
-  raw: unknown,
+  rawArgs: unknown,
   targets: readonly Target[],
   runtime: Runtime,
   options: DispatchOptions,
@@ -174,16 +179,16 @@ function askAll(
   const servers = runtime.backupServers();
   const stats = { requests: 0, redacted: 0 };
   const sessions = targets.flatMap(({ session }) => (session instanceof Error ? [] : [session]));
-  const around = {
+  const respondOptions = {
     ...options,
     stats,
     scrub: combineScrubbers([runtime.secrets, ...sessions.map((session) => session.scrubber)]),
     now: runtime.clock.now,
   };
 
-  return respond(around, () => {
+  return respond(respondOptions, () => {
     const scope = { tool: tool.name, identity: targets.map(identityOf).join(' ') };
-    const prepared = tool.prepare(withCursorArgs(raw, scope));
+    const prepared = tool.prepare(withCursorArgs(rawArgs, scope));
     const read = async ({ after, asked }: PagePosition): Promise<Answer> => {
       const parts = await Promise.all(
         targets.map(async ({ cluster, session }): Promise<ClusterAnswer> => {
@@ -201,12 +206,12 @@ function askAll(
           }
         }),
       );
-      throwIfNone(parts);
-      return withLimits(mergeAnswers(tool.output, parts, { after, limit: prepared.limit }), options.lacksClusters === true);
+      throwIfNothingToMerge(parts);
+      return withAccessNote(mergeAnswers(tool.output, parts, { after, limit: prepared.limit }), options.lacksClusters === true);
     };
     return {
       output: multiClusterOutput(tool.output),
-      prepared: { ...prepared, fields: withCluster(prepared) },
+      prepared: { ...prepared, fields: fieldsWithCluster(prepared) },
       scope: { ...scope, args: prepared.args },
       read,
     };
@@ -214,7 +219,7 @@ function askAll(
 }
 
 /** Adds the `cluster` field so that rows from different clusters can be distinguished. */
-function withCluster({ fields }: PreparedCall): readonly string[] | undefined {
+function fieldsWithCluster({ fields }: PreparedCall): readonly string[] | undefined {
   return fields === undefined || fields.length === 0 || fields.includes('cluster') ? fields : ['cluster', ...fields];
 }
 
@@ -223,7 +228,7 @@ function identityOf({ cluster, session }: Target): string {
 }
 
 /** Throws if the call was cancelled or no cluster responded, since there is nothing to merge. */
-function throwIfNone(parts: readonly ClusterAnswer[]): void {
+function throwIfNothingToMerge(parts: readonly ClusterAnswer[]): void {
   const errors = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [{ cluster, error: answer }] : []));
   const [first] = errors;
   const cancelled = errors.find(({ error }) => error.kind === 'cancelled');
@@ -236,15 +241,15 @@ function throwIfNone(parts: readonly ClusterAnswer[]): void {
   });
 }
 
-function withLimits(answer: Answer, limited: boolean): Answer {
-  if (!limited) return answer;
+function withAccessNote(answer: Answer, lacksClusters: boolean): Answer {
+  if (!lacksClusters) return answer;
   return {
     ...answer,
     notes: ['This covers only the clusters that this caller can access; there are others.', ...(answer.notes ?? [])],
   };
 }
 
-function failure(thrown: unknown, { secrets, clock }: Runtime, options: RunOptions): Promise<ToolOutcome> {
+function errorOutcome(thrown: unknown, { secrets, clock }: Runtime, options: RunOptions): Promise<ToolOutcome> {
   return respond({ ...options, stats: { requests: 0, redacted: 0 }, scrub: secrets, now: clock.now }, () => {
     throw thrown;
   });

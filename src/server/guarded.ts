@@ -1,6 +1,6 @@
 import { ProtocolError, ProtocolErrorCode } from '@modelcontextprotocol/server';
 
-const MAX_CHARS = 1_000;
+const MAX_ERROR_CHARS = 1_000;
 
 /**
  * Runs a handler. Errors that aren't meant for the client become an internal error: their message could contain anything, so it
@@ -17,7 +17,7 @@ export async function guarded<T>(handle: () => Promise<T>): Promise<T> {
     ]);
     const error = toApiError(thrown);
     const code = error.kind === 'bad-argument' ? ProtocolErrorCode.InvalidParams : ProtocolErrorCode.InternalError;
-    throw new ProtocolError(code, renderError(error, { maxChars: MAX_CHARS }));
+    throw new ProtocolError(code, renderError(error, { maxChars: MAX_ERROR_CHARS }));
   }
 }
 

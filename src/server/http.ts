@@ -21,7 +21,7 @@ import { MAX_HEADER_BYTES, rawResponse, refusalFor } from './http/unreadable-req
 import { createMetrics, type Metrics } from './metrics.ts';
 import { createRuntime } from './runtime.ts';
 
-const DRAIN_STEP_MS = 50;
+const DRAIN_POLL_MS = 50;
 /**
  * How often to check for timed-out connections. With Node's default, a connection could stay open for up to 30 s past its timeout.
  */
@@ -30,7 +30,7 @@ const CHECK_CONNECTIONS_MS = 2_000;
 const TLS_POLL_MS = 60_000;
 
 /** Clients in a browser read the OAuth metadata too, and it holds nothing secret. */
-const PUBLIC_JSON = {
+const PUBLIC_JSON_HEADERS = {
   'content-type': 'application/json',
   'access-control-allow-origin': '*',
   'access-control-allow-headers': '*',
@@ -84,12 +84,12 @@ export async function serveHttp({
   const oauth = options.oauth && createOAuth(options.oauth, printLine);
   const metrics = createMetrics();
   const runtime = createRuntime(settings, clock);
-  const report = createRefusalReport(printLine, clock);
+  const refusalReport = createRefusalReport(printLine, clock);
   const refused: Refused = (refusal, from) => {
     metrics.refused(refusal.reason);
-    report.refused(refusal, from);
+    refusalReport.refused(refusal, from);
   };
-  let draining = false;
+  let isDraining = false;
 
   const endpoint = createEndpoint({
     runtime,
@@ -109,20 +109,20 @@ export async function serveHttp({
     response.setHeader('x-content-type-options', 'nosniff');
     response.setHeader('x-accel-buffering', 'no');
     const path = (request.url ?? '').split('?', 1)[0];
-    if (path === '/healthz') plain(request, response, 200, 'ok\n');
-    else if (path === '/readyz') plain(request, response, draining ? 503 : 200, draining ? 'stopping\n' : 'ready\n');
+    if (path === '/healthz') sendText(request, response, 200, 'ok\n');
+    else if (path === '/readyz') sendText(request, response, isDraining ? 503 : 200, isDraining ? 'stopping\n' : 'ready\n');
     else if (oauth !== undefined && path?.startsWith('/.well-known/oauth-protected-resource'))
-      plain(request, response, 200, oauth.metadata(), PUBLIC_JSON);
-    else if (path !== '/mcp') plain(request, response, 404, 'not found\n');
+      sendText(request, response, 200, oauth.metadata(), PUBLIC_JSON_HEADERS);
+    else if (path !== '/mcp') sendText(request, response, 404, 'not found\n');
     else {
       endpoint.handle(request, response).catch((thrown: unknown) => {
         // An error here usually means that the client disconnected mid-request.
-        if (!response.headersSent && !response.destroyed) plain(request, response, 500, 'internal error\n');
+        if (!response.headersSent && !response.destroyed) sendText(request, response, 500, 'internal error\n');
         if (!request.destroyed) printLine(`http: ${thrown instanceof Error ? thrown.message : String(thrown)}`);
       });
     }
   };
-  const { server, stopTls } = createListener(options.tls, listener, printLine);
+  const { server, stopTls } = createHttpOrTlsServer(options.tls, listener, printLine);
   boundConnections(server, {
     isExempt: (address) => isShared(address, options.auth),
     refused: (from) => refused({ reason: 'connections' }, from),
@@ -146,18 +146,18 @@ export async function serveHttp({
         });
 
   async function closeAll(): Promise<void> {
-    draining = true;
+    isDraining = true;
     endpoint.drain();
     const closed = stopListening(server);
     const deadline = clock.elapsed() + drainMs;
-    while (endpoint.inFlight() > 0 && clock.elapsed() < deadline) await clock.sleep(DRAIN_STEP_MS);
+    while (endpoint.inFlight() > 0 && clock.elapsed() < deadline) await clock.sleep(DRAIN_POLL_MS);
     await endpoint.close();
     server.closeAllConnections();
     await closed;
     if (metricsServer !== undefined) await stop(metricsServer);
     authFile?.close();
     stopTls();
-    report.close();
+    refusalReport.close();
     await runtime.close();
     await auditLog.close();
   }
@@ -173,7 +173,7 @@ export async function serveHttp({
   };
 }
 
-function plain(
+function sendText(
   request: IncomingMessage,
   response: ServerResponse,
   status: number,
@@ -187,7 +187,7 @@ function plain(
 
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
-function createListener(
+function createHttpOrTlsServer(
   tls: HttpOptions['tls'],
   listener: Listener,
   printLine: (line: string) => void,
@@ -201,20 +201,20 @@ function createListener(
   };
   if (tls === undefined) return { server: createServer(limits, listener), stopTls: () => {} };
   const { certFile, keyFile } = tls;
-  const read = () => ({
+  const readTlsFiles = () => ({
     cert: readFileFromDisk(certFile).text,
     key: readFileFromDisk(keyFile).text,
     minVersion: 'TLSv1.2' as const,
   });
   let server: TlsServer;
   try {
-    server = createTlsServer({ ...limits, handshakeTimeout: LIMIT_MS.client.headers, ...read() }, listener);
+    server = createTlsServer({ ...limits, handshakeTimeout: LIMIT_MS.client.headers, ...readTlsFiles() }, listener);
   } catch (thrown) {
     throw unusable('--tls-cert', thrown, 'a PEM certificate chain and its key');
   }
   const renew = (): void => {
     try {
-      server.setSecureContext(read());
+      server.setSecureContext(readTlsFiles());
       printLine('--tls-cert: reloaded');
     } catch (thrown) {
       printLine(
@@ -236,8 +236,8 @@ function createMetricsServer(metrics: Metrics): Server {
     { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: LIMIT_MS.client.headers, requestTimeout: LIMIT_MS.client.headers },
     (request, response) => {
       const name = hostName(request.headers.host ?? '')?.replace(/^\[|\]$/g, '');
-      if (name === undefined || !isLoopback(name)) plain(request, response, 403, 'forbidden\n');
-      else if (request.method !== 'GET' || request.url !== '/metrics') plain(request, response, 404, 'not found\n');
+      if (name === undefined || !isLoopback(name)) sendText(request, response, 403, 'forbidden\n');
+      else if (request.method !== 'GET' || request.url !== '/metrics') sendText(request, response, 404, 'not found\n');
       else {
         response.writeHead(200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8', 'cache-control': 'no-store' });
         response.end(metrics.render());

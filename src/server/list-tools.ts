@@ -28,12 +28,12 @@ export function listTools(runtime: Runtime, hideClusters = false): ListedTool[] 
         { ...tool, ...named(declarationOf(tool, names, hideClusters)) },
         settings.output === 'structured',
       );
-      return settings.small ? shortened(listed) : listed;
+      return settings.small ? forSmallModel(listed) : listed;
     });
 }
 
 /** Leaves out what a small model can do without. The arguments still work. */
-function shortened({ _meta, inputSchema, ...tool }: ListedTool): ListedTool {
+function forSmallModel({ _meta, inputSchema, ...tool }: ListedTool): ListedTool {
   const { fields: _fields, limit: _limit, ...properties } = inputSchema.properties ?? {};
   return { ...tool, inputSchema: { ...inputSchema, properties } };
 }
@@ -42,10 +42,10 @@ export type ToolLists = (runtime: Runtime, hideClusters: boolean) => ListedTool[
 
 /** Caches a runtime's tool lists, because building all the schemas takes longer than most calls. */
 export function createToolLists(): ToolLists {
-  const made = new Map<boolean, ListedTool[]>();
+  const cache = new Map<boolean, ListedTool[]>();
   return (runtime, hideClusters) => {
-    const list = made.get(hideClusters) ?? listTools(runtime, hideClusters);
-    made.set(hideClusters, list);
+    const list = cache.get(hideClusters) ?? listTools(runtime, hideClusters);
+    cache.set(hideClusters, list);
     return list;
   };
 }
@@ -71,12 +71,12 @@ const UNLISTED = ['minLength', 'maxLength', 'minItems', 'maxItems', 'minimum', '
 
 /** Converts an object schema to JSON Schema, omitting `$schema` and the constraints in `UNLISTED`. */
 function objectSchema(schema: z.ZodType): ListedTool['inputSchema'] {
-  const { $schema: _, ...rest } = z.toJSONSchema(schema, {
+  const { $schema: _, ...converted } = z.toJSONSchema(schema, {
     io: 'input',
     override: ({ jsonSchema }) => {
       for (const key of UNLISTED) delete jsonSchema[key];
     },
   });
   // zod's JSON Schema type is wider than the protocol's. The cast is safe because an object schema always has type `object`.
-  return { ...rest, type: 'object' } as ListedTool['inputSchema'];
+  return { ...converted, type: 'object' } as ListedTool['inputSchema'];
 }

@@ -18,7 +18,7 @@ const NOT_JSON: MessageFault = { code: -32_700, message: 'Parse error: the messa
 export function parseMessage(
   text: string,
 ): { readonly json: unknown; readonly fault?: undefined } | { readonly fault: MessageFault } {
-  if (isDeeper(text, MAX_DEPTH)) return { fault: TOO_DEEP };
+  if (isNestedDeeper(text, MAX_DEPTH)) return { fault: TOO_DEEP };
   try {
     return { json: JSON.parse(text) };
   } catch {
@@ -27,7 +27,7 @@ export function parseMessage(
 }
 
 /** Whether the brackets in a JSON text are nested more than `levels` deep. */
-function isDeeper(text: string, levels: number): boolean {
+function isNestedDeeper(text: string, levels: number): boolean {
   let depth = 0;
   let inString = false;
   for (let i = 0; i < text.length; i += 1) {

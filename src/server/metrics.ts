@@ -29,14 +29,14 @@ interface Durations {
 
 export function createMetrics(): Metrics {
   const calls = new Map<string, number>();
-  const upstream = new Map<string, number>();
+  const upstreamRequests = new Map<string, number>();
   const answers = new Map<string, number>();
   const refusals = new Map<string, number>();
   const durations = new Map<string, Durations>();
   let inFlightCount = 0;
 
-  const add = (counts: Map<string, number>, labels: string, by = 1): void => {
-    counts.set(labels, (counts.get(labels) ?? 0) + by);
+  const add = (counts: Map<string, number>, labels: string, amount = 1): void => {
+    counts.set(labels, (counts.get(labels) ?? 0) + amount);
   };
 
   return {
@@ -47,7 +47,7 @@ export function createMetrics(): Metrics {
       add(calls, `{tool=${quote(tool)},outcome=${quote(outcome)}}`);
       const [cluster, another] = call.outcome?.clusters ?? [];
       const where = another === undefined ? (cluster ?? 'none') : 'all';
-      add(upstream, `{cluster=${quote(where)}}`, call.outcome?.stats.requests ?? 0);
+      add(upstreamRequests, `{cluster=${quote(where)}}`, call.outcome?.stats.requests ?? 0);
       const seconds = (call.finished - call.started) / 1000;
       const entry = durations.get(tool) ?? { buckets: BUCKETS.map(() => 0), sum: 0, count: 0 };
       BUCKETS.forEach((bound, i) => {
@@ -64,19 +64,19 @@ export function createMetrics(): Metrics {
     },
     render() {
       const lines = [
-        ...family('mcp_proxmox_calls_total', 'counter', 'Tool calls by tool and outcome.', calls),
-        ...family('mcp_proxmox_upstream_requests_total', 'counter', 'Requests sent to Proxmox VE.', upstream),
-        ...family('mcp_proxmox_http_answers_total', 'counter', 'MCP endpoint responses by status.', answers),
-        ...family('mcp_proxmox_http_refused_total', 'counter', 'Requests refused before they reached MCP.', refusals),
-        ...family('mcp_proxmox_http_in_flight', 'gauge', 'Requests in progress.', new Map([['', inFlightCount]])),
-        ...family('process_resident_memory_bytes', 'gauge', 'Resident memory.', new Map([['', process.memoryUsage.rss()]])),
-        ...family(
+        ...formatMetric('mcp_proxmox_calls_total', 'counter', 'Tool calls by tool and outcome.', calls),
+        ...formatMetric('mcp_proxmox_upstream_requests_total', 'counter', 'Requests sent to Proxmox VE.', upstreamRequests),
+        ...formatMetric('mcp_proxmox_http_answers_total', 'counter', 'MCP endpoint responses by status.', answers),
+        ...formatMetric('mcp_proxmox_http_refused_total', 'counter', 'Requests refused before they reached MCP.', refusals),
+        ...formatMetric('mcp_proxmox_http_in_flight', 'gauge', 'Requests in progress.', new Map([['', inFlightCount]])),
+        ...formatMetric('process_resident_memory_bytes', 'gauge', 'Resident memory.', new Map([['', process.memoryUsage.rss()]])),
+        ...formatMetric(
           'process_uptime_seconds',
           'gauge',
           'Time since the server started.',
           new Map([['', Math.round(systemClock.elapsed() / 1000)]]),
         ),
-        ...histogram('mcp_proxmox_call_duration_seconds', 'Duration of tool calls.', durations),
+        ...formatHistogram('mcp_proxmox_call_duration_seconds', 'Duration of tool calls.', durations),
       ];
       return `${lines.join('\n')}\n`;
     },
@@ -88,12 +88,12 @@ function quote(text: string): string {
   return `"${text.replace(/[\\"]/g, '\\$&').replace(/\n/g, '\\n')}"`;
 }
 
-function family(name: string, type: string, help: string, values: ReadonlyMap<string, number>): string[] {
+function formatMetric(name: string, type: string, help: string, values: ReadonlyMap<string, number>): string[] {
   const rows = [...values].sort(([a], [b]) => (a < b ? -1 : 1)).map(([labels, value]) => `${name}${labels} ${value}`);
   return [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`, ...rows];
 }
 
-function histogram(name: string, help: string, byTool: ReadonlyMap<string, Durations>): string[] {
+function formatHistogram(name: string, help: string, byTool: ReadonlyMap<string, Durations>): string[] {
   const rows = [...byTool]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([tool, { buckets, sum, count }]) => [

@@ -17,26 +17,28 @@ import { TOOL_INDEX } from './tool-index.ts';
  * @param cluster the one that is answering, if one is
  */
 export function missingTools({ settings, isLimited }: Runtime, cluster?: string): MissingTools {
-  const allowed = cluster === undefined ? undefined : settings.clusters.get(cluster)?.toolsets;
-  const ofClusters = TOOL_INDEX.filter(({ toolset }) => toolset !== BACKUP_SERVER_TOOLSET);
+  const clusterToolsets = cluster === undefined ? undefined : settings.clusters.get(cluster)?.toolsets;
+  const clusterTools = TOOL_INDEX.filter(({ toolset }) => toolset !== BACKUP_SERVER_TOOLSET);
   const missing = [
     ...TOOL_INDEX.filter((tool) => !isChosen(settings, tool)),
-    ...ofClusters.filter((tool) => !isInToolsets(allowed, tool)),
+    ...clusterTools.filter((tool) => !isInToolsets(clusterToolsets, tool)),
   ];
   // Whatever is off by default may never have been thought about. Everything else is somebody's choice.
-  const isOnPurpose = isLimited === true || allowed !== undefined || settings.small === true;
-  const switchedOff = isOnPurpose ? [] : missing.filter(({ toolset }) => OPT_IN_TOOLSETS.some((name) => name === toolset));
-  const scoped = cluster !== undefined && settings.clusters.size > 1 ? ofClusters : [];
+  const isRestrictedOnPurpose = isLimited === true || clusterToolsets !== undefined || settings.small === true;
+  const couldBeEnabled = isRestrictedOnPurpose
+    ? []
+    : missing.filter(({ toolset }) => OPT_IN_TOOLSETS.some((name) => name === toolset));
+  const needClusterArgument = cluster !== undefined && settings.clusters.size > 1 ? clusterTools : [];
   return {
     names: new Set(missing.map(({ name }) => name)),
     everywhere: settings.small === true,
-    settings: new Map(switchedOff.map(({ name, toolset }) => [name, settingFor([...settings.toolsets, toolset])])),
-    scopes: new Map(scoped.map(({ name }) => [name, `cluster=${cluster}`])),
+    settings: new Map(couldBeEnabled.map(({ name, toolset }) => [name, toolsetsSetting([...settings.toolsets, toolset])])),
+    scopes: new Map(needClusterArgument.map(({ name }) => [name, `cluster=${cluster}`])),
   };
 }
 
 /** The whole value, because a list replaces the default. */
-function settingFor(toolsets: readonly ToolsetName[]): string {
+function toolsetsSetting(toolsets: readonly ToolsetName[]): string {
   const hasDefault = DEFAULT_TOOLSETS.every((name) => toolsets.includes(name));
   const words = hasDefault ? ['default', ...OPT_IN_TOOLSETS.filter((name) => toolsets.includes(name))] : toolsets;
   return `PROXMOX_TOOLSETS=${words.join(',')}`;

@@ -22,7 +22,7 @@ export const CONTEXT_CAPABILITIES = {
 } as const;
 
 /** Maximum number of values in one completion, set by the protocol. */
-const MAX_VALUES = 100;
+const MAX_COMPLETIONS = 100;
 
 export interface ContextParts {
   readonly caller: Caller;
@@ -35,14 +35,25 @@ export interface ContextParts {
  * Registers resources, prompts and argument completion, which people use to give context to a model. The implementation is loaded
  * on first use.
  */
-export function registerContext(server: Server, runtime: () => Promise<Runtime>, { caller, audit, cards }: ContextParts): void {
+export function registerContext(
+  server: Server,
+  runtime: () => Promise<Runtime>,
+  { caller, audit, cards: cardSupport }: ContextParts,
+): void {
   /** Records a list request in the audit log, with the MCP method in place of a tool name. */
-  function listed(session: Session, method: string, args: unknown, started: number, asked: QueryOutcome, answer: unknown): void {
+  function auditListing(
+    session: Session,
+    method: string,
+    args: unknown,
+    started: number,
+    query: QueryOutcome,
+    answer: unknown,
+  ): void {
     const outcome = {
-      ...asked,
+      ...query,
       text: JSON.stringify(answer),
       structured: undefined,
-      isError: asked.errorKind !== undefined,
+      isError: query.errorKind !== undefined,
       clusters: [session.name],
       identities: [session.identity],
     };
@@ -51,15 +62,15 @@ export function registerContext(server: Server, runtime: () => Promise<Runtime>,
 
   server.setRequestHandler('resources/list', ({ method, params }, ctx) =>
     guarded(async () => {
-      const after = params?.cursor ? Number(/^after-(\d{3,9})$/.exec(params.cursor)?.[1]) : undefined;
-      if (Number.isNaN(after)) throw unknownCursor();
+      const afterVmid = params?.cursor ? Number(/^after-(\d{3,9})$/.exec(params.cursor)?.[1]) : undefined;
+      if (Number.isNaN(afterVmid)) throw unknownCursor();
       const [{ listResources }, opened] = await Promise.all([import('./resources.ts'), runtime()]);
       const session = onlySession(opened);
       if (session === undefined) return { resources: [] };
       const started = session.clock.now();
-      const { resources, last, asked } = await listResources(opened, session, after, ctx.mcpReq.signal);
-      listed(session, method, {}, started, asked, resources);
-      return { resources, ...(last === undefined ? {} : { nextCursor: `after-${last}` }) };
+      const { resources, last: lastVmid, asked: query } = await listResources(opened, session, afterVmid, ctx.mcpReq.signal);
+      auditListing(session, method, {}, started, query, resources);
+      return { resources, ...(lastVmid === undefined ? {} : { nextCursor: `after-${lastVmid}` }) };
     }),
   );
   server.setRequestHandler('resources/templates/list', ({ params }) =>
@@ -70,18 +81,18 @@ export function registerContext(server: Server, runtime: () => Promise<Runtime>,
   );
   server.setRequestHandler('resources/read', ({ params: { uri } }, ctx) =>
     guarded(async () => {
-      const card = cards(ctx) === 'no' ? undefined : await readCard(uri);
+      const card = cardSupport(ctx) === 'no' ? undefined : await readCard(uri);
       if (card !== undefined) return card;
       const [{ readResource }, opened] = await Promise.all([import('./resources.ts'), runtime()]);
       const session = onlySession(opened);
       if (session === undefined) throw new ResourceNotFoundError(uri);
       const started = session.clock.now();
-      const read = await readResource(opened, session, uri, ctx.mcpReq.signal, (tool, args, outcome) => {
-        const asked = { ...outcome, clusters: [session.name], identities: [session.identity] };
-        audit?.({ started, finished: session.clock.now(), caller, tool, args, outcome: asked });
+      const resource = await readResource(opened, session, uri, ctx.mcpReq.signal, (tool, args, outcome) => {
+        const dispatched = { ...outcome, clusters: [session.name], identities: [session.identity] };
+        audit?.({ started, finished: session.clock.now(), caller, tool, args, outcome: dispatched });
       });
-      if (read === undefined) throw new ResourceNotFoundError(uri);
-      return read;
+      if (resource === undefined) throw new ResourceNotFoundError(uri);
+      return resource;
     }),
   );
   server.setRequestHandler('prompts/list', ({ params }) =>
@@ -99,15 +110,16 @@ export function registerContext(server: Server, runtime: () => Promise<Runtime>,
   server.setRequestHandler('completion/complete', ({ method, params: { ref, argument } }, ctx) =>
     guarded(async () => {
       const [{ completeValue, isCompleted }, opened] = await Promise.all([import('./resources.ts'), runtime()]);
-      const takes = await argumentsOf(ref, opened);
+      const argumentNames = await argumentsOf(ref, opened);
       // Completions reveal node or guest names, so the corresponding toolset must be enabled.
-      const allowed = opened.settings.toolsets.includes(argument.name === 'node' ? 'nodes' : 'guests');
-      const session = allowed && takes.includes(argument.name) && isCompleted(argument.name) ? onlySession(opened) : undefined;
+      const isToolsetEnabled = opened.settings.toolsets.includes(argument.name === 'node' ? 'nodes' : 'guests');
+      const session =
+        isToolsetEnabled && argumentNames.includes(argument.name) && isCompleted(argument.name) ? onlySession(opened) : undefined;
       if (session === undefined) return { completion: { values: [], hasMore: false } };
       const started = session.clock.now();
-      const { values, asked } = await completeValue(session, argument.name, argument.value, ctx.mcpReq.signal);
-      const shown = values.slice(0, MAX_VALUES);
-      listed(session, method, { [argument.name]: argument.value }, started, asked, shown);
+      const { values, asked: query } = await completeValue(session, argument.name, argument.value, ctx.mcpReq.signal);
+      const shown = values.slice(0, MAX_COMPLETIONS);
+      auditListing(session, method, { [argument.name]: argument.value }, started, query, shown);
       return { completion: { values: shown, hasMore: values.length > shown.length } };
     }),
   );

@@ -17,7 +17,7 @@ import { callerLimits } from './caller-limits.ts';
 import type { Runtime } from './runtime.ts';
 
 /** Maximum number of guests to list. The others can be read through the resource template. */
-const MAX_LISTED = 200;
+const GUESTS_PER_PAGE = 200;
 const MIME = 'text/plain';
 
 /** A group of resources that share a URI pattern and are served by one tool. */
@@ -65,7 +65,7 @@ const FAMILIES: readonly ResourceFamily[] = [
   },
 ];
 
-function families(runtime: Runtime): readonly { readonly family: ResourceFamily; readonly tool: Tool }[] {
+function enabledFamilies(runtime: Runtime): readonly { readonly family: ResourceFamily; readonly tool: Tool }[] {
   const tools = toolsOf(runtime.settings);
   return FAMILIES.flatMap((family) => {
     const tool = tools.find((t) => t.name === family.tool);
@@ -88,18 +88,18 @@ export async function listResources(
   after: number | undefined,
   signal: AbortSignal,
 ): Promise<{ readonly resources: Resource[]; readonly last: number | undefined; readonly asked: QueryOutcome }> {
-  const { inventory, asked } = await inventoryOf(session, signal);
+  const { inventory, asked } = await tryReadInventory(session, signal);
   // An empty page would read as the end of the list.
   if (inventory === undefined && after !== undefined)
     throw new ProtocolError(ProtocolErrorCode.InternalError, `The rest of the guests can't be listed (${asked.errorKind}).`);
   const scrubbed = (text: string): string => session.scrubber.text(text).text;
-  const listed = families(runtime).filter(({ family }) => !family.uri.endsWith('/config'));
-  const hasGuests = listed.some(({ family }) => family.variable === 'vmid');
+  const listedFamilies = enabledFamilies(runtime).filter(({ family }) => !family.uri.endsWith('/config'));
+  const hasGuests = listedFamilies.some(({ family }) => family.variable === 'vmid');
   const rest = (hasGuests ? (inventory?.guests ?? []) : [])
     .filter(({ vmid }) => vmid > (after ?? 0))
     .sort((a, b) => a.vmid - b.vmid);
-  const guests = rest.slice(0, MAX_LISTED);
-  const resources = listed.flatMap(({ family: { uri, name, description, variable } }): Resource[] => {
+  const guests = rest.slice(0, GUESTS_PER_PAGE);
+  const resources = listedFamilies.flatMap(({ family: { uri, name, description, variable } }): Resource[] => {
     if (after !== undefined && variable !== 'vmid') return [];
     if (variable === undefined) return [{ uri, name, description, mimeType: MIME }];
     const values =
@@ -107,7 +107,7 @@ export async function listResources(
         ? (inventory?.nodes ?? []).map((n) => ({ value: n.node, label: n.node }))
         : guests.map((g) => ({ value: String(g.vmid), label: g.name ?? String(g.vmid) }));
     return values.map(({ value, label }) => ({
-      uri: fill(uri, scrubbed(value)),
+      uri: fillTemplate(uri, scrubbed(value)),
       name: `${name} ${scrubbed(label)}`,
       description,
       mimeType: MIME,
@@ -121,7 +121,7 @@ export function isResourceFamily(uri: string): boolean {
 }
 
 export function listResourceTemplates(runtime: Runtime): ResourceTemplateType[] {
-  return families(runtime)
+  return enabledFamilies(runtime)
     .filter(({ family }) => family.variable !== undefined)
     .map(({ family: { uri, name, description } }) => ({ uriTemplate: uri, name, description, mimeType: MIME }));
 }
@@ -138,15 +138,15 @@ export async function readResource(
   signal: AbortSignal,
   onOutcome?: (tool: string, args: Readonly<Record<string, unknown>>, outcome: ToolOutcome) => void,
 ): Promise<ReadResourceResult | undefined> {
-  for (const { family, tool } of families(runtime)) {
+  for (const { family, tool } of enabledFamilies(runtime)) {
     const match = family.pattern.exec(uri);
     if (match === null) continue;
     const args = family.variable === undefined ? {} : { [family.variable]: decode(match[1] ?? '') };
     const sessions = [session, ...runtime.backupServers()];
     const maxChars = runtime.settings.maxAnswerChars;
-    const logs = callerLimits(runtime, session.name);
+    const limits = callerLimits(runtime, session.name);
     const { lacksClusters } = runtime;
-    const outcome = await runTool(tool, args, sessions, { form: 'text', maxChars, ...logs, lacksClusters, signal });
+    const outcome = await runTool(tool, args, sessions, { form: 'text', maxChars, ...limits, lacksClusters, signal });
     onOutcome?.(tool.name, args, outcome);
     if (
       outcome.isError &&
@@ -160,14 +160,14 @@ export async function readResource(
 }
 
 /** Completion sources, keyed by argument name. */
-const COMPLETED: Readonly<Record<string, (inventory: Inventory) => readonly string[]>> = {
+const COMPLETIONS: Readonly<Record<string, (inventory: Inventory) => readonly string[]>> = {
   node: ({ nodes }) => nodes.map((n) => n.node),
   vmid: ({ guests }) => guests.map((g) => String(g.vmid)),
   guest: ({ guests }) => guests.flatMap((g) => [...(g.name === undefined ? [] : [g.name]), String(g.vmid)]),
 };
 
 export function isCompleted(argument: string): boolean {
-  return Object.hasOwn(COMPLETED, argument);
+  return Object.hasOwn(COMPLETIONS, argument);
 }
 
 /** Returns the node names, vmids or guest names that start with the typed prefix. */
@@ -177,15 +177,15 @@ export async function completeValue(
   typed: string,
   signal: AbortSignal,
 ): Promise<{ readonly values: readonly string[]; readonly asked: QueryOutcome }> {
-  const { inventory, asked } = await inventoryOf(session, signal);
-  const start = typed.toLowerCase();
+  const { inventory, asked } = await tryReadInventory(session, signal);
+  const prefix = typed.toLowerCase();
   // Scrub before matching, so that a secret can't be guessed one character at a time.
-  const candidates = ((inventory && COMPLETED[argument]?.(inventory)) ?? []).map((name) => session.scrubber.text(name).text);
-  return { values: [...new Set(candidates)].filter((c) => c.toLowerCase().startsWith(start)), asked };
+  const candidates = ((inventory && COMPLETIONS[argument]?.(inventory)) ?? []).map((name) => session.scrubber.text(name).text);
+  return { values: [...new Set(candidates)].filter((c) => c.toLowerCase().startsWith(prefix)), asked };
 }
 
 /** Never throws. If the query fails, lists and completions omit nodes and guests; reading a resource reports the error. */
-async function inventoryOf(
+async function tryReadInventory(
   session: Session,
   signal: AbortSignal,
 ): Promise<{ readonly inventory: Inventory | undefined; readonly asked: QueryOutcome }> {
@@ -197,7 +197,7 @@ async function inventoryOf(
   }
 }
 
-function fill(template: string, value: string): string {
+function fillTemplate(template: string, value: string): string {
   return template.replace(/\{[^}]+\}/, encodeURIComponent(value));
 }
 

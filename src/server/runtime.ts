@@ -53,7 +53,7 @@ export function createRuntime(settings: Settings, clock: Clock = systemClock, op
   const secrets = knownSecrets(configuredSecrets(settings));
   hideInReports(secrets);
   const connections = new Map<string, Connection>();
-  const own = new Map<string, Session>();
+  const configuredSessions = new Map<string, Session>();
   let servers: readonly { readonly connection: Connection; readonly session: Session }[] | undefined;
   // Idle sessions are evicted, and their token secrets with them. A call in progress can keep using an evicted session.
   const lifetime = { ttl: CALLER_IDLE_MS, updateAgeOnGet: true, ttlAutopurge: true, perf: clock };
@@ -61,7 +61,7 @@ export function createRuntime(settings: Settings, clock: Clock = systemClock, op
   const unverifiedSessions = new LRUCache<string, Session>({ max: MAX_UNVERIFIED_SESSIONS, ...lifetime });
 
   /** Clears cached responses when over the size limit, starting with the least recently used sessions. */
-  function trim(): void {
+  function trimCallerCaches(): void {
     let size = 0;
     for (const session of callerSessions.values()) {
       size += session.cacheSize();
@@ -70,18 +70,18 @@ export function createRuntime(settings: Settings, clock: Clock = systemClock, op
   }
 
   function clusterSettings(name: string | undefined): ClusterSettings {
-    const found = name === undefined ? settings.clusters.values().next().value : settings.clusters.get(name);
-    if (found === undefined) throw new Error(`no cluster ${name ?? ''} is configured`);
-    return found;
+    const cluster = name === undefined ? settings.clusters.values().next().value : settings.clusters.get(name);
+    if (cluster === undefined) throw new Error(`no cluster ${name ?? ''} is configured`);
+    return cluster;
   }
 
   function connectionTo(cluster: ClusterSettings): Connection {
-    let existing = connections.get(cluster.name);
-    if (existing === undefined) {
-      existing = createConnection(pve, cluster, clock, open, secrets);
-      connections.set(cluster.name, existing);
+    let connection = connections.get(cluster.name);
+    if (connection === undefined) {
+      connection = createConnection(pve, cluster, clock, open, secrets);
+      connections.set(cluster.name, connection);
     }
-    return existing;
+    return connection;
   }
 
   return {
@@ -90,10 +90,10 @@ export function createRuntime(settings: Settings, clock: Clock = systemClock, op
     secrets,
     session(name) {
       const cluster = clusterSettings(name);
-      let session = own.get(cluster.name);
+      let session = configuredSessions.get(cluster.name);
       if (session === undefined) {
         session = createSession(connectionTo(cluster), cluster.tokenId, cluster.tokenSecret.reveal(), settings.health);
-        own.set(cluster.name, session);
+        configuredSessions.set(cluster.name, session);
       }
       return session;
     },
@@ -108,7 +108,7 @@ export function createRuntime(settings: Settings, clock: Clock = systemClock, op
       else {
         unverifiedSessions.delete(key);
         callerSessions.set(key, session);
-        trim();
+        trimCallerCaches();
       }
       return session;
     },
@@ -121,12 +121,16 @@ export function createRuntime(settings: Settings, clock: Clock = systemClock, op
     },
     close: async () => {
       // A cache keeps timers to evict its entries, and they would keep it in memory.
-      for (const session of [...own.values(), ...callerSessions.values(), ...(servers ?? []).map(({ session }) => session)])
+      for (const session of [
+        ...configuredSessions.values(),
+        ...callerSessions.values(),
+        ...(servers ?? []).map(({ session }) => session),
+      ])
         session.clearCache();
       callerSessions.clear();
       unverifiedSessions.clear();
-      const all = [...connections.values(), ...(servers ?? []).map(({ connection }) => connection)];
-      await Promise.all(all.map((connection) => connection.close()));
+      const allConnections = [...connections.values(), ...(servers ?? []).map(({ connection }) => connection)];
+      await Promise.all(allConnections.map((connection) => connection.close()));
     },
   };
 }

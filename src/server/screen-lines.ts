@@ -3,10 +3,10 @@ import { MAX_MESSAGE_BYTES, type MessageFault, parseMessage, TOO_LARGE } from '.
 
 /** How much of each end of a refused line is searched for its id. */
 const END_BYTES = 200;
-const ID = String.raw`"id"\s*:\s*(-?\d{1,15}|"[\w .:-]{0,100}")`;
+const ID_FIELD = String.raw`"id"\s*:\s*(-?\d{1,15}|"[\w .:-]{0,100}")`;
 /** Clients write the id before the parameters or last. Anywhere else, `id` may be an argument. */
-const LEADING_ID = new RegExp(String.raw`^\s*\{[^{[]*?${ID}\s*[,}]`);
-const TRAILING_ID = new RegExp(String.raw`${ID}\s*(?:,\s*"\w+"\s*:\s*"[^"]*"\s*)*\}\s*$`);
+const LEADING_ID = new RegExp(String.raw`^\s*\{[^{[]*?${ID_FIELD}\s*[,}]`);
+const TRAILING_ID = new RegExp(String.raw`${ID_FIELD}\s*(?:,\s*"\w+"\s*:\s*"[^"]*"\s*)*\}\s*$`);
 
 /**
  * Passes on the lines that are messages within the limits, and refuses the others. The SDK's own reader ignores a line that isn't

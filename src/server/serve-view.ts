@@ -19,7 +19,7 @@ import { checkRepeated } from './http/guards.ts';
 import type { Runtime } from './runtime.ts';
 
 const HOST = '127.0.0.1';
-const MAX_TEXT = 1_000;
+const MAX_ERROR_CHARS = 1_000;
 
 /** Calls a tool as a client would, but returns the complete structured answer instead of text. */
 async function callForView(runtime: Runtime, question: Question, options: CallOptions = {}): Promise<Reply> {
@@ -34,19 +34,14 @@ export async function callWhole(
 ): Promise<{ readonly reply: Reply; readonly kept?: unknown }> {
   const tool = toolsOf(runtime.settings).find((each) => each.name === name);
   if (tool === undefined) return { reply: { error: `The tool ${name} is disabled or doesn't exist.` } };
-  const {
-    viewData: whole,
-    reportData: kept,
-    text,
-    errorKind,
-  } = await dispatch(tool, args, scopeRuntime(runtime, { name: 'view' }), {
+  const { viewData, reportData, text, errorKind } = await dispatch(tool, args, scopeRuntime(runtime, { name: 'view' }), {
     form: 'text',
-    maxChars: MAX_TEXT,
+    maxChars: MAX_ERROR_CHARS,
     withViewData: true,
     ...options,
     configured: runtime.settings.clusters.size,
   });
-  return { reply: whole === undefined ? { error: text, kind: errorKind } : { answer: whole }, kept };
+  return { reply: viewData === undefined ? { error: text, kind: errorKind } : { answer: viewData }, kept: reportData };
 }
 
 /** What the page and the report are about. */
@@ -87,8 +82,8 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method, url, headers } = request;
     // Check the Origin and Host headers to block cross-site requests and DNS rebinding.
-    const foreign = `http://${headers.host}` !== origin || (headers.origin !== undefined && headers.origin !== origin);
-    if (foreign || checkRepeated(request) !== undefined) return send(response, 403, 'text/plain', 'forbidden\n');
+    const isForeign = `http://${headers.host}` !== origin || (headers.origin !== undefined && headers.origin !== origin);
+    if (isForeign || checkRepeated(request) !== undefined) return send(response, 403, 'text/plain', 'forbidden\n');
     if (method === 'GET' && ticket !== undefined && url === `/${ticket}`) {
       ticket = undefined;
       response.writeHead(303, { location: `/${key}/`, 'referrer-policy': 'no-referrer', 'cache-control': 'no-store' }).end();
@@ -96,7 +91,7 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
     }
     if (method === 'GET' && url === `/${key}/`) return send(response, 200, 'text/html', livePage(await readSubject(runtime)));
     if (method === 'POST' && url === `/${key}/call`) {
-      const question = questionIn((await readJson(request)).json);
+      const question = parseQuestion((await readJson(request)).json);
       if (question === undefined) return send(response, 400, 'text/plain', 'invalid request\n');
       const gone = new AbortController();
       response.once('close', () => gone.abort());
@@ -144,7 +139,7 @@ function send(response: ServerResponse, status: number, type: string, body: stri
   response.end(body);
 }
 
-function questionIn(json: unknown): Question | undefined {
+function parseQuestion(json: unknown): Question | undefined {
   if (typeof json !== 'object' || json === null || !('tool' in json) || typeof json.tool !== 'string') return undefined;
   const args: Answer = 'args' in json && typeof json.args === 'object' ? { ...json.args } : {};
   return { tool: json.tool, args };

@@ -15,15 +15,15 @@ const HOST_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/;
  * Parses `host:port`, `host`, `:port`, `port` or an empty string, taking missing parts from `fallback`. Port 0 means any free port.
  */
 export function parseListenAddress(text: string, fallback: ListenAddress): Parsed<ListenAddress> {
-  const wrong: Parsed<ListenAddress> = { fault: { what: 'is not an address to listen on', accepts: ACCEPTS } };
+  const invalid: Parsed<ListenAddress> = { fault: { what: 'is not an address to listen on', accepts: ACCEPTS } };
   if (text === '') return { value: fallback };
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^[\]:]*))(?::(\d{1,5}))?$/.exec(text);
   // A bare IPv6 address has no port after it.
-  if (match === null) return isIP(text) === 6 ? { value: { host: text, port: fallback.port } } : wrong;
+  if (match === null) return isIP(text) === 6 ? { value: { host: text, port: fallback.port } } : invalid;
   const [, bracketed, plain = '', digits] = match;
   if (bracketed === undefined && digits === undefined && /^\d{1,5}$/.test(plain)) return withPort(fallback.host, plain);
   const host = bracketed ?? (plain === '' ? fallback.host : plain);
-  if (bracketed !== undefined ? isIP(bracketed) !== 6 : !HOST_NAME.test(host)) return wrong;
+  if (bracketed !== undefined ? isIP(bracketed) !== 6 : !HOST_NAME.test(host)) return invalid;
   return digits === undefined ? { value: { host, port: fallback.port } } : withPort(host, digits);
 }
 
@@ -48,9 +48,9 @@ export function parsePeers(texts: readonly string[]): Parsed<BlockList> {
   for (const text of texts) {
     const [address = '', bits] = text.split('/');
     const version = isIP(address);
-    const longest = version === 4 ? 32 : 128;
-    const length = bits === undefined ? longest : Number(bits);
-    if (version === 0 || (bits !== undefined && (!/^\d{1,3}$/.test(bits) || length > longest))) {
+    const maxLength = version === 4 ? 32 : 128;
+    const length = bits === undefined ? maxLength : Number(bits);
+    if (version === 0 || (bits !== undefined && (!/^\d{1,3}$/.test(bits) || length > maxLength))) {
       return { fault: { what: 'is not an address or a network', accepts: '10.0.0.5, 10.0.0.0/24 or fd00::/8' } };
     }
     peers.addSubnet(address, length, version === 4 ? 'ipv4' : 'ipv6');

@@ -108,21 +108,21 @@ const POLL_MS = 1_000;
  * @throws ConfigErrors if the file is invalid or lists no callers at startup
  */
 export function openAuthFile(options: AuthFileOptions): AuthFile {
-  const first = readNamed(options);
-  let known = register(parseCallers(first.text, options));
-  if (known.byName.size === 0) {
+  const initial = readAuthFile(options);
+  let index = indexCallers(parseCallers(initial.text, options));
+  if (index.byName.size === 0) {
     const problems = new Problems();
     problems.add('--auth-file callers', { what: 'is empty', accepts: 'an entry that the http-token command prints' });
     problems.throwIfAny();
   }
-  let { text } = first;
+  let { text } = initial;
   const reload = (): void => {
     try {
-      const now = readNamed(options).text;
-      if (now === text) return;
-      text = now;
-      known = register(parseCallers(now, options));
-      options.printLine(`--auth-file: reloaded, ${known.byName.size} callers`);
+      const newText = readAuthFile(options).text;
+      if (newText === text) return;
+      text = newText;
+      index = indexCallers(parseCallers(newText, options));
+      options.printLine(`--auth-file: reloaded, ${index.byName.size} callers`);
     } catch (thrown) {
       options.printLine(
         `--auth-file: the new file is invalid; keeping the previous callers. ${thrown instanceof Error ? thrown.message : String(thrown)}`,
@@ -130,22 +130,22 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
     }
   };
   const interval = options.pollMs ?? POLL_MS;
-  watchFile(first.path, { interval, persistent: false }, reload);
+  watchFile(initial.path, { interval, persistent: false }, reload);
   // Reload once after the first polling interval, because `watchFile` misses changes made before its first poll.
   const cancelReload = systemClock.after(interval, reload, { inBackground: true });
-  if (first.mode !== undefined && (first.mode & 0o022) !== 0) {
-    options.printLine(`warning: --auth-file: ${first.shown} can be changed by other users; chmod 600 it`);
+  if (initial.mode !== undefined && (initial.mode & 0o022) !== 0) {
+    options.printLine(`warning: --auth-file: ${initial.shown} can be changed by other users; chmod 600 it`);
   }
   return {
     byHash: (hash) =>
       // Compares hashes, so that timing reveals nothing about a token.
-      known.byStart.get(startOf(hash))?.find((entry) => entry.hashes.some((own) => timingSafeEqual(own, hash))),
-    byName: (name) => known.byName.get(name),
-    byClaims: (claims) => known.withClaims.find((entry) => entry.claims !== undefined && hasClaims(claims, entry.claims)),
-    someLimited: () => known.someLimited,
+      index.byStart.get(hashPrefix(hash))?.find((entry) => entry.hashes.some((entryHash) => timingSafeEqual(entryHash, hash))),
+    byName: (name) => index.byName.get(name),
+    byClaims: (claims) => index.withClaims.find((entry) => entry.claims !== undefined && hasClaims(claims, entry.claims)),
+    someLimited: () => index.someLimited,
     close() {
       cancelReload();
-      unwatchFile(first.path, reload);
+      unwatchFile(initial.path, reload);
     },
   };
 }
@@ -159,14 +159,14 @@ interface CallerIndex {
   readonly someLimited: boolean;
 }
 
-function startOf(hash: Buffer): number {
+function hashPrefix(hash: Buffer): number {
   return hash.readUInt32BE(0);
 }
 
-function register(callers: readonly RegisteredCaller[]): CallerIndex {
+function indexCallers(callers: readonly RegisteredCaller[]): CallerIndex {
   const byStart = new Map<number, RegisteredCaller[]>();
   for (const entry of callers) {
-    for (const start of entry.hashes.map(startOf)) byStart.set(start, [...(byStart.get(start) ?? []), entry]);
+    for (const prefix of entry.hashes.map(hashPrefix)) byStart.set(prefix, [...(byStart.get(prefix) ?? []), entry]);
   }
   return {
     byName: new Map(callers.map((entry) => [entry.caller.name, entry])),
@@ -176,7 +176,7 @@ function register(callers: readonly RegisteredCaller[]): CallerIndex {
   };
 }
 
-function readNamed({ path }: AuthFileOptions): NamedFile {
+function readAuthFile({ path }: AuthFileOptions): NamedFile {
   const problems = new Problems();
   const file = problems.take(
     '--auth-file',
@@ -195,7 +195,7 @@ function parseCallers(text: string, options: AuthFileOptions): readonly Register
   const parsed = parseJsonFile(text);
   const checked = checkListFile(parsed.value, 'callers', callerSchema, authFileSchema);
   if (parsed.fault !== undefined) problems.add('--auth-file', parsed.fault);
-  else for (const issue of checked.issues) problems.add(nameOf(issue.path), faultOf(issue));
+  else for (const issue of checked.issues) problems.add(nameOf(issue.path), describeIssue(issue));
   const entries = checked.data?.callers ?? [];
   const names = new Set<string>();
   const hashes = new Set<string>();
@@ -257,11 +257,11 @@ const FIELD_ACCEPTS: Readonly<Record<keyof Entry, string>> = {
 };
 
 /** Says what is wrong with a field, without its value: people paste tokens into this file. */
-function faultOf(issue: z.core.$ZodIssue): ValueProblem {
+function describeIssue(issue: z.core.$ZodIssue): ValueProblem {
   const [, index, field] = issue.path;
   if (issue.code === 'unrecognized_keys') {
-    const known = Object.keys(index === undefined ? authFileSchema.shape : callerSchema.shape);
-    return unknownSetting(issue.keys[0] ?? '', known);
+    const knownFields = Object.keys(index === undefined ? authFileSchema.shape : callerSchema.shape);
+    return unknownSetting(issue.keys[0] ?? '', knownFields);
   }
   const accepts = Object.entries(FIELD_ACCEPTS).find(([name]) => name === field)?.[1];
   return { what: 'has the wrong format', accepts: accepts ?? '{"callers": [{"name": "...", "sha256": "..."}]}' };

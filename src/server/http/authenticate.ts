@@ -39,40 +39,42 @@ export async function authenticate(request: IncomingMessage, gate: Gate): Promis
     case 'none':
       return { who: { caller: { name: 'anonymous' }, limits } };
     case 'bearer':
-      return byToken(request, gate);
+      return authenticateByToken(request, gate);
     case 'proxy': {
       // A client that bypasses the proxy could claim to be anyone.
-      if (!isPeer(mode.peers, request.socket.remoteAddress)) return unknown(gate, 'Requests must come through the proxy.');
+      if (!isPeer(mode.peers, request.socket.remoteAddress))
+        return refuseUnidentified(gate, 'Requests must come through the proxy.');
       // Reject a repeated header: if the proxy appends its value instead of replacing the client's, the first value could be
       // forged.
-      const [value = '', another] = request.headersDistinct[mode.header] ?? [];
+      const [value = '', secondValue] = request.headersDistinct[mode.header] ?? [];
       const name = value.trim();
-      if (another !== undefined || !PROXY_NAME.test(name)) return unknown(gate, 'The proxy did not identify the caller.');
+      if (secondValue !== undefined || !PROXY_NAME.test(name))
+        return refuseUnidentified(gate, 'The proxy did not identify the caller.');
       if (file === undefined) return { who: { caller: { name }, limits } };
-      const found = file.byName(name);
-      if (found === undefined) return invalid(gate, 'invalid', `the callers file has no entry with the name "${name}"`);
-      return admitted(found, gate);
+      const registered = file.byName(name);
+      if (registered === undefined) return refuseToken(gate, 'invalid', `the callers file has no entry with the name "${name}"`);
+      return admitUnlessExpired(registered, gate);
     }
   }
 }
 
-async function byToken(request: IncomingMessage, gate: Gate): Promise<Authentication> {
+async function authenticateByToken(request: IncomingMessage, gate: Gate): Promise<Authentication> {
   const token = /^Bearer +([\x21-\x7e]+) *$/i.exec(request.headers.authorization ?? '')?.[1];
-  if (token === undefined) return unknown(gate, 'A bearer token is required.');
-  const isOurSize = token.length >= MIN_TOKEN_CHARS && token.length <= MAX_TOKEN_CHARS;
-  const found = isOurSize ? gate.file?.byHash(createHash('sha256').update(token).digest()) : undefined;
+  if (token === undefined) return refuseUnidentified(gate, 'A bearer token is required.');
+  const hasValidLength = token.length >= MIN_TOKEN_CHARS && token.length <= MAX_TOKEN_CHARS;
+  const registered = hasValidLength ? gate.file?.byHash(createHash('sha256').update(token).digest()) : undefined;
   const secrets = [new Secret(token)];
-  if (found !== undefined) return admitted({ ...found, caller: { ...found.caller, secrets } }, gate);
-  if (gate.oauth === undefined) return invalid(gate, 'invalid', "the token's hash is not in the callers file");
+  if (registered !== undefined) return admitUnlessExpired({ ...registered, caller: { ...registered.caller, secrets } }, gate);
+  if (gate.oauth === undefined) return refuseToken(gate, 'invalid', "the token's hash is not in the callers file");
 
   const { claims, fault } = await gate.oauth.check(token);
   if (fault?.kind === 'no-keys') return { refusal: { ...NO_KEYS, detail: fault.detail } };
-  if (fault !== undefined) return invalid(gate, fault.kind, fault.detail);
+  if (fault !== undefined) return refuseToken(gate, fault.kind, fault.detail);
   const entry = gate.file?.byClaims(claims);
   if (entry === undefined) return { refusal: { ...NOT_LISTED, detail: notListedDetail(claims) } };
   if (isExpired(entry)) return { refusal: { ...NOT_LISTED, detail: expiredDetail(entry) } };
   const user = typeof claims.sub === 'string' ? claims.sub : undefined;
-  return admitted({ ...entry, caller: { ...entry.caller, user, secrets } }, gate);
+  return admitUnlessExpired({ ...entry, caller: { ...entry.caller, user, secrets } }, gate);
 }
 
 const NO_KEYS: Refusal = {
@@ -84,7 +86,7 @@ const NO_KEYS: Refusal = {
 /** Not a 401: logging in again wouldn't help. */
 const NOT_LISTED: Refusal = { status: 403, reason: 'not-listed', message: 'This account has no access to this server.' };
 
-const FAULTS: Readonly<Record<Exclude<TokenFault['kind'], 'no-keys'>, string>> = {
+const FAULT_MESSAGES: Readonly<Record<Exclude<TokenFault['kind'], 'no-keys'>, string>> = {
   invalid: 'Unknown token.',
   expired: 'The token has expired.',
   early: 'The token is not valid yet (nbf).',
@@ -101,15 +103,15 @@ function expiredDetail({ caller }: RegisteredCaller): string {
   return `the entry "${caller.name}" of the callers file has expired`;
 }
 
-function admitted(found: RegisteredCaller, gate: Gate): Authentication {
-  if (isExpired(found)) return invalid(gate, 'expired', expiredDetail(found));
+function admitUnlessExpired(registered: RegisteredCaller, gate: Gate): Authentication {
+  if (isExpired(registered)) return refuseToken(gate, 'expired', expiredDetail(registered));
   const { limits } = gate;
   return {
     who: {
-      caller: found.caller,
+      caller: registered.caller,
       limits: {
-        ratePerMinute: found.ratePerMinute ?? limits.ratePerMinute,
-        maxConcurrent: found.maxConcurrent ?? limits.maxConcurrent,
+        ratePerMinute: registered.ratePerMinute ?? limits.ratePerMinute,
+        maxConcurrent: registered.maxConcurrent ?? limits.maxConcurrent,
       },
     },
   };
@@ -120,17 +122,17 @@ function unauthorized({ oauth }: Gate, message: string, error: readonly string[]
   return { status: 401, reason: 'unauthenticated', message, headers: { 'www-authenticate': challenge.join(', ') } };
 }
 
-function unknown(gate: Gate, message: string): Authentication {
+function refuseUnidentified(gate: Gate, message: string): Authentication {
   return { refusal: unauthorized(gate, message) };
 }
 
-function invalid(gate: Gate, fault: keyof typeof FAULTS, detail: string): Authentication {
-  const error = ['error="invalid_token"', `error_description="${FAULTS[fault]}"`];
+function refuseToken(gate: Gate, fault: keyof typeof FAULT_MESSAGES, detail: string): Authentication {
+  const error = ['error="invalid_token"', `error_description="${FAULT_MESSAGES[fault]}"`];
   const reason = fault === 'expired' ? 'expired' : 'invalid-token';
-  return { refusal: { ...unauthorized(gate, FAULTS[fault], error), reason, detail } };
+  return { refusal: { ...unauthorized(gate, FAULT_MESSAGES[fault], error), reason, detail } };
 }
 
-const OWN_TOKEN = 'x-proxmox-token';
+const OWN_TOKEN_HEADER = 'x-proxmox-token';
 
 export type OwnTokens =
   | { readonly tokens: ReadonlyMap<string, ProxmoxToken>; readonly refusal?: undefined }
@@ -152,13 +154,15 @@ export function takeOwnTokens(
 ): OwnTokens {
   const tokens = new Map<string, ProxmoxToken>();
   const refuse = (message: string): OwnTokens => ({ refusal: { status: 400, reason: 'own-token', message } });
-  const names = Object.keys(request.headers).filter((name) => name === OWN_TOKEN || name.startsWith(`${OWN_TOKEN}-`));
-  const sent = names.map((name) => ({ name, value: request.headers[name] }));
+  const names = Object.keys(request.headers).filter(
+    (name) => name === OWN_TOKEN_HEADER || name.startsWith(`${OWN_TOKEN_HEADER}-`),
+  );
+  const tokenHeaders = names.map((name) => ({ name, value: request.headers[name] }));
   for (const name of names) delete request.headers[name];
-  for (const { name, value } of sent) {
+  for (const { name, value } of tokenHeaders) {
     // Reject the request rather than ignore the caller's token, which would run the call with the server's privileges instead.
     if (!enabled) return refuse("This server doesn't accept Proxmox tokens from callers.");
-    const suffix = name.slice(OWN_TOKEN.length + 1);
+    const suffix = name.slice(OWN_TOKEN_HEADER.length + 1);
     if (suffix === '' && configured > 1) return refuse('There are several clusters: send X-Proxmox-Token-<cluster>.');
     const cluster = suffix === '' ? clusters[0] : suffix;
     if (cluster === undefined || !clusters.includes(cluster))

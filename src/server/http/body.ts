@@ -6,7 +6,7 @@ import type { Refusal } from './refusal.ts';
  * Maximum number of chunks in a body. A megabyte usually arrives in fewer than a thousand; if it were sent byte by byte, buffering
  * it would use a hundred times as much memory.
  */
-const MAX_PIECES = 4_096;
+const MAX_CHUNKS = 4_096;
 
 export type Body =
   { readonly json: unknown; readonly refusal?: undefined } | { readonly json?: undefined; readonly refusal: Refusal };
@@ -32,7 +32,7 @@ function readBytes(request: IncomingMessage): Promise<Buffer | undefined> {
     let size = 0;
     request.on('data', (chunk: Buffer) => {
       size += chunk.length;
-      if (size <= MAX_MESSAGE_BYTES && chunks.length < MAX_PIECES) chunks.push(chunk);
+      if (size <= MAX_MESSAGE_BYTES && chunks.length < MAX_CHUNKS) chunks.push(chunk);
       else {
         request.pause();
         resolve(undefined);
@@ -46,9 +46,9 @@ function readBytes(request: IncomingMessage): Promise<Buffer | undefined> {
 
 /** Counts the messages in a body and detects whether it opens a long-lived stream. */
 export function messagesIn(json: unknown): { readonly count: number; readonly listens: boolean } {
-  const all = Array.isArray(json) ? json : [json];
-  const listens = all.some((message: unknown) => methodOf(message) === 'subscriptions/listen');
-  return { count: Math.max(1, all.length), listens };
+  const messages = Array.isArray(json) ? json : [json];
+  const listens = messages.some((message: unknown) => methodOf(message) === 'subscriptions/listen');
+  return { count: Math.max(1, messages.length), listens };
 }
 
 function methodOf(message: unknown): unknown {

@@ -12,26 +12,26 @@ export function hasClaims(claims: Claims, wanted: WantedClaims): boolean {
   return Object.entries(wanted).every(([name, values]) => {
     // At many providers, users can enter any address.
     if (name === 'email' && claims['email_verified'] !== true) return false;
-    const held = [claimAt(claims, name)].flat();
-    const has = SCOPE_CLAIMS.includes(name) ? hasScopes : hasValue;
-    return [values].flat().some((value) => has(held, value));
+    const tokenValues = [claimAt(claims, name)].flat();
+    const matches = SCOPE_CLAIMS.includes(name) ? hasScopes : hasValue;
+    return [values].flat().some((value) => matches(tokenValues, value));
   });
 }
 
-function hasValue(held: readonly unknown[], wanted: string): boolean {
-  return held.includes(wanted);
+function hasValue(tokenValues: readonly unknown[], wanted: string): boolean {
+  return tokenValues.includes(wanted);
 }
 
 /** Spaces separate scopes, in a token and in an entry. They don't in other claims: `not proxmox` is the name of one group. */
-function hasScopes(held: readonly unknown[], wanted: string): boolean {
-  const granted = held.flatMap((scopes) => (typeof scopes === 'string' ? scopes.split(' ') : []));
+function hasScopes(tokenValues: readonly unknown[], wanted: string): boolean {
+  const granted = tokenValues.flatMap((scopes) => (typeof scopes === 'string' ? scopes.split(' ') : []));
   return wanted.split(' ').every((scope) => granted.includes(scope));
 }
 
 /** A name with dots is a claim of its own (`https://example.com/groups`), or else a path (`realm_access.roles`). */
 export function claimAt(claims: Claims, name: string): unknown {
   if (Object.hasOwn(claims, name)) return claims[name];
-  const inner = (value: unknown, key: string): unknown =>
+  const ownProperty = (value: unknown, key: string): unknown =>
     typeof value === 'object' && value !== null && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined;
-  return name.split('.').reduce(inner, claims);
+  return name.split('.').reduce(ownProperty, claims);
 }

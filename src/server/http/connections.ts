@@ -21,9 +21,12 @@ export interface ConnectionBounds {
 }
 
 /** Limits the connections in total and per address. Connections beyond a limit are closed before anything is read from them. */
-export function boundConnections(server: Server, { isExempt, refused, most = MAX_PER_ADDRESS }: ConnectionBounds): void {
+export function boundConnections(
+  server: Server,
+  { isExempt, refused, most: maxPerAddress = MAX_PER_ADDRESS }: ConnectionBounds,
+): void {
   const limiter = createLimiter();
-  const limits = { ratePerMinute: Number.MAX_SAFE_INTEGER, maxConcurrent: most };
+  const limits = { ratePerMinute: Number.MAX_SAFE_INTEGER, maxConcurrent: maxPerAddress };
   server.maxConnections = MAX_CONNECTIONS;
   server.on('drop', (connection) => refused(connection?.remoteAddress));
   server.on('connection', (socket) => {

@@ -67,12 +67,12 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
   const { runtime, options, authFile, oauth, metrics, audit, printLine } = parts;
   const { clusters } = runtime.settings;
   const limiter = createLimiter();
-  const lists = createToolLists();
-  const turn = createStartQueue();
+  const toolLists = createToolLists();
+  const waitToStart = createStartQueue();
   const callers = new WeakMap<AuthInfo, Caller>();
   const streams = new Set<ServerResponse>();
   let inFlight = 0;
-  let draining = false;
+  let isDraining = false;
 
   // A new MCP server for each request, so that no caller's state leaks into another's request.
   const mcp = createMcpHandler(
@@ -80,7 +80,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
       const caller = authInfo === undefined ? undefined : callers.get(authInfo);
       if (caller === undefined) throw new Error('a request without its caller');
       // All callers share one tool list, so it omits cluster names if any caller is limited to certain clusters.
-      const tools = async () => lists(runtime, authFile?.someLimited() ?? false);
+      const tools = async () => toolLists(runtime, authFile?.someLimited() ?? false);
       return createMcpServer({
         runtime: async () => runtime,
         clusters: clusters.size,
@@ -92,12 +92,13 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     },
     { maxSubscriptions: MAX_SUBSCRIPTIONS },
   );
-  const answer = toNodeHandler(mcp, { onerror: (error) => printLine(`http: ${error.message}`) });
+  const passToMcp = toNodeHandler(mcp, { onerror: (error) => printLine(`http: ${error.message}`) });
 
   /** Checks and handles a request, or returns the first reason to reject it. */
-  async function admit(request: IncomingMessage, response: ServerResponse): Promise<Refusal | undefined> {
-    const early = checkRepeated(request) ?? checkHost(request, options) ?? checkOrigin(request, options) ?? checkQuery(request);
-    if (early !== undefined) return early;
+  async function checkAndServe(request: IncomingMessage, response: ServerResponse): Promise<Refusal | undefined> {
+    const headerRefusal =
+      checkRepeated(request) ?? checkHost(request, options) ?? checkOrigin(request, options) ?? checkQuery(request);
+    if (headerRefusal !== undefined) return headerRefusal;
     allowOrigin(request, response);
     if (request.method === 'OPTIONS' && request.headers.origin !== undefined) {
       answerPreflight(request, response);
@@ -108,12 +109,12 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     delete request.headers.authorization;
     if (identified.refusal !== undefined) return identified.refusal;
     const { who } = identified;
-    const wrongForm = checkMethod(request) ?? checkContentType(request);
-    if (wrongForm !== undefined) return wrongForm;
+    const formRefusal = checkMethod(request) ?? checkContentType(request);
+    if (formRefusal !== undefined) return formRefusal;
     const allowed = [...clusters.keys()].filter((name) => who.caller.clusters?.has(name) ?? true);
     const own = takeOwnTokens(request, allowed, clusters.size, options.ownTokens);
     if (own.refusal !== undefined) return own.refusal;
-    if (draining)
+    if (isDraining)
       return {
         status: 503,
         reason: 'draining',
@@ -124,56 +125,56 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     // A client that left while its token was checked would never release its place.
     if (request.socket.destroyed) return undefined;
     const admission = limiter.admit(`${who.caller.name} ${who.caller.user ?? ''}`, who.limits);
-    if (admission.refused !== undefined) return overLimit(admission);
+    if (admission.refused !== undefined) return overloadRefusal(admission);
     const exchange = track(request, response, admission.release);
     const body = await readJson(request);
     if (body.refusal !== undefined) return body.refusal;
     const { count, listens } = messagesIn(body.json);
     const more = admission.add(count - 1);
-    if (more !== undefined) return overLimit(more);
+    if (more !== undefined) return overloadRefusal(more);
     if (listens) exchange.waits();
 
-    await turn();
+    await waitToStart();
     if (exchange.isOver()) return undefined;
     const authInfo: AuthInfo = { token: '', clientId: who.caller.name, scopes: [] };
     callers.set(authInfo, { ...who.caller, tokens: own.tokens });
-    await answer(Object.assign(request, { auth: authInfo }), response, body.json);
+    await passToMcp(Object.assign(request, { auth: authInfo }), response, body.json);
     return undefined;
   }
 
   /** Counts a request as in flight until its response is sent or its connection closes. */
   function track(request: IncomingMessage, response: ServerResponse, release: () => void): Exchange {
-    let over = false;
+    let isOver = false;
     inFlight += 1;
     metrics.inFlight(1);
     closeWithConnection(request, response);
     response.once('close', () => {
-      over = true;
+      isOver = true;
       if (!streams.delete(response)) inFlight -= 1;
       metrics.inFlight(-1);
       metrics.answered(response.statusCode);
       release();
     });
     return {
-      isOver: () => over,
+      isOver: () => isOver,
       waits() {
         inFlight -= 1;
         streams.add(response);
-        if (draining) response.destroy();
+        if (isDraining) response.destroy();
       },
     };
   }
 
   return {
     async handle(request, response) {
-      const refusal = await admit(request, response);
+      const refusal = await checkAndServe(request, response);
       if (refusal === undefined) return;
       parts.refused(refusal, request.socket.remoteAddress);
       if (!response.headersSent && !response.destroyed) sendRefusal(request, response, refusal);
     },
     inFlight: () => inFlight,
     drain() {
-      draining = true;
+      isDraining = true;
       for (const response of streams) response.destroy();
     },
     close: () => mcp.close(),
@@ -185,16 +186,16 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
  * would count as running forever and keep querying the cluster.
  */
 function closeWithConnection({ socket }: IncomingMessage, response: ServerResponse): void {
-  const lost = (): void => {
+  const closeResponse = (): void => {
     response.emit('close');
   };
   // Each in-flight request adds a listener to the socket, so disable Node's max-listeners warning.
   setMaxListeners(0, socket);
-  socket.once('close', lost);
-  response.once('close', () => socket.off('close', lost));
+  socket.once('close', closeResponse);
+  response.once('close', () => socket.off('close', closeResponse));
 }
 
-function overLimit({ refused, retryAfterSeconds }: Overload): Refusal {
+function overloadRefusal({ refused, retryAfterSeconds }: Overload): Refusal {
   if (refused === 'batch')
     return { status: 400, reason: 'batch', message: 'The batch contains more messages than this caller can send at once.' };
   const message = refused === 'rate' ? 'Too many requests.' : 'Too many concurrent requests.';

@@ -3,10 +3,10 @@ import { type HttpOptions, hostName, LOCAL_HOSTS } from './options.ts';
 import type { Refusal } from './refusal.ts';
 
 /** Headers that must appear at most once, because a proxy and this server might disagree on which value to use. */
-const ONCE = ['host', 'origin', 'authorization', 'content-type'] as const;
+const SINGLE_VALUE_HEADERS = ['host', 'origin', 'authorization', 'content-type'] as const;
 
 export function checkRepeated(request: IncomingMessage): Refusal | undefined {
-  const repeated = ONCE.find((name) => (request.headersDistinct[name]?.length ?? 0) > 1);
+  const repeated = SINGLE_VALUE_HEADERS.find((name) => (request.headersDistinct[name]?.length ?? 0) > 1);
   if (repeated === undefined) return undefined;
   return { status: 400, reason: 'repeated-header', message: `The header ${repeated} must appear only once.` };
 }
@@ -65,10 +65,12 @@ export function allowOrigin(request: IncomingMessage, response: ServerResponse):
 
 /** Responds to a CORS preflight request. */
 export function answerPreflight(request: IncomingMessage, response: ServerResponse): void {
-  const wanted = String(request.headers['access-control-request-headers'] ?? '');
+  const requestedHeaders = String(request.headers['access-control-request-headers'] ?? '');
   response.writeHead(204, {
     'access-control-allow-methods': 'POST',
-    ...(/^[A-Za-z0-9-]+(?:\s*,\s*[A-Za-z0-9-]+){0,31}$/.test(wanted) ? { 'access-control-allow-headers': wanted } : {}),
+    ...(/^[A-Za-z0-9-]+(?:\s*,\s*[A-Za-z0-9-]+){0,31}$/.test(requestedHeaders)
+      ? { 'access-control-allow-headers': requestedHeaders }
+      : {}),
     'access-control-max-age': '600',
   });
   response.end();

@@ -47,14 +47,14 @@ export function createLimiter(now: () => number = systemClock.now): Limiter {
   const accounts = new LRUCache<string, Account>({ max: MAX_ACCOUNTS });
 
   function take(account: Account, { ratePerMinute, maxConcurrent }: CallerLimits, messages: number): Overload | undefined {
-    const t = now();
+    const time = now();
     // Setting the clock back must not drain a caller's bucket.
-    const passed = Math.max(0, t - account.at);
-    account.tokens = Math.min(ratePerMinute, account.tokens + (passed * ratePerMinute) / 60_000);
-    account.at = t;
+    const elapsedMs = Math.max(0, time - account.at);
+    account.tokens = Math.min(ratePerMinute, account.tokens + (elapsedMs * ratePerMinute) / 60_000);
+    account.at = time;
     if (account.tokens < messages) {
-      const wait = ((messages - account.tokens) * 60) / ratePerMinute;
-      return { refused: 'rate', retryAfterSeconds: Math.max(1, Math.ceil(wait)) };
+      const waitSeconds = ((messages - account.tokens) * 60) / ratePerMinute;
+      return { refused: 'rate', retryAfterSeconds: Math.max(1, Math.ceil(waitSeconds)) };
     }
     if (account.running + messages > maxConcurrent) return { refused: 'concurrency', retryAfterSeconds: 1 };
     account.tokens -= messages;
@@ -68,19 +68,19 @@ export function createLimiter(now: () => number = systemClock.now): Limiter {
       accounts.set(caller, account);
       const overload = take(account, limits, 1);
       if (overload !== undefined) return overload;
-      let held = 1;
+      let heldMessages = 1;
       return {
         add(messages) {
           // Retrying wouldn't help: the batch alone exceeds the limit.
           if (messages + 1 > Math.min(limits.maxConcurrent, limits.ratePerMinute))
             return { refused: 'batch', retryAfterSeconds: 0 };
-          const more = messages === 0 ? undefined : take(account, limits, messages);
-          if (more === undefined) held += messages;
-          return more;
+          const batchOverload = messages === 0 ? undefined : take(account, limits, messages);
+          if (batchOverload === undefined) heldMessages += messages;
+          return batchOverload;
         },
         release() {
-          account.running -= held;
-          held = 0;
+          account.running -= heldMessages;
+          heldMessages = 0;
         },
       };
     },

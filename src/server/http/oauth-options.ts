@@ -34,8 +34,8 @@ export function parseWebUrl(text: string): Parsed<URL> {
 export function oauthOptions(flags: OAuthFlags, hasCallers: boolean, problems: Problems): OAuthOptions | undefined {
   const { oauthIssuer: issuer, publicUrl, oauthAudience, oauthScope = [] } = flags;
   if (issuer === undefined) {
-    const stray = { '--public-url': publicUrl, '--oauth-audience': oauthAudience, '--oauth-scope': flags.oauthScope };
-    for (const [flag, value] of Object.entries(stray))
+    const dependentFlags = { '--public-url': publicUrl, '--oauth-audience': oauthAudience, '--oauth-scope': flags.oauthScope };
+    for (const [flag, value] of Object.entries(dependentFlags))
       if (value !== undefined)
         problems.add(flag, { what: 'has no effect on its own', accepts: 'it together with --oauth-issuer' });
     return undefined;

@@ -62,7 +62,7 @@ const DEFAULT_LIMITS: CallerLimits = { ratePerMinute: 600, maxConcurrent: 32 };
 export const LOCAL_HOSTS: readonly string[] = ['localhost', '127.0.0.1', '[::1]'];
 const HEADER_NAME = /^[a-z][a-z0-9-]{1,63}$/;
 /** Reserved headers, which can't be configured as the header that identifies the caller. */
-const TAKEN_HEADERS = new Set(['authorization', 'host', 'origin', 'cookie', 'content-type', 'content-length', 'accept']);
+const RESERVED_HEADERS = new Set(['authorization', 'host', 'origin', 'cookie', 'content-type', 'content-length', 'accept']);
 
 /**
  * Validates the combination of flags. Omitting a flag never opens up access: without authentication, the server starts only with
@@ -73,17 +73,17 @@ const TAKEN_HEADERS = new Set(['authorization', 'host', 'origin', 'cookie', 'con
 export function httpOptions(flags: HttpFlags): HttpOptions {
   const problems = new Problems();
   const listen = problems.take('--http', parseListenAddress(flags.http, DEFAULT_LISTEN)) ?? DEFAULT_LISTEN;
-  const local = isLoopback(listen.host);
-  const auth = authMode(flags, local, problems);
+  const isLocal = isLoopback(listen.host);
+  const auth = parseAuthMode(flags, isLocal, problems);
   const oauth = oauthOptions(flags, auth.kind === 'bearer', problems);
   const publicHost = oauth === undefined ? [] : [oauth.resource.host];
-  const hosts = hostNames([...(flags.allowedHost ?? []), ...publicHost], listen, problems);
-  const origins = new Set((flags.allowedOrigin ?? []).flatMap((text) => originOf(text, problems)));
-  const tls = tlsFiles(flags, problems);
-  const metrics = metricsAddress(flags.metrics, problems);
+  const hosts = allowedHostNames([...(flags.allowedHost ?? []), ...publicHost], listen, problems);
+  const origins = new Set((flags.allowedOrigin ?? []).flatMap((text) => parseOrigin(text, problems)));
+  const tls = parseTlsFiles(flags, problems);
+  const metrics = parseMetricsAddress(flags.metrics, problems);
   const limits = {
-    ratePerMinute: wholeNumber('--rate-limit', flags.rateLimit, DEFAULT_LIMITS.ratePerMinute, 1_000_000, problems),
-    maxConcurrent: wholeNumber('--max-concurrent', flags.maxConcurrent, DEFAULT_LIMITS.maxConcurrent, 10_000, problems),
+    ratePerMinute: parseWholeNumber('--rate-limit', flags.rateLimit, DEFAULT_LIMITS.ratePerMinute, 1_000_000, problems),
+    maxConcurrent: parseWholeNumber('--max-concurrent', flags.maxConcurrent, DEFAULT_LIMITS.maxConcurrent, 10_000, problems),
   };
   problems.throwIfAny();
   return {
@@ -92,14 +92,14 @@ export function httpOptions(flags: HttpFlags): HttpOptions {
     oauth,
     hosts,
     origins,
-    localOrigins: local,
+    localOrigins: isLocal,
     tls,
     ownTokens: flags.callerProxmoxToken ?? false,
     limits,
     auditLog: flags.auditLog ?? '-',
     metrics,
     warnings:
-      local || tls !== undefined
+      isLocal || tls !== undefined
         ? []
         : [
             '--http is reachable from other machines without TLS: tokens are sent unencrypted unless a proxy in front adds TLS (--tls-cert, --tls-key)',
@@ -107,14 +107,14 @@ export function httpOptions(flags: HttpFlags): HttpOptions {
   };
 }
 
-function authMode(flags: HttpFlags, local: boolean, problems: Problems): AuthMode {
+function parseAuthMode(flags: HttpFlags, isLocal: boolean, problems: Problems): AuthMode {
   const none: AuthMode = { kind: 'none' };
   const { authFile, trustProxyHeader } = flags;
   if (flags.noAuth === true) {
     if (authFile !== undefined || trustProxyHeader !== undefined) {
       problems.add('--no-auth', { what: 'conflicts with another authentication flag', accepts: 'one of them' });
     }
-    if (!local)
+    if (!isLocal)
       problems.add('--no-auth', {
         what: 'works only on a loopback address',
         accepts: 'a loopback address for --http, or --auth-file',
@@ -123,7 +123,7 @@ function authMode(flags: HttpFlags, local: boolean, problems: Problems): AuthMod
   }
   if (trustProxyHeader !== undefined) {
     const header = trustProxyHeader.trim().toLowerCase();
-    if (!HEADER_NAME.test(header) || TAKEN_HEADERS.has(header)) {
+    if (!HEADER_NAME.test(header) || RESERVED_HEADERS.has(header)) {
       problems.add('--trust-proxy-header', {
         what: 'is not a header that can identify a caller',
         accepts: 'a name such as X-Forwarded-User',
@@ -144,7 +144,7 @@ function authMode(flags: HttpFlags, local: boolean, problems: Problems): AuthMod
   return none;
 }
 
-function hostNames(allowed: readonly string[], listen: ListenAddress, problems: Problems): ReadonlySet<string> {
+function allowedHostNames(allowed: readonly string[], listen: ListenAddress, problems: Problems): ReadonlySet<string> {
   const names = new Set(isLoopback(listen.host) ? LOCAL_HOSTS : []);
   if (!isWildcard(listen.host)) names.add(urlHost(listen.host).toLowerCase());
   for (const text of allowed) {
@@ -173,7 +173,7 @@ export function hostName(text: string): string | undefined {
   return match?.[1]?.toLowerCase();
 }
 
-function originOf(text: string, problems: Problems): string[] {
+function parseOrigin(text: string, problems: Problems): string[] {
   const origin = URL.canParse(text) ? new URL(text).origin : 'null';
   // Allow a trailing slash but not a path, which is never part of an origin.
   if (origin !== 'null' && text.replace(/\/$/, '').toLowerCase() === origin) return [origin];
@@ -184,7 +184,7 @@ function originOf(text: string, problems: Problems): string[] {
   return [];
 }
 
-function tlsFiles({ tlsCert, tlsKey }: HttpFlags, problems: Problems): HttpOptions['tls'] {
+function parseTlsFiles({ tlsCert, tlsKey }: HttpFlags, problems: Problems): HttpOptions['tls'] {
   if (tlsCert !== undefined && tlsKey !== undefined) return { certFile: tlsCert, keyFile: tlsKey };
   if (tlsCert !== undefined || tlsKey !== undefined) {
     problems.add(tlsCert === undefined ? '--tls-key' : '--tls-cert', {
@@ -195,7 +195,7 @@ function tlsFiles({ tlsCert, tlsKey }: HttpFlags, problems: Problems): HttpOptio
   return undefined;
 }
 
-function metricsAddress(text: string | undefined, problems: Problems): ListenAddress | undefined {
+function parseMetricsAddress(text: string | undefined, problems: Problems): ListenAddress | undefined {
   if (text === undefined) return undefined;
   const address = problems.take('--metrics', parseListenAddress(text, DEFAULT_METRICS));
   if (address !== undefined && !isLoopback(address.host)) {
@@ -207,10 +207,10 @@ function metricsAddress(text: string | undefined, problems: Problems): ListenAdd
   return address;
 }
 
-function wholeNumber(flag: string, text: string | undefined, fallback: number, most: number, problems: Problems): number {
+function parseWholeNumber(flag: string, text: string | undefined, fallback: number, max: number, problems: Problems): number {
   if (text === undefined) return fallback;
   const value = Number(text);
-  if (/^\d{1,9}$/.test(text) && value >= 1 && value <= most) return value;
-  problems.add(flag, { what: 'is out of range', accepts: `a whole number from 1 to ${most}` });
+  if (/^\d{1,9}$/.test(text) && value >= 1 && value <= max) return value;
+  problems.add(flag, { what: 'is out of range', accepts: `a whole number from 1 to ${max}` });
   return fallback;
 }

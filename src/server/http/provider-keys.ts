@@ -6,9 +6,9 @@ import { LIMIT_MS } from '../../util/time/limits.ts';
 import { parseWebUrl } from './oauth-options.ts';
 
 /** A key that the provider has withdrawn is trusted for at most this long, if the provider can be reached. */
-const FRESH_MS = 600_000;
+const MAX_KEY_AGE_MS = 600_000;
 /** Anyone can send a token with an unknown key, so that must not cost the provider a request each time. */
-const PAUSE_MS = 5_000;
+const MIN_READ_INTERVAL_MS = 5_000;
 
 /** No token can be checked, because the keys have never been read. */
 export class NoKeys extends Error {}
@@ -23,41 +23,41 @@ export interface ProviderKeys {
 }
 
 /** Starts reading the keys at once, so that a wrong issuer shows in the log before the first caller comes. */
-export function providerKeys(configured: string, printLine: (line: string) => void): ProviderKeys {
-  let issuer = configured;
+export function providerKeys(configuredIssuer: string, printLine: (line: string) => void): ProviderKeys {
+  let issuer = configuredIssuer;
   let keys: JWTVerifyGetKey | undefined;
   let readAt = 0;
   let triedAt = Number.NEGATIVE_INFINITY;
-  let failure: string | undefined;
-  let reading: Promise<void> | undefined;
+  let lastFailure: string | undefined;
+  let pendingRead: Promise<void> | undefined;
 
   async function read(): Promise<void> {
     try {
-      const metadata = await readMetadata(configured);
+      const metadata = await readMetadata(configuredIssuer);
       keys = createLocalJWKSet(keysSchema.parse(await getJson(metadata.jwks_uri)));
       issuer = metadata.issuer;
       readAt = systemClock.now();
-      failure = undefined;
+      lastFailure = undefined;
     } catch (thrown) {
-      const why = reasonOf(thrown);
+      const why = describeFailure(thrown);
       const effect = keys === undefined ? 'no login works until they can' : 'the cached keys stay in use';
-      if (why !== failure) printLine(`warning: --oauth-issuer: the keys can't be read (${why}); ${effect}`);
-      failure = why;
+      if (why !== lastFailure) printLine(`warning: --oauth-issuer: the keys can't be read (${why}); ${effect}`);
+      lastFailure = why;
     }
     triedAt = systemClock.now();
-    reading = undefined;
+    pendingRead = undefined;
   }
 
   function renew(): Promise<void> | undefined {
-    if (systemClock.now() - triedAt >= PAUSE_MS) reading ??= read();
-    return reading;
+    if (systemClock.now() - triedAt >= MIN_READ_INTERVAL_MS) pendingRead ??= read();
+    return pendingRead;
   }
 
   const keyFor: JWTVerifyGetKey = async (header, token) => {
-    const renewing = systemClock.now() - readAt >= FRESH_MS ? renew() : undefined;
+    const renewing = systemClock.now() - readAt >= MAX_KEY_AGE_MS ? renew() : undefined;
     // While the provider is down, callers with a known key don't wait for it.
-    if (keys === undefined || failure === undefined) await renewing;
-    if (keys === undefined) throw new NoKeys(failure);
+    if (keys === undefined || lastFailure === undefined) await renewing;
+    if (keys === undefined) throw new NoKeys(lastFailure);
     try {
       return await keys(header, token);
     } catch (thrown) {
@@ -86,8 +86,8 @@ function withoutFinalSlash(text: string): string {
 async function readMetadata(issuer: string): Promise<z.infer<typeof metadataSchema>> {
   const { origin, pathname } = new URL(issuer);
   const path = withoutFinalSlash(pathname);
-  const json = await getJson(`${origin}${path}/.well-known/openid-configuration`).catch((first: unknown) =>
-    getJson(`${origin}/.well-known/oauth-authorization-server${path}`).catch(() => Promise.reject(first)),
+  const json = await getJson(`${origin}${path}/.well-known/openid-configuration`).catch((firstError: unknown) =>
+    getJson(`${origin}/.well-known/oauth-authorization-server${path}`).catch(() => Promise.reject(firstError)),
   );
   const metadata = metadataSchema.parse(json);
   if (withoutFinalSlash(metadata.issuer) !== withoutFinalSlash(issuer))
@@ -104,7 +104,7 @@ async function getJson(url: string): Promise<unknown> {
   throw new Error(`status ${response.status} from ${url}`);
 }
 
-function reasonOf(thrown: unknown): string {
+function describeFailure(thrown: unknown): string {
   if (thrown instanceof z.ZodError || thrown instanceof SyntaxError) return 'the response is not what an identity provider sends';
   const cause = thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown;
   return cause instanceof Error ? cause.message : String(cause);

@@ -2,7 +2,7 @@ import type { Clock } from '../../util/time/clock.ts';
 import type { Refusal } from './refusal.ts';
 
 /** Each reason is logged at most once per interval, however many requests are refused. */
-const EVERY_MS = 10_000;
+const INTERVAL_MS = 10_000;
 /** Details per interval. A stranger can cause fewer different ones than this, and so can't crowd out the others. */
 const MAX_DETAILS = 20;
 
@@ -16,22 +16,22 @@ export interface RefusalReport {
 
 export function createRefusalReport(printLine: (line: string) => void, clock: Clock): RefusalReport {
   const counts = new Map<string, { count: number; from: string }>();
-  const details = new Set<string>();
+  const loggedDetails = new Set<string>();
   let cancelFlush: (() => void) | undefined;
 
   function flush(): void {
     cancelFlush = undefined;
     for (const [reason, { count, from }] of counts) printLine(`http: ${count} refused (${reason}), the last from ${from}`);
     counts.clear();
-    details.clear();
+    loggedDetails.clear();
   }
 
   return {
     refused({ reason, detail }, from = 'unknown') {
       counts.set(reason, { count: (counts.get(reason)?.count ?? 0) + 1, from });
-      cancelFlush ??= clock.after(EVERY_MS, flush, { inBackground: true });
-      if (detail === undefined || details.has(detail) || details.size >= MAX_DETAILS) return;
-      details.add(detail);
+      cancelFlush ??= clock.after(INTERVAL_MS, flush, { inBackground: true });
+      if (detail === undefined || loggedDetails.has(detail) || loggedDetails.size >= MAX_DETAILS) return;
+      loggedDetails.add(detail);
       printLine(`http: refused ${from} (${reason}): ${detail}`);
     },
     close() {

@@ -5,13 +5,13 @@
 export function createStartQueue(): () => Promise<void> {
   const waiting: (() => void)[] = [];
 
-  function next(): void {
+  function startNext(): void {
     waiting.shift()?.();
-    if (waiting.length > 0) setImmediate(next);
+    if (waiting.length > 0) setImmediate(startNext);
   }
 
   return () =>
     new Promise((resolve) => {
-      if (waiting.push(resolve) === 1) setImmediate(next);
+      if (waiting.push(resolve) === 1) setImmediate(startNext);
     });
 }

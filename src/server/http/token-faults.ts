@@ -14,7 +14,7 @@ export interface TokenFault {
 const SHOWN_CLAIMS = ['sub', 'preferred_username', 'email_verified', 'groups', 'roles', 'realm_access.roles', 'scope', 'scp'];
 const MAX_VALUE_CHARS = 400;
 
-const UNVERIFIED: Readonly<Record<string, string>> = {
+const DETAIL_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   [errors.JWSInvalid.code]:
     'the token is neither in the callers file nor a signed JWT; have the provider issue access tokens as JWTs, without encryption',
   [errors.JOSEAlgNotAllowed.code]:
@@ -29,55 +29,58 @@ export function faultOf(thrown: unknown, audience: string): TokenFault {
   if (thrown instanceof errors.JWTExpired) return expired(thrown.payload);
   // The library checks the claims after the signature.
   if (thrown instanceof errors.JWTClaimValidationFailed) return claimFault(thrown, audience);
-  const known = thrown instanceof errors.JOSEError ? UNVERIFIED[thrown.code] : undefined;
-  return { kind: 'invalid', detail: known ?? "the token is malformed, or the provider's key can't be used" };
+  const detail = thrown instanceof errors.JOSEError ? DETAIL_BY_ERROR_CODE[thrown.code] : undefined;
+  return { kind: 'invalid', detail: detail ?? "the token is malformed, or the provider's key can't be used" };
 }
 
 function claimFault({ claim, reason, payload }: errors.JWTClaimValidationFailed, audience: string): TokenFault {
   if (claim === 'aud') {
     const advice = 'add that audience at the provider, or set --oauth-audience';
-    return { kind: 'audience', detail: `${whose(payload)} has aud ${shown(payload.aud)}, not ${shown(audience)}; ${advice}` };
+    return {
+      kind: 'audience',
+      detail: `${nameToken(payload)} has aud ${quoteForLog(payload.aud)}, not ${quoteForLog(audience)}; ${advice}`,
+    };
   }
   if (claim === 'nbf' && reason === 'check_failed') {
     const start = timeText(payload.nbf);
-    return { kind: 'early', detail: `${whose(payload)} is valid only from ${start}; compare this clock with the provider's` };
+    return { kind: 'early', detail: `${nameToken(payload)} is valid only from ${start}; compare this clock with the provider's` };
   }
-  return { kind: 'invalid', detail: `${whose(payload)} has no valid ${claim}` };
+  return { kind: 'invalid', detail: `${nameToken(payload)} has no valid ${claim}` };
 }
 
 export function expired(claims: JWTPayload): TokenFault {
-  return { kind: 'expired', detail: `${whose(claims)} expired at ${timeText(claims.exp)}` };
+  return { kind: 'expired', detail: `${nameToken(claims)} expired at ${timeText(claims.exp)}` };
 }
 
 export function wrongIssuer(claims: JWTPayload, issuer: string): TokenFault {
-  return { kind: 'issuer', detail: `${whose(claims)} has iss ${shown(claims.iss)}, not ${shown(issuer)}` };
+  return { kind: 'issuer', detail: `${nameToken(claims)} has iss ${quoteForLog(claims.iss)}, not ${quoteForLog(issuer)}` };
 }
 
 export function idToken(claims: JWTPayload): TokenFault {
-  return { kind: 'id-token', detail: `${whose(claims)} is an ID token; the client must send the access token` };
+  return { kind: 'id-token', detail: `${nameToken(claims)} is an ID token; the client must send the access token` };
 }
 
 /** What a good token has that an entry of the callers file could ask for. */
 export function notListedDetail(claims: JWTPayload): string {
   const values = SHOWN_CLAIMS.filter((name) => claimAt(claims, name) !== undefined).map(
-    (name) => `${name} ${shown(claimAt(claims, name))}`,
+    (name) => `${name} ${quoteForLog(claimAt(claims, name))}`,
   );
-  const has = [...values, `aud ${shown(claims.aud)}`, `the claims ${shown(Object.keys(claims))}`];
-  const detail = `no entry of the callers file matches a token with ${has.join(', ')}`;
+  const contents = [...values, `aud ${quoteForLog(claims.aud)}`, `the claims ${quoteForLog(Object.keys(claims))}`];
+  const detail = `no entry of the callers file matches a token with ${contents.join(', ')}`;
   if (typeof claims.sub !== 'string') return detail;
-  return `${detail}; to admit this account, add {"name": "NAME", "claims": {"sub": ${shown(claims.sub)}}}`;
+  return `${detail}; to admit this account, add {"name": "NAME", "claims": {"sub": ${quoteForLog(claims.sub)}}}`;
 }
 
-function whose({ sub }: JWTPayload): string {
-  return sub === undefined ? 'the token' : `the token of sub ${shown(sub)}`;
+function nameToken({ sub }: JWTPayload): string {
+  return sub === undefined ? 'the token' : `the token of sub ${quoteForLog(sub)}`;
 }
 
 /** Users choose some of these values, so none can start a line or send a terminal a command. */
-function shown(value: unknown): string {
+function quoteForLog(value: unknown): string {
   return value === undefined ? 'none' : oneLine(JSON.stringify(value), MAX_VALUE_CHARS);
 }
 
 function timeText(seconds: number | undefined): string {
   const time = new Date((seconds ?? Number.NaN) * 1000);
-  return Number.isNaN(time.getTime()) ? shown(seconds) : time.toISOString();
+  return Number.isNaN(time.getTime()) ? quoteForLog(seconds) : time.toISOString();
 }
