@@ -26,8 +26,9 @@ export function cardSupportOf(server: Server, { mcpReq }: ServerContext): CardSu
   const capabilities = record(mcpReq.envelope)[CLIENT_CAPABILITIES_META_KEY] ?? server.getClientCapabilities();
   if (capabilities === undefined) return 'unknown';
   const extension = record(record(capabilities)['extensions'])[EXTENSION];
+  if (extension === undefined) return 'no';
   const mimeTypes = record(extension)['mimeTypes'];
-  return extension !== undefined && (!Array.isArray(mimeTypes) || mimeTypes.includes(MIME)) ? 'yes' : 'no';
+  return !Array.isArray(mimeTypes) || mimeTypes.includes(MIME) ? 'yes' : 'no';
 }
 
 /** Adds the card's URI to each tool that has one. */
@@ -46,7 +47,9 @@ export function cardCall(
   support: CardSupport,
 ): { readonly args: Answer | undefined; readonly forCard: boolean } {
   if (support === 'no' || !isDrawn(name)) return { args: rawArgs, forCard: false };
-  const { [FROM_CARD]: mark = _meta?.[FROM_CARD], ...args } = rawArgs ?? {};
+  // A card marks its own calls, in the arguments or else in `_meta`.
+  const { [FROM_CARD]: markInArgs, ...args } = rawArgs ?? {};
+  const mark = markInArgs === undefined ? _meta?.[FROM_CARD] : markInArgs;
   return { args, forCard: support === 'yes' || mark === true };
 }
 

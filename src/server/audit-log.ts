@@ -47,6 +47,7 @@ const MAX_TOTAL_ENTRIES = 100;
 
 /** JSON leaves these as they are, but they can control a terminal, end a line or reverse the text around them. */
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+const LAST_WORD = /\S{1,300}$/;
 
 /**
  * Formats a call as a log line, without the trailing newline.
@@ -57,11 +58,12 @@ export function auditLine(call: CallRecord, scrubber: Scrubber): string {
   const { outcome, caller } = call;
   const callerSecrets = [...(caller.secrets ?? []), ...[...(caller.tokens?.values() ?? [])].map((token) => token.secret)];
   // Truncating could split a secret and make it unrecognisable. To avoid that, cut at a word boundary first, then redact, and only
-  // then shorten the text to MAX_TEXT.
-  const read = (text: string) =>
-    text.length > MAX_SCANNED_CHARS ? text.slice(0, MAX_SCANNED_CHARS).replace(/\S{1,300}$/, '') : text;
-  const clean = (text: string) =>
-    shorten(scrubber.text(scrubFreeText(redactLiterally(callerSecrets, read(text))).text).text, MAX_LOGGED_CHARS);
+  // then shorten the text to its final length.
+  function clean(text: string): string {
+    const scanned = text.length > MAX_SCANNED_CHARS ? text.slice(0, MAX_SCANNED_CHARS).replace(LAST_WORD, '') : text;
+    const redacted = scrubFreeText(redactLiterally(callerSecrets, scanned)).text;
+    return shorten(scrubber.text(redacted).text, MAX_LOGGED_CHARS);
+  }
   const line = JSON.stringify({
     time: new Date(call.started).toISOString(),
     caller: clean(caller.name),
@@ -76,9 +78,11 @@ export function auditLine(call: CallRecord, scrubber: Scrubber): string {
     ms: call.finished - call.started,
     outcome: outcomeOf(outcome),
   });
-  return line.replace(INVISIBLE, (char) =>
-    char.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`),
-  );
+  return line.replace(INVISIBLE, toUnicodeEscapes);
+}
+
+function toUnicodeEscapes(char: string): string {
+  return char.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
 /** `ok`, the kind of error, or `unknown-tool`. */

@@ -32,20 +32,20 @@ export interface Caller {
 /** Restricts the runtime to the caller's clusters and toolsets. The caller's own tokens, if any, replace the configured ones. */
 export function scopeRuntime(runtime: Runtime, caller: Caller): Runtime {
   const { settings } = runtime;
-  const clusters = new Map([...settings.clusters].filter(([name]) => caller.clusters?.has(name) ?? true));
+  const clusters = new Map([...settings.clusters].filter(([name]) => isAllowed(caller.clusters, name)));
   const hasBackupServers = seesBackupServers(caller);
-  const isOfferedAnywhere = (name: ToolsetName) =>
-    name === BACKUP_SERVER_TOOLSET
-      ? hasBackupServers
-      : [...clusters.values()].some((cluster) => cluster.toolsets?.includes(name) ?? true);
-  const toolsets = settings.toolsets.filter((name) => (caller.toolsets?.has(name) ?? true) && isOfferedAnywhere(name));
+  function isOfferedAnywhere(name: ToolsetName): boolean {
+    if (name === BACKUP_SERVER_TOOLSET) return hasBackupServers;
+    return [...clusters.values()].some((cluster) => cluster.toolsets === undefined || cluster.toolsets.includes(name));
+  }
+  const toolsets = settings.toolsets.filter((name) => isAllowed(caller.toolsets, name) && isOfferedAnywhere(name));
   const hasOwnTokens = caller.tokens !== undefined && caller.tokens.size > 0;
 
   return {
     ...runtime,
     settings: { ...settings, clusters, toolsets, backupServers: hasBackupServers ? settings.backupServers : new Map() },
     lacksClusters: clusters.size < settings.clusters.size,
-    lacksLogs: caller.toolsets?.has('logs') === false,
+    lacksLogs: !isAllowed(caller.toolsets, 'logs'),
     isLimited: hasPartialView(caller) || caller.toolsets !== undefined,
     backupServers: () => (hasBackupServers ? runtime.backupServers() : []),
     session(name) {
@@ -62,12 +62,17 @@ export function scopeRuntime(runtime: Runtime, caller: Caller): Runtime {
   };
 }
 
+/** Without an allow-list, everything is allowed. */
+function isAllowed<T>(allowList: ReadonlySet<T> | undefined, name: T): boolean {
+  return allowList === undefined || allowList.has(name);
+}
+
 /**
  * A backup server's token sees the backups of every cluster and guest. So a caller that is limited to some clusters, or to what its
  * own Proxmox token can see, never reaches one, not even through the tools for a cluster.
  */
 function seesBackupServers(caller: Caller): boolean {
-  return !hasPartialView(caller) && (caller.toolsets?.has(BACKUP_SERVER_TOOLSET) ?? true);
+  return !hasPartialView(caller) && isAllowed(caller.toolsets, BACKUP_SERVER_TOOLSET);
 }
 
 function hasPartialView({ clusters, tokens, ownTokensOnly }: Caller): boolean {
@@ -83,8 +88,8 @@ function ownTokenHeader(cluster: string | undefined): string {
 }
 
 function pickCluster(clusters: ReadonlyMap<string, ClusterSettings>, name: string | undefined): ClusterSettings {
-  const [only, another] = clusters.values();
-  if (name === undefined && only !== undefined && another === undefined) return only;
+  const [first] = clusters.values();
+  if (name === undefined && first !== undefined && clusters.size === 1) return first;
   const cluster = name === undefined ? undefined : clusters.get(name);
   if (cluster === undefined) throw whichCluster([...clusters.keys()], name);
   return cluster;

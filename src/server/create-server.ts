@@ -41,10 +41,7 @@ export function createMcpServer({
   clusters = 1,
   small = false,
   caller = { name: 'local' },
-  tools = async () => {
-    const [{ listTools }, opened] = await Promise.all([import('./list-tools.ts'), runtime()]);
-    return listTools(opened);
-  },
+  tools = () => buildToolList(runtime),
   audit,
 }: ServerParts): Server {
   const server = new Server(
@@ -85,6 +82,12 @@ export function createMcpServer({
   return server;
 }
 
+async function buildToolList(runtime: () => Promise<Runtime>): Promise<ListedTool[]> {
+  const [{ listTools }, opened] = await Promise.all([import('./list-tools.ts'), runtime()]);
+  return listTools(opened);
+}
+
+/** Returns undefined if the client didn't ask for progress. */
 function createProgressReporter(ctx: ServerContext): ProgressReporter | undefined {
   const progressToken = ctx.mcpReq._meta?.progressToken;
   if (progressToken === undefined) return undefined;

@@ -59,12 +59,22 @@ export interface Declaration {
 export function declarationOf(tool: Tool, clusters: readonly string[], hideNames: boolean): Declaration {
   if (clusters.length < 2 || tool.product === pbs) return { input: tool.schema, output: tool.output };
   const canQueryAll = isClusterWide(tool);
-  const names = hideNames ? z.string().min(1).max(32) : z.enum(canQueryAll ? [...clusters, ALL] : clusters);
-  const cluster = canQueryAll ? names.describe(hideNames ? 'Name or all (default)' : 'Default: all').optional() : names;
   return {
-    input: z.strictObject({ cluster, ...tool.schema.shape }),
+    input: z.strictObject({ cluster: clusterArgument(clusters, canQueryAll, hideNames), ...tool.schema.shape }),
     output: canQueryAll ? multiClusterOutput(tool.output) : tool.output,
   };
+}
+
+function clusterArgument(clusters: readonly string[], canQueryAll: boolean, hideNames: boolean): z.ZodType {
+  if (hideNames) {
+    const anyName = z.string().min(1).max(32);
+    return canQueryAll ? anyName.describe('Name or all (default)').optional() : anyName;
+  }
+  if (!canQueryAll) return z.enum(clusters);
+  return z
+    .enum([...clusters, ALL])
+    .describe('Default: all')
+    .optional();
 }
 
 /** Runs a tool on the cluster or clusters specified in its arguments. Never throws. */
@@ -79,16 +89,7 @@ export async function dispatch(
   let sessions: readonly Session[] = [];
   const servers = runtime.backupServers();
   const run = async (): Promise<ToolOutcome> => {
-    if (tool.product === pbs && servers.length === 0) {
-      throw new ApiError('forbidden', "This caller can't query a backup server.", {
-        hint: 'That takes a caller with the pbs toolset that is neither limited to some clusters nor uses its own Proxmox token.',
-      });
-    }
-    if (!isInToolsets(runtime.settings.toolsets, tool)) {
-      throw new ApiError('forbidden', `This caller can't use the ${tool.toolset} tools.`, {
-        hint: "The server's configuration decides which toolsets a caller can use, and on which clusters.",
-      });
-    }
+    assertAllowed(tool, runtime, servers);
     if (tool.product === pbs) {
       sessions = clustersWithBackups(runtime);
       return runTool(tool, rawArgs, [...servers, ...sessions], { ...options, ...callerLimits(runtime, undefined) });
@@ -100,7 +101,7 @@ export async function dispatch(
       return runTool(tool, args, [session, ...servers], { ...options, ...callerLimits(runtime, target) });
     }
     const targets = [...runtime.settings.clusters.keys()].map((cluster) => openOrError(tool, runtime, cluster));
-    sessions = targets.flatMap(({ session }) => (session instanceof Error ? [] : [session]));
+    sessions = openedSessions(targets);
     return runOnAllClusters(tool, args, targets, runtime, options);
   };
   const outcome = await run().catch((thrown: unknown) => errorOutcome(thrown, runtime, options));
@@ -111,11 +112,25 @@ export async function dispatch(
   };
 }
 
+function assertAllowed(tool: Tool, runtime: Runtime, backupServers: readonly Session[]): void {
+  if (tool.product === pbs && backupServers.length === 0) {
+    throw new ApiError('forbidden', "This caller can't query a backup server.", {
+      hint: 'That takes a caller with the pbs toolset that is neither limited to some clusters nor uses its own Proxmox token.',
+    });
+  }
+  if (!isInToolsets(runtime.settings.toolsets, tool)) {
+    throw new ApiError('forbidden', `This caller can't use the ${tool.toolset} tools.`, {
+      hint: "The server's configuration decides which toolsets a caller can use, and on which clusters.",
+    });
+  }
+}
+
 /** The clusters whose guests a backup server's tool can name: those on which the caller could ask about backups anyway. */
 function clustersWithBackups(runtime: Runtime): readonly Session[] {
   const { clusters, toolsets } = runtime.settings;
+  if (!toolsets.includes('backups')) return [];
   const allowed = [...clusters.values()].filter(
-    (cluster) => toolsets.includes('backups') && (cluster.toolsets?.includes('backups') ?? true),
+    (cluster) => cluster.toolsets === undefined || cluster.toolsets.includes('backups'),
   );
   return allowed.map(({ name }) => runtime.session(name));
 }
@@ -131,10 +146,10 @@ function chooseTarget(tool: Tool, rawArgs: unknown, runtime: Runtime, configured
   const cursorCluster =
     cluster === undefined && typeof args['cursor'] === 'string' ? findCursorCluster(args['cursor'], tool, runtime) : undefined;
   const wanted = cursorCluster ?? cluster?.trim().toLowerCase();
-  const canQueryAll = isClusterWide(tool);
-  if (names.length === 1 && first !== undefined && (wanted === undefined || (wanted === ALL && canQueryAll)))
-    return { target: first, args };
-  if (names.length > 0 && canQueryAll && (wanted ?? ALL) === ALL) return { target: ALL, args };
+  const wantsAll = isClusterWide(tool) && (wanted === undefined || wanted === ALL);
+  const onlyCluster = names.length === 1 ? first : undefined;
+  if (onlyCluster !== undefined && (wanted === undefined || wantsAll)) return { target: onlyCluster, args };
+  if (names.length > 0 && wantsAll) return { target: ALL, args };
   if (wanted === undefined || !runtime.settings.clusters.has(wanted)) throw whichCluster(names, wanted);
   return { target: wanted, args };
 }
@@ -168,6 +183,10 @@ function openOrError(tool: Tool, runtime: Runtime, cluster: string): Target {
   }
 }
 
+function openedSessions(targets: readonly Target[]): readonly Session[] {
+  return targets.flatMap(({ session }) => (session instanceof Error ? [] : [session]));
+}
+
 /** Queries all clusters concurrently. A failure in one cluster doesn't affect the others. */
 function runOnAllClusters(
   tool: Tool,
@@ -178,7 +197,7 @@ function runOnAllClusters(
 ): Promise<ToolOutcome> {
   const servers = runtime.backupServers();
   const stats = { requests: 0, redacted: 0 };
-  const sessions = targets.flatMap(({ session }) => (session instanceof Error ? [] : [session]));
+  const sessions = openedSessions(targets);
   const respondOptions = {
     ...options,
     stats,
@@ -186,28 +205,33 @@ function runOnAllClusters(
     now: runtime.clock.now,
   };
 
+  async function runOnCluster(
+    { cluster, session }: Target,
+    prepared: PreparedCall,
+    { after, asked }: PagePosition,
+  ): Promise<ClusterAnswer> {
+    if (session instanceof Error) return { cluster, answer: session };
+    const limits = callerLimits(runtime, cluster);
+    // No progress is reported, because progress from several clusters can't be combined.
+    const call = createCallContext([session, ...servers], { ...options, ...limits, progress: undefined });
+    try {
+      return { cluster, answer: await prepared.run(call, { after: resumeAt(after, cluster), asked }) };
+    } catch (thrown) {
+      return { cluster, answer: toApiError(thrown) };
+    } finally {
+      stats.requests += call.stats.requests;
+      stats.redacted += call.stats.redacted;
+    }
+  }
+
   return respond(respondOptions, () => {
     const scope = { tool: tool.name, identity: targets.map(identityOf).join(' ') };
     const prepared = tool.prepare(withCursorArgs(rawArgs, scope));
-    const read = async ({ after, asked }: PagePosition): Promise<Answer> => {
-      const parts = await Promise.all(
-        targets.map(async ({ cluster, session }): Promise<ClusterAnswer> => {
-          if (session instanceof Error) return { cluster, answer: session };
-          const limits = callerLimits(runtime, cluster);
-          // No progress is reported, because progress from several clusters can't be combined.
-          const call = createCallContext([session, ...servers], { ...options, ...limits, progress: undefined });
-          try {
-            return { cluster, answer: await prepared.run(call, { after: resumeAt(after, cluster), asked }) };
-          } catch (thrown) {
-            return { cluster, answer: toApiError(thrown) };
-          } finally {
-            stats.requests += call.stats.requests;
-            stats.redacted += call.stats.redacted;
-          }
-        }),
-      );
+    const read = async (position: PagePosition): Promise<Answer> => {
+      const parts = await Promise.all(targets.map((target) => runOnCluster(target, prepared, position)));
       throwIfNothingToMerge(parts);
-      return withAccessNote(mergeAnswers(tool.output, parts, { after, limit: prepared.limit }), options.lacksClusters === true);
+      const merged = mergeAnswers(tool.output, parts, { after: position.after, limit: prepared.limit });
+      return withAccessNote(merged, options.lacksClusters === true);
     };
     return {
       output: multiClusterOutput(tool.output),

@@ -11,6 +11,7 @@ import { type Clock, systemClock } from '../util/time/clock.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 import { openAuditLog } from './audit-log.ts';
 import { type ListenAddress, urlHost } from './http/address.ts';
+import type { AuthFile } from './http/auth-file.ts';
 import { openAuthFile } from './http/auth-file.ts';
 import { boundConnections, isShared } from './http/connections.ts';
 import { createEndpoint } from './http/endpoint.ts';
@@ -68,18 +69,7 @@ export async function serveHttp({
   drainMs = LIMIT_MS.drain,
   clock = systemClock,
 }: ServeHttpParts): Promise<HttpServer> {
-  const authPath = options.auth.kind === 'none' ? undefined : options.auth.file;
-  const authFile =
-    authPath === undefined
-      ? undefined
-      : openAuthFile({
-          path: authPath,
-          clusters: [...settings.clusters.keys()],
-          tokens: options.auth.kind === 'bearer',
-          logins: options.oauth !== undefined,
-          printLine,
-          pollMs,
-        });
+  const authFile = openConfiguredAuthFile(settings, options, printLine, pollMs);
   const auditLog = await openAuditLog(options.auditLog, settings, printLine);
   const oauth = options.oauth && createOAuth(options.oauth, printLine);
   const metrics = createMetrics();
@@ -110,40 +100,39 @@ export async function serveHttp({
     response.setHeader('x-accel-buffering', 'no');
     const path = (request.url ?? '').split('?', 1)[0];
     if (path === '/healthz') sendText(request, response, 200, 'ok\n');
-    else if (path === '/readyz') sendText(request, response, isDraining ? 503 : 200, isDraining ? 'stopping\n' : 'ready\n');
+    else if (path === '/readyz' && isDraining) sendText(request, response, 503, 'stopping\n');
+    else if (path === '/readyz') sendText(request, response, 200, 'ready\n');
     else if (oauth !== undefined && path?.startsWith('/.well-known/oauth-protected-resource'))
       sendText(request, response, 200, oauth.metadata(), PUBLIC_JSON_HEADERS);
-    else if (path !== '/mcp') sendText(request, response, 404, 'not found\n');
-    else {
-      endpoint.handle(request, response).catch((thrown: unknown) => {
-        // An error here usually means that the client disconnected mid-request.
-        if (!response.headersSent && !response.destroyed) sendText(request, response, 500, 'internal error\n');
-        if (!request.destroyed) printLine(`http: ${thrown instanceof Error ? thrown.message : String(thrown)}`);
-      });
-    }
+    else if (path === '/mcp') handleMcp(request, response);
+    else sendText(request, response, 404, 'not found\n');
   };
+
+  function handleMcp(request: IncomingMessage, response: ServerResponse): void {
+    endpoint.handle(request, response).catch((thrown: unknown) => {
+      // An error here usually means that the client disconnected mid-request.
+      if (!response.headersSent && !response.destroyed) sendText(request, response, 500, 'internal error\n');
+      if (!request.destroyed) printLine(`http: ${thrown instanceof Error ? thrown.message : String(thrown)}`);
+    });
+  }
+
   const { server, stopTls } = createHttpOrTlsServer(options.tls, listener, printLine);
   boundConnections(server, {
     isExempt: (address) => isShared(address, options.auth),
     refused: (from) => refused({ reason: 'connections' }, from),
   });
-  server.on('clientError', (error, socket) => {
-    if (!socket.writable) return;
-    const refusal = refusalFor(error);
-    if (refusal !== undefined)
-      refused(refusal, 'remoteAddress' in socket && typeof socket.remoteAddress === 'string' ? socket.remoteAddress : undefined);
-    socket.end(refusal && rawResponse(refusal));
-  });
+  refuseUnreadableRequests(server, refused);
 
   const address = await listen(server, options.listen, '--http');
-  const metricsServer = options.metrics === undefined ? undefined : createMetricsServer(metrics);
-  const metricsAddress =
-    metricsServer === undefined || options.metrics === undefined
-      ? undefined
-      : await listen(metricsServer, options.metrics, '--metrics').catch(async (thrown: unknown) => {
-          await stop(server);
-          throw thrown;
-        });
+  let metricsServer: Server | undefined;
+  let metricsAddress: string | undefined;
+  if (options.metrics !== undefined) {
+    metricsServer = createMetricsServer(metrics);
+    metricsAddress = await listen(metricsServer, options.metrics, '--metrics').catch(async (thrown: unknown) => {
+      await stop(server);
+      throw thrown;
+    });
+  }
 
   async function closeAll(): Promise<void> {
     isDraining = true;
@@ -173,6 +162,35 @@ export async function serveHttp({
   };
 }
 
+function openConfiguredAuthFile(
+  settings: Settings,
+  { auth, oauth }: HttpOptions,
+  printLine: (line: string) => void,
+  pollMs: number | undefined,
+): AuthFile | undefined {
+  if (auth.kind === 'none' || auth.file === undefined) return undefined;
+  return openAuthFile({
+    path: auth.file,
+    clusters: [...settings.clusters.keys()],
+    tokens: auth.kind === 'bearer',
+    logins: oauth !== undefined,
+    printLine,
+    pollMs,
+  });
+}
+
+function refuseUnreadableRequests(server: Server | TlsServer, refused: Refused): void {
+  server.on('clientError', (error, socket) => {
+    if (!socket.writable) return;
+    const refusal = refusalFor(error);
+    if (refusal !== undefined) {
+      const from = 'remoteAddress' in socket && typeof socket.remoteAddress === 'string' ? socket.remoteAddress : undefined;
+      refused(refusal, from);
+    }
+    socket.end(refusal && rawResponse(refusal));
+  });
+}
+
 function sendText(
   request: IncomingMessage,
   response: ServerResponse,
@@ -180,7 +198,8 @@ function sendText(
   text: string,
   headers: OutgoingHttpHeaders = {},
 ): void {
-  const close = request.complete || request.method === 'GET' || request.method === 'HEAD' ? {} : { connection: 'close' };
+  const hasUnreadBody = !request.complete && request.method !== 'GET' && request.method !== 'HEAD';
+  const close = hasUnreadBody ? { connection: 'close' } : {};
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8', 'cache-control': 'no-store', ...close, ...headers });
   response.end(request.method === 'HEAD' ? undefined : text);
 }

@@ -19,16 +19,14 @@ export function listTools(runtime: Runtime, hideClusters = false): ListedTool[] 
   const clusters = [...settings.clusters.values()];
   const isOffered = (tool: Tool): boolean =>
     tool.product === pbs ? settings.backupServers.size > 0 : clusters.some((cluster) => isInToolsets(cluster.toolsets, tool));
+  const clusterNames = clusters.map((cluster) => cluster.name);
   return toolsOf(settings)
     .map((tool) => formFor(tool, settings))
     .filter(isOffered)
     .map((tool) => {
-      const names = clusters.map((cluster) => cluster.name);
-      const listed = describeTool(
-        { ...tool, ...named(declarationOf(tool, names, hideClusters)) },
-        settings.output === 'structured',
-      );
-      return settings.small ? forSmallModel(listed) : listed;
+      const { input, output } = declarationOf(tool, clusterNames, hideClusters);
+      const entry = describeTool({ ...tool, schema: input, output }, settings.output === 'structured');
+      return settings.small ? forSmallModel(entry) : entry;
     });
 }
 
@@ -48,10 +46,6 @@ export function createToolLists(): ToolLists {
     cache.set(hideClusters, list);
     return list;
   };
-}
-
-function named({ input, output }: ReturnType<typeof declarationOf>): Pick<Tool, 'schema' | 'output'> {
-  return { schema: input, output };
 }
 
 export function describeTool(tool: Tool, structured: boolean): ListedTool {

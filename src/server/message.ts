@@ -11,9 +11,18 @@ export interface MessageFault {
   readonly message: string;
 }
 
-export const TOO_LARGE: MessageFault = { code: -32_600, message: `A message must not exceed ${MAX_MESSAGE_BYTES} bytes.` };
-const TOO_DEEP: MessageFault = { code: -32_600, message: `A message must not be nested more than ${MAX_DEPTH} levels deep.` };
-const NOT_JSON: MessageFault = { code: -32_700, message: 'Parse error: the message is not JSON.' };
+const INVALID_REQUEST = -32_600;
+const PARSE_ERROR = -32_700;
+
+export const TOO_LARGE: MessageFault = {
+  code: INVALID_REQUEST,
+  message: `A message must not exceed ${MAX_MESSAGE_BYTES} bytes.`,
+};
+const TOO_DEEP: MessageFault = {
+  code: INVALID_REQUEST,
+  message: `A message must not be nested more than ${MAX_DEPTH} levels deep.`,
+};
+const NOT_JSON: MessageFault = { code: PARSE_ERROR, message: 'Parse error: the message is not JSON.' };
 
 export function parseMessage(
   text: string,
@@ -33,8 +42,10 @@ function isNestedDeeper(text: string, levels: number): boolean {
   for (let i = 0; i < text.length; i += 1) {
     const char = text[i];
     if (char === '"') inString = !inString;
-    else if (inString) i += char === '\\' ? 1 : 0;
-    else if (char === '[' || char === '{') depth += 1;
+    else if (inString) {
+      // Skip an escaped character, which may be a quote.
+      if (char === '\\') i += 1;
+    } else if (char === '[' || char === '{') depth += 1;
     else if (char === ']' || char === '}') depth -= 1;
     if (depth > levels) return true;
   }

@@ -45,17 +45,8 @@ export function createMetrics(): Metrics {
       const tool = call.outcome === undefined ? 'unknown' : call.tool;
       const outcome = outcomeOf(call.outcome);
       add(calls, `{tool=${quote(tool)},outcome=${quote(outcome)}}`);
-      const [cluster, another] = call.outcome?.clusters ?? [];
-      const where = another === undefined ? (cluster ?? 'none') : 'all';
-      add(upstreamRequests, `{cluster=${quote(where)}}`, call.outcome?.stats.requests ?? 0);
-      const seconds = (call.finished - call.started) / 1000;
-      const entry = durations.get(tool) ?? { buckets: BUCKETS.map(() => 0), sum: 0, count: 0 };
-      BUCKETS.forEach((bound, i) => {
-        if (seconds <= bound) entry.buckets[i] = (entry.buckets[i] ?? 0) + 1;
-      });
-      entry.sum += seconds;
-      entry.count += 1;
-      durations.set(tool, entry);
+      add(upstreamRequests, `{cluster=${quote(clusterLabel(call))}}`, call.outcome?.stats.requests ?? 0);
+      recordDuration(durations, tool, (call.finished - call.started) / 1000);
     },
     answered: (status) => add(answers, `{status="${status}"}`),
     refused: (reason) => add(refusals, `{reason=${quote(reason)}}`),
@@ -81,6 +72,22 @@ export function createMetrics(): Metrics {
       return `${lines.join('\n')}\n`;
     },
   };
+}
+
+function clusterLabel({ outcome }: CallRecord): string {
+  const clusters = outcome?.clusters ?? [];
+  if (clusters.length > 1) return 'all';
+  return clusters[0] ?? 'none';
+}
+
+function recordDuration(byTool: Map<string, Durations>, tool: string, seconds: number): void {
+  const entry = byTool.get(tool) ?? { buckets: BUCKETS.map(() => 0), sum: 0, count: 0 };
+  BUCKETS.forEach((bound, i) => {
+    if (seconds <= bound) entry.buckets[i] = (entry.buckets[i] ?? 0) + 1;
+  });
+  entry.sum += seconds;
+  entry.count += 1;
+  byTool.set(tool, entry);
 }
 
 /** A label's value, quoted and escaped. */

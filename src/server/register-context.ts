@@ -62,8 +62,7 @@ export function registerContext(
 
   server.setRequestHandler('resources/list', ({ method, params }, ctx) =>
     guarded(async () => {
-      const afterVmid = params?.cursor ? Number(/^after-(\d{3,9})$/.exec(params.cursor)?.[1]) : undefined;
-      if (Number.isNaN(afterVmid)) throw unknownCursor();
+      const afterVmid = parseCursor(params?.cursor);
       const [{ listResources }, opened] = await Promise.all([import('./resources.ts'), runtime()]);
       const session = onlySession(opened);
       if (session === undefined) return { resources: [] };
@@ -109,12 +108,12 @@ export function registerContext(
   );
   server.setRequestHandler('completion/complete', ({ method, params: { ref, argument } }, ctx) =>
     guarded(async () => {
-      const [{ completeValue, isCompleted }, opened] = await Promise.all([import('./resources.ts'), runtime()]);
+      const [{ completeValue, canComplete }, opened] = await Promise.all([import('./resources.ts'), runtime()]);
       const argumentNames = await argumentsOf(ref, opened);
       // Completions reveal node or guest names, so the corresponding toolset must be enabled.
       const isToolsetEnabled = opened.settings.toolsets.includes(argument.name === 'node' ? 'nodes' : 'guests');
-      const session =
-        isToolsetEnabled && argumentNames.includes(argument.name) && isCompleted(argument.name) ? onlySession(opened) : undefined;
+      const hasCompletions = isToolsetEnabled && argumentNames.includes(argument.name) && canComplete(argument.name);
+      const session = hasCompletions ? onlySession(opened) : undefined;
       if (session === undefined) return { completion: { values: [], hasMore: false } };
       const started = session.clock.now();
       const { values, asked: query } = await completeValue(session, argument.name, argument.value, ctx.mcpReq.signal);
@@ -123,6 +122,14 @@ export function registerContext(
       return { completion: { values: shown, hasMore: values.length > shown.length } };
     }),
   );
+}
+
+/** Returns the last VMID of the previous page, from a cursor such as `after-250`, or undefined for the first page. */
+function parseCursor(cursor: string | undefined): number | undefined {
+  if (!cursor) return undefined;
+  const vmid = /^after-(\d{3,9})$/.exec(cursor)?.[1];
+  if (vmid === undefined) throw unknownCursor();
+  return Number(vmid);
 }
 
 /** The arguments of the prompt or resource template that a completion refers to. @throws ProtocolError if there is no such one */

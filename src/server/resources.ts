@@ -95,10 +95,9 @@ export async function listResources(
   const scrubbed = (text: string): string => session.scrubber.text(text).text;
   const listedFamilies = enabledFamilies(runtime).filter(({ family }) => !family.uri.endsWith('/config'));
   const hasGuests = listedFamilies.some(({ family }) => family.variable === 'vmid');
-  const rest = (hasGuests ? (inventory?.guests ?? []) : [])
-    .filter(({ vmid }) => vmid > (after ?? 0))
-    .sort((a, b) => a.vmid - b.vmid);
-  const guests = rest.slice(0, GUESTS_PER_PAGE);
+  const allGuests = hasGuests ? (inventory?.guests ?? []) : [];
+  const remainingGuests = allGuests.filter(({ vmid }) => vmid > (after ?? 0)).sort((a, b) => a.vmid - b.vmid);
+  const guests = remainingGuests.slice(0, GUESTS_PER_PAGE);
   const resources = listedFamilies.flatMap(({ family: { uri, name, description, variable } }): Resource[] => {
     if (after !== undefined && variable !== 'vmid') return [];
     if (variable === undefined) return [{ uri, name, description, mimeType: MIME }];
@@ -113,7 +112,7 @@ export async function listResources(
       mimeType: MIME,
     }));
   });
-  return { resources, last: rest.length > guests.length ? guests.at(-1)?.vmid : undefined, asked };
+  return { resources, last: remainingGuests.length > guests.length ? guests.at(-1)?.vmid : undefined, asked };
 }
 
 export function isResourceFamily(uri: string): boolean {
@@ -148,13 +147,10 @@ export async function readResource(
     const { lacksClusters } = runtime;
     const outcome = await runTool(tool, args, sessions, { form: 'text', maxChars, ...limits, lacksClusters, signal });
     onOutcome?.(tool.name, args, outcome);
-    if (
-      outcome.isError &&
-      (outcome.errorKind === 'not-found' || outcome.errorKind === 'wrong-node' || outcome.errorKind === 'bad-argument')
-    )
-      return undefined;
-    if (outcome.isError) throw new ProtocolError(ProtocolErrorCode.InternalError, outcome.text);
-    return { contents: [{ uri, mimeType: MIME, text: outcome.text }] };
+    if (!outcome.isError) return { contents: [{ uri, mimeType: MIME, text: outcome.text }] };
+    const { errorKind } = outcome;
+    if (errorKind === 'not-found' || errorKind === 'wrong-node' || errorKind === 'bad-argument') return undefined;
+    throw new ProtocolError(ProtocolErrorCode.InternalError, outcome.text);
   }
   return undefined;
 }
@@ -166,7 +162,7 @@ const COMPLETIONS: Readonly<Record<string, (inventory: Inventory) => readonly st
   guest: ({ guests }) => guests.flatMap((g) => [...(g.name === undefined ? [] : [g.name]), String(g.vmid)]),
 };
 
-export function isCompleted(argument: string): boolean {
+export function canComplete(argument: string): boolean {
   return Object.hasOwn(COMPLETIONS, argument);
 }
 

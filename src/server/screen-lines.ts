@@ -30,8 +30,7 @@ export function screenLines(refuse: (id: unknown, fault: MessageFault) => void):
     pieces = [];
     size = 0;
     if (fault === undefined) return `${line}\n`;
-    const id = (LEADING_ID.exec(line.slice(0, END_BYTES)) ?? TRAILING_ID.exec(line.slice(-END_BYTES)))?.[1];
-    if (line.trim() !== '') refuse(id === undefined ? null : id.startsWith('"') ? id.slice(1, -1) : Number(id), fault);
+    if (line.trim() !== '') refuse(findMessageId(line), fault);
     return '';
   }
 
@@ -48,4 +47,12 @@ export function screenLines(refuse: (id: unknown, fault: MessageFault) => void):
       done(undefined, passed === '' ? undefined : passed);
     },
   });
+}
+
+/** Finds the JSON-RPC id without parsing the line. Returns null if there is none, as an error response requires. */
+function findMessageId(line: string): string | number | null {
+  const match = LEADING_ID.exec(line.slice(0, END_BYTES)) ?? TRAILING_ID.exec(line.slice(-END_BYTES));
+  const id = match?.[1];
+  if (id === undefined) return null;
+  return id.startsWith('"') ? id.slice(1, -1) : Number(id);
 }

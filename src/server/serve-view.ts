@@ -90,18 +90,7 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
       return undefined;
     }
     if (method === 'GET' && url === `/${key}/`) return send(response, 200, 'text/html', livePage(await readSubject(runtime)));
-    if (method === 'POST' && url === `/${key}/call`) {
-      const question = parseQuestion((await readJson(request)).json);
-      if (question === undefined) return send(response, 400, 'text/plain', 'invalid request\n');
-      const gone = new AbortController();
-      response.once('close', () => gone.abort());
-      return send(
-        response,
-        200,
-        'application/json',
-        JSON.stringify(await callForView(runtime, question, { signal: gone.signal })),
-      );
-    }
+    if (method === 'POST' && url === `/${key}/call`) return handleCall(runtime, request, response);
     return send(response, 404, 'text/plain', 'not found\n');
   }
 
@@ -124,6 +113,15 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
         server.closeAllConnections();
       }),
   };
+}
+
+async function handleCall(runtime: Runtime, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const question = parseQuestion((await readJson(request)).json);
+  if (question === undefined) return send(response, 400, 'text/plain', 'invalid request\n');
+  const disconnection = new AbortController();
+  response.once('close', () => disconnection.abort());
+  const reply = await callForView(runtime, question, { signal: disconnection.signal });
+  return send(response, 200, 'application/json', JSON.stringify(reply));
 }
 
 function send(response: ServerResponse, status: number, type: string, body: string): void {

@@ -10,6 +10,8 @@ export interface ListenAddress {
 
 const ACCEPTS = 'host:port, a host or a port, for example 127.0.0.1:8765 or [::1]:8765';
 const HOST_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/;
+/** Captures an IPv6 address in brackets or any other host, and then the port. Host and port can each be missing. */
+const HOST_AND_PORT = /^(?:\[([0-9a-fA-F:.]+)\]|([^[\]:]*))(?::(\d{1,5}))?$/;
 
 /**
  * Parses `host:port`, `host`, `:port`, `port` or an empty string, taking missing parts from `fallback`. Port 0 means any free port.
@@ -17,14 +19,16 @@ const HOST_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/;
 export function parseListenAddress(text: string, fallback: ListenAddress): Parsed<ListenAddress> {
   const invalid: Parsed<ListenAddress> = { fault: { what: 'is not an address to listen on', accepts: ACCEPTS } };
   if (text === '') return { value: fallback };
-  const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^[\]:]*))(?::(\d{1,5}))?$/.exec(text);
+  const match = HOST_AND_PORT.exec(text);
   // A bare IPv6 address has no port after it.
   if (match === null) return isIP(text) === 6 ? { value: { host: text, port: fallback.port } } : invalid;
-  const [, bracketed, plain = '', digits] = match;
-  if (bracketed === undefined && digits === undefined && /^\d{1,5}$/.test(plain)) return withPort(fallback.host, plain);
-  const host = bracketed ?? (plain === '' ? fallback.host : plain);
-  if (bracketed !== undefined ? isIP(bracketed) !== 6 : !HOST_NAME.test(host)) return invalid;
-  return digits === undefined ? { value: { host, port: fallback.port } } : withPort(host, digits);
+  const [, ipv6, name = '', port] = match;
+  const isOnlyPort = ipv6 === undefined && port === undefined && /^\d{1,5}$/.test(name);
+  if (isOnlyPort) return withPort(fallback.host, name);
+  const host = ipv6 ?? (name || fallback.host);
+  const isValidHost = ipv6 === undefined ? HOST_NAME.test(host) : isIP(ipv6) === 6;
+  if (!isValidHost) return invalid;
+  return port === undefined ? { value: { host, port: fallback.port } } : withPort(host, port);
 }
 
 function withPort(host: string, digits: string): Parsed<ListenAddress> {
@@ -50,7 +54,8 @@ export function parsePeers(texts: readonly string[]): Parsed<BlockList> {
     const version = isIP(address);
     const maxLength = version === 4 ? 32 : 128;
     const length = bits === undefined ? maxLength : Number(bits);
-    if (version === 0 || (bits !== undefined && (!/^\d{1,3}$/.test(bits) || length > maxLength))) {
+    const isValidPrefix = bits === undefined || (/^\d{1,3}$/.test(bits) && length <= maxLength);
+    if (version === 0 || !isValidPrefix) {
       return { fault: { what: 'is not an address or a network', accepts: '10.0.0.5, 10.0.0.0/24 or fd00::/8' } };
     }
     peers.addSubnet(address, length, version === 4 ? 'ipv4' : 'ipv6');

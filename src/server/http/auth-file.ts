@@ -100,6 +100,7 @@ export interface AuthFileOptions {
 }
 
 const POLL_MS = 1_000;
+const WRITABLE_BY_OTHERS = 0o022;
 
 /**
  * Reads the auth file and watches it for changes. If a new version is invalid, the old callers are kept and the error is reported.
@@ -133,7 +134,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
   watchFile(initial.path, { interval, persistent: false }, reload);
   // Reload once after the first polling interval, because `watchFile` misses changes made before its first poll.
   const cancelReload = systemClock.after(interval, reload, { inBackground: true });
-  if (initial.mode !== undefined && (initial.mode & 0o022) !== 0) {
+  if (initial.mode !== undefined && (initial.mode & WRITABLE_BY_OTHERS) !== 0) {
     options.printLine(`warning: --auth-file: ${initial.shown} can be changed by other users; chmod 600 it`);
   }
   return {
@@ -190,35 +191,23 @@ function readAuthFile({ path }: AuthFileOptions): NamedFile {
 /** @throws ConfigErrors listing the errors in the file; the messages quote only validated text */
 function parseCallers(text: string, options: AuthFileOptions): readonly RegisteredCaller[] {
   const problems = new Problems();
-  const nameOf = (path: readonly PropertyKey[]) => (path.length === 0 ? '--auth-file' : `--auth-file ${jsonPath(path)}`);
-  const add = (path: readonly PropertyKey[], what: string, accepts: string) => problems.add(nameOf(path), { what, accepts });
   const parsed = parseJsonFile(text);
   const checked = checkListFile(parsed.value, 'callers', callerSchema, authFileSchema);
   if (parsed.fault !== undefined) problems.add('--auth-file', parsed.fault);
-  else for (const issue of checked.issues) problems.add(nameOf(issue.path), describeIssue(issue));
-  const entries = checked.data?.callers ?? [];
-  const names = new Set<string>();
-  const hashes = new Set<string>();
-  const callers = entries.map((entry, i) => {
-    const at = (key: keyof Entry) => ['callers', i, key];
-    if (names.has(entry.name)) add(at('name'), 'appears twice', 'one entry per caller');
-    names.add(entry.name);
-    const own = entry.sha256 === undefined ? [] : [entry.sha256].flat().map((hash) => hash.toLowerCase());
-    if (options.tokens && own.length === 0 && entry.claims === undefined)
-      add(at('sha256'), 'is missing', 'the hash that the http-token command printed');
-    if (entry.claims !== undefined && options.logins !== true)
-      add(at('claims'), 'has no effect', 'it together with --oauth-issuer');
-    if (entry.claims !== undefined && Object.keys(entry.claims).every((name) => COMMON_CLAIMS.includes(name)))
-      add(at('claims'), 'would admit everybody with an account', 'a claim such as groups or sub');
-    for (const hash of own) {
-      if (hashes.has(hash)) add(at('sha256'), 'appears twice', 'a different token for each caller');
-      hashes.add(hash);
-    }
-    const unknown = (entry.clusters ?? []).filter((name) => !options.clusters.includes(name));
-    if (unknown.length > 0) add(at('clusters'), 'names a cluster that is not configured', options.clusters.join(', '));
-    const toolsets = entry.toolsets && problems.take(nameOf(at('toolsets')), selectToolsets(entry.toolsets));
+  else for (const issue of checked.issues) problems.add(settingName(issue.path), describeIssue(issue));
+
+  const seen: SeenCredentials = { names: new Set(), hashes: new Set() };
+  const callers = (checked.data?.callers ?? []).map((entry, position) => {
+    const fieldName = (field: keyof Entry): string => settingName(['callers', position, field]);
+    const reject: Reject = (field, what, accepts) => problems.add(fieldName(field), { what, accepts });
+    const hashes = [entry.sha256 ?? []].flat().map((hash) => hash.toLowerCase());
+    checkCredentials(entry, hashes, options, seen, reject);
+
+    const hasUnknownCluster = (entry.clusters ?? []).some((name) => !options.clusters.includes(name));
+    if (hasUnknownCluster) reject('clusters', 'names a cluster that is not configured', options.clusters.join(', '));
+    const toolsets = entry.toolsets && problems.take(fieldName('toolsets'), selectToolsets(entry.toolsets));
     const expiresAt = entry.expires === undefined ? undefined : timeOf(asIsoDay(entry.expires));
-    if (Number.isNaN(expiresAt)) add(at('expires'), 'is not a time', 'a date such as 2027-01-31, or an ISO time');
+    if (Number.isNaN(expiresAt)) reject('expires', 'is not a time', 'a date such as 2027-01-31, or an ISO time');
     return {
       caller: {
         name: entry.name,
@@ -226,7 +215,7 @@ function parseCallers(text: string, options: AuthFileOptions): readonly Register
         toolsets: toolsets && new Set(toolsets),
         ownTokensOnly: entry.ownProxmoxToken,
       },
-      hashes: own.map((hash) => Buffer.from(hash, 'hex')),
+      hashes: hashes.map((hash) => Buffer.from(hash, 'hex')),
       claims: entry.claims,
       expiresAt,
       ratePerMinute: entry.ratePerMinute,
@@ -235,6 +224,42 @@ function parseCallers(text: string, options: AuthFileOptions): readonly Register
   });
   problems.throwIfAny();
   return callers;
+}
+
+/** Names a place in the file for an error message. */
+function settingName(path: readonly PropertyKey[]): string {
+  return path.length === 0 ? '--auth-file' : `--auth-file ${jsonPath(path)}`;
+}
+
+/** Records what is wrong with a field of an entry. */
+type Reject = (field: keyof Entry, what: string, accepts: string) => void;
+
+interface SeenCredentials {
+  readonly names: Set<string>;
+  readonly hashes: Set<string>;
+}
+
+/** Checks that the entry identifies its caller and repeats no earlier entry, and adds its name and hashes to `seen`. */
+function checkCredentials(
+  { name, claims }: Entry,
+  hashes: readonly string[],
+  options: AuthFileOptions,
+  seen: SeenCredentials,
+  reject: Reject,
+): void {
+  if (seen.names.has(name)) reject('name', 'appears twice', 'one entry per caller');
+  seen.names.add(name);
+  if (claims !== undefined) {
+    if (options.logins !== true) reject('claims', 'has no effect', 'it together with --oauth-issuer');
+    const admitsEverybody = Object.keys(claims).every((claim) => COMMON_CLAIMS.includes(claim));
+    if (admitsEverybody) reject('claims', 'would admit everybody with an account', 'a claim such as groups or sub');
+  } else if (options.tokens && hashes.length === 0) {
+    reject('sha256', 'is missing', 'the hash that the http-token command printed');
+  }
+  for (const hash of hashes) {
+    if (seen.hashes.has(hash)) reject('sha256', 'appears twice', 'a different token for each caller');
+    seen.hashes.add(hash);
+  }
 }
 
 /** Parses an ISO date or timestamp into epoch milliseconds, or NaN if invalid. The time zone defaults to UTC. */

@@ -167,13 +167,18 @@ export function takeOwnTokens(
     const cluster = suffix === '' ? clusters[0] : suffix;
     if (cluster === undefined || !clusters.includes(cluster))
       return refuse('The request has a Proxmox token for an unknown cluster.');
-    const [, id = '', secret = ''] = /^([^=]{1,300})=([^=]{1,100})$/.exec(typeof value === 'string' ? value.trim() : '') ?? [];
-    const tokenId = parseTokenId(id);
-    const tokenSecret = parseTokenSecret(secret);
-    if (tokenId.fault !== undefined || tokenSecret.fault !== undefined) {
-      return refuse('The Proxmox token must have the form user@realm!name=secret.');
-    }
-    tokens.set(cluster, { id: tokenId.value, secret: new Secret(tokenSecret.value) });
+    const token = typeof value === 'string' ? parseProxmoxToken(value.trim()) : undefined;
+    if (token === undefined) return refuse('The Proxmox token must have the form user@realm!name=secret.');
+    tokens.set(cluster, token);
   }
   return { tokens };
+}
+
+/** Parses `user@realm!name=secret`. Returns undefined if either part is invalid. */
+function parseProxmoxToken(text: string): ProxmoxToken | undefined {
+  const [, id = '', secret = ''] = /^([^=]{1,300})=([^=]{1,100})$/.exec(text) ?? [];
+  const tokenId = parseTokenId(id);
+  const tokenSecret = parseTokenSecret(secret);
+  if (tokenId.fault !== undefined || tokenSecret.fault !== undefined) return undefined;
+  return { id: tokenId.value, secret: new Secret(tokenSecret.value) };
 }

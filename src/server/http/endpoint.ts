@@ -23,7 +23,7 @@ import {
 } from './guards.ts';
 import { createLimiter, type Overload } from './limiter.ts';
 import type { OAuth } from './oauth.ts';
-import type { HttpOptions } from './options.ts';
+import type { CallerLimits, HttpOptions } from './options.ts';
 import { type Refusal, sendRefusal } from './refusal.ts';
 import type { Refused } from './refusal-report.ts';
 import { createStartQueue } from './start-queue.ts';
@@ -32,6 +32,13 @@ import { createStartQueue } from './start-queue.ts';
  * Maximum number of open notification streams. Clients can subscribe to change notifications, although this server never sends any.
  */
 const MAX_SUBSCRIPTIONS = 256;
+
+const STOPPING: Refusal = {
+  status: 503,
+  reason: 'draining',
+  message: 'This server is stopping.',
+  headers: { 'retry-after': '5', connection: 'close' },
+};
 
 export interface EndpointParts {
   readonly runtime: Runtime;
@@ -60,7 +67,7 @@ interface Exchange {
   /** True once the response has been sent or the client has disconnected. */
   isOver(): boolean;
   /** Marks a request that only waits for notifications, so that it doesn't count as running. */
-  waits(): void;
+  markAsStream(): void;
 }
 
 export function createEndpoint(parts: EndpointParts): Endpoint {
@@ -108,36 +115,40 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     // The bearer token isn't needed any more.
     delete request.headers.authorization;
     if (identified.refusal !== undefined) return identified.refusal;
-    const { who } = identified;
+    const { caller, limits } = identified.who;
     const formRefusal = checkMethod(request) ?? checkContentType(request);
     if (formRefusal !== undefined) return formRefusal;
-    const allowed = [...clusters.keys()].filter((name) => who.caller.clusters?.has(name) ?? true);
-    const own = takeOwnTokens(request, allowed, clusters.size, options.ownTokens);
-    if (own.refusal !== undefined) return own.refusal;
-    if (isDraining)
-      return {
-        status: 503,
-        reason: 'draining',
-        message: 'This server is stopping.',
-        headers: { 'retry-after': '5', connection: 'close' },
-      };
+    const allowedClusters = [...clusters.keys()].filter((name) => caller.clusters === undefined || caller.clusters.has(name));
+    const ownTokens = takeOwnTokens(request, allowedClusters, clusters.size, options.ownTokens);
+    if (ownTokens.refusal !== undefined) return ownTokens.refusal;
+    if (isDraining) return STOPPING;
+    return serveWithinLimits(request, response, { ...caller, tokens: ownTokens.tokens }, limits);
+  }
 
-    // A client that left while its token was checked would never release its place.
+  /** Reads the body and passes it to the MCP library, unless it is invalid or the caller is over its limits. */
+  async function serveWithinLimits(
+    request: IncomingMessage,
+    response: ServerResponse,
+    caller: Caller,
+    limits: CallerLimits,
+  ): Promise<Refusal | undefined> {
+    // A client that left while its token was checked would never release its slot.
     if (request.socket.destroyed) return undefined;
-    const admission = limiter.admit(`${who.caller.name} ${who.caller.user ?? ''}`, who.limits);
+    const admission = limiter.admit(`${caller.name} ${caller.user ?? ''}`, limits);
     if (admission.refused !== undefined) return overloadRefusal(admission);
     const exchange = track(request, response, admission.release);
     const body = await readJson(request);
     if (body.refusal !== undefined) return body.refusal;
     const { count, listens } = messagesIn(body.json);
-    const more = admission.add(count - 1);
-    if (more !== undefined) return overloadRefusal(more);
-    if (listens) exchange.waits();
+    // The first message of a batch has been counted already.
+    const batchOverload = admission.add(count - 1);
+    if (batchOverload !== undefined) return overloadRefusal(batchOverload);
+    if (listens) exchange.markAsStream();
 
     await waitToStart();
     if (exchange.isOver()) return undefined;
-    const authInfo: AuthInfo = { token: '', clientId: who.caller.name, scopes: [] };
-    callers.set(authInfo, { ...who.caller, tokens: own.tokens });
+    const authInfo: AuthInfo = { token: '', clientId: caller.name, scopes: [] };
+    callers.set(authInfo, caller);
     await passToMcp(Object.assign(request, { auth: authInfo }), response, body.json);
     return undefined;
   }
@@ -150,14 +161,15 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     closeWithConnection(request, response);
     response.once('close', () => {
       isOver = true;
-      if (!streams.delete(response)) inFlight -= 1;
+      const wasStream = streams.delete(response);
+      if (!wasStream) inFlight -= 1;
       metrics.inFlight(-1);
       metrics.answered(response.statusCode);
       release();
     });
     return {
       isOver: () => isOver,
-      waits() {
+      markAsStream() {
         inFlight -= 1;
         streams.add(response);
         if (isDraining) response.destroy();

@@ -63,14 +63,15 @@ export function allowOrigin(request: IncomingMessage, response: ServerResponse):
   response.setHeader('vary', 'origin');
 }
 
+/** Up to 32 header names, e.g. `authorization, content-type`. */
+const HEADER_LIST = /^[A-Za-z0-9-]+(?:\s*,\s*[A-Za-z0-9-]+){0,31}$/;
+
 /** Responds to a CORS preflight request. */
 export function answerPreflight(request: IncomingMessage, response: ServerResponse): void {
   const requestedHeaders = String(request.headers['access-control-request-headers'] ?? '');
   response.writeHead(204, {
     'access-control-allow-methods': 'POST',
-    ...(/^[A-Za-z0-9-]+(?:\s*,\s*[A-Za-z0-9-]+){0,31}$/.test(requestedHeaders)
-      ? { 'access-control-allow-headers': requestedHeaders }
-      : {}),
+    ...(HEADER_LIST.test(requestedHeaders) ? { 'access-control-allow-headers': requestedHeaders } : {}),
     'access-control-max-age': '600',
   });
   response.end();

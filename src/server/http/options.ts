@@ -63,6 +63,8 @@ export const LOCAL_HOSTS: readonly string[] = ['localhost', '127.0.0.1', '[::1]'
 const HEADER_NAME = /^[a-z][a-z0-9-]{1,63}$/;
 /** Reserved headers, which can't be configured as the header that identifies the caller. */
 const RESERVED_HEADERS = new Set(['authorization', 'host', 'origin', 'cookie', 'content-type', 'content-length', 'accept']);
+const NO_TLS_WARNING =
+  '--http is reachable from other machines without TLS: tokens are sent unencrypted unless a proxy in front adds TLS (--tls-cert, --tls-key)';
 
 /**
  * Validates the combination of flags. Omitting a flag never opens up access: without authentication, the server starts only with
@@ -98,12 +100,7 @@ export function httpOptions(flags: HttpFlags): HttpOptions {
     limits,
     auditLog: flags.auditLog ?? '-',
     metrics,
-    warnings:
-      isLocal || tls !== undefined
-        ? []
-        : [
-            '--http is reachable from other machines without TLS: tokens are sent unencrypted unless a proxy in front adds TLS (--tls-cert, --tls-key)',
-          ],
+    warnings: isLocal || tls !== undefined ? [] : [NO_TLS_WARNING],
   };
 }
 

@@ -12,6 +12,7 @@ export function createStartQueue(): () => Promise<void> {
 
   return () =>
     new Promise((resolve) => {
-      if (waiting.push(resolve) === 1) setImmediate(startNext);
+      waiting.push(resolve);
+      if (waiting.length === 1) setImmediate(startNext);
     });
 }
