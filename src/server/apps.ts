@@ -1,4 +1,4 @@
-/** Embeds the view in a chat as a card (MCP Apps). */
+/** Supports MCP Apps, with which a chat client draws a tool's result as a card: a small HTML page from `src/view/`. */
 import {
   type CallToolRequest,
   type CallToolResult,
@@ -18,7 +18,10 @@ const URI_PREFIX = 'ui://mcp-proxmox/';
 /** The one URI of earlier releases, which saved chats still refer to. */
 const SHARED_URI = `${URI_PREFIX}view`;
 
-/** Whether a client shows cards. Over HTTP, clients older than 2026-07-28 say so only in a request that is long forgotten. */
+/**
+ * Whether a client shows cards. That is `unknown` over HTTP for protocol versions before 2026-07-28: their clients declare
+ * it only in the handshake, and the server keeps no sessions.
+ */
 export type CardSupport = 'yes' | 'no' | 'unknown';
 
 export function cardSupportOf(server: Server, { mcpReq }: ServerContext): CardSupport {

@@ -11,6 +11,7 @@ export interface ToolCallOptions {
   readonly caller: Caller;
   readonly signal: AbortSignal;
   readonly progress: ((done: number, total: number) => void) | undefined;
+  /** Receives the finished call, for the audit log. */
   readonly audit?: Audit | undefined;
   /** True if the result gets the data that a card in a chat draws. */
   readonly forCard?: boolean | undefined;
@@ -26,11 +27,13 @@ export async function callTool(
   const { caller, signal, progress, audit, forCard } = options;
   const { settings, clock } = runtime;
   const started = clock.now();
+  // Only this tool's code is loaded. A tool that the settings don't enable counts as unknown.
   const tool = await TOOL_INDEX.find((entry) => entry.name === name && isChosen(settings, entry))?.load();
   if (tool === undefined) {
     audit?.({ started, finished: clock.now(), caller, tool: name, args, outcome: undefined });
     return undefined;
   }
+  // `dispatch` chooses among the clusters that this caller can use, and hands the call to `runTool`.
   const outcome = await dispatch(tool, args, scopeRuntime(runtime, caller), {
     form: settings.output,
     maxChars: settings.maxAnswerChars,

@@ -3,8 +3,8 @@ import { missingTools } from './missing-tools.ts';
 import type { Runtime } from './runtime.ts';
 
 /**
- * Which tools the answers can suggest, and which logs and settings they can quote to a caller who didn't ask for them. That takes
- * the tool that shows them whole: otherwise an excerpt would get round the caller's toolsets.
+ * Returns which tools an answer can suggest to this caller, and which logs and settings it can quote unasked. Quoting
+ * requires the tool that shows the same data in full, or an excerpt would get round the caller's toolsets.
  *
  * @param runtime as limited to the caller
  * @param cluster undefined for the tools of a backup server
@@ -24,8 +24,8 @@ export function callerLimits(
 }
 
 /**
- * The server's own toolsets don't count: they choose which tools are listed, and granting Sys.Syslog is the owner's consent. A list
- * for one caller or one cluster is a restriction.
+ * Decides whether answers can use the journal. A list of toolsets for one caller or cluster forbids that if it lacks `logs`.
+ * The server's own list doesn't: it only chooses which tools are listed, and granting Sys.Syslog is the owner's consent.
  */
 function journalAccess({ settings, lacksLogs }: Runtime, cluster: string | undefined): JournalAccess {
   if (lacksLogs === true || cluster === undefined) return 'needs-logs';

@@ -1,8 +1,8 @@
 import { constants } from 'node:os';
 
 /**
- * Lets a process that is told to stop wait for its pending requests. Otherwise the next process would count them as lost, and two
- * of those shut a healthy node out. A second signal ends the process at once.
+ * On a signal to stop, runs `close` before the process ends, so that pending requests can finish. Otherwise the next process
+ * would count them as lost, and after two of those it stops asking a healthy node. A second signal ends the process at once.
  *
  * @returns a function that restores the usual handling
  */
@@ -17,7 +17,8 @@ export function closeOnSignal(
     restore();
     void close().finally(() => {
       process.kill(process.pid, signal);
-      // A container's first process survives that, and would go on without its connections.
+      // PID 1 in a container survives the signal, and would go on without its connections. So exit with the signal's usual
+      // code.
       process.exit(128 + constants.signals[signal]);
     });
   }

@@ -42,6 +42,7 @@ function isClusterWide(tool: Tool): boolean {
   const { shape } = tool.schema;
   // `vmid` and `name` are each optional in the schema, but one of them is required.
   if (Object.hasOwn(shape, 'vmid') && Object.hasOwn(shape, 'name') && !tool.filtersByVmid) return false;
+  // Parsing empty arguments shows which are required. A search's `query` is the only one that suits every cluster.
   const required = tool.schema.safeParse({}).error?.issues.map((issue) => issue.path[0]) ?? [];
   return required.every((key) => key === 'query');
 }
@@ -86,6 +87,7 @@ export async function dispatch(
 ): Promise<Dispatched> {
   const tool = formFor(requestedTool, runtime.settings);
   const options = { ...baseOptions, missing: missingTools(runtime), lacksClusters: runtime.lacksClusters };
+  // `run` notes the sessions that it opens here, so that the outcome names them even if the call fails.
   let sessions: readonly Session[] = [];
   const servers = runtime.backupServers();
   const run = async (): Promise<ToolOutcome> => {
@@ -154,7 +156,6 @@ function chooseTarget(tool: Tool, rawArgs: unknown, runtime: Runtime, configured
   return { target: wanted, args };
 }
 
-/** Finds the cluster that a cursor belongs to. */
 function findCursorCluster(cursor: string, tool: Tool, runtime: Runtime): string | undefined {
   return [...runtime.settings.clusters.keys()].find((name) => {
     const { session } = openOrError(tool, runtime, name);
@@ -172,6 +173,7 @@ function openSession(tool: Tool, runtime: Runtime, name: string): Session {
 
 interface Target {
   readonly cluster: string;
+  /** An error if the caller can't use the tool on this cluster. */
   readonly session: Session | ApiError;
 }
 
@@ -273,6 +275,7 @@ function withAccessNote(answer: Answer, lacksClusters: boolean): Answer {
   };
 }
 
+/** Renders an error through `respond`, so that it is worded and redacted like a tool's own. */
 function errorOutcome(thrown: unknown, { secrets, clock }: Runtime, options: RunOptions): Promise<ToolOutcome> {
   return respond({ ...options, stats: { requests: 0, redacted: 0 }, scrub: secrets, now: clock.now }, () => {
     throw thrown;

@@ -21,7 +21,7 @@ export async function guarded<T>(handle: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Like {@link guarded}, for a list that always fits on one page, so that any cursor is made up. */
+/** Like {@link guarded}, for a list that always fits on one page. Any cursor is rejected, because the server issues none. */
 export function onePage<T>(params: { readonly cursor?: string | undefined } | undefined, list: () => Promise<T>): Promise<T> {
   return params?.cursor ? Promise.reject(unknownCursor()) : guarded(list);
 }

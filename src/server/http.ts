@@ -52,6 +52,7 @@ export interface ServeHttpParts {
   readonly printLine: (line: string) => void;
   /** Milliseconds between checks of `--auth-file`. */
   readonly pollMs?: number;
+  /** How long running calls get to finish at shutdown. */
   readonly drainMs?: number;
   readonly clock?: Clock;
 }
@@ -206,6 +207,7 @@ function sendText(
 
 type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 
+/** With TLS, the certificate is reloaded whenever its files change, until `stopTls` is called. */
 function createHttpOrTlsServer(
   tls: HttpOptions['tls'],
   listener: Listener,

@@ -28,6 +28,7 @@ interface Durations {
 }
 
 export function createMetrics(): Metrics {
+  // Each counter is keyed by its labels, such as `{status="200"}`.
   const calls = new Map<string, number>();
   const upstreamRequests = new Map<string, number>();
   const answers = new Map<string, number>();

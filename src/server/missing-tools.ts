@@ -11,10 +11,11 @@ import type { Runtime } from './runtime.ts';
 import { TOOL_INDEX } from './tool-index.ts';
 
 /**
- * The tools that an answer must not suggest.
+ * Returns the tools that an answer must not suggest. The result also has the setting that would enable each optional tool
+ * (`settings`), and the `cluster=` argument that a suggested call needs (`scopes`).
  *
  * @param runtime as limited to the caller
- * @param cluster the one that is answering, if one is
+ * @param cluster the one that is answering, if any
  */
 export function missingTools({ settings, isLimited }: Runtime, cluster?: string): MissingTools {
   const clusterToolsets = cluster === undefined ? undefined : settings.clusters.get(cluster)?.toolsets;
@@ -23,7 +24,7 @@ export function missingTools({ settings, isLimited }: Runtime, cluster?: string)
     ...TOOL_INDEX.filter((tool) => !isChosen(settings, tool)),
     ...clusterTools.filter((tool) => !isInToolsets(clusterToolsets, tool)),
   ];
-  // Whatever is off by default may never have been thought about. Everything else is somebody's choice.
+  // Offer a setting only for tools that are off by default, which the owner may not know of. Any other is off by choice.
   const isRestrictedOnPurpose = isLimited === true || clusterToolsets !== undefined || settings.small === true;
   const couldBeEnabled = isRestrictedOnPurpose
     ? []
@@ -37,7 +38,7 @@ export function missingTools({ settings, isLimited }: Runtime, cluster?: string)
   };
 }
 
-/** The whole value, because a list replaces the default. */
+/** Returns e.g. `PROXMOX_TOOLSETS=default,ceph`. It lists all the toolsets, because the setting replaces the default. */
 function toolsetsSetting(toolsets: readonly ToolsetName[]): string {
   const hasDefault = DEFAULT_TOOLSETS.every((name) => toolsets.includes(name));
   const words = hasDefault ? ['default', ...OPT_IN_TOOLSETS.filter((name) => toolsets.includes(name))] : toolsets;

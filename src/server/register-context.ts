@@ -132,12 +132,17 @@ function parseCursor(cursor: string | undefined): number | undefined {
   return Number(vmid);
 }
 
-/** The arguments of the prompt or resource template that a completion refers to. @throws ProtocolError if there is no such one */
+/**
+ * Returns the argument names of the prompt or resource template that a completion refers to.
+ *
+ * @throws ProtocolError if it doesn't exist
+ */
 async function argumentsOf(ref: CompleteRequest['params']['ref'], runtime: Runtime): Promise<readonly string[]> {
   if (ref.type === 'ref/prompt') {
     const prompt = (await import('./prompts.ts')).listPrompts(runtime).find(({ name }) => name === ref.name);
     if (prompt !== undefined) return prompt.arguments?.map(({ name }) => name) ?? [];
   } else if ((await import('./resources.ts')).isResourceFamily(ref.uri)) {
+    // The names in braces, such as `vmid` in `proxmox://guests/{vmid}`.
     return ref.uri.match(/(?<=\{)\w+/g) ?? [];
   }
   throw new ProtocolError(ProtocolErrorCode.InvalidParams, 'ref: there is no such prompt or resource template.');

@@ -1,3 +1,5 @@
+/** MCP resources, such as `proxmox://guests/100`, and the completion of their arguments. Reading a resource runs a tool. */
+
 import {
   ProtocolError,
   ProtocolErrorCode,
@@ -16,7 +18,6 @@ import { LIMIT_MS } from '../util/time/limits.ts';
 import { callerLimits } from './caller-limits.ts';
 import type { Runtime } from './runtime.ts';
 
-/** Maximum number of guests to list. The others can be read through the resource template. */
 const GUESTS_PER_PAGE = 200;
 const MIME = 'text/plain';
 
@@ -77,7 +78,7 @@ function enabledFamilies(runtime: Runtime): readonly { readonly family: Resource
 export type QueryOutcome = Pick<ToolOutcome, 'stats' | 'errorKind'>;
 
 /**
- * Lists the cluster, its nodes and MAX_LISTED guests at a time. If the cluster is unreachable, lists only static resources.
+ * Lists the cluster, its nodes and one page of guests. If the cluster is unreachable, lists only static resources.
  *
  * @param after the last vmid of the previous page
  * @returns `last`, this page's last vmid, if more follow
@@ -99,6 +100,7 @@ export async function listResources(
   const remainingGuests = allGuests.filter(({ vmid }) => vmid > (after ?? 0)).sort((a, b) => a.vmid - b.vmid);
   const guests = remainingGuests.slice(0, GUESTS_PER_PAGE);
   const resources = listedFamilies.flatMap(({ family: { uri, name, description, variable } }): Resource[] => {
+    // Later pages have only guests.
     if (after !== undefined && variable !== 'vmid') return [];
     if (variable === undefined) return [{ uri, name, description, mimeType: MIME }];
     const values =

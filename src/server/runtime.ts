@@ -17,9 +17,9 @@ export interface Runtime {
   readonly clock: Clock;
   /** True if `settings` was limited to a caller that can't query all of the clusters. */
   readonly lacksClusters?: boolean;
-  /** True if it was limited to a caller whose own list of toolsets lacks `logs`. */
+  /** True if `settings` was limited to a caller whose own list of toolsets lacks `logs`. */
   readonly lacksLogs?: boolean;
-  /** True if it was limited to a caller with its own toolsets, clusters or tokens. */
+  /** True if `settings` was limited to a caller with its own toolsets, clusters or tokens. */
   readonly isLimited?: boolean;
   /** Hides every secret in the settings, also those of servers that a caller can't query. */
   readonly secrets: Scrubber;

@@ -3,14 +3,16 @@ import { MAX_MESSAGE_BYTES, type MessageFault, parseMessage, TOO_LARGE } from '.
 
 /** How much of each end of a refused line is searched for its id. */
 const END_BYTES = 200;
+/** Matches `"id": 7` or `"id": "abc"`, and captures the value. */
 const ID_FIELD = String.raw`"id"\s*:\s*(-?\d{1,15}|"[\w .:-]{0,100}")`;
 /** Clients write the id before the parameters or last. Anywhere else, `id` may be an argument. */
 const LEADING_ID = new RegExp(String.raw`^\s*\{[^{[]*?${ID_FIELD}\s*[,}]`);
 const TRAILING_ID = new RegExp(String.raw`${ID_FIELD}\s*(?:,\s*"\w+"\s*:\s*"[^"]*"\s*)*\}\s*$`);
 
 /**
- * Passes on the lines that are messages within the limits, and refuses the others. The SDK's own reader ignores a line that isn't
- * JSON, and closes the connection at one that is too long, so the client would wait for ever.
+ * Filters standard input: passes on the lines that are messages within the limits, and refuses the others. The SDK's own
+ * reader ignores a line that isn't JSON, and closes the connection at one that is too long, so the client would wait for
+ * ever.
  */
 export function screenLines(refuse: (id: unknown, fault: MessageFault) => void): Transform {
   let pieces: Buffer[] = [];
@@ -20,6 +22,7 @@ export function screenLines(refuse: (id: unknown, fault: MessageFault) => void):
     pieces.push(piece);
     size += piece.length;
     if (size <= MAX_MESSAGE_BYTES) return;
+    // The line is too long, so keep only its two ends, where its id may be.
     const all = Buffer.concat(pieces);
     pieces = [all.subarray(0, END_BYTES), all.subarray(END_BYTES).subarray(-END_BYTES)];
   }

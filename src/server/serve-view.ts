@@ -26,7 +26,7 @@ async function callForView(runtime: Runtime, question: Question, options: CallOp
   return (await callWhole(runtime, question, options)).reply;
 }
 
-/** Like `callForView`, and with `keeps` it also returns what the answer keeps for the report. */
+/** Like `callForView`. If `withReportData` is set, it also returns the answer's data for the report, as `kept`. */
 export async function callWhole(
   runtime: Runtime,
   { tool: name, args }: Question,
@@ -52,7 +52,10 @@ export function subjectOf({ clusters, backupServers }: Settings): Subject {
   return { name: cluster === ENVIRONMENT_CLUSTER ? '' : cluster, about: 'cluster' };
 }
 
-/** Most views ask nothing that names the cluster. A node that is in no cluster gives its own name. */
+/**
+ * Returns the subject, and asks Proxmox for its name if the settings have none, because most views' answers don't give it. A
+ * node that is in no cluster gives its own name.
+ */
 async function readSubject(runtime: Runtime): Promise<Subject> {
   const subject = subjectOf(runtime.settings);
   if (subject.name !== '') return subject;

@@ -73,6 +73,7 @@ export function ownerOf(remote: string): string {
   const address = plainAddress(remote);
   const network = isIP(address) === 6 ? parseIpRange(`${address}/64`) : undefined;
   if (network === undefined) return address;
+  // The first four 16-bit groups of the address.
   const groups = [112n, 96n, 80n, 64n].map((shift) => ((network.low >> shift) & 0xffffn).toString(16));
   return `${groups.join(':')}::/64`;
 }

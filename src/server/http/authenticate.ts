@@ -22,6 +22,7 @@ export type Authentication =
 /** Tokens created by `http-token` have 48 characters; a much shorter one could be brute-forced from its hash. */
 export const MIN_TOKEN_CHARS = 32;
 const MAX_TOKEN_CHARS = 512;
+/** A caller's name as a proxy can send it, e.g. `alice@example.com`. */
 const PROXY_NAME = /^[\w.@+:\\/-]{1,128}$/;
 
 /** Everything that decides who gets in. */
@@ -58,6 +59,7 @@ export async function authenticate(request: IncomingMessage, gate: Gate): Promis
   }
 }
 
+/** Accepts a bearer token whose hash is in the callers file, or else a token from the identity provider. */
 async function authenticateByToken(request: IncomingMessage, gate: Gate): Promise<Authentication> {
   const token = /^Bearer +([\x21-\x7e]+) *$/i.exec(request.headers.authorization ?? '')?.[1];
   if (token === undefined) return refuseUnidentified(gate, 'A bearer token is required.');

@@ -23,8 +23,8 @@ export async function readJson(request: IncomingMessage): Promise<Body> {
 }
 
 /**
- * Reads the body with event listeners, because leaving a `for await` loop early would close the connection before the error
- * response is sent.
+ * Resolves to undefined if the body is too large. Reads the body with event listeners, because leaving a `for await` loop
+ * early would close the connection before the error response is sent.
  */
 function readBytes(request: IncomingMessage): Promise<Buffer | undefined> {
   return new Promise((resolve, reject) => {

@@ -10,7 +10,7 @@ const SCOPE_CLAIMS: readonly string[] = ['scope', 'scp'];
 
 export function hasClaims(claims: Claims, wanted: WantedClaims): boolean {
   return Object.entries(wanted).every(([name, values]) => {
-    // At many providers, users can enter any address.
+    // An address counts only if it is verified, because at many providers users can enter any.
     if (name === 'email' && claims['email_verified'] !== true) return false;
     const tokenValues = [claimAt(claims, name)].flat();
     const matches = SCOPE_CLAIMS.includes(name) ? hasScopes : hasValue;
@@ -22,13 +22,19 @@ function hasValue(tokenValues: readonly unknown[], wanted: string): boolean {
   return tokenValues.includes(wanted);
 }
 
-/** Spaces separate scopes, in a token and in an entry. They don't in other claims: `not proxmox` is the name of one group. */
+/**
+ * Whether the token has all the wanted scopes. Spaces separate scopes, in a token and in an entry. They don't in other
+ * claims: `not proxmox` is the name of one group.
+ */
 function hasScopes(tokenValues: readonly unknown[], wanted: string): boolean {
   const granted = tokenValues.flatMap((scopes) => (typeof scopes === 'string' ? scopes.split(' ') : []));
   return wanted.split(' ').every((scope) => granted.includes(scope));
 }
 
-/** A name with dots is a claim of its own (`https://example.com/groups`), or else a path (`realm_access.roles`). */
+/**
+ * Returns a claim's value. A name with dots is a claim of its own (`https://example.com/groups`), or else a path
+ * (`realm_access.roles`).
+ */
 export function claimAt(claims: Claims, name: string): unknown {
   if (Object.hasOwn(claims, name)) return claims[name];
   const ownProperty = (value: unknown, key: string): unknown =>

@@ -17,6 +17,7 @@ export interface ConnectionBounds {
   readonly isExempt: (address: string) => boolean;
   /** Called for every rejected connection. */
   readonly refused: (address: string | undefined) => void;
+  /** Maximum number of connections per address. */
   readonly most?: number;
 }
 

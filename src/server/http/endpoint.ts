@@ -76,6 +76,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
   const limiter = createLimiter();
   const toolLists = createToolLists();
   const waitToStart = createStartQueue();
+  // The MCP library passes each request's `AuthInfo` back to us, so that serves as the key for its caller.
   const callers = new WeakMap<AuthInfo, Caller>();
   const streams = new Set<ServerResponse>();
   let inFlight = 0;
@@ -194,8 +195,8 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
 }
 
 /**
- * When a connection closes, Node only notifies the response currently being sent. Without this, pipelined requests queued behind it
- * would count as running forever and keep querying the cluster.
+ * Closes the response when its connection closes. When a connection closes, Node only notifies the response currently being
+ * sent. Without this, pipelined requests queued behind it would count as running forever and keep querying the cluster.
  */
 function closeWithConnection({ socket }: IncomingMessage, response: ServerResponse): void {
   const closeResponse = (): void => {

@@ -1,3 +1,8 @@
+/**
+ * Checks of a request's headers and URL, and CORS. Each check returns why the request is refused, or undefined if it
+ * passes.
+ */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type HttpOptions, hostName, LOCAL_HOSTS } from './options.ts';
 import type { Refusal } from './refusal.ts';

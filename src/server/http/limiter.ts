@@ -31,7 +31,9 @@ export interface Limiter {
 }
 
 interface Account {
+  /** How many messages are left in the bucket. */
   tokens: number;
+  /** When the bucket was last refilled, in epoch milliseconds. */
   at: number;
   running: number;
 }
@@ -46,6 +48,7 @@ const MAX_ACCOUNTS = 10_000;
 export function createLimiter(now: () => number = systemClock.now): Limiter {
   const accounts = new LRUCache<string, Account>({ max: MAX_ACCOUNTS });
 
+  /** Refills the bucket and takes the messages from it, or returns the limit that they would exceed. */
   function take(account: Account, { ratePerMinute, maxConcurrent }: CallerLimits, messages: number): Overload | undefined {
     const time = now();
     // Setting the clock back must not drain a caller's bucket.

@@ -23,6 +23,7 @@ export interface OAuthOptions {
 /** Characters that RFC 6749 allows in a scope. They are also safe in a quoted header value. */
 const SCOPE = /^[\x21\x23-\x5b\x5d-\x7e]+$/;
 
+/** Accepts an https URL, or http on loopback, without a query, a fragment or a user name. */
 export function parseWebUrl(text: string): Parsed<URL> {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const isSafe = url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopbackUrl(url));
@@ -30,7 +31,12 @@ export function parseWebUrl(text: string): Parsed<URL> {
   return { fault: { what: 'is not a plain https URL', accepts: 'https://HOST/PATH (http is allowed only on loopback)' } };
 }
 
-/** @param hasCallers whether callers are identified by their tokens and listed in a file */
+/**
+ * Validates the OAuth flags, and adds what is wrong to `problems`. Returns undefined without an issuer or a valid public
+ * URL.
+ *
+ * @param hasCallers whether callers are identified by their tokens and listed in a file
+ */
 export function oauthOptions(flags: OAuthFlags, hasCallers: boolean, problems: Problems): OAuthOptions | undefined {
   const { oauthIssuer: issuer, publicUrl, oauthAudience, oauthScope = [] } = flags;
   if (issuer === undefined) {

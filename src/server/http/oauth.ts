@@ -30,7 +30,7 @@ export function createOAuth({ issuer, resource, audience, scopes }: OAuthOptions
     resourceServerUrl: resource,
     resourceName: 'Proxmox VE (read-only)',
     ...(scopes.length === 0 ? {} : { scopesSupported: [...scopes] }),
-    // The flags have allowed plain http only on loopback, which the SDK knows by fewer names.
+    // Our flags already allow plain http only on loopback. The SDK's own check recognises fewer loopback names.
     dangerouslyAllowInsecureIssuerUrl: true,
   });
   const scope = scopes.length === 0 ? '' : `, scope="${scopes.join(' ')}"`;
@@ -45,6 +45,7 @@ export function createOAuth({ issuer, resource, audience, scopes }: OAuthOptions
         // Checked here, because the issuer's spelling is known only once the keys have been read.
         if (claims.iss !== provider.issuer()) return { fault: wrongIssuer(claims, provider.issuer()) };
         if ([claims['typ'], claims['token_use'], protectedHeader.typ].some(namesIdToken)) return { fault: idToken(claims) };
+        // Check the expiry again, because `clockTolerance` has relaxed it too.
         return (claims.exp ?? 0) * 1000 > systemClock.now() ? { claims } : { fault: expired(claims) };
       } catch (thrown) {
         return { fault: faultOf(thrown, audience) };
@@ -54,8 +55,8 @@ export function createOAuth({ issuer, resource, audience, scopes }: OAuthOptions
 }
 
 /**
- * An ID token proves a login to a client, and grants nothing. Only a token's own word counts: many providers put a `nonce` into
- * their access tokens too, and few mark them as `at+jwt`.
+ * Whether a token's declared type is `ID`, `id_token` or the like. An ID token proves a login to a client, and grants
+ * nothing. No other sign counts: many providers put a `nonce` into their access tokens too, and few mark them as `at+jwt`.
  */
 function namesIdToken(type: unknown): boolean {
   return typeof type === 'string' && /^id(?:[_-]?token)?(?:\+jwt)?$/i.test(type);

@@ -48,6 +48,7 @@ export function providerKeys(configuredIssuer: string, printLine: (line: string)
     pendingRead = undefined;
   }
 
+  /** Starts a read, unless one is running or has just ended. Returns the running read, if any. */
   function renew(): Promise<void> | undefined {
     if (systemClock.now() - triedAt >= MIN_READ_INTERVAL_MS) pendingRead ??= read();
     return pendingRead;
@@ -71,7 +72,7 @@ export function providerKeys(configuredIssuer: string, printLine: (line: string)
   return {
     keyFor,
     issuer() {
-      // A client that is told the wrong spelling may never come back with a token.
+      // Retry here too, because a client that is given the wrong spelling may never come back with a token.
       if (keys === undefined) void renew();
       return issuer;
     },

@@ -3,9 +3,13 @@ import type { Refusal } from './refusal.ts';
 
 /** Each reason is logged at most once per interval, however many requests are refused. */
 const INTERVAL_MS = 10_000;
-/** Details per interval. A stranger can cause fewer different ones than this, and so can't crowd out the others. */
+/**
+ * Maximum number of distinct details logged per interval. A client without a valid token can cause fewer than this, and so
+ * can't crowd out the others.
+ */
 const MAX_DETAILS = 20;
 
+/** Records a refusal. `from` is the client's address. */
 export type Refused = (refusal: Pick<Refusal, 'reason' | 'detail'>, from: string | undefined) => void;
 
 /** Logs rejected requests and connections, throttled so that clients can't flood the log. */

@@ -14,6 +14,7 @@ export interface TokenFault {
 const SHOWN_CLAIMS = ['sub', 'preferred_username', 'email_verified', 'groups', 'roles', 'realm_access.roles', 'scope', 'scp'];
 const MAX_VALUE_CHARS = 400;
 
+/** For tokens whose signature couldn't be verified, so that nothing in them is quoted. */
 const DETAIL_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   [errors.JWSInvalid.code]:
     'the token is neither in the callers file nor a signed JWT; have the provider issue access tokens as JWTs, without encryption',
@@ -60,7 +61,7 @@ export function idToken(claims: JWTPayload): TokenFault {
   return { kind: 'id-token', detail: `${nameToken(claims)} is an ID token; the client must send the access token` };
 }
 
-/** What a good token has that an entry of the callers file could ask for. */
+/** Describes a valid token that matches no entry of the callers file, so that the administrator can add one. */
 export function notListedDetail(claims: JWTPayload): string {
   const values = SHOWN_CLAIMS.filter((name) => claimAt(claims, name) !== undefined).map(
     (name) => `${name} ${quoteForLog(claimAt(claims, name))}`,
@@ -75,7 +76,7 @@ function nameToken({ sub }: JWTPayload): string {
   return sub === undefined ? 'the token' : `the token of sub ${quoteForLog(sub)}`;
 }
 
-/** Users choose some of these values, so none can start a line or send a terminal a command. */
+/** Users choose some of these values, so none must be able to start a line or send a command to a terminal. */
 function quoteForLog(value: unknown): string {
   return value === undefined ? 'none' : oneLine(JSON.stringify(value), MAX_VALUE_CHARS);
 }

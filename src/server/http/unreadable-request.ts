@@ -5,7 +5,10 @@ import { type Refusal, refusalBody } from './refusal.ts';
 const MAX_HEADER_KIB = 16;
 export const MAX_HEADER_BYTES = MAX_HEADER_KIB * 1024;
 
-/** Undefined if the connection itself failed, so that nothing was refused. */
+/**
+ * Returns the refusal for a parser error (`HPE_...`) or a timeout. Undefined if the connection itself failed, so that
+ * nothing was refused.
+ */
 export function refusalFor(error: Error): Refusal | undefined {
   const code = 'code' in error ? String(error.code) : '';
   if (code === 'HPE_HEADER_OVERFLOW') {
