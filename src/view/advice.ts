@@ -14,27 +14,27 @@ const MAX_ACCEPT_LINES = 50;
 
 /** @param findings those of one check */
 export function adviceOn(findings: readonly Row[]): Element {
-  const said = (key: string) => (finding: Row) => {
+  const asSentence = (key: string) => (finding: Row) => {
     const words = text(finding, key);
     return words === undefined ? undefined : h('p', `${capital(words)}.`);
   };
-  const toRun = (key: string) => (finding: Row) => {
+  const asCommand = (key: string) => (finding: Row) => {
     const command = text(finding, key);
     return command === undefined ? undefined : copyable(command);
   };
   return h(
     'dl',
-    entry('Why', findings, said('why')),
-    entry('Look', findings, toRun('command')),
-    entry('What to do', findings, said('remark'), { namesObjects: true }),
-    entry('Change', findings, change, { namesObjects: true }),
-    entry('Assistant', findings, toolCall),
-    entry('Accept', findings, toRun('accept'), { most: MAX_ACCEPT_LINES }),
+    adviceEntry('Why', findings, asSentence('why')),
+    adviceEntry('Look', findings, asCommand('command')),
+    adviceEntry('What to do', findings, asSentence('remark'), { namesObjects: true }),
+    adviceEntry('Change', findings, drawChange, { namesObjects: true }),
+    adviceEntry('Assistant', findings, drawToolCall),
+    adviceEntry('Accept', findings, asCommand('accept'), { most: MAX_ACCEPT_LINES }),
   );
 }
 
 /** Draws each variant once, and names its objects if there are several variants in words. */
-function entry(
+function adviceEntry(
   heading: string,
   findings: readonly Row[],
   draw: (finding: Row) => Element | undefined,
@@ -46,14 +46,14 @@ function entry(
   });
   const variants = [...groupBy(drawn, ({ element }) => JSON.stringify(element)).values()];
   if (variants.length === 0) return undefined;
-  const shown = variants.slice(0, most).map((same) => {
-    const isForSome = namesObjects && same.length < findings.length;
-    return [isForSome && h('b', shortList(labelsOf(same.map(({ finding }) => finding)))), same[0].element];
+  const shown = variants.slice(0, most).map((group) => {
+    const needsObjectNames = namesObjects && group.length < findings.length;
+    return [needsObjectNames && h('b', shortList(labelsOf(group.map(({ finding }) => finding)))), group[0].element];
   });
   return [h('dt', heading), h('dd', shown, andMore(variants.length - most))];
 }
 
-function change(finding: Row): Element | undefined {
+function drawChange(finding: Row): Element | undefined {
   const [risk, steps] = [text(finding, 'risk'), texts(finding, 'change')];
   return risk === undefined || steps.length === 0 ? undefined : riskyCommands(risk, steps);
 }
@@ -64,7 +64,7 @@ export function riskyCommands(risk: string, steps: readonly string[]): Element {
 }
 
 /** Not drawn like a command, because no shell can run it. */
-function toolCall(finding: Row): Element | undefined {
+function drawToolCall(finding: Row): Element | undefined {
   const next = text(finding, 'next');
   return next === undefined ? undefined : h('p', `Ask it to call ${next}`);
 }

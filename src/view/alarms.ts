@@ -29,12 +29,12 @@ export function withLevel(tag: string, level: Level): string {
 
 export function alarmsOf(health: Answer | undefined): Alarms {
   const keyOf = (gauge: unknown, on: unknown, fault?: unknown): string => [gauge, on, fault].join('\n');
-  const found = new Map<string, Level>();
+  const levelByKey = new Map<string, Level>();
   for (const row of rows(health, 'details')) {
     const gauge = text(row, 'gauge');
     const objects = [text(row, 'on'), ...texts(row, 'vmids')];
     const keys = objects.flatMap((on) => [keyOf('any', on), keyOf(gauge, on), keyOf(gauge, on, text(row, 'fault'))]);
-    for (const key of keys) found.set(key, worstOf([found.get(key), LEVELS.get(row['severity'])]));
+    for (const key of keys) levelByKey.set(key, worstOf([levelByKey.get(key), LEVELS.get(row['severity'])]));
   }
-  return (gauge, on, fault) => found.get(keyOf(gauge, on, fault));
+  return (gauge, on, fault) => levelByKey.get(keyOf(gauge, on, fault));
 }

@@ -11,9 +11,9 @@ import { type Child, type Element, h } from './tree.ts';
  * Maximum number of guests to draw as individual cells labelled with their names. Above this limit, each node is drawn as a block
  * of squares.
  */
-const LABELLED = 60;
-const ACROSS = 13;
-const STEP = 5;
+const MAX_LABELLED_GUESTS = 60;
+const SQUARES_PER_ROW = 13;
+const SQUARE_PITCH_PX = 5;
 
 /** The backup states of a guest, from best to worst. */
 export const KINDS = [
@@ -65,28 +65,29 @@ export function backupHeading(answer: Answer): string {
   return freshnessHeading(guests, answer['cursor'] === undefined ? 'guest' : 'checked guest');
 }
 
-/** @param all the reply that lists every guest. Guests whose backups weren't queried are drawn as "can't be seen". */
-export function backupsPart(place: ViewContext, reply: Reply, all: Reply, alarms: Alarms): Child {
-  return partOf(place, 'Backups', reply, (answer) => {
-    const asked = rows(answer, 'guests');
-    const known = new Set(asked.map((row) => row['vmid']));
-    const others = answer['cursor'] === undefined ? [] : rows(answerOf(all), 'guests').filter((row) => !known.has(row['vmid']));
-    const guests = [...asked, ...others];
-    return part(place, 'Backups', backupHeading(answer), guests.length > 0 && backupMap(place, guests, alarms));
+/** @param guestList the reply that lists every guest. Guests whose backups weren't queried are drawn as "can't be seen". */
+export function backupsPart(context: ViewContext, reply: Reply, guestList: Reply, alarms: Alarms): Child {
+  return partOf(context, 'Backups', reply, (answer) => {
+    const checkedGuests = rows(answer, 'guests');
+    const checkedVmids = new Set(checkedGuests.map((row) => row['vmid']));
+    const otherGuests =
+      answer['cursor'] === undefined ? [] : rows(answerOf(guestList), 'guests').filter((row) => !checkedVmids.has(row['vmid']));
+    const guests = [...checkedGuests, ...otherGuests];
+    return part(context, 'Backups', backupHeading(answer), guests.length > 0 && backupMap(context, guests, alarms));
   });
 }
 
 /** The colour of a guest's marks. If there is no job at all, the finding is the cluster's. */
 export function backupLevel(alarms: Alarms, guest: Row): Level {
-  const mayBeUnsaved = ['s', 'x', 'u', 'nj'].includes(backupKind(guest));
-  return worstOf([alarms('backup', guest['vmid']), mayBeUnsaved ? alarms('backup', 'cluster') : undefined]);
+  const mayLackBackup = ['s', 'x', 'u', 'nj'].includes(backupKind(guest));
+  return worstOf([alarms('backup', guest['vmid']), mayLackBackup ? alarms('backup', 'cluster') : undefined]);
 }
 
 export function isMany(guests: readonly Row[]): boolean {
-  return guests.length > LABELLED;
+  return guests.length > MAX_LABELLED_GUESTS;
 }
 
-export function backupMap(place: ViewContext, guests: readonly Row[], alarms: Alarms): readonly Element[] {
+export function backupMap(context: ViewContext, guests: readonly Row[], alarms: Alarms): readonly Element[] {
   const many = isMany(guests);
   const byVmid = [...guests].sort((a, b) => (number(a, 'vmid') ?? 0) - (number(b, 'vmid') ?? 0));
   const sorted = [...groupBy(byVmid, (row) => text(row, 'node') ?? '?')].sort(([a], [b]) => byName(a, b));
@@ -100,7 +101,7 @@ export function backupMap(place: ViewContext, guests: readonly Row[], alarms: Al
     many
       ? h(
           'div.bks',
-          sorted.map(([node, rows]) => block(place, node, rows, alarms)),
+          sorted.map(([node, rows]) => nodeBlock(context, node, rows, alarms)),
         )
       : h(
           'div',
@@ -111,7 +112,7 @@ export function backupMap(place: ViewContext, guests: readonly Row[], alarms: Al
               h('b', node),
               h(
                 'p',
-                rows.map((row) => cell(place, row, backupLevel(alarms, row))),
+                rows.map((row) => guestCell(context, row, backupLevel(alarms, row))),
               ),
             ),
           ),
@@ -119,20 +120,20 @@ export function backupMap(place: ViewContext, guests: readonly Row[], alarms: Al
   ];
 }
 
-function cell(place: ViewContext, row: Row, level: Level): Child {
+function guestCell(context: ViewContext, row: Row, level: Level): Child {
   const kind = backupKind(row);
   const vmid = number(row, 'vmid') ?? 0;
   const name = text(row, 'name') ?? 'name unknown';
   const words = KINDS.find((each) => each.kind === kind)?.words;
-  const tag = withLevel(`${place.live ? 'a' : 'span'}.c.${kind}`, level);
-  const asLink = place.live && { href: `#guest/${vmid}`, 'aria-label': `${vmid} ${name}: ${words}` };
+  const tag = withLevel(`${context.live ? 'a' : 'span'}.c.${kind}`, level);
+  const asLink = context.live && { href: `#guest/${vmid}`, 'aria-label': `${vmid} ${name}: ${words}` };
   return h(tag, { title: `${name}: ${words}`, ...asLink }, `${vmid} ${text(row, 'name') ?? ''}`);
 }
 
 /** Draws a node with many guests as a few SVG paths instead of one element per guest. */
-function block(place: ViewContext, node: string, guests: readonly Row[], alarms: Alarms): Element {
+function nodeBlock(context: ViewContext, node: string, guests: readonly Row[], alarms: Alarms): Element {
   const kinds = guests.map(backupKind);
-  const lines = Math.ceil(guests.length / ACROSS);
+  const lines = Math.ceil(guests.length / SQUARES_PER_ROW);
   const marked = guests.map((guest, index) => ({ index, kind: backupKind(guest), level: backupLevel(alarms, guest) }));
   const unseen = kinds.every((kind) => kind === 'u');
   const exceptions = groupBy(
@@ -142,18 +143,18 @@ function block(place: ViewContext, node: string, guests: readonly Row[], alarms:
   const square = ({ index, kind }: (typeof marked)[number]): string => {
     const size = kind === 'x' ? 7 : 4;
     const offset = (4 - size) / 2;
-    return `M${(index % ACROSS) * STEP + offset} ${Math.floor(index / ACROSS) * STEP + offset}h${size}v${size}h-${size}z`;
+    return `M${(index % SQUARES_PER_ROW) * SQUARE_PITCH_PX + offset} ${Math.floor(index / SQUARES_PER_ROW) * SQUARE_PITCH_PX + offset}h${size}v${size}h-${size}z`;
   };
-  const rest = guests.length % ACROSS;
-  const whole = (guests.length - rest) / ACROSS;
-  const all = `M0 0h${ACROSS * STEP}v${whole * STEP}H0z${rest === 0 ? '' : `M0 ${whole * STEP}h${rest * STEP}v${STEP}H0z`}`;
+  const rest = guests.length % SQUARES_PER_ROW;
+  const whole = (guests.length - rest) / SQUARES_PER_ROW;
+  const all = `M0 0h${SQUARES_PER_ROW * SQUARE_PITCH_PX}v${whole * SQUARE_PITCH_PX}H0z${rest === 0 ? '' : `M0 ${whole * SQUARE_PITCH_PX}h${rest * SQUARE_PITCH_PX}v${SQUARE_PITCH_PX}H0z`}`;
   const unsaved = kinds.filter((kind) => kind === 's' || kind === 'x' || kind === 'nj').length;
   const drawing = h(
     'svg',
-    { width: ACROSS * STEP - 1, height: lines * STEP, 'aria-hidden': 'true' },
+    { width: SQUARES_PER_ROW * SQUARE_PITCH_PX - 1, height: lines * SQUARE_PITCH_PX, 'aria-hidden': 'true' },
     h('path', { class: unseen ? 'pu' : 'pf', d: all }),
     [...exceptions].map(([classes, same]) => h('path', { class: classes, d: same.map(square).join('') })),
   );
   const label = [drawing, node, ' ', unseen ? h('b', '?') : unsaved > 0 && h('b', unsaved)];
-  return place.live ? h('a.bk', { href: `#${route('backups', node)}` }, label) : h('span.bk', label);
+  return context.live ? h('a.bk', { href: `#${route('backups', node)}` }, label) : h('span.bk', label);
 }

@@ -38,28 +38,28 @@ export function backupQuestions(node: string | undefined): Readonly<Record<strin
   };
 }
 
-export function drawBackups(place: ViewContext, replies: Replies, node?: string): readonly Element[] {
+export function drawBackups(context: ViewContext, replies: Replies, node?: string): readonly Element[] {
   const answer = answerOf(replies['Backups']);
   const title = answer === undefined ? titleWithout(replies['Backups'], 'the backups') : backupHeading(answer);
-  return [headerOf(place, besideFindings(replies), title, node !== undefined && `${node} · `), backupsBody(place, replies)];
+  return [headerOf(context, besideFindings(replies), title, node !== undefined && `${node} · `), backupsBody(context, replies)];
 }
 
 /**
  * Draws each guest's daily backup history, with the reason if it has no fresh backup. With many guests, the history is shown per
  * node.
  */
-export function backupsBody(place: ViewContext, replies: Replies): Element {
+export function backupsBody(context: ViewContext, replies: Replies): Element {
   const answer = answerOf(replies['Backups']);
   const guests = rows(answer, 'guests');
   const now = time(answer ?? {}, 'as_of') ?? 0;
   const alarms = alarmsOf(answerOf(replies['Health']));
   const days = isMany(guests)
-    ? [backupMap(place, guests, alarms), byNode(place, guests, alarms, now)]
-    : byGuest(place, guests, alarms, now);
+    ? [backupMap(context, guests, alarms), historyByNode(context, guests, alarms, now)]
+    : historyByGuest(context, guests, alarms, now);
   return h(
     'div.two',
-    answer === undefined ? missing(place, 'Guests', replies['Backups']) : h('div', days, sourceNote(guests)),
-    h('aside', jobsPart(place, replies['Jobs'], now), orphansPart(place, answer)),
+    answer === undefined ? missing(context, 'Guests', replies['Backups']) : h('div', days, sourceNote(guests)),
+    h('aside', jobsPart(context, replies['Jobs'], now), orphansPart(context, answer)),
   );
 }
 
@@ -68,9 +68,9 @@ export function sourceNote(guests: readonly Row[]): Child {
 }
 
 /** Maps each character in the `days` column to its CSS class. */
-const DAYS: Readonly<Record<string, string>> = { b: 'b', f: 'k', o: 's', n: 'x', '?': 'u' };
+const DAY_CLASSES: Readonly<Record<string, string>> = { b: 'b', f: 'k', o: 's', n: 'x', '?': 'u' };
 
-const KEY = [
+const LEGEND = [
   ['b', 'backed up that day'],
   ['k', 'earlier one still fresh'],
   ['s', 'too old'],
@@ -79,35 +79,39 @@ const KEY = [
 ] as const;
 
 /** What a backup server adds. */
-const SERVER_KEY = [
+const SERVER_LEGEND = [
   ['b.vok', 'verified'],
   ['vno', 'failed verification'],
   ['b.cp', 'in two places'],
 ] as const;
 
 /** Maps the characters in the `days_verified` column that are drawn to their CSS classes. */
-const VERIFIED: Readonly<Record<string, string>> = { v: '.vok', x: '.vno' };
+const VERIFICATION_CLASSES: Readonly<Record<string, string>> = { v: '.vok', x: '.vno' };
 
 /** The marks that take the colour of a guest's alarm, each with its column and character. */
-const ALARMING: Readonly<Record<string, readonly string[]>> = { s: ['days', 'o'], x: ['days', 'n'], vno: ['days_verified', 'x'] };
+const COLOURED_MARKS: Readonly<Record<string, readonly string[]>> = {
+  s: ['days', 'o'],
+  x: ['days', 'n'],
+  vno: ['days_verified', 'x'],
+};
 
 function dates(now: number, days: number): readonly number[] {
   return Array.from({ length: days }, (_, index) => new Date((now - (days - 1 - index) * DAY) * 1000).getUTCDate());
 }
 
-function byGuest(place: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): readonly Child[] {
+function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): readonly Child[] {
   const length = text(guests[0] ?? {}, 'days')?.length ?? 0;
   if (guests.length === 0) return [];
   const keyOf = ([kind, words]: readonly [string, string]): Element => {
-    const [column = '', letter = ''] = ALARMING[kind] ?? [];
+    const [column = '', letter = ''] = COLOURED_MARKS[kind] ?? [];
     const levels = guests.filter((row) => text(row, column)?.includes(letter)).map((row) => backupLevel(alarms, row));
     return h('span', h(withLevel(`i.c.${kind}`, worstOf(levels))), words);
   };
   return [
     h(
       'p.key',
-      KEY.map(keyOf),
-      guests.some((row) => text(row, 'days_verified') !== undefined) && SERVER_KEY.map(keyOf),
+      LEGEND.map(keyOf),
+      guests.some((row) => text(row, 'days_verified') !== undefined) && SERVER_LEGEND.map(keyOf),
       h('span.m', 'days in UTC'),
     ),
     h(
@@ -132,7 +136,7 @@ function byGuest(place: ViewContext, guests: readonly Row[], alarms: Alarms, now
         return [
           // Spanning the column that narrow screens hide would keep its width from the names.
           h('tr.g', h('td', { colspan: 3 }, capital(words), ' ', h('b', those.length)), h('td.h')),
-          ...those.map((row) => guestLine(place, row, backupLevel(alarms, row), now)),
+          ...those.map((row) => guestLine(context, row, backupLevel(alarms, row), now)),
         ];
       }),
     ),
@@ -144,29 +148,29 @@ function byGuest(place: ViewContext, guests: readonly Row[], alarms: Alarms, now
  * information.
  */
 export function dayCells(row: Row, level: Level): Element {
-  const excluded = text(row, 'state') === 'incomplete';
+  const hasExcludedVolumes = text(row, 'state') === 'incomplete';
   const [verified = '', copies = ''] = [text(row, 'days_verified'), text(row, 'days_copies')];
   const cells = [...(text(row, 'days') ?? '')].map((day, index) => {
-    const kind = DAYS[day] ?? 'u';
-    const marks = `${VERIFIED[verified.charAt(index)] ?? ''}${Number(copies.charAt(index)) > 1 ? '.cp' : ''}`;
-    return h(`i.${kind}${excluded && kind === 'b' ? '.p' : ''}${marks}`);
+    const kind = DAY_CLASSES[day] ?? 'u';
+    const marks = `${VERIFICATION_CLASSES[verified.charAt(index)] ?? ''}${Number(copies.charAt(index)) > 1 ? '.cp' : ''}`;
+    return h(`i.${kind}${hasExcludedVolumes && kind === 'b' ? '.p' : ''}${marks}`);
   });
   return h(withLevel('span.d', level), HIDDEN, cells);
 }
 
-function guestLine(place: ViewContext, row: Row, level: Level, now: number): Element {
-  const last = time(row, 'last_backup');
+function guestLine(context: ViewContext, row: Row, level: Level, now: number): Element {
+  const lastBackup = time(row, 'last_backup');
   return h(
     'tr',
-    h('th', guestLink(place, row)),
+    h('th', guestLink(context, row)),
     h('td', dayCells(row, level)),
-    h('td.n', last === undefined ? '–' : age(now - last)),
+    h('td.n', lastBackup === undefined ? '–' : age(now - lastBackup)),
     h('td.h.m', text(row, 'reason') ?? (text(row, 'second_copy') === 'no' && 'no second copy')),
   );
 }
 
 /** Shows how many guests had no fresh backup, per node and day. */
-function byNode(place: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): readonly Child[] {
+function historyByNode(context: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): readonly Child[] {
   const length = text(guests[0] ?? {}, 'days')?.length ?? 0;
   const lines = [...groupBy(guests, (row) => text(row, 'node') ?? '?')].map(([node, own]) => {
     const days = own.map((row) => text(row, 'days') ?? '');
@@ -201,7 +205,7 @@ function byNode(place: ViewContext, guests: readonly Row[], alarms: Alarms, now:
       shown.map(({ node, level, guests, cells }) =>
         h(
           'tr',
-          h('th', link(place, route('backups', node), node, ' ', h('small', guests))),
+          h('th', link(context, route('backups', node), node, ' ', h('small', guests))),
           h(
             'td',
             h(
@@ -228,11 +232,11 @@ function share(bad: number, of: number, unseen: boolean): Element {
   return h(`i.${part < 0.05 ? 'h1' : part < 0.15 ? 'h2' : 'h3'}`, bad > 999 ? `${Math.round(bad / 1000)}k` : bad);
 }
 
-function jobsPart(place: ViewContext, reply: Replies[string], now: number): Child {
-  return partOf(place, 'Jobs', reply, (answer) => {
+function jobsPart(context: ViewContext, reply: Replies[string], now: number): Child {
+  return partOf(context, 'Jobs', reply, (answer) => {
     const jobs = rows(answer, 'jobs');
     const enabled = jobs.filter((row) => text(row, 'state') === 'enabled').length;
-    return part(place, 'Jobs', jobs.length === 0 ? emptyMessage(answer) : `${enabled} of ${jobs.length} enabled`, [
+    return part(context, 'Jobs', jobs.length === 0 ? emptyMessage(answer) : `${enabled} of ${jobs.length} enabled`, [
       table(
         [
           ['Job', jobLabel],
@@ -260,11 +264,11 @@ function nextRun(row: Row, now: number): Child {
   return next !== undefined && `in ${formatDuration(next - now)}`;
 }
 
-export function orphansPart(place: ViewContext, answer: Answer | undefined): Child {
+export function orphansPart(context: ViewContext, answer: Answer | undefined): Child {
   const orphans = rows(answer, 'orphans');
   if (orphans.length === 0) return undefined;
   return part(
-    place,
+    context,
     'Left over',
     `backups of ${count(new Set(orphans.map((row) => row['vmid'])).size, 'deleted or hidden guest')}`,
     table(

@@ -14,15 +14,15 @@ export const CAPACITY: Readonly<Record<string, Question>> = { Capacity: { tool: 
 export const SOURCES = { ...CAPACITY, ...HEALTH };
 
 /** Lists the nodes and storages, each with a link to its metrics. */
-export function drawSources(place: ViewContext, replies: Replies): readonly Element[] {
+export function drawSources(context: ViewContext, replies: Replies): readonly Element[] {
   const alarms = alarmsOf(answerOf(replies['Health']));
   return [
-    headerOf(place, besideFindings(replies), 'Metrics for which node or storage?'),
-    h('div.cols', nodesPart(place, replies['Capacity'], alarms), storagePart(place, replies, alarms)),
+    headerOf(context, besideFindings(replies), 'Metrics for which node or storage?'),
+    h('div.cols', nodesPart(context, replies['Capacity'], alarms), storagePart(context, replies, alarms)),
   ];
 }
 
-const IF_DOWN: Readonly<Record<string, string>> = {
+const ROOM_WORDING: Readonly<Record<string, string>> = {
   fits: 'enough memory elsewhere',
   'fits-by-use': 'enough memory elsewhere only at current usage',
   'nothing-runs': 'nothing runs on it',
@@ -36,41 +36,43 @@ const RISKS = [
   ['if_node_fails', ['does-not-fit'], 'not all guests fit'],
 ] as const;
 
-function ifDown(row: Row): string {
+function describeNodeFailure(row: Row): string {
   // Room for the guests is of no use without quorum or storage.
   if (text(row, 'quorum_if_node_fails') === 'lost') return 'quorum is lost';
   if (text(row, 'ceph_if_node_fails') !== undefined) return `Ceph ${text(row, 'ceph_if_node_fails')}`;
-  const stopping = number(row, 'without_ha');
-  return stopping ? `${count(stopping, 'guest')} would stop; ${roomElsewhere(row)}` : roomElsewhere(row);
+  const guestsWithoutHa = number(row, 'without_ha');
+  return guestsWithoutHa ? `${count(guestsWithoutHa, 'guest')} would stop; ${roomElsewhere(row)}` : roomElsewhere(row);
 }
 
 function roomElsewhere(row: Row): string {
   if (text(row, 'if_node_fails') === 'does-not-fit')
     return `no memory elsewhere for ${count(number(row, 'no_room_count') ?? 0, 'guest')}`;
-  return IF_DOWN[text(row, 'if_node_fails') ?? ''] ?? 'free memory not known';
+  return ROOM_WORDING[text(row, 'if_node_fails') ?? ''] ?? 'free memory not known';
 }
 
-export function nodesPart(place: ViewContext, reply: Replies[string], alarms: Alarms): Child {
-  return partOf(place, 'Nodes', reply, (answer) => {
-    const on = (row: Row): boolean => text(row, 'status') === 'online';
+export function nodesPart(context: ViewContext, reply: Replies[string], alarms: Alarms): Child {
+  return partOf(context, 'Nodes', reply, (answer) => {
+    const isOnline = (row: Row): boolean => text(row, 'status') === 'online';
     const name = (row: Row): string => text(row, 'node') ?? '';
     // Offline nodes first.
-    const nodes = [...rows(answer, 'nodes')].sort((a, b) => Number(on(a)) - Number(on(b)) || byName(name(a), name(b)));
-    const online = nodes.filter(on);
+    const nodes = [...rows(answer, 'nodes')].sort(
+      (a, b) => Number(isOnline(a)) - Number(isOnline(b)) || byName(name(a), name(b)),
+    );
+    const online = nodes.filter(isOnline);
     const [, , risk] = RISKS.find(([key, values]) => online.some((row) => values.some((value) => row[key] === value))) ?? [];
     const heading = `${online.length} of ${nodes.length} online${risk === undefined ? '' : `; if one fails, ${risk}`}`;
-    const level = (row: Row) => alarms('memory', name(row));
+    const memoryLevel = (row: Row) => alarms('memory', name(row));
     const body = table(
       [
-        ['Node', (row) => link(place, route('metrics', 'node', name(row)), name(row))],
+        ['Node', (row) => link(context, route('metrics', 'node', name(row)), name(row))],
         ...used('CPU', 'cpu_pct', { level: (row) => alarms('cpu', name(row)) }),
-        ...used('Memory', 'mem_pct', { level }),
-        ['If it fails', (row) => (on(row) ? ifDown(row) : h('small', text(row, 'status'))), 'h'],
+        ...used('Memory', 'mem_pct', { level: memoryLevel }),
+        ['If it fails', (row) => (isOnline(row) ? describeNodeFailure(row) : h('small', text(row, 'status'))), 'h'],
       ],
       nodes,
       MAX_ROWS,
     );
-    const small = nodes.slice(0, 8).map((row) => bar(number(row, 'mem_pct'), level(row)));
-    return part(place, 'Nodes', nodes.length === 0 ? emptyMessage(answer) : heading, body, small);
+    const miniBars = nodes.slice(0, 8).map((row) => bar(number(row, 'mem_pct'), memoryLevel(row)));
+    return part(context, 'Nodes', nodes.length === 0 ? emptyMessage(answer) : heading, body, miniBars);
   });
 }

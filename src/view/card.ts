@@ -18,13 +18,13 @@ export type Result =
   | { readonly cancelled: true }
   | Failure;
 
-type Draw = (place: ViewContext, answer: Answer) => Child;
+type Draw = (context: ViewContext, answer: Answer) => Child;
 
 const CARDS: Readonly<Record<CardName, Draw>> = {
   overview: overviewCard,
   health: healthCard,
   backups: backupsCard,
-  metrics: (place, answer) => [drawMetrics(place, { Metrics: { answer } }), notesOf(answer)],
+  metrics: (context, answer) => [drawMetrics(context, { Metrics: { answer } }), notesOf(answer)],
   guest: guestCard,
   guests: guestsCard,
   incidents: incidentsCard,
@@ -35,25 +35,25 @@ const CARDS: Readonly<Record<CardName, Draw>> = {
  * @param result undefined while the call is running
  * @param isAsking true while the card repeats the call
  */
-export function drawCard(place: ViewContext, result: Result | undefined, isAsking: boolean): Child {
+export function drawCard(context: ViewContext, result: Result | undefined, isAsking: boolean): Child {
   if (result === undefined) return [h('header', h('h1', 'Waiting for the answer …')), waiting('The answer')];
   if ('cancelled' in result) return h('header', h('h1', 'The call was cancelled.'));
   if ('error' in result) return h('header', h('h1', 'The call failed.'), h('p.er', result.error));
   if ('lines' in result) {
-    const [headline, ...rest] = result.lines;
-    return [h('header', h('h1', headline)), isAsking ? waiting('The answer') : h('pre', rest.join('\n'))];
+    const [headline, ...laterLines] = result.lines;
+    return [h('header', h('h1', headline)), isAsking ? waiting('The answer') : h('pre', laterLines.join('\n'))];
   }
   const [, draw = tablesCard] = Object.entries(CARDS).find(([name]) => name === result.card) ?? [];
-  return draw(place, result.answer);
+  return draw(context, result.answer);
 }
 
 /** Shows the rows with the columns that the model picked. */
-function tablesCard(place: ViewContext, answer: Answer): Child {
-  const paged = ['findings', 'guests'];
+function tablesCard(context: ViewContext, answer: Answer): Child {
+  const mainTables = ['findings', 'guests'];
   return [
-    answerHeader(place, answer, filtersOf(record(answer['asked']))),
-    plainRows(paged.flatMap((name) => rows(answer, name))),
-    plainParts(place, answer, paged),
+    answerHeader(context, answer, filtersOf(record(answer['asked']))),
+    plainRows(mainTables.flatMap((name) => rows(answer, name))),
+    plainParts(context, answer, mainTables),
     notesOf(answer),
   ];
 }

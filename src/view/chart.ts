@@ -21,12 +21,12 @@ interface Frame {
 
 /** Gives a drawing its time axis, and the elements that `browser/pointer.ts` moves. */
 export function framed({ label, height, period, readouts }: Frame, ...drawing: readonly Child[]): Element {
-  const placed = readouts.map(({ at, words }) => [along(period, at), `${shortTime(at)} · ${words}`]);
+  const positionedReadouts = readouts.map(({ at, words }) => [along(period, at), `${shortTime(at)} · ${words}`]);
   const pointer = h('svg.pt', h('line', { y2: '100%' }), h('text', { y: -4 }));
   const attributes = { width: '100%', height, role: 'img', 'aria-label': label };
   return h(
     'div.plot',
-    { 'data-readouts': JSON.stringify(placed) },
+    { 'data-readouts': JSON.stringify(positionedReadouts) },
     h('svg', attributes, timeGrid(period), drawing, pointer),
     timeAxis(period),
   );
@@ -37,7 +37,7 @@ interface Scale {
   readonly marks: readonly number[];
 }
 
-const ABOUT_MARKS = 3;
+const TARGET_MARK_COUNT = 3;
 
 /**
  * A scale from zero to the limit, so that only what is full looks full. Without a limit, it ends at a round value.
@@ -48,8 +48,8 @@ export function scaleOf(highest: number, limit: number | undefined, isBinary: bo
   const reach = Math.max(highest, limit || (isBinary ? 1024 : 1));
   // From 1,000 MiB on, the next round mark is 1 GiB.
   const unit = isBinary ? 1024 ** Math.floor(Math.log2(reach * 1.024) / 10) : 1;
-  const top = limit ? reach : nice(0, reach / unit, ABOUT_MARKS)[1] * unit;
-  return { top, marks: ticks(0, top / unit, ABOUT_MARKS).map((mark) => mark * unit) };
+  const top = limit ? reach : nice(0, reach / unit, TARGET_MARK_COUNT)[1] * unit;
+  return { top, marks: ticks(0, top / unit, TARGET_MARK_COUNT).map((mark) => mark * unit) };
 }
 
 export interface Sample {

@@ -14,29 +14,30 @@ interface EventRow {
 /** The sections of get_guest's answer that `latelyPart` draws. */
 export const LATELY_SECTIONS = ['last_change', 'notable_tasks', 'history', 'journal'];
 
-export function latelyPart(place: ViewContext, guest: Answer): Child {
+export function latelyPart(context: ViewContext, guest: Answer): Child {
   const lastChange = text(record(guest['last_change']), 'summary');
-  const all = [
+  const events = [
     ...rows(guest, 'notable_tasks').map((row) => ({ at: time(row, 'start') ?? 0, words: taskWords(row) })),
-    ...rows(guest, 'history').map((row) => happening(row, capital(sentenceOf(row, 'event')))),
-    ...rows(guest, 'journal').map((row) => happening(row, h('code', text(row, 'line')))),
+    ...rows(guest, 'history').map((row) => toEvent(row, capital(sentenceOf(row, 'event')))),
+    ...rows(guest, 'journal').map((row) => toEvent(row, h('code', text(row, 'line')))),
   ];
   return (
-    (all.length > 0 || lastChange !== undefined) && part(place, 'Lately', lastChange ?? count(all.length, 'event'), listOf(all))
+    (events.length > 0 || lastChange !== undefined) &&
+    part(context, 'Lately', lastChange ?? count(events.length, 'event'), drawEventList(events))
   );
 }
 
 /** What stands out in the answer of get_metrics. */
 export function observationList(metrics: Answer): Child {
-  const all = rows(metrics, 'observations').map((row) => {
+  const events = rows(metrics, 'observations').map((row) => {
     const tasks = texts(row, 'tasks_then').join(', ');
     const meanwhile = [tasks && `tasks then: ${tasks}`, text(row, 'guests_then')].filter(Boolean);
-    return happening(row, [capital(sentenceOf(row, 'what')), meanwhile.map((words) => h('small', ` · ${words}`))]);
+    return toEvent(row, [capital(sentenceOf(row, 'what')), meanwhile.map((words) => h('small', ` · ${words}`))]);
   });
-  return listOf(all);
+  return drawEventList(events);
 }
 
-function happening(row: Row, words: Child): EventRow {
+function toEvent(row: Row, words: Child): EventRow {
   return { at: time(row, 'time') ?? 0, words };
 }
 
@@ -45,10 +46,10 @@ function taskWords(task: Row): Child {
   return [`${taskName(task)}: ${text(task, 'state')} `, h('small', details.filter(Boolean).join(' · '))];
 }
 
-function listOf(all: readonly EventRow[]): Child {
-  const newestFirst = [...all].sort((a, b) => b.at - a.at);
+function drawEventList(events: readonly EventRow[]): Child {
+  const newestFirst = [...events].sort((a, b) => b.at - a.at);
   return (
-    all.length > 0 &&
+    events.length > 0 &&
     h(
       'dl.ch',
       newestFirst.map(({ at, words }) => [h('dt', shortTime(at)), h('dd', words)]),

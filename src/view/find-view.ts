@@ -12,7 +12,7 @@ export function findQuestions(query: string): Readonly<Record<string, Question>>
   return { Found: { tool: 'search_inventory', args: { query } } };
 }
 
-export function drawSearchResults(place: ViewContext, replies: Replies, query: string): readonly Element[] {
+export function drawSearchResults(context: ViewContext, replies: Replies, query: string): readonly Element[] {
   const answer = answerOf(replies['Found']);
   const found = rows(answer, 'found');
   const title =
@@ -22,15 +22,15 @@ export function drawSearchResults(place: ViewContext, replies: Replies, query: s
         ? `Nothing found for ${query}.`
         : `${thousands(found.length)} found for ${query}.`;
   const columns = [
-    ['', (row: Row) => linked(place, row)],
+    ['', (row: Row) => matchLink(context, row)],
     ['', (row: Row) => text(row, 'kind')],
     ['', (row: Row) => text(row, 'node')],
     ['', (row: Row) => texts(row, 'match').join('; ')],
   ] as const;
   return [
-    headerOf(place, replies, title),
+    headerOf(context, replies, title),
     answer === undefined
-      ? missing(place, 'Found', replies['Found'])
+      ? missing(context, 'Found', replies['Found'])
       : h(
           'div',
           table(columns, found.slice(0, MAX_ROWS)),
@@ -39,10 +39,10 @@ export function drawSearchResults(place: ViewContext, replies: Replies, query: s
   ];
 }
 
-function linked(place: ViewContext, row: Row): Child {
+function matchLink(context: ViewContext, row: Row): Child {
   const [kind, id = '', name] = [text(row, 'kind'), text(row, 'id'), text(row, 'name')];
   const words = name === undefined || name === id ? id : [h('small', id), ' ', name];
-  if (kind === 'guest') return link(place, `guest/${id}`, words);
-  if (kind === 'node') return link(place, route('metrics', 'node', id), words);
+  if (kind === 'guest') return link(context, `guest/${id}`, words);
+  if (kind === 'node') return link(context, route('metrics', 'node', id), words);
   return words;
 }

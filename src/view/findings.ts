@@ -12,12 +12,12 @@ import { type Child, type Element, h } from './tree.ts';
 import { unseenSummary } from './unseen.ts';
 
 /** How many warnings the page shows before the rest is folded. */
-const MAX_CARDS = 6;
+const MAX_UNFOLDED_WARNINGS = 6;
 /** How many lines a card gives to its objects. It lists the others when it is opened. */
-const MAX_LINES = 3;
-const MAX_OPENED = 200;
+const MAX_CLOSED_LINES = 3;
+const MAX_OPENED_LINES = 200;
 
-const MARKS: Readonly<Record<Severity, string>> = { critical: 'x', warning: 's', info: 'o' };
+const SEVERITY_CLASSES: Readonly<Record<Severity, string>> = { critical: 'x', warning: 's', info: 'o' };
 const NOUNS: Readonly<Record<Severity, readonly [one: string, many: string]>> = {
   critical: ['critical', 'critical'],
   warning: ['warning', 'warnings'],
@@ -26,109 +26,130 @@ const NOUNS: Readonly<Record<Severity, readonly [one: string, many: string]>> = 
 
 /** Returns the severity icon: a square, triangle or ring. */
 export function severityMark(severity: Severity): Element {
-  return h(`i.i.${MARKS[severity]}`);
+  return h(`i.i.${SEVERITY_CLASSES[severity]}`);
 }
 
 /** Counts the problems. Below the least severity that was looked for there is no count, not a count of zero. */
 export function counts(health: Answer | undefined): Element {
   const problems = problemsOf(health);
-  const least = severityOf({ severity: record(health?.['verdict'])['min_severity'] });
+  const minSeverity = severityOf({ severity: record(health?.['verdict'])['min_severity'] });
   const accepted = acceptedCount(health);
   return h(
     'p.sum',
-    SEVERITIES.slice(0, rankOf(least) + 1).map((severity) => {
+    SEVERITIES.slice(0, rankOf(minSeverity) + 1).map((severity) => {
       const { length } = problems.filter((problem) => problem.severity === severity);
-      const [one, many] = NOUNS[severity];
-      return h(length === 0 ? 'span.no' : 'span', severityMark(severity), h('b', length), ` ${length === 1 ? one : many} `);
+      const [singular, plural] = NOUNS[severity];
+      return h(
+        length === 0 ? 'span.no' : 'span',
+        severityMark(severity),
+        h('b', length),
+        ` ${length === 1 ? singular : plural} `,
+      );
     }),
     accepted > 0 && h('span.no', h('b', accepted), ' accepted'),
   );
 }
 
 /** Lists the most urgent problems, and folds the others by severity. It folds no critical one, and the report no warning either. */
-export function doFirst(place: ViewContext, health: Answer): Element {
+export function doFirst(context: ViewContext, health: Answer): Element {
   const problems = problemsOf(health);
   const worst = problems[0]?.severity;
-  const isReport = !place.live && !place.card;
-  const urgent = problems.filter(({ severity }) => severity === worst && (severity !== 'info' || place.card));
-  const shown = isReport || worst === 'critical' ? urgent : urgent.slice(0, place.card ? 1 : MAX_CARDS);
+  const isReport = !context.live && !context.card;
+  const urgent = problems.filter(({ severity }) => severity === worst && (severity !== 'info' || context.card));
+  const shown = isReport || worst === 'critical' ? urgent : urgent.slice(0, context.card ? 1 : MAX_UNFOLDED_WARNINGS);
   const folded = SEVERITIES.map((severity) => {
-    const rest = problems.filter((problem) => problem.severity === severity && !shown.includes(problem));
-    const [one, many] = NOUNS[severity].map((noun) => (severity === shown[0]?.severity ? `more ${noun}` : noun));
-    const summary = h('summary', severityMark(severity), count(rest.length, one ?? '', many));
-    return rest.length > 0 && h('details.mo', { open: isReport && severity !== 'info' }, summary, problemList(place, rest));
+    const foldedProblems = problems.filter((problem) => problem.severity === severity && !shown.includes(problem));
+    const [singular, plural] = NOUNS[severity].map((noun) => (severity === shown[0]?.severity ? `more ${noun}` : noun));
+    const summary = h('summary', severityMark(severity), count(foldedProblems.length, singular ?? '', plural));
+    return (
+      foldedProblems.length > 0 &&
+      h('details.mo', { open: isReport && severity !== 'info' }, summary, problemList(context, foldedProblems))
+    );
   });
-  const body = [shown.length > 0 && problemList(place, shown, true), h('div.fo', folded, acceptedList(health))];
-  return place.card ? h('div', body) : findingsPart(place, health, body);
+  const body = [shown.length > 0 && problemList(context, shown, true), h('div.fo', folded, acceptedList(health))];
+  return context.card ? h('div', body) : findingsPart(context, health, body);
 }
 
 /** Lists all problems of one guest. */
-export function guestFindings(place: ViewContext, health: Answer, vmid: number): Child {
+export function guestFindings(context: ViewContext, health: Answer, vmid: number): Child {
   const problems = problemsOf(health);
-  return findingsPart(place, health, problemList(place, problems, problems[0]?.severity !== 'info', vmid));
+  return findingsPart(context, health, problemList(context, problems, problems[0]?.severity !== 'info', vmid));
 }
 
-function findingsPart(place: ViewContext, health: Answer, body: Child): Element {
+function findingsPart(context: ViewContext, health: Answer, body: Child): Element {
   const problems = problemsOf(health);
   const worst = problems[0]?.severity;
   const { length } = problems.filter(({ severity }) => severity === worst);
-  const seen = unseenSummary({ Health: { answer: health } }) === undefined ? '' : ' in what could be checked';
-  if (worst === 'critical') return part(place, 'Do first', count(length, 'critical finding'), body);
-  if (worst === 'warning') return part(place, 'This week', `${count(length, 'warning')}, nothing critical${seen}`, body);
+  const caveat = unseenSummary({ Health: { answer: health } }) === undefined ? '' : ' in what could be checked';
+  if (worst === 'critical') return part(context, 'Do first', count(length, 'critical finding'), body);
+  if (worst === 'warning') return part(context, 'This week', `${count(length, 'warning')}, nothing critical${caveat}`, body);
   const verdict = record(health['verdict']);
   // An outage can hide what the checks would have found.
-  return part(place, 'Findings', verdict['all_clear'] === true ? `nothing to act on${seen}` : text(verdict, 'says'), body);
+  return part(context, 'Findings', verdict['all_clear'] === true ? `nothing to act on${caveat}` : text(verdict, 'says'), body);
 }
 
 /**
- * @param leads whether the first card says why it matters and shows its command without being opened
+ * @param hasPreview whether the first card says why it matters and shows its command without being opened
  * @param vmid set if all problems are about one guest, so that its name isn't repeated in each
  */
-function problemList(place: ViewContext, problems: readonly Problem[], leads = false, vmid?: number): Element {
-  const line = (finding: Row): Element => objectLine(place, finding, vmid);
+function problemList(context: ViewContext, problems: readonly Problem[], hasPreview = false, vmid?: number): Element {
+  const drawLine = (finding: Row): Element => objectLine(context, finding, vmid);
   return h(
     'ol.f',
-    problems.map((problem, index) => card(problem, leads && index === 0, line)),
+    problems.map((problem, index) => problemBox(problem, hasPreview && index === 0, drawLine)),
   );
 }
 
-function card({ id, severity, what, own, others }: Problem, leads: boolean, line: (finding: Row) => Element): Element {
-  const objects = [...groupBy(own, (finding) => text(finding, 'on')).values()];
-  const listed = objects.length > MAX_LINES ? objects.slice(0, MAX_LINES - 1) : objects;
+function problemBox(
+  { id, severity, what, own: mainFindings, others }: Problem,
+  hasPreview: boolean,
+  drawLine: (finding: Row) => Element,
+): Element {
+  const objects = [...groupBy(mainFindings, (finding) => text(finding, 'on')).values()];
+  const listed = objects.length > MAX_CLOSED_LINES ? objects.slice(0, MAX_CLOSED_LINES - 1) : objects;
   const unlisted = objects.slice(listed.length).flat();
   // Opened, the card gives each fault a line, as it does each fault's accept command.
   const oneByOne = [...listed.filter((faults) => faults.length > 1).flat(), ...unlisted];
   const checks = [...groupBy(others, (finding) => text(finding, 'check')).values()];
-  const explained = (same: readonly Row[], lines: readonly Row[]): Child => [
-    h('p', same !== own && [h('b', text(same[0] ?? {}, 'what')), ' ', h('small', text(same[0] ?? {}, 'check'))]),
-    h('div', h('div.ob', lines.slice(0, MAX_OPENED).map(line)), andMore(lines.length - MAX_OPENED), adviceOn(same)),
+  const explained = (group: readonly Row[], lines: readonly Row[]): Child => [
+    h('p', group !== mainFindings && [h('b', text(group[0] ?? {}, 'what')), ' ', h('small', text(group[0] ?? {}, 'check'))]),
+    h(
+      'div',
+      h('div.ob', lines.slice(0, MAX_OPENED_LINES).map(drawLine)),
+      andMore(lines.length - MAX_OPENED_LINES),
+      adviceOn(group),
+    ),
   ];
   return h(
-    `li.${MARKS[severity]}${leads ? '.do' : ''}`,
+    `li.${SEVERITY_CLASSES[severity]}${hasPreview ? '.do' : ''}`,
     h('p.ti', severityMark(severity), h('b', { title: id }, what)),
-    h('div.ob', listed.map(together).map(line), unlisted.length > 0 && h('p.m', `also ${shortList(labelsOf(unlisted), 6)}`)),
-    RELATIONS.map((how) =>
-      related(
-        how,
-        checks.filter((same) => relationOf(same) === how && text(same[0], 'what') !== what),
-        own,
+    h(
+      'div.ob',
+      listed.map(mergeFaults).map(drawLine),
+      unlisted.length > 0 && h('p.m', `also ${shortList(labelsOf(unlisted), 6)}`),
+    ),
+    RELATIONS.map((relation) =>
+      relatedLine(
+        relation,
+        checks.filter((group) => relationOf(group) === relation && text(group[0], 'what') !== what),
+        mainFindings,
       ),
     ),
-    leads && lead(own),
+    hasPreview && advicePreview(mainFindings),
     h(
       'details',
       h('summary', { 'aria-label': `${id}: what to do` }, id),
       h(
         'div.op',
-        explained(own, oneByOne),
-        checks.map((same) => explained(same, same)),
+        explained(mainFindings, oneByOne),
+        checks.map((group) => explained(group, group)),
       ),
     ),
   );
 }
 
 /** The faults of one object, as one finding. */
-function together([first]: readonly [Row, ...Row[]]): Row {
+function mergeFaults([first]: readonly [Row, ...Row[]]): Row {
   return { ...first, evidence: text(first, 'object_evidence') ?? text(first, 'evidence') };
 }
 
@@ -141,29 +162,29 @@ function relationOf(findings: readonly Row[]): (typeof RELATIONS)[number] {
 }
 
 /** Names a problem's other findings, check by check, with their objects where those aren't the problem's own. */
-function related(how: string, checks: readonly (readonly Row[])[], own: readonly Row[]): Child {
-  const named = checks.map((same) => {
-    const objects = labelsOf(same);
-    const isObvious = objects.join() === labelsOf(own).join() || objects.join() === 'cluster';
-    return h('span', text(same[0] ?? {}, 'what'), !isObvious && [' ', h('small', shortList(objects, 3))]);
+function relatedLine(relation: string, checks: readonly (readonly Row[])[], mainFindings: readonly Row[]): Child {
+  const named = checks.map((group) => {
+    const objects = labelsOf(group);
+    const isObvious = objects.join() === labelsOf(mainFindings).join() || objects.join() === 'cluster';
+    return h('span', text(group[0] ?? {}, 'what'), !isObvious && [' ', h('small', shortList(objects, 3))]);
   });
   return (
     named.length > 0 &&
     h(
       'p.cq',
-      h('small', how),
+      h('small', relation),
       named.map((each) => [' ', each]),
     )
   );
 }
 
-function objectLine(place: ViewContext, finding: Row, of: number | undefined): Element {
+function objectLine(context: ViewContext, finding: Row, pageVmid: number | undefined): Element {
   const vmid = number(finding, 'vmid');
-  const label = vmid === undefined ? labelOf(finding) : link(place, route('guest', vmid), labelOf(finding));
-  return h('p', finding['on'] !== String(of) && h('span', label), ' ', h('small', text(finding, 'evidence')));
+  const label = vmid === undefined ? labelOf(finding) : link(context, route('guest', vmid), labelOf(finding));
+  return h('p', finding['on'] !== String(pageVmid) && h('span', label), ' ', h('small', text(finding, 'evidence')));
 }
 
-function lead([finding = {}, ...others]: readonly Row[]): Element {
+function advicePreview([finding = {}, ...others]: readonly Row[]): Element {
   const [why, command] = [text(finding, 'why'), text(finding, 'command')];
   const scope = others.some((other) => text(other, 'why') !== why) ? `for ${labelOf(finding)}: ` : '';
   return h('div.ld', why !== undefined && h('p', `${capital(scope + why)}.`), command !== undefined && copyable(command));
@@ -177,10 +198,10 @@ function acceptedList(health: Answer): Child {
       ['On', (row) => [labelOf(row), ' ', h('small', text(row, 'evidence'))], 'any'],
       ['Reason', (row) => text(row, 'reason'), 'any'],
     ],
-    accepted.slice(0, MAX_OPENED),
+    accepted.slice(0, MAX_OPENED_LINES),
   );
   return (
     accepted.length > 0 &&
-    h('details.mo', h('summary', `${accepted.length} accepted`), list, andMore(accepted.length - MAX_OPENED))
+    h('details.mo', h('summary', `${accepted.length} accepted`), list, andMore(accepted.length - MAX_OPENED_LINES))
   );
 }

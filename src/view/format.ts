@@ -20,8 +20,8 @@ export function age(seconds: number): string {
 }
 
 /** A number with its noun: `1 guest`, `5,000 guests`. */
-export function count(number: number, one: string, many = `${one}s`): string {
-  return `${thousands(number)} ${number === 1 ? one : many}`;
+export function count(number: number, singular: string, plural = `${singular}s`): string {
+  return `${thousands(number)} ${number === 1 ? singular : plural}`;
 }
 
 /** Formats a time as `17 December 2026, 06:47`. Here and below, the zone is the reader's unless one is given. */

@@ -9,37 +9,37 @@ import { pairs, plainParts } from './plain-parts.ts';
 import { percent, table, used } from './table.ts';
 import { type Child, h } from './tree.ts';
 
-function sectionsOf(answer: Answer): Child {
+function sectionsFilter(answer: Answer): Child {
   return filtersOf({ sections: record(answer['asked'])['sections'] });
 }
 
-export function guestCard(place: ViewContext, answer: Answer): Child {
+export function guestCard(context: ViewContext, answer: Answer): Child {
   const vmid = text(record(answer['subject']), 'id');
   // The header has the rest.
   const { name, status, uptime_s, pool, tags, ...details } = record(answer['guest']);
   return [
-    answerHeader(place, answer, [sectionsOf(answer), factsOf(answer)]),
-    latelyPart(place, answer),
-    guestParts(place, answer, alarmsOf(undefined)),
-    Object.keys(details).length > 0 && part(place, 'Details', usageOf(details), pairs(details)),
-    fileSystems(place, rows(answer, 'filesystems')),
-    plainParts(place, answer, [...DRAWN_SECTIONS, 'guest', 'filesystems']),
+    answerHeader(context, answer, [sectionsFilter(answer), factsOf(answer)]),
+    latelyPart(context, answer),
+    guestParts(context, answer, alarmsOf(undefined)),
+    Object.keys(details).length > 0 && part(context, 'Details', describeUsage(details), pairs(details)),
+    fileSystemsPart(context, rows(answer, 'filesystems')),
+    plainParts(context, answer, [...DRAWN_SECTIONS, 'guest', 'filesystems']),
     notesOf(answer),
-    links(place, [route('guest', vmid), 'Its findings, backups and load']),
+    links(context, [route('guest', vmid), 'Its findings, backups and load']),
   ];
 }
 
-function usageOf(guest: Row): string {
+function describeUsage(guest: Row): string {
   const [cpu, memory] = [number(guest, 'cpu_pct'), number(guest, 'mem_pct')];
   if (cpu === undefined || memory === undefined) return 'its settings';
   return `CPU ${percent(cpu)}, memory ${percent(memory)}${memory > 100 ? " in the host's view" : ''}`;
 }
 
-function fileSystems(place: ViewContext, all: readonly Row[]): Child {
-  const sorted = [...all].sort((a, b) => (number(b, 'used_pct') ?? 0) - (number(a, 'used_pct') ?? 0));
+function fileSystemsPart(context: ViewContext, fileSystems: readonly Row[]): Child {
+  const sorted = [...fileSystems].sort((a, b) => (number(b, 'used_pct') ?? 0) - (number(a, 'used_pct') ?? 0));
   const [fullest] = sorted;
   if (fullest === undefined) return undefined;
-  const share = number(fullest, 'used_pct');
+  const usedPercent = number(fullest, 'used_pct');
   const body = table(
     [
       ['File system', (row) => [text(row, 'mount'), ' ', h('small', text(row, 'type'))]],
@@ -48,18 +48,18 @@ function fileSystems(place: ViewContext, all: readonly Row[]): Child {
     ],
     sorted,
   );
-  return part(place, 'Space', `${text(fullest, 'mount')} is ${percent(share)} full`, body, bar(share));
+  return part(context, 'Space', `${text(fullest, 'mount')} is ${percent(usedPercent)} full`, body, bar(usedPercent));
 }
 
 /** Lists several guests, each with its own headline. */
-export function guestsCard(place: ViewContext, answer: Answer): Child {
+export function guestsCard(context: ViewContext, answer: Answer): Child {
   return [
-    answerHeader(place, answer, sectionsOf(answer)),
+    answerHeader(context, answer, sectionsFilter(answer)),
     rows(answer, 'guests').map((row) => {
       const vmid = number(row, 'vmid');
-      return h('p.ro', h('b', link(place, route('guest', vmid), vmid)), ' ', text(row, 'guest'));
+      return h('p.ro', h('b', link(context, route('guest', vmid), vmid)), ' ', text(row, 'guest'));
     }),
-    plainParts(place, answer, ['guests']),
+    plainParts(context, answer, ['guests']),
     notesOf(answer),
   ];
 }

@@ -40,29 +40,32 @@ export function guestQuestions(vmid: number, frame: Frame): Readonly<Record<stri
 }
 
 /** Draws the view for one guest, starting with its problems. */
-export function drawGuest(place: ViewContext, replies: Replies, vmid: number, frame: Frame): readonly Element[] {
+export function drawGuest(context: ViewContext, replies: Replies, vmid: number, frame: Frame): readonly Element[] {
   const answer = answerOf(replies['Guest']);
   const health = answerOf(replies['Health']);
   const alarms = alarmsOf(health);
   if (answer === undefined)
-    return [headerOf(place, replies, titleWithout(replies['Guest'], `guest ${vmid}`)), missing(place, 'Guest', replies['Guest'])];
+    return [
+      headerOf(context, replies, titleWithout(replies['Guest'], `guest ${vmid}`)),
+      missing(context, 'Guest', replies['Guest']),
+    ];
   return [
-    headerOf(place, replies, guestTitle(answer), factsOf(answer)),
+    headerOf(context, replies, guestTitle(answer), factsOf(answer)),
     h(
       'div.wide',
-      health === undefined ? missing(place, 'Findings', replies['Health']) : guestFindings(place, health, vmid),
-      guestIncidents(place, replies['Incidents'], answer, frame),
+      health === undefined ? missing(context, 'Findings', replies['Health']) : guestFindings(context, health, vmid),
+      guestIncidents(context, replies['Incidents'], answer, frame),
     ),
     h(
       'div.cl',
-      backups(place, replies['Backups'], alarms),
-      load(place, replies['Metrics'], vmid),
-      guestParts(place, answer, alarms),
+      backupsPart(context, replies['Backups'], alarms),
+      loadPart(context, replies['Metrics'], vmid),
+      guestParts(context, answer, alarms),
     ),
   ];
 }
 
-const STATES: Readonly<Record<string, string>> = {
+const STATE_WORDING: Readonly<Record<string, string>> = {
   'went down': 'went down, and no task stopped it',
   'not responding': 'is not responding',
   'io-error': 'is paused after an I/O error',
@@ -76,7 +79,7 @@ function guestTitle(answer: Answer): string {
   const status = text(subject, 'status') ?? 'unknown';
   const name = text(subject, 'name') ?? `Guest ${text(subject, 'id')}`;
   if (status === 'unknown') return `The state of ${name} is unknown.`;
-  return `${name} ${STATES[text(subject, 'condition') ?? status] ?? `is ${status}`}.`;
+  return `${name} ${STATE_WORDING[text(subject, 'condition') ?? status] ?? `is ${status}`}.`;
 }
 
 /** The facts for the line above a guest's title. */
@@ -96,8 +99,8 @@ export function factsOf(answer: Answer): Child {
 /** The sections of get_guest's answer that `guestParts` and `latelyPart` draw. */
 export const DRAWN_SECTIONS = ['disks', 'pending', 'nics', 'addresses', 'snapshots', ...LATELY_SECTIONS];
 
-export function guestParts(place: ViewContext, answer: Answer, alarms: Alarms): Child {
-  return [disks, pending, network, snapshots].map((draw) => draw(place, answer, alarms));
+export function guestParts(context: ViewContext, answer: Answer, alarms: Alarms): Child {
+  return [disksPart, pendingPart, networkPart, snapshotsPart].map((draw) => draw(context, answer, alarms));
 }
 
 export function bytes(row: Row, key: string): Child {
@@ -105,15 +108,17 @@ export function bytes(row: Row, key: string): Child {
   return value === undefined ? '?' : formatBytes(value);
 }
 
-function disks(place: ViewContext, answer: Answer, alarms: Alarms): Child {
+function disksPart(context: ViewContext, answer: Answer, alarms: Alarms): Child {
   const level = (disk: Row) => alarms('backup', text(record(answer['subject']), 'id'), text(disk, 'key'));
-  const all = rows(answer, 'disks').filter((row) => text(row, 'kind') !== 'cdrom');
-  const out = all.filter((row) => row['backup'] === false);
-  if (all.length === 0) return undefined;
+  const disks = rows(answer, 'disks').filter((row) => text(row, 'kind') !== 'cdrom');
+  const excludedDisks = disks.filter((row) => row['backup'] === false);
+  if (disks.length === 0) return undefined;
   const heading =
-    out.length === 0 ? count(all.length, 'disk') : `${out.map((row) => text(row, 'key')).join(', ')} excluded from backups`;
+    excludedDisks.length === 0
+      ? count(disks.length, 'disk')
+      : `${excludedDisks.map((row) => text(row, 'key')).join(', ')} excluded from backups`;
   return part(
-    place,
+    context,
     'Disks',
     heading,
     table(
@@ -123,32 +128,35 @@ function disks(place: ViewContext, answer: Answer, alarms: Alarms): Child {
         ['Size', (row) => bytes(row, 'size_bytes'), 'n'],
         ['', (row) => row['backup'] === false && h('b', { class: level(row) }, 'excluded'), 'n'],
       ],
-      all,
+      disks,
     ),
   );
 }
 
-function backups(place: ViewContext, reply: Replies[string], alarms: Alarms): Child {
-  return partOf(place, 'Backups', reply, (answer) => {
+function backupsPart(context: ViewContext, reply: Replies[string], alarms: Alarms): Child {
+  return partOf(context, 'Backups', reply, (answer) => {
     const [row] = rows(answer, 'guests');
     if (row === undefined) return undefined;
-    const last = time(row, 'last_backup');
-    const without = hasNoBackup(row) ? 'none found' : 'not known';
-    const age = last === undefined ? without : `last usable one ${formatDuration((time(answer, 'as_of') ?? last) - last)} old`;
+    const lastBackup = time(row, 'last_backup');
+    const noBackupText = hasNoBackup(row) ? 'none found' : 'not known';
+    const age =
+      lastBackup === undefined
+        ? noBackupText
+        : `last usable one ${formatDuration((time(answer, 'as_of') ?? lastBackup) - lastBackup)} old`;
     const reason = text(row, 'reason');
-    return part(place, 'Backups', `${age}${reason === undefined ? '' : `; ${reason}`}`, [
+    return part(context, 'Backups', `${age}${reason === undefined ? '' : `; ${reason}`}`, [
       h('p.days', h('small', 'Last 14 days'), dayCells(row, backupLevel(alarms, row))),
       sourceNote([row]),
     ]);
   });
 }
 
-function load(place: ViewContext, reply: Replies[string], vmid: number): Child {
+function loadPart(context: ViewContext, reply: Replies[string], vmid: number): Child {
   const points = sinceFirstMeasured(rows(answerOf(reply), 'points'));
   const panels = seriesPanels(answerOf(reply), ['cpu', 'mem'], points);
   if (panels.length === 0) return undefined;
-  const more = h('p.m', link(place, route('metrics', 'guest', vmid, 'week'), 'More metrics and longer periods ›'));
-  return part(place, 'Load', `last ${formatDuration(lengthOf(periodOf(points)))}`, [panels, more]);
+  const metricsLink = h('p.m', link(context, route('metrics', 'guest', vmid, 'week'), 'More metrics and longer periods ›'));
+  return part(context, 'Load', `last ${formatDuration(lengthOf(periodOf(points)))}`, [panels, metricsLink]);
 }
 
 /** A young guest's chart would be almost all hatching. One point without data stays, to show where its history begins. */
@@ -157,30 +165,30 @@ function sinceFirstMeasured(points: readonly Row[]): readonly Row[] {
   return points.slice(Math.max(0, first - 1));
 }
 
-function pending(place: ViewContext, answer: Answer): Child {
-  const all = rows(answer, 'pending');
-  if (all.length === 0) return undefined;
+function pendingPart(context: ViewContext, answer: Answer): Child {
+  const changes = rows(answer, 'pending');
+  if (changes.length === 0) return undefined;
   return part(
-    place,
+    context,
     'Pending',
-    `${count(all.length, 'change is waiting', 'changes are waiting')} for a restart`,
-    all.map((row) => h('p.ro', h('b', text(row, 'key')), ' ', h('small', text(row, 'now')), ' → ', text(row, 'after'))),
+    `${count(changes.length, 'change is waiting', 'changes are waiting')} for a restart`,
+    changes.map((row) => h('p.ro', h('b', text(row, 'key')), ' ', h('small', text(row, 'now')), ' → ', text(row, 'after'))),
   );
 }
 
-function network(place: ViewContext, answer: Answer): Child {
+function networkPart(context: ViewContext, answer: Answer): Child {
   const nics = rows(answer, 'nics');
   const addresses = rows(answer, 'addresses');
   if (nics.length === 0) return undefined;
-  const of = (nic: Row) =>
+  const addressLines = (nic: Row) =>
     addresses.filter((row) => text(row, 'nic') === text(nic, 'nic')).flatMap((row) => [text(row, 'address'), h('br')]);
   const firewall = text(record(answer['firewall']), 'state');
   const vlan = (row: Row) => (number(row, 'vlan') === undefined ? '' : `, VLAN ${number(row, 'vlan')}`);
-  return part(place, 'Network', addresses.length === 0 ? 'no known address' : count(addresses.length, 'address', 'addresses'), [
+  return part(context, 'Network', addresses.length === 0 ? 'no known address' : count(addresses.length, 'address', 'addresses'), [
     table(
       [
         ['', (row) => text(row, 'nic')],
-        ['', (row) => (text(row, 'link') === 'down' ? h('small', 'link down') : of(row))],
+        ['', (row) => (text(row, 'link') === 'down' ? h('small', 'link down') : addressLines(row))],
         ['', (row) => `${text(row, 'bridge') ?? ''}${vlan(row)}`],
         // The option alone filters nothing, so only its absence says something.
         ['', (row) => row['firewall'] !== true && h('small', 'not filtered')],
@@ -191,19 +199,19 @@ function network(place: ViewContext, answer: Answer): Child {
   ]);
 }
 
-function snapshots(place: ViewContext, answer: Answer): Child {
-  const all = rows(answer, 'snapshots');
-  if (all.length === 0) return undefined;
+function snapshotsPart(context: ViewContext, answer: Answer): Child {
+  const snapshots = rows(answer, 'snapshots');
+  if (snapshots.length === 0) return undefined;
   return part(
-    place,
+    context,
     'Snapshots',
-    count(all.length, 'snapshot'),
+    count(snapshots.length, 'snapshot'),
     table(
       [
         ['', (row) => text(row, 'name')],
         ['', (row) => ago(row, 'time', answer), 'n'],
       ],
-      all,
+      snapshots,
     ),
   );
 }

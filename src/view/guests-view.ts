@@ -30,8 +30,8 @@ import { type Child, type Element, h } from './tree.ts';
 const MAX_ROWS = 300;
 const MAX_BUSIEST = 6;
 
-const OF_CONFIGURED = 'Memory is a share of what is configured; ballooning can leave a VM less.';
-const HOST_VIEW = 'What the VM takes on the host, cache included, because it reports no figure of its own';
+const MEMORY_NOTE = 'Memory is a share of what is configured; ballooning can leave a VM less.';
+const HOST_VIEW_TOOLTIP = 'What the VM takes on the host, cache included, because it reports no figure of its own';
 const TYPES: Readonly<Record<string, string>> = { qemu: 'VM', lxc: 'CT' };
 
 export function guestFigures(node?: string): Question {
@@ -51,11 +51,11 @@ export function guestListQuestions({ node, hasAddresses }: GuestList): Readonly<
   return { Guests: guestFigures(node), Backups: backupStates(node), ...(hasAddresses && { Addresses: addresses }), ...HEALTH };
 }
 
-export function drawGuestList(place: ViewContext, replies: Replies, { node, hasAddresses }: GuestList): readonly Element[] {
+export function drawGuestList(context: ViewContext, replies: Replies, { node, hasAddresses }: GuestList): readonly Element[] {
   const answer = answerOf(replies['Guests']);
-  const header = (title: string): Element => headerOf(place, replies, title, node !== undefined && `${node} · `);
+  const header = (title: string): Element => headerOf(context, replies, title, node !== undefined && `${node} · `);
   if (answer === undefined)
-    return [header(titleWithout(replies['Guests'], 'the guests')), missing(place, 'Guests', replies['Guests'])];
+    return [header(titleWithout(replies['Guests'], 'the guests')), missing(context, 'Guests', replies['Guests'])];
   const guests = rows(answer, 'guests');
   if (guests.length === 0) return [header(`Guests: ${emptyMessage(answer)}.`)];
   const health = answerOf(replies['Health']);
@@ -66,23 +66,23 @@ export function drawGuestList(place: ViewContext, replies: Replies, { node, hasA
   const isQuiet = (guest: Row): number => Number(alarms('any', guest['vmid']) === undefined);
   const shown = isCut ? [...guests].sort((a, b) => isQuiet(a) - isQuiet(b)).slice(0, MAX_ROWS) : guests;
   const nodes = [...new Set(guests.flatMap((row) => text(row, 'node') ?? []))].sort(byName);
-  const nodeLinks = nodes.map((each) => link(place, route(hasAddresses ? 'addresses' : 'guests', each), each));
-  const real = guests.filter((row) => text(row, 'status') !== 'template');
+  const nodeLinks = nodes.map((each) => link(context, route(hasAddresses ? 'addresses' : 'guests', each), each));
+  const nonTemplates = guests.filter((row) => text(row, 'status') !== 'template');
   return [
-    header(`${thousands(guests.filter(isRunning).length)} of ${thousands(real.length)} guests are running.`),
+    header(`${thousands(guests.filter(isRunning).length)} of ${thousands(nonTemplates.length)} guests are running.`),
     h(
       'div.gl',
       replies['Backups'] === undefined && waiting('Backups'),
-      health === undefined && missing(place, 'Findings', replies['Health']),
-      hasAddresses && addresses === undefined && missing(place, 'Addresses', replies['Addresses']),
-      links(place, hasAddresses ? [route('guests', node), 'Usage'] : [route('addresses', node), 'Addresses and OS']),
+      health === undefined && missing(context, 'Findings', replies['Health']),
+      hasAddresses && addresses === undefined && missing(context, 'Addresses', replies['Addresses']),
+      links(context, hasAddresses ? [route('guests', node), 'Usage'] : [route('addresses', node), 'Addresses and OS']),
       (isCut || addresses?.['cursor'] !== undefined) && h('p.tf', nodeLinks),
       table(
         [
-          ['Guest', (row) => guestLink(place, row), 'gn'],
+          ['Guest', (row) => guestLink(context, row), 'gn'],
           ['Type', (row) => TYPES[text(row, 'type') ?? '']],
           ['Node', (row) => text(row, 'node'), 'h'],
-          ['State', (row) => [text(row, 'status'), lockOf(row, alarms)]],
+          ['State', (row) => [text(row, 'status'), lockLabel(row, alarms)]],
           ['Uptime', (row) => formatted(row, 'uptime_s', age), 'n'],
           ['Last backup', lastBackupCell(replies['Backups'], alarms), 'n'],
           ...(hasAddresses ? addressColumns(addresses) : usageColumns(alarms)),
@@ -90,7 +90,7 @@ export function drawGuestList(place: ViewContext, replies: Replies, { node, hasA
         ],
         shown,
       ),
-      !hasAddresses && guests.some((row) => row['type'] === 'qemu' && hasOwnMemory(row)) && h('p.m', OF_CONFIGURED),
+      !hasAddresses && guests.some((row) => row['type'] === 'qemu' && reportsOwnMemory(row)) && h('p.m', MEMORY_NOTE),
       isCut && h('p.m', `Showing ${MAX_ROWS} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
     ),
   ];
@@ -133,15 +133,15 @@ function lastBackupCell(reply: Reply, alarms: Alarms): (guest: Row) => Child {
   return (guest) => {
     if (reply === undefined || guest['status'] === 'template') return undefined;
     const row = byVmid.get(guest['vmid']) ?? {};
-    const last = time(row, 'last_backup');
+    const lastBackup = time(row, 'last_backup');
     const level = { class: backupLevel(alarms, row) };
-    if (last !== undefined) return h('span', level, `${age((time(answer ?? {}, 'as_of') ?? last) - last)} ago`);
+    if (lastBackup !== undefined) return h('span', level, `${age((time(answer ?? {}, 'as_of') ?? lastBackup) - lastBackup)} ago`);
     return hasNoBackup(row) ? h('span', level, 'none found') : h('small', 'not known');
   };
 }
 
 /** The host's figure for a VM's memory is mostly cache, so it says nothing about how busy the VM is. */
-function hasOwnMemory(guest: Row): boolean {
+function reportsOwnMemory(guest: Row): boolean {
   return isRunning(guest) && guest['mem_from_host'] !== true;
 }
 
@@ -149,13 +149,13 @@ function loadColumns(alarms: Alarms): readonly Column[] {
   const level = (row: Row) => alarms('memory', row['vmid']);
   const [, figure] = used('Memory', 'mem_pct', { on: isRunning, level });
   const gauge = (row: Row): Child =>
-    hasOwnMemory(row)
+    reportsOwnMemory(row)
       ? bar(number(row, 'mem_pct'), level(row))
-      : isRunning(row) && h('small', { title: HOST_VIEW }, "host's view");
+      : isRunning(row) && h('small', { title: HOST_VIEW_TOOLTIP }, "host's view");
   return [...used('CPU', 'cpu_pct', { on: isRunning }), ['Memory', gauge, 'w'], figure];
 }
 
-function lockOf(guest: Row, alarms: Alarms): Child {
+function lockLabel(guest: Row, alarms: Alarms): Child {
   const lock = text(guest, 'lock');
   const level = alarms('lock', guest['vmid']);
   return lock !== undefined && [', ', h('span', { class: level }, `${level === undefined ? 'lock' : 'stale lock'}: ${lock}`)];
@@ -165,37 +165,37 @@ function lockOf(guest: Row, alarms: Alarms): Child {
 function findingsByGuest(findings: readonly Row[]): ReadonlyMap<unknown, readonly Row[]> {
   const isShared = (finding: Row): number => Number(finding['vmid'] === undefined);
   const worstFirst = [...findings].sort((a, b) => rankOf(severityOf(a)) - rankOf(severityOf(b)) || isShared(a) - isShared(b));
-  const each = worstFirst.flatMap((finding) => texts(finding, 'vmids').map((vmid) => ({ ...finding, vmid })));
-  return groupBy(each, ({ vmid }) => vmid);
+  const perGuest = worstFirst.flatMap((finding) => texts(finding, 'vmids').map((vmid) => ({ ...finding, vmid })));
+  return groupBy(perGuest, ({ vmid }) => vmid);
 }
 
 /** Names a guest's worst alarm and counts its others. Info findings are counted only where there is no alarm. */
 function findingsCell(findings: readonly Row[]): Child {
-  const checksIn = (those: readonly Row[]): number => new Set(those.map(({ check }) => check)).size;
+  const countChecks = (group: readonly Row[]): number => new Set(group.map(({ check }) => check)).size;
   const alarms = findings.filter((finding) => severityOf(finding) !== 'info');
   const [worst] = alarms;
-  if (worst === undefined) return findings.length > 0 && h('small', severityMark('info'), `${checksIn(findings)} info`);
-  const more = checksIn(alarms) - 1;
-  return [severityMark(severityOf(worst)), text(worst, 'what'), more > 0 && h('small', ` and ${more} more`)];
+  if (worst === undefined) return findings.length > 0 && h('small', severityMark('info'), `${countChecks(findings)} info`);
+  const otherCount = countChecks(alarms) - 1;
+  return [severityMark(severityOf(worst)), text(worst, 'what'), otherCount > 0 && h('small', ` and ${otherCount} more`)];
 }
 
-export function guestsPart(place: ViewContext, reply: Reply, alarms: Alarms): Child {
-  return partOf(place, 'Guests', reply, (answer) => {
+export function guestsPart(context: ViewContext, reply: Reply, alarms: Alarms): Child {
+  return partOf(context, 'Guests', reply, (answer) => {
     const guests = rows(answer, 'guests').filter((row) => text(row, 'status') !== 'template');
     const running = guests.filter(isRunning);
-    const unknown = guests.filter((row) => text(row, 'status') === 'unknown').length;
+    const unknownCount = guests.filter((row) => text(row, 'status') === 'unknown').length;
     const load = (row: Row): number =>
-      Math.max(number(row, 'cpu_pct') ?? 0, hasOwnMemory(row) ? (number(row, 'mem_pct') ?? 0) : 0);
+      Math.max(number(row, 'cpu_pct') ?? 0, reportsOwnMemory(row) ? (number(row, 'mem_pct') ?? 0) : 0);
     const busiest = [...running].sort((a, b) => load(b) - load(a)).slice(0, MAX_BUSIEST);
     const heading =
       guests.length === 0
         ? emptyMessage(answer)
-        : `${thousands(running.length)} of ${thousands(guests.length)} running${unknown === 0 ? '' : `, ${unknown} can't be seen`}`;
+        : `${thousands(running.length)} of ${thousands(guests.length)} running${unknownCount === 0 ? '' : `, ${unknownCount} can't be seen`}`;
     const columns: readonly Column[] = [
-      ['Busiest', (row) => guestLink(place, row)],
+      ['Busiest', (row) => guestLink(context, row)],
       ['Node', (row) => text(row, 'node'), 'h'],
       ...loadColumns(alarms),
     ];
-    return part(place, 'Guests', heading, table(columns, busiest));
+    return part(context, 'Guests', heading, table(columns, busiest));
   });
 }

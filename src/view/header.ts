@@ -10,20 +10,20 @@ const MAX_NAMED = 8;
 
 /** Draws the header of a view: the cluster name and time, a summary, and any data that couldn't be read. */
 export function headerOf(
-  place: ViewContext,
+  context: ViewContext,
   replies: Replies,
   title: string,
-  before: Child = undefined,
-  after: Child = undefined,
+  prefix: Child = undefined,
+  belowTitle: Child = undefined,
 ): Element {
-  return h('header', readAt(place, replies, before), h('h1', title), after, unseenLines(replies));
+  return h('header', readAt(context, replies, prefix), h('h1', title), belowTitle, gapLines(replies));
 }
 
 /** A card's header, with the answer's first line as its title. */
-export function answerHeader(place: ViewContext, answer: Answer, before: Child): Element {
+export function answerHeader(context: ViewContext, answer: Answer, prefix: Child): Element {
   const summary = text(answer, 'summary') ?? '';
   const title = text(answer, 'headline') ?? summary;
-  return headerOf(place, { Answer: { answer } }, title, before, title !== summary && h('p', summary.slice(title.length)));
+  return headerOf(context, { Answer: { answer } }, title, prefix, title !== summary && h('p', summary.slice(title.length)));
 }
 
 /** For the header of a view that takes only its colours from the health check, and so doesn't list what each check lacked. */
@@ -32,20 +32,20 @@ export function besideFindings({ Health: health, ...others }: Replies): Replies 
 }
 
 /** "Could not be read" appears only if it is news. Each line opens to show the causes, and the commands that grant missing privileges. */
-function unseenLines(replies: Replies): Child {
+function gapLines(replies: Replies): Child {
   const causes = causesIn(replies);
-  const byDesign = causes.filter(({ isByDesign }) => isByDesign === true);
-  const news = causes.filter((cause) => !byDesign.includes(cause));
+  const expectedGaps = causes.filter(({ isByDesign }) => isByDesign === true);
+  const unexpectedGaps = causes.filter((cause) => !expectedGaps.includes(cause));
   const grants = answersIn(replies).flatMap((answer) => rows(answer, 'grants'));
-  const line = (tag: string, label: Child, those: readonly Cause[], kind: string): Child => {
-    const offered = grants.filter((grant) => grant['kind'] === kind);
+  const line = (tag: string, label: Child, gaps: readonly Cause[], grantKind: string): Child => {
+    const offered = grants.filter((grant) => grant['kind'] === grantKind);
     const byArea = groupBy(offered, (grant) => `${text(grant, 'gives_access_to')} ${text(grant, 'risk')}`);
-    const table = h('table', those.map(causeRow), [...byArea.values()].map(grantRow));
-    return those.length > 0 && h(tag, h('summary', label, ` ${summaryOf(those)}`), table);
+    const table = h('table', gaps.map(causeRow), [...byArea.values()].map(grantRow));
+    return gaps.length > 0 && h(tag, h('summary', label, ` ${summaryOf(gaps)}`), table);
   };
   return [
-    line('details.un', [h('i.i.u'), h('b', 'Could not be read:')], news, 'core'),
-    line('details.by.m', 'Not checked:', byDesign, 'optional'),
+    line('details.un', [h('i.i.u'), h('b', 'Could not be read:')], unexpectedGaps, 'core'),
+    line('details.by.m', 'Not checked:', expectedGaps, 'optional'),
   ];
 }
 

@@ -13,13 +13,13 @@ const SHAPES: Readonly<Record<string, string>> = {
   error: 'M-4.5-4.5h9v9h-9z',
   reboot: 'M-1.5 12v-24h12l-3 4 3 4h-9v16z',
 };
-const UNREAD: Readonly<Record<string, string>> = {
+const JOURNAL_GAP_WORDING: Readonly<Record<string, string>> = {
   partly: 'partly read',
   unread: 'journal not read',
   offline: 'offline',
 };
 /** With more, the axis below is out of sight, so there is one above too. */
-const MANY_LANES = 12;
+const MAX_LANES_WITH_ONE_AXIS = 12;
 
 export function isReboot(incident: Row): boolean {
   return incident['boot'] !== undefined;
@@ -38,23 +38,23 @@ export function idOf(incident: Row): string {
   return `incident-${incident['id']}`;
 }
 
-function shapeOf(row: Row): string {
+function shapeName(row: Row): string {
   return isReboot(row) ? 'reboot' : (text(row, 'severity') ?? 'info');
 }
 
 /** An event doesn't say whether it is serious, so its severity alone decides. */
-function toneOf({ severity, serious = true }: Row): string {
+function colourClass({ severity, serious = true }: Row): string {
   if (severity === 'error' && serious === true) return 'bad';
   return severity === 'error' || severity === 'warning' ? 'warn' : '';
 }
 
-function shape(row: Row): Element {
-  return h('path', { d: SHAPES[shapeOf(row)], class: toneOf(row) });
+function drawShape(row: Row): Element {
+  return h('path', { d: SHAPES[shapeName(row)], class: colourClass(row) });
 }
 
 /** The mark of an incident or an event, for a line of text. */
 export function markOf(row: Row): Element {
-  return h('svg.im', { role: 'img', 'aria-label': text(row, 'severity'), viewBox: '-7 -13 18 26' }, shape(row));
+  return h('svg.im', { role: 'img', 'aria-label': text(row, 'severity'), viewBox: '-7 -13 18 26' }, drawShape(row));
 }
 
 /** A reboot's mark stands at the boot, not where the problem before it began. */
@@ -65,41 +65,41 @@ export function timesOf(incident: Row): readonly number[] {
 
 export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): Child {
   const period = { from: time(record(answer['period']), 'from') ?? 0, to: time(record(answer['period']), 'to') ?? 0 };
-  const read = new Map(rows(answer, 'nodes').map((row) => [text(row, 'node') ?? '', row]));
+  const journalByNode = new Map(rows(answer, 'nodes').map((row) => [text(row, 'node') ?? '', row]));
   // Only the node that rebooted gets the flag.
-  const placed = rows(answer, 'incidents').flatMap((row) =>
+  const incidentsOnNodes = rows(answer, 'incidents').flatMap((row) =>
     (isReboot(row) ? [text(row, 'node') ?? ''] : nodesOf(row)).map((node) => ({ node, row })),
   );
-  const byNode = groupBy(placed, ({ node }) => node);
+  const byNode = groupBy(incidentsOnNodes, ({ node }) => node);
   const grid = timeGrid(period);
-  const lanes = [...new Set([...read.keys(), ...byNode.keys()])].sort(byName).map((node) => {
-    const journal = read.get(node) ?? {};
+  const lanes = [...new Set([...journalByNode.keys(), ...byNode.keys()])].sort(byName).map((node) => {
+    const journal = journalByNode.get(node) ?? {};
     const name = node === '' ? 'cluster' : linkTo(node);
     return [
-      h('p', h('b', name), ' ', h('small', UNREAD[text(journal, 'journal') ?? ''])),
-      lane(period, grid, journal, byNode.get(node)?.map(({ row }) => row) ?? []),
+      h('p', h('b', name), ' ', h('small', JOURNAL_GAP_WORDING[text(journal, 'journal') ?? ''])),
+      drawLane(period, grid, journal, byNode.get(node)?.map(({ row }) => row) ?? []),
     ];
   });
   const axis = [h('span'), timeAxis(period)];
-  return h('div.il', lanes.length > MANY_LANES && axis, lanes, axis);
+  return h('div.il', lanes.length > MAX_LANES_WITH_ONE_AXIS && axis, lanes, axis);
 }
 
 /** The list below has all that a lane has, so the keyboard and screen readers use that. */
-function lane(period: Period, grid: Child, read: Row, incidents: readonly Row[]): Element {
-  const turnOf = (incident: Row): number => Object.keys(SHAPES).indexOf(shapeOf(incident));
-  const unread = { y: 11, height: 6, width: along(period, time(read, 'journal_from') ?? period.to) };
+function drawLane(period: Period, grid: Child, journal: Row, incidents: readonly Row[]): Element {
+  const drawingOrder = (incident: Row): number => Object.keys(SHAPES).indexOf(shapeName(incident));
+  const gapBox = { y: 11, height: 6, width: along(period, time(journal, 'journal_from') ?? period.to) };
   return h(
     'svg',
     HIDDEN,
     grid,
     h('line.g', { x2: '100%', y1: '50%', y2: '50%' }),
-    read['journal'] !== 'read' && h('rect.gap', unread),
-    incidents.toSorted((a, b) => turnOf(a) - turnOf(b)).map((incident) => marks(period, incident)),
+    journal['journal'] !== 'read' && h('rect.gap', gapBox),
+    incidents.toSorted((a, b) => drawingOrder(a) - drawingOrder(b)).map((incident) => drawMarks(period, incident)),
   );
 }
 
 /** Of a task that keeps failing, only the first and the last time are known. Dots stand for those between, and for a problem that lasted. */
-function marks(period: Period, incident: Row): Child {
+function drawMarks(period: Period, incident: Row): Child {
   const times = timesOf(incident);
   const [first, last] = [Math.min(...times), time(incident, 'until') ?? Math.max(...times)];
   const [x1, x2] = [first, last].map((at) => along(period, at));
@@ -108,8 +108,8 @@ function marks(period: Period, incident: Row): Child {
       'svg',
       { x: along(period, at), y: '50%', 'data-opens': idOf(incident) },
       h('title', `${shortTime(at)}: ${titleOf(incident)}`),
-      shape(incident),
+      drawShape(incident),
     );
-  const hasMore = (number(incident, 'times') ?? 1) > times.length || (times.length === 1 && last > first);
-  return [hasMore && h('line', { class: `rp ${toneOf(incident)}`, x1, x2, y1: 21, y2: 21 }), times.map(mark)];
+  const needsDottedLine = (number(incident, 'times') ?? 1) > times.length || (times.length === 1 && last > first);
+  return [needsDottedLine && h('line', { class: `rp ${colourClass(incident)}`, x1, x2, y1: 21, y2: 21 }), times.map(mark)];
 }

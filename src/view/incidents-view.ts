@@ -25,7 +25,7 @@ import { type Child, type Element, h } from './tree.ts';
 
 const MAX_EVENTS = 200;
 /** The sources whose events are lines of a log. */
-const QUOTED: readonly unknown[] = ['kernel', 'journal', 'log'];
+const LOG_SOURCES: readonly unknown[] = ['kernel', 'journal', 'log'];
 
 const FRAMES = ['hour', 'day', 'week'] as const;
 export type Frame = (typeof FRAMES)[number];
@@ -40,55 +40,60 @@ export function frameNamed(name: string | undefined): Frame {
 }
 
 /** With `severity`, the answer isn't shortened for a model, and has no note about that. */
-export function incidentsQuestion(frame: Frame, about: Row): Question {
-  return { tool: 'get_incident_timeline', args: { since: PERIODS[frame].since, severity: 'info', ...about } };
+export function incidentsQuestion(frame: Frame, scopeArgs: Row): Question {
+  return { tool: 'get_incident_timeline', args: { since: PERIODS[frame].since, severity: 'info', ...scopeArgs } };
 }
 
 /** The overview only links here, because a week of every journal is too much to read each time that it opens. */
-export function weekLink(place: ViewContext): Child {
-  return place.live && h('p.tf', link(place, 'incidents', h('b', 'What happened in the last 7 days ›')));
+export function weekLink(context: ViewContext): Child {
+  return context.live && h('p.tf', link(context, 'incidents', h('b', 'What happened in the last 7 days ›')));
 }
 
-export function drawIncidents(place: ViewContext, replies: Replies, frame: Frame, node: string | undefined): readonly Element[] {
+export function drawIncidents(
+  context: ViewContext,
+  replies: Replies,
+  frame: Frame,
+  node: string | undefined,
+): readonly Element[] {
   const { words } = PERIODS[frame];
-  const choice = frameLinks(place, FRAMES, frame, (each) => route('incidents', each, node));
+  const periodLinks = frameLinks(context, FRAMES, frame, (each) => route('incidents', each, node));
   const answer = answerOf(replies['Incidents']);
   if (answer === undefined)
     return [
-      headerOf(place, replies, titleWithout(replies['Incidents'], `the ${words}`), undefined, choice),
-      missing(place, 'What happened', replies['Incidents']),
+      headerOf(context, replies, titleWithout(replies['Incidents'], `the ${words}`), undefined, periodLinks),
+      missing(context, 'What happened', replies['Incidents']),
     ];
-  const scope = node !== undefined && [link(place, route('incidents', frame), '‹ All nodes'), ' · '];
+  const scope = node !== undefined && [link(context, route('incidents', frame), '‹ All nodes'), ' · '];
   const title = `The ${words}${node === undefined ? '' : ` of ${node}`}: ${summaryOf(answer)}`;
   // The answer's other notes give the period on the nodes' clock, in a form that `since=` takes as UTC.
   const notes = notesOf(record(answer['period']));
-  return [headerOf(place, replies, title, scope, choice), h('div', body(place, answer, 30, frame), notes)];
+  return [headerOf(context, replies, title, scope, periodLinks), h('div', drawTimeline(context, answer, 30, frame), notes)];
 }
 
 /** @param guest the answer of get_guest, whose last start or stop can lie before the period */
-export function guestIncidents(place: ViewContext, reply: Replies[string], guest: Answer, frame: Frame): Child {
+export function guestIncidents(context: ViewContext, reply: Replies[string], guest: Answer, frame: Frame): Child {
   const name = capital(PERIODS[frame].words);
   const answer = answerOf(reply);
   // The header says why it is missing.
-  if (answer === undefined) return reply === undefined ? missing(place, name, reply) : latelyPart(place, guest);
+  if (answer === undefined) return reply === undefined ? missing(context, name, reply) : latelyPart(context, guest);
   const lastChange = text(record(guest['last_change']), 'summary');
-  return part(place, name, summaryOf(answer), [
-    frameLinks(place, FRAMES, frame, (each) => route('guest', text(record(guest['subject']), 'id'), each)),
+  return part(context, name, summaryOf(answer), [
+    frameLinks(context, FRAMES, frame, (each) => route('guest', text(record(guest['subject']), 'id'), each)),
     lastChange && h('p.m.nt', capital(lastChange)),
-    body(place, answer, 8, frame),
+    drawTimeline(context, answer, 8, frame),
   ]);
 }
 
 /** A search of the journal and a later page have only events. A timeline's notes are about its text, which has fewer. */
-export function incidentsCard(place: ViewContext, answer: Answer): Child {
+export function incidentsCard(context: ViewContext, answer: Answer): Child {
   const hasIncidents = answer['period'] !== undefined;
   const excerpt = text(answer, 'log_excerpt');
   return [
-    headerOf(place, { Answer: { answer } }, summaryOf(answer), filtersOf(record(answer['asked']))),
-    hasIncidents ? body(place, answer, 8, 'week') : folded(rows(answer, 'events'), 20, eventList),
+    headerOf(context, { Answer: { answer } }, summaryOf(answer), filtersOf(record(answer['asked']))),
+    hasIncidents ? drawTimeline(context, answer, 8, 'week') : listWithFold(rows(answer, 'events'), 20, eventList),
     excerpt !== undefined && h('details.mo', h('summary', "The task's log"), h('pre', excerpt)),
     !hasIncidents && notesOf(answer),
-    links(place, ['incidents', 'The last 7 days']),
+    links(context, ['incidents', 'The last 7 days']),
   ];
 }
 
@@ -96,39 +101,42 @@ function summaryOf(answer: Answer): string {
   return text(record(answer['period']), 'title') ?? text(answer, 'summary') ?? '';
 }
 
-/** @param most how many rows a list shows before the rest is folded */
-function body(place: ViewContext, answer: Answer, most: number, frame: Frame): Child {
-  const evidence = groupBy(rows(answer, 'events'), (event) => number(event, 'incident'));
+/** @param maxUnfolded how many rows a list shows before the rest is folded */
+function drawTimeline(context: ViewContext, answer: Answer, maxUnfolded: number, frame: Frame): Child {
+  const eventsByIncident = groupBy(rows(answer, 'events'), (event) => number(event, 'incident'));
   const incidents = rows(answer, 'incidents').toSorted((a, b) => lastTime(b) - lastTime(a));
-  const list = (those: readonly Row[]): Child =>
-    those.map((one) => incidentRow(place, one, evidence.get(number(one, 'id')) ?? []));
+  const list = (group: readonly Row[]): Child =>
+    group.map((incident) => incidentRow(context, incident, eventsByIncident.get(number(incident, 'id')) ?? []));
   const reboots = incidents.filter(isReboot);
-  const others = incidents.filter((one) => !isReboot(one));
-  const rest = evidence.get(undefined) ?? [];
+  const others = incidents.filter((incident) => !isReboot(incident));
+  const looseEvents = eventsByIncident.get(undefined) ?? [];
   return [
-    incidentLanes(answer, (node) => link(place, route('incidents', frame, node), node)),
-    reboots.length > 0 && h('div.is', h('h2', 'Reboots'), folded(reboots, most, list)),
-    others.length > 0 && h('div.is', reboots.length > 0 && h('h2', 'Other incidents'), folded(others, most, list)),
-    rest.length > 0 &&
+    incidentLanes(answer, (node) => link(context, route('incidents', frame, node), node)),
+    reboots.length > 0 && h('div.is', h('h2', 'Reboots'), listWithFold(reboots, maxUnfolded, list)),
+    others.length > 0 && h('div.is', reboots.length > 0 && h('h2', 'Other incidents'), listWithFold(others, maxUnfolded, list)),
+    looseEvents.length > 0 &&
       h(
         'details.mo.is',
-        { open: incidents.length === 0 && rest.length <= most },
-        h('summary', count(rest.length, incidents.length === 0 ? 'event' : 'other event')),
-        eventList(rest.toReversed()),
+        { open: incidents.length === 0 && looseEvents.length <= maxUnfolded },
+        h('summary', count(looseEvents.length, incidents.length === 0 ? 'event' : 'other event')),
+        eventList(looseEvents.toReversed()),
       ),
   ];
 }
 
-function folded(all: readonly Row[], most: number, list: (those: readonly Row[]) => Child): Child {
-  const rest = all.slice(most);
-  return [list(all.slice(0, most)), rest.length > 0 && h('details.mo', h('summary', `${rest.length} more`), list(rest))];
+function listWithFold(entries: readonly Row[], maxUnfolded: number, list: (group: readonly Row[]) => Child): Child {
+  const overflow = entries.slice(maxUnfolded);
+  return [
+    list(entries.slice(0, maxUnfolded)),
+    overflow.length > 0 && h('details.mo', h('summary', `${overflow.length} more`), list(overflow)),
+  ];
 }
 
 function lastTime(incident: Row): number {
   return Math.max(...timesOf(incident));
 }
 
-function incidentRow(place: ViewContext, incident: Row, events: readonly Row[]): Element {
+function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]): Element {
   const [title, node, labels] = [titleOf(incident), text(incident, 'node'), texts(incident, 'guest_labels')];
   const guests = texts(incident, 'guests').map((vmid, at) => ({ vmid, label: labels[at] ?? vmid }));
   const reason = sentenceOf(incident, 'reason');
@@ -142,8 +150,8 @@ function incidentRow(place: ViewContext, incident: Row, events: readonly Row[]):
     unnamed.length > 0 && `${unnamed.length === 1 ? 'guest' : 'guests'} ${shortList(unnamed, 3)}`,
     touched.length > 0 && `involves ${shortList(touched, 2)}`,
   ];
-  const ofGuests = guests.map(({ vmid, label }) => [route('guest', vmid), `Guest ${label}`] as const);
-  const ofNode = node === undefined ? [] : [[route('metrics', 'node', node, 'week'), `Metrics of ${node}`] as const];
+  const guestLinks = guests.map(({ vmid, label }) => [route('guest', vmid), `Guest ${label}`] as const);
+  const nodeLinks = node === undefined ? [] : [[route('metrics', 'node', node, 'week'), `Metrics of ${node}`] as const];
   return h(
     isReboot(incident) ? 'details.in.rb' : 'details.in',
     { id: idOf(incident) },
@@ -155,7 +163,7 @@ function incidentRow(place: ViewContext, incident: Row, events: readonly Row[]):
       h('span', capital(reason) !== title && reason),
     ),
     eventList(events.length > 0 ? events : [incident]),
-    links(place, ...ofGuests, ...ofNode),
+    links(context, ...guestLinks, ...nodeLinks),
   );
 }
 
@@ -165,6 +173,6 @@ function eventList(events: readonly Row[]): Child {
 
 function eventRow(event: Row): Element {
   const when = `${shortTime(time(event, 'time') ?? 0, true)} · ${text(event, 'node') ?? 'cluster'}`;
-  const words = QUOTED.includes(event['source']) ? h('samp', text(event, 'what')) : h('span', sentenceOf(event, 'what'));
+  const words = LOG_SOURCES.includes(event['source']) ? h('samp', text(event, 'what')) : h('span', sentenceOf(event, 'what'));
   return h('li', markOf(event), h('span.m', when), words);
 }

@@ -27,7 +27,7 @@ const FRAMES = ['hour', 'day', 'week', 'month', 'year'] as const;
  * How far back to list tasks: as far as a time frame reaches before release 9, where each has 70 points. Longer ones show no tasks,
  * because clusters don't keep them that long.
  */
-const SINCE: Readonly<Record<string, string>> = { hour: '72m', day: '36h', week: '9d' };
+const TASKS_SINCE: Readonly<Record<string, string>> = { hour: '72m', day: '36h', week: '9d' };
 
 /** The subject of a metrics view. The route is `metrics/KIND/NAME/FRAME`, with an optional `/NODE` suffix for a storage. */
 export interface MetricsSubject {
@@ -39,7 +39,7 @@ export interface MetricsSubject {
 
 export function metricsQuestions({ kind, name, frame, node }: MetricsSubject): Readonly<Record<string, Question>> {
   const what = kind === 'guest' ? { vmid: Number(name) } : kind === 'storage' ? { storage: name, node } : { node: name };
-  const since = SINCE[frame];
+  const since = TASKS_SINCE[frame];
   const tasks = kind === 'guest' ? { vmid: Number(name) } : { node: kind === 'node' ? name : node };
   return {
     Metrics: { tool: 'get_metrics', args: { ...what, timeframe: frame } },
@@ -47,7 +47,7 @@ export function metricsQuestions({ kind, name, frame, node }: MetricsSubject): R
   };
 }
 
-const NAMES: Readonly<Record<string, string>> = {
+const SERIES_TITLES: Readonly<Record<string, string>> = {
   cpu: 'CPU',
   iowait: 'IO delay',
   memused: 'Memory',
@@ -91,32 +91,32 @@ function seriesOf(answer: Answer | undefined): readonly Series[] {
   );
 }
 
-export function drawMetrics(place: ViewContext, replies: Replies): readonly Element[] {
+export function drawMetrics(context: ViewContext, replies: Replies): readonly Element[] {
   const reply = replies['Metrics'];
   const answer = answerOf(reply);
   if (answer === undefined)
-    return [headerOf(place, replies, titleWithout(reply, 'the metrics')), missing(place, 'Metrics', reply)];
+    return [headerOf(context, replies, titleWithout(reply, 'the metrics')), missing(context, 'Metrics', reply)];
   const subject = record(answer['subject']);
   const [kind, id, node] = [text(subject, 'kind'), text(subject, 'id'), text(subject, 'node')];
-  const asked = record(answer['asked']);
-  const isOwnPeriod = asked['since'] !== undefined || asked['until'] !== undefined;
-  const frame = isOwnPeriod ? undefined : (text(asked, 'timeframe') ?? 'day');
+  const args = record(answer['asked']);
+  const isCustomPeriod = args['since'] !== undefined || args['until'] !== undefined;
+  const frame = isCustomPeriod ? undefined : (text(args, 'timeframe') ?? 'day');
   const points = rows(answer, 'points');
   const period = periodOf(points);
   const step = (period.to - period.from) / Math.max(1, points.length - 1);
   return [
     headerOf(
-      place,
+      context,
       replies,
       titleOf(text(subject, 'name') ?? id ?? '', frame === undefined ? 'this period' : `the last ${frame}`, seriesOf(answer)),
-      [filtersOf({ series: asked['series'] }), `${kind} ${id}${node === undefined ? '' : ` on ${node}`} · `],
+      [filtersOf({ series: args['series'] }), `${kind} ${id}${node === undefined ? '' : ` on ${node}`} · `],
       [
         step > 0 &&
           h(
             'p.m',
             `Since ${timeText(period.from, true)}. Line: average over ${formatDuration(step)}. Band: lowest and highest value.`,
           ),
-        frameLinks(place, FRAMES, frame, (each) => route('metrics', kind, id, each, node)),
+        frameLinks(context, FRAMES, frame, (each) => route('metrics', kind, id, each, node)),
       ],
     ),
     h('div', observationList(answer)),
@@ -130,16 +130,16 @@ export function periodOf(points: readonly Row[]): Period {
 
 /** Builds the view's title, which includes memory or space usage if the limit is known. */
 function titleOf(name: string, period: string, series: readonly Series[]): string {
-  const memory = series.find(({ name }) => name === 'memused' || name === 'mem' || name === 'used');
-  const limit = number(memory?.row ?? {}, 'limit_bytes');
-  const [min, max] = [number(memory?.row ?? {}, 'min_bytes'), number(memory?.row ?? {}, 'max_bytes')];
-  if (memory === undefined || limit === undefined || min === undefined || max === undefined)
+  const usage = series.find(({ name }) => name === 'memused' || name === 'mem' || name === 'used');
+  const limit = number(usage?.row ?? {}, 'limit_bytes');
+  const [min, max] = [number(usage?.row ?? {}, 'min_bytes'), number(usage?.row ?? {}, 'max_bytes')];
+  if (usage === undefined || limit === undefined || min === undefined || max === undefined)
     return series.length === 0 ? `Nothing was recorded for ${name} in ${period}.` : `${name} in ${period}.`;
-  return `${name} used ${between(min / limit, max / limit)} of its ${memory.name === 'used' ? 'space' : 'memory'} in ${period}.`;
+  return `${name} used ${percentRange(min / limit, max / limit)} of its ${usage.name === 'used' ? 'space' : 'memory'} in ${period}.`;
 }
 
 /** The host's figure for a VM's memory includes QEMU's own, and so can exceed the limit. */
-function between(min: number, max: number): string {
+function percentRange(min: number, max: number): string {
   const [low, high] = [min, max].map((share) => Math.round(Math.min(1, share) * 100));
   return low === high ? `${high}%` : `${low} to ${high}%`;
 }
@@ -152,17 +152,17 @@ export function seriesPanels(
 ): readonly Element[] {
   return seriesOf(answer)
     .filter(({ name }) => names === undefined || names.includes(name))
-    .map((series) => panel(series, points));
+    .map((series) => seriesPanel(series, points));
 }
 
 /** The axis of a share of waiting time reaches at least this percentage. Up to 100%, a serious delay would look flat. */
-const LEAST_WAITING = 10;
+const MIN_WAITING_AXIS_PCT = 10;
 
 function isWaiting(series: string): boolean {
   return series === 'iowait' || series.startsWith('pressure');
 }
 
-function panel({ name, format, row, unit }: Series, points: readonly Row[]): Element {
+function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[]): Element {
   const [last, min = 0, max = 0] = ['last', 'min', 'max'].map((stat) => number(row, stat + unit));
   const size = number(row, 'limit_bytes');
   const limit = unit === '_pct' ? 100 : (size ?? number(row, 'cpus'));
@@ -171,24 +171,26 @@ function panel({ name, format, row, unit }: Series, points: readonly Row[]): Ele
     const [average, low, high] = ['', '_low', '_high'].map((suffix) => number(point, name + suffix + unit));
     return { at: time(point, 'time') ?? 0, average, low, high };
   });
-  const title = NAMES[name] ?? name;
+  const title = SERIES_TITLES[name] ?? name;
   const values = `${format(min)} to ${format(max)}`;
-  const ofSize = size ? `${between(min / size, max / size)} of ${format(size)}` : values;
+  const shareOfSize = size ? `${percentRange(min / size, max / size)} of ${format(size)}` : values;
   const isHostView = name === 'mem' && size !== undefined && max > size;
-  const range = isHostView ? `${values}; above its ${format(size)}, this is the host's view, which includes QEMU itself` : ofSize;
-  const gaps = samples.some(({ average }) => average === undefined) ? ', with gaps' : '';
-  const now = last === undefined ? 'not known' : format(last);
+  const range = isHostView
+    ? `${values}; above its ${format(size)}, this is the host's view, which includes QEMU itself`
+    : shareOfSize;
+  const gapNote = samples.some(({ average }) => average === undefined) ? ', with gaps' : '';
+  const latest = last === undefined ? 'not known' : format(last);
   return h(
     'div.pn',
-    h('p', h('span.m', title), ' ', h('b', now), ' ', h('small', range, warnAt !== undefined && ` · threshold ${warnAt}%`)),
+    h('p', h('span.m', title), ' ', h('b', latest), ' ', h('small', range, warnAt !== undefined && ` · threshold ${warnAt}%`)),
     lineChart({
-      label: `${title}: now ${now}, ${range}${gaps}`,
+      label: `${title}: now ${latest}, ${range}${gapNote}`,
       height: ['cpu', 'mem', 'memused', 'used'].includes(name) ? 120 : 72,
       period: periodOf(points),
       readouts: samples.map((sample) => ({ at: sample.at, words: sampleWords(sample, format) })),
       samples,
       scale: isWaiting(name)
-        ? scaleOf(Math.max(max, LEAST_WAITING), undefined, false)
+        ? scaleOf(Math.max(max, MIN_WAITING_AXIS_PCT), undefined, false)
         : scaleOf(max, limit, unit.startsWith('_bytes')),
       warn: warnAt === undefined || !limit ? undefined : (limit * warnAt) / 100,
       format,
@@ -198,8 +200,8 @@ function panel({ name, format, row, unit }: Series, points: readonly Row[]): Ele
 
 function sampleWords({ average, high }: Sample, format: Series['format']): string {
   if (average === undefined) return 'nothing recorded';
-  const [usual, peak] = [format(average), format(high ?? average)];
-  return usual === peak ? usual : `${usual}, peak ${peak}`;
+  const [mean, peak] = [format(average), format(high ?? average)];
+  return mean === peak ? mean : `${mean}, peak ${peak}`;
 }
 
 /** Draws tasks along the charts' time axis, to show what was running during a spike. */

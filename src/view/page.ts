@@ -15,7 +15,7 @@ const PATTERNS = h(
   h('pattern', { id: 'p', width: 5, height: 5, patternUnits: 'userSpaceOnUse' }, h('path', { d: 'M0 0h4v4H0z' })),
 );
 
-function hash(text: string): string {
+function cspHash(text: string): string {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 }
 
@@ -32,10 +32,10 @@ export interface PageParts {
 function policyTag(isLive: boolean): string {
   const policy = [
     "default-src 'none'",
-    `style-src ${hash(style)}`,
+    `style-src ${cspHash(style)}`,
     "base-uri 'none'",
     "form-action 'none'",
-    ...(isLive ? [`script-src ${hash(script)}`, "connect-src 'self'"] : [`script-src ${hash(savedScript)}`]),
+    ...(isLive ? [`script-src ${cspHash(script)}`, "connect-src 'self'"] : [`script-src ${cspHash(savedScript)}`]),
   ].join('; ');
   return `<meta http-equiv="Content-Security-Policy" content="${escapeHtml(policy)}">`;
 }
@@ -70,20 +70,20 @@ export interface Subject {
 export function livePage({ name, about }: Subject): string {
   const product = about === 'server' ? 'Proxmox Backup Server' : 'Proxmox VE';
   const link = (route: string, words: string): Child => h('a', { href: `#${route}` }, words);
-  const find = h('input', { type: 'search', name: 'q', 'aria-label': 'Find', placeholder: 'Find a guest, address, volume' });
-  const ofCluster = [
+  const searchBox = h('input', { type: 'search', name: 'q', 'aria-label': 'Find', placeholder: 'Find a guest, address, volume' });
+  const clusterNavigation = [
     link('incidents', 'What happened'),
     link('guests', 'Guests'),
     link('backups', 'Backups'),
     link('metrics', 'Metrics'),
-    h('form', find),
+    h('form', searchBox),
   ];
   return page({
     title: product,
     cluster: name,
     source: 'server',
     body: [
-      h('nav', h('b', name || product), link('', 'Overview'), about !== 'server' && ofCluster),
+      h('nav', h('b', name || product), link('', 'Overview'), about !== 'server' && clusterNavigation),
       h('main', { tabindex: -1, 'data-about': about }),
     ],
   });

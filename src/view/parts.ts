@@ -29,14 +29,14 @@ export interface ViewContext {
 /**
  * Draws a collapsible section of a view, with a short summary in its heading. With nothing under it, that summary is a plain line.
  *
- * @param small a small graphic for the heading, shown only in a chat card
+ * @param thumbnail a small graphic for the heading, shown only in a chat card
  */
-export function part(place: ViewContext, name: string, heading: Child, body: Child, small?: Child): Element {
+export function part(context: ViewContext, name: string, heading: Child, body: Child, thumbnail?: Child): Element {
   if (isBlank(body)) return h('div.q', h('p.ql', h('span', name), ' ', h('span', heading)));
   return h(
     'details.q',
-    { open: !place.card },
-    h('summary', h('span', name), ' ', h('h2', heading), place.card && h('span.mg', small)),
+    { open: !context.card },
+    h('summary', h('span', name), ' ', h('h2', heading), context.card && h('span.mg', thumbnail)),
     body,
   );
 }
@@ -47,15 +47,15 @@ export function waiting(name: string): Element {
 }
 
 /** Draws a section of a view, or the {@link missing} placeholder if there is no answer. */
-export function partOf(place: ViewContext, name: string, reply: Reply, draw: (answer: Answer) => Child): Child {
+export function partOf(context: ViewContext, name: string, reply: Reply, draw: (answer: Answer) => Child): Child {
   const answer = answerOf(reply);
-  return answer === undefined ? missing(place, name, reply) : draw(answer);
+  return answer === undefined ? missing(context, name, reply) : draw(answer);
 }
 
 /** Draws a placeholder for a section without data: a hatched bar while loading, otherwise the error. */
-export function missing(place: ViewContext, name: string, reply: Reply): Element {
-  if (isFailed(reply)) return part(place, name, "can't be read", h('p.m.er', reply.error));
-  return part(place, name, '…', waiting(name));
+export function missing(context: ViewContext, name: string, reply: Reply): Element {
+  if (isFailed(reply)) return part(context, name, "can't be read", h('p.m.er', reply.error));
+  return part(context, name, '…', waiting(name));
 }
 
 /** Builds a view's route, skipping undefined segments. */
@@ -64,8 +64,8 @@ export function route(...parts: readonly (string | number | undefined)[]): strin
 }
 
 /** Returns a link, or plain text in the static report. */
-export function link(place: ViewContext, route: string, ...children: readonly Child[]): Child {
-  return place.live ? h('a', { href: `#${route}` }, ...children) : children;
+export function link(context: ViewContext, route: string, ...children: readonly Child[]): Child {
+  return context.live ? h('a', { href: `#${route}` }, ...children) : children;
 }
 
 export function notesOf(answer: Answer): Child {
@@ -73,31 +73,31 @@ export function notesOf(answer: Answer): Child {
 }
 
 /** A row of links to other views. */
-export function links(place: ViewContext, ...all: readonly (readonly [route: string, words: string])[]): Child {
+export function links(context: ViewContext, ...targets: readonly (readonly [route: string, words: string])[]): Child {
   return (
-    place.live &&
+    context.live &&
     h(
       'p.tf.go',
-      all.map(([route, words]) => link(place, route, `${words} ›`)),
+      targets.map(([route, words]) => link(context, route, `${words} ›`)),
     )
   );
 }
 
 /** The choice of a period, such as an hour, a day or a week. */
 export function frameLinks(
-  place: ViewContext,
+  context: ViewContext,
   frames: readonly string[],
   chosen: string | undefined,
   routeOf: (frame: string) => string,
 ): Child {
   const choice = (frame: string): Child =>
-    frame === chosen ? h('b', { 'aria-current': 'true' }, capital(frame)) : link(place, routeOf(frame), capital(frame));
-  return place.live && h('p.tf', frames.map(choice));
+    frame === chosen ? h('b', { 'aria-current': 'true' }, capital(frame)) : link(context, routeOf(frame), capital(frame));
+  return context.live && h('p.tf', frames.map(choice));
 }
 
 /** Names the arguments that limit an answer, for the line above its title: `area=storage · `. */
-export function filtersOf({ cursor, ...asked }: Row): Child {
-  const given = Object.entries(asked).filter(([, value]) => value !== undefined);
+export function filtersOf({ cursor, ...args }: Row): Child {
+  const given = Object.entries(args).filter(([, value]) => value !== undefined);
   return [...given.map(([key, value]) => `${key}=${value}`), cursor !== undefined && 'a later page'].map(
     (words) => words !== false && [h('b', words), ' · '],
   );
@@ -109,9 +109,9 @@ export function titleWithout(reply: Reply, what: string): string {
 }
 
 /** A guest's vmid and name, linked to its view. */
-export function guestLink(place: ViewContext, row: Row): Child {
+export function guestLink(context: ViewContext, row: Row): Child {
   const vmid = number(row, 'vmid');
-  return link(place, `guest/${vmid}`, h('small', vmid), ' ', text(row, 'name') ?? h('small', 'name unknown'));
+  return link(context, `guest/${vmid}`, h('small', vmid), ' ', text(row, 'name') ?? h('small', 'name unknown'));
 }
 
 /** A usage bar; hatched if the usage is unknown. */
@@ -121,8 +121,8 @@ export function bar(percent: number | undefined, level?: Level): Element {
 }
 
 /** The cluster's name and when the data was read. Always shown, because an embedded view stays in the chat history. */
-export function readAt(place: ViewContext, replies: Replies, ...before: readonly Child[]): Element {
+export function readAt(context: ViewContext, replies: Replies, ...before: readonly Child[]): Element {
   const times = answersIn(replies).flatMap((answer) => time(answer, 'as_of') ?? []);
-  const when = times.length > 0 && [place.cluster && ' · ', timeElement(Math.min(...times), true)];
-  return h('p.m', before, place.cluster, when);
+  const when = times.length > 0 && [context.cluster && ' · ', timeElement(Math.min(...times), true)];
+  return h('p.m', before, context.cluster, when);
 }

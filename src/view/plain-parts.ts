@@ -10,7 +10,7 @@ import { type Child, h } from './tree.ts';
 const MAX_ROWS = 50;
 
 /** The keys that describe an answer, or that the header draws. */
-const FRAME = [
+const SKIPPED_KEYS = [
   'headline',
   ...['as_of', 'summary', 'subject', 'asked', 'coverage', 'coverage_why', 'problems', 'hidden', 'notes', 'cursor', 'redacted'],
   ...['verdict', 'counts', 'incomplete_checks', 'judged', 'not_judged', 'causes', 'troubles', 'details', 'accepted', 'unseen'],
@@ -28,7 +28,7 @@ const UNITS: readonly (readonly [suffix: string, format: (value: number) => stri
 const ISO_TIME = /^\d{4}-\d\d-\d\dT[\d:]+Z$/;
 
 /** Returns a value's label, and the value with its unit. */
-function worded([key, value]: readonly [string, unknown]): readonly [string, string] {
+function formatField([key, value]: readonly [string, unknown]): readonly [string, string] {
   const [suffix = '', format] = UNITS.find(([suffix]) => key.endsWith(suffix)) ?? [];
   const label = key.slice(0, key.length - suffix.length).replaceAll('_', ' ');
   if (typeof value === 'number' && format !== undefined) return [label, format(value)];
@@ -42,35 +42,35 @@ export function pairs(row: Row): Child {
   return h(
     'p.kv',
     Object.entries(row)
-      .map(worded)
+      .map(formatField)
       .map(([label, words]) => h('span', h('small', label), ' ', words)),
   );
 }
 
-export function plainRows(all: readonly Row[]): Child {
-  return [all.slice(0, MAX_ROWS).map(pairs), andMore(all.length - MAX_ROWS)];
+export function plainRows(tableRows: readonly Row[]): Child {
+  return [tableRows.slice(0, MAX_ROWS).map(pairs), andMore(tableRows.length - MAX_ROWS)];
 }
 
 /** Draws all sections of an answer, apart from those that are drawn already. */
-export function plainParts(place: ViewContext, answer: Answer, drawn: readonly string[]): Child {
+export function plainParts(context: ViewContext, answer: Answer, drawnSections: readonly string[]): Child {
   return Object.entries(answer).map(([key, section]) => {
-    if (FRAME.includes(key) || drawn.includes(key)) return undefined;
+    if (SKIPPED_KEYS.includes(key) || drawnSections.includes(key)) return undefined;
     const name = plainWords(key);
-    if (typeof section === 'string') return part(place, name, count(section.split('\n').length, 'line'), h('pre', section));
+    if (typeof section === 'string') return part(context, name, count(section.split('\n').length, 'line'), h('pre', section));
     const entries = Object.entries(record(section));
     const [first] = entries;
     if (first === undefined) return undefined;
     if (!entries.every(([, values]) => Array.isArray(values)))
-      return part(place, name, recordHeading(first), pairs(record(section)));
+      return part(context, name, recordHeading(first), pairs(record(section)));
     // A finding is known by its title, other rows by their first column.
     const [column, values] = entries.find(([column]) => column === 'what') ?? first;
-    const leading = items(values).flatMap((value) => (value === null ? [] : worded([column, value])[1]));
-    return part(place, name, shortList([...new Set(leading)], 3), plainRows(rows(answer, key)));
+    const rowNames = items(values).flatMap((value) => (value === null ? [] : formatField([column, value])[1]));
+    return part(context, name, shortList([...new Set(rowNames)], 3), plainRows(rows(answer, key)));
   });
 }
 
 /** The section's name already says whose state it is. */
 function recordHeading(first: readonly [string, unknown]): string {
-  const [label, words] = worded(first);
+  const [label, words] = formatField(first);
   return label === 'state' ? words : `${label}: ${words}`;
 }

@@ -20,12 +20,12 @@ export interface Problem {
 
 /** Worst first. */
 export function problemsOf(health: Answer | undefined): readonly Problem[] {
-  const details = groupBy(rows(health, 'details'), (row) => row['trouble']);
+  const findingsByProblem = groupBy(rows(health, 'details'), (row) => row['trouble']);
   return rows(health, 'troubles').map((row) => {
     const id = text(row, 'id') ?? '';
-    const all = details.get(row['trouble']) ?? [];
-    const own = all.filter((finding) => finding['check'] === id);
-    const others = all.filter((finding) => finding['check'] !== id);
+    const findings = findingsByProblem.get(row['trouble']) ?? [];
+    const own = findings.filter((finding) => finding['check'] === id);
+    const others = findings.filter((finding) => finding['check'] !== id);
     return {
       id,
       severity: severityOf(row),

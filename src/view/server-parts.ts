@@ -20,9 +20,9 @@ function hasProblem(row: Row): boolean {
   return BAD_STATES.includes(row['state']);
 }
 
-function worstFirst(all: readonly Row[]): readonly Row[] {
+function worstFirst(jobsOrGroups: readonly Row[]): readonly Row[] {
   const rank = (row: Row): number => (hasProblem(row) ? BAD_STATES.indexOf(row['state']) : BAD_STATES.length);
-  return [...all].sort((a, b) => rank(a) - rank(b));
+  return [...jobsOrGroups].sort((a, b) => rank(a) - rank(b));
 }
 
 function stateColumn(answer: Answer): Column {
@@ -36,19 +36,19 @@ function ageOf(row: Row, key: string, answer: Answer): string {
   return at === undefined ? '–' : age((time(answer, 'as_of') ?? at) - at);
 }
 
-export function groupsPart(place: ViewContext, reply: Reply): Child {
-  return partOf(place, 'Backups', reply, (answer) => {
+export function groupsPart(context: ViewContext, reply: Reply): Child {
+  return partOf(context, 'Backups', reply, (answer) => {
     const groups = worstFirst(rows(answer, 'server_groups'));
-    const good = groups.filter((row) => row['state'] === 'ok').length;
+    const upToDate = groups.filter((row) => row['state'] === 'ok').length;
     const withProblems = groups.filter(hasProblem).length;
     const isOneServer = new Set(groups.map((row) => row['server'])).size === 1;
-    const where = (row: Row): string => {
-      const place = [text(row, 'datastore'), text(row, 'namespace')].filter(Boolean).join('/');
-      return isOneServer ? place : `${text(row, 'server')} ${place}`;
+    const locationOf = (row: Row): string => {
+      const context = [text(row, 'datastore'), text(row, 'namespace')].filter(Boolean).join('/');
+      return isOneServer ? context : `${text(row, 'server')} ${context}`;
     };
     const body = table(
       [
-        ['Group', (row) => [h('small', where(row)), ' ', text(row, 'group'), ' ', h('small', text(row, 'name'))]],
+        ['Group', (row) => [h('small', locationOf(row)), ' ', text(row, 'group'), ' ', h('small', text(row, 'name'))]],
         stateColumn(answer),
         ['Last usable', (row) => ageOf(row, 'last_usable', answer), 'n'],
         ['Verified', (row) => h('small', text(row, 'usable_verified')), 'h'],
@@ -58,13 +58,13 @@ export function groupsPart(place: ViewContext, reply: Reply): Child {
       groups,
       MAX_GROUPS,
     );
-    const heading = `${thousands(good)} of ${count(groups.length, 'group')} up to date${withProblems === 0 ? '' : `, ${thousands(withProblems)} with problems`}`;
-    return part(place, 'Backups', groups.length === 0 ? emptyMessage(answer) : heading, body);
+    const heading = `${thousands(upToDate)} of ${count(groups.length, 'group')} up to date${withProblems === 0 ? '' : `, ${thousands(withProblems)} with problems`}`;
+    return part(context, 'Backups', groups.length === 0 ? emptyMessage(answer) : heading, body);
   });
 }
 
-export function serverJobsPart(place: ViewContext, reply: Reply): Child {
-  return partOf(place, 'Jobs', reply, (answer) => {
+export function serverJobsPart(context: ViewContext, reply: Reply): Child {
+  return partOf(context, 'Jobs', reply, (answer) => {
     const jobs = worstFirst(rows(answer, 'server_jobs'));
     const withProblems = jobs.filter(hasProblem).length;
     const body = table(
@@ -78,14 +78,14 @@ export function serverJobsPart(place: ViewContext, reply: Reply): Child {
       MAX_JOBS,
     );
     const heading = withProblems === 0 ? `${jobs.length}, none failing` : `${withProblems} of ${jobs.length} with problems`;
-    return part(place, 'Jobs', jobs.length === 0 ? emptyMessage(answer) : heading, body);
+    return part(context, 'Jobs', jobs.length === 0 ? emptyMessage(answer) : heading, body);
   });
 }
 
-export function hostsPart(place: ViewContext, reply: Reply): Child {
-  return partOf(place, 'Host', reply, (answer) => {
+export function hostsPart(context: ViewContext, reply: Reply): Child {
+  return partOf(context, 'Host', reply, (answer) => {
     const hosts = rows(answer, 'server_hosts');
-    const facts = (row: Row): string => {
+    const describeHost = (row: Row): string => {
       const [version, uptime] = [text(row, 'version'), number(row, 'uptime_s')];
       return [version && `version ${version}`, uptime !== undefined && `up ${formatDuration(uptime)}`].filter(Boolean).join(', ');
     };
@@ -93,6 +93,6 @@ export function hostsPart(place: ViewContext, reply: Reply): Child {
       [['Server', (row) => text(row, 'server')], ...used('CPU', 'cpu_pct'), ...used('Memory', 'memory_pct')],
       hosts,
     );
-    return part(place, 'Host', hosts.map(facts).join('; ') || emptyMessage(answer), body);
+    return part(context, 'Host', hosts.map(describeHost).join('; ') || emptyMessage(answer), body);
   });
 }

@@ -33,8 +33,8 @@ export function table(columns: readonly Column[], rows: readonly Row[], most = r
 }
 
 /** Counts the rows that are left out, if there are any. */
-export function andMore(rest: number): Child {
-  return rest > 0 && h('p.m.nt', `${thousands(rest)} more not shown.`);
+export function andMore(leftOut: number): Child {
+  return leftOut > 0 && h('p.m.nt', `${thousands(leftOut)} more not shown.`);
 }
 
 export function percent(value: number | undefined): string {

@@ -3,10 +3,10 @@ import { age, capital, count } from './format.ts';
 import { part, partOf, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 
-const DAYS = 14;
+const PERIOD_DAYS = 14;
 const MAX_ROWS = 3;
 
-const NAMES: Readonly<Record<string, string>> = {
+const TASK_NAMES: Readonly<Record<string, string>> = {
   aptupdate: 'Package lists',
   config: 'Configuration',
   delsnapshot: 'Snapshot removal',
@@ -20,13 +20,13 @@ const NAMES: Readonly<Record<string, string>> = {
 /** Returns a readable task name. VM and container prefixes are dropped, so `qmstart` and `vzstart` both become "Start". */
 export function taskName(row: Row): string {
   const type = text(row, 'type') ?? '';
-  const plain = type.replace(/^(?:qm|vz|pct)/, '');
-  return NAMES[type] ?? NAMES[plain] ?? capital(plain);
+  const action = type.replace(/^(?:qm|vz|pct)/, '');
+  return TASK_NAMES[type] ?? TASK_NAMES[action] ?? capital(action);
 }
 
 /** Lists failed tasks and why they failed. A task that keeps failing is listed once. */
-export function tasksPart(place: ViewContext, reply: Reply): Child {
-  return partOf(place, 'Tasks', reply, (answer) => {
+export function tasksPart(context: ViewContext, reply: Reply): Child {
+  return partOf(context, 'Tasks', reply, (answer) => {
     const failed = rows(answer, 'tasks').filter((row) => text(row, 'state') === 'failed');
     const now = time(answer, 'as_of') ?? 0;
     const repeated = failed.filter((row) => (number(row, 'times') ?? 1) > 1 && !hasRecovered(row));
@@ -34,19 +34,19 @@ export function tasksPart(place: ViewContext, reply: Reply): Child {
     const sorted = [...repeated.sort((a, b) => (number(b, 'times') ?? 0) - (number(a, 'times') ?? 0)), ...others];
     const heading =
       failed.length === 0
-        ? emptyMessage(answer, `none failed in ${DAYS} days`)
+        ? emptyMessage(answer, `none failed in ${PERIOD_DAYS} days`)
         : repeated.length > 0
           ? `${count(repeated.length, 'keeps failing', 'keep failing')}, ${others.length} failed once or recovered`
-          : `${failed.length} failed in ${DAYS} days`;
-    const list = (those: readonly Row[]): Element =>
+          : `${failed.length} failed in ${PERIOD_DAYS} days`;
+    const list = (tasks: readonly Row[]): Element =>
       h(
         'ul.ft',
-        those.map((row) => line(row, now)),
+        tasks.map((row) => taskLine(row, now)),
       );
-    const rest = sorted.slice(MAX_ROWS);
-    return part(place, 'Tasks', heading, [
+    const overflow = sorted.slice(MAX_ROWS);
+    return part(context, 'Tasks', heading, [
       list(sorted.slice(0, MAX_ROWS)),
-      rest.length > 0 && h('details.mo', h('summary', `${rest.length} more`), list(rest)),
+      overflow.length > 0 && h('details.mo', h('summary', `${overflow.length} more`), list(overflow)),
     ]);
   });
 }
@@ -55,7 +55,7 @@ function hasRecovered(row: Row): boolean {
   return time(row, 'succeeded_later') !== undefined;
 }
 
-function line(row: Row, now: number): Element {
+function taskLine(row: Row, now: number): Element {
   const times = number(row, 'times') ?? 1;
   const guest = text(row, 'guest') ?? text(row, 'id');
   const ago = `${age(now - (time(row, 'start') ?? now))} ago`;

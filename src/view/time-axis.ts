@@ -9,7 +9,7 @@ interface Tick {
 }
 
 /** Gives a day a tick every six hours, and a week one every day. */
-const ABOUT_TICKS = 5.2;
+const TARGET_TICK_COUNT = 5.2;
 /** The share of the axis that a label takes on a phone. */
 const LABEL_WIDTH = 0.12;
 
@@ -24,7 +24,7 @@ export function along(period: Period, at: number): string {
 
 export function ticksOf(period: Period): readonly Tick[] {
   const ticks: Tick[] = [];
-  for (const date of timeTicks(new Date(period.from * 1000), new Date(period.to * 1000), ABOUT_TICKS)) {
+  for (const date of timeTicks(new Date(period.from * 1000), new Date(period.to * 1000), TARGET_TICK_COUNT)) {
     const at = date.getTime() / 1000;
     const previous = ticks.at(-1);
     const hasRoom = previous === undefined || shareAt(period, at) - shareAt(period, previous.at) >= LABEL_WIDTH;

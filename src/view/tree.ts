@@ -25,22 +25,22 @@ export type Child = Element | string | number | false | undefined | readonly Chi
  */
 export function h(name: string, ...parts: readonly [] | readonly [Attributes | Child, ...Child[]]): Element {
   const [tag = '', ...classes] = name.split('.');
-  const own = classes.length === 0 ? {} : { class: classes.join(' ') };
+  const classAttribute = classes.length === 0 ? {} : { class: classes.join(' ') };
   const [first, ...rest] = parts;
   return isAttributes(first)
-    ? { tag, attributes: { ...own, ...first }, children: flat(rest) }
-    : { tag, attributes: own, children: flat([first, ...rest]) };
+    ? { tag, attributes: { ...classAttribute, ...first }, children: flatten(rest) }
+    : { tag, attributes: classAttribute, children: flatten([first, ...rest]) };
 }
 
 function isAttributes(part: Attributes | Child): part is Attributes {
   return typeof part === 'object' && !Array.isArray(part) && !('tag' in part);
 }
 
-function flat(child: Child): readonly (Element | string)[] {
+function flatten(child: Child): readonly (Element | string)[] {
   if (child === undefined || child === false) return [];
   if (typeof child === 'string') return [child];
   if (typeof child === 'number') return [String(child)];
-  return 'tag' in child ? [child] : child.flatMap(flat);
+  return 'tag' in child ? [child] : child.flatMap(flatten);
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
@@ -58,39 +58,39 @@ export function unescapeHtml(html: string): string {
   for (let start = 0; start < html.length; ) {
     const entity = html.indexOf('&', start + PIECE_CHARS);
     const end = entity < 0 ? html.length : entity;
-    pieces.push(html.slice(start, end).replace(/&(?:amp|lt|gt|quot);/g, (found) => CHARACTERS.get(found) ?? ''));
+    pieces.push(html.slice(start, end).replace(/&(?:amp|lt|gt|quot);/g, (match) => CHARACTERS.get(match) ?? ''));
     start = end;
   }
   return pieces.join('');
 }
 
 /** Void elements, which have no closing tag. */
-const EMPTY: ReadonlySet<string> = new Set(['br', 'input', 'meta']);
+const VOID_TAGS: ReadonlySet<string> = new Set(['br', 'input', 'meta']);
 
-const GRAPHICS: ReadonlySet<string> = new Set(['svg', 'i']);
+const GRAPHIC_TAGS: ReadonlySet<string> = new Set(['svg', 'i']);
 
 /** Whether it shows neither text nor graphics. */
 export function isBlank(child: Child): boolean {
-  return flat(child).every((node) =>
-    typeof node === 'string' ? node.trim() === '' : !GRAPHICS.has(node.tag) && isBlank(node.children),
+  return flatten(child).every((node) =>
+    typeof node === 'string' ? node.trim() === '' : !GRAPHIC_TAGS.has(node.tag) && isBlank(node.children),
   );
 }
 
 /** The text that an element shows, on one line. */
 export function toText(child: Child): string {
   const textOf = (node: Element | string): string => (typeof node === 'string' ? node : node.children.map(textOf).join(''));
-  return flat(child).map(textOf).join('').replace(/\s+/g, ' ').trim();
+  return flatten(child).map(textOf).join('').replace(/\s+/g, ' ').trim();
 }
 
 export function toHtml(child: Child): string {
-  return flat(child)
+  return flatten(child)
     .map((node) => {
       if (typeof node === 'string') return escapeHtml(node);
       const attributes = Object.entries(node.attributes)
         .filter(([, value]) => value !== undefined && value !== false)
         .map(([name, value]) => (value === true ? ` ${name}` : ` ${name}="${escapeHtml(String(value))}"`));
       const open = `<${node.tag}${attributes.join('')}>`;
-      return EMPTY.has(node.tag) ? open : `${open}${toHtml(node.children)}</${node.tag}>`;
+      return VOID_TAGS.has(node.tag) ? open : `${open}${toHtml(node.children)}</${node.tag}>`;
     })
     .join('');
 }

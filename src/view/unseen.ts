@@ -21,7 +21,7 @@ import {
 import { byName } from './format.ts';
 
 const MAX_NAMED = 3;
-const CLOSED: ReadonlySet<unknown> = new Set(['error', 'offline', 'unknown']);
+const UNREADABLE_DATASTORE_STATES: ReadonlySet<unknown> = new Set(['error', 'offline', 'unknown']);
 
 /** What each question of a view reads. Saved reports have the first five names. */
 const SUBJECTS: Readonly<Record<string, string>> = {
@@ -50,8 +50,8 @@ export interface Cause {
 /** Failures come first. The token's rights are asked only for the commands that grant more, so their own gaps hide nothing. */
 export function causesIn({ Rights: _, ...replies }: Replies): readonly Cause[] {
   const answers = answersIn(replies);
-  const failed = [...groupBy(failedIn(replies), ({ why }) => why)].map(([why, same]) => ({
-    names: same.map(({ name }) => name),
+  const failed = [...groupBy(failedReplies(replies), ({ why }) => why)].map(([why, group]) => ({
+    names: group.map(({ name }) => name),
     why,
   }));
   const denied = privilegeCauses(answers);
@@ -62,11 +62,12 @@ export function causesIn({ Rights: _, ...replies }: Replies): readonly Cause[] {
 
 /** Names the first few things that these causes hide, each cause's first before any second. */
 export function summaryOf(causes: readonly Cause[]): string {
-  const first = causes.map(({ names, why }) => names[0] ?? why);
-  const all = [...new Set([...first, ...causes.flatMap(({ names }) => names)])];
-  const named = all.length > MAX_NAMED + 1 ? [...all.slice(0, MAX_NAMED), `${all.length - MAX_NAMED} more`] : all;
+  const firstNames = causes.map(({ names, why }) => names[0] ?? why);
+  const allNames = [...new Set([...firstNames, ...causes.flatMap(({ names }) => names)])];
+  const shownNames =
+    allNames.length > MAX_NAMED + 1 ? [...allNames.slice(0, MAX_NAMED), `${allNames.length - MAX_NAMED} more`] : allNames;
   // Semicolons, because the names of data have commas of their own.
-  return named.join('; ');
+  return shownNames.join('; ');
 }
 
 /** Names in one line what is missing, and not by design. Undefined if nothing is. */
@@ -104,12 +105,12 @@ function problemsOf(answer: Answer): readonly Row[] {
   const problems = items(answer['problems']).map(record);
   const failures = rows(answer, 'unseen').filter(({ kind }) => kind !== undefined);
   if (failures.length === 0) return problems;
-  const placed = failures.map((row) => ({
+  const placedFailures = failures.map((row) => ({
     ...row,
     message: text(row, 'why'),
     where: texts(row, 'storages').map((storage) => ({ storage })),
   }));
-  return [...problems.filter((problem) => placesOf(problem).length > 0), ...placed];
+  return [...problems.filter((problem) => placesOf(problem).length > 0), ...placedFailures];
 }
 
 function placesOf(problem: Row): readonly Where[] {
@@ -125,41 +126,43 @@ function isHost({ vmid, storage, datastore }: Where): boolean {
 }
 
 function privilegeCauses(answers: readonly Answer[]): readonly Cause[] {
-  const judged = answers.flatMap((answer) => rows(answer, 'unseen')).filter(({ privilege }) => privilege !== undefined);
+  const checkGaps = answers.flatMap((answer) => rows(answer, 'unseen')).filter(({ privilege }) => privilege !== undefined);
   const hidden = answers.flatMap((answer) => items(answer['hidden']).map(record));
-  return [...groupBy([...judged, ...hidden], ({ privilege }) => privilege)].map(([privilege, same]) => {
+  return [...groupBy([...checkGaps, ...hidden], ({ privilege }) => privilege)].map(([privilege, group]) => {
     // Each tool has its own name for the same data, so the health check's is enough.
-    const ofChecks = same.flatMap((row) => texts(row, 'what'));
-    const names = ofChecks.length > 0 ? ofChecks : same.flatMap((row) => text(row, 'what') ?? []);
-    const paths = [...new Set(same.flatMap((row) => texts(row, 'paths')))].sort(byName);
-    const allowsChanges = same.some((row) => row['allows_changes'] === true);
+    const fromChecks = group.flatMap((row) => texts(row, 'what'));
+    const names = fromChecks.length > 0 ? fromChecks : group.flatMap((row) => text(row, 'what') ?? []);
+    const paths = [...new Set(group.flatMap((row) => texts(row, 'paths')))].sort(byName);
+    const allowsChanges = group.some((row) => row['allows_changes'] === true);
     return {
       names: [...new Set(names)],
       why: `needs ${privilege} on ${shortList(paths)}${allowsChanges ? ', which also allows changes' : ''}`,
-      isByDesign: same.every((row) => row['by_design'] === true),
+      isByDesign: group.every((row) => row['by_design'] === true),
     };
   });
 }
 
 function otherCauses(answers: readonly Answer[]): readonly Cause[] {
-  const ofChecks = answers
+  const fromChecks = answers
     .flatMap((answer) => rows(answer, 'unseen'))
     .filter(({ privilege, kind }) => (privilege ?? kind) === undefined)
     .map((row) => ({ names: texts(row, 'what'), why: text(row, 'why') ?? '', isByDesign: row['by_design'] === true }));
-  const ofOthers = answers.flatMap((answer) => {
+  const fromOtherTools = answers.flatMap((answer) => {
     const why = text(answer, 'coverage_why');
     if (why === undefined || rows(answer, 'unseen').length > 0) return [];
     const isByDesign = answer['by_design'] === true;
     // A timeline has a clause for each node, and its lanes show the same.
     return { names: isByDesign && 'period' in answer ? ['parts of this period'] : [], why, isByDesign };
   });
-  return [...groupBy([...ofChecks, ...ofOthers], ({ why }) => why).values()].map(([first]) => first);
+  return [...groupBy([...fromChecks, ...fromOtherTools], ({ why }) => why).values()].map(([first]) => first);
 }
 
 export function unseenPlaces({ Rights: _, ...replies }: Replies): readonly Where[] {
   // A removable datastore that is unplugged is not missed.
-  const closed = answersIn(replies).flatMap((answer) => rows(answer, 'datastores').filter(({ state }) => CLOSED.has(state)));
-  return [...listedIn(replies, 'problems').flatMap(placesOf), ...closed];
+  const unreadableDatastores = answersIn(replies).flatMap((answer) =>
+    rows(answer, 'datastores').filter(({ state }) => UNREADABLE_DATASTORE_STATES.has(state)),
+  );
+  return [...collectEntries(replies, 'problems').flatMap(placesOf), ...unreadableDatastores];
 }
 
 /** Names each place and answer that is missing, in words that stay the same for as long as it is. */
@@ -167,22 +170,22 @@ export function unseenNames(replies: Replies): readonly string[] {
   const places = unseenPlaces(replies);
   // A list that is cut short should name the nodes and servers, not what is on them.
   const hosts = places.filter(isHost);
-  const others = [...namesOf(places), ...failedIn(replies).map(({ name }) => name)];
+  const others = [...namesOf(places), ...failedReplies(replies).map(({ name }) => name)];
   return [...new Set([...namesOf(hosts).toSorted(byName), ...others.sort(byName)])];
 }
 
 export function deniedPrivileges(replies: Replies): readonly string[] {
-  const all = listedIn(replies, 'hidden').flatMap((row) =>
+  const privileges = collectEntries(replies, 'hidden').flatMap((row) =>
     texts(row, 'paths').map((path) => `${text(row, 'privilege')} on ${path}`),
   );
-  return [...new Set(all)];
+  return [...new Set(privileges)];
 }
 
-function listedIn(replies: Replies, key: string): readonly Row[] {
+function collectEntries(replies: Replies, key: string): readonly Row[] {
   return answersIn(replies).flatMap((answer) => items(answer[key]).map(record));
 }
 
-function failedIn({ Rights: _, ...replies }: Replies): readonly { readonly name: string; readonly why: string }[] {
+function failedReplies({ Rights: _, ...replies }: Replies): readonly { readonly name: string; readonly why: string }[] {
   return Object.entries(replies).flatMap(([key, reply]) => (isFailed(reply) ? [{ name: subjectOf(key), why: reply.error }] : []));
 }
 
@@ -193,12 +196,13 @@ function subjectOf(key: string): string {
 /** Names the replies for which something that normally answers didn't, unless the health check has weighed the same problem. */
 export function unansweredIn({ Health: health, Rights: _, ...others }: Replies): readonly string[] {
   const keysOf = (problem: Row) => placesOf(problem).map((place) => `${problem['kind']} ${placeName(place)}`);
-  const weighed = new Set(items(answerOf(health)?.['problems']).map(record).flatMap(keysOf));
-  const isWeighed = (problem: Row): boolean => keysOf(problem).length > 0 && keysOf(problem).every((key) => weighed.has(key));
+  const knownToHealthCheck = new Set(items(answerOf(health)?.['problems']).map(record).flatMap(keysOf));
+  const isKnownToHealthCheck = (problem: Row): boolean =>
+    keysOf(problem).length > 0 && keysOf(problem).every((key) => knownToHealthCheck.has(key));
   return Object.entries(others).flatMap(([key, reply]) => {
     if (reply === undefined) return [];
     const failures = 'error' in reply ? [{ kind: reply.kind }] : items(reply.answer['problems']).map(record);
-    return failures.some((failure) => isFailedRead(failure) && !isWeighed(failure)) ? subjectOf(key) : [];
+    return failures.some((failure) => isFailedRead(failure) && !isKnownToHealthCheck(failure)) ? subjectOf(key) : [];
   });
 }
 

@@ -1,18 +1,18 @@
 import type { Element as Drawn } from '../tree.ts';
 
-const SVG = 'http://www.w3.org/2000/svg';
+const SVG_NAMESPACE = 'http://www.w3.org/2000/svg';
 
 /** Turns a virtual element into a DOM node. Text becomes text nodes, so it is never read as markup. */
-function build(node: Drawn | string, space: string | null): Node {
+function build(node: Drawn | string, namespace: string | null): Node {
   if (typeof node === 'string') return document.createTextNode(node);
-  const own = node.tag === 'svg' ? SVG : space;
-  const element = own === null ? document.createElement(node.tag) : document.createElementNS(own, node.tag);
-  update(element, node);
-  element.append(...node.children.map((child) => build(child, own)));
+  const ownNamespace = node.tag === 'svg' ? SVG_NAMESPACE : namespace;
+  const element = ownNamespace === null ? document.createElement(node.tag) : document.createElementNS(ownNamespace, node.tag);
+  updateAttributes(element, node);
+  element.append(...node.children.map((child) => build(child, ownNamespace)));
   return element;
 }
 
-function update(element: Element, { attributes }: Drawn): void {
+function updateAttributes(element: Element, { attributes }: Drawn): void {
   const wanted = new Map(Object.entries(attributes).filter(([, value]) => value !== undefined && value !== false));
   for (const name of element.getAttributeNames()) if (!wanted.has(name)) element.removeAttribute(name);
   for (const [name, value] of wanted) {
@@ -23,20 +23,20 @@ function update(element: Element, { attributes }: Drawn): void {
 
 /** Updates an element's children to match `drawn`. Elements with the same tag are updated in place, which keeps the focus. */
 export function show(parent: Element, drawn: readonly (Drawn | string)[]): void {
-  const space = parent.namespaceURI === SVG ? SVG : null;
+  const namespace = parent.namespaceURI === SVG_NAMESPACE ? SVG_NAMESPACE : null;
   drawn.forEach((node, index) => {
     const existing = parent.childNodes[index];
-    if (existing === undefined) parent.append(build(node, space));
+    if (existing === undefined) parent.append(build(node, namespace));
     else if (typeof node === 'string') {
       if (!(existing instanceof Text)) existing.replaceWith(node);
       else if (existing.data !== node) existing.data = node;
     } else if (existing instanceof Element && existing.localName === node.tag) {
       // A `<details>` element stays open or closed, as the user left it.
       const open = existing instanceof HTMLDetailsElement ? existing.open : undefined;
-      update(existing, node);
+      updateAttributes(existing, node);
       if (existing instanceof HTMLDetailsElement && open !== undefined) existing.open = open;
       show(existing, node.children);
-    } else existing.replaceWith(build(node, space));
+    } else existing.replaceWith(build(node, namespace));
   });
   while (parent.childNodes.length > drawn.length) parent.lastChild?.remove();
 }

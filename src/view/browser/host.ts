@@ -5,7 +5,7 @@ import { FROM_CARD } from '../tools.ts';
 
 const REVISION = '2026-01-26';
 /** CSS variables that the view inherits from the chat client. */
-const STYLED = ['--color-background-primary', '--color-text-primary', '--color-text-secondary', '--font-sans'];
+const THEME_VARIABLES = ['--color-background-primary', '--color-text-primary', '--color-text-secondary', '--font-sans'];
 /** The host's requests that need only an empty response. */
 const ACKNOWLEDGED: readonly unknown[] = ['ping', 'ui/resource-teardown'];
 
@@ -23,19 +23,19 @@ function send(message: object): void {
   parent.postMessage({ jsonrpc: '2.0', ...message }, '*');
 }
 
-function resultOf({ _meta, isError, content, structuredContent }: Row): Result {
-  const said = text(record(items(content)[0]), 'text');
-  if (isError === true || said === undefined) return { error: said ?? 'The tool gave no answer.' };
-  const { card, whole } = record(_meta);
-  if (whole !== undefined) return { card: String(card), answer: record(whole) };
+function parseToolResult({ _meta, isError, content, structuredContent }: Row): Result {
+  const answerText = text(record(items(content)[0]), 'text');
+  if (isError === true || answerText === undefined) return { error: answerText ?? 'The tool gave no answer.' };
+  const { card, whole: viewData } = record(_meta);
+  if (viewData !== undefined) return { card: String(card), answer: record(viewData) };
   const summary = text(record(structuredContent), 'summary');
-  return { lines: summary === undefined ? said.split('\n') : [summary, said] };
+  return { lines: summary === undefined ? answerText.split('\n') : [summary, answerText] };
 }
 
 function applyTheme({ theme, styles }: Row): void {
   const { style } = document.documentElement;
   if (theme === 'light' || theme === 'dark') style.colorScheme = theme;
-  for (const name of STYLED) {
+  for (const name of THEME_VARIABLES) {
     const value = text(record(record(styles)['variables']), name);
     if (value !== undefined) style.setProperty(name, value);
   }
@@ -47,32 +47,32 @@ function reportSize(): void {
 }
 
 /**
- * @param named the tool that the card's page was served for
- * @param ended receives the outcome of the call that opened the card
+ * @param pageTool the tool that the card's page was served for
+ * @param onResult receives the outcome of the call that opened the card
  */
-export function connectHost(named: string | undefined, ended: (result: Result) => void): Host {
-  const waiting = new Map<unknown, (response: Row) => void>();
-  let last = 0;
-  let tool = named;
+export function connectHost(pageTool: string | undefined, onResult: (result: Result) => void): Host {
+  const pendingRequests = new Map<unknown, (response: Row) => void>();
+  let lastId = 0;
+  let tool = pageTool;
   let args: Row | undefined;
   let canCall = false;
   /** Set once only a mark among the arguments has brought the data. */
   let dropsMeta = false;
 
   function request(method: string, params: object): Promise<Row> {
-    last += 1;
-    send({ id: last, method, params });
-    return new Promise((resolve) => waiting.set(last, resolve));
+    lastId += 1;
+    send({ id: lastId, method, params });
+    return new Promise((resolve) => pendingRequests.set(lastId, resolve));
   }
 
-  async function call({ tool: name, args: given }: Question, inArguments: boolean): Promise<Result> {
+  async function call({ tool: name, args: toolArgs }: Question, marksArguments: boolean): Promise<Result> {
     const mark = { [FROM_CARD]: true };
     const { result, error } = await request('tools/call', {
       name,
-      arguments: { ...given, ...(inArguments && mark) },
+      arguments: { ...toolArgs, ...(marksArguments && mark) },
       _meta: mark,
     });
-    if (error === undefined) return resultOf(record(result));
+    if (error === undefined) return parseToolResult(record(result));
     return { error: `The chat refused the card's call: ${record(error)['message']}`, kind: NOT_DELIVERED };
   }
 
@@ -80,11 +80,11 @@ export function connectHost(named: string | undefined, ended: (result: Result) =
     if (source !== parent) return;
     const { id, method, params } = record(data);
     if (method === undefined) {
-      waiting.get(id)?.(data);
-      waiting.delete(id);
+      pendingRequests.get(id)?.(data);
+      pendingRequests.delete(id);
     } else if (method === 'ui/notifications/tool-input') args = record(record(params)['arguments']);
-    else if (method === 'ui/notifications/tool-result') ended(resultOf(record(params)));
-    else if (method === 'ui/notifications/tool-cancelled') ended({ cancelled: true });
+    else if (method === 'ui/notifications/tool-result') onResult(parseToolResult(record(params)));
+    else if (method === 'ui/notifications/tool-cancelled') onResult({ cancelled: true });
     else if (method === 'ui/notifications/host-context-changed') applyTheme(record(params));
     else if (id !== undefined)
       send(ACKNOWLEDGED.includes(method) ? { id, result: {} } : { id, error: { code: -32601, message: 'Method not found' } });
@@ -108,9 +108,9 @@ export function connectHost(named: string | undefined, ended: (result: Result) =
     canCall: () => canCall,
     opening: () => (tool === undefined || args === undefined ? undefined : { tool, args }),
     async call(question) {
-      const wasMarked = dropsMeta;
-      const first = await call(question, wasMarked);
-      if (wasMarked || !('lines' in first)) return first;
+      const markedArguments = dropsMeta;
+      const first = await call(question, markedArguments);
+      if (markedArguments || !('lines' in first)) return first;
       const second = await call(question, true);
       dropsMeta ||= 'answer' in second;
       return 'answer' in second ? second : first;

@@ -8,20 +8,20 @@ import { main, onClick, paint, routeOf } from './screen.ts';
 import { createStore, noticeAfter, REFRESHING } from './store.ts';
 
 /** The route of the answer that the model got. */
-const HOME = 'answer';
-const DROPPED: Failure = { error: "The chat didn't pass on the data.", kind: NOT_DELIVERED };
+const ANSWER_ROUTE = 'answer';
+const DATA_DROPPED: Failure = { error: "The chat didn't pass on the data.", kind: NOT_DELIVERED };
 
 /** Shows the result of a tool call in a chat. Other views are read only when the user follows a link. */
 export function runCard(tool: string | undefined): void {
   let result: Result | undefined;
-  let route = HOME;
+  let route = ANSWER_ROUTE;
   let cluster = '';
   let notice = '';
 
-  const host = connectHost(tool, (ended) => {
-    keep(ended);
+  const host = connectHost(tool, (outcome) => {
+    showResult(outcome);
     // The data can be missing because the host dropped it, or because the server couldn't know that there is a card.
-    if ('lines' in ended) void refresh();
+    if ('lines' in outcome) void refresh();
   });
   const store = createStore(ask, (reply) => {
     cluster ||= clusterOf(reply);
@@ -30,35 +30,37 @@ export function runCard(tool: string | undefined): void {
 
   async function ask(question: Question): Promise<Reply> {
     const reply = await host.call(question);
-    return 'answer' in reply || 'error' in reply ? reply : DROPPED;
+    return 'answer' in reply || 'error' in reply ? reply : DATA_DROPPED;
   }
 
-  function keep(latest: Result): void {
+  function showResult(latest: Result): void {
     result = latest;
     if ('answer' in latest) cluster ||= clusterOf(latest);
     draw();
   }
 
   function canRefresh(): boolean {
-    return host.canCall() && (route !== HOME || host.opening() !== undefined);
+    return host.canCall() && (route !== ANSWER_ROUTE || host.opening() !== undefined);
   }
 
   /** Repeats the opening call. A failure never replaces an answer, whether that is data or text. */
-  async function repeat(question: Question): Promise<Failure | undefined> {
+  async function repeatOpeningCall(question: Question): Promise<Failure | undefined> {
     const latest = await host.call(question);
     const hasAnswer = result !== undefined && ('answer' in result || 'lines' in result);
-    if ('answer' in latest || !hasAnswer) keep(latest);
+    if ('answer' in latest || !hasAnswer) showResult(latest);
     else if ('error' in latest) return latest;
-    else if (result !== undefined && 'answer' in result) return DROPPED;
+    else if (result !== undefined && 'answer' in result) return DATA_DROPPED;
     return undefined;
   }
 
   async function refresh(): Promise<void> {
     if (!canRefresh() || notice === REFRESHING) return;
-    const opening = route === HOME ? host.opening() : undefined;
+    const openingCall = route === ANSWER_ROUTE ? host.opening() : undefined;
     notice = REFRESHING;
     draw();
-    notice = noticeAfter(await (opening === undefined ? store.refresh(viewAt(route).questions) : repeat(opening)));
+    notice = noticeAfter(
+      await (openingCall === undefined ? store.refresh(viewAt(route).questions) : repeatOpeningCall(openingCall)),
+    );
     draw();
   }
 
@@ -68,16 +70,16 @@ export function runCard(tool: string | undefined): void {
   }
 
   function draw(): void {
-    const place: ViewContext = { cluster, card: true, live: host.canCall() };
-    if (route === HOME) {
-      paint(drawCard(place, result, notice === REFRESHING), footer(result === undefined || !('answer' in result)));
+    const context: ViewContext = { cluster, card: true, live: host.canCall() };
+    if (route === ANSWER_ROUTE) {
+      paint(drawCard(context, result, notice === REFRESHING), footer(result === undefined || !('answer' in result)));
       return;
     }
     const view = viewAt(route);
     const replies = store.repliesTo(view.questions);
     const hasFailed = Object.values(replies).some(isFailed);
     // Chat clients have no back button.
-    paint(h('p.m', link(place, HOME, '‹ Back to the answer')), view.draw(place, replies), footer(hasFailed));
+    paint(h('p.m', link(context, ANSWER_ROUTE, '‹ Back to the answer')), view.draw(context, replies), footer(hasFailed));
   }
 
   onClick('[data-again]', () => void refresh());

@@ -40,11 +40,11 @@ async function copy(button: Element): Promise<void> {
   }
 }
 
-const STEPS: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 };
+const ARROW_KEY_STEPS: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 };
 
 function moveInMap(event: KeyboardEvent): void {
   const map = event.target instanceof Element ? event.target.closest('[data-map]') : null;
-  const step = STEPS[event.key];
+  const step = ARROW_KEY_STEPS[event.key];
   if (map === null || step === undefined) return;
   const cells = [...map.querySelectorAll('a')];
   const next = cells[cells.findIndex((cell) => cell.matches(':focus')) + step];
@@ -57,8 +57,8 @@ function moveInMap(event: KeyboardEvent): void {
 /** Opens the `details` with that id, and any that it is folded into. */
 function reveal(id: string): void {
   const details = document.getElementById(id);
-  for (let around = details; around !== null; around = around.parentElement)
-    if (around instanceof HTMLDetailsElement) around.open = true;
+  for (let ancestor = details; ancestor !== null; ancestor = ancestor.parentElement)
+    if (ancestor instanceof HTMLDetailsElement) ancestor.open = true;
   details?.querySelector('summary')?.focus({ preventScroll: true });
   details?.scrollIntoView({ block: 'nearest' });
 }

@@ -3,7 +3,7 @@ import { NOT_DELIVERED, type Question, type Reply, record } from '../answers.ts'
 /** Makes a tool call on behalf of a view. */
 export type Ask = (question: Question) => Promise<Reply>;
 
-const ENDED: Reply = { error: 'The server for this page has stopped: run the view command again.', kind: NOT_DELIVERED };
+const SERVER_STOPPED: Reply = { error: 'The server for this page has stopped: run the view command again.', kind: NOT_DELIVERED };
 
 /** Sends the tool call to the server that served the page. */
 export const askServer: Ask = async ({ tool, args }) => {
@@ -17,8 +17,8 @@ export const askServer: Ask = async ({ tool, args }) => {
     if (answer !== undefined) return { answer: record(answer) };
     // The tool's own text tells a model which tool to call next.
     if (kind === 'timeout') return { error: 'No answer came in time.' };
-    return error === undefined ? ENDED : { error: String(error) };
+    return error === undefined ? SERVER_STOPPED : { error: String(error) };
   } catch {
-    return ENDED;
+    return SERVER_STOPPED;
   }
 };
