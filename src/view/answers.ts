@@ -36,9 +36,10 @@ export function clusterOf(reply: Reply): string {
 
 /** Like `clusterOf`, for a view's replies. A node that is in no cluster gives its own name. */
 export function clusterIn({ Health: health, Capacity: capacity }: Replies): string {
-  const [only, another] = rows(answerOf(capacity), 'nodes');
-  const isAlone = answerOf(health) !== undefined && another === undefined;
-  return clusterOf(health) || (isAlone && text(only ?? {}, 'node')) || '';
+  const nodes = rows(answerOf(capacity), 'nodes');
+  const isSingleNode = answerOf(health) !== undefined && nodes.length === 1;
+  const nodeName = isSingleNode && text(nodes[0] ?? {}, 'node');
+  return clusterOf(health) || nodeName || '';
 }
 
 export function answersIn(replies: Replies): readonly Answer[] {

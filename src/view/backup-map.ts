@@ -14,6 +14,9 @@ import { type Child, type Element, h } from './tree.ts';
 const MAX_LABELLED_GUESTS = 60;
 const SQUARES_PER_ROW = 13;
 const SQUARE_PITCH_PX = 5;
+const SQUARE_PX = 4;
+/** A guest without any backup gets a larger square. */
+const LARGE_SQUARE_PX = 7;
 
 /** The backup states of a guest, from best to worst. */
 export const KINDS = [
@@ -88,36 +91,27 @@ export function isMany(guests: readonly Row[]): boolean {
 }
 
 export function backupMap(context: ViewContext, guests: readonly Row[], alarms: Alarms): readonly Element[] {
-  const many = isMany(guests);
   const byVmid = [...guests].sort((a, b) => (number(a, 'vmid') ?? 0) - (number(b, 'vmid') ?? 0));
-  const sorted = [...groupBy(byVmid, (row) => text(row, 'node') ?? '?')].sort(([a], [b]) => byName(a, b));
-  const key = KINDS.flatMap(({ kind, words }) => {
-    const those = guests.filter((row) => backupKind(row) === kind);
-    const level = worstOf(those.map((row) => backupLevel(alarms, row)));
-    return those.length === 0 ? [] : [h('span', h(withLevel(`i.c.${kind}`, level)), `${thousands(those.length)} ${words}`)];
+  const byNode = [...groupBy(byVmid, (row) => text(row, 'node') ?? '?')].sort(([a], [b]) => byName(a, b));
+  const legend = groupByKind(guests).map(([{ kind, words }, group]) => {
+    const level = worstOf(group.map((row) => backupLevel(alarms, row)));
+    return h('span', h(withLevel(`i.c.${kind}`, level)), `${thousands(group.length)} ${words}`);
   });
-  return [
-    h(many ? 'p.key.sm' : 'p.key', key),
-    many
-      ? h(
-          'div.bks',
-          sorted.map(([node, rows]) => nodeBlock(context, node, rows, alarms)),
-        )
-      : h(
-          'div',
-          { 'data-map': true },
-          sorted.map(([node, rows]) =>
-            h(
-              'div.nd',
-              h('b', node),
-              h(
-                'p',
-                rows.map((row) => guestCell(context, row, backupLevel(alarms, row))),
-              ),
-            ),
-          ),
-        ),
-  ];
+  if (isMany(guests)) {
+    const blocks = byNode.map(([node, nodeGuests]) => nodeBlock(context, node, nodeGuests, alarms));
+    return [h('p.key.sm', legend), h('div.bks', blocks)];
+  }
+  const nodeSections = byNode.map(([node, nodeGuests]) => {
+    const cells = nodeGuests.map((row) => guestCell(context, row, backupLevel(alarms, row)));
+    return h('div.nd', h('b', node), h('p', cells));
+  });
+  return [h('p.key', legend), h('div', { 'data-map': true }, nodeSections)];
+}
+
+/** Returns each backup state that occurs with its guests, from best to worst. */
+export function groupByKind(guests: readonly Row[]): (readonly [(typeof KINDS)[number], readonly Row[]])[] {
+  const groups = KINDS.map((state) => [state, guests.filter((row) => backupKind(row) === state.kind)] as const);
+  return groups.filter(([, group]) => group.length > 0);
 }
 
 function guestCell(context: ViewContext, row: Row, level: Level): Child {
@@ -132,29 +126,47 @@ function guestCell(context: ViewContext, row: Row, level: Level): Child {
 
 /** Draws a node with many guests as a few SVG paths instead of one element per guest. */
 function nodeBlock(context: ViewContext, node: string, guests: readonly Row[], alarms: Alarms): Element {
-  const kinds = guests.map(backupKind);
-  const lines = Math.ceil(guests.length / SQUARES_PER_ROW);
-  const marked = guests.map((guest, index) => ({ index, kind: backupKind(guest), level: backupLevel(alarms, guest) }));
-  const unseen = kinds.every((kind) => kind === 'u');
-  const exceptions = groupBy(
-    marked.filter(({ kind, level }) => (unseen ? level !== undefined : kind !== 'f')),
-    ({ kind, level = '' }) => `${kind === 'u' && level === '' ? 'pu' : 'mk'} ${kind} ${level}`,
-  );
-  const square = ({ index, kind }: (typeof marked)[number]): string => {
-    const size = kind === 'x' ? 7 : 4;
-    const offset = (4 - size) / 2;
-    return `M${(index % SQUARES_PER_ROW) * SQUARE_PITCH_PX + offset} ${Math.floor(index / SQUARES_PER_ROW) * SQUARE_PITCH_PX + offset}h${size}v${size}h-${size}z`;
-  };
-  const rest = guests.length % SQUARES_PER_ROW;
-  const whole = (guests.length - rest) / SQUARES_PER_ROW;
-  const all = `M0 0h${SQUARES_PER_ROW * SQUARE_PITCH_PX}v${whole * SQUARE_PITCH_PX}H0z${rest === 0 ? '' : `M0 ${whole * SQUARE_PITCH_PX}h${rest * SQUARE_PITCH_PX}v${SQUARE_PITCH_PX}H0z`}`;
-  const unsaved = kinds.filter((kind) => kind === 's' || kind === 'x' || kind === 'nj').length;
+  const squares = guests.map((guest, index): Square => ({ index, kind: backupKind(guest), level: backupLevel(alarms, guest) }));
+  const areAllUnknown = squares.every(({ kind }) => kind === 'u');
+  const exceptions = squares.filter(({ kind, level }) => (areAllUnknown ? level !== undefined : kind !== 'f'));
+  const rowCount = Math.ceil(guests.length / SQUARES_PER_ROW);
   const drawing = h(
     'svg',
-    { width: SQUARES_PER_ROW * SQUARE_PITCH_PX - 1, height: lines * SQUARE_PITCH_PX, 'aria-hidden': 'true' },
-    h('path', { class: unseen ? 'pu' : 'pf', d: all }),
-    [...exceptions].map(([classes, same]) => h('path', { class: classes, d: same.map(square).join('') })),
+    { width: SQUARES_PER_ROW * SQUARE_PITCH_PX - 1, height: rowCount * SQUARE_PITCH_PX, 'aria-hidden': 'true' },
+    h('path', { class: areAllUnknown ? 'pu' : 'pf', d: blockPath(guests.length) }),
+    [...groupBy(exceptions, squareClasses)].map(([classes, group]) =>
+      h('path', { class: classes, d: group.map(squarePath).join('') }),
+    ),
   );
-  const label = [drawing, node, ' ', unseen ? h('b', '?') : unsaved > 0 && h('b', unsaved)];
+  const withoutFreshBackup = squares.filter(({ kind }) => kind === 's' || kind === 'x' || kind === 'nj').length;
+  const badge = areAllUnknown ? '?' : withoutFreshBackup;
+  const label = [drawing, node, ' ', badge !== 0 && h('b', badge)];
   return context.live ? h('a.bk', { href: `#${route('backups', node)}` }, label) : h('span.bk', label);
+}
+
+interface Square {
+  readonly index: number;
+  readonly kind: BackupKind;
+  readonly level: Level;
+}
+
+function squareClasses({ kind, level }: Square): string {
+  const isHatched = kind === 'u' && level === undefined;
+  return `${isHatched ? 'pu' : 'mk'} ${kind} ${level ?? ''}`;
+}
+
+function squarePath({ index, kind }: Square): string {
+  const size = kind === 'x' ? LARGE_SQUARE_PX : SQUARE_PX;
+  const offset = (SQUARE_PX - size) / 2;
+  const x = (index % SQUARES_PER_ROW) * SQUARE_PITCH_PX + offset;
+  const y = Math.floor(index / SQUARES_PER_ROW) * SQUARE_PITCH_PX + offset;
+  return `M${x} ${y}h${size}v${size}h-${size}z`;
+}
+
+/** Returns the outline of a block: one rectangle for the full rows, and another for a partial last row. */
+function blockPath(squareCount: number): string {
+  const fullHeight = Math.floor(squareCount / SQUARES_PER_ROW) * SQUARE_PITCH_PX;
+  const lastRowWidth = (squareCount % SQUARES_PER_ROW) * SQUARE_PITCH_PX;
+  const lastRow = lastRowWidth === 0 ? '' : `M0 ${fullHeight}h${lastRowWidth}v${SQUARE_PITCH_PX}H0z`;
+  return `M0 0h${SQUARES_PER_ROW * SQUARE_PITCH_PX}v${fullHeight}H0z${lastRow}`;
 }

@@ -1,7 +1,7 @@
 import { formatDuration } from '../answer/units.ts';
 import { alarmsOf } from './alarms.ts';
 import { type Answer, type Row, record, rows, text, texts, time } from './answers.ts';
-import { backupHeading, backupKind, backupMap, KINDS } from './backup-map.ts';
+import { backupHeading, backupMap, groupByKind } from './backup-map.ts';
 import { orphansPart } from './backups-view.ts';
 import { count, plainWords } from './format.ts';
 import { answerHeader, headerOf } from './header.ts';
@@ -23,10 +23,9 @@ export function backupsCard(context: ViewContext, answer: Answer): Child {
     group.slice(0, MAX_ROWS).map((row) => guestLine(context, row, time(answer, 'as_of') ?? 0)),
     andMore(group.length - MAX_ROWS),
   ];
-  const byKind = [...KINDS].reverse().map(({ kind, words }) => {
-    const group = guests.filter((row) => backupKind(row) === kind);
-    return group.length > 0 && part(context, count(group.length, 'guest'), words, list(group));
-  });
+  const byKind = groupByKind(guests)
+    .reverse()
+    .map(([{ words }, group]) => part(context, count(group.length, 'guest'), words, list(group)));
   return [
     isSelection
       ? answerHeader(context, answer, filtersOf(args))

@@ -14,7 +14,7 @@ import {
   text,
   time,
 } from './answers.ts';
-import { backupHeading, backupKind, backupLevel, backupMap, isByLogs, isMany, KINDS } from './backup-map.ts';
+import { backupHeading, backupLevel, backupMap, groupByKind, isByLogs, isMany } from './backup-map.ts';
 import { age, capital, count } from './format.ts';
 import { besideFindings, headerOf } from './header.ts';
 import { guestLink, link, missing, part, partOf, route, titleWithout, type ViewContext } from './parts.ts';
@@ -24,6 +24,8 @@ import { type Child, type Element, HIDDEN, h } from './tree.ts';
 
 /** Maximum number of nodes shown; the others are only counted. */
 const MAX_NODES = 12;
+const MAX_UNFOLDED_JOBS = 12;
+const MAX_UNFOLDED_ORPHANS = 8;
 
 /** The columns that `dayCells` and `sourceNote` draw. */
 export const DAY_FIELDS = ['state', 'days', 'days_verified', 'days_copies', 'source'];
@@ -95,52 +97,39 @@ const COLOURED_MARKS: Readonly<Record<string, readonly string[]>> = {
   vno: ['days_verified', 'x'],
 };
 
-function dates(now: number, days: number): readonly number[] {
-  return Array.from({ length: days }, (_, index) => new Date((now - (days - 1 - index) * DAY) * 1000).getUTCDate());
+/** Returns the day of the month for each of the last days, oldest first. */
+function dateLabels(now: number, dayCount: number): readonly Element[] {
+  return Array.from({ length: dayCount }, (_, index) => {
+    const daysAgo = dayCount - 1 - index;
+    return h('i', new Date((now - daysAgo * DAY) * 1000).getUTCDate());
+  });
+}
+
+function countDays(guests: readonly Row[]): number {
+  return text(guests[0] ?? {}, 'days')?.length ?? 0;
 }
 
 function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): readonly Child[] {
-  const length = text(guests[0] ?? {}, 'days')?.length ?? 0;
   if (guests.length === 0) return [];
-  const keyOf = ([kind, words]: readonly [string, string]): Element => {
+  const dates = h('span.d.dh', HIDDEN, dateLabels(now, countDays(guests)));
+  const headings = h('tr.m', h('td', 'Guest'), h('td', dates), h('td.n', 'Age'), h('td.h', 'Why'));
+  const worstFirst = groupByKind(guests).reverse();
+  const sections = worstFirst.map(([{ words }, group]) => [
+    // The last column isn't spanned: narrow screens hide it, and give its width to the names.
+    h('tr.g', h('td', { colspan: 3 }, capital(words), ' ', h('b', group.length)), h('td.h')),
+    group.map((row) => guestLine(context, row, backupLevel(alarms, row), now)),
+  ]);
+  return [drawLegend(guests, alarms), h('table.t.hm', headings, sections)];
+}
+
+function drawLegend(guests: readonly Row[], alarms: Alarms): Element {
+  const drawEntry = ([kind, words]: readonly [string, string]): Element => {
     const [column = '', letter = ''] = COLOURED_MARKS[kind] ?? [];
     const levels = guests.filter((row) => text(row, column)?.includes(letter)).map((row) => backupLevel(alarms, row));
     return h('span', h(withLevel(`i.c.${kind}`, worstOf(levels))), words);
   };
-  return [
-    h(
-      'p.key',
-      LEGEND.map(keyOf),
-      guests.some((row) => text(row, 'days_verified') !== undefined) && SERVER_LEGEND.map(keyOf),
-      h('span.m', 'days in UTC'),
-    ),
-    h(
-      'table.t.hm',
-      h(
-        'tr.m',
-        h('td', 'Guest'),
-        h(
-          'td',
-          h(
-            'span.d.dh',
-            HIDDEN,
-            dates(now, length).map((date) => h('i', date)),
-          ),
-        ),
-        h('td.n', 'Age'),
-        h('td.h', 'Why'),
-      ),
-      [...KINDS].reverse().flatMap(({ kind, words }) => {
-        const those = guests.filter((row) => backupKind(row) === kind);
-        if (those.length === 0) return [];
-        return [
-          // Spanning the column that narrow screens hide would keep its width from the names.
-          h('tr.g', h('td', { colspan: 3 }, capital(words), ' ', h('b', those.length)), h('td.h')),
-          ...those.map((row) => guestLine(context, row, backupLevel(alarms, row), now)),
-        ];
-      }),
-    ),
-  ];
+  const hasServerData = guests.some((row) => text(row, 'days_verified') !== undefined);
+  return h('p.key', LEGEND.map(drawEntry), hasServerData && SERVER_LEGEND.map(drawEntry), h('span.m', 'days in UTC'));
 }
 
 /**
@@ -149,11 +138,14 @@ function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Al
  */
 export function dayCells(row: Row, level: Level): Element {
   const hasExcludedVolumes = text(row, 'state') === 'incomplete';
-  const [verified = '', copies = ''] = [text(row, 'days_verified'), text(row, 'days_copies')];
+  const verified = text(row, 'days_verified') ?? '';
+  const copies = text(row, 'days_copies') ?? '';
   const cells = [...(text(row, 'days') ?? '')].map((day, index) => {
     const kind = DAY_CLASSES[day] ?? 'u';
-    const marks = `${VERIFICATION_CLASSES[verified.charAt(index)] ?? ''}${Number(copies.charAt(index)) > 1 ? '.cp' : ''}`;
-    return h(`i.${kind}${hasExcludedVolumes && kind === 'b' ? '.p' : ''}${marks}`);
+    const partial = hasExcludedVolumes && kind === 'b' ? '.p' : '';
+    const verification = VERIFICATION_CLASSES[verified.charAt(index)] ?? '';
+    const secondCopy = Number(copies.charAt(index)) > 1 ? '.cp' : '';
+    return h(`i.${kind}${partial}${verification}${secondCopy}`);
   });
   return h(withLevel('span.d', level), HIDDEN, cells);
 }
@@ -171,65 +163,46 @@ function guestLine(context: ViewContext, row: Row, level: Level, now: number): E
 
 /** Shows how many guests had no fresh backup, per node and day. */
 function historyByNode(context: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): readonly Child[] {
-  const length = text(guests[0] ?? {}, 'days')?.length ?? 0;
-  const lines = [...groupBy(guests, (row) => text(row, 'node') ?? '?')].map(([node, own]) => {
-    const days = own.map((row) => text(row, 'days') ?? '');
-    const level = worstOf(own.map((row) => backupLevel(alarms, row)));
-    const cells = Array.from({ length }, (_, index) => {
-      const marks = days.map((each) => each[index]);
-      const bad = marks.filter((mark) => mark === 'o' || mark === 'n').length;
-      // A day isn't shown as good if the state of any of the node's guests is unknown for that day.
-      return { bad, unseen: bad === 0 && marks.includes('?') };
-    });
-    return { node, level, guests: days.length, cells, total: cells.reduce((sum, { bad }) => sum + bad, 0) };
+  const dayCount = countDays(guests);
+  const histories = [...groupBy(guests, (row) => text(row, 'node') ?? '?')].map(([node, nodeGuests]) => {
+    const days = Array.from({ length: dayCount }, (_, index) => countWithoutFreshBackup(nodeGuests, index));
+    const total = days.reduce((sum: number, day) => sum + (day ?? 0), 0);
+    return { node, guests: nodeGuests, days, today: days.at(-1) ?? 0, total };
   });
-  const sorted = lines.sort((a, b) => (b.cells.at(-1)?.bad ?? 0) - (a.cells.at(-1)?.bad ?? 0) || b.total - a.total);
-  const shown = sorted.filter(({ total }) => total > 0).slice(0, MAX_NODES);
-  const rest = sorted.length - shown.length;
+  const worstFirst = histories.sort((a, b) => b.today - a.today || b.total - a.total);
+  const shown = worstFirst.filter(({ total }) => total > 0).slice(0, MAX_NODES);
+
+  const dates = h('span.d.dh.num', HIDDEN, dateLabels(now, dayCount));
+  const headings = h('tr.m', h('td', 'Without a fresh backup'), h('td', dates), h('td.n', 'Now'));
+  const nodeRows = shown.map(({ node, guests: nodeGuests, days, today }) => {
+    const name = link(context, route('backups', node), node, ' ', h('small', nodeGuests.length));
+    const level = worstOf(nodeGuests.map((row) => backupLevel(alarms, row)));
+    const cells = days.map((day) => heatCell(day, nodeGuests.length));
+    return h('tr', h('th', name), h('td', h(withLevel('span.d.num', level), HIDDEN, cells)), h('td.n', thousands(today)));
+  });
+  const leftOut = histories.length - shown.length;
+  const leftOutNote = leftOut > 0 ? ` ${count(leftOut, 'more node')} not shown.` : '';
   return [
-    h(
-      'table.t.hm.nm',
-      h(
-        'tr.m',
-        h('td', 'Without a fresh backup'),
-        h(
-          'td',
-          h(
-            'span.d.dh.num',
-            HIDDEN,
-            dates(now, length).map((date) => h('i', date)),
-          ),
-        ),
-        h('td.n', 'Now'),
-      ),
-      shown.map(({ node, level, guests, cells }) =>
-        h(
-          'tr',
-          h('th', link(context, route('backups', node), node, ' ', h('small', guests))),
-          h(
-            'td',
-            h(
-              withLevel('span.d.num', level),
-              HIDDEN,
-              cells.map(({ bad, unseen }) => share(bad, guests, unseen)),
-            ),
-          ),
-          h('td.n', thousands(cells.at(-1)?.bad ?? 0)),
-        ),
-      ),
-    ),
-    h(
-      'p.m',
-      `Days are in UTC. The darker a cell, the more of the node's guests have no fresh backup.${rest > 0 ? ` ${count(rest, 'more node')} not shown.` : ''}`,
-    ),
+    h('table.t.hm.nm', headings, nodeRows),
+    h('p.m', `Days are in UTC. The darker a cell, the more of the node's guests have no fresh backup.${leftOutNote}`),
   ];
 }
 
-function share(bad: number, of: number, unseen: boolean): Element {
-  if (unseen) return h('i.u');
-  if (bad === 0) return h('i.k');
-  const part = bad / of;
-  return h(`i.${part < 0.05 ? 'h1' : part < 0.15 ? 'h2' : 'h3'}`, bad > 999 ? `${Math.round(bad / 1000)}k` : bad);
+/** Returns undefined instead of 0 if any guest's state is unknown for that day, so that the day isn't shown as good. */
+function countWithoutFreshBackup(guests: readonly Row[], dayIndex: number): number | undefined {
+  const marks = guests.map((row) => text(row, 'days')?.[dayIndex]);
+  const oldOrNone = marks.filter((mark) => mark === 'o' || mark === 'n').length;
+  return oldOrNone === 0 && marks.includes('?') ? undefined : oldOrNone;
+}
+
+/** Draws one day of a node: hatched if unknown, and darker the larger the share of affected guests. */
+function heatCell(affected: number | undefined, guestCount: number): Element {
+  if (affected === undefined) return h('i.u');
+  if (affected === 0) return h('i.k');
+  const label = affected > 999 ? `${Math.round(affected / 1000)}k` : affected;
+  const share = affected / guestCount;
+  if (share < 0.05) return h('i.h1', label);
+  return h(share < 0.15 ? 'i.h2' : 'i.h3', label);
 }
 
 function jobsPart(context: ViewContext, reply: Replies[string], now: number): Child {
@@ -244,7 +217,7 @@ function jobsPart(context: ViewContext, reply: Replies[string], now: number): Ch
           ['Next run', (row) => nextRun(row, now), 'n'],
         ],
         jobs,
-        12,
+        MAX_UNFOLDED_JOBS,
       ),
       jobs.length > 0 && h('p.m.nt', "Schedules are in the nodes' own time zone."),
     ]);
@@ -278,7 +251,7 @@ export function orphansPart(context: ViewContext, answer: Answer | undefined): C
         ['', (row) => describeNewest(row), 'n'],
       ],
       orphans,
-      8,
+      MAX_UNFOLDED_ORPHANS,
     ),
   );
 }

@@ -1,6 +1,6 @@
 import { type Alarms, alarmsOf } from './alarms.ts';
 import { answerOf, emptyMessage, number, type Question, type Replies, type Row, rows, text } from './answers.ts';
-import { byName, count } from './format.ts';
+import { byName, count, trueFirst } from './format.ts';
 import { besideFindings, headerOf } from './header.ts';
 import { bar, link, part, partOf, route, type ViewContext } from './parts.ts';
 import { HEALTH } from './problems.ts';
@@ -36,6 +36,13 @@ const RISKS = [
   ['if_node_fails', ['does-not-fit'], 'not all guests fit'],
 ] as const;
 
+function describeWorstRisk(nodes: readonly Row[]): string | undefined {
+  for (const [column, values, words] of RISKS) {
+    if (nodes.some((row) => values.some((value) => row[column] === value))) return words;
+  }
+  return undefined;
+}
+
 function describeNodeFailure(row: Row): string {
   // Room for the guests is of no use without quorum or storage.
   if (text(row, 'quorum_if_node_fails') === 'lost') return 'quorum is lost';
@@ -54,12 +61,9 @@ export function nodesPart(context: ViewContext, reply: Replies[string], alarms: 
   return partOf(context, 'Nodes', reply, (answer) => {
     const isOnline = (row: Row): boolean => text(row, 'status') === 'online';
     const name = (row: Row): string => text(row, 'node') ?? '';
-    // Offline nodes first.
-    const nodes = [...rows(answer, 'nodes')].sort(
-      (a, b) => Number(isOnline(a)) - Number(isOnline(b)) || byName(name(a), name(b)),
-    );
+    const nodes = [...rows(answer, 'nodes')].sort((a, b) => trueFirst(!isOnline(a), !isOnline(b)) || byName(name(a), name(b)));
     const online = nodes.filter(isOnline);
-    const [, , risk] = RISKS.find(([key, values]) => online.some((row) => values.some((value) => row[key] === value))) ?? [];
+    const risk = describeWorstRisk(online);
     const heading = `${online.length} of ${nodes.length} online${risk === undefined ? '' : `; if one fails, ${risk}`}`;
     const memoryLevel = (row: Row) => alarms('memory', name(row));
     const body = table(
@@ -72,7 +76,7 @@ export function nodesPart(context: ViewContext, reply: Replies[string], alarms: 
       nodes,
       MAX_ROWS,
     );
-    const miniBars = nodes.slice(0, 8).map((row) => bar(number(row, 'mem_pct'), memoryLevel(row)));
+    const miniBars = nodes.slice(0, MAX_ROWS).map((row) => bar(number(row, 'mem_pct'), memoryLevel(row)));
     return part(context, 'Nodes', nodes.length === 0 ? emptyMessage(answer) : heading, body, miniBars);
   });
 }

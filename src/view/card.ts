@@ -43,7 +43,7 @@ export function drawCard(context: ViewContext, result: Result | undefined, isAsk
     const [headline, ...laterLines] = result.lines;
     return [h('header', h('h1', headline)), isAsking ? waiting('The answer') : h('pre', laterLines.join('\n'))];
   }
-  const [, draw = tablesCard] = Object.entries(CARDS).find(([name]) => name === result.card) ?? [];
+  const draw = Object.entries(CARDS).find(([name]) => name === result.card)?.[1] ?? tablesCard;
   return draw(context, result.answer);
 }
 

@@ -45,7 +45,8 @@ const TARGET_MARK_COUNT = 3;
  * @param isBinary whether its marks are to be round in KiB, MiB and so on
  */
 export function scaleOf(highest: number, limit: number | undefined, isBinary: boolean): Scale {
-  const reach = Math.max(highest, limit || (isBinary ? 1024 : 1));
+  const minimumReach = isBinary ? 1024 : 1;
+  const reach = Math.max(highest, limit || minimumReach);
   // From 1,000 MiB on, the next round mark is 1 GiB.
   const unit = isBinary ? 1024 ** Math.floor(Math.log2(reach * 1.024) / 10) : 1;
   const top = limit ? reach : nice(0, reach / unit, TARGET_MARK_COUNT)[1] * unit;
@@ -84,16 +85,18 @@ export function lineChart({ samples, scale, warn, format, ...frame }: LineChart)
     return average === undefined && h('rect.gap', { x: along(period, (before + at) / 2), width, height });
   });
   const viewBox = `0 0 ${period.to - period.from || 1} ${height}`;
-  return framed(
-    frame,
-    warn !== undefined && warn < scale.top && h('rect.zn', { width: '100%', height: y(warn) }),
-    scale.marks.map((mark) => [
-      h('line.g', { x2: '100%', y1: y(mark), y2: y(mark) }),
-      h('text', { x: -6, y: y(mark) + 4, 'text-anchor': 'end' }, format(mark)),
-    ]),
-    gaps,
-    h('svg', { viewBox, preserveAspectRatio: 'none' }, h('path.bd', { d: bands.join('') }), h('path.ln', { d: lines.join('') })),
+  const warningZone = warn !== undefined && warn < scale.top && h('rect.zn', { width: '100%', height: y(warn) });
+  const gridLines = scale.marks.map((mark) => [
+    h('line.g', { x2: '100%', y1: y(mark), y2: y(mark) }),
+    h('text', { x: -6, y: y(mark) + 4, 'text-anchor': 'end' }, format(mark)),
+  ]);
+  const curves = h(
+    'svg',
+    { viewBox, preserveAspectRatio: 'none' },
+    h('path.bd', { d: bands.join('') }),
+    h('path.ln', { d: lines.join('') }),
   );
+  return framed(frame, warningZone, gridLines, gaps, curves);
 }
 
 function measuredRuns(samples: readonly Sample[]): readonly (readonly Sample[])[] {

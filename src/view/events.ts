@@ -21,10 +21,8 @@ export function latelyPart(context: ViewContext, guest: Answer): Child {
     ...rows(guest, 'history').map((row) => toEvent(row, capital(sentenceOf(row, 'event')))),
     ...rows(guest, 'journal').map((row) => toEvent(row, h('code', text(row, 'line')))),
   ];
-  return (
-    (events.length > 0 || lastChange !== undefined) &&
-    part(context, 'Lately', lastChange ?? count(events.length, 'event'), drawEventList(events))
-  );
+  if (events.length === 0 && lastChange === undefined) return false;
+  return part(context, 'Lately', lastChange ?? count(events.length, 'event'), drawEventList(events));
 }
 
 /** What stands out in the answer of get_metrics. */
@@ -48,11 +46,6 @@ function taskWords(task: Row): Child {
 
 function drawEventList(events: readonly EventRow[]): Child {
   const newestFirst = [...events].sort((a, b) => b.at - a.at);
-  return (
-    events.length > 0 &&
-    h(
-      'dl.ch',
-      newestFirst.map(({ at, words }) => [h('dt', shortTime(at)), h('dd', words)]),
-    )
-  );
+  const entries = newestFirst.map(({ at, words }) => [h('dt', shortTime(at)), h('dd', words)]);
+  return events.length > 0 && h('dl.ch', entries);
 }

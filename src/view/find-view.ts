@@ -13,29 +13,23 @@ export function findQuestions(query: string): Readonly<Record<string, Question>>
 }
 
 export function drawSearchResults(context: ViewContext, replies: Replies, query: string): readonly Element[] {
-  const answer = answerOf(replies['Found']);
-  const found = rows(answer, 'found');
-  const title =
-    answer === undefined
-      ? titleWithout(replies['Found'], `the matches for ${query}`)
-      : found.length === 0
-        ? `Nothing found for ${query}.`
-        : `${thousands(found.length)} found for ${query}.`;
+  const reply = replies['Found'];
+  const answer = answerOf(reply);
+  if (answer === undefined)
+    return [headerOf(context, replies, titleWithout(reply, `the matches for ${query}`)), missing(context, 'Found', reply)];
+  const matches = rows(answer, 'found');
+  const howMany = matches.length === 0 ? 'Nothing' : thousands(matches.length);
   const columns = [
     ['', (row: Row) => matchLink(context, row)],
     ['', (row: Row) => text(row, 'kind')],
     ['', (row: Row) => text(row, 'node')],
     ['', (row: Row) => texts(row, 'match').join('; ')],
   ] as const;
+  const cutNote =
+    matches.length > MAX_ROWS && h('p.m', `Showing the first ${MAX_ROWS}. Type more of the name to narrow the search.`);
   return [
-    headerOf(context, replies, title),
-    answer === undefined
-      ? missing(context, 'Found', replies['Found'])
-      : h(
-          'div',
-          table(columns, found.slice(0, MAX_ROWS)),
-          found.length > MAX_ROWS && h('p.m', `Showing the first ${MAX_ROWS}. Type more of the name to narrow the search.`),
-        ),
+    headerOf(context, replies, `${howMany} found for ${query}.`),
+    h('div', table(columns, matches.slice(0, MAX_ROWS)), cutNote),
   ];
 }
 

@@ -56,7 +56,8 @@ export function doFirst(context: ViewContext, health: Answer): Element {
   const worst = problems[0]?.severity;
   const isReport = !context.live && !context.card;
   const urgent = problems.filter(({ severity }) => severity === worst && (severity !== 'info' || context.card));
-  const shown = isReport || worst === 'critical' ? urgent : urgent.slice(0, context.card ? 1 : MAX_UNFOLDED_WARNINGS);
+  const maxShown = context.card ? 1 : MAX_UNFOLDED_WARNINGS;
+  const shown = isReport || worst === 'critical' ? urgent : urgent.slice(0, maxShown);
   const folded = SEVERITIES.map((severity) => {
     const foldedProblems = problems.filter((problem) => problem.severity === severity && !shown.includes(problem));
     const [singular, plural] = NOUNS[severity].map((noun) => (severity === shown[0]?.severity ? `more ${noun}` : noun));
@@ -105,47 +106,38 @@ function problemBox(
   hasPreview: boolean,
   drawLine: (finding: Row) => Element,
 ): Element {
-  const objects = [...groupBy(mainFindings, (finding) => text(finding, 'on')).values()];
-  const listed = objects.length > MAX_CLOSED_LINES ? objects.slice(0, MAX_CLOSED_LINES - 1) : objects;
-  const unlisted = objects.slice(listed.length).flat();
-  // Opened, the card gives each fault a line, as it does each fault's accept command.
-  const oneByOne = [...listed.filter((faults) => faults.length > 1).flat(), ...unlisted];
-  const checks = [...groupBy(others, (finding) => text(finding, 'check')).values()];
-  const explained = (group: readonly Row[], lines: readonly Row[]): Child => [
-    h('p', group !== mainFindings && [h('b', text(group[0] ?? {}, 'what')), ' ', h('small', text(group[0] ?? {}, 'check'))]),
-    h(
-      'div',
-      h('div.ob', lines.slice(0, MAX_OPENED_LINES).map(drawLine)),
-      andMore(lines.length - MAX_OPENED_LINES),
-      adviceOn(group),
-    ),
-  ];
+  const faultsByObject = [...groupBy(mainFindings, (finding) => text(finding, 'on')).values()];
+  const listedObjects = faultsByObject.length > MAX_CLOSED_LINES ? faultsByObject.slice(0, MAX_CLOSED_LINES - 1) : faultsByObject;
+  const unlistedFaults = faultsByObject.slice(listedObjects.length).flat();
+  const overflowLine = unlistedFaults.length > 0 && h('p.m', `also ${shortList(labelsOf(unlistedFaults), 6)}`);
+
+  const othersByCheck = [...groupBy(others, (finding) => text(finding, 'check')).values()];
+  const relatedLines = RELATIONS.map((relation) => {
+    const groups = othersByCheck.filter((group) => relationOf(group) === relation && text(group[0], 'what') !== what);
+    return relatedLine(relation, groups, mainFindings);
+  });
+
+  // The opened box adds a line for each fault that has none of its own yet, to match the accept commands.
+  const mergedFaults = listedObjects.filter((faults) => faults.length > 1).flat();
+  const mainDetails = [h('p'), drawDetails(mainFindings, [...mergedFaults, ...unlistedFaults], drawLine)];
+  const otherDetails = othersByCheck.map((group) => [
+    h('p', h('b', text(group[0], 'what')), ' ', h('small', text(group[0], 'check'))),
+    drawDetails(group, group, drawLine),
+  ]);
   return h(
     `li.${SEVERITY_CLASSES[severity]}${hasPreview ? '.do' : ''}`,
     h('p.ti', severityMark(severity), h('b', { title: id }, what)),
-    h(
-      'div.ob',
-      listed.map(mergeFaults).map(drawLine),
-      unlisted.length > 0 && h('p.m', `also ${shortList(labelsOf(unlisted), 6)}`),
-    ),
-    RELATIONS.map((relation) =>
-      relatedLine(
-        relation,
-        checks.filter((group) => relationOf(group) === relation && text(group[0], 'what') !== what),
-        mainFindings,
-      ),
-    ),
+    h('div.ob', listedObjects.map(mergeFaults).map(drawLine), overflowLine),
+    relatedLines,
     hasPreview && advicePreview(mainFindings),
-    h(
-      'details',
-      h('summary', { 'aria-label': `${id}: what to do` }, id),
-      h(
-        'div.op',
-        explained(mainFindings, oneByOne),
-        checks.map((group) => explained(group, group)),
-      ),
-    ),
+    h('details', h('summary', { 'aria-label': `${id}: what to do` }, id), h('div.op', mainDetails, otherDetails)),
   );
+}
+
+/** Draws one check's share of an opened box: a line for each of `faults`, and the advice for all its `findings`. */
+function drawDetails(findings: readonly Row[], faults: readonly Row[], drawLine: (finding: Row) => Element): Element {
+  const lines = faults.slice(0, MAX_OPENED_LINES).map(drawLine);
+  return h('div', h('div.ob', lines), andMore(faults.length - MAX_OPENED_LINES), adviceOn(findings));
 }
 
 /** The faults of one object, as one finding. */
@@ -163,19 +155,12 @@ function relationOf(findings: readonly Row[]): (typeof RELATIONS)[number] {
 
 /** Names a problem's other findings, check by check, with their objects where those aren't the problem's own. */
 function relatedLine(relation: string, checks: readonly (readonly Row[])[], mainFindings: readonly Row[]): Child {
-  const named = checks.map((group) => {
+  const labels = checks.map((group) => {
     const objects = labelsOf(group);
     const isObvious = objects.join() === labelsOf(mainFindings).join() || objects.join() === 'cluster';
-    return h('span', text(group[0] ?? {}, 'what'), !isObvious && [' ', h('small', shortList(objects, 3))]);
+    return [' ', h('span', text(group[0] ?? {}, 'what'), !isObvious && [' ', h('small', shortList(objects, 3))])];
   });
-  return (
-    named.length > 0 &&
-    h(
-      'p.cq',
-      h('small', relation),
-      named.map((each) => [' ', each]),
-    )
-  );
+  return labels.length > 0 && h('p.cq', h('small', relation), labels);
 }
 
 function objectLine(context: ViewContext, finding: Row, pageVmid: number | undefined): Element {

@@ -43,12 +43,20 @@ export function offsetAt(epochSeconds: number): string {
 /** Formats a time in a list as `17 Dec, 06:47 UTC+1`. `Intl` would take a second for a busy week. */
 export function shortTime(epochSeconds: number, hasSeconds = false): string {
   const date = new Date(epochSeconds * 1000);
-  return `${date.getDate()} ${date.toDateString().slice(4, 7)}, ${date.toTimeString().slice(0, hasSeconds ? 8 : 5)} ${offsetAt(epochSeconds)}`;
+  const month = date.toDateString().slice(4, 7);
+  const clock = date.toTimeString().slice(0, hasSeconds ? 8 : 5);
+  return `${date.getDate()} ${month}, ${clock} ${offsetAt(epochSeconds)}`;
 }
 
 /** Sorts `pve2` before `pve10`. */
 export function byName(a: string, b: string): number {
   return a.localeCompare(b, 'en', { numeric: true });
+}
+
+/** Sorts `true` before `false`. */
+export function trueFirst(a: boolean, b: boolean): number {
+  if (a === b) return 0;
+  return a ? -1 : 1;
 }
 
 /** Starts with a capital, unless the first word is a name such as `check_health`. */

@@ -1,4 +1,5 @@
 /** The list of guests, and the busiest of them on the overview. */
+
 import { formatBytes, thousands } from '../answer/units.ts';
 import { rankOf } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
@@ -19,7 +20,7 @@ import {
 } from './answers.ts';
 import { backupLevel, backupStates, hasNoBackup } from './backup-map.ts';
 import { severityMark } from './findings.ts';
-import { age, byName } from './format.ts';
+import { age, byName, trueFirst } from './format.ts';
 import { headerOf } from './header.ts';
 import { bar, guestLink, link, links, missing, part, partOf, route, titleWithout, type ViewContext, waiting } from './parts.ts';
 import { HEALTH, severityOf } from './problems.ts';
@@ -63,8 +64,8 @@ export function drawGuestList(context: ViewContext, replies: Replies, { node, ha
   const alarms = alarmsOf(health);
   const findings = findingsByGuest(rows(health, 'details'));
   const isCut = guests.length > MAX_ROWS;
-  const isQuiet = (guest: Row): number => Number(alarms('any', guest['vmid']) === undefined);
-  const shown = isCut ? [...guests].sort((a, b) => isQuiet(a) - isQuiet(b)).slice(0, MAX_ROWS) : guests;
+  const hasAlarm = (guest: Row): boolean => alarms('any', guest['vmid']) !== undefined;
+  const shown = isCut ? [...guests].sort((a, b) => trueFirst(hasAlarm(a), hasAlarm(b))).slice(0, MAX_ROWS) : guests;
   const nodes = [...new Set(guests.flatMap((row) => text(row, 'node') ?? []))].sort(byName);
   const nodeLinks = nodes.map((each) => link(context, route(hasAddresses ? 'addresses' : 'guests', each), each));
   const nonTemplates = guests.filter((row) => text(row, 'status') !== 'template');
@@ -148,10 +149,10 @@ function reportsOwnMemory(guest: Row): boolean {
 function loadColumns(alarms: Alarms): readonly Column[] {
   const level = (row: Row) => alarms('memory', row['vmid']);
   const [, figure] = used('Memory', 'mem_pct', { on: isRunning, level });
-  const gauge = (row: Row): Child =>
-    reportsOwnMemory(row)
-      ? bar(number(row, 'mem_pct'), level(row))
-      : isRunning(row) && h('small', { title: HOST_VIEW_TOOLTIP }, "host's view");
+  const gauge = (row: Row): Child => {
+    if (reportsOwnMemory(row)) return bar(number(row, 'mem_pct'), level(row));
+    return isRunning(row) && h('small', { title: HOST_VIEW_TOOLTIP }, "host's view");
+  };
   return [...used('CPU', 'cpu_pct', { on: isRunning }), ['Memory', gauge, 'w'], figure];
 }
 
@@ -163,8 +164,10 @@ function lockLabel(guest: Row, alarms: Alarms): Child {
 
 /** Maps each vmid to its findings, worst first, and its own before those that it shares. */
 function findingsByGuest(findings: readonly Row[]): ReadonlyMap<unknown, readonly Row[]> {
-  const isShared = (finding: Row): number => Number(finding['vmid'] === undefined);
-  const worstFirst = [...findings].sort((a, b) => rankOf(severityOf(a)) - rankOf(severityOf(b)) || isShared(a) - isShared(b));
+  const isOfOneGuest = (finding: Row): boolean => finding['vmid'] !== undefined;
+  const worstFirst = [...findings].sort(
+    (a, b) => rankOf(severityOf(a)) - rankOf(severityOf(b)) || trueFirst(isOfOneGuest(a), isOfOneGuest(b)),
+  );
   const perGuest = worstFirst.flatMap((finding) => texts(finding, 'vmids').map((vmid) => ({ ...finding, vmid })));
   return groupBy(perGuest, ({ vmid }) => vmid);
 }
@@ -187,10 +190,11 @@ export function guestsPart(context: ViewContext, reply: Reply, alarms: Alarms): 
     const load = (row: Row): number =>
       Math.max(number(row, 'cpu_pct') ?? 0, reportsOwnMemory(row) ? (number(row, 'mem_pct') ?? 0) : 0);
     const busiest = [...running].sort((a, b) => load(b) - load(a)).slice(0, MAX_BUSIEST);
+    const unknownNote = unknownCount === 0 ? '' : `, ${unknownCount} can't be seen`;
     const heading =
       guests.length === 0
         ? emptyMessage(answer)
-        : `${thousands(running.length)} of ${thousands(guests.length)} running${unknownCount === 0 ? '' : `, ${unknownCount} can't be seen`}`;
+        : `${thousands(running.length)} of ${thousands(guests.length)} running${unknownNote}`;
     const columns: readonly Column[] = [
       ['Busiest', (row) => guestLink(context, row)],
       ['Node', (row) => text(row, 'node'), 'h'],

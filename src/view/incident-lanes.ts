@@ -42,9 +42,9 @@ function shapeName(row: Row): string {
   return isReboot(row) ? 'reboot' : (text(row, 'severity') ?? 'info');
 }
 
-/** An event doesn't say whether it is serious, so its severity alone decides. */
-function colourClass({ severity, serious = true }: Row): string {
-  if (severity === 'error' && serious === true) return 'bad';
+/** Red is for serious errors. Only incidents have the `serious` column, so an event's severity alone decides. */
+function colourClass({ severity, serious }: Row): string {
+  if (severity === 'error' && (serious === undefined || serious === true)) return 'bad';
   return severity === 'error' || severity === 'warning' ? 'warn' : '';
 }
 

@@ -24,6 +24,10 @@ import { andMore } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 const MAX_EVENTS = 200;
+const UNFOLDED_INCIDENTS_ON_PAGE = 30;
+/** On a guest's page and in a chat. */
+const UNFOLDED_INCIDENTS_IN_PART = 8;
+const UNFOLDED_EVENTS = 20;
 /** The sources whose events are lines of a log. */
 const LOG_SOURCES: readonly unknown[] = ['kernel', 'journal', 'log'];
 
@@ -67,7 +71,10 @@ export function drawIncidents(
   const title = `The ${words}${node === undefined ? '' : ` of ${node}`}: ${summaryOf(answer)}`;
   // The answer's other notes give the period on the nodes' clock, in a form that `since=` takes as UTC.
   const notes = notesOf(record(answer['period']));
-  return [headerOf(context, replies, title, scope, periodLinks), h('div', drawTimeline(context, answer, 30, frame), notes)];
+  return [
+    headerOf(context, replies, title, scope, periodLinks),
+    h('div', drawTimeline(context, answer, UNFOLDED_INCIDENTS_ON_PAGE, frame), notes),
+  ];
 }
 
 /** @param guest the answer of get_guest, whose last start or stop can lie before the period */
@@ -80,7 +87,7 @@ export function guestIncidents(context: ViewContext, reply: Replies[string], gue
   return part(context, name, summaryOf(answer), [
     frameLinks(context, FRAMES, frame, (each) => route('guest', text(record(guest['subject']), 'id'), each)),
     lastChange && h('p.m.nt', capital(lastChange)),
-    drawTimeline(context, answer, 8, frame),
+    drawTimeline(context, answer, UNFOLDED_INCIDENTS_IN_PART, frame),
   ]);
 }
 
@@ -90,7 +97,9 @@ export function incidentsCard(context: ViewContext, answer: Answer): Child {
   const excerpt = text(answer, 'log_excerpt');
   return [
     headerOf(context, { Answer: { answer } }, summaryOf(answer), filtersOf(record(answer['asked']))),
-    hasIncidents ? drawTimeline(context, answer, 8, 'week') : listWithFold(rows(answer, 'events'), 20, eventList),
+    hasIncidents
+      ? drawTimeline(context, answer, UNFOLDED_INCIDENTS_IN_PART, 'week')
+      : listWithFold(rows(answer, 'events'), UNFOLDED_EVENTS, eventList),
     excerpt !== undefined && h('details.mo', h('summary', "The task's log"), h('pre', excerpt)),
     !hasIncidents && notesOf(answer),
     links(context, ['incidents', 'The last 7 days']),
@@ -137,19 +146,11 @@ function lastTime(incident: Row): number {
 }
 
 function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]): Element {
-  const [title, node, labels] = [titleOf(incident), text(incident, 'node'), texts(incident, 'guest_labels')];
-  const guests = texts(incident, 'guests').map((vmid, at) => ({ vmid, label: labels[at] ?? vmid }));
+  const title = titleOf(incident);
+  const node = text(incident, 'node');
+  const labels = texts(incident, 'guest_labels');
+  const guests = texts(incident, 'guests').map((vmid, index) => ({ vmid, label: labels[index] ?? vmid }));
   const reason = sentenceOf(incident, 'reason');
-  const times = number(incident, 'times') ?? 1;
-  const words = title.split(/[\s():,]+/);
-  const unnamed = guests.filter(({ vmid }) => !words.includes(vmid)).map(({ label }) => label);
-  const touched = texts(incident, 'touched').filter((name) => !words.includes(name.replace(/^storage '|'$/g, '')));
-  const elsewhere = nodesOf(incident).filter((one) => !words.includes(one));
-  const where = [
-    elsewhere.length > 0 && `${elsewhere.length < nodesOf(incident).length ? 'also seen on' : 'on'} ${shortList(elsewhere, 3)}`,
-    unnamed.length > 0 && `${unnamed.length === 1 ? 'guest' : 'guests'} ${shortList(unnamed, 3)}`,
-    touched.length > 0 && `involves ${shortList(touched, 2)}`,
-  ];
   const guestLinks = guests.map(({ vmid, label }) => [route('guest', vmid), `Guest ${label}`] as const);
   const nodeLinks = node === undefined ? [] : [[route('metrics', 'node', node, 'week'), `Metrics of ${node}`] as const];
   return h(
@@ -159,12 +160,30 @@ function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]
       'summary',
       markOf(incident),
       h('span.m', shortTime(lastTime(incident))),
-      h('span', h('b', title), ' ', h('small', [...where, times > 1 && `${times} times`].filter(Boolean).join(' · '))),
+      h('span', h('b', title), ' ', h('small', describeExtent(incident, guests))),
       h('span', capital(reason) !== title && reason),
     ),
     eventList(events.length > 0 ? events : [incident]),
     links(context, ...guestLinks, ...nodeLinks),
   );
+}
+
+/** Says how often the incident occurred, and names the nodes, guests and other objects that its title doesn't. */
+function describeExtent(incident: Row, guests: readonly { readonly vmid: string; readonly label: string }[]): string {
+  const titleWords = titleOf(incident).split(/[\s():,]+/);
+  const isUnnamed = (name: string): boolean => !titleWords.includes(name);
+  const nodes = nodesOf(incident).filter(isUnnamed);
+  const guestLabels = guests.filter(({ vmid }) => isUnnamed(vmid)).map(({ label }) => label);
+  // `storage 'nas'` is looked for as `nas`.
+  const objects = texts(incident, 'touched').filter((name) => isUnnamed(name.replace(/^storage '|'$/g, '')));
+  const times = number(incident, 'times') ?? 1;
+  const clauses = [
+    nodes.length > 0 && `${nodes.length < nodesOf(incident).length ? 'also seen on' : 'on'} ${shortList(nodes, 3)}`,
+    guestLabels.length > 0 && `${guestLabels.length === 1 ? 'guest' : 'guests'} ${shortList(guestLabels, 3)}`,
+    objects.length > 0 && `involves ${shortList(objects, 2)}`,
+    times > 1 && `${times} times`,
+  ];
+  return clauses.filter(Boolean).join(' · ');
 }
 
 function eventList(events: readonly Row[]): Child {

@@ -38,13 +38,13 @@ export interface MetricsSubject {
 }
 
 export function metricsQuestions({ kind, name, frame, node }: MetricsSubject): Readonly<Record<string, Question>> {
-  const what = kind === 'guest' ? { vmid: Number(name) } : kind === 'storage' ? { storage: name, node } : { node: name };
+  const metricsOf = (subject: Row): Question => ({ tool: 'get_metrics', args: { ...subject, timeframe: frame } });
+  if (kind === 'storage') return { Metrics: metricsOf({ storage: name, node }) };
+  const subject = kind === 'guest' ? { vmid: Number(name) } : { node: name };
   const since = TASKS_SINCE[frame];
-  const tasks = kind === 'guest' ? { vmid: Number(name) } : { node: kind === 'node' ? name : node };
-  return {
-    Metrics: { tool: 'get_metrics', args: { ...what, timeframe: frame } },
-    ...(since === undefined || kind === 'storage' ? {} : { Tasks: { tool: 'list_recent_tasks', args: { ...tasks, since } } }),
-  };
+  if (since === undefined) return { Metrics: metricsOf(subject) };
+  const taskScope = kind === 'guest' || kind === 'node' ? subject : { node };
+  return { Metrics: metricsOf(subject), Tasks: { tool: 'list_recent_tasks', args: { ...taskScope, since } } };
 }
 
 const SERIES_TITLES: Readonly<Record<string, string>> = {
@@ -104,21 +104,15 @@ export function drawMetrics(context: ViewContext, replies: Replies): readonly El
   const points = rows(answer, 'points');
   const period = periodOf(points);
   const step = (period.to - period.from) / Math.max(1, points.length - 1);
+  const periodName = frame === undefined ? 'this period' : `the last ${frame}`;
+  const title = titleOf(text(subject, 'name') ?? id ?? '', periodName, seriesOf(answer));
+  const scope = [filtersOf({ series: args['series'] }), `${kind} ${id}${node === undefined ? '' : ` on ${node}`} · `];
+  const legend =
+    step > 0 &&
+    h('p.m', `Since ${timeText(period.from, true)}. Line: average over ${formatDuration(step)}. Band: lowest and highest value.`);
+  const periodLinks = frameLinks(context, FRAMES, frame, (each) => route('metrics', kind, id, each, node));
   return [
-    headerOf(
-      context,
-      replies,
-      titleOf(text(subject, 'name') ?? id ?? '', frame === undefined ? 'this period' : `the last ${frame}`, seriesOf(answer)),
-      [filtersOf({ series: args['series'] }), `${kind} ${id}${node === undefined ? '' : ` on ${node}`} · `],
-      [
-        step > 0 &&
-          h(
-            'p.m',
-            `Since ${timeText(period.from, true)}. Line: average over ${formatDuration(step)}. Band: lowest and highest value.`,
-          ),
-        frameLinks(context, FRAMES, frame, (each) => route('metrics', kind, id, each, node)),
-      ],
-    ),
+    headerOf(context, replies, title, scope, [legend, periodLinks]),
     h('div', observationList(answer)),
     h('div', seriesPanels(answer), step > 0 && tasksPanel(replies['Tasks'], period)),
   ];

@@ -74,13 +74,9 @@ export function notesOf(answer: Answer): Child {
 
 /** A row of links to other views. */
 export function links(context: ViewContext, ...targets: readonly (readonly [route: string, words: string])[]): Child {
-  return (
-    context.live &&
-    h(
-      'p.tf.go',
-      targets.map(([route, words]) => link(context, route, `${words} ›`)),
-    )
-  );
+  if (!context.live) return false;
+  const anchors = targets.map(([route, words]) => link(context, route, `${words} ›`));
+  return h('p.tf.go', anchors);
 }
 
 /** The choice of a period, such as an hour, a day or a week. */
@@ -97,10 +93,11 @@ export function frameLinks(
 
 /** Names the arguments that limit an answer, for the line above its title: `area=storage · `. */
 export function filtersOf({ cursor, ...args }: Row): Child {
-  const given = Object.entries(args).filter(([, value]) => value !== undefined);
-  return [...given.map(([key, value]) => `${key}=${value}`), cursor !== undefined && 'a later page'].map(
-    (words) => words !== false && [h('b', words), ' · '],
-  );
+  const labels = Object.entries(args)
+    .filter(([, value]) => value !== undefined)
+    .map(([key, value]) => `${key}=${value}`);
+  if (cursor !== undefined) labels.push('a later page');
+  return labels.map((label) => [h('b', label), ' · ']);
 }
 
 /** The title of a view that has no answer yet, or an error: `Reading the backups …`. */

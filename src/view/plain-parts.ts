@@ -60,9 +60,9 @@ export function plainParts(context: ViewContext, answer: Answer, drawnSections: 
     const entries = Object.entries(record(section));
     const [first] = entries;
     if (first === undefined) return undefined;
-    if (!entries.every(([, values]) => Array.isArray(values)))
-      return part(context, name, recordHeading(first), pairs(record(section)));
-    // A finding is known by its title, other rows by their first column.
+    const isTable = entries.every(([, values]) => Array.isArray(values));
+    if (!isTable) return part(context, name, recordHeading(first), pairs(record(section)));
+    // The heading names the first rows: findings by their title, and other rows by their first column.
     const [column, values] = entries.find(([column]) => column === 'what') ?? first;
     const rowNames = items(values).flatMap((value) => (value === null ? [] : formatField([column, value])[1]));
     return part(context, name, shortList([...new Set(rowNames)], 3), plainRows(rows(answer, key)));

@@ -43,8 +43,8 @@ export function groupsPart(context: ViewContext, reply: Reply): Child {
     const withProblems = groups.filter(hasProblem).length;
     const isOneServer = new Set(groups.map((row) => row['server'])).size === 1;
     const locationOf = (row: Row): string => {
-      const context = [text(row, 'datastore'), text(row, 'namespace')].filter(Boolean).join('/');
-      return isOneServer ? context : `${text(row, 'server')} ${context}`;
+      const path = [text(row, 'datastore'), text(row, 'namespace')].filter(Boolean).join('/');
+      return isOneServer ? path : `${text(row, 'server')} ${path}`;
     };
     const body = table(
       [

@@ -2,7 +2,7 @@ import { FORECAST_REACH, formatBytes, shortList } from '../answer/units.ts';
 import { DAY } from '../util/time/durations.ts';
 import { type Alarms, worstOf } from './alarms.ts';
 import { answerOf, emptyMessage, items, number, type Replies, type Row, record, rows, text } from './answers.ts';
-import { roughDuration } from './format.ts';
+import { roughDuration, trueFirst } from './format.ts';
 import { bar, link, missing, part, route, type ViewContext } from './parts.ts';
 import { table, used } from './table.ts';
 import { type Child, h } from './tree.ts';
@@ -16,12 +16,7 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
   if (answer === undefined) return missing(context, 'Storage', source);
   const datastores = rows(answerOf(replies['Health']), 'datastores');
   const isMeasured = (row: Row): boolean => number(row, 'used_pct') !== undefined;
-  const storages = [...rows(answer, 'storages'), ...datastores.filter(isMeasured)].sort(
-    (a, b) =>
-      Number(failsWrites(b)) - Number(failsWrites(a)) ||
-      secondsUntilFull(a) - secondsUntilFull(b) ||
-      (number(b, 'used_pct') ?? 0) - (number(a, 'used_pct') ?? 0),
-  );
+  const storages = [...rows(answer, 'storages'), ...datastores.filter(isMeasured)].sort(byUrgency);
   const spaceLevel = (row: Row) => alarms('space', findingName(row)) ?? alarms('space', text(row, 'storage'));
   // Storages on one file system have the same figures, and one finding between them.
   const level = (row: Row) =>
@@ -55,6 +50,14 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
   const [worst] = storages;
   if (worst === undefined) return part(context, 'Storage', emptyMessage(answer), body);
   return part(context, 'Storage', heading(worst), body, bar(number(worst, 'used_pct'), level(worst)));
+}
+
+function byUrgency(a: Row, b: Row): number {
+  return (
+    trueFirst(failsWrites(a), failsWrites(b)) ||
+    secondsUntilFull(a) - secondsUntilFull(b) ||
+    (number(b, 'used_pct') ?? 0) - (number(a, 'used_pct') ?? 0)
+  );
 }
 
 function failsWrites(row: Row): boolean {

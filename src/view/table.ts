@@ -2,34 +2,33 @@ import { thousands } from '../answer/units.ts';
 import type { Level } from './alarms.ts';
 import { number, type Row } from './answers.ts';
 import { bar } from './parts.ts';
-import { type Child, type Element, h } from './tree.ts';
+import { type Child, h } from './tree.ts';
 
-/** A column: its heading, a function that renders its cells, and CSS classes such as `n` for numbers. */
-export type Column = readonly [heading: Child, cell: (row: Row) => Child, kind?: string];
+/**
+ * A column: its heading, a function that draws its cells, and its CSS classes. `n` aligns numbers, `h` hides the column on narrow
+ * screens, and `w` and `pc` size a bar and its percentage.
+ */
+export type Column = readonly [heading: Child, cell: (row: Row) => Child, classes?: string];
 
-/** Builds a plain table whose first column labels each row. Rows beyond `most` are collapsed. */
-export function table(columns: readonly Column[], rows: readonly Row[], most = rows.length): Child {
-  const cells = (tag: string, show: (column: Column) => Child): readonly Element[] =>
-    columns.map((column, index) => h([index === 0 ? tag : 'td', column[2]].filter(Boolean).join('.'), show(column)));
-  const more = rows.slice(most);
+/** Builds a plain table whose first column labels each row. If all headings are empty, it has no heading row. */
+export function table(columns: readonly Column[], rows: readonly Row[], maxUnfolded = rows.length): Child {
+  const hasHeadings = columns.some(([heading]) => heading !== '');
+  const headingCells = columns.map(([heading, , classes]) => h(withClasses('td', classes), heading));
+  const bodyRows = rows.slice(0, maxUnfolded).map((row) => {
+    const cells = columns.map(([, drawCell, classes], index) =>
+      h(withClasses(index === 0 ? 'th' : 'td', classes), drawCell(row)),
+    );
+    return h('tr', cells);
+  });
+  const overflow = rows.slice(maxUnfolded);
   return [
-    rows.length > 0 &&
-      h(
-        'table.t',
-        columns.some(([heading]) => heading !== '') &&
-          h(
-            'tr.m',
-            cells('td', ([heading]) => heading),
-          ),
-        rows.slice(0, most).map((row) =>
-          h(
-            'tr',
-            cells('th', ([, cell]) => cell(row)),
-          ),
-        ),
-      ),
-    more.length > 0 && h('details.mo', h('summary', `${thousands(more.length)} more`), table(columns, more)),
+    rows.length > 0 && h('table.t', hasHeadings && h('tr.m', headingCells), bodyRows),
+    overflow.length > 0 && h('details.mo', h('summary', `${thousands(overflow.length)} more`), table(columns, overflow)),
   ];
+}
+
+function withClasses(tag: string, classes: string | undefined): string {
+  return classes ? `${tag}.${classes}` : tag;
 }
 
 /** Counts the rows that are left out, if there are any. */
@@ -41,14 +40,17 @@ export function percent(value: number | undefined): string {
   return value === undefined ? '?' : `${Math.round(value)}%`;
 }
 
-/** Two usage columns: a bar (hatched if unknown) and a percentage. Both are empty in rows where `on` returns false. */
+interface UsageOptions {
+  /** Whether a row has usage to show. Otherwise both cells are empty. */
+  readonly on?: (row: Row) => boolean;
+  readonly level?: (row: Row) => Level;
+}
+
+/** Returns two columns for the percentage under `key`: a bar, hatched if unknown, and the figure. */
 export function used(
   heading: string,
   key: string,
-  {
-    on = () => true,
-    level = () => undefined,
-  }: { readonly on?: (row: Row) => boolean; readonly level?: (row: Row) => Level } = {},
+  { on = () => true, level = () => undefined }: UsageOptions = {},
 ): readonly [bar: Column, figure: Column] {
   return [
     [heading, (row) => on(row) && bar(number(row, key), level(row)), 'w'],

@@ -32,12 +32,7 @@ export function tasksPart(context: ViewContext, reply: Reply): Child {
     const repeated = failed.filter((row) => (number(row, 'times') ?? 1) > 1 && !hasRecovered(row));
     const others = failed.filter((row) => !repeated.includes(row));
     const sorted = [...repeated.sort((a, b) => (number(b, 'times') ?? 0) - (number(a, 'times') ?? 0)), ...others];
-    const heading =
-      failed.length === 0
-        ? emptyMessage(answer, `none failed in ${PERIOD_DAYS} days`)
-        : repeated.length > 0
-          ? `${count(repeated.length, 'keeps failing', 'keep failing')}, ${others.length} failed once or recovered`
-          : `${failed.length} failed in ${PERIOD_DAYS} days`;
+    const heading = summarise(answer, repeated.length, others.length);
     const list = (tasks: readonly Row[]): Element =>
       h(
         'ul.ft',
@@ -49,6 +44,13 @@ export function tasksPart(context: ViewContext, reply: Reply): Child {
       overflow.length > 0 && h('details.mo', h('summary', `${overflow.length} more`), list(overflow)),
     ]);
   });
+}
+
+function summarise(answer: Row, repeatedCount: number, otherCount: number): string {
+  if (repeatedCount > 0)
+    return `${count(repeatedCount, 'keeps failing', 'keep failing')}, ${otherCount} failed once or recovered`;
+  if (otherCount > 0) return `${otherCount} failed in ${PERIOD_DAYS} days`;
+  return emptyMessage(answer, `none failed in ${PERIOD_DAYS} days`);
 }
 
 function hasRecovered(row: Row): boolean {

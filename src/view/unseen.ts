@@ -18,7 +18,7 @@ import {
   text,
   texts,
 } from './answers.ts';
-import { byName } from './format.ts';
+import { byName, trueFirst } from './format.ts';
 
 const MAX_NAMED = 3;
 const UNREADABLE_DATASTORE_STATES: ReadonlySet<unknown> = new Set(['error', 'offline', 'unknown']);
@@ -77,27 +77,34 @@ export function unseenSummary(replies: Replies): string | undefined {
 
 /** A place is named once, under the widest problem that has it. A node that can't be reached stands for all that is on it. */
 function problemCauses(answers: readonly Answer[]): readonly Cause[] {
-  const isOnHost = (problem: Row): number => Number(placesOf(problem).some(isHost));
-  const problems = answers
+  const isOnHost = (problem: Row): boolean => placesOf(problem).some(isHost);
+  const widestFirst = answers
     .flatMap(problemsOf)
-    .sort((a, b) => isOnHost(b) - isOnHost(a) || placesOf(b).length - placesOf(a).length);
-  const unreachable = problems.filter(({ kind }) => kind === 'node-unreachable').flatMap(placesOf);
-  const down = new Set<unknown>(unreachable.filter(isHost).flatMap((place) => place.node ?? []));
-  const explained = new Set<string>();
+    .sort((a, b) => trueFirst(isOnHost(a), isOnHost(b)) || placesOf(b).length - placesOf(a).length);
+  const unreachable = widestFirst.filter(({ kind }) => kind === 'node-unreachable').flatMap(placesOf);
+  const downNodes = new Set<unknown>(unreachable.filter(isHost).flatMap((place) => place.node ?? []));
+  const usedKeys = new Set<string>();
   const causes: Cause[] = [];
-  for (const problem of problems) {
+  for (const problem of widestFirst) {
     const why = [text(problem, 'message'), text(problem, 'needs')].filter(Boolean).join(' Needs ');
     const places = placesOf(problem);
-    // One failed read doesn't hide a whole node.
-    const isPartOf = (place: Where): boolean => isHost(place) && !down.has(place.node);
-    const nameOf = (place: Where) => namesOf([place]).map((name) => (isPartOf(place) ? dataOn('data', name) : name));
-    const names = places.filter((place) => isHost(place) || !down.has(place.node)).flatMap(nameOf);
+    const hasPlaces = places.length > 0;
+    // A problem without a place is told apart by its message.
+    const names = hasPlaces ? places.flatMap((place) => nameGapAt(place, downNodes.has(place.node))) : [why];
     const keyOf = (name: string): string => `${problem['kind']} ${name}`;
-    const unexplained = [...new Set(places.length === 0 ? [why] : names)].filter((name) => !explained.has(keyOf(name)));
-    for (const name of unexplained) explained.add(keyOf(name));
-    if (unexplained.length > 0) causes.push({ names: places.length === 0 ? texts(problem, 'what') : unexplained, why });
+    const newNames = [...new Set(names)].filter((name) => !usedKeys.has(keyOf(name)));
+    for (const name of newNames) usedKeys.add(keyOf(name));
+    if (newNames.length > 0) causes.push({ names: hasPlaces ? newNames : texts(problem, 'what'), why });
   }
   return causes;
+}
+
+/** Returns one name, or none for a guest or storage whose whole node is down. */
+function nameGapAt(place: Where, isNodeDown: boolean): readonly string[] {
+  const names = namesOf([place]);
+  if (!isHost(place)) return isNodeDown ? [] : names;
+  // One failed read hides only some of a host's data.
+  return isNodeDown ? names : names.map((name) => dataOn('data', name));
 }
 
 /** A health check's problems have no place but a node. Its table `unseen` says more about the others. */
@@ -145,7 +152,7 @@ function privilegeCauses(answers: readonly Answer[]): readonly Cause[] {
 function otherCauses(answers: readonly Answer[]): readonly Cause[] {
   const fromChecks = answers
     .flatMap((answer) => rows(answer, 'unseen'))
-    .filter(({ privilege, kind }) => (privilege ?? kind) === undefined)
+    .filter(({ privilege, kind }) => privilege === undefined && kind === undefined)
     .map((row) => ({ names: texts(row, 'what'), why: text(row, 'why') ?? '', isByDesign: row['by_design'] === true }));
   const fromOtherTools = answers.flatMap((answer) => {
     const why = text(answer, 'coverage_why');

@@ -20,30 +20,45 @@ export interface View {
 export function viewAt(address: string, about: About = 'cluster'): View {
   const overview = { questions: overviewQuestions(about), draw: drawOverview };
   if (about === 'server') return overview;
-  const [name, first, second, third, fourth] = address.split('/').map(decodeSegment);
-  if (name === 'guest' && first !== undefined) {
-    const [vmid, frame] = [Number(first), frameNamed(second)];
-    return { questions: guestQuestions(vmid, frame), draw: (context, replies) => drawGuest(context, replies, vmid, frame) };
+  const [name, ...segments] = address.split('/').map(decodeSegment);
+  switch (name) {
+    case 'guest': {
+      const [id, frameName] = segments;
+      if (id === undefined) return overview;
+      const vmid = Number(id);
+      const frame = frameNamed(frameName);
+      return { questions: guestQuestions(vmid, frame), draw: (context, replies) => drawGuest(context, replies, vmid, frame) };
+    }
+    case 'incidents': {
+      const [frameName, node] = segments;
+      const frame = frameNamed(frameName);
+      return {
+        questions: { Incidents: incidentsQuestion(frame, { node }) },
+        draw: (context, replies) => drawIncidents(context, replies, frame, node),
+      };
+    }
+    case 'guests':
+    case 'addresses': {
+      const list = { node: segments[0], hasAddresses: name === 'addresses' };
+      return { questions: guestListQuestions(list), draw: (context, replies) => drawGuestList(context, replies, list) };
+    }
+    case 'backups': {
+      const [node] = segments;
+      return { questions: backupQuestions(node), draw: (context, replies) => drawBackups(context, replies, node) };
+    }
+    case 'metrics': {
+      const [kind, id, frame = 'day', node] = segments;
+      if (kind === undefined || id === undefined) return { questions: SOURCES, draw: drawSources };
+      return { questions: metricsQuestions({ kind, name: id, frame, node }), draw: drawMetrics };
+    }
+    case 'find': {
+      const [query] = segments;
+      if (query === undefined) return overview;
+      return { questions: findQuestions(query), draw: (context, replies) => drawSearchResults(context, replies, query) };
+    }
+    default:
+      return overview;
   }
-  if (name === 'incidents')
-    return {
-      questions: { Incidents: incidentsQuestion(frameNamed(first), { node: second }) },
-      draw: (context, replies) => drawIncidents(context, replies, frameNamed(first), second),
-    };
-  if (name === 'guests' || name === 'addresses') {
-    const list = { node: first, hasAddresses: name === 'addresses' };
-    return { questions: guestListQuestions(list), draw: (context, replies) => drawGuestList(context, replies, list) };
-  }
-  if (name === 'backups')
-    return { questions: backupQuestions(first), draw: (context, replies) => drawBackups(context, replies, first) };
-  if (name === 'metrics' && first !== undefined && second !== undefined) {
-    const measured = { kind: first, name: second, frame: third ?? 'day', node: fourth };
-    return { questions: metricsQuestions(measured), draw: drawMetrics };
-  }
-  if (name === 'metrics') return { questions: SOURCES, draw: drawSources };
-  if (name === 'find' && first !== undefined)
-    return { questions: findQuestions(first), draw: (context, replies) => drawSearchResults(context, replies, first) };
-  return overview;
 }
 
 function decodeSegment(part: string): string {

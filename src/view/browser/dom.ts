@@ -27,16 +27,20 @@ export function show(parent: Element, drawn: readonly (Drawn | string)[]): void 
   drawn.forEach((node, index) => {
     const existing = parent.childNodes[index];
     if (existing === undefined) parent.append(build(node, namespace));
-    else if (typeof node === 'string') {
-      if (!(existing instanceof Text)) existing.replaceWith(node);
-      else if (existing.data !== node) existing.data = node;
-    } else if (existing instanceof Element && existing.localName === node.tag) {
-      // A `<details>` element stays open or closed, as the user left it.
-      const open = existing instanceof HTMLDetailsElement ? existing.open : undefined;
-      updateAttributes(existing, node);
-      if (existing instanceof HTMLDetailsElement && open !== undefined) existing.open = open;
-      show(existing, node.children);
-    } else existing.replaceWith(build(node, namespace));
+    else updateNode(existing, node, namespace);
   });
   while (parent.childNodes.length > drawn.length) parent.lastChild?.remove();
+}
+
+function updateNode(existing: ChildNode, node: Drawn | string, namespace: string | null): void {
+  if (typeof node === 'string') {
+    if (!(existing instanceof Text)) existing.replaceWith(node);
+    else if (existing.data !== node) existing.data = node;
+  } else if (existing instanceof Element && existing.localName === node.tag) {
+    // A `<details>` element stays open or closed, as the user left it.
+    const wasOpen = existing instanceof HTMLDetailsElement && existing.open;
+    updateAttributes(existing, node);
+    if (existing instanceof HTMLDetailsElement) existing.open = wasOpen;
+    show(existing, node.children);
+  } else existing.replaceWith(build(node, namespace));
 }

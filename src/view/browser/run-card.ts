@@ -58,9 +58,8 @@ export function runCard(tool: string | undefined): void {
     const openingCall = route === ANSWER_ROUTE ? host.opening() : undefined;
     notice = REFRESHING;
     draw();
-    notice = noticeAfter(
-      await (openingCall === undefined ? store.refresh(viewAt(route).questions) : repeatOpeningCall(openingCall)),
-    );
+    const failure = await (openingCall === undefined ? store.refresh(viewAt(route).questions) : repeatOpeningCall(openingCall));
+    notice = noticeAfter(failure);
     draw();
   }
 
