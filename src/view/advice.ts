@@ -9,7 +9,7 @@ import { type Child, type Element, h } from './tree.ts';
 
 /** How many variants of one kind of advice are shown. */
 const MAX_VARIANTS = 12;
-/** Each fault has its own line, and no other line can stand in for it. */
+/** Higher, because each fault needs its own accept command. */
 const MAX_ACCEPT_LINES = 50;
 
 /** @param findings those of one check */
@@ -33,7 +33,10 @@ export function adviceOn(findings: readonly Row[]): Element {
   );
 }
 
-/** Draws each variant once, and names its objects if there are several variants in words. */
+/**
+ * Draws a heading, and each distinct variant of the advice under it, up to `most`. With `namesObjects`, a variant that
+ * applies to only some of the findings names their objects.
+ */
 function adviceEntry(
   heading: string,
   findings: readonly Row[],
@@ -58,7 +61,7 @@ function drawChange(finding: Row): Element | undefined {
   return risk === undefined || steps.length === 0 ? undefined : riskyCommands(risk, steps);
 }
 
-/** A change never stands without its risk, and the risk comes first. */
+/** Draws commands that change something, always below their risk. */
 export function riskyCommands(risk: string, steps: readonly string[]): Element {
   return h('div', h('p.warn', h('b', 'Risk: '), `${capital(risk).replace(/\.$/, '')}.`), steps.map(copyable));
 }

@@ -1,4 +1,7 @@
-/** A figure's red and amber come from the open findings of the health check, and from nothing else. */
+/**
+ * Decides which figures are drawn red or amber. Only the open findings of the health check do that: the view has no
+ * thresholds.
+ */
 import type { Gauge } from '../findings/check.ts';
 import { type Answer, rows, text, texts } from './answers.ts';
 
@@ -6,13 +9,15 @@ import { type Answer, rows, text, texts } from './answers.ts';
 export type Level = 'bad' | 'warn' | undefined;
 
 /**
- * Returns the colour of one figure of an object, or of the object as a whole.
+ * Returns the colour of one figure of an object.
  *
+ * @param gauge the figure, such as `memory`, or `any` for the object as a whole
  * @param on a finding's name for the object, or a vmid
  * @param fault a part of the object, such as `scsi1`
  */
 export type Alarms = (gauge: Gauge | 'any', on: unknown, fault?: unknown) => Level;
 
+/** By severity, worst first. */
 const LEVELS: ReadonlyMap<unknown, Level> = new Map([
   ['critical', 'bad'],
   ['warning', 'warn'],

@@ -19,6 +19,7 @@ export const NOT_DELIVERED = 'not-delivered';
 
 /** The outcome of a tool call; undefined while it is running. */
 export type Reply = { readonly answer: Answer } | Failure | undefined;
+/** A view's replies, under the names that it gave its questions, such as `Health`. */
 export type Replies = Readonly<Record<string, Reply>>;
 
 export function answerOf(reply: Reply): Answer | undefined {
@@ -34,7 +35,7 @@ export function clusterOf(reply: Reply): string {
   return text(record(answerOf(reply)?.['verdict']), 'cluster') ?? '';
 }
 
-/** Like `clusterOf`, for a view's replies. A node that is in no cluster gives its own name. */
+/** Returns the cluster's name, or the node's if it is in no cluster, or else an empty string. */
 export function clusterIn({ Health: health, Capacity: capacity }: Replies): string {
   const nodes = rows(answerOf(capacity), 'nodes');
   const isSingleNode = answerOf(health) !== undefined && nodes.length === 1;

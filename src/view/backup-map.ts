@@ -1,3 +1,5 @@
+/** The backup map: a cell for each guest, grouped by node, that shows the state of its backups. */
+
 import { thousands } from '../answer/units.ts';
 import { type Freshness, freshnessHeading, freshnessOf } from '../tools/backups/freshness.ts';
 import { groupBy } from '../util/collections/group-by.ts';
@@ -18,7 +20,7 @@ const SQUARE_PX = 4;
 /** A guest without any backup gets a larger square. */
 const LARGE_SQUARE_PX = 7;
 
-/** The backup states of a guest, from best to worst. */
+/** The backup states of a guest, from best to worst. `kind` is also the CSS class of its cell. */
 export const KINDS = [
   { kind: 'f', words: 'fresh' },
   { kind: 'p', words: 'fresh, with volumes left out' },
@@ -46,7 +48,7 @@ export function backupKind(row: Row): BackupKind {
   return BY_FRESHNESS[freshnessOf(row)];
 }
 
-/** Whether a guest's backups were looked for in vain, as opposed to not seen. */
+/** Whether a guest is known to have no backup, as opposed to backups that the token can't see. */
 export function hasNoBackup(row: Row): boolean {
   return backupKind(row) === 'x' || text(row, 'today') === 'none';
 }
@@ -82,6 +84,7 @@ export function backupsPart(context: ViewContext, reply: Reply, guestList: Reply
 
 /** The colour of a guest's marks. If there is no job at all, the finding is the cluster's. */
 export function backupLevel(alarms: Alarms, guest: Row): Level {
+  // Overdue, none found, can't be seen, or in no job.
   const mayLackBackup = ['s', 'x', 'u', 'nj'].includes(backupKind(guest));
   return worstOf([alarms('backup', guest['vmid']), mayLackBackup ? alarms('backup', 'cluster') : undefined]);
 }
@@ -124,7 +127,10 @@ function guestCell(context: ViewContext, row: Row, level: Level): Child {
   return h(tag, { title: `${name}: ${words}`, ...asLink }, `${vmid} ${text(row, 'name') ?? ''}`);
 }
 
-/** Draws a node with many guests as a few SVG paths instead of one element per guest. */
+/**
+ * Draws a node with many guests as a few SVG paths instead of one element per guest. A pattern fills the whole block with
+ * fresh squares (`pf`) or hatching (`pu`), and only the guests that differ are drawn over it.
+ */
 function nodeBlock(context: ViewContext, node: string, guests: readonly Row[], alarms: Alarms): Element {
   const squares = guests.map((guest, index): Square => ({ index, kind: backupKind(guest), level: backupLevel(alarms, guest) }));
   const areAllUnknown = squares.every(({ kind }) => kind === 'u');

@@ -10,10 +10,9 @@ import { andMore } from './table.ts';
 import { type Child, h } from './tree.ts';
 
 const MAX_ROWS = 50;
-/** Up to this many guests are listed without folding. */
 const MAX_UNFOLDED_GUESTS = 8;
 
-/** The card of check_backup_coverage: the guests as in the map, each with the state that the model was told. */
+/** The chat card of check_backup_coverage: the backup map, and each guest with the state that the model was given. */
 export function backupsCard(context: ViewContext, answer: Answer): Child {
   const args = record(answer['asked']);
   const guests = rows(answer, 'guests');
@@ -30,7 +29,7 @@ export function backupsCard(context: ViewContext, answer: Answer): Child {
     isSelection
       ? answerHeader(context, answer, filtersOf(args))
       : headerOf(context, { Answer: { answer } }, backupHeading(answer), filtersOf(args)),
-    // The answer has no findings, so the card can't tell a fault from a choice.
+    // The map has no alarm colours: the answer has no findings, so a missing backup may be deliberate.
     !isSelection && h('div.mp', backupMap(context, guests, alarmsOf(undefined))),
     guests.length <= MAX_UNFOLDED_GUESTS ? list(guests) : byKind,
     orphansPart(context, answer),

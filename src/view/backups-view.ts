@@ -1,3 +1,5 @@
+/** The "Backups" view: a strip of days for each guest or node, beside the backup jobs and the backups of deleted guests. */
+
 import { formatDuration, thousands } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { DAY } from '../util/time/durations.ts';
@@ -69,7 +71,7 @@ export function sourceNote(guests: readonly Row[]): Child {
   return guests.some(isByLogs) && h('p.m.nt', 'Task logs show that a backup was made, not that it still exists.');
 }
 
-/** Maps each character in the `days` column to its CSS class. */
+/** The `days` column has a character per day. This maps each to its CSS class, which `LEGEND` explains. */
 const DAY_CLASSES: Readonly<Record<string, string>> = { b: 'b', f: 'k', o: 's', n: 'x', '?': 'u' };
 
 const LEGEND = [
@@ -90,7 +92,7 @@ const SERVER_LEGEND = [
 /** Maps the characters in the `days_verified` column that are drawn to their CSS classes. */
 const VERIFICATION_CLASSES: Readonly<Record<string, string>> = { v: '.vok', x: '.vno' };
 
-/** The marks that take the colour of a guest's alarm, each with its column and character. */
+/** For each CSS class that takes the colour of a guest's alarm, the column and the character that it is drawn for. */
 const COLOURED_MARKS: Readonly<Record<string, readonly string[]>> = {
   s: ['days', 'o'],
   x: ['days', 'n'],
@@ -224,7 +226,10 @@ function jobsPart(context: ViewContext, reply: Replies[string], now: number): Ch
   });
 }
 
-/** A job without a comment is named after its schedule and target, which then needn't follow. */
+/**
+ * Draws a job's name above its schedule and target. A job without a comment is named after its schedule and target, which
+ * then needn't follow.
+ */
 function jobLabel(job: Row): Child {
   const isDescribed = job['comment'] !== undefined || job['name'] === job['id'];
   const when = `${text(job, 'schedule') ?? 'unscheduled'} to ${text(job, 'storage') ?? '?'}`;

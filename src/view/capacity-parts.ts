@@ -1,3 +1,5 @@
+/** Draws the answer of check_capacity: each node's usage, and what would happen if it failed. */
+
 import { type Alarms, alarmsOf } from './alarms.ts';
 import { answerOf, emptyMessage, number, type Question, type Replies, type Row, rows, text } from './answers.ts';
 import { byName, count, trueFirst } from './format.ts';
@@ -22,6 +24,7 @@ export function drawSources(context: ViewContext, replies: Replies): readonly El
   ];
 }
 
+/** By the value of the `if_node_fails` column. */
 const ROOM_WORDING: Readonly<Record<string, string>> = {
   fits: 'enough memory elsewhere',
   'fits-by-use': 'enough memory elsewhere only at current usage',

@@ -32,6 +32,7 @@ export function framed({ label, height, period, readouts }: Frame, ...drawing: r
   );
 }
 
+/** The vertical axis, which begins at zero. `marks` are the values that get a grid line and a label. */
 interface Scale {
   readonly top: number;
   readonly marks: readonly number[];
@@ -47,7 +48,7 @@ const TARGET_MARK_COUNT = 3;
 export function scaleOf(highest: number, limit: number | undefined, isBinary: boolean): Scale {
   const minimumReach = isBinary ? 1024 : 1;
   const reach = Math.max(highest, limit || minimumReach);
-  // From 1,000 MiB on, the next round mark is 1 GiB.
+  // The largest power of 1024 that fits. The factor 1.024 switches early: from 1,000 MiB on, the next round mark is 1 GiB.
   const unit = isBinary ? 1024 ** Math.floor(Math.log2(reach * 1.024) / 10) : 1;
   const top = limit ? reach : nice(0, reach / unit, TARGET_MARK_COUNT)[1] * unit;
   return { top, marks: ticks(0, top / unit, TARGET_MARK_COUNT).map((mark) => mark * unit) };
@@ -79,6 +80,7 @@ export function lineChart({ samples, scale, warn, format, ...frame }: LineChart)
   const bands = runs.map((run) => `M${path(run, 'high')}L${path(run.toReversed(), 'low')}z`);
   // With its round caps, `h0` shows a single point as a dot.
   const lines = runs.map((run) => `M${path(run, 'average')}h0`);
+  // A missing sample is hatched halfway to each of its neighbours.
   const gaps = samples.map(({ at, average }, index) => {
     const [before, after] = [samples[index - 1]?.at ?? at, samples[index + 1]?.at ?? at];
     const width = along(period, period.from + (after - before) / 2);
@@ -99,6 +101,7 @@ export function lineChart({ samples, scale, warn, format, ...frame }: LineChart)
   return framed(frame, warningZone, gridLines, gaps, curves);
 }
 
+/** Splits the samples into unbroken runs, leaving out those without a value. */
 function measuredRuns(samples: readonly Sample[]): readonly (readonly Sample[])[] {
   const runs: Sample[][] = [[]];
   for (const sample of samples) {

@@ -14,6 +14,7 @@ interface EventRow {
 /** The sections of get_guest's answer that `latelyPart` draws. */
 export const LATELY_SECTIONS = ['last_change', 'notable_tasks', 'history', 'journal'];
 
+/** Draws a guest's "Lately" section: its notable tasks, history and journal lines. */
 export function latelyPart(context: ViewContext, guest: Answer): Child {
   const lastChange = text(record(guest['last_change']), 'summary');
   const events = [

@@ -1,3 +1,5 @@
+/** The results of the page's search box. */
+
 import { thousands } from '../answer/units.ts';
 import { answerOf, type Question, type Replies, type Row, rows, text, texts } from './answers.ts';
 import { headerOf } from './header.ts';

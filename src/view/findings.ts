@@ -1,4 +1,4 @@
-/** Draws the problems of a health check: one card for each, with one line for each object. */
+/** Draws the problems of a health check. Each gets a box with a line for each object, which opens to show the advice. */
 import { shortList } from '../answer/units.ts';
 import { rankOf, SEVERITIES, type Severity } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
@@ -11,9 +11,8 @@ import { andMore, table } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 import { unseenSummary } from './unseen.ts';
 
-/** How many warnings the page shows before the rest is folded. */
 const MAX_UNFOLDED_WARNINGS = 6;
-/** How many lines a card gives to its objects. It lists the others when it is opened. */
+/** How many lines a closed box gives to its objects. It lists the others when it is opened. */
 const MAX_CLOSED_LINES = 3;
 const MAX_OPENED_LINES = 200;
 
@@ -29,7 +28,7 @@ export function severityMark(severity: Severity): Element {
   return h(`i.i.${SEVERITY_CLASSES[severity]}`);
 }
 
-/** Counts the problems. Below the least severity that was looked for there is no count, not a count of zero. */
+/** Draws the number of problems of each severity. A severity that the call didn't ask for gets no count, rather than a zero. */
 export function counts(health: Answer | undefined): Element {
   const problems = problemsOf(health);
   const minSeverity = severityOf({ severity: record(health?.['verdict'])['min_severity'] });
@@ -50,7 +49,10 @@ export function counts(health: Answer | undefined): Element {
   );
 }
 
-/** Lists the most urgent problems, and folds the others by severity. It folds no critical one, and the report no warning either. */
+/**
+ * Lists the most urgent problems, and folds the others by severity. Critical ones are never folded, nor are warnings in a
+ * report.
+ */
 export function doFirst(context: ViewContext, health: Answer): Element {
   const problems = problemsOf(health);
   const worst = problems[0]?.severity;
@@ -90,7 +92,7 @@ function findingsPart(context: ViewContext, health: Answer, body: Child): Elemen
 }
 
 /**
- * @param hasPreview whether the first card says why it matters and shows its command without being opened
+ * @param hasPreview whether the first box says why it matters and shows its command without being opened
  * @param vmid set if all problems are about one guest, so that its name isn't repeated in each
  */
 function problemList(context: ViewContext, problems: readonly Problem[], hasPreview = false, vmid?: number): Element {
@@ -163,6 +165,7 @@ function relatedLine(relation: string, checks: readonly (readonly Row[])[], main
   return labels.length > 0 && h('p.cq', h('small', relation), labels);
 }
 
+/** Draws an object's name and evidence. A guest's own page leaves out that guest's name. */
 function objectLine(context: ViewContext, finding: Row, pageVmid: number | undefined): Element {
   const vmid = number(finding, 'vmid');
   const label = vmid === undefined ? labelOf(finding) : link(context, route('guest', vmid), labelOf(finding));

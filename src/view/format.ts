@@ -40,7 +40,7 @@ export function offsetAt(epochSeconds: number): string {
   return offsetText(-new Date(epochSeconds * 1000).getTimezoneOffset() * MINUTE);
 }
 
-/** Formats a time in a list as `17 Dec, 06:47 UTC+1`. `Intl` would take a second for a busy week. */
+/** Formats a time in a list as `17 Dec, 06:47 UTC+1`. It avoids `Intl`, which would take a second for a busy week's events. */
 export function shortTime(epochSeconds: number, hasSeconds = false): string {
   const date = new Date(epochSeconds * 1000);
   const month = date.toDateString().slice(4, 7);

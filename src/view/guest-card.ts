@@ -1,4 +1,4 @@
-/** The cards of get_guest. */
+/** The chat cards of get_guest, for one guest or several. */
 import { alarmsOf } from './alarms.ts';
 import { type Answer, number, type Row, record, rows, text } from './answers.ts';
 import { latelyPart } from './events.ts';
@@ -15,7 +15,7 @@ function sectionsFilter(answer: Answer): Child {
 
 export function guestCard(context: ViewContext, answer: Answer): Child {
   const vmid = text(record(answer['subject']), 'id');
-  // The header has the rest.
+  // Leave out the fields that the header shows.
   const { name, status, uptime_s, pool, tags, ...details } = record(answer['guest']);
   return [
     answerHeader(context, answer, [sectionsFilter(answer), factsOf(answer)]),

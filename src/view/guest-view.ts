@@ -1,3 +1,5 @@
+/** The page of one guest: its findings, incidents, backups, load and hardware. */
+
 import { formatBytes, formatDuration } from '../answer/units.ts';
 import { lengthOf } from '../util/time/period.ts';
 import { type Alarms, alarmsOf } from './alarms.ts';
@@ -159,7 +161,10 @@ function loadPart(context: ViewContext, reply: Replies[string], vmid: number): C
   return part(context, 'Load', `last ${formatDuration(lengthOf(periodOf(points)))}`, [panels, metricsLink]);
 }
 
-/** A young guest's chart would be almost all hatching. One point without data stays, to show where its history begins. */
+/**
+ * Drops the points before the first measurement. A young guest's chart would be almost all hatching. One point without data
+ * stays, to show where its history begins.
+ */
 function sinceFirstMeasured(points: readonly Row[]): readonly Row[] {
   const first = points.findIndex((point) => number(point, 'cpu_pct') !== undefined);
   return points.slice(Math.max(0, first - 1));
@@ -190,7 +195,7 @@ function networkPart(context: ViewContext, answer: Answer): Child {
         ['', (row) => text(row, 'nic')],
         ['', (row) => (text(row, 'link') === 'down' ? h('small', 'link down') : addressLines(row))],
         ['', (row) => `${text(row, 'bridge') ?? ''}${vlan(row)}`],
-        // The option alone filters nothing, so only its absence says something.
+        // A NIC's firewall option alone doesn't prove that it is filtered, so only its absence is shown.
         ['', (row) => row['firewall'] !== true && h('small', 'not filtered')],
       ],
       nics,

@@ -42,7 +42,7 @@ export function guestFigures(node?: string): Question {
 
 export interface GuestList {
   readonly node: string | undefined;
-  /** Addresses and OS take the place of the usage. Guests are asked for them, so they are shown only on request. */
+  /** True to show addresses and OS instead of the usage. That means querying the guests, so it is done only on request. */
   readonly hasAddresses: boolean;
 }
 
@@ -104,7 +104,7 @@ function usageColumns(alarms: Alarms): readonly Column[] {
   ];
 }
 
-/** On a large cluster, the answer ends before the list does. */
+/** On a large cluster the answer covers only the first guests, and the others show "not read". */
 function addressColumns(answer: Answer | undefined): readonly Column[] {
   const byVmid = new Map(rows(answer, 'guests').map((row) => [row['vmid'], row]));
   const cell = (values: (row: Row) => readonly string[]) => (guest: Row) => {
@@ -127,7 +127,10 @@ function formatted(row: Row, key: string, format: (value: number) => string): Ch
   return value !== undefined && format(value);
 }
 
-/** On a large cluster, the answer may leave some guests out. */
+/**
+ * Returns the function that draws a guest's cell. A guest that the answer leaves out, as on a large cluster, shows "not
+ * known".
+ */
 function lastBackupCell(reply: Reply, alarms: Alarms): (guest: Row) => Child {
   const answer = answerOf(reply);
   const byVmid = new Map(rows(answer, 'guests').map((row) => [row['vmid'], row]));
@@ -141,7 +144,10 @@ function lastBackupCell(reply: Reply, alarms: Alarms): (guest: Row) => Child {
   };
 }
 
-/** The host's figure for a VM's memory is mostly cache, so it says nothing about how busy the VM is. */
+/**
+ * False if only the host's figure is known. The host's figure for a VM's memory is mostly cache, so it says nothing about
+ * how busy the VM is.
+ */
 function reportsOwnMemory(guest: Row): boolean {
   return isRunning(guest) && guest['mem_from_host'] !== true;
 }

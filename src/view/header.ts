@@ -26,12 +26,18 @@ export function answerHeader(context: ViewContext, answer: Answer, prefix: Child
   return headerOf(context, { Answer: { answer } }, title, prefix, title !== summary && h('p', summary.slice(title.length)));
 }
 
-/** For the header of a view that takes only its colours from the health check, and so doesn't list what each check lacked. */
+/**
+ * Drops the health check's answer, but not its failure. A view that takes only its colours from it needn't list each check's
+ * gaps.
+ */
 export function besideFindings({ Health: health, ...others }: Replies): Replies {
   return answerOf(health) === undefined ? { ...others, Health: health } : others;
 }
 
-/** "Could not be read" appears only if it is news. Each line opens to show the causes, and the commands that grant missing privileges. */
+/**
+ * Draws a line for the unexpected gaps and one for the expected ones. Each opens to show the causes, and the commands that
+ * grant missing privileges.
+ */
 function gapLines(replies: Replies): Child {
   const causes = causesIn(replies);
   const expectedGaps = causes.filter(({ isByDesign }) => isByDesign === true);
@@ -53,7 +59,10 @@ function causeRow({ names, why }: Cause): Element {
   return h('tr', names.length === 0 ? h('td', { colspan: 2 }, why) : [h('th', shortList(names, MAX_NAMED)), h('td', why)]);
 }
 
-/** Commands that let the token change something stay folded until they are asked for. */
+/**
+ * Draws the commands that grant a privilege. Commands that let the token change something stay folded until they are asked
+ * for.
+ */
 function grantRow(steps: readonly [Row, ...Row[]]): Element {
   const risk = text(steps[0], 'risk');
   const commands = steps.flatMap((step) => text(step, 'command') ?? []);

@@ -82,6 +82,7 @@ function guestsPart(context: ViewContext, answer: Answer): Child {
 }
 
 function clusterPart(context: ViewContext, answer: Answer): Child {
+  // Leave out the counts that the other sections show.
   const { nodes, online, guests, running, ...cluster } = record(answer['cluster']);
   const memory = number(cluster, 'mem_pct');
   const heading = `CPU ${percent(number(cluster, 'cpu_pct'))}, memory ${percent(memory)}, storage ${percent(number(cluster, 'storage_used_pct'))}`;

@@ -1,4 +1,4 @@
-/** The time line of incidents: a lane for each node, hatched where its journal wasn't read. */
+/** The timeline of incidents: a horizontal lane for each node, hatched where its journal wasn't read. */
 import { groupBy } from '../util/collections/group-by.ts';
 import type { Period } from '../util/time/period.ts';
 import { type Answer, number, type Row, record, rows, text, texts, time } from './answers.ts';
@@ -6,7 +6,7 @@ import { byName, shortTime } from './format.ts';
 import { along, timeAxis, timeGrid } from './time-axis.ts';
 import { type Child, type Element, HIDDEN, h } from './tree.ts';
 
-/** The shapes of findings, around the origin, and a flag for a reboot. Later ones are drawn over earlier ones. */
+/** SVG paths around the origin: a circle, a triangle, a square and a flag. Later ones are drawn over earlier ones. */
 const SHAPES: Readonly<Record<string, string>> = {
   info: 'M-4 0a4 4 0 1 0 8 0a4 4 0 1 0-8 0',
   warning: 'M0-5.5l5.5 10h-11z',
@@ -57,7 +57,7 @@ export function markOf(row: Row): Element {
   return h('svg.im', { role: 'img', 'aria-label': text(row, 'severity'), viewBox: '-7 -13 18 26' }, drawShape(row));
 }
 
-/** A reboot's mark stands at the boot, not where the problem before it began. */
+/** Returns the times to mark, in epoch seconds. A reboot's mark stands at the boot, not where the problem before it began. */
 export function timesOf(incident: Row): readonly number[] {
   if (isReboot(incident)) return [time(incident, 'until') ?? 0];
   return texts(incident, 'occurrences').map((each) => Date.parse(each) / 1000);
@@ -84,7 +84,7 @@ export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): 
   return h('div.il', lanes.length > MAX_LANES_WITH_ONE_AXIS && axis, lanes, axis);
 }
 
-/** The list below has all that a lane has, so the keyboard and screen readers use that. */
+/** A lane is hidden from screen readers and the keyboard, because the list below it has the same information. */
 function drawLane(period: Period, grid: Child, journal: Row, incidents: readonly Row[]): Element {
   const drawingOrder = (incident: Row): number => Object.keys(SHAPES).indexOf(shapeName(incident));
   const gapBox = { y: 11, height: 6, width: along(period, time(journal, 'journal_from') ?? period.to) };
@@ -98,7 +98,10 @@ function drawLane(period: Period, grid: Child, journal: Row, incidents: readonly
   );
 }
 
-/** Of a task that keeps failing, only the first and the last time are known. Dots stand for those between, and for a problem that lasted. */
+/**
+ * Draws a mark at each known time. A dotted line stands for a problem that lasted, or for the runs of a failing task between
+ * its first and last, whose times aren't known.
+ */
 function drawMarks(period: Period, incident: Row): Child {
   const times = timesOf(incident);
   const [first, last] = [Math.min(...times), time(incident, 'until') ?? Math.max(...times)];

@@ -69,7 +69,8 @@ export function drawIncidents(
     ];
   const scope = node !== undefined && [link(context, route('incidents', frame), '‹ All nodes'), ' · '];
   const title = `The ${words}${node === undefined ? '' : ` of ${node}`}: ${summaryOf(answer)}`;
-  // The answer's other notes give the period on the nodes' clock, in a form that `since=` takes as UTC.
+  // Show only the period's notes. The answer's other notes give the period on the nodes' clock, in a form that `since=`
+  // takes as UTC.
   const notes = notesOf(record(answer['period']));
   return [
     headerOf(context, replies, title, scope, periodLinks),
@@ -81,7 +82,7 @@ export function drawIncidents(
 export function guestIncidents(context: ViewContext, reply: Replies[string], guest: Answer, frame: Frame): Child {
   const name = capital(PERIODS[frame].words);
   const answer = answerOf(reply);
-  // The header says why it is missing.
+  // If the timeline has failed, the header says why, and get_guest's own events take its place.
   if (answer === undefined) return reply === undefined ? missing(context, name, reply) : latelyPart(context, guest);
   const lastChange = text(record(guest['last_change']), 'summary');
   return part(context, name, summaryOf(answer), [
@@ -91,7 +92,10 @@ export function guestIncidents(context: ViewContext, reply: Replies[string], gue
   ]);
 }
 
-/** A search of the journal and a later page have only events. A timeline's notes are about its text, which has fewer. */
+/**
+ * Draws the chat card. A search of the journal and a later page have events but no incidents. A full timeline's notes are
+ * left out, because they are about the text answer, which has fewer events.
+ */
 export function incidentsCard(context: ViewContext, answer: Answer): Child {
   const hasIncidents = answer['period'] !== undefined;
   const excerpt = text(answer, 'log_excerpt');
@@ -110,7 +114,7 @@ function summaryOf(answer: Answer): string {
   return text(record(answer['period']), 'title') ?? text(answer, 'summary') ?? '';
 }
 
-/** @param maxUnfolded how many rows a list shows before the rest is folded */
+/** Draws the lanes, and lists the reboots, the other incidents and the events that belong to none. */
 function drawTimeline(context: ViewContext, answer: Answer, maxUnfolded: number, frame: Frame): Child {
   const eventsByIncident = groupBy(rows(answer, 'events'), (event) => number(event, 'incident'));
   const incidents = rows(answer, 'incidents').toSorted((a, b) => lastTime(b) - lastTime(a));

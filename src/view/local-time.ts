@@ -1,10 +1,13 @@
-/** Answers give their times in UTC, also within sentences. People read them on their own clock. */
+/** Converts the UTC times in answers, including those within sentences, to the reader's time zone. */
 import { isoTime } from '../answer/units.ts';
 import { type Row, text } from './answers.ts';
 import { clockTime, dateTime, offsetAt } from './format.ts';
 import { type Child, type Element, h } from './tree.ts';
 
-/** With seconds, a time can also be a snapshot's name or an argument. So it counts only after a word that introduces a time. */
+/**
+ * Matches `2026-12-17T06:47Z`, or the time in `since 2026-12-17T06:47:30Z`. With seconds, a time can also be a snapshot's
+ * name or an argument. So it counts only after a word that introduces a time.
+ */
 const UTC_TIME = /((?<=^|[ (])[\d-]{10}T\d\d:\d\dZ|(?<=(?:^|\s)(?:since|from|to|before) )[\d-]{10}T\d\d:\d\d:\d\dZ)/i;
 /** Commands and quoted lines stay as they are. */
 const VERBATIM_TAGS = ['code', 'pre', 'samp'];
@@ -13,14 +16,15 @@ export function timeText(at: number, isLong: boolean): string {
   return `${dateTime(at, isLong ? 'long' : 'short')} ${offsetAt(at)}`;
 }
 
-/** A time that a saved report can word again for its reader. */
+/** Draws a `<time>` element, which a saved report's script converts again for whoever opens it. */
 export function timeElement(at: number, isLong = false): Element {
   return h('time', { datetime: isoTime(at), 'data-long': isLong }, timeText(at, isLong));
 }
 
-/** Splits a text, and hands the times in it to `word`. */
+/** Splits a text into pieces, and replaces each time by what `format` returns for its epoch seconds. */
 export function withTimes<T>(words: string, format: (at: number) => T): readonly (T | string)[] {
   return words.split(UTC_TIME).map((piece, index) => {
+    // `split` puts the captured times at the odd positions.
     const at = index % 2 === 1 ? Date.parse(piece) : Number.NaN;
     return Number.isNaN(at) ? piece : format(at / 1000);
   });
@@ -33,7 +37,10 @@ export function inLocalTime(element: Element): Element {
   return h(element.tag, element.attributes, element.children.map(localise));
 }
 
-/** A sentence of a row that has a time. What happens daily is given by its time of day alone, which needs that date to be local. */
+/**
+ * Returns a column's text with times of day, such as `02:00Z` for a daily event, made local. The row's `time` gives the
+ * date, on which the offset depends.
+ */
 export function sentenceOf(row: Row, key: string): string {
   const day = text(row, 'time')?.slice(0, 10);
   function localise(clock: string): string {

@@ -1,3 +1,5 @@
+/** The charts of a node, guest or storage, from the answer of get_metrics. */
+
 import { formatBytes, formatDuration, formatPercent, formatRate } from '../answer/units.ts';
 import type { Period } from '../util/time/period.ts';
 import {
@@ -71,7 +73,9 @@ interface Series {
   readonly name: string;
   /** Formats a value as a percentage, bytes, bytes per second or a plain number. */
   readonly format: (value: number) => string;
+  /** The series' statistics, such as `max_bytes`. */
   readonly row: Row;
+  /** The suffix of its columns, such as `_bytes`. */
   readonly unit: string;
 }
 
@@ -132,7 +136,10 @@ function titleOf(name: string, period: string, series: readonly Series[]): strin
   return `${name} used ${percentRange(min / limit, max / limit)} of its ${usage.name === 'used' ? 'space' : 'memory'} in ${period}.`;
 }
 
-/** The host's figure for a VM's memory includes QEMU's own, and so can exceed the limit. */
+/**
+ * Formats two shares as `40 to 75%`, capped at 100%: the host's figure for a VM's memory includes QEMU's own, and can exceed
+ * the limit.
+ */
 function percentRange(min: number, max: number): string {
   const [low, high] = [min, max].map((share) => Math.round(Math.min(1, share) * 100));
   return low === high ? `${high}%` : `${low} to ${high}%`;
@@ -149,7 +156,7 @@ export function seriesPanels(
     .map((series) => seriesPanel(series, points));
 }
 
-/** The axis of a share of waiting time reaches at least this percentage. Up to 100%, a serious delay would look flat. */
+/** The axis for IO delay or pressure reaches at least this far. If it always reached 100%, a serious delay would look flat. */
 const MIN_WAITING_AXIS_PCT = 10;
 
 function isWaiting(series: string): boolean {

@@ -24,7 +24,10 @@ export interface PageParts {
   readonly cluster: string;
   readonly head?: Child;
   readonly body: readonly Child[];
-  /** Who answers the page's script: the server that served it, or a chat. If omitted, the page is a saved one, which asks nobody. */
+  /**
+   * Where the page gets its data: from the server that served it, or from a chat. Undefined for a saved report, which is
+   * static.
+   */
   readonly source?: 'server' | 'chat' | undefined;
 }
 

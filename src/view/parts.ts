@@ -1,4 +1,4 @@
-/** Building blocks shared by all views. */
+/** Building blocks shared by all views. A part is a collapsible section. The short CSS classes are explained in view.css. */
 import type { Level } from './alarms.ts';
 import {
   type Answer,
@@ -27,7 +27,8 @@ export interface ViewContext {
 }
 
 /**
- * Draws a collapsible section of a view, with a short summary in its heading. With nothing under it, that summary is a plain line.
+ * Draws a collapsible section of a view, with a short summary in its heading. With nothing under it, that summary is a plain
+ * line.
  *
  * @param thumbnail a small graphic for the heading, shown only in a chat card
  */

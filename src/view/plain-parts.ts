@@ -69,7 +69,7 @@ export function plainParts(context: ViewContext, answer: Answer, drawnSections: 
   });
 }
 
-/** The section's name already says whose state it is. */
+/** Makes a heading from a section's first field. A `state` needs no label, because the section's name says whose it is. */
 function recordHeading(first: readonly [string, unknown]): string {
   const [label, words] = formatField(first);
   return label === 'state' ? words : `${label}: ${words}`;

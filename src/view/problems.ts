@@ -1,4 +1,7 @@
-/** Reads the problems of a health check: one for each row of its text, with the findings that are folded into it. */
+/**
+ * Reads the problems from the answer of check_health. A problem is a group of related findings. The table `troubles` has a
+ * row for each problem, and `details` has one for each finding, linked by the `trouble` column.
+ */
 
 import { SEVERITIES, type Severity } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
@@ -11,8 +14,9 @@ export interface Problem {
   /** The id of the check that found the most severe of its findings. */
   readonly id: string;
   readonly severity: Severity;
+  /** The title. */
   readonly what: string;
-  /** One row for each finding and object. */
+  /** The findings of the check `id`, one row for each finding and object. */
   readonly own: readonly Row[];
   /** What follows from `own`, and their cause if that is less severe. */
   readonly others: readonly Row[];

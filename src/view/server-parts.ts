@@ -25,6 +25,7 @@ function worstFirst(jobsOrGroups: readonly Row[]): readonly Row[] {
   return [...jobsOrGroups].sort((a, b) => rank(a) - rank(b));
 }
 
+/** A bad state takes the colour of its finding, and any other is muted (`m`). */
 function stateColumn(answer: Answer): Column {
   const alarms = alarmsOf(answer);
   const classOf = (row: Row) => (hasProblem(row) ? alarms('any', text(row, 'finding_on')) : 'm');
@@ -36,6 +37,7 @@ function ageOf(row: Row, key: string, answer: Answer): string {
   return at === undefined ? '–' : age((time(answer, 'as_of') ?? at) - at);
 }
 
+/** Lists the backup groups. A group holds the snapshots of one guest or host. */
 export function groupsPart(context: ViewContext, reply: Reply): Child {
   return partOf(context, 'Backups', reply, (answer) => {
     const groups = worstFirst(rows(answer, 'server_groups'));

@@ -11,6 +11,7 @@ const MAX_ROWS = 8;
 
 /** Lists the cluster's storages and the backup servers' datastores: those whose writes fail, then by time left and usage. */
 export function storagePart(context: ViewContext, replies: Replies, alarms: Alarms): Child {
+  // A backup server without a cluster has only the health check's answer.
   const source = 'Capacity' in replies ? replies['Capacity'] : replies['Health'];
   const answer = answerOf(source);
   if (answer === undefined) return missing(context, 'Storage', source);
@@ -73,6 +74,7 @@ function sharesFileSystem(a: Row, b: Row): boolean {
   return ['node', 'server', 'total_bytes', 'free_bytes'].every((key) => a[key] === b[key]);
 }
 
+/** Returns `FORECAST_REACH`, which is a year, if it takes longer or there is no forecast. */
 function secondsUntilFull(row: Row): number {
   return Math.min(FORECAST_REACH, number(row, 'full_in_s') ?? FORECAST_REACH);
 }
@@ -81,6 +83,7 @@ function nameOf(row: Row): string {
   return text(row, 'storage') ?? text(row, 'datastore') ?? '';
 }
 
+/** Returns the name that findings use: `pve1/local` for a storage, or `pbs main` for a datastore. */
 function findingName(row: Row): string {
   return row['datastore'] === undefined ? `${text(row, 'node')}/${nameOf(row)}` : `${text(row, 'server')} ${nameOf(row)}`;
 }

@@ -3,6 +3,7 @@ import { age, capital, count } from './format.ts';
 import { part, partOf, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 
+/** As the overview asks for them. */
 const PERIOD_DAYS = 14;
 const MAX_ROWS = 3;
 
@@ -69,7 +70,7 @@ function taskLine(row: Row, now: number): Element {
   );
 }
 
-/** The page is for a glance, so a URL keeps only its host, without the address that apt adds. */
+/** Returns why a task failed, shortened for a glance: a URL keeps only its host, and apt's ` [IP: ...]` is dropped. */
 export function reasonOf(row: Row): string | undefined {
   const reason = text(row, 'why') ?? text(row, 'status');
   return reason?.replace(/\bhttps?:\/\/([^\s/'"]+)[^\s'"]*| \[IP: .*?]/g, '$1');

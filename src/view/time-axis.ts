@@ -22,6 +22,7 @@ export function along(period: Period, at: number): string {
   return `${Number((shareAt(period, at) * 100).toFixed(2))}%`;
 }
 
+/** Returns round times in the period, leaving out any whose label would overlap the previous one. */
 export function ticksOf(period: Period): readonly Tick[] {
   const ticks: Tick[] = [];
   for (const date of timeTicks(new Date(period.from * 1000), new Date(period.to * 1000), TARGET_TICK_COUNT)) {
@@ -33,7 +34,7 @@ export function ticksOf(period: Period): readonly Tick[] {
   return ticks;
 }
 
-/** Midnight is named by its day. */
+/** Returns the time of day, or the date at midnight. */
 function tickLabel(date: Date): string {
   if (timeDay(date) < date) return date.toLocaleTimeString('en-GB', { timeStyle: 'short' });
   return date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' });

@@ -15,12 +15,13 @@ export interface Element {
   readonly children: readonly (Element | string)[];
 }
 
+/** An element's content. `false` and `undefined` draw nothing, so `condition && h(...)` works. */
 export type Child = Element | string | number | false | undefined | readonly Child[];
 
 /**
  * Creates an element.
  *
- * @param name a tag with classes: `p.m`
+ * @param name a tag with CSS classes, such as `p.m`. The top of view.css explains the common ones.
  * @param parts its attributes, if it has any, then its content
  */
 export function h(name: string, ...parts: readonly [] | readonly [Attributes | Child, ...Child[]]): Element {
@@ -50,7 +51,10 @@ export function escapeHtml(text: string): string {
 }
 
 const CHARACTERS = new Map(Object.entries(ESCAPES).map(([char, entity]) => [entity, char]));
-/** Replacing millions of entities in one go takes many times the memory of the text. */
+/**
+ * A text is unescaped in pieces of about this size, each cut just before an entity. Replacing millions of entities in one go
+ * takes many times the memory of the text.
+ */
 const PIECE_CHARS = 65_536;
 
 export function unescapeHtml(html: string): string {

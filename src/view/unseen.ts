@@ -1,4 +1,9 @@
-/** Gathers what the answers of a view lack, with one entry for each cause. */
+/**
+ * Gathers the gaps in a view's answers, with one entry for each cause. An answer lists failed reads under `problems`, and
+ * missing privileges under `hidden`. The health check adds a table, `unseen`, of the data that its checks lacked.
+ *
+ * The reply named `Rights` is not counted: it only supplies the commands that grant privileges, so its gaps hide nothing.
+ */
 
 import { shortList } from '../answer/units.ts';
 import { dataOn, placeName } from '../answer/unread-words.ts';
@@ -43,11 +48,11 @@ export interface Cause {
   /** The places or the data that it hides. Empty if only `why` says that. */
   readonly names: readonly string[];
   readonly why: string;
-  /** True if it is no news, because the recommended token lacks the same while nothing is wrong. */
+  /** True for an expected gap: the recommended token lacks the same while nothing is wrong. */
   readonly isByDesign?: boolean;
 }
 
-/** Failures come first. The token's rights are asked only for the commands that grant more, so their own gaps hide nothing. */
+/** Failures come first, then missing privileges, then the other causes. */
 export function causesIn({ Rights: _, ...replies }: Replies): readonly Cause[] {
   const answers = answersIn(replies);
   const failed = [...groupBy(failedReplies(replies), ({ why }) => why)].map(([why, group]) => ({
@@ -70,12 +75,15 @@ export function summaryOf(causes: readonly Cause[]): string {
   return shownNames.join('; ');
 }
 
-/** Names in one line what is missing, and not by design. Undefined if nothing is. */
+/** Returns one line, or undefined if all gaps are expected. */
 export function unseenSummary(replies: Replies): string | undefined {
   return summaryOf(causesIn(replies).filter(({ isByDesign }) => isByDesign !== true)) || undefined;
 }
 
-/** A place is named once, under the widest problem that has it. A node that can't be reached stands for all that is on it. */
+/**
+ * Returns the causes of failed reads. A place is named once, under the widest problem that has it. A node that can't be
+ * reached stands for all that is on it.
+ */
 function problemCauses(answers: readonly Answer[]): readonly Cause[] {
   const isOnHost = (problem: Row): boolean => placesOf(problem).some(isHost);
   const widestFirst = answers
@@ -107,7 +115,10 @@ function nameGapAt(place: Where, isNodeDown: boolean): readonly string[] {
   return isNodeDown ? names : names.map((name) => dataOn('data', name));
 }
 
-/** A health check's problems have no place but a node. Its table `unseen` says more about the others. */
+/**
+ * Returns an answer's failed reads. The health check's `problems` name no place but a node, so its others come from
+ * `unseen`.
+ */
 function problemsOf(answer: Answer): readonly Row[] {
   const problems = items(answer['problems']).map(record);
   const failures = rows(answer, 'unseen').filter(({ kind }) => kind !== undefined);
@@ -149,6 +160,7 @@ function privilegeCauses(answers: readonly Answer[]): readonly Cause[] {
   });
 }
 
+/** Returns the gaps that come from neither a failed read nor a missing privilege. */
 function otherCauses(answers: readonly Answer[]): readonly Cause[] {
   const fromChecks = answers
     .flatMap((answer) => rows(answer, 'unseen'))
@@ -200,7 +212,7 @@ function subjectOf(key: string): string {
   return SUBJECTS[key] ?? 'some data';
 }
 
-/** Names the replies for which something that normally answers didn't, unless the health check has weighed the same problem. */
+/** Names the replies in which a read has failed, such as `backups`, unless the health check knows of the same problem. */
 export function unansweredIn({ Health: health, Rights: _, ...others }: Replies): readonly string[] {
   const keysOf = (problem: Row) => placesOf(problem).map((place) => `${problem['kind']} ${placeName(place)}`);
   const knownToHealthCheck = new Set(items(answerOf(health)?.['problems']).map(record).flatMap(keysOf));
@@ -213,7 +225,7 @@ export function unansweredIn({ Health: health, Rights: _, ...others }: Replies):
   });
 }
 
-/** Whether a storage that isn't active is news is for the health check to judge: it may be away on purpose. */
+/** An unreachable storage doesn't count: it may be off on purpose, which is for the health check to judge. */
 function isFailedRead({ kind, where }: Row): boolean {
   const places = items(where).map(record);
   if (kind === 'unreachable' && places.length > 0 && places.every(({ storage }) => storage !== undefined)) return false;

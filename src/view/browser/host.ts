@@ -12,7 +12,7 @@ const ACKNOWLEDGED: readonly unknown[] = ['ping', 'ui/resource-teardown'];
 export interface Host {
   /** Whether the host passes tool calls on to the server. */
   canCall(): boolean;
-  /** The call that opened the card, if the host has told enough to repeat it. */
+  /** The call that opened the card, if the host has sent enough to repeat it. */
   opening(): Question | undefined;
   call(question: Question): Promise<Result>;
 }
@@ -56,7 +56,7 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
   let tool = pageTool;
   let args: Row | undefined;
   let canCall = false;
-  /** Set once only a mark among the arguments has brought the data. */
+  /** True once the host has proved to drop a request's `_meta`. */
   let dropsMeta = false;
 
   function request(method: string, params: object): Promise<Row> {
@@ -65,6 +65,7 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
     return new Promise((resolve) => pendingRequests.set(lastId, resolve));
   }
 
+  /** Calls a tool, and marks the call as the card's own, so that the server attaches the data to draw. */
   async function call({ tool: name, args: toolArgs }: Question, marksArguments: boolean): Promise<Result> {
     const mark = { [FROM_CARD]: true };
     const { result, error } = await request('tools/call', {
@@ -111,6 +112,7 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
       const markedArguments = dropsMeta;
       const first = await call(question, markedArguments);
       if (markedArguments || !('lines' in first)) return first;
+      // Only text came back, so the host may have dropped the mark in `_meta`. Retry with it among the arguments.
       const second = await call(question, true);
       dropsMeta ||= 'answer' in second;
       return 'answer' in second ? second : first;

@@ -1,6 +1,9 @@
 import { least } from 'd3-array';
 
-/** Shows the readout nearest to a mouse or finger in the chart under it. It stays when the finger is lifted. */
+/**
+ * Moves a chart's marker (`.pt`) to the value nearest to the mouse or finger, and labels it. The marker is hidden while it
+ * has no `x`, and stays when the finger is lifted.
+ */
 export function followPointer({ target, clientX }: PointerEvent): void {
   document.querySelector('.pt[x]')?.removeAttribute('x');
   const plot = target instanceof Element ? target.closest<HTMLElement>('[data-readouts]') : null;

@@ -20,7 +20,7 @@ export function runCard(tool: string | undefined): void {
 
   const host = connectHost(tool, (outcome) => {
     showResult(outcome);
-    // The data can be missing because the host dropped it, or because the server couldn't know that there is a card.
+    // If only text arrived, ask again: the host has dropped the data, or the server couldn't know that there is a card.
     if ('lines' in outcome) void refresh();
   });
   const store = createStore(ask, (reply) => {
@@ -43,7 +43,7 @@ export function runCard(tool: string | undefined): void {
     return host.canCall() && (route !== ANSWER_ROUTE || host.opening() !== undefined);
   }
 
-  /** Repeats the opening call. A failure never replaces an answer, whether that is data or text. */
+  /** A failure never replaces an answer, whether that is data or text, and is returned instead. */
   async function repeatOpeningCall(question: Question): Promise<Failure | undefined> {
     const latest = await host.call(question);
     const hasAnswer = result !== undefined && ('answer' in result || 'lines' in result);
@@ -86,7 +86,7 @@ export function runCard(tool: string | undefined): void {
     event.preventDefault();
     route = routeOf(target);
     notice = '';
-    // Otherwise the new view's sections would be open where those of the old one were.
+    // Start afresh, or the new view's sections would be open where those of the old one were.
     main.replaceChildren();
     draw();
     main.focus({ preventScroll: true });

@@ -45,7 +45,7 @@ export function runPage(configured: string): void {
   });
   addEventListener('hashchange', () => {
     notice = '';
-    // Otherwise the new view's sections would be open where those of the old one were.
+    // Start afresh, or the new view's sections would be open where those of the old one were.
     main.replaceChildren();
     draw();
     main.focus({ preventScroll: true });

@@ -1,4 +1,4 @@
-/** The saved report's only script. Without it, the times stay in the zone that the report was made in. */
+/** The saved report's only script. It converts the times from the zone that the report was made in to the reader's. */
 import { timeText } from '../local-time.ts';
 
 for (const time of document.querySelectorAll('time'))

@@ -8,7 +8,7 @@ export const main = document.querySelector('main') ?? document.body;
 
 export function paint(...content: readonly Child[]): void {
   show(main, inLocalTime(h('main', content)).children);
-  // A saved report can't copy, so its buttons stay hidden.
+  // Copy buttons are drawn hidden, because they don't work in a saved report.
   for (const button of main.querySelectorAll<HTMLButtonElement>('[data-copy]')) button.hidden = false;
   // Each backup map is a single tab stop; the arrow keys move between its cells.
   for (const map of main.querySelectorAll('[data-map]'))

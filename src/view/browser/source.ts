@@ -15,7 +15,7 @@ export const askServer: Ask = async ({ tool, args }) => {
     });
     const { answer, error, kind } = record(await response.json());
     if (answer !== undefined) return { answer: record(answer) };
-    // The tool's own text tells a model which tool to call next.
+    // Replace a timeout's own text, which tells a model which tool to call next.
     if (kind === 'timeout') return { error: 'No answer came in time.' };
     return error === undefined ? SERVER_STOPPED : { error: String(error) };
   } catch {

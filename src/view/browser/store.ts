@@ -13,6 +13,7 @@ export interface Store {
 
 /** @param changed called whenever a reply arrives */
 export function createStore(ask: Ask, changed: (reply: Reply) => void): Store {
+  // A key without a value marks a question whose first reply is pending.
   const replies = new Map<string, Reply>();
 
   async function read(question: Question): Promise<Failure | undefined> {
