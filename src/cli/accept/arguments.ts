@@ -18,7 +18,7 @@ export interface AcceptFlags extends ClusterFlags {
   readonly yes?: boolean | undefined;
 }
 
-interface Accepting {
+interface AcceptTerms {
   readonly reason: string;
   readonly until: string | undefined;
 }
@@ -26,36 +26,36 @@ interface Accepting {
 export type Request =
   | { readonly action: 'list' | 'narrow' | 'undo-all-warnings' }
   | { readonly action: 'remove'; readonly wanted: Wanted }
-  | (Accepting & { readonly action: 'accept'; readonly wanted: Wanted })
-  | (Accepting & { readonly action: 'all-warnings'; readonly passingUntil: string });
+  | (AcceptTerms & { readonly action: 'accept'; readonly wanted: Wanted })
+  | (AcceptTerms & { readonly action: 'all-warnings'; readonly passingUntil: string });
 
 /** @throws UsageError, or an ApiError for a check that doesn't exist */
 export function requestOf(words: readonly string[], flags: AcceptFlags, nowMs: number): Request {
-  const forAll = (flags.list && '--list') || (flags.narrow && '--narrow') || (flags.allWarnings && '--all-warnings');
-  if (forAll && words.length > 0) throw new UsageError(`${forAll} takes no check or name`);
+  const flagWithoutNames = (flags.list && '--list') || (flags.narrow && '--narrow') || (flags.allWarnings && '--all-warnings');
+  if (flagWithoutNames && words.length > 0) throw new UsageError(`${flagWithoutNames} takes no check or name`);
   if (flags.list === true) return { action: 'list' };
   if (flags.narrow === true) return { action: 'narrow' };
   if (flags.remove === true)
-    return flags.allWarnings ? { action: 'undo-all-warnings' } : { action: 'remove', wanted: wantedIn(words, flags) };
-  if (flags.allWarnings !== true) return { action: 'accept', wanted: wantedIn(words, flags), ...acceptingIn(flags, nowMs) };
-  const { reason, until } = acceptingIn(flags, nowMs);
-  const latest = lastDay(`${TRANSIENT_DAYS}d`, nowMs);
+    return flags.allWarnings ? { action: 'undo-all-warnings' } : { action: 'remove', wanted: parseWanted(words, flags) };
+  if (flags.allWarnings !== true) return { action: 'accept', wanted: parseWanted(words, flags), ...parseTerms(flags, nowMs) };
+  const { reason, until } = parseTerms(flags, nowMs);
+  const latest = parseLastDay(`${TRANSIENT_DAYS}d`, nowMs);
   return { action: 'all-warnings', reason, until, passingUntil: until !== undefined && until < latest ? until : latest };
 }
 
-function acceptingIn(flags: AcceptFlags, nowMs: number): Accepting {
+function parseTerms(flags: AcceptFlags, nowMs: number): AcceptTerms {
   const reason = acceptanceSchema.shape.reason.safeParse(flags.reason).data;
   if (reason === undefined) throw new UsageError('say why, in up to 500 characters: --reason "the NAS copies it off site"');
-  return { reason, until: flags.until === undefined ? undefined : lastDay(flags.until, nowMs) };
+  return { reason, until: flags.until === undefined ? undefined : parseLastDay(flags.until, nowMs) };
 }
 
-function wantedIn([check, ...names]: readonly string[], { tag }: AcceptFlags): Wanted {
+function parseWanted([check, ...names]: readonly string[], { tag }: AcceptFlags): Wanted {
   if (check === undefined) throw new UsageError('which finding? Give its id and object, such as B13 101, or --all-warnings');
   if (tag !== undefined && names.length > 0) throw new UsageError("--tag can't be combined with names");
   return { id: knownCheckOf(currentCheckId(check.toUpperCase())).id, names, tag };
 }
 
-function lastDay(typed: string, nowMs: number): string {
+function parseLastDay(typed: string, nowMs: number): string {
   const end = endIn(typed, nowMs);
   if ('wrong' in end) throw new UsageError(`--until: ${end.wrong}`);
   const day = isoDay(end.ms);

@@ -4,7 +4,7 @@ import { TRANSIENT_DAYS } from '../typed-end.ts';
 import { withClusterOptions } from '../view-commands.ts';
 import type { AcceptFlags } from './arguments.ts';
 
-const OTHER_FORMS = ['allWarnings', 'remove', 'reason', 'until', 'tag'];
+const ADD_AND_REMOVE_OPTIONS = ['allWarnings', 'remove', 'reason', 'until', 'tag'];
 
 export function addAcceptCommand(program: Command, done: (code: ExitCode) => void): void {
   withClusterOptions(program.command('accept'))
@@ -25,9 +25,14 @@ export function addAcceptCommand(program: Command, done: (code: ExitCode) => voi
       ).conflicts('tag'),
     )
     .addOption(
-      new Option('--list', 'list the entries, and say which are broad or no longer match').conflicts([...OTHER_FORMS, 'narrow']),
+      new Option('--list', 'list the entries, and say which are broad or no longer match').conflicts([
+        ...ADD_AND_REMOVE_OPTIONS,
+        'narrow',
+      ]),
     )
-    .addOption(new Option('--narrow', 'limit broad entries to the faults that they accept today').conflicts(OTHER_FORMS))
+    .addOption(
+      new Option('--narrow', 'limit broad entries to the faults that they accept today').conflicts(ADD_AND_REMOVE_OPTIONS),
+    )
     .addOption(
       new Option('--remove', 'remove the entries for this check and these objects, or those that --all-warnings wrote').conflicts(
         ['reason', 'until'],

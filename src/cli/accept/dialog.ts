@@ -2,11 +2,11 @@ import { createInterface } from 'node:readline/promises';
 import { oneLine } from '../../redact/plain-text.ts';
 import { UsageError } from '../shell/tool-words.ts';
 
-const MAX_LINE = 1_000;
+const MAX_LINE_CHARS = 1_000;
 
 /** The lines hold text from the cluster, which must not be able to steer the terminal. */
 export function show(lines: readonly string[]): void {
-  for (const line of lines) process.stdout.write(`${line.startsWith(' ') ? '  ' : ''}${oneLine(line, MAX_LINE)}\n`);
+  for (const line of lines) process.stdout.write(`${line.startsWith(' ') ? '  ' : ''}${oneLine(line, MAX_LINE_CHARS)}\n`);
 }
 
 /** Only a person at a terminal can answer. The error doesn't name the flag for scripts, since an assistant may be reading it. */

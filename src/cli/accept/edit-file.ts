@@ -15,7 +15,7 @@ import { readIfExists } from '../clients/backup-and-write.ts';
 import { appendJsonc, removeJsonc } from '../clients/jsonc-edit.ts';
 import { replaceFile, UnusableFile } from '../replace-file.ts';
 
-const LIST = ['accepted'];
+const LIST_JSON_PATH = ['accepted'];
 const EMPTY_LIST = '{\n  "accepted": []\n}\n';
 const NEW_FILE = `// Findings that you have accepted. The accept command edits this file, and keeps your comments.\n${EMPTY_LIST}`;
 
@@ -27,18 +27,18 @@ export interface Edit {
 
 /** @throws UnusableFile */
 export async function readEntries(path: string): Promise<readonly Acceptance[]> {
-  return [...entriesIn(await readText(path), path).values()];
+  return [...parseEntries(await readText(path), path).values()];
 }
 
 /** Writes the whole change or nothing. Entries that can't be read stay as they are. @throws UnusableFile */
 export async function editEntries(path: string, { add, removes }: Edit): Promise<void> {
   await whileLocked(path, async () => {
-    const old = await readText(path);
-    const gone = [...entriesIn(old, path)].flatMap(([index, entry]) => (removes(entry) ? [index] : []));
-    const text = appendJsonc(removeJsonc(old, LIST, new Set(gone)), LIST, ...add);
+    const oldText = await readText(path);
+    const removedIndexes = [...parseEntries(oldText, path)].flatMap(([index, entry]) => (removes(entry) ? [index] : []));
+    const text = appendJsonc(removeJsonc(oldText, LIST_JSON_PATH, new Set(removedIndexes)), LIST_JSON_PATH, ...add);
     if (Buffer.byteLength(text) > MAX_FILE_BYTES) throw new UnusableFile(path, 'would get too large; it was left as it is');
     // It must stay readable as a whole, and none of the new entries may be one that is then skipped.
-    entriesIn(text, path);
+    parseEntries(text, path);
     const invalid = add.find((entry) => !acceptanceSchema.safeParse(entry).success);
     if (invalid !== undefined)
       throw new UnusableFile(path, `can't hold an entry for ${entryText(invalid)}; it was left as it is`);
@@ -53,7 +53,7 @@ async function readText(path: string): Promise<string> {
   return hasNoList(text) ? `${text.trimEnd()}\n${EMPTY_LIST}` : text;
 }
 
-function entriesIn(text: string, path: string): AcceptedFile['entries'] {
+function parseEntries(text: string, path: string): AcceptedFile['entries'] {
   try {
     return parseAccepted(text).entries;
   } catch (thrown) {
@@ -68,7 +68,7 @@ const LOCK_PAUSE_MS = 100;
 /** Two commands at once would otherwise lose one's entries. */
 async function whileLocked(path: string, change: () => Promise<void>): Promise<void> {
   const lock = `${path}.lock`;
-  for (let tries = 1; !(await takes(lock, path)); tries += 1) {
+  for (let tries = 1; !(await tryToLock(lock, path)); tries += 1) {
     if (tries === LOCK_TRIES) throw new UnusableFile(path, `is being changed by another command; if none runs, remove ${lock}`);
     await systemClock.sleep(LOCK_PAUSE_MS);
   }
@@ -79,7 +79,7 @@ async function whileLocked(path: string, change: () => Promise<void>): Promise<v
   }
 }
 
-async function takes(lock: string, path: string): Promise<boolean> {
+async function tryToLock(lock: string, path: string): Promise<boolean> {
   try {
     await mkdir(dirname(lock), { recursive: true });
     await (await open(lock, 'wx')).close();

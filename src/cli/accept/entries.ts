@@ -13,23 +13,27 @@ import { groupBy } from '../../util/collections/group-by.ts';
 export type Terms = Pick<Acceptance, 'reason' | 'until' | 'cluster' | 'clusterIdentity' | 'cause' | 'allWarnings'>;
 
 /** One entry for each fault, which holds only while it is the same object and the finding gets no worse. */
-export function entriesAccepting(findings: readonly CheckFinding[], around: ClusterObjects, terms: Terms): readonly Acceptance[] {
-  const { cluster, clusterIdentity, ...rest } = terms;
-  const byFault = groupBy(findings, (found) => JSON.stringify([found.check.id, found.finding.on.name, faultOf(found)]));
-  return [...byFault.values()].map((same) => {
-    const [{ check, finding }] = same;
+export function entriesAccepting(
+  findings: readonly CheckFinding[],
+  clusterObjects: ClusterObjects,
+  terms: Terms,
+): readonly Acceptance[] {
+  const { cluster, clusterIdentity, ...otherTerms } = terms;
+  const byFault = groupBy(findings, (item) => JSON.stringify([item.check.id, item.finding.on.name, faultOf(item)]));
+  return [...byFault.values()].map((group) => {
+    const [{ check, finding }] = group;
     const { name, server } = finding.on;
-    const guest = guestAtFault(same[0], around);
+    const guest = guestAtFault(group[0], clusterObjects);
     return {
       id: check.id,
       on: name,
       exact: true,
-      fault: faultOf(same[0]),
+      fault: faultOf(group[0]),
       // A backup server can serve several clusters, or none.
       ...(server === undefined ? { cluster, clusterIdentity } : { server }),
-      severity: worstOf(same),
+      severity: worstSeverity(group),
       identity: guest && { type: guest.type, name: guest.name, created: guest.created },
-      ...rest,
+      ...otherTerms,
     };
   });
 }
@@ -41,20 +45,20 @@ export function entriesAccepting(findings: readonly CheckFinding[], around: Clus
 export function entriesForTag(
   tag: string,
   findings: readonly CheckFinding[],
-  around: ClusterObjects,
+  clusterObjects: ClusterObjects,
   terms: Terms,
 ): readonly Acceptance[] {
-  const countGuests = (some: readonly CheckFinding[]): number =>
-    new Set(some.map(({ finding }) => vmidsOf(finding.on).join())).size;
-  const guests = countGuests(findings);
-  return [...groupBy(findings, faultOfAnyGuest)].flatMap(([fault, same]) =>
-    countGuests(same) === guests
-      ? [{ id: same[0].check.id, tag, fault, severity: worstOf(same), ...terms }]
-      : entriesAccepting(same, around, terms).map((entry) => ({ ...entry, tag })),
+  const countGuests = (group: readonly CheckFinding[]): number =>
+    new Set(group.map(({ finding }) => vmidsOf(finding.on).join())).size;
+  const guestCount = countGuests(findings);
+  return [...groupBy(findings, faultOfAnyGuest)].flatMap(([fault, group]) =>
+    countGuests(group) === guestCount
+      ? [{ id: group[0].check.id, tag, fault, severity: worstSeverity(group), ...terms }]
+      : entriesAccepting(group, clusterObjects, terms).map((entry) => ({ ...entry, tag })),
   );
 }
 
-function worstOf(findings: readonly CheckFinding[]): CheckFinding['severity'] | undefined {
+function worstSeverity(findings: readonly CheckFinding[]): CheckFinding['severity'] | undefined {
   return findings.map(({ severity }) => severity).sort((a, b) => rankOf(a) - rankOf(b))[0];
 }
 
@@ -66,15 +70,15 @@ export interface Chain {
 
 export function chainsIn(findings: readonly CheckFinding[]): readonly Chain[] {
   const causesOf = causesAmong(findings);
-  return problemsIn(findings.map((found) => ({ ...found, causes: causesOf(found), priority: 0 }))).map((problem) => {
+  return problemsIn(findings.map((item) => ({ ...item, causes: causesOf(item), priority: 0 }))).map((problem) => {
     const cause = problem.cause ?? problem;
-    return { cause, consequences: findingsOf(problem).filter((found) => found !== cause) };
+    return { cause, consequences: findingsOf(problem).filter((item) => item !== cause) };
   });
 }
 
 /** How the entry of a consequence refers to its cause. */
-export function asCause(found: CheckFinding, tag?: string): AcceptedCause {
-  return { id: found.check.id, on: found.finding.on.name, fault: faultOf(found), tag };
+export function asCause(item: CheckFinding, tag?: string): AcceptedCause {
+  return { id: item.check.id, on: item.finding.on.name, fault: faultOf(item), tag };
 }
 
 /** Equal for two entries of one cluster if the newer replaces the older. */

@@ -9,9 +9,9 @@ export function nameOf({ finding: { on, fault } }: CheckFinding): string {
   return faultName({ name: on.name, fault });
 }
 
-export function findingLine(found: CheckFinding, around: ClusterObjects): string {
-  const { check, finding, severity } = found;
+export function findingLine(checkFinding: CheckFinding, clusterObjects: ClusterObjects): string {
+  const { check, finding, severity } = checkFinding;
   const title = titleOf(finding.on) === finding.on.name ? undefined : finding.on.title;
-  const label = [ownWord(nameOf(found)), guestOf(finding.on, around)?.name ?? title].filter(Boolean).join(' ');
+  const label = [ownWord(nameOf(checkFinding)), guestOf(finding.on, clusterObjects)?.name ?? title].filter(Boolean).join(' ');
   return `${severity}  ${shortId(check)}  ${check.what}: ${label} (${finding.evidence})`;
 }

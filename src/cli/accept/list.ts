@@ -14,10 +14,11 @@ import { readStored } from './stored-entries.ts';
 
 export async function list(context: AcceptContext): Promise<ExitCode> {
   const { file, configured } = context;
-  const { own, other, unsure } = await readStored(context);
-  if (other.length > 0) context.say(`${file} also has ${counted(other.length, 'entry', 'entries')} for other clusters`);
-  if (unsure.length > 0) context.show([unsureText(unsure, file)]);
-  if (own.length + configured.length === 0) {
+  const { own: ownEntries, other: otherClusterEntries, unsure: uncertainEntries } = await readStored(context);
+  if (otherClusterEntries.length > 0)
+    context.say(`${file} also has ${counted(otherClusterEntries.length, 'entry', 'entries')} for other clusters`);
+  if (uncertainEntries.length > 0) context.show([unsureText(uncertainEntries, file)]);
+  if (ownEntries.length + configured.length === 0) {
     context.show([`No findings are accepted for this cluster in ${file}.`]);
     return EXIT.ok;
   }
@@ -29,14 +30,16 @@ export async function list(context: AcceptContext): Promise<ExitCode> {
   const lapses = new Map(verdict?.lapsed.map(({ entry, lapse }) => [keyOf(entry), LAPSE_TEXT[lapse]]));
   const broad =
     verdict?.entries.broad ??
-    [...own, ...configured].map((entry) => ({ entry, covers: [] })).filter((one) => isBroad(one, healthChecks));
+    [...ownEntries, ...configured]
+      .map((entry) => ({ entry, covers: [] }))
+      .filter((candidate) => isBroad(candidate, healthChecks));
   const broadKeys = new Set(broad.map(({ entry }) => keyOf(entry)));
   const lineOf = (entry: Acceptance): string => {
     const lapse = lapses.get(keyOf(entry));
     const marks = [broadKeys.has(keyOf(entry)) && '(broad)', lapse && `(${lapse})`];
-    return [`  ${entryWords(entry)}`, termsText(entry), JSON.stringify(entry.reason), ...marks].filter(Boolean).join('  ');
+    return [`  ${entryName(entry)}`, termsText(entry), JSON.stringify(entry.reason), ...marks].filter(Boolean).join('  ');
   };
-  if (own.length > 0) context.show([`In ${file}:`, ...own.map(lineOf)]);
+  if (ownEntries.length > 0) context.show([`In ${file}:`, ...ownEntries.map(lineOf)]);
   if (configured.length > 0) context.show(['Under health.ignore in the configuration file:', ...configured.map(lineOf)]);
   const { command } = narrowingAdvice(context.cluster);
   if (broad.length > 0)
@@ -45,7 +48,7 @@ export async function list(context: AcceptContext): Promise<ExitCode> {
 }
 
 /** Quoted, so that it can be copied after --remove. */
-function entryWords({ id, on, fault, tag }: Acceptance): string {
+function entryName({ id, on, fault, tag }: Acceptance): string {
   return entryText(on === undefined ? { id, fault, tag } : { id, on: ownWord(faultName({ name: on, fault })), tag });
 }
 

@@ -19,11 +19,11 @@ export function itemsNamed<T>(
   itemsOn: (object: string) => readonly T[],
   faultIn: (item: T) => string | undefined,
 ): readonly T[] {
-  const whole = itemsOn(name);
-  if (whole.length > 0) return whole;
+  const wholeNameMatches = itemsOn(name);
+  if (wholeNameMatches.length > 0) return wholeNameMatches;
   for (const { index } of name.matchAll(/:/g)) {
-    const meant = speltLike(name.slice(index + 1), itemsOn(name.slice(0, index)), (item) => [faultIn(item)]);
-    if (meant.length > 0) return meant;
+    const faultMatches = speltLike(name.slice(index + 1), itemsOn(name.slice(0, index)), (item) => [faultIn(item)]);
+    if (faultMatches.length > 0) return faultMatches;
   }
   return [];
 }
@@ -36,28 +36,34 @@ export function speltLike<T>(
 ): readonly T[] {
   const exact = items.filter((item) => namesOf(item).includes(typed));
   if (exact.length > 0) return exact;
-  const wanted = plainly(typed);
-  return items.filter((item) => namesOf(item).some((name) => name !== undefined && plainly(name) === wanted));
+  const wanted = normalise(typed);
+  return items.filter((item) => namesOf(item).some((name) => name !== undefined && normalise(name) === wanted));
 }
 
-function plainly(name: string): string {
+function normalise(name: string): string {
   return oneLine(name, Number.POSITIVE_INFINITY).toLowerCase();
 }
 
-export function findingsNamed(name: string, findings: readonly CheckFinding[], around: ClusterObjects): readonly CheckFinding[] {
-  return itemsNamed(name, (object) => findingsOn(object, findings, around), faultOf);
+export function findingsNamed(
+  name: string,
+  findings: readonly CheckFinding[],
+  clusterObjects: ClusterObjects,
+): readonly CheckFinding[] {
+  return itemsNamed(name, (object) => findingsOn(object, findings, clusterObjects), faultOf);
 }
 
 /** A name that is the whole name of an object means only that one. */
-function findingsOn(typed: string, findings: readonly CheckFinding[], around: ClusterObjects): readonly CheckFinding[] {
-  const known = new Set(findings.flatMap(({ finding: { on } }) => [...directNamesOf(on), ...guestNamesOf(on, around)]));
-  const asTyped = speltLike(typed, [...known], (name) => [name]);
-  const names = asTyped.length > 0 ? asTyped : [...known].filter((name) => name === guestInLabel(typed)?.vmid.toString());
+function findingsOn(typed: string, findings: readonly CheckFinding[], clusterObjects: ClusterObjects): readonly CheckFinding[] {
+  const knownNames = new Set(
+    findings.flatMap(({ finding: { on } }) => [...directNamesOf(on), ...guestNamesOf(on, clusterObjects)]),
+  );
+  const asTyped = speltLike(typed, [...knownNames], (name) => [name]);
+  const names = asTyped.length > 0 ? asTyped : [...knownNames].filter((name) => name === guestInLabel(typed)?.vmid.toString());
   // A job's title is shown in quotation marks, which the shell takes off.
   if (names.length === 0) return speltLike(typed, findings, ({ finding }) => [finding.on.title?.replaceAll('"', '')]);
   return names.flatMap((name) => {
-    const whole = findings.filter(({ finding }) => finding.on.name === name);
-    return whole.length > 0 ? whole : namedBy({ on: name }, findings, around);
+    const wholeNameMatches = findings.filter(({ finding }) => finding.on.name === name);
+    return wholeNameMatches.length > 0 ? wholeNameMatches : namedBy({ on: name }, findings, clusterObjects);
   });
 }
 
@@ -67,7 +73,7 @@ export function findingsOfCheck({ findings, accepted }: HealthVerdict, id: strin
 }
 
 export function findingsMeant(verdict: HealthVerdict, { id, names, tag }: Wanted): readonly CheckFinding[] {
-  const { clusterObjects: around } = verdict;
-  const own = findingsOfCheck(verdict, id).filter(({ finding }) => isWithin({ tag }, finding.on, around));
-  return names.length === 0 ? own : [...new Set(names.flatMap((name) => findingsNamed(name, own, around)))];
+  const { clusterObjects } = verdict;
+  const candidates = findingsOfCheck(verdict, id).filter(({ finding }) => isWithin({ tag }, finding.on, clusterObjects));
+  return names.length === 0 ? candidates : [...new Set(names.flatMap((name) => findingsNamed(name, candidates, clusterObjects)))];
 }

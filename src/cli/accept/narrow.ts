@@ -20,9 +20,9 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
     context.show(['No entry needs narrowing.']);
     return EXIT.ok;
   }
-  const all = verdict.entries.broad.map((one) => ({ ...one, silence: silenceOver(one.entry, verdict) }));
+  const all = verdict.entries.broad.map((broadEntry) => ({ ...broadEntry, silence: findBlockingGap(broadEntry.entry, verdict) }));
   const ready = all.filter(({ silence }) => silence === undefined);
-  const code = ready.length === 0 ? EXIT.failed : await replace(ready, verdict, stored, context);
+  const code = ready.length === 0 ? EXIT.failed : await confirmAndReplace(ready, verdict, stored, context);
   if (ready.length === all.length) return code;
   context.show([
     "These stay broad, because their findings can't be checked now. Run this again later, or take them out with --remove:",
@@ -32,49 +32,49 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
 }
 
 /** What didn't answer, and may hold findings that the entry accepts. Narrowing it now would bring them back. */
-function silenceOver({ id, on = '' }: Acceptance, { checkGaps, clusterObjects: around }: HealthVerdict): CheckGap | undefined {
-  const node = around.guests.get(Number(on))?.node ?? nodeInName(on, around.nodes);
+function findBlockingGap({ id, on = '' }: Acceptance, { checkGaps, clusterObjects }: HealthVerdict): CheckGap | undefined {
+  const node = clusterObjects.guests.get(Number(on))?.node ?? nodeInName(on, clusterObjects.nodes);
   return checkGaps
     .filter((gap) => gap.check.id === id && (gap.isDown === true || hasFailed(gap)))
     .find(({ nodes }) => nodes === undefined || node === undefined || nodes.includes(node));
 }
 
-async function replace(
+async function confirmAndReplace(
   broad: readonly BroadEntry[],
   verdict: HealthVerdict,
   stored: StoredEntries,
   context: AcceptContext,
 ): Promise<ExitCode> {
-  const { clusterObjects: around } = verdict;
+  const { clusterObjects } = verdict;
   const cluster = await context.readCluster();
   const entries = broad.flatMap(({ entry: { on, tag, until, reason }, covers }) => {
     const terms = { ...cluster, until, reason };
     return tag === undefined || on !== undefined
-      ? entriesAccepting(covers, around, terms)
-      : entriesForTag(tag, covers, around, terms);
+      ? entriesAccepting(covers, clusterObjects, terms)
+      : entriesForTag(tag, covers, clusterObjects, terms);
   });
-  for (const one of broad) context.show(linesOf(one, verdict));
+  for (const broadEntry of broad) context.show(previewLines(broadEntry, verdict));
   if (!(await context.confirm(`Narrow ${counted(broad.length, 'entry', 'entries')}?`))) {
     context.say('nothing was changed');
     return EXIT.failed;
   }
-  const old = broad.map(({ entry }) => entry);
+  const oldEntries = broad.map(({ entry }) => entry);
   const isShared = ({ cluster, server }: Acceptance): boolean => context.hasOtherClusters && (cluster ?? server) === undefined;
   // Where broad entries overlap, the one that ends last counts.
-  const fresh = new Map(entries.toSorted(byEnd).map((entry) => [keyOf(entry), entry]));
+  const newEntries = new Map(entries.toSorted(byEnd).map((entry) => [keyOf(entry), entry]));
   // An entry that is narrow already keeps its own reason and expiry.
   const lapsed = new Set(verdict.lapsed.map(({ entry }) => entry));
-  for (const { entry } of verdict.entries.inForce) if (!lapsed.has(entry)) fresh.delete(keyOf(entry));
+  for (const { entry } of verdict.entries.inForce) if (!lapsed.has(entry)) newEntries.delete(keyOf(entry));
   await stored.change(
-    [...fresh.values()],
-    old.filter((entry) => !isShared(entry)),
+    [...newEntries.values()],
+    oldEntries.filter((entry) => !isShared(entry)),
   );
-  const configured = old.filter((entry) => context.configured.includes(entry));
-  const shared = old.filter((entry) => !configured.includes(entry) && isShared(entry));
+  const configured = oldEntries.filter((entry) => context.configured.includes(entry));
+  const shared = oldEntries.filter((entry) => !configured.includes(entry) && isShared(entry));
   context.show([
-    `Wrote ${counted(fresh.size, 'entry', 'entries')}, each for one fault, to ${context.file}.`,
-    ...leftToRemove('Now remove these from health.ignore in the configuration file', configured, context),
-    ...leftToRemove('Now remove these from that file', shared, context),
+    `Wrote ${counted(newEntries.size, 'entry', 'entries')}, each for one fault, to ${context.file}.`,
+    ...manualRemovalLines('Now remove these from health.ignore in the configuration file', configured, context),
+    ...manualRemovalLines('Now remove these from that file', shared, context),
   ]);
   return EXIT.ok;
 }
@@ -83,21 +83,25 @@ function byEnd({ until: a = '9999' }: Acceptance, { until: b = '9999' }: Accepta
   return a.localeCompare(b);
 }
 
-function linesOf({ entry, covers }: BroadEntry, { clusterObjects: around, checkGaps }: HealthVerdict): readonly string[] {
-  const unread = checkGaps.find(({ check }) => check.id === entry.id);
+function previewLines({ entry, covers }: BroadEntry, { clusterObjects, checkGaps }: HealthVerdict): readonly string[] {
+  const gap = checkGaps.find(({ check }) => check.id === entry.id);
   const outcome = covers.length === 0 ? 'accepts nothing today, and is dropped' : 'will accept only:';
   return [
     `${entryText(entry)} ${outcome}`,
-    ...covers.map((found) => `  ${findingLine(found, around)}`),
-    ...(unread === undefined ? [] : [`  (the check is incomplete, so it may raise more later: ${unread.why})`]),
+    ...covers.map((item) => `  ${findingLine(item, clusterObjects)}`),
+    ...(gap === undefined ? [] : [`  (the check is incomplete, so it may raise more later: ${gap.why})`]),
   ];
 }
 
-function leftToRemove(request: string, entries: readonly Acceptance[], { hasOtherClusters }: AcceptContext): readonly string[] {
+function manualRemovalLines(
+  request: string,
+  entries: readonly Acceptance[],
+  { hasOtherClusters }: AcceptContext,
+): readonly string[] {
   if (entries.length === 0) return [];
-  const first = hasOtherClusters && entries.some(({ cluster }) => cluster === undefined);
+  const affectsOtherClusters = hasOtherClusters && entries.some(({ cluster }) => cluster === undefined);
   return [
-    `${request}${first ? ', once you have run this for the other clusters too' : ''}:`,
+    `${request}${affectsOtherClusters ? ', once you have run this for the other clusters too' : ''}:`,
     ...entries.map((entry) => `  ${entryText(entry)}`),
   ];
 }

@@ -15,51 +15,56 @@ import { readStored, type StoredEntries } from './stored-entries.ts';
 /** Removes all that was asked for, or nothing. */
 export async function removeByName(context: AcceptContext, wanted: Wanted): Promise<ExitCode> {
   const stored = await readStored(context);
-  const candidates = [...stored.own, ...context.configured].filter((entry) => isOf(entry, wanted));
-  const named = await entriesByName(context, wanted, candidates);
-  const unknown = [...named].find(([, entries]) => entries.length === 0)?.[0];
-  if (candidates.length === 0 || unknown !== undefined) {
-    const others = stored.own.filter(({ id }) => id === wanted.id).map(entryText);
-    const hint = others.length === 0 ? '--list shows them' : `${shortId(wanted)} has these: ${shortList(others, 10)}`;
-    context.say(`there is no such entry as ${entryText({ ...wanted, on: unknown })}, so nothing was removed; ${hint}`);
+  const candidates = [...stored.own, ...context.configured].filter((entry) => hasCheckAndTag(entry, wanted));
+  const matchesByName = await entriesByName(context, wanted, candidates);
+  const unknownName = [...matchesByName].find(([, entries]) => entries.length === 0)?.[0];
+  if (candidates.length === 0 || unknownName !== undefined) {
+    const entriesOfCheck = stored.own.filter(({ id }) => id === wanted.id).map(entryText);
+    const hint =
+      entriesOfCheck.length === 0 ? '--list shows them' : `${shortId(wanted)} has these: ${shortList(entriesOfCheck, 10)}`;
+    context.say(`there is no such entry as ${entryText({ ...wanted, on: unknownName })}, so nothing was removed; ${hint}`);
     return EXIT.failed;
   }
-  const meant = new Set(wanted.names.length === 0 ? candidates : [...named.values()].flat());
-  const gone = stored.own.filter((entry) => meant.has(entry));
-  for (const entry of context.configured.filter((one) => meant.has(one)))
+  const selected = new Set(wanted.names.length === 0 ? candidates : [...matchesByName.values()].flat());
+  const toRemove = stored.own.filter((entry) => selected.has(entry));
+  for (const entry of context.configured.filter((candidate) => selected.has(candidate)))
     context.say(`${entryText(entry)} is under health.ignore in the configuration file; remove it there`);
-  return gone.length === 0 ? EXIT.failed : takeOut(gone, stored, context);
+  return toRemove.length === 0 ? EXIT.failed : removeWithOrphans(toRemove, stored, context);
 }
 
 export async function undoAllWarnings(context: AcceptContext): Promise<ExitCode> {
   const stored = await readStored(context);
-  const gone = stored.own.filter(({ allWarnings }) => allWarnings === true);
-  if (gone.length > 0) return takeOut(gone, stored, context);
+  const toRemove = stored.own.filter(({ allWarnings }) => allWarnings === true);
+  if (toRemove.length > 0) return removeWithOrphans(toRemove, stored, context);
   context.say("no entry is marked as written by --all-warnings; earlier releases didn't mark theirs, so remove those by name");
   return EXIT.failed;
 }
 
-async function takeOut(entries: readonly Acceptance[], stored: StoredEntries, context: AcceptContext): Promise<ExitCode> {
-  const gone = [...entries, ...orphansOf(new Set(entries), stored.own)];
-  await stored.change([], gone);
+async function removeWithOrphans(
+  entries: readonly Acceptance[],
+  stored: StoredEntries,
+  context: AcceptContext,
+): Promise<ExitCode> {
+  const toRemove = [...entries, ...orphansOf(new Set(entries), stored.own)];
+  await stored.change([], toRemove);
   context.show([
-    `Removed ${counted(gone.length, 'entry', 'entries')} from ${context.file}:`,
-    ...gone.map((entry) => `  ${entryText(entry)}`),
+    `Removed ${counted(toRemove.length, 'entry', 'entries')} from ${context.file}:`,
+    ...toRemove.map((entry) => `  ${entryText(entry)}`),
   ]);
   return EXIT.ok;
 }
 
 /** The entries of consequences whose cause loses its last entry. */
-function orphansOf(gone: ReadonlySet<Acceptance>, all: readonly Acceptance[]): readonly Acceptance[] {
-  const subjectOf = ({ id, on, fault, tag }: Pick<Acceptance, 'id' | 'on' | 'fault' | 'tag'>): string =>
+function orphansOf(toRemove: ReadonlySet<Acceptance>, entries: readonly Acceptance[]): readonly Acceptance[] {
+  const causeKey = ({ id, on, fault, tag }: Pick<Acceptance, 'id' | 'on' | 'fault' | 'tag'>): string =>
     JSON.stringify(tag === undefined ? [id, on, fault] : [id, tag.toLowerCase()]);
-  const staying = all.filter((entry) => !gone.has(entry));
-  const lost = new Set([...gone].map(subjectOf));
-  for (const entry of staying) if (entry.cause === undefined) lost.delete(subjectOf(entry));
-  return staying.filter(({ cause }) => cause !== undefined && lost.has(subjectOf(cause)));
+  const staying = entries.filter((entry) => !toRemove.has(entry));
+  const removedCauses = new Set([...toRemove].map(causeKey));
+  for (const entry of staying) if (entry.cause === undefined) removedCauses.delete(causeKey(entry));
+  return staying.filter(({ cause }) => cause !== undefined && removedCauses.has(causeKey(cause)));
 }
 
-function isOf(entry: Acceptance, { id, tag }: Wanted): boolean {
+function hasCheckAndTag(entry: Acceptance, { id, tag }: Wanted): boolean {
   return entry.id === id && (tag === undefined || entry.tag?.toLowerCase() === tag.toLowerCase());
 }
 
@@ -69,33 +74,33 @@ async function entriesByName(
   { id, names }: Wanted,
   entries: readonly Acceptance[],
 ): Promise<ReadonlyMap<string, readonly Acceptance[]>> {
-  const named = new Map(names.map((name) => [name, entriesListedAs(name, entries)]));
-  const unknown = names.filter((name) => named.get(name)?.length === 0);
-  if (unknown.length === 0 || entries.length === 0) return named;
+  const matchesByName = new Map(names.map((name) => [name, entriesListedAs(name, entries)]));
+  const unknownNames = names.filter((name) => matchesByName.get(name)?.length === 0);
+  if (unknownNames.length === 0 || entries.length === 0) return matchesByName;
   try {
     const verdict = await context.readVerdict();
-    for (const name of unknown)
-      named.set(name, entriesOfFindings(name, findingsOfCheck(verdict, id), verdict.clusterObjects, entries));
+    for (const name of unknownNames)
+      matchesByName.set(name, entriesOfFindings(name, findingsOfCheck(verdict, id), verdict.clusterObjects, entries));
   } catch (thrown) {
     if (!(thrown instanceof ApiError)) throw thrown;
     context.say(`can't look the names up: ${thrown.message}`);
   }
-  return named;
+  return matchesByName;
 }
 
 /** An entry for a whole object is meant only if all of the object's faults are. */
 function entriesOfFindings(
   name: string,
-  all: readonly CheckFinding[],
-  around: ClusterObjects,
+  findings: readonly CheckFinding[],
+  clusterObjects: ClusterObjects,
   entries: readonly Acceptance[],
 ): readonly Acceptance[] {
-  const meant = new Set(findingsNamed(name, all, around));
-  const faults = new Set([...meant].map(nameOf));
-  const objects = new Set([...meant].map(({ finding }) => finding.on.name));
-  for (const found of all) if (!meant.has(found)) objects.delete(found.finding.on.name);
+  const selected = new Set(findingsNamed(name, findings, clusterObjects));
+  const faults = new Set([...selected].map(nameOf));
+  const wholeObjects = new Set([...selected].map(({ finding }) => finding.on.name));
+  for (const item of findings) if (!selected.has(item)) wholeObjects.delete(item.finding.on.name);
   return entries.filter(
-    ({ on = '', fault }) => objects.has(on) || (fault !== undefined && faults.has(faultName({ name: on, fault }))),
+    ({ on = '', fault }) => wholeObjects.has(on) || (fault !== undefined && faults.has(faultName({ name: on, fault }))),
   );
 }
 

@@ -18,14 +18,14 @@ export interface StoredEntries {
 /** @throws UnusableFile */
 export async function readStored(context: AcceptContext): Promise<StoredEntries> {
   const entries = (await readEntries(context.file)).map(withTodaysIds);
-  const belonging = await context.readClusterMatch(entries);
+  const matchCluster = await context.readClusterMatch(entries);
   return {
-    own: entries.filter((entry) => belonging(entry) === 'own'),
-    other: entries.filter((entry) => belonging(entry) === 'other'),
-    unsure: entries.filter((entry) => belonging(entry) === 'unsure'),
+    own: entries.filter((entry) => matchCluster(entry) === 'own'),
+    other: entries.filter((entry) => matchCluster(entry) === 'other'),
+    unsure: entries.filter((entry) => matchCluster(entry) === 'unsure'),
     change(add, remove) {
       const keys = new Set([...add, ...remove].map(keyOf));
-      const removes = (entry: Acceptance): boolean => keys.has(keyOf(withTodaysIds(entry))) && belonging(entry) === 'own';
+      const removes = (entry: Acceptance): boolean => keys.has(keyOf(withTodaysIds(entry))) && matchCluster(entry) === 'own';
       return editEntries(context.file, { add, removes });
     },
   };

@@ -7,7 +7,7 @@ import { CALL_FLAGS, flagOf, parametersOf } from './tool-words.ts';
 const FILES = ':file';
 
 /** Flags whose values are tab-completed as file names. */
-const PATHS = new Set([
+const PATH_FLAGS = new Set([
   '--settings',
   '--env-file',
   '--config',
@@ -31,43 +31,46 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
  * separate word.
  */
 export function completions(words: readonly string[], program: Command): readonly string[] {
-  const { before, current } = typedSoFar(words);
-  const [first, ...rest] = before;
+  const { before, current } = splitAtCursor(words);
+  const [command, ...commandWords] = before;
   const commands = program.commands.map((c) => c.name()).filter((name) => !name.startsWith('_'));
-  const candidates = first === undefined ? [...commands, ...after('serve', [], program)] : after(first, rest, program);
+  const candidates =
+    command === undefined
+      ? [...commands, ...commandCandidates('serve', [], program)]
+      : commandCandidates(command, commandWords, program);
   if (candidates[0] === FILES) return candidates;
-  const shown = current === '' ? candidates.filter((word) => first !== undefined || !word.startsWith('-')) : candidates;
+  const shown = current === '' ? candidates.filter((word) => command !== undefined || !word.startsWith('-')) : candidates;
   return [...new Set(shown)].filter((word) => word.startsWith(current));
 }
 
-function typedSoFar(words: readonly string[]): { before: readonly string[]; current: string } {
-  const joined = words.filter((word, i) => word !== '=' || i === words.length - 1);
-  const current = joined.at(-1) ?? '';
-  const before = joined.slice(0, -1);
+function splitAtCursor(words: readonly string[]): { before: readonly string[]; current: string } {
+  const withoutEquals = words.filter((word, i) => word !== '=' || i === words.length - 1);
+  const current = withoutEquals.at(-1) ?? '';
+  const before = withoutEquals.slice(0, -1);
   if (current === '=') return { before, current: '' };
   const attached = /^(--[\w-]+)=(.*)$/.exec(current);
   return attached === null ? { before, current } : { before: [...before, attached[1] ?? ''], current: attached[2] ?? '' };
 }
 
-function after(command: string, words: readonly string[], program: Command): readonly string[] {
+function commandCandidates(command: string, words: readonly string[], program: Command): readonly string[] {
   const previous = words.at(-1) ?? '';
-  if (command.startsWith('--')) return after('serve', [command, ...words], program);
-  if (command === 'call') return callWords(words);
-  const found = program.commands.find((c) => c.name() === command);
-  if (found === undefined) return [];
-  const option = found.options.find((o) => o.long === previous);
+  if (command.startsWith('--')) return commandCandidates('serve', [command, ...words], program);
+  if (command === 'call') return callCandidates(words);
+  const definition = program.commands.find((c) => c.name() === command);
+  if (definition === undefined) return [];
+  const option = definition.options.find((o) => o.long === previous);
   if (option?.argChoices !== undefined) return option.argChoices;
   if (option !== undefined && (option.required || option.optional)) return valuesAfter(previous) ?? [];
-  const [argument] = found.registeredArguments;
+  const [argument] = definition.registeredArguments;
   const positional = words.some((word) => !word.startsWith('-')) ? [] : (argument?.argChoices ?? []);
-  return [...positional, ...found.options.filter((o) => !o.hidden).flatMap((o) => o.long ?? [])];
+  return [...positional, ...definition.options.filter((o) => !o.hidden).flatMap((o) => o.long ?? [])];
 }
 
 function valuesAfter(flag: string): readonly string[] | undefined {
-  return PATHS.has(flag) ? [FILES] : VALUES[flag];
+  return PATH_FLAGS.has(flag) ? [FILES] : VALUES[flag];
 }
 
-function callWords(words: readonly string[]): readonly string[] {
+function callCandidates(words: readonly string[]): readonly string[] {
   const previous = flagOf((words.at(-1) ?? '').replace(/^--/, ''));
   const own = Object.entries(CALL_FLAGS).find(([name]) => `--${name}` === previous);
   if (own?.[0] === 'output') return ['text', 'json', 'csv'];

@@ -14,34 +14,36 @@ const COVERAGES = ['partial', 'unknown', 'complete'];
 /**
  * Returns the failed call instead if any page fails, because half a list would pass for the whole.
  *
- * @param ask must return tables too, and structured answers that no length limit has cut
+ * @param readPage must return tables too, and structured answers that no length limit has cut
  */
-export async function exportJson(ask: (cursor: string | undefined) => Promise<ToolOutcome>): Promise<ToolOutcome> {
-  const first = await ask(undefined);
-  const paged = first.tables?.tables.find((table) => table.paged)?.name;
-  if (first.structured?.['cursor'] === undefined || paged === undefined) return first;
+export async function exportJson(readPage: (cursor: string | undefined) => Promise<ToolOutcome>): Promise<ToolOutcome> {
+  const first = await readPage(undefined);
+  const pagedTable = first.tables?.tables.find((table) => table.paged)?.name;
+  if (first.structured?.['cursor'] === undefined || pagedTable === undefined) return first;
   const pages: Structured[] = [first.structured];
   for (let cursor = first.tables?.cursor; cursor !== undefined; ) {
-    const next = await ask(cursor);
+    const next = await readPage(cursor);
     if (next.structured === undefined) return next;
     pages.push(next.structured);
     cursor = next.tables?.cursor;
   }
-  const { cursor: _cursor, shown: _shown, ...frame } = first.structured;
-  const all = (key: string): readonly unknown[] => pages.flatMap((page) => page[key] ?? []);
+  const { cursor: _cursor, shown: _shown, ...firstPage } = first.structured;
+  const fromAllPages = (key: string): readonly unknown[] => pages.flatMap((page) => page[key] ?? []);
   // The first note of an unfinished page says only that.
-  const notes = pages.flatMap((page) => [page['notes'] ?? []].flat().slice(rawOf(rawOf(page['shown'])[paged])['so_far'] ? 1 : 0));
+  const notes = pages.flatMap((page) =>
+    [page['notes'] ?? []].flat().slice(rawOf(rawOf(page['shown'])[pagedTable])['so_far'] ? 1 : 0),
+  );
   // The headline knows only the gaps of the first page.
   const hasLaterGaps = gapCount(pages) > gapCount([first.structured]);
   const structured = {
-    ...frame,
+    ...firstPage,
     summary: sentences([first.tables?.headline, hasLaterGaps && "Some data couldn't be read"]),
-    [paged]: all(paged),
-    coverage: COVERAGES.find((coverage) => all('coverage').includes(coverage)),
-    coverage_why: distinct(all('coverage_why')).join('; ') || undefined,
-    problems: distinct(all('problems')),
-    hidden: distinct(all('hidden')),
-    redacted: all('redacted').reduce((sum: number, count) => sum + Number(count), 0),
+    [pagedTable]: fromAllPages(pagedTable),
+    coverage: COVERAGES.find((coverage) => fromAllPages('coverage').includes(coverage)),
+    coverage_why: distinct(fromAllPages('coverage_why')).join('; ') || undefined,
+    problems: distinct(fromAllPages('problems')),
+    hidden: distinct(fromAllPages('hidden')),
+    redacted: fromAllPages('redacted').reduce((sum: number, count) => sum + Number(count), 0),
     notes: distinct(notes),
   };
   return { ...first, structured };

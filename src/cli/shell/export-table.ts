@@ -29,7 +29,7 @@ export async function exportTable({
   if (first.tables === undefined || first.errorKind !== undefined) return { ...first, isError: true };
   const { headline, tables, gaps } = first.tables;
   const chosen = chooseTable(first.tables, table, tool);
-  const others = tables.flatMap(({ name }) => (name === chosen.name ? [] : [name]));
+  const otherNames = tables.flatMap(({ name }) => (name === chosen.name ? [] : [name]));
   const remarks = new Set([headline, ...gaps]);
   let { rows } = chosen;
   for (let { cursor } = first.tables; chosen.paged && cursor !== undefined && rows.length < limit; ) {
@@ -39,7 +39,7 @@ export async function exportTable({
     for (const line of next.tables.gaps) remarks.add(line);
     ({ cursor } = next.tables);
   }
-  if (others.length > 0) remarks.add(`Note: this is the table ${chosen.name}; --table gives ${others.join(', ')}`);
+  if (otherNames.length > 0) remarks.add(`Note: this is the table ${chosen.name}; --table gives ${otherNames.join(', ')}`);
   return { csv: toCsv({ ...chosen, rows: rows.slice(0, limit) }), remarks: [...remarks] };
 }
 
@@ -52,8 +52,8 @@ function mainTable(tables: readonly ExportedTable[], tool: string): ExportedTabl
 }
 
 function chooseTable({ headline, tables, gaps }: Tables, wanted: string | undefined, tool: string): ExportedTable {
-  const found = wanted === undefined ? mainTable(tables, tool) : tables.find(({ name }) => name === wanted);
-  if (found !== undefined) return found;
+  const table = wanted === undefined ? mainTable(tables, tool) : tables.find(({ name }) => name === wanted);
+  if (table !== undefined) return table;
   if (tables.length > 0) throw new UsageError(`--table: this answer has ${tables.map(({ name }) => name).join(', ')}`);
   throw new UsageError([`--output csv: this answer has no table: ${headline}`, ...gaps].join('\n'));
 }

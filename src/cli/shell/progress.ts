@@ -13,7 +13,7 @@ export interface ProgressLine {
   end(): void;
 }
 
-const ERASE = '\r\u001b[K';
+const ERASE_LINE = '\r\u001b[K';
 
 /**
  * Shows progress in a single line, and only on a terminal.
@@ -21,14 +21,14 @@ const ERASE = '\r\u001b[K';
  * @param now returns the current time in milliseconds
  */
 export function progressLine(screen: ProgressScreen, now: () => number = systemClock.now): ProgressLine {
-  let shown = false;
+  let isShown = false;
   return {
     report: throttled((done, total) => {
-      shown = screen.isTTY === true;
-      if (shown) screen.write(`${ERASE}${done} of ${total} read`);
+      isShown = screen.isTTY === true;
+      if (isShown) screen.write(`${ERASE_LINE}${done} of ${total} read`);
     }, now),
     end() {
-      if (shown) screen.write(ERASE);
+      if (isShown) screen.write(ERASE_LINE);
     },
   };
 }

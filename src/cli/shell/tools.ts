@@ -23,20 +23,23 @@ export async function runTools(flags: ToolsFlags): Promise<ExitCode> {
     const { toolsets } = settings;
     const tools = toolsOf(settings);
     if (flags.json === true) {
-      const listed = tools.map((tool) => ({ toolset: tool.toolset, ...describeTool(tool, false) }));
-      process.stdout.write(`${JSON.stringify(listed, undefined, 2)}\n`);
+      const descriptions = tools.map((tool) => ({ toolset: tool.toolset, ...describeTool(tool, false) }));
+      process.stdout.write(`${JSON.stringify(descriptions, undefined, 2)}\n`);
       return EXIT.ok;
     }
     const paint = paintFor(process.stdout, process.env);
     for (const toolset of TOOLSETS) {
-      const mine = tools.filter((tool) => tool.toolset === toolset);
-      if (mine.length === 0) continue;
+      const toolsInSet = tools.filter((tool) => tool.toolset === toolset);
+      if (toolsInSet.length === 0) continue;
       process.stdout.write(`${paint.strong(toolset)}\n`);
-      const rows = mine.map((tool) => [`  ${tool.name}`, tool.description]);
+      const rows = toolsInSet.map((tool) => [`  ${tool.name}`, tool.description]);
       for (const line of hangingColumns(rows, widthOf(process.stdout)).flat()) process.stdout.write(`${line}\n`);
     }
-    const off = TOOLSETS.filter((name) => !toolsets.includes(name) && toolsOf({ toolsets: [name] }).length > 0);
-    if (off.length > 0) process.stdout.write(paint.faint(`off: ${off.join(', ')} (--toolsets default,${off[0]} or all)\n`));
+    const disabledToolsets = TOOLSETS.filter((name) => !toolsets.includes(name) && toolsOf({ toolsets: [name] }).length > 0);
+    if (disabledToolsets.length > 0)
+      process.stdout.write(
+        paint.faint(`off: ${disabledToolsets.join(', ')} (--toolsets default,${disabledToolsets[0]} or all)\n`),
+      );
     return EXIT.ok;
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
@@ -46,12 +49,12 @@ export async function runTools(flags: ToolsFlags): Promise<ExitCode> {
 }
 
 /** The server's own settings, if a file holds them and the flag doesn't ask for other tools. */
-async function settingsToList({ toolsets: asked, settings: envFile }: ToolsFlags): Promise<Settings> {
+async function settingsToList({ toolsets: toolsetsFlag, settings: envFile }: ToolsFlags): Promise<Settings> {
   const saved = await readSavedSettings(envFile);
-  if (saved !== undefined && asked === undefined) return saved;
-  const settings = await loadSettings({ env: process.env, flags: { toolsets: asked }, clusters: new Map() });
+  if (saved !== undefined && toolsetsFlag === undefined) return saved;
+  const settings = await loadSettings({ env: process.env, flags: { toolsets: toolsetsFlag }, clusters: new Map() });
   const hasServer = isSet(process.env['PBS_URL']) || (saved?.backupServers.size ?? 0) > 0;
-  const wantsServer = hasServer || asked?.toLowerCase().includes(BACKUP_SERVER_TOOLSET) === true;
+  const wantsServer = hasServer || toolsetsFlag?.toLowerCase().includes(BACKUP_SERVER_TOOLSET) === true;
   return { ...settings, toolsets: settings.toolsets.filter((name) => wantsServer || name !== BACKUP_SERVER_TOOLSET) };
 }
 
