@@ -20,13 +20,16 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
     context.show(['No entry needs narrowing.']);
     return EXIT.ok;
   }
-  const all = verdict.entries.broad.map((broadEntry) => ({ ...broadEntry, silence: findBlockingGap(broadEntry.entry, verdict) }));
-  const ready = all.filter(({ silence }) => silence === undefined);
-  const code = ready.length === 0 ? EXIT.failed : await confirmAndReplace(ready, verdict, stored, context);
-  if (ready.length === all.length) return code;
+  const candidates = verdict.entries.broad.map((broadEntry) => ({
+    ...broadEntry,
+    gap: findBlockingGap(broadEntry.entry, verdict),
+  }));
+  const narrowable = candidates.filter(({ gap }) => gap === undefined);
+  const code = narrowable.length === 0 ? EXIT.failed : await confirmAndReplace(narrowable, verdict, stored, context);
+  if (narrowable.length === candidates.length) return code;
   context.show([
     "These stay broad, because their findings can't be checked now. Run this again later, or take them out with --remove:",
-    ...all.flatMap(({ entry, silence }) => (silence === undefined ? [] : `  ${entryText(entry)}: ${silence.why}`)),
+    ...candidates.flatMap(({ entry, gap }) => (gap === undefined ? [] : `  ${entryText(entry)}: ${gap.why}`)),
   ]);
   return EXIT.failed;
 }
@@ -59,7 +62,9 @@ async function confirmAndReplace(
     return EXIT.failed;
   }
   const oldEntries = broad.map(({ entry }) => entry);
-  const isShared = ({ cluster, server }: Acceptance): boolean => context.hasOtherClusters && (cluster ?? server) === undefined;
+  // An entry that names neither a cluster nor a server applies to the other clusters too, so it isn't removed here.
+  const isShared = ({ cluster, server }: Acceptance): boolean =>
+    context.hasOtherClusters && cluster === undefined && server === undefined;
   // Where broad entries overlap, the one that ends last counts.
   const newEntries = new Map(entries.toSorted(byEnd).map((entry) => [keyOf(entry), entry]));
   // An entry that is narrow already keeps its own reason and expiry.
@@ -79,8 +84,11 @@ async function confirmAndReplace(
   return EXIT.ok;
 }
 
-function byEnd({ until: a = '9999' }: Acceptance, { until: b = '9999' }: Acceptance): number {
-  return a.localeCompare(b);
+/** Sorts after every ISO date. */
+const NEVER = '9999';
+
+function byEnd(a: Acceptance, b: Acceptance): number {
+  return (a.until ?? NEVER).localeCompare(b.until ?? NEVER);
 }
 
 function previewLines({ entry, covers }: BroadEntry, { clusterObjects, checkGaps }: HealthVerdict): readonly string[] {

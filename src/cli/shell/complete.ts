@@ -39,7 +39,8 @@ export function completions(words: readonly string[], program: Command): readonl
       ? [...commands, ...commandCandidates('serve', [], program)]
       : commandCandidates(command, commandWords, program);
   if (candidates[0] === FILES) return candidates;
-  const shown = current === '' ? candidates.filter((word) => command !== undefined || !word.startsWith('-')) : candidates;
+  const isLineEmpty = command === undefined && current === '';
+  const shown = isLineEmpty ? candidates.filter((word) => !word.startsWith('-')) : candidates;
   return [...new Set(shown)].filter((word) => word.startsWith(current));
 }
 
@@ -72,9 +73,9 @@ function valuesAfter(flag: string): readonly string[] | undefined {
 
 function callCandidates(words: readonly string[]): readonly string[] {
   const previous = flagOf((words.at(-1) ?? '').replace(/^--/, ''));
-  const own = Object.entries(CALL_FLAGS).find(([name]) => `--${name}` === previous);
-  if (own?.[0] === 'output') return ['text', 'json', 'csv'];
-  if (own?.[1] === 'value') return valuesAfter(previous) ?? [];
+  if (previous === '--output') return ['text', 'json', 'csv'];
+  const expectsValue = Object.entries(CALL_FLAGS).some(([name, type]) => `--${name}` === previous && type === 'value');
+  if (expectsValue) return valuesAfter(previous) ?? [];
   const tool = catalog.find((t) => words.some((word) => word.replaceAll('-', '_') === t.name));
   const flags = Object.keys(CALL_FLAGS).map((name) => `--${name}`);
   if (tool === undefined) return [...catalog.map((t) => t.name), ...flags];

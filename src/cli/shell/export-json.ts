@@ -29,10 +29,7 @@ export async function exportJson(readPage: (cursor: string | undefined) => Promi
   }
   const { cursor: _cursor, shown: _shown, ...firstPage } = first.structured;
   const fromAllPages = (key: string): readonly unknown[] => pages.flatMap((page) => page[key] ?? []);
-  // The first note of an unfinished page says only that.
-  const notes = pages.flatMap((page) =>
-    [page['notes'] ?? []].flat().slice(rawOf(rawOf(page['shown'])[pagedTable])['so_far'] ? 1 : 0),
-  );
+  const notes = pages.flatMap((page) => notesToKeep(page, pagedTable));
   // The headline knows only the gaps of the first page.
   const hasLaterGaps = gapCount(pages) > gapCount([first.structured]);
   const structured = {
@@ -47,6 +44,13 @@ export async function exportJson(readPage: (cursor: string | undefined) => Promi
     notes: distinct(notes),
   };
   return { ...first, structured };
+}
+
+/** Drops the first note of an unfinished page, which says only that it is unfinished. */
+function notesToKeep(page: Structured, pagedTable: string): readonly unknown[] {
+  const notes = [page['notes'] ?? []].flat();
+  const progress = rawOf(rawOf(page['shown'])[pagedTable]);
+  return progress['so_far'] ? notes.slice(1) : notes;
 }
 
 function gapCount(pages: readonly Structured[]): number {

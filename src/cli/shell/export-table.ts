@@ -32,12 +32,13 @@ export async function exportTable({
   const otherNames = tables.flatMap(({ name }) => (name === chosen.name ? [] : [name]));
   const remarks = new Set([headline, ...gaps]);
   let { rows } = chosen;
-  for (let { cursor } = first.tables; chosen.paged && cursor !== undefined && rows.length < limit; ) {
+  let { cursor } = first.tables;
+  while (chosen.paged && cursor !== undefined && rows.length < limit) {
     const next = await ask(cursor);
     if (next.tables === undefined) return next;
     rows = rows.concat(next.tables.tables.find(({ name }) => name === chosen.name)?.rows ?? []);
     for (const line of next.tables.gaps) remarks.add(line);
-    ({ cursor } = next.tables);
+    cursor = next.tables.cursor;
   }
   if (otherNames.length > 0) remarks.add(`Note: this is the table ${chosen.name}; --table gives ${otherNames.join(', ')}`);
   return { csv: toCsv({ ...chosen, rows: rows.slice(0, limit) }), remarks: [...remarks] };
