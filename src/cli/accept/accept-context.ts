@@ -1,4 +1,4 @@
-/** What the forms of `mcp-proxmox accept` work with. */
+/** What every action of `mcp-proxmox accept` works with. An entry (`Acceptance`) is a rule that accepts findings. */
 
 import type { Acceptance } from '../../config/settings.ts';
 import type { ClusterMatch } from '../../findings/accepted-cluster.ts';
@@ -6,6 +6,7 @@ import type { HealthVerdict } from '../../health/run/judge.ts';
 import type { Terms } from './entries.ts';
 
 export interface AcceptContext {
+  /** The path of the file of accepted findings. */
   readonly file: string;
   /** The entries under `health.ignore` that are for this cluster. */
   readonly configured: readonly Acceptance[];
@@ -17,7 +18,10 @@ export interface AcceptContext {
   readVerdict(): Promise<HealthVerdict>;
   /** How new entries name the cluster. @throws ApiError */
   readCluster(): Promise<Pick<Terms, 'cluster' | 'clusterIdentity'>>;
-  /** Tells whose the file's entries are. If the cluster can't be read, only their address counts. */
+  /**
+   * Returns a function that says whether an entry is for this cluster. If the cluster can't be read, only the entry's
+   * address counts.
+   */
   readClusterMatch(entries: readonly Acceptance[]): Promise<(entry: Acceptance) => ClusterMatch>;
   /** @throws UsageError if there is nobody to ask */
   confirm(question: string): Promise<boolean>;

@@ -1,3 +1,5 @@
+/** Turns the command line of `mcp-proxmox accept` into one action. */
+
 import { currentCheckId } from '../../answer/earlier-releases.ts';
 import { acceptanceSchema } from '../../config/config-schema.ts';
 import { knownCheckOf } from '../../health/run/select-checks.ts';
@@ -20,9 +22,11 @@ export interface AcceptFlags extends ClusterFlags {
 
 interface AcceptTerms {
   readonly reason: string;
+  /** The last day, such as `2027-01-31`. Undefined means for good. */
   readonly until: string | undefined;
 }
 
+/** `passingUntil` is the last day for temporary warnings, which are accepted for at most `TRANSIENT_DAYS`. */
 export type Request =
   | { readonly action: 'list' | 'narrow' | 'undo-all-warnings' }
   | { readonly action: 'remove'; readonly wanted: Wanted }

@@ -4,17 +4,23 @@ import { UsageError } from '../shell/tool-words.ts';
 
 const MAX_LINE_CHARS = 1_000;
 
-/** The lines hold text from the cluster, which must not be able to steer the terminal. */
+/**
+ * Prints lines without control characters, keeping an indent. They hold text from the cluster, which mustn't control the
+ * terminal.
+ */
 export function show(lines: readonly string[]): void {
   for (const line of lines) process.stdout.write(`${line.startsWith(' ') ? '  ' : ''}${oneLine(line, MAX_LINE_CHARS)}\n`);
 }
 
-/** Only a person at a terminal can answer. The error doesn't name the flag for scripts, since an assistant may be reading it. */
+/**
+ * Asks a yes-or-no question, and throws without a terminal. The error doesn't mention `--yes`, since an assistant may be
+ * reading it.
+ */
 export async function confirmed(question: string): Promise<boolean> {
   if (process.stdin.isTTY !== true || process.stdout.isTTY !== true)
     throw new UsageError('nothing was accepted: the owner must confirm this, so run the command in a terminal');
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
-  // Ctrl+C and Ctrl+D close it without an answer.
+  // Ctrl+C and Ctrl+D close the prompt, which counts as no.
   const closed = new Promise<string>((resolve) => terminal.once('close', () => resolve('')));
   try {
     const answer = await Promise.race([closed, terminal.question(`${question} [y/N] `)]);

@@ -37,7 +37,7 @@ export async function editEntries(path: string, { add, removes }: Edit): Promise
     const removedIndexes = [...parseEntries(oldText, path)].flatMap(([index, entry]) => (removes(entry) ? [index] : []));
     const text = appendJsonc(removeJsonc(oldText, LIST_JSON_PATH, new Set(removedIndexes)), LIST_JSON_PATH, ...add);
     if (Buffer.byteLength(text) > MAX_FILE_BYTES) throw new UnusableFile(path, 'would get too large; it was left as it is');
-    // It must stay readable as a whole, and none of the new entries may be one that is then skipped.
+    // Before writing, check that the new text parses, and that no new entry would be skipped as invalid.
     parseEntries(text, path);
     const invalid = add.find((entry) => !acceptanceSchema.safeParse(entry).success);
     if (invalid !== undefined)
@@ -46,6 +46,7 @@ export async function editEntries(path: string, { add, removes }: Edit): Promise
   });
 }
 
+/** Returns the file's text, with an empty list if it has none or doesn't exist. */
 async function readText(path: string): Promise<string> {
   const bytes = await readIfExists(path);
   const text = withPlainIndents(bytes === undefined ? '' : decodeText(bytes));
@@ -65,7 +66,7 @@ function parseEntries(text: string, path: string): AcceptedFile['entries'] {
 const LOCK_TRIES = 50;
 const LOCK_PAUSE_MS = 100;
 
-/** Two commands at once would otherwise lose one's entries. */
+/** Runs the change under a lock file, so that two commands at once don't overwrite each other's entries. */
 async function whileLocked(path: string, change: () => Promise<void>): Promise<void> {
   const lock = `${path}.lock`;
   for (let tries = 1; !(await tryToLock(lock, path)); tries += 1) {

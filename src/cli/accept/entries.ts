@@ -1,4 +1,4 @@
-/** Decides which entries accept the findings that a person was shown, and no others. */
+/** Builds the entries for the file of accepted findings. They accept exactly the findings that the owner was shown. */
 
 import type { Acceptance, AcceptedCause } from '../../config/settings.ts';
 import { entryKey } from '../../findings/accepted-entries.ts';
@@ -39,8 +39,8 @@ export function entriesAccepting(
 }
 
 /**
- * Only a fault that all these guests have is accepted for the tag, and so for later guests. Any other is accepted for its own guest,
- * or it would be silenced in advance on a guest that was shown without it.
+ * Builds the entries for `--tag`. Only a fault that all these guests have is accepted for the tag, and so for later guests.
+ * Any other is accepted for its own guest, or it would be silenced in advance on a guest that was shown without it.
  */
 export function entriesForTag(
   tag: string,

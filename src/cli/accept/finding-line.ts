@@ -4,11 +4,15 @@ import { type CheckFinding, shortId } from '../../findings/check.ts';
 import { titleOf } from '../../findings/finding.ts';
 import { ownWord } from '../../util/words/own-command.ts';
 
-/** The finding's name, as the command takes it. */
+/** Returns the finding's name as `accept` takes it, e.g. `502:scsi1`. */
 export function nameOf({ finding: { on, fault } }: CheckFinding): string {
   return faultName({ name: on.name, fault });
 }
 
+/**
+ * Formats a finding for the terminal. Its name is quoted for the shell where needed, and followed by the guest's name or the
+ * object's title.
+ */
 export function findingLine(checkFinding: CheckFinding, clusterObjects: ClusterObjects): string {
   const { check, finding, severity } = checkFinding;
   const title = titleOf(finding.on) === finding.on.name ? undefined : finding.on.title;

@@ -1,4 +1,7 @@
-/** Lists the entries, and says which accept nothing and which accept too much. */
+/**
+ * `accept --list`: lists the entries that accept findings. It marks those that have lapsed and accept nothing, and the broad
+ * ones, which would also accept later faults.
+ */
 
 import { counted, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
@@ -28,6 +31,7 @@ export async function list(context: AcceptContext): Promise<ExitCode> {
     return undefined;
   });
   const lapses = new Map(verdict?.lapsed.map(({ entry, lapse }) => [keyOf(entry), LAPSE_TEXT[lapse]]));
+  // Without a verdict, judge the entries by their form alone.
   const broad =
     verdict?.entries.broad ??
     [...ownEntries, ...configured]

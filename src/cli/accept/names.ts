@@ -7,6 +7,7 @@ import { oneLine } from '../../redact/plain-text.ts';
 import { guestInLabel } from '../../util/words/guest-label.ts';
 
 export interface Wanted {
+  /** The check's id. */
   readonly id: string;
   /** Objects, such as `502`, or single faults, such as `502:scsi1`. If there are none, all of the check's findings are meant. */
   readonly names: readonly string[];
@@ -28,7 +29,10 @@ export function itemsNamed<T>(
   return [];
 }
 
-/** Those that are spelt as typed, or else those that differ only in case or in what answers don't print. */
+/**
+ * Returns the items with exactly this name, or else those whose name differs only in case or in characters that answers
+ * don't print.
+ */
 export function speltLike<T>(
   typed: string,
   items: readonly T[],
@@ -52,7 +56,10 @@ export function findingsNamed(
   return itemsNamed(name, (object) => findingsOn(object, findings, clusterObjects), faultOf);
 }
 
-/** A name that is the whole name of an object means only that one. */
+/**
+ * Returns the findings on an object, which can be given by its name, a guest's label or a title. An object's whole name
+ * means only that object.
+ */
 function findingsOn(typed: string, findings: readonly CheckFinding[], clusterObjects: ClusterObjects): readonly CheckFinding[] {
   const knownNames = new Set(
     findings.flatMap(({ finding: { on } }) => [...directNamesOf(on), ...guestNamesOf(on, clusterObjects)]),
@@ -67,7 +74,7 @@ function findingsOn(typed: string, findings: readonly CheckFinding[], clusterObj
   });
 }
 
-/** Includes those that are accepted already, so that an entry can get another reason or end. */
+/** Includes the findings that are accepted already, so that an entry can get another reason or end date. */
 export function findingsOfCheck({ findings, accepted }: HealthVerdict, id: string): readonly CheckFinding[] {
   return [...findings, ...accepted].filter(({ check }) => check.id === id);
 }

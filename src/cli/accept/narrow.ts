@@ -1,4 +1,7 @@
-/** Replaces each entry that would also silence later faults by entries for the faults that it accepts today. */
+/**
+ * `accept --narrow`: replaces each broad entry, which would also silence later faults, by entries for the faults that it
+ * accepts today.
+ */
 
 import { counted } from '../../answer/units.ts';
 import type { Acceptance } from '../../config/settings.ts';
@@ -34,7 +37,7 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
   return EXIT.failed;
 }
 
-/** What didn't answer, and may hold findings that the entry accepts. Narrowing it now would bring them back. */
+/** Returns a failed read that may hide findings that the entry accepts. Narrowing the entry now would bring those back. */
 function findBlockingGap({ id, on = '' }: Acceptance, { checkGaps, clusterObjects }: HealthVerdict): CheckGap | undefined {
   const node = clusterObjects.guests.get(Number(on))?.node ?? nodeInName(on, clusterObjects.nodes);
   return checkGaps

@@ -1,4 +1,7 @@
-/** Removes entries. That can only bring alarms back, so it needs no confirmation, and works without the cluster. */
+/**
+ * Removes entries from the file of accepted findings. That can only bring alarms back, so it needs no confirmation, and
+ * works without the cluster.
+ */
 
 import { counted, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
@@ -54,7 +57,7 @@ async function removeWithOrphans(
   return EXIT.ok;
 }
 
-/** The entries of consequences whose cause loses its last entry. */
+/** Returns the entries that accept a consequence of a cause whose last entry is being removed. */
 function orphansOf(toRemove: ReadonlySet<Acceptance>, entries: readonly Acceptance[]): readonly Acceptance[] {
   const causeKey = ({ id, on, fault, tag }: Pick<Acceptance, 'id' | 'on' | 'fault' | 'tag'>): string =>
     JSON.stringify(tag === undefined ? [id, on, fault] : [id, tag.toLowerCase()]);
@@ -68,7 +71,10 @@ function hasCheckAndTag(entry: Acceptance, { id, tag }: Wanted): boolean {
   return entry.id === id && (tag === undefined || entry.tag?.toLowerCase() === tag.toLowerCase());
 }
 
-/** A name is what --list shows, or anything that accepted the finding. Only the cluster can explain the latter. */
+/**
+ * Maps each typed name to its entries. A name is first matched as `--list` shows it. Otherwise the health check is run, so
+ * that any name that could accept a finding can also remove its entry.
+ */
 async function entriesByName(
   context: AcceptContext,
   { id, names }: Wanted,
@@ -88,7 +94,10 @@ async function entriesByName(
   return matchesByName;
 }
 
-/** An entry for a whole object is meant only if all of the object's faults are. */
+/**
+ * Returns the entries for the findings that a name selects. An entry for a whole object is meant only if all of the object's
+ * faults are.
+ */
 function entriesOfFindings(
   name: string,
   findings: readonly CheckFinding[],

@@ -1,4 +1,4 @@
-/** The file's entries, as far as they are this cluster's. */
+/** Reads the file of accepted findings, which several clusters can share, and sorts its entries by whose they are. */
 
 import type { Acceptance } from '../../config/settings.ts';
 import { withTodaysIds } from '../accepted-findings.ts';
@@ -7,11 +7,13 @@ import { editEntries, readEntries } from './edit-file.ts';
 import { keyOf } from './entries.ts';
 
 export interface StoredEntries {
+  /** For this cluster. */
   readonly own: readonly Acceptance[];
+  /** For other clusters. */
   readonly other: readonly Acceptance[];
   /** For an address that may have been this cluster's. */
   readonly unsure: readonly Acceptance[];
-  /** Adds entries, and takes out those of this cluster that are about the same as one of `add` or `remove`. */
+  /** Adds entries, and removes those of this cluster that have the same key as an entry in `add` or `remove`. */
   change(add: readonly Acceptance[], remove: readonly Acceptance[]): Promise<void>;
 }
 

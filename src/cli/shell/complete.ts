@@ -34,6 +34,7 @@ export function completions(words: readonly string[], program: Command): readonl
   const { before, current } = splitAtCursor(words);
   const [command, ...commandWords] = before;
   const commands = program.commands.map((c) => c.name()).filter((name) => !name.startsWith('_'));
+  // Without a command, the flags are those of `serve`, which is the default.
   const candidates =
     command === undefined
       ? [...commands, ...commandCandidates('serve', [], program)]
@@ -44,6 +45,7 @@ export function completions(words: readonly string[], program: Command): readonl
   return [...new Set(shown)].filter((word) => word.startsWith(current));
 }
 
+/** Separates the word being typed from those before it. `--flag=val` counts as `--flag val`. */
 function splitAtCursor(words: readonly string[]): { before: readonly string[]; current: string } {
   const withoutEquals = words.filter((word, i) => word !== '=' || i === words.length - 1);
   const current = withoutEquals.at(-1) ?? '';

@@ -5,14 +5,15 @@ import type { ToolOutcome } from '../../toolkit/run-tool.ts';
 
 type Structured = Readonly<Record<string, unknown>>;
 
-/** Lists that end with the cluster's size. Tasks and logs go back as far as anyone pages. */
+/** The tools whose lists are bounded by the cluster's size, unlike tasks and logs, which go back as far as anyone pages. */
 export const INVENTORY_TOOLS: ReadonlySet<string> = new Set(['list_guests', 'list_node_network', 'list_storage_content']);
 
 /** Worst first. */
 const COVERAGES = ['partial', 'unknown', 'complete'];
 
 /**
- * Returns the failed call instead if any page fails, because half a list would pass for the whole.
+ * Reads all pages, and merges their rows and gaps. Returns the failed call instead if any page fails, because half a list
+ * would pass for the whole.
  *
  * @param readPage must return tables too, and structured answers that no length limit has cut
  */

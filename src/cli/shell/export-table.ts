@@ -15,6 +15,7 @@ export interface ExportRequest {
   /** The table to write. Default: the one with a cursor, the one that the tool is named after, or else the longest. */
   readonly table: string | undefined;
   readonly limit: number | undefined;
+  /** Calls the tool for one page. */
   ask(cursor: string | undefined): Promise<ToolOutcome>;
 }
 

@@ -48,7 +48,10 @@ export async function runTools(flags: ToolsFlags): Promise<ExitCode> {
   }
 }
 
-/** The server's own settings, if a file holds them and the flag doesn't ask for other tools. */
+/**
+ * Returns the saved settings, unless there are none or `--toolsets` asks for other tools. In that case, a backup server's
+ * tools are listed only if one is configured or the flag names them.
+ */
 async function settingsToList({ toolsets: toolsetsFlag, settings: envFile }: ToolsFlags): Promise<Settings> {
   const saved = await readSavedSettings(envFile);
   if (saved !== undefined && toolsetsFlag === undefined) return saved;
@@ -58,6 +61,7 @@ async function settingsToList({ toolsets: toolsetsFlag, settings: envFile }: Too
   return { ...settings, toolsets: settings.toolsets.filter((name) => wantsServer || name !== BACKUP_SERVER_TOOLSET) };
 }
 
+/** Returns undefined without a settings file. An invalid one is an error only if `--settings` named it. */
 async function readSavedSettings(envFile: string | undefined): Promise<Settings | undefined> {
   const printLine = linePrinter('tools');
   const flags = await withUsualFile({ envFile }, printLine);
