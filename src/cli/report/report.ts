@@ -168,7 +168,7 @@ async function passOnFailure(name: string | undefined, failure: Failure, outbox:
 async function passOnReport(report: Report, outbox: Outbox, run: Run): Promise<Outcome> {
   const { plan, send, notify } = run;
   const { series, failOn } = plan;
-  const hasMessage = !plan.isOnlyNews || report.isNews || report.isSignOfLife;
+  const hasMessage = !plan.isOnlyNews || report.isNews || report.isHeartbeat;
   const silentSince = hasMessage ? nowInSeconds() : (outbox.silentSince ?? nowInSeconds());
   const isToSend = send !== undefined && hasMessage;
   const waiting = isToSend ? [...outbox.unsent, delayedSummaryOf(report, plan)] : outbox.unsent;
