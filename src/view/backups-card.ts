@@ -3,6 +3,7 @@ import { alarmsOf } from './alarms.ts';
 import { type Answer, type Row, record, rows, text, texts, time } from './answers.ts';
 import { backupHeading, backupMap, groupByKind } from './backup-map.ts';
 import { orphansPart } from './backups-view.ts';
+import { muted } from './elements.ts';
 import { count, plainWords } from './format.ts';
 import { answerHeader, headerOf } from './header.ts';
 import { filtersOf, guestLink, links, notesOf, part, type ViewContext } from './parts.ts';
@@ -45,5 +46,5 @@ function guestLine(context: ViewContext, row: Row, now: number): Child {
     lastBackup !== undefined && `${formatDuration(now - lastBackup)} old, on ${text(row, 'backup_storage')}`,
     ...texts(row, 'issues'),
   ];
-  return h('p.ro', h('b', guestLink(context, row)), ' ', h('small', facts.filter(Boolean).join(' · ')));
+  return h('p.ro', h('b', guestLink(context, row)), ' ', muted(facts.filter(Boolean).join(' · ')));
 }

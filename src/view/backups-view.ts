@@ -17,6 +17,7 @@ import {
   time,
 } from './answers.ts';
 import { backupHeading, backupLevel, backupMap, groupByKind, isByLogs, isMany } from './backup-map.ts';
+import { footnote, muted, mutedLine } from './elements.ts';
 import { age, capital, count } from './format.ts';
 import { besideFindings, headerOf } from './header.ts';
 import { guestLink, link, missing, part, partOf, route, titleWithout, type ViewContext } from './parts.ts';
@@ -68,7 +69,7 @@ export function backupsBody(context: ViewContext, replies: Replies): Element {
 }
 
 export function sourceNote(guests: readonly Row[]): Child {
-  return guests.some(isByLogs) && h('p.m.nt', 'Task logs show that a backup was made, not that it still exists.');
+  return guests.some(isByLogs) && footnote('Task logs show that a backup was made, not that it still exists.');
 }
 
 /** The `days` column has a character per day. This maps each to its CSS class, which `LEGEND` explains. */
@@ -177,7 +178,7 @@ function historyByNode(context: ViewContext, guests: readonly Row[], alarms: Ala
   const dates = h('span.d.dh.num', HIDDEN, dateLabels(now, dayCount));
   const headings = h('tr.m', h('td', 'Without a fresh backup'), h('td', dates), h('td.n', 'Now'));
   const nodeRows = shown.map(({ node, guests: nodeGuests, days, today }) => {
-    const name = link(context, route('backups', node), node, ' ', h('small', nodeGuests.length));
+    const name = link(context, route('backups', node), node, ' ', muted(nodeGuests.length));
     const level = worstOf(nodeGuests.map((row) => backupLevel(alarms, row)));
     const cells = days.map((day) => heatCell(day, nodeGuests.length));
     return h('tr', h('th', name), h('td', h(withLevel('span.d.num', level), HIDDEN, cells)), h('td.n', thousands(today)));
@@ -186,7 +187,7 @@ function historyByNode(context: ViewContext, guests: readonly Row[], alarms: Ala
   const leftOutNote = leftOut > 0 ? ` ${count(leftOut, 'more node')} not shown.` : '';
   return [
     h('table.t.hm.nm', headings, nodeRows),
-    h('p.m', `Days are in UTC. The darker a cell, the more of the node's guests have no fresh backup.${leftOutNote}`),
+    mutedLine(`Days are in UTC. The darker a cell, the more of the node's guests have no fresh backup.${leftOutNote}`),
   ];
 }
 
@@ -221,7 +222,7 @@ function jobsPart(context: ViewContext, reply: Replies[string], now: number): Ch
         jobs,
         MAX_UNFOLDED_JOBS,
       ),
-      jobs.length > 0 && h('p.m.nt', "Schedules are in the nodes' own time zone."),
+      jobs.length > 0 && footnote("Schedules are in the nodes' own time zone."),
     ]);
   });
 }
@@ -233,11 +234,11 @@ function jobsPart(context: ViewContext, reply: Replies[string], now: number): Ch
 function jobLabel(job: Row): Child {
   const isDescribed = job['comment'] !== undefined || job['name'] === job['id'];
   const when = `${text(job, 'schedule') ?? 'unscheduled'} to ${text(job, 'storage') ?? '?'}`;
-  return [h('span', { title: text(job, 'id') }, text(job, 'name')), isDescribed && [h('br'), h('small', when)]];
+  return [h('span', { title: text(job, 'id') }, text(job, 'name')), isDescribed && [h('br'), muted(when)]];
 }
 
 function nextRun(row: Row, now: number): Child {
-  if (text(row, 'state') !== 'enabled') return h('small', text(row, 'state'));
+  if (text(row, 'state') !== 'enabled') return muted(text(row, 'state'));
   const next = time(row, 'next_run');
   return next !== undefined && `in ${formatDuration(next - now)}`;
 }

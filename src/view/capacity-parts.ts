@@ -2,6 +2,7 @@
 
 import { type Alarms, alarmsOf } from './alarms.ts';
 import { answerOf, emptyMessage, number, type Question, type Replies, type Row, rows, text } from './answers.ts';
+import { muted } from './elements.ts';
 import { byName, count, trueFirst } from './format.ts';
 import { besideFindings, headerOf } from './header.ts';
 import { bar, link, part, partOf, route, type ViewContext } from './parts.ts';
@@ -74,7 +75,7 @@ export function nodesPart(context: ViewContext, reply: Replies[string], alarms: 
         ['Node', (row) => link(context, route('metrics', 'node', name(row)), name(row))],
         ...used('CPU', 'cpu_pct', { level: (row) => alarms('cpu', name(row)) }),
         ...used('Memory', 'mem_pct', { level: memoryLevel }),
-        ['If it fails', (row) => (isOnline(row) ? describeNodeFailure(row) : h('small', text(row, 'status'))), 'h'],
+        ['If it fails', (row) => (isOnline(row) ? describeNodeFailure(row) : muted(text(row, 'status'))), 'h'],
       ],
       nodes,
       MAX_ROWS,

@@ -1,5 +1,7 @@
 /** What happened, as a list of times and sentences. */
+
 import { type Answer, type Row, record, rows, text, texts, time } from './answers.ts';
+import { muted } from './elements.ts';
 import { capital, count, shortTime } from './format.ts';
 import { sentenceOf } from './local-time.ts';
 import { part, type ViewContext } from './parts.ts';
@@ -31,7 +33,7 @@ export function observationList(metrics: Answer): Child {
   const events = rows(metrics, 'observations').map((row) => {
     const tasks = texts(row, 'tasks_then').join(', ');
     const meanwhile = [tasks && `tasks then: ${tasks}`, text(row, 'guests_then')].filter(Boolean);
-    return toEvent(row, [capital(sentenceOf(row, 'what')), meanwhile.map((words) => h('small', ` · ${words}`))]);
+    return toEvent(row, [capital(sentenceOf(row, 'what')), meanwhile.map((words) => muted(` · ${words}`))]);
   });
   return drawEventList(events);
 }
@@ -42,7 +44,7 @@ function toEvent(row: Row, words: Child): EventRow {
 
 function taskWords(task: Row): Child {
   const details = [reasonOf(task), text(task, 'user'), text(task, 'node')];
-  return [`${taskName(task)}: ${text(task, 'state')} `, h('small', details.filter(Boolean).join(' · '))];
+  return [`${taskName(task)}: ${text(task, 'state')} `, muted(details.filter(Boolean).join(' · '))];
 }
 
 function drawEventList(events: readonly EventRow[]): Child {

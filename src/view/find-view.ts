@@ -2,6 +2,7 @@
 
 import { thousands } from '../answer/units.ts';
 import { answerOf, type Question, type Replies, type Row, rows, text, texts } from './answers.ts';
+import { muted, mutedLine } from './elements.ts';
 import { headerOf } from './header.ts';
 import { link, missing, route, titleWithout, type ViewContext } from './parts.ts';
 import { table } from './table.ts';
@@ -28,7 +29,7 @@ export function drawSearchResults(context: ViewContext, replies: Replies, query:
     ['', (row: Row) => texts(row, 'match').join('; ')],
   ] as const;
   const cutNote =
-    matches.length > MAX_ROWS && h('p.m', `Showing the first ${MAX_ROWS}. Type more of the name to narrow the search.`);
+    matches.length > MAX_ROWS && mutedLine(`Showing the first ${MAX_ROWS}. Type more of the name to narrow the search.`);
   return [
     headerOf(context, replies, `${howMany} found for ${query}.`),
     h('div', table(columns, matches.slice(0, MAX_ROWS)), cutNote),
@@ -37,7 +38,7 @@ export function drawSearchResults(context: ViewContext, replies: Replies, query:
 
 function matchLink(context: ViewContext, row: Row): Child {
   const [kind, id = '', name] = [text(row, 'kind'), text(row, 'id'), text(row, 'name')];
-  const words = name === undefined || name === id ? id : [h('small', id), ' ', name];
+  const words = name === undefined || name === id ? id : [muted(id), ' ', name];
   if (kind === 'guest') return link(context, `guest/${id}`, words);
   if (kind === 'node') return link(context, route('metrics', 'node', id), words);
   return words;

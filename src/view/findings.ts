@@ -1,9 +1,11 @@
 /** Draws the problems of a health check. Each gets a box with a line for each object, which opens to show the advice. */
+
 import { shortList } from '../answer/units.ts';
 import { rankOf, SEVERITIES, type Severity } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { adviceOn, copyable } from './advice.ts';
 import { type Answer, number, type Row, record, rows, text } from './answers.ts';
+import { foldedUnder, muted, mutedLine } from './elements.ts';
 import { capital, count } from './format.ts';
 import { link, part, route, type ViewContext } from './parts.ts';
 import { acceptedCount, labelOf, labelsOf, type Problem, problemsOf, severityOf } from './problems.ts';
@@ -111,7 +113,7 @@ function problemBox(
   const faultsByObject = [...groupBy(mainFindings, (finding) => text(finding, 'on')).values()];
   const listedObjects = faultsByObject.length > MAX_CLOSED_LINES ? faultsByObject.slice(0, MAX_CLOSED_LINES - 1) : faultsByObject;
   const unlistedFaults = faultsByObject.slice(listedObjects.length).flat();
-  const overflowLine = unlistedFaults.length > 0 && h('p.m', `also ${shortList(labelsOf(unlistedFaults), 6)}`);
+  const overflowLine = unlistedFaults.length > 0 && mutedLine(`also ${shortList(labelsOf(unlistedFaults), 6)}`);
 
   const othersByCheck = [...groupBy(others, (finding) => text(finding, 'check')).values()];
   const relatedLines = RELATIONS.map((relation) => {
@@ -123,7 +125,7 @@ function problemBox(
   const mergedFaults = listedObjects.filter((faults) => faults.length > 1).flat();
   const mainDetails = [h('p'), drawDetails(mainFindings, [...mergedFaults, ...unlistedFaults], drawLine)];
   const otherDetails = othersByCheck.map((group) => [
-    h('p', h('b', text(group[0], 'what')), ' ', h('small', text(group[0], 'check'))),
+    h('p', h('b', text(group[0], 'what')), ' ', muted(text(group[0], 'check'))),
     drawDetails(group, group, drawLine),
   ]);
   return h(
@@ -160,16 +162,16 @@ function relatedLine(relation: string, checks: readonly (readonly Row[])[], main
   const labels = checks.map((group) => {
     const objects = labelsOf(group);
     const isObvious = objects.join() === labelsOf(mainFindings).join() || objects.join() === 'cluster';
-    return [' ', h('span', text(group[0] ?? {}, 'what'), !isObvious && [' ', h('small', shortList(objects, 3))])];
+    return [' ', h('span', text(group[0] ?? {}, 'what'), !isObvious && [' ', muted(shortList(objects, 3))])];
   });
-  return labels.length > 0 && h('p.cq', h('small', relation), labels);
+  return labels.length > 0 && h('p.cq', muted(relation), labels);
 }
 
 /** Draws an object's name and evidence. A guest's own page leaves out that guest's name. */
 function objectLine(context: ViewContext, finding: Row, pageVmid: number | undefined): Element {
   const vmid = number(finding, 'vmid');
   const label = vmid === undefined ? labelOf(finding) : link(context, route('guest', vmid), labelOf(finding));
-  return h('p', finding['on'] !== String(pageVmid) && h('span', label), ' ', h('small', text(finding, 'evidence')));
+  return h('p', finding['on'] !== String(pageVmid) && h('span', label), ' ', muted(text(finding, 'evidence')));
 }
 
 function advicePreview([finding = {}, ...others]: readonly Row[]): Element {
@@ -182,14 +184,11 @@ function acceptedList(health: Answer): Child {
   const accepted = rows(health, 'accepted');
   const list = table(
     [
-      ['Finding', (row) => [text(row, 'what'), ' ', h('small', text(row, 'check'))]],
-      ['On', (row) => [labelOf(row), ' ', h('small', text(row, 'evidence'))], 'any'],
+      ['Finding', (row) => [text(row, 'what'), ' ', muted(text(row, 'check'))]],
+      ['On', (row) => [labelOf(row), ' ', muted(text(row, 'evidence'))], 'any'],
       ['Reason', (row) => text(row, 'reason'), 'any'],
     ],
     accepted.slice(0, MAX_OPENED_LINES),
   );
-  return (
-    accepted.length > 0 &&
-    h('details.mo', h('summary', `${accepted.length} accepted`), list, andMore(accepted.length - MAX_OPENED_LINES))
-  );
+  return accepted.length > 0 && foldedUnder(`${accepted.length} accepted`, list, andMore(accepted.length - MAX_OPENED_LINES));
 }

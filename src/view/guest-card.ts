@@ -1,6 +1,8 @@
 /** The chat cards of get_guest, for one guest or several. */
+
 import { alarmsOf } from './alarms.ts';
 import { type Answer, number, type Row, record, rows, text } from './answers.ts';
+import { muted } from './elements.ts';
 import { latelyPart } from './events.ts';
 import { bytes, DRAWN_SECTIONS, factsOf, guestParts } from './guest-view.ts';
 import { answerHeader } from './header.ts';
@@ -42,7 +44,7 @@ function fileSystemsPart(context: ViewContext, fileSystems: readonly Row[]): Chi
   const usedPercent = number(fullest, 'used_pct');
   const body = table(
     [
-      ['File system', (row) => [text(row, 'mount'), ' ', h('small', text(row, 'type'))]],
+      ['File system', (row) => [text(row, 'mount'), ' ', muted(text(row, 'type'))]],
       ...used('Used', 'used_pct'),
       ['Size', (row) => bytes(row, 'size_bytes'), 'n'],
     ],

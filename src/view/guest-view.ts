@@ -18,6 +18,7 @@ import {
 } from './answers.ts';
 import { backupLevel, hasNoBackup } from './backup-map.ts';
 import { DAY_FIELDS, dayCells, sourceNote } from './backups-view.ts';
+import { footnote, muted, mutedLine } from './elements.ts';
 import { LATELY_SECTIONS } from './events.ts';
 import { guestFindings } from './findings.ts';
 import { count } from './format.ts';
@@ -147,7 +148,7 @@ function backupsPart(context: ViewContext, reply: Replies[string], alarms: Alarm
         : `last usable one ${formatDuration((time(answer, 'as_of') ?? lastBackup) - lastBackup)} old`;
     const reason = text(row, 'reason');
     return part(context, 'Backups', `${age}${reason === undefined ? '' : `; ${reason}`}`, [
-      h('p.days', h('small', 'Last 14 days'), dayCells(row, backupLevel(alarms, row))),
+      h('p.days', muted('Last 14 days'), dayCells(row, backupLevel(alarms, row))),
       sourceNote([row]),
     ]);
   });
@@ -157,7 +158,7 @@ function loadPart(context: ViewContext, reply: Replies[string], vmid: number): C
   const points = sinceFirstMeasured(rows(answerOf(reply), 'points'));
   const panels = seriesPanels(answerOf(reply), ['cpu', 'mem'], points);
   if (panels.length === 0) return undefined;
-  const metricsLink = h('p.m', link(context, route('metrics', 'guest', vmid, 'week'), 'More metrics and longer periods ›'));
+  const metricsLink = mutedLine(link(context, route('metrics', 'guest', vmid, 'week'), 'More metrics and longer periods ›'));
   return part(context, 'Load', `last ${formatDuration(lengthOf(periodOf(points)))}`, [panels, metricsLink]);
 }
 
@@ -177,7 +178,7 @@ function pendingPart(context: ViewContext, answer: Answer): Child {
     context,
     'Pending',
     `${count(changes.length, 'change is waiting', 'changes are waiting')} for a restart`,
-    changes.map((row) => h('p.ro', h('b', text(row, 'key')), ' ', h('small', text(row, 'now')), ' → ', text(row, 'after'))),
+    changes.map((row) => h('p.ro', h('b', text(row, 'key')), ' ', muted(text(row, 'now')), ' → ', text(row, 'after'))),
   );
 }
 
@@ -193,14 +194,14 @@ function networkPart(context: ViewContext, answer: Answer): Child {
     table(
       [
         ['', (row) => text(row, 'nic')],
-        ['', (row) => (text(row, 'link') === 'down' ? h('small', 'link down') : addressLines(row))],
+        ['', (row) => (text(row, 'link') === 'down' ? muted('link down') : addressLines(row))],
         ['', (row) => `${text(row, 'bridge') ?? ''}${vlan(row)}`],
         // A NIC's firewall option alone doesn't prove that it is filtered, so only its absence is shown.
-        ['', (row) => row['firewall'] !== true && h('small', 'not filtered')],
+        ['', (row) => row['firewall'] !== true && muted('not filtered')],
       ],
       nics,
     ),
-    firewall !== undefined && h('p.m.nt', `Firewall: ${firewall}`),
+    firewall !== undefined && footnote(`Firewall: ${firewall}`),
   ]);
 }
 

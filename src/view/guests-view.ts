@@ -19,6 +19,7 @@ import {
   time,
 } from './answers.ts';
 import { backupLevel, backupStates, hasNoBackup } from './backup-map.ts';
+import { muted, mutedLine } from './elements.ts';
 import { severityMark } from './findings.ts';
 import { age, byName, trueFirst } from './format.ts';
 import { headerOf } from './header.ts';
@@ -91,8 +92,8 @@ export function drawGuestList(context: ViewContext, replies: Replies, { node, ha
         ],
         shown,
       ),
-      !hasAddresses && guests.some((row) => row['type'] === 'qemu' && reportsOwnMemory(row)) && h('p.m', MEMORY_NOTE),
-      isCut && h('p.m', `Showing ${MAX_ROWS} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
+      !hasAddresses && guests.some((row) => row['type'] === 'qemu' && reportsOwnMemory(row)) && mutedLine(MEMORY_NOTE),
+      isCut && mutedLine(`Showing ${MAX_ROWS} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
     ),
   ];
 }
@@ -109,7 +110,7 @@ function addressColumns(answer: Answer | undefined): readonly Column[] {
   const byVmid = new Map(rows(answer, 'guests').map((row) => [row['vmid'], row]));
   const cell = (values: (row: Row) => readonly string[]) => (guest: Row) => {
     const row = byVmid.get(guest['vmid']);
-    if (row === undefined) return answer !== undefined && h('small', 'not read');
+    if (row === undefined) return answer !== undefined && muted('not read');
     return values(row).map((value) => h('div', value));
   };
   return [
@@ -140,7 +141,7 @@ function lastBackupCell(reply: Reply, alarms: Alarms): (guest: Row) => Child {
     const lastBackup = time(row, 'last_backup');
     const level = { class: backupLevel(alarms, row) };
     if (lastBackup !== undefined) return h('span', level, `${age((time(answer ?? {}, 'as_of') ?? lastBackup) - lastBackup)} ago`);
-    return hasNoBackup(row) ? h('span', level, 'none found') : h('small', 'not known');
+    return hasNoBackup(row) ? h('span', level, 'none found') : muted('not known');
   };
 }
 
@@ -183,9 +184,9 @@ function findingsCell(findings: readonly Row[]): Child {
   const countChecks = (group: readonly Row[]): number => new Set(group.map(({ check }) => check)).size;
   const alarms = findings.filter((finding) => severityOf(finding) !== 'info');
   const [worst] = alarms;
-  if (worst === undefined) return findings.length > 0 && h('small', severityMark('info'), `${countChecks(findings)} info`);
+  if (worst === undefined) return findings.length > 0 && muted(severityMark('info'), `${countChecks(findings)} info`);
   const otherCount = countChecks(alarms) - 1;
-  return [severityMark(severityOf(worst)), text(worst, 'what'), otherCount > 0 && h('small', ` and ${otherCount} more`)];
+  return [severityMark(severityOf(worst)), text(worst, 'what'), otherCount > 0 && muted(` and ${otherCount} more`)];
 }
 
 export function guestsPart(context: ViewContext, reply: Reply, alarms: Alarms): Child {

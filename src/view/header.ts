@@ -2,6 +2,7 @@ import { shortList } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { copyable, riskyCommands } from './advice.ts';
 import { type Answer, answerOf, answersIn, type Replies, type Row, rows, text } from './answers.ts';
+import { foldedUnder } from './elements.ts';
 import { readAt, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 import { type Cause, causesIn, summaryOf } from './unseen.ts';
@@ -69,6 +70,6 @@ function grantRow(steps: readonly [Row, ...Row[]]): Element {
   const shown =
     risk === undefined
       ? commands.map(copyable)
-      : h('details.mo', h('summary', 'Only with a privilege that allows changes'), riskyCommands(risk, commands));
+      : foldedUnder('Only with a privilege that allows changes', riskyCommands(risk, commands));
   return h('tr', h('th', `To see more of ${text(steps[0], 'gives_access_to') ?? ''}`), h('td', shown));
 }

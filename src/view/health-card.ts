@@ -3,6 +3,7 @@
 import { thousands } from '../answer/units.ts';
 import { alarmsOf } from './alarms.ts';
 import { type Answer, number, record, rows, text } from './answers.ts';
+import { footnote } from './elements.ts';
 import { counts, doFirst } from './findings.ts';
 import { headerOf } from './header.ts';
 import { bar, filtersOf, link, links, part, route, type ViewContext } from './parts.ts';
@@ -66,7 +67,7 @@ function nodesPart(context: ViewContext, answer: Answer): Child {
     andMore((total ?? 0) - shown.length),
     shown.map((row) => {
       const failureEffect = text(row, 'if_node_fails');
-      return failureEffect !== undefined && h('p.m.nt', h('b', `If ${text(row, 'node')} fails:`), ` ${failureEffect}`);
+      return failureEffect !== undefined && footnote(h('b', `If ${text(row, 'node')} fails:`), ` ${failureEffect}`);
     }),
   ];
   const miniBars = shown.map((row) => bar(number(row, 'mem_pct'), memoryLevel(row)));

@@ -1,7 +1,9 @@
 /** The timeline of incidents: a horizontal lane for each node, hatched where its journal wasn't read. */
+
 import { groupBy } from '../util/collections/group-by.ts';
 import type { Period } from '../util/time/period.ts';
 import { type Answer, number, type Row, record, rows, text, texts, time } from './answers.ts';
+import { muted } from './elements.ts';
 import { byName, shortTime } from './format.ts';
 import { along, timeAxis, timeGrid } from './time-axis.ts';
 import { type Child, type Element, HIDDEN, h } from './tree.ts';
@@ -76,7 +78,7 @@ export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): 
     const journal = journalByNode.get(node) ?? {};
     const name = node === '' ? 'cluster' : linkTo(node);
     return [
-      h('p', h('b', name), ' ', h('small', JOURNAL_GAP_WORDING[text(journal, 'journal') ?? ''])),
+      h('p', h('b', name), ' ', muted(JOURNAL_GAP_WORDING[text(journal, 'journal') ?? ''])),
       drawLane(period, grid, journal, byNode.get(node)?.map(({ row }) => row) ?? []),
     ];
   });

@@ -1,4 +1,5 @@
 /** "What happened": the answer of get_incident_timeline, for its own page, a guest's page and the chat. */
+
 import { shortList } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import {
@@ -14,6 +15,7 @@ import {
   texts,
   time,
 } from './answers.ts';
+import { foldedUnder, footnote, muted } from './elements.ts';
 import { latelyPart } from './events.ts';
 import { capital, count, shortTime } from './format.ts';
 import { headerOf } from './header.ts';
@@ -87,7 +89,7 @@ export function guestIncidents(context: ViewContext, reply: Replies[string], gue
   const lastChange = text(record(guest['last_change']), 'summary');
   return part(context, name, summaryOf(answer), [
     frameLinks(context, FRAMES, frame, (each) => route('guest', text(record(guest['subject']), 'id'), each)),
-    lastChange && h('p.m.nt', capital(lastChange)),
+    lastChange && footnote(capital(lastChange)),
     drawTimeline(context, answer, UNFOLDED_INCIDENTS_IN_PART, frame),
   ]);
 }
@@ -104,7 +106,7 @@ export function incidentsCard(context: ViewContext, answer: Answer): Child {
     hasIncidents
       ? drawTimeline(context, answer, UNFOLDED_INCIDENTS_IN_PART, 'week')
       : listWithFold(rows(answer, 'events'), UNFOLDED_EVENTS, eventList),
-    excerpt !== undefined && h('details.mo', h('summary', "The task's log"), h('pre', excerpt)),
+    excerpt !== undefined && foldedUnder("The task's log", h('pre', excerpt)),
     !hasIncidents && notesOf(answer),
     links(context, ['incidents', 'The last 7 days']),
   ];
@@ -139,10 +141,7 @@ function drawTimeline(context: ViewContext, answer: Answer, maxUnfolded: number,
 
 function listWithFold(entries: readonly Row[], maxUnfolded: number, list: (group: readonly Row[]) => Child): Child {
   const overflow = entries.slice(maxUnfolded);
-  return [
-    list(entries.slice(0, maxUnfolded)),
-    overflow.length > 0 && h('details.mo', h('summary', `${overflow.length} more`), list(overflow)),
-  ];
+  return [list(entries.slice(0, maxUnfolded)), overflow.length > 0 && foldedUnder(`${overflow.length} more`, list(overflow))];
 }
 
 function lastTime(incident: Row): number {
@@ -164,7 +163,7 @@ function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]
       'summary',
       markOf(incident),
       h('span.m', shortTime(lastTime(incident))),
-      h('span', h('b', title), ' ', h('small', describeExtent(incident, guests))),
+      h('span', h('b', title), ' ', muted(describeExtent(incident, guests))),
       h('span', capital(reason) !== title && reason),
     ),
     eventList(events.length > 0 ? events : [incident]),

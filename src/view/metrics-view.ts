@@ -16,6 +16,7 @@ import {
   time,
 } from './answers.ts';
 import { framed, lineChart, type Sample, scaleOf } from './chart.ts';
+import { muted, mutedLine } from './elements.ts';
 import { observationList } from './events.ts';
 import { headerOf } from './header.ts';
 import { timeText } from './local-time.ts';
@@ -113,7 +114,9 @@ export function drawMetrics(context: ViewContext, replies: Replies): readonly El
   const scope = [filtersOf({ series: args['series'] }), `${kind} ${id}${node === undefined ? '' : ` on ${node}`} · `];
   const legend =
     step > 0 &&
-    h('p.m', `Since ${timeText(period.from, true)}. Line: average over ${formatDuration(step)}. Band: lowest and highest value.`);
+    mutedLine(
+      `Since ${timeText(period.from, true)}. Line: average over ${formatDuration(step)}. Band: lowest and highest value.`,
+    );
   const periodLinks = frameLinks(context, FRAMES, frame, (each) => route('metrics', kind, id, each, node));
   return [
     headerOf(context, replies, title, scope, [legend, periodLinks]),
@@ -183,7 +186,7 @@ function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[]
   const latest = last === undefined ? 'not known' : format(last);
   return h(
     'div.pn',
-    h('p', h('span.m', title), ' ', h('b', latest), ' ', h('small', range, warnAt !== undefined && ` · threshold ${warnAt}%`)),
+    h('p', h('span.m', title), ' ', h('b', latest), ' ', muted(range, warnAt !== undefined && ` · threshold ${warnAt}%`)),
     lineChart({
       label: `${title}: now ${latest}, ${range}${gapNote}`,
       height: ['cpu', 'mem', 'memused', 'used'].includes(name) ? 120 : 72,

@@ -1,4 +1,5 @@
 /** Building blocks shared by all views. A part is a collapsible section. The short CSS classes are explained in view.css. */
+
 import type { Level } from './alarms.ts';
 import {
   type Answer,
@@ -13,6 +14,7 @@ import {
   texts,
   time,
 } from './answers.ts';
+import { footnote, muted, mutedLine } from './elements.ts';
 import { capital } from './format.ts';
 import { timeElement } from './local-time.ts';
 import { type Child, type Element, HIDDEN, h, isBlank } from './tree.ts';
@@ -70,7 +72,7 @@ export function link(context: ViewContext, route: string, ...children: readonly 
 }
 
 export function notesOf(answer: Answer): Child {
-  return texts(answer, 'notes').map((note) => h('p.m.nt', note));
+  return texts(answer, 'notes').map((note) => footnote(note));
 }
 
 /** A row of links to other views. */
@@ -109,7 +111,7 @@ export function titleWithout(reply: Reply, what: string): string {
 /** A guest's vmid and name, linked to its view. */
 export function guestLink(context: ViewContext, row: Row): Child {
   const vmid = number(row, 'vmid');
-  return link(context, `guest/${vmid}`, h('small', vmid), ' ', text(row, 'name') ?? h('small', 'name unknown'));
+  return link(context, `guest/${vmid}`, muted(vmid), ' ', text(row, 'name') ?? muted('name unknown'));
 }
 
 /** A usage bar; hatched if the usage is unknown. */
@@ -122,5 +124,5 @@ export function bar(percent: number | undefined, level?: Level): Element {
 export function readAt(context: ViewContext, replies: Replies, ...before: readonly Child[]): Element {
   const times = answersIn(replies).flatMap((answer) => time(answer, 'as_of') ?? []);
   const when = times.length > 0 && [context.cluster && ' · ', timeElement(Math.min(...times), true)];
-  return h('p.m', before, context.cluster, when);
+  return mutedLine(before, context.cluster, when);
 }

@@ -1,6 +1,8 @@
 /** Draws any section of an answer from its keys alone, for those that have no drawing of their own. */
+
 import { formatBytes, formatDuration, formatRate, shortList } from '../answer/units.ts';
 import { type Answer, items, type Row, record, rows } from './answers.ts';
+import { muted } from './elements.ts';
 import { count, plainWords } from './format.ts';
 import { timeText } from './local-time.ts';
 import { part, type ViewContext } from './parts.ts';
@@ -43,7 +45,7 @@ export function pairs(row: Row): Child {
     'p.kv',
     Object.entries(row)
       .map(formatField)
-      .map(([label, words]) => h('span', h('small', label), ' ', words)),
+      .map(([label, words]) => h('span', muted(label), ' ', words)),
   );
 }
 

@@ -1,7 +1,9 @@
 /** The parts of the overview for a backup server without a cluster. */
+
 import { formatBytes, formatDuration, thousands } from '../answer/units.ts';
 import { alarmsOf } from './alarms.ts';
 import { type Answer, emptyMessage, number, type Reply, type Row, rows, text, time } from './answers.ts';
+import { muted } from './elements.ts';
 import { age, count, plainWords } from './format.ts';
 import { part, partOf, type ViewContext } from './parts.ts';
 import { type Column, table, used } from './table.ts';
@@ -50,10 +52,10 @@ export function groupsPart(context: ViewContext, reply: Reply): Child {
     };
     const body = table(
       [
-        ['Group', (row) => [h('small', locationOf(row)), ' ', text(row, 'group'), ' ', h('small', text(row, 'name'))]],
+        ['Group', (row) => [muted(locationOf(row)), ' ', text(row, 'group'), ' ', muted(text(row, 'name'))]],
         stateColumn(answer),
         ['Last usable', (row) => ageOf(row, 'last_usable', answer), 'n'],
-        ['Verified', (row) => h('small', text(row, 'usable_verified')), 'h'],
+        ['Verified', (row) => muted(text(row, 'usable_verified')), 'h'],
         ['Snapshots', (row) => number(row, 'snapshots'), 'n.h'],
         ['Size', (row) => number(row, 'size_bytes') !== undefined && formatBytes(number(row, 'size_bytes') ?? 0), 'n.h'],
       ],
@@ -71,8 +73,8 @@ export function serverJobsPart(context: ViewContext, reply: Reply): Child {
     const withProblems = jobs.filter(hasProblem).length;
     const body = table(
       [
-        ['Job', (row) => [text(row, 'name'), ' ', h('small', text(row, 'kind'))]],
-        ['On', (row) => h('small', text(row, 'on')), 'h'],
+        ['Job', (row) => [text(row, 'name'), ' ', muted(text(row, 'kind'))]],
+        ['On', (row) => muted(text(row, 'on')), 'h'],
         stateColumn(answer),
         ['Last run', (row) => ageOf(row, 'last_run', answer), 'n'],
       ],

@@ -2,6 +2,7 @@ import { FORECAST_REACH, formatBytes, shortList } from '../answer/units.ts';
 import { DAY } from '../util/time/durations.ts';
 import { type Alarms, worstOf } from './alarms.ts';
 import { answerOf, emptyMessage, items, number, type Replies, type Row, record, rows, text } from './answers.ts';
+import { muted } from './elements.ts';
 import { roughDuration, trueFirst } from './format.ts';
 import { bar, link, missing, part, route, type ViewContext } from './parts.ts';
 import { table, used } from './table.ts';
@@ -46,7 +47,7 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
       MAX_ROWS,
     ),
     withoutFigures.length > 0 &&
-      h('p.aw', h('i.i.u'), h('b', `${withoutFigures.length} without figures`), ' ', h('small', shortList(withoutFigures, 6))),
+      h('p.aw', h('i.i.u'), h('b', `${withoutFigures.length} without figures`), ' ', muted(shortList(withoutFigures, 6))),
   ];
   const [worst] = storages;
   if (worst === undefined) return part(context, 'Storage', emptyMessage(answer), body);
@@ -90,8 +91,8 @@ function findingName(row: Row): string {
 
 function label(context: ViewContext, row: Row): Child {
   const [node, server] = [text(row, 'node'), text(row, 'server')];
-  if (row['datastore'] !== undefined) return [nameOf(row), ' ', h('small', `datastore on ${server}`)];
-  return [link(context, route('metrics', 'storage', nameOf(row), 'month', node), nameOf(row)), ' ', h('small', node ?? 'shared')];
+  if (row['datastore'] !== undefined) return [nameOf(row), ' ', muted(`datastore on ${server}`)];
+  return [link(context, route('metrics', 'storage', nameOf(row), 'month', node), nameOf(row)), ' ', muted(node ?? 'shared')];
 }
 
 function heading(worst: Row): string {

@@ -1,6 +1,7 @@
 import { thousands } from '../answer/units.ts';
 import type { Level } from './alarms.ts';
 import { number, type Row } from './answers.ts';
+import { foldedUnder, footnote } from './elements.ts';
 import { bar } from './parts.ts';
 import { type Child, h } from './tree.ts';
 
@@ -23,7 +24,7 @@ export function table(columns: readonly Column[], rows: readonly Row[], maxUnfol
   const overflow = rows.slice(maxUnfolded);
   return [
     rows.length > 0 && h('table.t', hasHeadings && h('tr.m', headingCells), bodyRows),
-    overflow.length > 0 && h('details.mo', h('summary', `${thousands(overflow.length)} more`), table(columns, overflow)),
+    overflow.length > 0 && foldedUnder(`${thousands(overflow.length)} more`, table(columns, overflow)),
   ];
 }
 
@@ -33,7 +34,7 @@ function withClasses(tag: string, classes: string | undefined): string {
 
 /** Counts the rows that are left out, if there are any. */
 export function andMore(leftOut: number): Child {
-  return leftOut > 0 && h('p.m.nt', `${thousands(leftOut)} more not shown.`);
+  return leftOut > 0 && footnote(`${thousands(leftOut)} more not shown.`);
 }
 
 export function percent(value: number | undefined): string {

@@ -1,4 +1,5 @@
 import { emptyMessage, number, type Reply, type Row, rows, text, time } from './answers.ts';
+import { foldedUnder, muted, mutedLine } from './elements.ts';
 import { age, capital, count } from './format.ts';
 import { part, partOf, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
@@ -42,7 +43,7 @@ export function tasksPart(context: ViewContext, reply: Reply): Child {
     const overflow = sorted.slice(MAX_ROWS);
     return part(context, 'Tasks', heading, [
       list(sorted.slice(0, MAX_ROWS)),
-      overflow.length > 0 && h('details.mo', h('summary', `${overflow.length} more`), list(overflow)),
+      overflow.length > 0 && foldedUnder(`${overflow.length} more`, list(overflow)),
     ]);
   });
 }
@@ -64,9 +65,9 @@ function taskLine(row: Row, now: number): Element {
   const ago = `${age(now - (time(row, 'start') ?? now))} ago`;
   return h(
     'li',
-    h('p', h('b', `${taskName(row)}${guest === undefined ? '' : ` of ${guest}`}`), ' ', h('small', text(row, 'node'))),
+    h('p', h('b', `${taskName(row)}${guest === undefined ? '' : ` of ${guest}`}`), ' ', muted(text(row, 'node'))),
     h('span.n', times === 1 ? ago : `${times} times, last ${ago}`),
-    h('p.m', reasonOf(row), hasRecovered(row) && ' (succeeded later)'),
+    mutedLine(reasonOf(row), hasRecovered(row) && ' (succeeded later)'),
   );
 }
 

@@ -1,0 +1,22 @@
+/** The small elements that most views use. */
+
+import { type Child, type Element, h } from './tree.ts';
+
+/** Small grey text within a line. */
+export function muted(...content: readonly Child[]): Element {
+  return h('small', content);
+}
+
+export function mutedLine(...content: readonly Child[]): Element {
+  return h('p.m', content);
+}
+
+/** A muted line with some space above it. */
+export function footnote(...content: readonly Child[]): Element {
+  return h('p.m.nt', content);
+}
+
+/** Hides the content until the reader clicks the summary. */
+export function foldedUnder(summary: string, ...content: readonly Child[]): Element {
+  return h('details.mo', h('summary', summary), content);
+}
