@@ -1,7 +1,7 @@
 /** Prints the CPU time, in milliseconds, of predicting the loss of each of 32 nodes once the facts are read. */
 import { describeLoss } from '../../src/models/placement/loss-text.ts';
-import { modelOf } from '../../src/models/placement/model.ts';
-import { lossOf } from '../../src/models/placement/node-loss.ts';
+import { buildPlacementModel } from '../../src/models/placement/model.ts';
+import { predictNodeLoss } from '../../src/models/placement/node-loss.ts';
 import { modelFrom, nodeRule, resourceRule, type SmallGuest } from '../../test/support/small-cluster.ts';
 
 const NODES = Array.from({ length: 32 }, (_, i) => `n${i + 1}`);
@@ -32,7 +32,7 @@ const { facts } = modelFrom({
 // Don't count collecting what building the facts left behind.
 globalThis.gc?.();
 const before = process.cpuUsage();
-const model = modelOf(facts);
-for (const node of NODES) describeLoss(lossOf(model, node));
+const model = buildPlacementModel(facts);
+for (const node of NODES) describeLoss(predictNodeLoss(model, node));
 const { user, system } = process.cpuUsage(before);
 console.log((user + system) / 1000);

@@ -2,7 +2,7 @@ import { formatDuration } from '../../src/answer/units.ts';
 import { HEALTH_THRESHOLDS } from '../../src/config/health-thresholds.ts';
 import { HEALTH_SKIP_NAMES, HEALTH_SKIPS } from '../../src/config/settings.ts';
 import { AREAS } from '../../src/findings/check.ts';
-import { entryOf, FACT_NAMES, type FactName } from '../../src/health/all-facts.ts';
+import { FACT_NAMES, type FactName, factDefinitionOf } from '../../src/health/all-facts.ts';
 import type { Check } from '../../src/health/engine/define-check.ts';
 import { withSources } from '../../src/health/engine/define-fact.ts';
 import { isPerGuestFact } from '../../src/health/engine/read-facts.ts';
@@ -59,7 +59,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
 
 /** One row for each kind of data. Several facts can read the same kind, and their requests add up. */
 function costRows(): string[] {
-  const entries = new Set(FACT_NAMES.flatMap((name) => withSources(entryOf(name))));
+  const entries = new Set(FACT_NAMES.flatMap((name) => withSources(factDefinitionOf(name))));
   const costly = [...entries].filter(
     ({ what, requestsPerCluster: cluster, requestsPerNode: node, requestsPerGuest: guest }) =>
       what !== undefined && (cluster ?? node ?? guest) !== undefined,

@@ -20,7 +20,7 @@ import {
   type TableSection,
 } from './sections.ts';
 import { withProgress } from './summary.ts';
-import { beginsLikeOurs, cursorLine, LABELS, setApart } from './text-lines.ts';
+import { beginsLikeOurs, cursorLine, LABELS, quoteIfLikeOurs } from './text-lines.ts';
 import { formatCell, formatForecast, isAbsent } from './units.ts';
 import { type AnswerGaps, weighGaps } from './weigh-gaps.ts';
 
@@ -106,7 +106,7 @@ function cellText(row: Row, column: NamedColumn, max: number, { now, row: rowMax
 function lineOfCells(cells: readonly string[]): string {
   // Empty cells are invisible, so the first one with text begins the line.
   const first = cells.findIndex((cell) => cell !== '');
-  return cells.map((cell, at) => (at === first ? setApart(cell) : cell)).join('\t');
+  return cells.map((cell, at) => (at === first ? quoteIfLikeOurs(cell) : cell)).join('\t');
 }
 
 function tableBlock(section: TableSection, title: readonly string[], limits: Limits): Block {
@@ -161,7 +161,7 @@ function proseBlock(section: ProseSection, title: readonly string[], limits: Lim
   const cleaned = cleanText(section.text, { multiline: true }).trimEnd();
   if (cleaned.trim() === '') return block({ weight: WEIGHT.section, head: title, lines: ['(empty)'] });
   const all = cleaned.split('\n');
-  const lines = buildUpTo(limits.total, all, (line) => shorten(setApart(line), limits.row), lineSize);
+  const lines = buildUpTo(limits.total, all, (line) => shorten(quoteIfLikeOurs(line), limits.row), lineSize);
   return block({
     weight: WEIGHT.section,
     head: title,
@@ -218,7 +218,7 @@ function labelledBlock(label: string, texts: readonly string[], limits: Limits):
 }
 
 function openingLines(answer: OutsideSections, limits: Limits, progress: string | undefined, name: string | undefined): string[] {
-  const lineOf = (words: string): string => setApart(oneLine(words, limits.headline));
+  const lineOf = (words: string): string => quoteIfLikeOurs(oneLine(words, limits.headline));
   const shown = progress !== undefined && name !== undefined ? `${name}: ${progress}` : progress;
   const first = lineOf(answer.headline);
   return answer.subline ? [first, withProgress(lineOf(answer.subline), shown)] : [withProgress(first, shown)];

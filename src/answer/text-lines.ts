@@ -31,7 +31,7 @@ export function beginsLikeOurs(text: string): boolean {
 }
 
 /** For text from the cluster that begins a line: puts it in quotes if it could pass for one of the program's own lines. */
-export function setApart(text: string): string {
+export function quoteIfLikeOurs(text: string): string {
   return beginsLikeOurs(text) ? `"${text}"` : text;
 }
 

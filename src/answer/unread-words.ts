@@ -80,7 +80,7 @@ function describePlaces(problems: readonly ReadProblem[]): readonly string[] {
   return NARROWEST_FIRST.flatMap((field) => {
     const names = sortedNames(problems.flatMap(({ where }) => (narrowestField(where) === field ? String(where[field]) : [])));
     if (names.length === 0) return [];
-    if (field === 'node' || names.length > MAX_NAMED_PLACES) return few(names, NOUNS[field]);
+    if (field === 'node' || names.length > MAX_NAMED_PLACES) return namesOrCount(names, NOUNS[field]);
     return `${NOUNS[field]}${names.length === 1 ? '' : 's'} ${inSentence(names)}`;
   });
 }
@@ -90,7 +90,7 @@ export function sortedNames(names: readonly string[]): readonly string[] {
 }
 
 /** Returns `pve1 and pve2`, or `3 nodes` if there are too many to name. */
-export function few(names: readonly string[], noun: string): string {
+export function namesOrCount(names: readonly string[], noun: string): string {
   return names.length > MAX_NAMED_PLACES ? counted(names.length, noun) : inSentence(names);
 }
 

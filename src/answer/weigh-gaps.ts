@@ -34,23 +34,23 @@ export function weighGaps({ gaps, essentialGaps = NO_GAPS, incidentalGaps = NO_G
   const relevantHidden = expectedHidden.filter((needs) => !isIncidental(needs));
   const relevantLimits = expectedLimits.filter(({ what }) => !incidentalGaps.limits?.some((other) => other.what === what));
   return {
-    news: without(gaps, { ...NO_GAPS, hidden: expectedHidden, why: expectedReasons }),
+    news: subtractGaps(gaps, { ...NO_GAPS, hidden: expectedHidden, why: expectedReasons }),
     standing: notCheckedLine([...relevantLimits, ...toExpectedGaps(relevantHidden, subject?.id)]),
   };
 }
 
-export function hasNews(gaps: Gaps): boolean {
-  const { news } = weighGaps({ gaps: deniedAsHidden(withoutMadeUpFor(gaps)) });
+export function hasUnexpectedGaps(gaps: Gaps): boolean {
+  const { news } = weighGaps({ gaps: deniedAsHidden(withoutFallbackGaps(gaps)) });
   return news.coverage !== 'complete' || countOf(news) > 0;
 }
 
 /** Drops the failed reads whose data was obtained in another way. */
-export function withoutMadeUpFor(gaps: Gaps): Gaps {
-  return { ...without(gaps, problemGaps(gaps.problems.filter(({ hasFallback }) => hasFallback))), limits: gaps.limits };
+export function withoutFallbackGaps(gaps: Gaps): Gaps {
+  return { ...subtractGaps(gaps, problemGaps(gaps.problems.filter(({ hasFallback }) => hasFallback))), limits: gaps.limits };
 }
 
 /** The gaps that aren't among `others`. */
-export function without(gaps: Gaps, others: Gaps): Gaps {
+export function subtractGaps(gaps: Gaps, others: Gaps): Gaps {
   const otherProblems = new Set(others.problems.map(({ where, kind }) => JSON.stringify([where, kind])));
   const isInOthers = createHiddenTest(others);
   const why = gaps.why?.filter((clause) => !others.why?.includes(clause)) ?? [];

@@ -45,7 +45,7 @@ export interface Breaker {
 }
 
 /** Returns the node to which a request is relayed, if it is. */
-export function nodeIn({ relay }: Product, { node }: Route): (Dependency & { readonly name: string }) | undefined {
+export function relayTargetOf({ relay }: Product, { node }: Route): (Dependency & { readonly name: string }) | undefined {
   return node === undefined
     ? undefined
     : { name: node, label: phrase`node ${variable('node', node)}`, outage: relay?.silentNode(node) };
@@ -58,7 +58,7 @@ function dependenciesOf(product: Product, route: Route): readonly Dependency[] {
     ? 'Nearly every tool needs it, so repeat the call after that time.'
     : `Answers about the rest of ${whole} are not affected.`;
   const dependencies: Dependency[] = [{ label: whole }];
-  const node = nodeIn(product, route);
+  const node = relayTargetOf(product, route);
   if (node !== undefined) dependencies.push(node);
   if (!canHangForever(route)) dependencies.push({ label: route.part, hint });
   return dependencies;
@@ -128,7 +128,7 @@ export function createBreaker(product: Product, now: () => number): Breaker {
       return affected[0]?.dependency;
     },
     trip(route, culprit, failure) {
-      const node = nodeIn(product, route);
+      const node = relayTargetOf(product, route);
       if (culprit === 'entry') return markSilent(product.help.whole);
       if (culprit === 'node' && node !== undefined) return markSilent(node.label, failure);
       if (!canHangForever(route)) markSilent(route.part);

@@ -15,7 +15,7 @@ import { LIMIT_MS } from '../util/time/limits.ts';
 import { phrase } from '../util/words/phrase.ts';
 import type { Params, Query } from './allow-list.ts';
 import { type Blame, isGivenUp } from './blame.ts';
-import { createBreaker, type Dependency, nodeIn, SILENCE_MS } from './breaker.ts';
+import { createBreaker, type Dependency, relayTargetOf, SILENCE_MS } from './breaker.ts';
 import { type ApiRequest, createEntryNodes, type EntryNodes } from './entry-nodes.ts';
 import { ApiError, cancelledError } from './errors.ts';
 import { createSender, type OpenSender } from './http-client.ts';
@@ -168,7 +168,7 @@ export function createConnection(
       throw thrown;
     });
     if (!(response instanceof Error)) lastResponseAt = clock.elapsed();
-    const failedNode = blame === 'node' ? nodeIn(product, route) : undefined;
+    const failedNode = blame === 'node' ? relayTargetOf(product, route) : undefined;
     const result = interpretResponse(response, failedNode, route, waited());
     if (blame === 'nobody') {
       breaker.reset(route);
@@ -202,7 +202,7 @@ export function createConnection(
    */
   function interpretResponse(
     response: HostResponse | TransportError | ApiError,
-    failedNode: ReturnType<typeof nodeIn>,
+    failedNode: ReturnType<typeof relayTargetOf>,
     route: Route,
     waitedMs: number,
   ): HostResponse | ApiError {

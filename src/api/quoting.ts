@@ -5,7 +5,7 @@ import type { Params } from './allow-list.ts';
  * Turns a server's message into a `Phrase` whose variable parts are marked: the request's node, storage and guest, and any
  * number. Messages that differ only in these, such as "VM 100 not running" and "VM 101 not running", can then be merged.
  */
-export function quoting(message: string, params: Params): Phrase {
+export function markVariables(message: string, params: Params): Phrase {
   const kindByName = new Map<string, 'vmid' | 'storage' | 'node'>();
   for (const kind of ['vmid', 'storage', 'node'] as const) {
     if (params[kind] !== undefined) kindByName.set(String(params[kind]), kind);

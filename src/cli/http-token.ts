@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { selectToolsets } from '../config/toolsets.ts';
-import { CALLER_NAME, timeOf } from '../server/http/auth-file.ts';
+import { CALLER_NAME, parseExpiryTime } from '../server/http/auth-file.ts';
 import { systemClock } from '../util/time/clock.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { endIn } from './typed-end.ts';
@@ -45,7 +45,7 @@ export function makeHttpToken(
 /** Also takes a time of day, as the callers file does. */
 function expiryIn(typed: string, now: number): ReturnType<typeof endIn> {
   // A date alone goes to endIn, which refuses 30 February where Date.parse makes it 2 March.
-  const ms = typed.includes('T') ? timeOf(typed) : Number.NaN;
+  const ms = typed.includes('T') ? parseExpiryTime(typed) : Number.NaN;
   return Number.isNaN(ms) ? endIn(typed, now) : { ms };
 }
 

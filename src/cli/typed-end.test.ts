@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { requestOf } from './accept/arguments.ts';
+import { parseAcceptRequest } from './accept/arguments.ts';
 
-const untilOf = (until: string) => requestOf(['B13', '101'], { reason: 'r', until }, Date.parse('2026-11-30T12:00Z'));
+const untilOf = (until: string) => parseAcceptRequest(['B13', '101'], { reason: 'r', until }, Date.parse('2026-11-30T12:00Z'));
 
 test.each([
   ['31.01.2027', '2027-01-31'],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { belongingAmong, NO_MARKS } from './accepted-cluster.ts';
+import { createClusterMatcher, NO_MARKS } from './accepted-cluster.ts';
 
 const here = (host = 'new.example') => ({
   name: 'lab',
@@ -48,14 +48,14 @@ test.each([
   ['one guest of the same name', [node('old'), router()], 'unsure'],
   ['two guests of the same names', [node('old'), router(), guest('old', '101', { type: 'lxc', name: 'dns' })], 'own'],
 ])('an entry with %s', (_, entries, expected) => {
-  expect(belongingAmong(entries, here(), marks)(entries[0])).toBe(expected);
+  expect(createClusterMatcher(entries, here(), marks)(entries[0])).toBe(expected);
 });
 
 test('localhost and 127.0.0.1 are one address', () => {
-  expect(belongingAmong([node('127.0.0.1')], here('localhost'), NO_MARKS)(node('127.0.0.1'))).toBe('own');
+  expect(createClusterMatcher([node('127.0.0.1')], here('localhost'), NO_MARKS)(node('127.0.0.1'))).toBe('own');
 });
 
 test("if the cluster's identity can't be read, only the address counts", () => {
   const entries = [node('lab', marks.identity), node('old', marks.identity)];
-  expect(entries.map(belongingAmong(entries, here(), NO_MARKS))).toEqual(['own', 'unsure']);
+  expect(entries.map(createClusterMatcher(entries, here(), NO_MARKS))).toEqual(['own', 'unsure']);
 });

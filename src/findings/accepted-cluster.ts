@@ -42,7 +42,7 @@ export function needsMarks(entry: Acceptance, configured: ConfiguredCluster): bo
  *
  * @param entries all stored entries, since evidence about one counts for the others with the same address
  */
-export function belongingAmong(
+export function createClusterMatcher(
   entries: readonly Acceptance[],
   configured: ConfiguredCluster,
   marks: ClusterMarks,

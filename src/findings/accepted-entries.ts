@@ -30,7 +30,7 @@ export function entryKey({ id, on, exact, fault, tag, server, cause }: Acceptanc
 }
 
 /** @param now in seconds since the epoch */
-export function statesOf(
+export function reviewEntries(
   entries: readonly Acceptance[],
   { covered }: AppliedEntries,
   checks: readonly CheckInfo[],

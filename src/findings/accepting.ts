@@ -149,7 +149,7 @@ function createMatcher(
     if (asWritten.length > 0) return asWritten.filter(hasFault);
     return namedBy({ on: on && correctCase(on, objects) }, checkFindings, objects).filter(hasFault);
   };
-  return (entry) => findByName(entry).filter(({ finding }) => isWithin(entry, finding.on, objects));
+  return (entry) => findByName(entry).filter(({ finding }) => matchesServerAndTag(entry, finding.on, objects));
 }
 
 /**
@@ -192,7 +192,7 @@ export function guestNamesOf(on: FindingTarget, objects: ClusterObjects): readon
   return name === undefined ? [] : [name, `${on.name} ${name}`];
 }
 
-export function isWithin(
+export function matchesServerAndTag(
   { server, tag }: Pick<Acceptance, 'server' | 'tag'>,
   on: FindingTarget,
   { guests }: ClusterObjects,

@@ -2,7 +2,7 @@
 
 import { type ApiError, toApiError } from '../api/errors.ts';
 import type { Acceptance, SkippedEntry } from '../config/settings.ts';
-import { type EntryStates, statesOf } from './accepted-entries.ts';
+import { type EntryStates, reviewEntries } from './accepted-entries.ts';
 import { type Accepted, applyEntries, type ClusterObjects, type LapsedEntry, NO_OBJECTS } from './accepting.ts';
 import { linksAmong } from './causes.ts';
 import type { CheckContext, CheckFinding, CheckInfo, CheckOn, RankedFinding } from './check.ts';
@@ -79,7 +79,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
       ...applied.lapsed.filter(({ entry }) => idsRun.has(entry.id)),
       ...wouldAccept.map((entry): LapsedEntry => ({ entry, lapse: 'other-address' })),
     ],
-    entries: { ...statesOf(acceptances, applied, allChecks, context.now), skipped },
+    entries: { ...reviewEntries(acceptances, applied, allChecks, context.now), skipped },
     run: checksRun,
     failed: outcomes.flatMap(({ check, error }) => (error === undefined ? [] : [{ check, error }])),
   };

@@ -60,13 +60,13 @@ export type HealthFacts = { readonly [K in FactName]: Fact<FactData[K]> };
 export const FACT_NAMES: readonly FactName[] = Object.keys(FACTS).filter((name): name is FactName => Object.hasOwn(FACTS, name));
 
 /** Completes a set of facts by marking all others as `ABSENT`, like those of a product that isn't configured. */
-export function withOnly(facts: Partial<HealthFacts>): HealthFacts {
+export function withOtherFactsAbsent(facts: Partial<HealthFacts>): HealthFacts {
   // The cast is safe: every fact name has an entry.
   return { ...Object.fromEntries(FACT_NAMES.map((name) => [name, ABSENT])), ...facts } as HealthFacts;
 }
 
 /** Looks up a `FactDefinition` by name, with its data typed as unknown. */
-export function entryOf(name: FactName): FactDefinition<unknown> {
+export function factDefinitionOf(name: FactName): FactDefinition<unknown> {
   // This type makes the compiler check each fact's `passEvidence` against its data.
   const definitions: { readonly [K in FactName]: FactDefinition<FactData[K]> } = FACTS;
   return definitions[name];

@@ -6,9 +6,9 @@
 import { groupBy } from '../util/collections/group-by.ts';
 import { DAY, MINUTE } from '../util/time/durations.ts';
 import type { BootSession } from './boot-sessions.ts';
-import { linesIn } from './line-group.ts';
+import { countLines } from './line-group.ts';
 import { isSlowLink } from './port-changes.ts';
-import { lastWordsIn } from './service-programs.ts';
+import { findServiceFailureReasons } from './service-programs.ts';
 import { isSpawnFailure } from './spawn-failures.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
@@ -95,7 +95,7 @@ function examineBoot(session: BootSession, previous: BootSession | undefined): B
     loggedAfterBoot: templatesJustAfterBoot(session),
     complaints,
     persistent: findPersistent([...complaints].filter(({ template }) => template.family === 'kernel')),
-    failureReasons: lastWordsIn(session.boot),
+    failureReasons: findServiceFailureReasons(session.boot),
     daemonsStart: session.boot.find(({ template }) => template.program === 'pvedaemon')?.place ?? Number.POSITIVE_INFINITY,
   };
 }
@@ -130,7 +130,7 @@ function findPersistent(complaints: readonly Bucket[]): ReadonlySet<Bucket> {
   const byDevice = groupBy(complaints, ({ template }) => template.names[0] ?? template.shape);
   const lasting = [...byDevice.values()].filter((buckets) => {
     const seconds = Math.max(...buckets.map(({ last }) => last)) - buckets[0].first;
-    return seconds >= MIN_PERSISTENCE.seconds && linesIn(buckets) >= MIN_PERSISTENCE.lines;
+    return seconds >= MIN_PERSISTENCE.seconds && countLines(buckets) >= MIN_PERSISTENCE.lines;
   });
   return new Set(lasting.flat());
 }

@@ -3,8 +3,8 @@
 import { MINUTE } from '../util/time/durations.ts';
 import { type BootSession, isKernelsFirstLine } from './boot-sessions.ts';
 import type { Boot, LineGroup } from './digest.ts';
-import { endingOf } from './last-lines.ts';
-import { groupOf } from './line-group.ts';
+import { examineSessionEnd } from './last-lines.ts';
+import { toLineGroup } from './line-group.ts';
 import type { Bucket } from './tally.ts';
 
 /** Lines that show who or what asked for a shutdown, the most informative first. */
@@ -18,16 +18,16 @@ const SHUTDOWN_REQUESTS: readonly RegExp[] = [
 /** What journald logs at a boot if the previous session didn't close its files. */
 const LEFT_OPEN = /system\.journal corrupted or uncleanly shut down/;
 
-export function bootOf(
+export function describeBoot(
   time: number,
   session: BootSession,
   previous: BootSession | undefined,
   guestOf: (bucket: Bucket) => number | undefined,
 ): Boot {
-  const toGroup = (bucket: Bucket): LineGroup => groupOf([bucket], 'rare', guestOf(bucket));
+  const toGroup = (bucket: Bucket): LineGroup => toLineGroup([bucket], 'rare', guestOf(bucket));
   const after = classifyEnd(previous, session);
   const request = previous && findShutdownRequest(previous);
-  const ending = previous === undefined || after === 'clean' ? undefined : endingOf(previous, session);
+  const ending = previous === undefined || after === 'clean' ? undefined : examineSessionEnd(previous, session);
   return {
     time,
     after,
@@ -64,5 +64,5 @@ function kernelChange(previous: BootSession, session: BootSession): Boot['kernel
 function kernelVersionOf({ boot }: BootSession): string | undefined {
   const banner = boot.find(isKernelsFirstLine);
   // Quote this boot's own line: the template's text may come from another boot, with another version.
-  return banner && /^Linux version ([\w.+-]+)/.exec(groupOf([banner], 'rare', undefined).example ?? '')?.[1];
+  return banner && /^Linux version ([\w.+-]+)/.exec(toLineGroup([banner], 'rare', undefined).example ?? '')?.[1];
 }

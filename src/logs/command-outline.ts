@@ -15,7 +15,7 @@ const CEPH_GROUP = /^(?:osd|mon|mgr|mds|fs|pg|auth|config)$/;
 const SEPARATOR = /(?= (?:\||--|&&) )/;
 
 /** `set -o pipefail && pvesm export a | ssh b` becomes `pvesm export … | ssh …`. */
-export function outlineOf(command: string): string {
+export function outlineCommand(command: string): string {
   const [first = '', ...later] = command.replace(/^set -o pipefail && /, '').split(SEPARATOR);
   const start = programAndSubcommand(first.split(/\s/));
   if (start === command) return command;

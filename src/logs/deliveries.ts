@@ -5,7 +5,7 @@ import type { Delivery } from './digest.ts';
 import { quoteOf } from './line-group.ts';
 import type { Bucket } from './tally.ts';
 
-export function deliveryIn(line: string): Delivery | undefined {
+export function parseDelivery(line: string): Delivery | undefined {
   const [, outcome, target, reason = ''] = /(notified|could not notify) via target `([^`]+)`:? ?(.*)/.exec(line) ?? [];
   if (target === undefined) return undefined;
   return { target, error: outcome === 'notified' ? undefined : reason };
@@ -17,7 +17,7 @@ export function lastDeliveriesIn(buckets: readonly Bucket[]): readonly Delivery[
   const attempts = workerLines
     .sort((a, b) => a.lastPlace - b.lastPlace)
     .flatMap(({ template, lastMessage, last }) => {
-      const delivery = deliveryIn(quoteOf(template, lastMessage)?.text ?? '');
+      const delivery = parseDelivery(quoteOf(template, lastMessage)?.text ?? '');
       return delivery === undefined ? [] : [{ delivery, time: last }];
     });
   // Ignore a target that wasn't tried within a day of the newest attempt: it may have been removed.

@@ -66,7 +66,7 @@ const QUOTED_TEXT = /(?<!\w)(['"`])[^'"`]*\1(?!\w)/g;
 const OPTION_OR_PATH = /(?<!\S)(?!i\/o|input\/output)(?:--|[^\s/=@]*[/=@])\S*/gi;
 
 /** A message without commands, paths and quoted names, which can contain any word. */
-export function wordsOf(message: string): string {
+export function plainWordsOf(message: string): string {
   return withoutArguments(message).replace(QUOTED_TEXT, '…').replace(OPTION_OR_PATH, '…');
 }
 
@@ -78,12 +78,12 @@ export function isHarmlessLine(line: string, wording: LogWording): boolean {
   return [NO_ERRORS, ...WARNINGS, ...wording.harmless].some((pattern) => pattern.test(message));
 }
 
-export function kindOf(line: string, wording = PLAIN_WORDING): LineKind {
+export function classifyLogLine(line: string, wording = PLAIN_WORDING): LineKind {
   const message = messageOf(line);
   const matches = (pattern: RegExp): boolean => pattern.test(message);
   if (WARNINGS.some(matches)) return 'warning';
   if (isHarmlessLine(line, wording)) return 'other';
-  const words = wordsOf(message);
+  const words = plainWordsOf(message);
   const isError = /(?:^|\s)(?:ERROR|E): /.test(line) || ERROR_WORDS.test(words) || wording.errors.some(matches);
   if (isError) return isVagueError(message, wording) ? 'vague' : 'specific';
   if (PROGRESS.test(words)) return 'progress';
@@ -107,7 +107,7 @@ export function isVagueError(message: string, wording = PLAIN_WORDING): boolean 
  */
 export function firstError(lines: readonly string[], ending: string | undefined, wording = PLAIN_WORDING): string | undefined {
   if (ending !== undefined && !isVagueError(ending, wording)) return ending;
-  const judged = lines.filter((line) => line.trim() !== '').map((line) => ({ line, kind: kindOf(line, wording) }));
+  const judged = lines.filter((line) => line.trim() !== '').map((line) => ({ line, kind: classifyLogLine(line, wording) }));
   const isSpecific = ({ kind }: { readonly kind: LineKind }, index: number): boolean => {
     if (kind !== 'weak') return kind === 'specific';
     const following = judged[index + 1];

@@ -325,7 +325,7 @@ const NO_DISK = /^(?:sr|fd|nbd|zram)\d/;
  */
 const NAMES_PROCESS = /\[\d{3,}\]: /;
 
-export function faultIn(family: ProgramFamily, message: string): NamedFault | undefined {
+export function recogniseFault(family: ProgramFamily, message: string): NamedFault | undefined {
   for (const kind of KINDS) {
     const { patterns, part } = FAULTS[kind];
     const match = patterns[family]?.find((pattern) => pattern.test(message))?.exec(message);

@@ -9,7 +9,7 @@ import { HOUR } from '../util/time/durations.ts';
 import type { LineGroup } from './digest.ts';
 import { faultTypeOf } from './faults.ts';
 import { PRIORITIES } from './journal-entry.ts';
-import { episodesOf, linesIn } from './line-group.ts';
+import { countLines, episodesOf } from './line-group.ts';
 import type { Candidate } from './unusual-lines.ts';
 
 /** Up to this many devices, guests or addresses of one shape keep a group each. */
@@ -18,12 +18,12 @@ const MAX_UNMERGED_SIBLINGS = 3;
 export const REPORT_SECONDS = 2;
 const ERROR_PRIORITY = PRIORITIES.indexOf('err');
 const KEPT_PER_REPORT = { faults: 3, others: 2 };
-export const UNIT = /[\w@.\\:-]+\.(?:service|scope|mount|swap|socket|target|device)\b/;
+export const SYSTEMD_UNIT = /[\w@.\\:-]+\.(?:service|scope|mount|swap|socket|target|device)\b/;
 
 type NonEmptyCandidates = readonly [Candidate, ...Candidate[]];
 
 export function foldSiblings(candidates: readonly Candidate[]): readonly Candidate[] {
-  const byShape = groupBy(inOrder(candidates), mergeKeyOf);
+  const byShape = groupBy(inJournalOrder(candidates), mergeKeyOf);
   return [...byShape.values()].flatMap((siblings) =>
     siblings.length <= MAX_UNMERGED_SIBLINGS && siblings[0].group.example !== undefined ? siblings : [mergeSiblings(siblings)],
   );
@@ -44,7 +44,7 @@ function mergeSiblings(siblings: NonEmptyCandidates): Candidate {
   const group: LineGroup = {
     ...first.group,
     priority: priorities.size === 0 ? undefined : Math.min(...priorities),
-    count: linesIn(groups),
+    count: countLines(groups),
     last: groups.reduce((time, { last }) => Math.max(time, last), 0),
     episodes: episodesOf(groups.flatMap(({ episodes }) => episodes)),
     isOld: groups.every(({ isOld }) => isOld),
@@ -60,7 +60,7 @@ function subjectsOf({ names, vmids }: LineGroup): readonly string[] {
 
 /** Drops duplicate lines. A program that writes to its output and to the system log is in the journal twice, under two names. */
 export function withoutCopies(candidates: readonly Candidate[]): readonly Candidate[] {
-  const byText = groupBy(inOrder(candidates), ({ group }) => `${group.level} ${group.count} ${group.example}`);
+  const byText = groupBy(inJournalOrder(candidates), ({ group }) => `${group.level} ${group.count} ${group.example}`);
   const copies = new Set([...byText.values()].flatMap(([first, ...others]) => others.filter((other) => isCopy(other, first))));
   return candidates.filter((candidate) => !copies.has(candidate));
 }
@@ -71,11 +71,13 @@ function isCopy({ group }: Candidate, { group: original }: Candidate): boolean {
 }
 
 export function foldReports(candidates: readonly Candidate[]): readonly Candidate[] {
-  const bySource = groupBy(inOrder(candidates), ({ bucket, group }) => {
-    const unit = bucket.template.family === 'systemd' ? UNIT.exec(bucket.template.text)?.[0] : undefined;
+  const bySource = groupBy(inJournalOrder(candidates), ({ bucket, group }) => {
+    const unit = bucket.template.family === 'systemd' ? SYSTEMD_UNIT.exec(bucket.template.text)?.[0] : undefined;
     return `${group.program} ${unit} ${bucket.template.family === 'kernel' ? '' : group.vmids}`;
   });
-  return inOrder([...bySource.values()].flatMap((sameSource) => splitAtPauses(sameSource, REPORT_SECONDS).flatMap(foldReport)));
+  return inJournalOrder(
+    [...bySource.values()].flatMap((sameSource) => splitAtPauses(sameSource, REPORT_SECONDS).flatMap(foldReport)),
+  );
 }
 
 /** Keeps a report's key lines, and counts the others in `related` of the first. */
@@ -88,7 +90,7 @@ function foldReport(report: NonEmptyCandidates): readonly Candidate[] {
   const isUnrelated = ({ group, bucket }: Candidate): boolean =>
     bucket.template.tone !== 'detail' &&
     (group.last > end + HOUR || isProblemOfOtherGuest(group, kept) || isErrorOfOtherPart(group, kept));
-  const related = linesIn(remaining.filter((candidate) => !isUnrelated(candidate)).map(({ group }) => group));
+  const related = countLines(remaining.filter((candidate) => !isUnrelated(candidate)).map(({ group }) => group));
   return [{ ...lead, group: { ...lead.group, related } }, ...others, ...remaining.filter(isUnrelated)];
 }
 
@@ -141,7 +143,7 @@ function pickKeyLines(report: NonEmptyCandidates): readonly Candidate[] {
   if (report[0].bucket.template.family === 'systemd') return problems.slice(0, 1);
   const firstError = problems.filter(({ group }) => group.level === 'error').slice(0, 1);
   // The last line says what came of it.
-  return inOrder([...new Set([...problems.slice(0, KEPT_PER_REPORT.others), ...firstError, ...problems.slice(-1)])]);
+  return inJournalOrder([...new Set([...problems.slice(0, KEPT_PER_REPORT.others), ...firstError, ...problems.slice(-1)])]);
 }
 
 /** Returns the line, if any, that shows what came of the faults that begin a report. */
@@ -156,7 +158,7 @@ function findOutcome(report: NonEmptyCandidates, firstFaults: readonly Candidate
   return (deviceFaults.length > 0 ? deviceFaults : errors).slice(-1);
 }
 
-export function inOrder(candidates: readonly Candidate[]): readonly Candidate[] {
+export function inJournalOrder(candidates: readonly Candidate[]): readonly Candidate[] {
   return candidates.toSorted((a, b) => a.bucket.place - b.bucket.place);
 }
 

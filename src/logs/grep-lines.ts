@@ -1,7 +1,7 @@
 /** Searches a log that has been read and redacted whole, such as a task's. */
 
 import { messageOf, shortenError } from './error-line.ts';
-import { chooseReadings, type Grep, matcherOf, parseGrep, readingNotes } from './grep.ts';
+import { createGrepMatcher, type Grep, grepNotes, parseGrep, preferLiteralHits } from './grep.ts';
 import type { LogLine } from './log-excerpt.ts';
 
 const MAX_LINE_CHARS = 300;
@@ -18,16 +18,16 @@ const LEADING_TIME = /^[\d:T +-]{19,}/;
 /** Returns the lines that match `grep=`. A long line is shortened, but keeps the match. */
 export async function grepLines(log: readonly LogLine[], query: string, maxChars = MAX_LINE_CHARS): Promise<Matches> {
   const grep = await parseGrep(query);
-  const match = matcherOf<LogLine>(
+  const match = createGrepMatcher<LogLine>(
     grep,
     (text) => (line) => indexOfText(line.text, text) >= 0,
     // `^` also stands for the start of the message, after its time.
     ({ text }, pattern) => [...new Set([text, text.replace(LEADING_TIME, ''), messageOf(text)])].some(pattern.test),
   );
-  const { lines, matched } = chooseReadings(log.flatMap((line) => match(line) ?? []));
+  const { lines, matched } = preferLiteralHits(log.flatMap((line) => match(line) ?? []));
   return {
     lines: lines.map(({ n, text }) => ({ n, text: shortenKeepingMatch(text, grep, maxChars) })),
-    notes: readingNotes(grep, [matched]),
+    notes: grepNotes(grep, [matched]),
   };
 }
 

@@ -97,7 +97,7 @@ function toRegexSource(text: string): string {
 }
 
 /** Returns a function that tests a line. Both callbacks must look only at text that the caller can be shown. */
-export function matcherOf<L>(
+export function createGrepMatcher<L>(
   grep: Grep,
   literalFilter: (text: string) => (line: L) => boolean,
   hasPattern: (line: L, pattern: Pattern) => boolean,
@@ -123,7 +123,7 @@ function canBePattern(alternative: Alternative, foundAsText: ReadonlySet<Alterna
  * Drops the lines that matched only as a pattern if the same alternative matched elsewhere as literal text, unless it is
  * surely a pattern. Call this once all lines are known.
  */
-export function chooseReadings<L>(hits: readonly Hit<L>[]): { readonly lines: readonly L[]; readonly matched: Matched } {
+export function preferLiteralHits<L>(hits: readonly Hit<L>[]): { readonly lines: readonly L[]; readonly matched: Matched } {
   const asText = new Set(hits.flatMap((hit) => hit.asText));
   const countsAsPattern = (alternative: Alternative): boolean => canBePattern(alternative, asText);
   const kept = hits.filter(({ asPattern }) => asPattern.length === 0 || asPattern.some(countsAsPattern));
@@ -132,7 +132,7 @@ export function chooseReadings<L>(hits: readonly Hit<L>[]): { readonly lines: re
 }
 
 /** Says how `grep=` was read, wherever that isn't obvious. */
-export function readingNotes(grep: Grep, searches: readonly Matched[]): readonly string[] {
+export function grepNotes(grep: Grep, searches: readonly Matched[]): readonly string[] {
   const notes = grep.flatMap((alternative) => {
     const interpretation = describeInterpretation(alternative, searches);
     return interpretation === undefined ? [] : `"${alternative.text}" ${interpretation}.`;

@@ -71,9 +71,9 @@ function estimateTimes({ first, last, count }: Bucket): readonly number[] {
 export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => number | undefined {
   const guestByProcess = new Map<string, number | undefined>();
   for (const bucket of buckets) {
-    const [, vmid, pid] = matchIn(bucket, 'proxmox', VM_PID);
+    const [, vmid, pid] = matchBucket(bucket, 'proxmox', VM_PID);
     if (pid !== undefined) guestByProcess.set(processKey(bucket.boot, Number(pid)), Number(vmid));
-    const [, cgroup] = matchIn(bucket, 'kernel', OOM_VICTIM);
+    const [, cgroup] = matchBucket(bucket, 'kernel', OOM_VICTIM);
     if (cgroup !== undefined) guestByProcess.set(processKey(bucket.boot, bucket.process), guestNamedIn(cgroup));
   }
 
@@ -126,7 +126,11 @@ function guestsOfVolumes(buckets: readonly Bucket[]): ReadonlyMap<Bucket, number
  * Matches a pattern against a bucket's own first line, whose numbers differ from its template's. Returns `[]` for no match.
  * The template is tested first, because reading the line means redacting it.
  */
-export function matchIn({ template, message }: Bucket, family: ProgramFamily, pattern: RegExp): readonly (string | undefined)[] {
+export function matchBucket(
+  { template, message }: Bucket,
+  family: ProgramFamily,
+  pattern: RegExp,
+): readonly (string | undefined)[] {
   return template.family === family && pattern.test(template.text) ? (pattern.exec(message.text) ?? []) : [];
 }
 

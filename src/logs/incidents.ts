@@ -8,7 +8,7 @@ import type { Period } from '../util/time/period.ts';
 import type { LineGroup } from './digest.ts';
 import { isHaReport } from './digest-lines.ts';
 import { faultTypeOf } from './faults.ts';
-import { UNIT } from './fold-lines.ts';
+import { SYSTEMD_UNIT } from './fold-lines.ts';
 
 /** One time that something went wrong. */
 export interface Symptom extends Period {
@@ -127,7 +127,7 @@ function isChronic(lines: LineGroup | undefined): boolean {
 
 /** Whether these lines, logged just before a node went down, can be the reason. */
 export function canEndNode(lines: LineGroup): boolean {
-  const isOfUnit = lines.family === 'systemd' && UNIT.test(lines.example ?? '');
+  const isOfUnit = lines.family === 'systemd' && SYSTEMD_UNIT.test(lines.example ?? '');
   return !isChronic(lines) && !isOfUnit && !isMail(lines) && !isGuestFault(lines);
 }
 

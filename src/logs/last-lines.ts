@@ -4,7 +4,7 @@ import { groupBy } from '../util/collections/group-by.ts';
 import { HOUR, MINUTE } from '../util/time/durations.ts';
 import { classifyBootLines } from './boot-noise.ts';
 import type { BootSession } from './boot-sessions.ts';
-import { linesIn } from './line-group.ts';
+import { countLines } from './line-group.ts';
 import type { Bucket } from './tally.ts';
 import { isProblem, isTransient } from './tone.ts';
 
@@ -28,7 +28,7 @@ const MIN_USUAL_LINES = 5;
 const PORT_CHATTER = /\b(?:entered|left) \w+ (?:state|mode)$/;
 
 /** @param next the session that followed, whose boot shows what every boot prints */
-export function endingOf(session: BootSession, next: BootSession): Ending {
+export function examineSessionEnd(session: BootSession, next: BootSession): Ending {
   const byShape = groupBy(session.all, ({ template }) => template.shape);
   const newestFirst = session.all.filter(({ template }) => template.tone !== 'detail').sort((a, b) => b.lastPlace - a.lastPlace);
   const end = newestFirst[0]?.last ?? 0;
@@ -36,7 +36,7 @@ export function endingOf(session: BootSession, next: BootSession): Ending {
 
   const beganInLastHour = ({ template }: Bucket): boolean => end - (byShape.get(template.shape)?.[0].first ?? end) < HOUR;
   const isUsual = (bucket: Bucket): boolean =>
-    !beganInLastHour(bucket) && linesIn(byShape.get(bucket.template.shape) ?? []) >= MIN_USUAL_LINES;
+    !beganInLastHour(bucket) && countLines(byShape.get(bucket.template.shape) ?? []) >= MIN_USUAL_LINES;
   const isRecent = (bucket: Bucket): boolean => end - bucket.last < RECENT_SECONDS && !noise.has(bucket) && !bucket.isProvoked;
 
   const recent = newestFirst.filter((bucket) => isRecent(bucket) && !PORT_CHATTER.test(bucket.template.text));
@@ -64,7 +64,7 @@ export function endingOf(session: BootSession, next: BootSession): Ending {
   return {
     lines,
     isOld: (line) => line.template.fault === undefined && !beganInLastHour(line),
-    isQuiet: wereLastMinutesRead && !showsProblem && notable.every(isUsual) && linesIn(notable) < MIN_BUSY_LINES,
+    isQuiet: wereLastMinutesRead && !showsProblem && notable.every(isUsual) && countLines(notable) < MIN_BUSY_LINES,
   };
 }
 

@@ -1,5 +1,5 @@
 import type { LineGroup } from './digest.ts';
-import { FAULTS, faultIn } from './faults.ts';
+import { FAULTS, recogniseFault } from './faults.ts';
 import { isProblem, toneOf, WARNING_PRIORITY } from './tone.ts';
 
 interface Line extends Pick<LineGroup, 'program' | 'priority' | 'family'> {
@@ -12,7 +12,7 @@ interface Line extends Pick<LineGroup, 'program' | 'priority' | 'family'> {
  */
 export function gradeOf(line: Line): LineGroup['level'] {
   const { priority, family, text = '' } = line;
-  const fault = family && faultIn(family, text);
+  const fault = family && recogniseFault(family, text);
   if (fault !== undefined && FAULTS[fault.kind].grade !== 'mild') return 'error';
   const tone = toneOf(line, family, text);
   if (priority !== undefined && priority < WARNING_PRIORITY) return 'error';

@@ -15,7 +15,7 @@ import { withShortReply } from './postfix-lines.ts';
 import { quoteOfLine } from './quoted-programs.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
-import { isRefusal, isTransient, reportsProblem } from './tone.ts';
+import { isAppArmorDenial, isTransient, reportsProblem } from './tone.ts';
 
 export type Buckets = readonly [Bucket, ...Bucket[]];
 
@@ -44,11 +44,11 @@ const FIGURES: readonly RegExp[] = [
 const FIGURES_OF_REFUSAL = /^audit: type=1400 audit\(\S+\): | (?:class|namespace|pid|fsuid|ouid|requested_mask)=\S+/g;
 
 /** @param buckets oldest first */
-export function groupOf(buckets: Buckets, category: Category, vmid: number | undefined): LineGroup {
+export function toLineGroup(buckets: Buckets, category: Category, vmid: number | undefined): LineGroup {
   const [{ template, message, process, task, isProvoked = false }] = buckets;
   const { program, family, priority, fault } = template;
   const quote = quoteOf(template, message);
-  const count = linesIn(buckets);
+  const count = countLines(buckets);
   const first = buckets.reduce((time, bucket) => Math.min(time, bucket.first), Number.POSITIVE_INFINITY);
   const last = buckets.reduce((time, bucket) => Math.max(time, bucket.last), 0);
   const level = levelOf(template, { count, first, last, category });
@@ -94,13 +94,13 @@ function exampleOf(quote: Quote | undefined): Pick<LineGroup, 'example' | 'cut'>
 
 /** Drops the figures that say little. Otherwise a long line would be cut in the middle, where it says what happened. */
 function withoutFigures(message: string): string {
-  if (isRefusal(message)) return message.replace(FIGURES_OF_REFUSAL, '');
+  if (isAppArmorDenial(message)) return message.replace(FIGURES_OF_REFUSAL, '');
   return FIGURES.reduce((text, pattern) => text.replace(pattern, ''), message);
 }
 
 /** Returns the measure in the newest line, such as `98%`, if it differs from that in the quoted line. */
 function lastValueOf(quote: Quote | undefined, buckets: Buckets): string | undefined {
-  if (linesIn(buckets) === 1) return undefined;
+  if (countLines(buckets) === 1) return undefined;
   const { template, lastMessage } = buckets.reduce((newest, bucket) => (bucket.lastPlace > newest.lastPlace ? bucket : newest));
   return changedValue(quote?.text, quoteOf(template, lastMessage)?.text);
 }
@@ -116,7 +116,7 @@ export function episodesOf(periods: readonly Period[]): readonly Period[] {
   return episodes;
 }
 
-export function linesIn(buckets: readonly { readonly count: number }[]): number {
+export function countLines(buckets: readonly { readonly count: number }[]): number {
   return buckets.reduce((lines, { count }) => lines + count, 0);
 }
 

@@ -3,7 +3,7 @@
  * it names.
  */
 
-import { MIDDLE } from '../redact/long-text.ts';
+import { MIDDLE_LEFT_OUT } from '../redact/long-text.ts';
 import { shapeOf } from './log-excerpt.ts';
 
 /** The ways in which a line names a guest. The id is the last number of three or more digits. */
@@ -128,7 +128,7 @@ function dropLaterLines(message: string): string {
 }
 
 /** Returns the reason at the end of a line, such as `: Permission denied`, or `''`. Callers keep it when they cut the line. */
-export function endingOf(line: string): string {
+export function failureSuffixOf(line: string): string {
   return FAILURE_REASON.exec(line.slice(-MAX_REASON_CHARS))?.[0] ?? '';
 }
 
@@ -136,7 +136,7 @@ export function endingOf(line: string): string {
 export function firstLineOf(message: string): string {
   const line = dropLaterLines(message);
   if (line.length <= MAX_MESSAGE_CHARS) return line;
-  const ending = endingOf(line);
+  const ending = failureSuffixOf(line);
   return line.slice(0, MAX_MESSAGE_CHARS - ending.length) + ending;
 }
 
@@ -146,6 +146,6 @@ export function firstLineOf(message: string): string {
  */
 export function wholeFirstLineOf(abridged: string): string {
   const line = dropLaterLines(abridged).trimEnd();
-  const middle = line.indexOf(MIDDLE);
-  return middle < 0 ? line : `${line.slice(0, middle)} …${endingOf(line)}`;
+  const middle = line.indexOf(MIDDLE_LEFT_OUT);
+  return middle < 0 ? line : `${line.slice(0, middle)} …${failureSuffixOf(line)}`;
 }

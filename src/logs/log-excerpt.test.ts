@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { excerptOf, quoted } from './log-excerpt.ts';
+import { excerptOf, excerptText } from './log-excerpt.ts';
 
 const WORDING = { harmless: [], vague: [], errors: [] };
 const log = (...texts: string[]) => texts.map((text, i) => ({ n: i + 1, text }));
@@ -59,6 +59,6 @@ describe('an excerpt', () => {
   });
 
   test('is not quoted if it only repeats the result', () => {
-    expect(quoted(log('TASK ERROR: no such storage'))).toBeUndefined();
+    expect(excerptText(log('TASK ERROR: no such storage'))).toBeUndefined();
   });
 });

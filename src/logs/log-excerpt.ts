@@ -1,7 +1,7 @@
 /** Picks the few lines of a log that matter. Showing several is safer than relying on a pattern to pick the right one. */
 
 import { groupBy } from '../util/collections/group-by.ts';
-import { kindOf, type LineKind, type LogWording, messageOf, shortenError } from './error-line.ts';
+import { classifyLogLine, type LineKind, type LogWording, messageOf, shortenError } from './error-line.ts';
 
 export interface LogLine {
   /** The line number, starting at 1. */
@@ -31,7 +31,7 @@ const MIN_LONG_RUN_LINES = 8;
 export function excerptOf(lines: readonly LogLine[], wording: LogWording): readonly LogLine[] {
   const judged = lines
     .filter(({ text }) => messageOf(text) !== '')
-    .map((line) => ({ ...line, kind: kindOf(line.text, wording), shape: shapeOf(messageOf(line.text)) }));
+    .map((line) => ({ ...line, kind: classifyLogLine(line.text, wording), shape: shapeOf(messageOf(line.text)) }));
   // A run survived the errors that it logged before its last progress.
   const lastProgress = judged.findLast(({ kind }) => kind === 'progress')?.n ?? 0;
   const fatal = judged.find(({ kind, n }) => kind === 'specific' && n > lastProgress);
@@ -112,13 +112,13 @@ function fromBothEnds(lines: readonly JudgedLine[]): readonly JudgedLine[] {
   return [...new Set(pairs)];
 }
 
-export function numbered(lines: readonly LogLine[]): string {
+export function withLineNumbers(lines: readonly LogLine[]): string {
   return lines.map(({ n, text }) => `${n}: ${text}`).join('\n');
 }
 
 /** An excerpt as the text of a section. Undefined if the log holds nothing but the result, which the answer has already. */
-export function quoted(excerpt: readonly LogLine[]): string | undefined {
-  return excerpt.every(({ text }) => /^TASK (?:ERROR|WARNINGS|OK)\b/.test(text)) ? undefined : numbered(excerpt);
+export function excerptText(excerpt: readonly LogLine[]): string | undefined {
+  return excerpt.every(({ text }) => /^TASK (?:ERROR|WARNINGS|OK)\b/.test(text)) ? undefined : withLineNumbers(excerpt);
 }
 
 /** Each tail keeps this share of the one before. */

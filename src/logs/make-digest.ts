@@ -9,24 +9,24 @@ import type { Period } from '../util/time/period.ts';
 import { classifyBootLines, significantInShutdown } from './boot-noise.ts';
 import type { BootSession } from './boot-sessions.ts';
 import { bootSessionsIn } from './boot-sessions.ts';
-import { bootOf } from './boots.ts';
+import { describeBoot } from './boots.ts';
 import { clusterLogIn } from './cluster-log.ts';
 import { lastDeliveriesIn } from './deliveries.ts';
 import type { Digest, Fault, LineGroup } from './digest.ts';
 import { isOfFileSystem } from './faults.ts';
 import { foldReports, foldSiblings, withoutCopies } from './fold-lines.ts';
 import { containerStartsIn, endsGuest, guestEndsIn, guestFinder } from './guests-of-lines.ts';
-import { linesIn } from './line-group.ts';
-import { echoesOfPlannedWork } from './planned-work.ts';
+import { countLines } from './line-group.ts';
+import { findPlannedWorkEffects } from './planned-work.ts';
 import { withPortChanges } from './port-changes.ts';
-import { revealedIn, withProvokedMarked } from './provoked-lines.ts';
-import { ranked } from './rank-lines.ts';
+import { findProvokedComplaints, withProvokedMarked } from './provoked-lines.ts';
+import { rankLineGroups } from './rank-lines.ts';
 import { settingChangesIn } from './setting-changes.ts';
 import { statesIn } from './states.ts';
 import { stuckMailIn } from './stuck-mail.ts';
 import type { Bucket } from './tally.ts';
 import { withTasks } from './task-workers.ts';
-import { isRefusal, WARNING_PRIORITY } from './tone.ts';
+import { isAppArmorDenial, WARNING_PRIORITY } from './tone.ts';
 import { type Candidate, findUnusualLines, hasBaseline, type Scope } from './unusual-lines.ts';
 import { usbPortsIn } from './usb-ports.ts';
 
@@ -44,10 +44,14 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
   const { news, chronic } = selectLines(buckets, sessions, scope);
   const boots = sessions.flatMap((session, index) => {
     const time = session.bootedAt;
-    return time === undefined || time < period.from ? [] : [bootOf(time, session, sessions[index - 1], scope.guestOf)];
+    return time === undefined || time < period.from ? [] : [describeBoot(time, session, sessions[index - 1], scope.guestOf)];
   });
   const periodBuckets = buckets.filter(inPeriod);
-  const linesAbout = createLinePicker({ news, chronic, revealed: revealedIn(periodBuckets, [...news, ...chronic], scope) });
+  const linesAbout = createLinePicker({
+    news,
+    chronic,
+    revealed: findProvokedComplaints(periodBuckets, [...news, ...chronic], scope),
+  });
   return {
     ...linesAbout(() => true),
     linesAbout,
@@ -62,7 +66,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     containerStarts: containerStartsIn(periodBuckets),
     settingChanges: settingChangesIn(periodBuckets),
     usbPorts: usbPortsIn(buckets),
-    linesRead: linesIn(periodBuckets),
+    linesRead: countLines(periodBuckets),
     hasBaseline: hasBaseline(read),
   };
 }
@@ -79,7 +83,7 @@ function selectLines(
     ...session.work,
     ...significantInShutdown(session),
   ]);
-  const causedByPlannedWork = echoesOfPlannedWork(buckets);
+  const causedByPlannedWork = findPlannedWorkEffects(buckets);
 
   const atEveryBoot = new Set(classified.flatMap(({ repeated }) => repeated));
   const unexplained = withoutBootNoise.filter((bucket) => !causedByPlannedWork.has(bucket) && !bucket.isProvoked);
@@ -113,7 +117,7 @@ function asOld(candidate: Candidate): Candidate {
  */
 function isBackground({ category, level, example, isVague }: LineGroup): boolean {
   if (category !== 'chronic') return false;
-  return level === 'info' || example === undefined || isVague === true || isRefusal(example);
+  return level === 'info' || example === undefined || isVague === true || isAppArmorDenial(example);
 }
 
 /** Whether the lines deserve a row. Those of a program that isn't quoted do only as a complaint or a flood. */
@@ -134,7 +138,7 @@ function createLinePicker({
 }: Record<'news' | 'chronic' | 'revealed', readonly Candidate[]>): Digest['linesAbout'] {
   return (isAbout) => ({
     news: [
-      ...ranked(foldReports(foldSiblings(withoutCopies(news.filter(({ group }) => isAbout(group)))))),
+      ...rankLineGroups(foldReports(foldSiblings(withoutCopies(news.filter(({ group }) => isAbout(group)))))),
       ...foldSiblings(revealed.filter(({ group }) => isAbout(group))).map(({ group }) => group),
     ],
     chronic: foldSiblings(chronic.filter(({ group }) => isAbout(group)))
@@ -156,7 +160,13 @@ function summariseFaults(buckets: readonly Bucket[], { guestOf }: Scope): readon
     const [{ fault, bucket: oldest }] = sameFault;
     const faultBuckets = sameFault.map(({ bucket }) => bucket);
     const occasions = Math.max(...[...groupBy(faultBuckets, ({ boot }) => boot).values()].map(countOccasions));
-    return { ...fault, count: linesIn(faultBuckets), occasions, first: oldest.first, last: (faultBuckets.at(-1) ?? oldest).last };
+    return {
+      ...fault,
+      count: countLines(faultBuckets),
+      occasions,
+      first: oldest.first,
+      last: (faultBuckets.at(-1) ?? oldest).last,
+    };
   });
 }
 

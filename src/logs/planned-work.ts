@@ -6,7 +6,7 @@
 import { groupBy } from '../util/collections/group-by.ts';
 import { HOUR, MINUTE } from '../util/time/durations.ts';
 import type { Period } from '../util/time/period.ts';
-import { lastWordsIn, programOf } from './service-programs.ts';
+import { findServiceFailureReasons, programOf } from './service-programs.ts';
 import type { Bucket } from './tally.ts';
 import { isProblem, reportsProblem } from './tone.ts';
 
@@ -28,7 +28,7 @@ const MISSED_BY_COROSYNC = /\b(?:host: (?=\d+ )|Members left: (?=\d+$))(\d+)/;
 const MISSED_BY_HA = /^node '[^']+': state changed from '\w+' => 'unknown'/;
 
 /** @param buckets oldest first */
-export function echoesOfPlannedWork(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
+export function findPlannedWorkEffects(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
   const restartsByHour = groupBy(findRestarts(buckets), ({ from }) => Math.floor(from / HOUR));
   const startsByProgram = groupBy(
     buckets,
@@ -65,7 +65,7 @@ export function echoesOfPlannedWork(buckets: readonly Bucket[]): ReadonlySet<Buc
     return justBefore.some((shutdown) => onlyReportsPeerGone(template, PEER_LEAVES.exec(shutdown.template.text)?.[1]));
   }
 
-  const failureReasons = lastWordsIn(buckets);
+  const failureReasons = findServiceFailureReasons(buckets);
   const complaints = buckets.filter(({ template }) => isProblem(template.tone) && template.fault === undefined);
   const isOfRestart = (bucket: Bucket): boolean =>
     (isDuringRestart(bucket) || isStartMessage(bucket)) && !failureReasons.has(bucket);

@@ -4,7 +4,7 @@
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
-import { groupOf } from './line-group.ts';
+import { toLineGroup } from './line-group.ts';
 import { journalShapeOf } from './line-shape.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
@@ -60,7 +60,11 @@ function wordingKey({ text, names }: Pick<Template, 'text' | 'names'>): string {
  * @param buckets those of the period
  * @param shown the lines that the digest has already
  */
-export function revealedIn(buckets: readonly Bucket[], shown: readonly Candidate[], { guestOf }: Scope): readonly Candidate[] {
+export function findProvokedComplaints(
+  buckets: readonly Bucket[],
+  shown: readonly Candidate[],
+  { guestOf }: Scope,
+): readonly Candidate[] {
   const shownWordings = new Set(
     shown.filter(({ group }) => group.level !== 'info').map(({ bucket }) => wordingKey(bucket.template)),
   );
@@ -71,6 +75,6 @@ export function revealedIn(buckets: readonly Bucket[], shown: readonly Candidate
     .filter(([wording]) => !shownWordings.has(wording))
     .map(([, sameWording]) => {
       const [bucket] = sameWording[0];
-      return { bucket, group: groupOf([bucket], 'rare', guestOf(bucket)) };
+      return { bucket, group: toLineGroup([bucket], 'rare', guestOf(bucket)) };
     });
 }

@@ -5,9 +5,9 @@
  */
 
 import { quotableBootOptions } from './boot-options.ts';
-import { outlineOf } from './command-outline.ts';
+import { outlineCommand } from './command-outline.ts';
 import type { JournalEntry } from './journal-entry.ts';
-import { ERRNO, endingOf } from './line-shape.ts';
+import { ERRNO, failureSuffixOf } from './line-shape.ts';
 import { quotableChanges, quotableReason } from './plain-settings.ts';
 import { isPostfix, quotablePartOfPostfix } from './postfix-lines.ts';
 
@@ -74,13 +74,13 @@ const GENERAL_CUTS: readonly Cut[] = [
   // A command keeps its program, and what is said of it after the last quote.
   [
     /\b((?:command|cmd|process|executing|running|exec of):? ['"`])([^\s'"`=]*[\s=](?:.*(?=['"`] (?:failed|returned|exited)\b)|.*))/i,
-    (_, lead, command) => lead + outlineOf(command),
+    (_, lead, command) => lead + outlineCommand(command),
   ],
   [
     /\b((?:command line|cmdline|called as|exec of|popen\(\)|(?:exec|launch|run)\w* (?:command|cmd)(?=:)|(?:executing)(?=:| \/| script ")):? (?:script ")?)(?!['"`])(.*)/i,
-    (_, lead, command) => lead + outlineOf(command),
+    (_, lead, command) => lead + outlineCommand(command),
   ],
-  [/^((?:execute|launch|run) \w+ (?:command|cmd): )(.*)/i, (_, lead, command) => lead + outlineOf(command)],
+  [/^((?:execute|launch|run) \w+ (?:command|cmd): )(.*)/i, (_, lead, command) => lead + outlineCommand(command)],
   // A script that a daemon runs logs under the daemon's name: the shell's trace and complaints, and what it printed.
   [/^(\++) .*/, '$1 …'],
   [/^(\/\S+: (?:line )?\d+:) .*(: (?:command )?not found)$/, '$1 …$2'],
@@ -180,7 +180,7 @@ export function quotablePartOf(family: ProgramFamily, message: string): string {
   if (options !== undefined) return lead + quotableBootOptions(options);
   const cuts = [...(CUTS_BY_FAMILY[family] ?? []), ...GENERAL_CUTS, ...(family === 'kernel' ? [] : REPEATED_INPUT_CUTS)];
   const quote = cuts.reduce(applyCut, message);
-  return quote.endsWith('…') ? quote + endingOf(message) : quote;
+  return quote.endsWith('…') ? quote + failureSuffixOf(message) : quote;
 }
 
 function applyCut(text: string, [pattern, replacement]: Cut): string {

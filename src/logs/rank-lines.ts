@@ -3,7 +3,7 @@
 import { groupBy } from '../util/collections/group-by.ts';
 import { MINUTE } from '../util/time/durations.ts';
 import type { LineGroup } from './digest.ts';
-import { inOrder } from './fold-lines.ts';
+import { inJournalOrder } from './fold-lines.ts';
 import { groupIntoIncidents, interleave, rankOfIncident } from './incidents.ts';
 import type { Candidate } from './unusual-lines.ts';
 
@@ -12,13 +12,13 @@ const MAX_ACTIVE_PROGRAMS = 2;
 const SLOT_SECONDS = 2 * MINUTE;
 const MAX_UNEXPLAINED = 2;
 
-export function ranked(candidates: readonly Candidate[]): readonly LineGroup[] {
+export function rankLineGroups(candidates: readonly Candidate[]): readonly LineGroup[] {
   return [...rankProblems(candidates), ...rankInfos(candidates)];
 }
 
 /** Returns the errors and warnings, taking one line from each incident in turn. */
 function rankProblems(candidates: readonly Candidate[]): readonly LineGroup[] {
-  const problems = inOrder(candidates.filter(({ group }) => group.level !== 'info'));
+  const problems = inJournalOrder(candidates.filter(({ group }) => group.level !== 'info'));
   const symptoms = problems.map(({ group: lines }) => {
     const { first, last, level, vmids, isOfTask } = lines;
     return { from: first, to: last, level, vmid: vmids[0], lines, isOfTask };
@@ -29,7 +29,7 @@ function rankProblems(candidates: readonly Candidate[]): readonly LineGroup[] {
 
 /** Returns the other lines, with bursts and unexplained lines first. */
 function rankInfos(candidates: readonly Candidate[]): readonly LineGroup[] {
-  const infos = inOrder(candidates.filter(({ group }) => group.level === 'info'));
+  const infos = inJournalOrder(candidates.filter(({ group }) => group.level === 'info'));
   const unexplained = infos.filter(createUnexplainedTest(candidates)).slice(0, MAX_UNEXPLAINED);
   const infosInOrder = new Set([
     ...infos.filter(({ group }) => group.category === 'burst'),

@@ -28,7 +28,7 @@ const PROGRAM_BY_SERVICE: ReadonlyMap<string, string> = new Map([
  * Returns the errors and warnings that daemons logged just before their service failed. systemd itself doesn't say why it
  * failed.
  */
-export function lastWordsIn(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
+export function findServiceFailureReasons(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
   const systemdLines = buckets.filter(({ template }) => template.family === 'systemd');
   const failuresByProgram = groupBy(systemdLines, ({ template }) => programOf(FAILED.exec(template.text)?.[1] ?? ''));
   return new Set(

@@ -1,6 +1,6 @@
 /** Recognises the journal lines that begin, confirm and end a bad state of a RAID array, a file system or a thin pool. */
 
-import { type FaultKind, faultIn } from './faults.ts';
+import { type FaultKind, recogniseFault } from './faults.ts';
 import type { ProgramFamily } from './quoted-programs.ts';
 
 /** The states of each layer, the mildest first. A state's name is part of its finding's identity, so it can't be renamed. */
@@ -97,7 +97,7 @@ const STORAGE_LINE = /^(?:md|EXT4-fs|XFS |BTRFS|Aborting journal|device-mapper: 
 const POOL_ACTIVATED = /^Monitoring thin pool /;
 const UUID = /[Ff]ilesystem ([\da-f-]{36})|re-mounted ([\da-f-]{36})/;
 
-export function stateLineIn(family: ProgramFamily | undefined, message: string): StateLine | undefined {
+export function parseStateLine(family: ProgramFamily | undefined, message: string): StateLine | undefined {
   if (family === 'storage' && POOL_ACTIVATED.test(message)) return { layer: 'thin pool', effect: 'stops', device: ANY_DEVICE };
   if (!STORAGE_LINE.test(message)) return undefined;
   // Any process can log the kernel's words.
@@ -106,7 +106,7 @@ export function stateLineIn(family: ProgramFamily | undefined, message: string):
   const [, active, members] = /active with (\d+) out of (\d+)/.exec(message) ?? [];
   const missing = members === undefined ? undefined : Number(members) - Number(active);
 
-  const fault = faultIn(family, message);
+  const fault = recogniseFault(family, message);
   const faultState = fault && STATE_BY_FAULT[fault.kind];
   // mdadm calls md0 `/dev/md/0` too.
   if (faultState && fault.volume) return { ...faultState, device: fault.volume.replace(/^\d+$/, 'md$&'), missing };
@@ -129,6 +129,6 @@ function familyThatLogs(message: string): ProgramFamily {
 export function stateKeyOf(message: string): string {
   if (!STORAGE_LINE.test(message)) return '';
   const family = familyThatLogs(message);
-  const meanings = [stateLineIn(family, message), faultIn(family, message)];
+  const meanings = [parseStateLine(family, message), recogniseFault(family, message)];
   return meanings.some(Boolean) ? JSON.stringify(meanings) : '';
 }

@@ -2,7 +2,7 @@
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { MINUTE } from '../util/time/durations.ts';
-import { ANY_DEVICE, type Layer, STATES, type StateKind, type StateLine, stateLineIn } from './state-lines.ts';
+import { ANY_DEVICE, type Layer, parseStateLine, STATES, type StateKind, type StateLine } from './state-lines.ts';
 import type { Bucket } from './tally.ts';
 
 /** A bad state, such as a degraded array. It holds no text from the journal. */
@@ -70,7 +70,7 @@ export function statesIn(buckets: readonly Bucket[]): LoggedStates {
 /** Returns the changes in the journal's order, without the lines that only seem to begin or to end a state. */
 function findChanges(buckets: readonly Bucket[]): readonly Change[] {
   const changes = [...groupBy(buckets, ({ template }) => template)].flatMap(([{ family, text }, sameTemplate]) => {
-    const line = stateLineIn(family, text);
+    const line = parseStateLine(family, text);
     return line === undefined || LOOP_DEVICE.test(line.device) ? [] : sameTemplate.map((bucket) => ({ ...line, bucket }));
   });
   changes.sort((a, b) => a.bucket.lastPlace - b.bucket.lastPlace);

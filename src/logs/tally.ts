@@ -5,7 +5,7 @@ import { MINUTE } from '../util/time/durations.ts';
 import type { Period } from '../util/time/period.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { backupStepIn, isTaskLine } from './line-shape.ts';
-import { createSorter, type Template } from './templates.ts';
+import { createTemplateSorter, type Template } from './templates.ts';
 
 /** Up to a minute of lines of one template, that is, lines of one program that differ only in their numbers. */
 export interface Bucket {
@@ -43,7 +43,7 @@ interface Tally {
 const RUNS_TASKS = /^(?:pvedaemon|pveproxy|pvescheduler|pve-guests|pve-ha-lrm|pvesh|pvesr|qm|pct|vzdump)$/;
 
 export function createTally(period: Period): Tally {
-  const templateOf = createSorter();
+  const templateOf = createTemplateSorter();
   // The buckets that can still take lines. Programs that run tasks have a set for each PID.
   const openBuckets = new Map<Template, Bucket>();
   const openByPid = new Map<number, Map<Template, Bucket>>();

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { journalEntry } from '../../test/support/journal-entry.ts';
-import { createSorter } from './templates.ts';
+import { createTemplateSorter } from './templates.ts';
 
 const wordFor = (n: number): string => [...String(n)].map((digit) => 'ghijklmnop'[Number(digit)]).join('');
 
 function sorterAfter(count: number, line: (n: number) => string) {
-  const sort = createSorter();
+  const sort = createTemplateSorter();
   const templates = new Set(Array.from({ length: count }, (_, n) => sort(journalEntry(0, line(n)))));
   return { size: templates.size, sort: (next: string) => sort(journalEntry(0, next)) };
 }

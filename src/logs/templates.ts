@@ -4,7 +4,7 @@
  */
 
 import { SealedText } from '../redact/sealed-text.ts';
-import { faultIn, type NamedFault } from './faults.ts';
+import { type NamedFault, recogniseFault } from './faults.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { firstLineOf, guestNamedIn, journalShapeOf, namesIn, processNamedIn } from './line-shape.ts';
 import { familyOf, type ProgramFamily, programNameOf } from './quoted-programs.ts';
@@ -47,7 +47,7 @@ const MAX_CACHE_ENTRIES = 30_000;
  * redacting it, and equal keys get equal numbers. So comparing with the number of {@link EMPTY} shows whether a key is that
  * of an empty line.
  */
-export function createSorter(): (entry: JournalEntry) => Template {
+export function createTemplateSorter(): (entry: JournalEntry) => Template {
   const byOutline = SealedText.sorter((raw) => hashOf(firstLineOf(raw), { skipsFigures: true }));
   const hashNames = createNamesHasher();
   const byNames = SealedText.sorter((raw) => hashNames(firstLineOf(raw)));
@@ -123,7 +123,7 @@ function createRegister(): (entry: JournalEntry, family: ProgramFamily | undefin
 
 function createTemplate(entry: JournalEntry, family: ProgramFamily | undefined, shape: string): Template {
   const text = firstLineOf(entry.message.abridged);
-  const fault = family && faultIn(family, text);
+  const fault = family && recogniseFault(family, text);
   return {
     program: programNameOf(entry),
     family,
@@ -150,7 +150,7 @@ function roomFor({ fault, tone }: Template): number {
 }
 
 function severityKeyOf(message: string): string {
-  return faultIn('kernel', message)?.kind ?? String(soundsBad(message));
+  return recogniseFault('kernel', message)?.kind ?? String(soundsBad(message));
 }
 
 /** Memory addresses and offsets, which name no device, guest or process. */

@@ -3,7 +3,7 @@
  * ordinary days.
  */
 
-import { kindOf, wordsOf } from './error-line.ts';
+import { classifyLogLine, plainWordsOf } from './error-line.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { isTaskLine } from './line-shape.ts';
 import type { ProgramFamily } from './quoted-programs.ts';
@@ -183,10 +183,10 @@ function isDetail(family: ProgramFamily | undefined, message: string): boolean {
 }
 
 function toneOfWords(message: string): Tone {
-  const kind = kindOf(message);
+  const kind = classifyLogLine(message);
   if (kind === 'specific' || kind === 'vague') return 'error';
   if (kind === 'warning' || BAD_STATE.test(message)) return 'warning';
-  const words = wordsOf(message).toLowerCase();
+  const words = plainWordsOf(message).toLowerCase();
   if (GOOD_NEWS.test(words)) return 'harmless';
   return SETBACK.test(words) ? 'warning' : 'plain';
 }
@@ -221,12 +221,12 @@ export function isProblem(tone: Tone): boolean {
   return tone === 'warning' || tone === 'error';
 }
 
-export function isRefusal(message: string): boolean {
+export function isAppArmorDenial(message: string): boolean {
   return REFUSAL.test(message);
 }
 
 function isRoutineRefusal(message: string): boolean {
-  if (!isRefusal(message) || MOUNTS_SHARE.test(message)) return false;
+  if (!isAppArmorDenial(message) || MOUNTS_SHARE.test(message)) return false;
   if (!BY_CONTAINERS_PROFILE.test(message) || FROM_SYSTEMD.test(message)) return true;
   return NESTING_OPERATION.test(message) ? !FROM_CONTAINER_RUNTIME.test(message) : OFTEN_TRIED.test(message);
 }

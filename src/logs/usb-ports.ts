@@ -3,7 +3,7 @@
  * by its port.
  */
 
-import { matchIn } from './guests-of-lines.ts';
+import { matchBucket } from './guests-of-lines.ts';
 import type { Bucket } from './tally.ts';
 
 const FOUND = /^usb ([\d.-]+): New USB device found, idVendor=(\w{4}), idProduct=(\w{4})/;
@@ -25,11 +25,11 @@ export function usbPortsIn(buckets: readonly Bucket[]): ReadonlyMap<string, stri
   const portById = new Map<string, string>();
   const ambiguousIds = new Set<string>();
   for (const bucket of buckets) {
-    const [, disconnectedPort = ''] = matchIn(bucket, 'kernel', GONE);
+    const [, disconnectedPort = ''] = matchBucket(bucket, 'kernel', GONE);
     const disconnected = deviceByPort.get(disconnectedPort);
     if (disconnected !== undefined) deviceByPort.set(disconnectedPort, { ...disconnected, isGone: true });
 
-    const [, port, vendor, product] = matchIn(bucket, 'kernel', FOUND);
+    const [, port, vendor, product] = matchBucket(bucket, 'kernel', FOUND);
     if (port === undefined) continue;
     const id = `${vendor}:${product}`;
     deviceByPort.delete(port);

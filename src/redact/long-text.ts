@@ -13,7 +13,7 @@ const MAX_CHARS_BY_KIND: Readonly<Partial<Record<TextKind, number>>> = { log: 32
  */
 const MARGIN_CHARS = 1_000;
 
-export const MIDDLE = ' [middle left out] ';
+export const MIDDLE_LEFT_OUT = ' [middle left out] ';
 
 /**
  * Scrubs a text, but drops the middle of a huge one unread, such as a download's progress on one line. No answer has room for it,
@@ -33,7 +33,7 @@ export function scrubEnds(text: string, limit: number, scrub: (part: string) => 
   const start = scrub(text.slice(0, limit / 2));
   const end = scrub(text.slice(-limit / 2));
   return {
-    text: start.text.slice(0, -MARGIN_CHARS) + MIDDLE + end.text.slice(MARGIN_CHARS),
+    text: start.text.slice(0, -MARGIN_CHARS) + MIDDLE_LEFT_OUT + end.text.slice(MARGIN_CHARS),
     redacted: start.redacted + end.redacted,
   };
 }

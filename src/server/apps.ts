@@ -45,7 +45,7 @@ export function withCards(tools: readonly Tool[]): Tool[] {
  * Returns a call's own arguments, and whether its result gets the card's data. Some clients hand the entire result to their model,
  * so the data goes only to a client that shows cards, or to a card that asks for it.
  */
-export function cardCall(
+export function parseCardCall(
   { name, arguments: rawArgs, _meta }: CallToolRequest['params'],
   support: CardSupport,
 ): { readonly args: Answer | undefined; readonly forCard: boolean } {

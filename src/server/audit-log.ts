@@ -76,7 +76,7 @@ export function auditLine(call: CallRecord, scrubber: Scrubber): string {
     redacted: outcome?.stats.redacted ?? 0,
     chars: outcome?.text.length ?? 0,
     ms: call.finished - call.started,
-    outcome: outcomeOf(outcome),
+    outcome: outcomeLabel(outcome),
   });
   return line.replace(INVISIBLE, toUnicodeEscapes);
 }
@@ -86,7 +86,7 @@ function toUnicodeEscapes(char: string): string {
 }
 
 /** `ok`, the kind of error, or `unknown-tool`. */
-export function outcomeOf(outcome: Dispatched | undefined): string {
+export function outcomeLabel(outcome: Dispatched | undefined): string {
   if (outcome === undefined) return 'unknown-tool';
   return outcome.errorKind ?? 'ok';
 }

@@ -91,12 +91,12 @@ function pickCluster(clusters: ReadonlyMap<string, ClusterSettings>, name: strin
   const [first] = clusters.values();
   if (name === undefined && first !== undefined && clusters.size === 1) return first;
   const cluster = name === undefined ? undefined : clusters.get(name);
-  if (cluster === undefined) throw whichCluster([...clusters.keys()], name);
+  if (cluster === undefined) throw clusterChoiceError([...clusters.keys()], name);
   return cluster;
 }
 
 /** Builds the error for a missing or unknown cluster name. A cluster that this caller can't query counts as unknown. */
-export function whichCluster(names: readonly string[], wanted: string | undefined): ApiError {
+export function clusterChoiceError(names: readonly string[], wanted: string | undefined): ApiError {
   const what = wanted === undefined ? 'Which cluster?' : `There is no cluster ${JSON.stringify(wanted.slice(0, 40))} here.`;
   if (names.length === 0) return new ApiError('forbidden', 'This caller has no access to any cluster.');
   return new ApiError('bad-argument', `${what} There ${names.length === 1 ? 'is' : 'are'}: ${names.join(', ')}.`, {

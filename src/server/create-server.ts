@@ -5,14 +5,14 @@ import {
   Server,
   type ServerContext,
 } from '@modelcontextprotocol/server';
-import { type CardSupport, cardCall, cardSupportOf, withCards } from './apps.ts';
+import { type CardSupport, cardSupportOf, parseCardCall, withCards } from './apps.ts';
 import type { Audit } from './audit-log.ts';
 import type { Caller } from './caller.ts';
-import { guarded, onePage } from './guarded.ts';
+import { guarded, guardedSinglePage } from './guarded.ts';
 import { instructionsFor } from './instructions.ts';
 import { CONTEXT_CAPABILITIES, registerContext } from './register-context.ts';
 import type { Runtime } from './runtime.ts';
-import { type ProgressReporter, throttled } from './throttled.ts';
+import { type ProgressReporter, throttleProgress } from './throttled.ts';
 import { VERSION } from './version.ts';
 
 /** How long a client can cache the tool list, which only changes with the configuration. */
@@ -55,12 +55,12 @@ export function createMcpServer({
   // With several clusters, a card wouldn't know which one to query, and the small preset lacks the tools behind its links.
   const cardSupport = (ctx: ServerContext): CardSupport => (clusters === 1 && !small ? cardSupportOf(server, ctx) : 'no');
   server.setRequestHandler('tools/list', ({ params }, ctx) =>
-    onePage(params, async () => ({ tools: cardSupport(ctx) === 'no' ? await tools() : withCards(await tools()) })),
+    guardedSinglePage(params, async () => ({ tools: cardSupport(ctx) === 'no' ? await tools() : withCards(await tools()) })),
   );
   server.setRequestHandler('tools/call', ({ params }, ctx) =>
     guarded(async () => {
       const { name } = params;
-      const { args, forCard } = cardCall(params, cardSupport(ctx));
+      const { args, forCard } = parseCardCall(params, cardSupport(ctx));
       const [{ callTool }, opened] = await Promise.all([import('./call-tool.ts'), runtime()]);
       const result = await callTool(opened, name, args, {
         caller,
@@ -91,7 +91,7 @@ async function buildToolList(runtime: () => Promise<Runtime>): Promise<ListedToo
 function createProgressReporter(ctx: ServerContext): ProgressReporter | undefined {
   const progressToken = ctx.mcpReq._meta?.progressToken;
   if (progressToken === undefined) return undefined;
-  return throttled((done, total) => {
+  return throttleProgress((done, total) => {
     const params = { progressToken, progress: done, total, message: `${done} of ${total} read` };
     // Safe to ignore: if the client has disconnected, the abort signal cancels the call.
     ctx.mcpReq.notify({ method: 'notifications/progress', params }).catch(() => undefined);

@@ -17,7 +17,7 @@ import { combineScrubbers } from '../redact/text/scrub-text.ts';
 import { givenArguments } from '../toolkit/coerce.ts';
 import { formFor, type PagePosition, type PreparedCall, type Tool } from '../toolkit/define-tool.ts';
 import { type RunOptions, respond, runTool, type ToolOutcome } from '../toolkit/run-tool.ts';
-import { whichCluster } from './caller.ts';
+import { clusterChoiceError } from './caller.ts';
 import { callerLimits } from './caller-limits.ts';
 import { missingTools } from './missing-tools.ts';
 import type { Runtime } from './runtime.ts';
@@ -152,7 +152,7 @@ function chooseTarget(tool: Tool, rawArgs: unknown, runtime: Runtime, configured
   const onlyCluster = names.length === 1 ? first : undefined;
   if (onlyCluster !== undefined && (wanted === undefined || wantsAll)) return { target: onlyCluster, args };
   if (names.length > 0 && wantsAll) return { target: ALL, args };
-  if (wanted === undefined || !runtime.settings.clusters.has(wanted)) throw whichCluster(names, wanted);
+  if (wanted === undefined || !runtime.settings.clusters.has(wanted)) throw clusterChoiceError(names, wanted);
   return { target: wanted, args };
 }
 

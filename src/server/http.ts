@@ -13,12 +13,12 @@ import { openAuditLog } from './audit-log.ts';
 import { type ListenAddress, urlHost } from './http/address.ts';
 import type { AuthFile } from './http/auth-file.ts';
 import { openAuthFile } from './http/auth-file.ts';
-import { boundConnections, isShared } from './http/connections.ts';
+import { isSharedAddress, limitConnections } from './http/connections.ts';
 import { createEndpoint } from './http/endpoint.ts';
 import { createOAuth } from './http/oauth.ts';
 import { type HttpOptions, hostName } from './http/options.ts';
 import { createRefusalReport, type Refused } from './http/refusal-report.ts';
-import { MAX_HEADER_BYTES, rawResponse, refusalFor } from './http/unreadable-request.ts';
+import { MAX_HEADER_BYTES, rawResponse, refusalForClientError } from './http/unreadable-request.ts';
 import { createMetrics, type Metrics } from './metrics.ts';
 import { createRuntime } from './runtime.ts';
 
@@ -118,8 +118,8 @@ export async function serveHttp({
   }
 
   const { server, stopTls } = createHttpOrTlsServer(options.tls, listener, printLine);
-  boundConnections(server, {
-    isExempt: (address) => isShared(address, options.auth),
+  limitConnections(server, {
+    isExempt: (address) => isSharedAddress(address, options.auth),
     refused: (from) => refused({ reason: 'connections' }, from),
   });
   refuseUnreadableRequests(server, refused);
@@ -183,7 +183,7 @@ function openConfiguredAuthFile(
 function refuseUnreadableRequests(server: Server | TlsServer, refused: Refused): void {
   server.on('clientError', (error, socket) => {
     if (!socket.writable) return;
-    const refusal = refusalFor(error);
+    const refusal = refusalForClientError(error);
     if (refusal !== undefined) {
       const from = 'remoteAddress' in socket && typeof socket.remoteAddress === 'string' ? socket.remoteAddress : undefined;
       refused(refusal, from);

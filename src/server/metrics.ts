@@ -1,7 +1,7 @@
 /** HTTP server metrics in Prometheus text format. They never include caller, guest or node names. */
 
 import { systemClock } from '../util/time/clock.ts';
-import { type CallRecord, outcomeOf } from './audit-log.ts';
+import { type CallRecord, outcomeLabel } from './audit-log.ts';
 
 /** Upper bounds of the duration buckets, in seconds. */
 const BUCKETS = [0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20] as const;
@@ -44,7 +44,7 @@ export function createMetrics(): Metrics {
     call(call) {
       // An unknown tool's name is arbitrary client input, so it isn't used as a label.
       const tool = call.outcome === undefined ? 'unknown' : call.tool;
-      const outcome = outcomeOf(call.outcome);
+      const outcome = outcomeLabel(call.outcome);
       add(calls, `{tool=${quote(tool)},outcome=${quote(outcome)}}`);
       add(upstreamRequests, `{cluster=${quote(clusterLabel(call))}}`, call.outcome?.stats.requests ?? 0);
       recordDuration(durations, tool, (call.finished - call.started) / 1000);

@@ -10,7 +10,7 @@ import type { Session } from '../api/session.ts';
 import { type CardSupport, readCard } from './apps.ts';
 import type { Audit } from './audit-log.ts';
 import type { Caller } from './caller.ts';
-import { guarded, onePage, unknownCursor } from './guarded.ts';
+import { guarded, guardedSinglePage, unknownCursor } from './guarded.ts';
 import type { QueryOutcome } from './resources.ts';
 import type { Runtime } from './runtime.ts';
 
@@ -73,7 +73,7 @@ export function registerContext(
     }),
   );
   server.setRequestHandler('resources/templates/list', ({ params }) =>
-    onePage(params, async () => {
+    guardedSinglePage(params, async () => {
       const [{ listResourceTemplates }, opened] = await Promise.all([import('./resources.ts'), runtime()]);
       return { resourceTemplates: opened.settings.clusters.size > 1 ? [] : listResourceTemplates(opened) };
     }),
@@ -95,7 +95,7 @@ export function registerContext(
     }),
   );
   server.setRequestHandler('prompts/list', ({ params }) =>
-    onePage(params, async () => {
+    guardedSinglePage(params, async () => {
       const [{ listPrompts }, opened] = await Promise.all([import('./prompts.ts'), runtime()]);
       return { prompts: listPrompts(opened) };
     }),

@@ -23,11 +23,11 @@ const MAX_ERROR_CHARS = 1_000;
 
 /** Calls a tool as a client would, but returns the complete structured answer instead of text. */
 async function callForView(runtime: Runtime, question: Question, options: CallOptions = {}): Promise<Reply> {
-  return (await callWhole(runtime, question, options)).reply;
+  return (await callForViewData(runtime, question, options)).reply;
 }
 
 /** Like `callForView`. If `withReportData` is set, it also returns the answer's data for the report, as `kept`. */
-export async function callWhole(
+export async function callForViewData(
   runtime: Runtime,
   { tool: name, args }: Question,
   options: CallOptions & Pick<RunOptions, 'withReportData'>,
@@ -45,7 +45,7 @@ export async function callWhole(
 }
 
 /** What the page and the report are about. */
-export function subjectOf({ clusters, backupServers }: Settings): Subject {
+export function configuredSubject({ clusters, backupServers }: Settings): Subject {
   const [cluster] = clusters.keys();
   if (cluster === undefined) return { name: [...backupServers.keys()].join(', '), about: 'server' };
   // A cluster configured through environment variables has only a placeholder name.
@@ -57,7 +57,7 @@ export function subjectOf({ clusters, backupServers }: Settings): Subject {
  * node that is in no cluster gives its own name.
  */
 async function readSubject(runtime: Runtime): Promise<Subject> {
-  const subject = subjectOf(runtime.settings);
+  const subject = configuredSubject(runtime.settings);
   if (subject.name !== '') return subject;
   const call = createCall(runtime.session());
   const read = attempt({}, () => readClusterStatus(call));

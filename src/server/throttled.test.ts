@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { throttled } from './throttled.ts';
+import { throttleProgress } from './throttled.ts';
 
 it("a call's reads give one running count", () => {
   let now = 0;
   const seen: number[][] = [];
-  const report = throttled(
+  const report = throttleProgress(
     (...counts) => seen.push(counts),
     () => (now += 1_000),
   );

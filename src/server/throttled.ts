@@ -14,7 +14,7 @@ const MIN_INTERVAL_MS = 500;
  * Joins a call's reads into one running count, whose total grows as further reads start. Reports nothing during the first second,
  * then at most every half second.
  */
-export function throttled(report: ProgressReporter, now: () => number = systemClock.now): ProgressReporter {
+export function throttleProgress(report: ProgressReporter, now: () => number = systemClock.now): ProgressReporter {
   let nextReportAt = now() + FIRST_DELAY_MS;
   let overallDone = 0;
   let overallTotal = 0;

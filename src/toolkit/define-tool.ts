@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Answer } from '../answer/answer.ts';
-import { newsFirst } from '../answer/news-first.ts';
+import { addGapsToHeadline } from '../answer/headline-gaps.ts';
 import type { OutputSpec, SortKey } from '../answer/spec.ts';
 import type { CallContext } from '../api/call.ts';
 import type { Product } from '../api/product.ts';
@@ -124,7 +124,7 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
       async run(context, position) {
         const answer = await definition.run(typedArgs, context, { ...position, limit, fields });
         const isLate = context.remaining() < LIMIT_MS.batch;
-        const { next, ...rest } = newsFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) }, product, isLate);
+        const { next, ...rest } = addGapsToHeadline({ ...answer, gaps: deniedAsHidden(answer.gaps) }, product, isLate);
         // Suggest only the tools that this caller has.
         const steps = next?.map((step) => stepFor(context.missing, step)).filter((step) => step !== '');
         return { ...rest, next: steps && [...new Set(steps)], switchedOff: switchedOffNote(context.missing, next ?? []) };

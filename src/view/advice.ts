@@ -2,7 +2,7 @@
 import { shortList } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Row, text, texts } from './answers.ts';
-import { capital } from './format.ts';
+import { sentenceCase } from './format.ts';
 import { labelsOf } from './problems.ts';
 import { andMore } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
@@ -13,14 +13,14 @@ const MAX_VARIANTS = 12;
 const MAX_ACCEPT_LINES = 50;
 
 /** @param findings those of one check */
-export function adviceOn(findings: readonly Row[]): Element {
+export function drawAdvice(findings: readonly Row[]): Element {
   const asSentence = (key: string) => (finding: Row) => {
     const words = text(finding, key);
-    return words === undefined ? undefined : h('p', `${capital(words)}.`);
+    return words === undefined ? undefined : h('p', `${sentenceCase(words)}.`);
   };
   const asCommand = (key: string) => (finding: Row) => {
     const command = text(finding, key);
-    return command === undefined ? undefined : copyable(command);
+    return command === undefined ? undefined : copyableCommand(command);
   };
   return h(
     'dl',
@@ -63,7 +63,7 @@ function drawChange(finding: Row): Element | undefined {
 
 /** Draws commands that change something, always below their risk. */
 export function riskyCommands(risk: string, steps: readonly string[]): Element {
-  return h('div', h('p.warn', h('b', 'Risk: '), `${capital(risk).replace(/\.$/, '')}.`), steps.map(copyable));
+  return h('div', h('p.warn', h('b', 'Risk: '), `${sentenceCase(risk).replace(/\.$/, '')}.`), steps.map(copyableCommand));
 }
 
 /** Not drawn like a command, because no shell can run it. */
@@ -72,6 +72,6 @@ function drawToolCall(finding: Row): Element | undefined {
   return next === undefined ? undefined : h('p', `Ask it to call ${next}`);
 }
 
-export function copyable(command: string): Element {
+export function copyableCommand(command: string): Element {
   return h('p.cm', h('code', command), h('button', { type: 'button', hidden: true, 'data-copy': command }, 'Copy'));
 }

@@ -23,7 +23,7 @@ const LEVELS: ReadonlyMap<unknown, Level> = new Map([
   ['warning', 'warn'],
 ]);
 
-export function worstOf(levels: readonly Level[]): Level {
+export function worstLevel(levels: readonly Level[]): Level {
   return [...LEVELS.values()].find((level) => levels.includes(level));
 }
 
@@ -32,14 +32,14 @@ export function withLevel(tag: string, level: Level): string {
   return level === undefined ? tag : `${tag}.${level}`;
 }
 
-export function alarmsOf(health: Answer | undefined): Alarms {
+export function createAlarmLookup(health: Answer | undefined): Alarms {
   const keyOf = (gauge: unknown, on: unknown, fault?: unknown): string => [gauge, on, fault].join('\n');
   const levelByKey = new Map<string, Level>();
   for (const row of rows(health, 'details')) {
     const gauge = text(row, 'gauge');
     const objects = [text(row, 'on'), ...texts(row, 'vmids')];
     const keys = objects.flatMap((on) => [keyOf('any', on), keyOf(gauge, on), keyOf(gauge, on, text(row, 'fault'))]);
-    for (const key of keys) levelByKey.set(key, worstOf([levelByKey.get(key), LEVELS.get(row['severity'])]));
+    for (const key of keys) levelByKey.set(key, worstLevel([levelByKey.get(key), LEVELS.get(row['severity'])]));
   }
   return (gauge, on, fault) => levelByKey.get(keyOf(gauge, on, fault));
 }

@@ -31,16 +31,16 @@ export function isFailed(reply: Reply): reply is Failure {
 }
 
 /** The cluster's name if the answer has it, otherwise an empty string. */
-export function clusterOf(reply: Reply): string {
+export function clusterNameInReply(reply: Reply): string {
   return text(record(answerOf(reply)?.['verdict']), 'cluster') ?? '';
 }
 
 /** Returns the cluster's name, or the node's if it is in no cluster, or else an empty string. */
-export function clusterIn({ Health: health, Capacity: capacity }: Replies): string {
+export function clusterNameInReplies({ Health: health, Capacity: capacity }: Replies): string {
   const nodes = rows(answerOf(capacity), 'nodes');
   const isSingleNode = answerOf(health) !== undefined && nodes.length === 1;
   const nodeName = isSingleNode && text(nodes[0] ?? {}, 'node');
-  return clusterOf(health) || nodeName || '';
+  return clusterNameInReply(health) || nodeName || '';
 }
 
 export function answersIn(replies: Replies): readonly Answer[] {

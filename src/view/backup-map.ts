@@ -3,10 +3,10 @@
 import { thousands } from '../answer/units.ts';
 import { type Freshness, freshnessHeading, freshnessOf } from '../tools/backups/freshness.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { type Alarms, type Level, withLevel, worstOf } from './alarms.ts';
+import { type Alarms, type Level, withLevel, worstLevel } from './alarms.ts';
 import { type Answer, answerOf, emptyMessage, number, type Question, type Reply, type Row, rows, text } from './answers.ts';
 import { byName } from './format.ts';
-import { part, partOf, route, type ViewContext } from './parts.ts';
+import { part, partOrPlaceholder, route, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 /**
@@ -21,7 +21,7 @@ const SQUARE_PX = 4;
 const LARGE_SQUARE_PX = 7;
 
 /** The backup states of a guest, from best to worst. `kind` is also the CSS class of its cell. */
-export const KINDS = [
+export const BACKUP_KINDS = [
   { kind: 'f', words: 'fresh' },
   { kind: 'p', words: 'fresh, with volumes left out' },
   { kind: 'db', words: 'fresh, but in doubt' },
@@ -31,7 +31,7 @@ export const KINDS = [
   { kind: 's', words: 'overdue' },
   { kind: 'x', words: 'none found' },
 ] as const;
-export type BackupKind = (typeof KINDS)[number]['kind'];
+export type BackupKind = (typeof BACKUP_KINDS)[number]['kind'];
 
 const BY_FRESHNESS: Readonly<Record<Freshness, BackupKind>> = {
   fresh: 'f',
@@ -54,7 +54,7 @@ export function hasNoBackup(row: Row): boolean {
 }
 
 /** The overview and the list of guests ask alike, so that one answer serves both. */
-export function backupStates(node?: string): Question {
+export function backupStatesQuestion(node?: string): Question {
   const fields = ['vmid', 'name', 'node', 'state', 'today', 'last_backup', 'excluded', 'source'];
   return { tool: 'check_backup_coverage', args: { fields, node } };
 }
@@ -72,7 +72,7 @@ export function backupHeading(answer: Answer): string {
 
 /** @param guestList the reply that lists every guest. Guests whose backups weren't queried are drawn as "can't be seen". */
 export function backupsPart(context: ViewContext, reply: Reply, guestList: Reply, alarms: Alarms): Child {
-  return partOf(context, 'Backups', reply, (answer) => {
+  return partOrPlaceholder(context, 'Backups', reply, (answer) => {
     const checkedGuests = rows(answer, 'guests');
     const checkedVmids = new Set(checkedGuests.map((row) => row['vmid']));
     const otherGuests =
@@ -86,10 +86,10 @@ export function backupsPart(context: ViewContext, reply: Reply, guestList: Reply
 export function backupLevel(alarms: Alarms, guest: Row): Level {
   // Overdue, none found, can't be seen, or in no job.
   const mayLackBackup = ['s', 'x', 'u', 'nj'].includes(backupKind(guest));
-  return worstOf([alarms('backup', guest['vmid']), mayLackBackup ? alarms('backup', 'cluster') : undefined]);
+  return worstLevel([alarms('backup', guest['vmid']), mayLackBackup ? alarms('backup', 'cluster') : undefined]);
 }
 
-export function isMany(guests: readonly Row[]): boolean {
+export function hasTooManyToLabel(guests: readonly Row[]): boolean {
   return guests.length > MAX_LABELLED_GUESTS;
 }
 
@@ -97,10 +97,10 @@ export function backupMap(context: ViewContext, guests: readonly Row[], alarms: 
   const byVmid = [...guests].sort((a, b) => (number(a, 'vmid') ?? 0) - (number(b, 'vmid') ?? 0));
   const byNode = [...groupBy(byVmid, (row) => text(row, 'node') ?? '?')].sort(([a], [b]) => byName(a, b));
   const legend = groupByKind(guests).map(([{ kind, words }, group]) => {
-    const level = worstOf(group.map((row) => backupLevel(alarms, row)));
+    const level = worstLevel(group.map((row) => backupLevel(alarms, row)));
     return h('span', h(withLevel(`i.c.${kind}`, level)), `${thousands(group.length)} ${words}`);
   });
-  if (isMany(guests)) {
+  if (hasTooManyToLabel(guests)) {
     const blocks = byNode.map(([node, nodeGuests]) => nodeBlock(context, node, nodeGuests, alarms));
     return [h('p.key.sm', legend), h('div.bks', blocks)];
   }
@@ -112,8 +112,8 @@ export function backupMap(context: ViewContext, guests: readonly Row[], alarms: 
 }
 
 /** Returns each backup state that occurs with its guests, from best to worst. */
-export function groupByKind(guests: readonly Row[]): (readonly [(typeof KINDS)[number], readonly Row[]])[] {
-  const groups = KINDS.map((state) => [state, guests.filter((row) => backupKind(row) === state.kind)] as const);
+export function groupByKind(guests: readonly Row[]): (readonly [(typeof BACKUP_KINDS)[number], readonly Row[]])[] {
+  const groups = BACKUP_KINDS.map((state) => [state, guests.filter((row) => backupKind(row) === state.kind)] as const);
   return groups.filter(([, group]) => group.length > 0);
 }
 
@@ -121,7 +121,7 @@ function guestCell(context: ViewContext, row: Row, level: Level): Child {
   const kind = backupKind(row);
   const vmid = number(row, 'vmid') ?? 0;
   const name = text(row, 'name') ?? 'name unknown';
-  const words = KINDS.find((each) => each.kind === kind)?.words;
+  const words = BACKUP_KINDS.find((each) => each.kind === kind)?.words;
   const tag = withLevel(`${context.live ? 'a' : 'span'}.c.${kind}`, level);
   const asLink = context.live && { href: `#guest/${vmid}`, 'aria-label': `${vmid} ${name}: ${words}` };
   return h(tag, { title: `${name}: ${words}`, ...asLink }, `${vmid} ${text(row, 'name') ?? ''}`);

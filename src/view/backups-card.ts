@@ -1,12 +1,12 @@
 import { formatDuration } from '../answer/units.ts';
-import { alarmsOf } from './alarms.ts';
+import { createAlarmLookup } from './alarms.ts';
 import { type Answer, type Row, record, rows, text, texts, time } from './answers.ts';
 import { backupHeading, backupMap, groupByKind } from './backup-map.ts';
 import { orphansPart } from './backups-view.ts';
 import { muted } from './elements.ts';
 import { count, plainWords } from './format.ts';
-import { answerHeader, headerOf } from './header.ts';
-import { filtersOf, guestLink, links, notesOf, part, type ViewContext } from './parts.ts';
+import { answerHeader, drawHeader } from './header.ts';
+import { drawNotes, filterLabels, guestLink, links, part, type ViewContext } from './parts.ts';
 import { andMore } from './table.ts';
 import { type Child, h } from './tree.ts';
 
@@ -28,13 +28,13 @@ export function backupsCard(context: ViewContext, answer: Answer): Child {
     .map(([{ words }, group]) => part(context, count(group.length, 'guest'), words, list(group)));
   return [
     isSelection
-      ? answerHeader(context, answer, filtersOf(args))
-      : headerOf(context, { Answer: { answer } }, backupHeading(answer), filtersOf(args)),
+      ? answerHeader(context, answer, filterLabels(args))
+      : drawHeader(context, { Answer: { answer } }, backupHeading(answer), filterLabels(args)),
     // The map has no alarm colours: the answer has no findings, so a missing backup may be deliberate.
-    !isSelection && h('div.mp', backupMap(context, guests, alarmsOf(undefined))),
+    !isSelection && h('div.mp', backupMap(context, guests, createAlarmLookup(undefined))),
     guests.length <= MAX_UNFOLDED_GUESTS ? list(guests) : byKind,
     orphansPart(context, answer),
-    notesOf(answer),
+    drawNotes(answer),
     links(context, ['backups', 'All backups, day by day'], ['', 'The whole cluster']),
   ];
 }

@@ -3,7 +3,7 @@
 import { formatDuration, thousands } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { DAY } from '../util/time/durations.ts';
-import { type Alarms, alarmsOf, type Level, withLevel, worstOf } from './alarms.ts';
+import { type Alarms, createAlarmLookup, type Level, withLevel, worstLevel } from './alarms.ts';
 import {
   type Answer,
   answerOf,
@@ -16,14 +16,14 @@ import {
   text,
   time,
 } from './answers.ts';
-import { backupHeading, backupLevel, backupMap, groupByKind, isByLogs, isMany } from './backup-map.ts';
+import { backupHeading, backupLevel, backupMap, groupByKind, hasTooManyToLabel, isByLogs } from './backup-map.ts';
 import { footnote, muted, mutedLine } from './elements.ts';
-import { age, capital, count } from './format.ts';
-import { besideFindings, headerOf } from './header.ts';
-import { guestLink, link, missing, part, partOf, route, titleWithout, type ViewContext } from './parts.ts';
-import { HEALTH } from './problems.ts';
+import { age, count, sentenceCase } from './format.ts';
+import { drawHeader, withoutHealthAnswer } from './header.ts';
+import { guestLink, link, part, partOrPlaceholder, placeholderPart, placeholderTitle, route, type ViewContext } from './parts.ts';
+import { HEALTH_QUESTIONS } from './problems.ts';
 import { table } from './table.ts';
-import { type Child, type Element, HIDDEN, h } from './tree.ts';
+import { ARIA_HIDDEN, type Child, type Element, h } from './tree.ts';
 
 /** Maximum number of nodes shown; the others are only counted. */
 const MAX_NODES = 12;
@@ -39,14 +39,17 @@ export function backupQuestions(node: string | undefined): Readonly<Record<strin
   return {
     Backups: { tool: 'check_backup_coverage', args: { fields, node } },
     Jobs: { tool: 'list_backup_jobs', args: {} },
-    ...HEALTH,
+    ...HEALTH_QUESTIONS,
   };
 }
 
 export function drawBackups(context: ViewContext, replies: Replies, node?: string): readonly Element[] {
   const answer = answerOf(replies['Backups']);
-  const title = answer === undefined ? titleWithout(replies['Backups'], 'the backups') : backupHeading(answer);
-  return [headerOf(context, besideFindings(replies), title, node !== undefined && `${node} · `), backupsBody(context, replies)];
+  const title = answer === undefined ? placeholderTitle(replies['Backups'], 'the backups') : backupHeading(answer);
+  return [
+    drawHeader(context, withoutHealthAnswer(replies), title, node !== undefined && `${node} · `),
+    backupsBody(context, replies),
+  ];
 }
 
 /**
@@ -57,13 +60,13 @@ export function backupsBody(context: ViewContext, replies: Replies): Element {
   const answer = answerOf(replies['Backups']);
   const guests = rows(answer, 'guests');
   const now = time(answer ?? {}, 'as_of') ?? 0;
-  const alarms = alarmsOf(answerOf(replies['Health']));
-  const days = isMany(guests)
+  const alarms = createAlarmLookup(answerOf(replies['Health']));
+  const days = hasTooManyToLabel(guests)
     ? [backupMap(context, guests, alarms), historyByNode(context, guests, alarms, now)]
     : historyByGuest(context, guests, alarms, now);
   return h(
     'div.two',
-    answer === undefined ? missing(context, 'Guests', replies['Backups']) : h('div', days, sourceNote(guests)),
+    answer === undefined ? placeholderPart(context, 'Guests', replies['Backups']) : h('div', days, sourceNote(guests)),
     h('aside', jobsPart(context, replies['Jobs'], now), orphansPart(context, answer)),
   );
 }
@@ -114,12 +117,12 @@ function countDays(guests: readonly Row[]): number {
 
 function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): readonly Child[] {
   if (guests.length === 0) return [];
-  const dates = h('span.d.dh', HIDDEN, dateLabels(now, countDays(guests)));
+  const dates = h('span.d.dh', ARIA_HIDDEN, dateLabels(now, countDays(guests)));
   const headings = h('tr.m', h('td', 'Guest'), h('td', dates), h('td.n', 'Age'), h('td.h', 'Why'));
   const worstFirst = groupByKind(guests).reverse();
   const sections = worstFirst.map(([{ words }, group]) => [
     // The last column isn't spanned: narrow screens hide it, and give its width to the names.
-    h('tr.g', h('td', { colspan: 3 }, capital(words), ' ', h('b', group.length)), h('td.h')),
+    h('tr.g', h('td', { colspan: 3 }, sentenceCase(words), ' ', h('b', group.length)), h('td.h')),
     group.map((row) => guestLine(context, row, backupLevel(alarms, row), now)),
   ]);
   return [drawLegend(guests, alarms), h('table.t.hm', headings, sections)];
@@ -129,7 +132,7 @@ function drawLegend(guests: readonly Row[], alarms: Alarms): Element {
   const drawEntry = ([kind, words]: readonly [string, string]): Element => {
     const [column = '', letter = ''] = COLOURED_MARKS[kind] ?? [];
     const levels = guests.filter((row) => text(row, column)?.includes(letter)).map((row) => backupLevel(alarms, row));
-    return h('span', h(withLevel(`i.c.${kind}`, worstOf(levels))), words);
+    return h('span', h(withLevel(`i.c.${kind}`, worstLevel(levels))), words);
   };
   const hasServerData = guests.some((row) => text(row, 'days_verified') !== undefined);
   return h('p.key', LEGEND.map(drawEntry), hasServerData && SERVER_LEGEND.map(drawEntry), h('span.m', 'days in UTC'));
@@ -150,7 +153,7 @@ export function dayCells(row: Row, level: Level): Element {
     const secondCopy = Number(copies.charAt(index)) > 1 ? '.cp' : '';
     return h(`i.${kind}${partial}${verification}${secondCopy}`);
   });
-  return h(withLevel('span.d', level), HIDDEN, cells);
+  return h(withLevel('span.d', level), ARIA_HIDDEN, cells);
 }
 
 function guestLine(context: ViewContext, row: Row, level: Level, now: number): Element {
@@ -175,13 +178,13 @@ function historyByNode(context: ViewContext, guests: readonly Row[], alarms: Ala
   const worstFirst = histories.sort((a, b) => b.today - a.today || b.total - a.total);
   const shown = worstFirst.filter(({ total }) => total > 0).slice(0, MAX_NODES);
 
-  const dates = h('span.d.dh.num', HIDDEN, dateLabels(now, dayCount));
+  const dates = h('span.d.dh.num', ARIA_HIDDEN, dateLabels(now, dayCount));
   const headings = h('tr.m', h('td', 'Without a fresh backup'), h('td', dates), h('td.n', 'Now'));
   const nodeRows = shown.map(({ node, guests: nodeGuests, days, today }) => {
     const name = link(context, route('backups', node), node, ' ', muted(nodeGuests.length));
-    const level = worstOf(nodeGuests.map((row) => backupLevel(alarms, row)));
+    const level = worstLevel(nodeGuests.map((row) => backupLevel(alarms, row)));
     const cells = days.map((day) => heatCell(day, nodeGuests.length));
-    return h('tr', h('th', name), h('td', h(withLevel('span.d.num', level), HIDDEN, cells)), h('td.n', thousands(today)));
+    return h('tr', h('th', name), h('td', h(withLevel('span.d.num', level), ARIA_HIDDEN, cells)), h('td.n', thousands(today)));
   });
   const leftOut = histories.length - shown.length;
   const leftOutNote = leftOut > 0 ? ` ${count(leftOut, 'more node')} not shown.` : '';
@@ -209,7 +212,7 @@ function heatCell(affected: number | undefined, guestCount: number): Element {
 }
 
 function jobsPart(context: ViewContext, reply: Replies[string], now: number): Child {
-  return partOf(context, 'Jobs', reply, (answer) => {
+  return partOrPlaceholder(context, 'Jobs', reply, (answer) => {
     const jobs = rows(answer, 'jobs');
     const enabled = jobs.filter((row) => text(row, 'state') === 'enabled').length;
     return part(context, 'Jobs', jobs.length === 0 ? emptyMessage(answer) : `${enabled} of ${jobs.length} enabled`, [

@@ -1,26 +1,26 @@
 /** Draws the answer of check_capacity: each node's usage, and what would happen if it failed. */
 
-import { type Alarms, alarmsOf } from './alarms.ts';
+import { type Alarms, createAlarmLookup } from './alarms.ts';
 import { answerOf, emptyMessage, number, type Question, type Replies, type Row, rows, text } from './answers.ts';
 import { muted } from './elements.ts';
 import { byName, count, trueFirst } from './format.ts';
-import { besideFindings, headerOf } from './header.ts';
-import { bar, link, part, partOf, route, type ViewContext } from './parts.ts';
-import { HEALTH } from './problems.ts';
+import { drawHeader, withoutHealthAnswer } from './header.ts';
+import { bar, link, part, partOrPlaceholder, route, type ViewContext } from './parts.ts';
+import { HEALTH_QUESTIONS } from './problems.ts';
 import { storagePart } from './storage-part.ts';
-import { table, used } from './table.ts';
+import { table, usageBarColumns } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 const MAX_ROWS = 8;
 
-export const CAPACITY: Readonly<Record<string, Question>> = { Capacity: { tool: 'check_capacity', args: {} } };
-export const SOURCES = { ...CAPACITY, ...HEALTH };
+export const CAPACITY_QUESTIONS: Readonly<Record<string, Question>> = { Capacity: { tool: 'check_capacity', args: {} } };
+export const METRICS_INDEX_QUESTIONS = { ...CAPACITY_QUESTIONS, ...HEALTH_QUESTIONS };
 
 /** Lists the nodes and storages, each with a link to its metrics. */
-export function drawSources(context: ViewContext, replies: Replies): readonly Element[] {
-  const alarms = alarmsOf(answerOf(replies['Health']));
+export function drawMetricsIndex(context: ViewContext, replies: Replies): readonly Element[] {
+  const alarms = createAlarmLookup(answerOf(replies['Health']));
   return [
-    headerOf(context, besideFindings(replies), 'Metrics for which node or storage?'),
+    drawHeader(context, withoutHealthAnswer(replies), 'Metrics for which node or storage?'),
     h('div.cols', nodesPart(context, replies['Capacity'], alarms), storagePart(context, replies, alarms)),
   ];
 }
@@ -62,7 +62,7 @@ function roomElsewhere(row: Row): string {
 }
 
 export function nodesPart(context: ViewContext, reply: Replies[string], alarms: Alarms): Child {
-  return partOf(context, 'Nodes', reply, (answer) => {
+  return partOrPlaceholder(context, 'Nodes', reply, (answer) => {
     const isOnline = (row: Row): boolean => text(row, 'status') === 'online';
     const name = (row: Row): string => text(row, 'node') ?? '';
     const nodes = [...rows(answer, 'nodes')].sort((a, b) => trueFirst(!isOnline(a), !isOnline(b)) || byName(name(a), name(b)));
@@ -73,8 +73,8 @@ export function nodesPart(context: ViewContext, reply: Replies[string], alarms: 
     const body = table(
       [
         ['Node', (row) => link(context, route('metrics', 'node', name(row)), name(row))],
-        ...used('CPU', 'cpu_pct', { level: (row) => alarms('cpu', name(row)) }),
-        ...used('Memory', 'mem_pct', { level: memoryLevel }),
+        ...usageBarColumns('CPU', 'cpu_pct', { level: (row) => alarms('cpu', name(row)) }),
+        ...usageBarColumns('Memory', 'mem_pct', { level: memoryLevel }),
         ['If it fails', (row) => (isOnline(row) ? describeNodeFailure(row) : muted(text(row, 'status'))), 'h'],
       ],
       nodes,

@@ -6,7 +6,7 @@ import { answerHeader } from './header.ts';
 import { healthCard, overviewCard } from './health-card.ts';
 import { incidentsCard } from './incidents-view.ts';
 import { drawMetrics } from './metrics-view.ts';
-import { filtersOf, notesOf, type ViewContext, waiting } from './parts.ts';
+import { drawNotes, filterLabels, loadingBar, type ViewContext } from './parts.ts';
 import { plainParts, plainRows } from './plain-parts.ts';
 import type { CardName } from './tools.ts';
 import { type Child, h } from './tree.ts';
@@ -24,7 +24,7 @@ const CARDS: Readonly<Record<CardName, Draw>> = {
   overview: overviewCard,
   health: healthCard,
   backups: backupsCard,
-  metrics: (context, answer) => [drawMetrics(context, { Metrics: { answer } }), notesOf(answer)],
+  metrics: (context, answer) => [drawMetrics(context, { Metrics: { answer } }), drawNotes(answer)],
   guest: guestCard,
   guests: guestsCard,
   incidents: incidentsCard,
@@ -36,12 +36,12 @@ const CARDS: Readonly<Record<CardName, Draw>> = {
  * @param isAsking true while the card repeats the call
  */
 export function drawCard(context: ViewContext, result: Result | undefined, isAsking: boolean): Child {
-  if (result === undefined) return [h('header', h('h1', 'Waiting for the answer …')), waiting('The answer')];
+  if (result === undefined) return [h('header', h('h1', 'Waiting for the answer …')), loadingBar('The answer')];
   if ('cancelled' in result) return h('header', h('h1', 'The call was cancelled.'));
   if ('error' in result) return h('header', h('h1', 'The call failed.'), h('p.er', result.error));
   if ('lines' in result) {
     const [headline, ...laterLines] = result.lines;
-    return [h('header', h('h1', headline)), isAsking ? waiting('The answer') : h('pre', laterLines.join('\n'))];
+    return [h('header', h('h1', headline)), isAsking ? loadingBar('The answer') : h('pre', laterLines.join('\n'))];
   }
   const draw = Object.entries(CARDS).find(([name]) => name === result.card)?.[1] ?? tablesCard;
   return draw(context, result.answer);
@@ -51,9 +51,9 @@ export function drawCard(context: ViewContext, result: Result | undefined, isAsk
 function tablesCard(context: ViewContext, answer: Answer): Child {
   const mainTables = ['findings', 'guests'];
   return [
-    answerHeader(context, answer, filtersOf(record(answer['asked']))),
+    answerHeader(context, answer, filterLabels(record(answer['asked']))),
     plainRows(mainTables.flatMap((name) => rows(answer, name))),
     plainParts(context, answer, mainTables),
-    notesOf(answer),
+    drawNotes(answer),
   ];
 }

@@ -3,7 +3,7 @@ import { columns, drawnAt, visible } from '../../test/support/drawn.ts';
 import { formatDuration } from '../answer/units.ts';
 import { HOUR } from '../util/time/durations.ts';
 import { secondsIn } from '../util/time/typed-times.ts';
-import { scaleOf } from './chart.ts';
+import { chooseScale } from './chart.ts';
 import { toText } from './tree.ts';
 import { viewAt } from './views.ts';
 
@@ -16,15 +16,15 @@ test.each([
   [17.9 * GIB, [0, 5 * GIB, 10 * GIB, 15 * GIB, 20 * GIB]],
   [0, [0, 512, 1024]],
 ])('a scale for %d bytes is round in binary units', (highest, marks) => {
-  expect(scaleOf(highest, undefined, true)).toEqual({ top: marks.at(-1), marks });
+  expect(chooseScale(highest, undefined, true)).toEqual({ top: marks.at(-1), marks });
 });
 
 test('a scale reaches the limit, or what exceeds it', () => {
-  expect(scaleOf(5, 100, false)).toEqual({ top: 100, marks: [0, 50, 100] });
-  expect(scaleOf(0.4 * GIB, 8 * GIB, true).top).toBe(8 * GIB);
-  expect(scaleOf(30, 8, false).top).toBe(30);
+  expect(chooseScale(5, 100, false)).toEqual({ top: 100, marks: [0, 50, 100] });
+  expect(chooseScale(0.4 * GIB, 8 * GIB, true).top).toBe(8 * GIB);
+  expect(chooseScale(30, 8, false).top).toBe(30);
   // A node without swap.
-  expect(scaleOf(0, 0, true).top).toBe(1024);
+  expect(chooseScale(0, 0, true).top).toBe(1024);
 });
 
 test('a day of 35 hours, as before release 9, is named so and has all its tasks', () => {

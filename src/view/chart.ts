@@ -2,7 +2,7 @@
 import { nice, ticks } from 'd3-array';
 import type { Period } from '../util/time/period.ts';
 import { shortTime } from './format.ts';
-import { along, timeAxis, timeGrid } from './time-axis.ts';
+import { axisPosition, timeAxis, timeGrid } from './time-axis.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 /** What a chart says while the pointer is near this time. */
@@ -20,8 +20,8 @@ interface Frame {
 }
 
 /** Gives a drawing its time axis, and the elements that `browser/pointer.ts` moves. */
-export function framed({ label, height, period, readouts }: Frame, ...drawing: readonly Child[]): Element {
-  const positionedReadouts = readouts.map(({ at, words }) => [along(period, at), `${shortTime(at)} · ${words}`]);
+export function withChartFrame({ label, height, period, readouts }: Frame, ...drawing: readonly Child[]): Element {
+  const positionedReadouts = readouts.map(({ at, words }) => [axisPosition(period, at), `${shortTime(at)} · ${words}`]);
   const pointer = h('svg.pt', h('line', { y2: '100%' }), h('text', { y: -4 }));
   const attributes = { width: '100%', height, role: 'img', 'aria-label': label };
   return h(
@@ -45,7 +45,7 @@ const TARGET_MARK_COUNT = 3;
  *
  * @param isBinary whether its marks are to be round in KiB, MiB and so on
  */
-export function scaleOf(highest: number, limit: number | undefined, isBinary: boolean): Scale {
+export function chooseScale(highest: number, limit: number | undefined, isBinary: boolean): Scale {
   const minimumReach = isBinary ? 1024 : 1;
   const reach = Math.max(highest, limit || minimumReach);
   // The largest power of 1024 that fits. The factor 1.024 switches early: from 1,000 MiB on, the next round mark is 1 GiB.
@@ -83,8 +83,8 @@ export function lineChart({ samples, scale, warn, format, ...frame }: LineChart)
   // A missing sample is hatched halfway to each of its neighbours.
   const gaps = samples.map(({ at, average }, index) => {
     const [before, after] = [samples[index - 1]?.at ?? at, samples[index + 1]?.at ?? at];
-    const width = along(period, period.from + (after - before) / 2);
-    return average === undefined && h('rect.gap', { x: along(period, (before + at) / 2), width, height });
+    const width = axisPosition(period, period.from + (after - before) / 2);
+    return average === undefined && h('rect.gap', { x: axisPosition(period, (before + at) / 2), width, height });
   });
   const viewBox = `0 0 ${period.to - period.from || 1} ${height}`;
   const warningZone = warn !== undefined && warn < scale.top && h('rect.zn', { width: '100%', height: y(warn) });
@@ -98,7 +98,7 @@ export function lineChart({ samples, scale, warn, format, ...frame }: LineChart)
     h('path.bd', { d: bands.join('') }),
     h('path.ln', { d: lines.join('') }),
   );
-  return framed(frame, warningZone, gridLines, gaps, curves);
+  return withChartFrame(frame, warningZone, gridLines, gaps, curves);
 }
 
 /** Splits the samples into unbroken runs, leaving out those without a value. */

@@ -2,10 +2,10 @@
 
 import { type Answer, type Row, record, rows, text, texts, time } from './answers.ts';
 import { muted } from './elements.ts';
-import { capital, count, shortTime } from './format.ts';
-import { sentenceOf } from './local-time.ts';
+import { count, sentenceCase, shortTime } from './format.ts';
+import { localSentence } from './local-time.ts';
 import { part, type ViewContext } from './parts.ts';
-import { reasonOf, taskName } from './tasks-part.ts';
+import { taskFailureReason, taskName } from './tasks-part.ts';
 import { type Child, h } from './tree.ts';
 
 interface EventRow {
@@ -21,7 +21,7 @@ export function latelyPart(context: ViewContext, guest: Answer): Child {
   const lastChange = text(record(guest['last_change']), 'summary');
   const events = [
     ...rows(guest, 'notable_tasks').map((row) => ({ at: time(row, 'start') ?? 0, words: taskWords(row) })),
-    ...rows(guest, 'history').map((row) => toEvent(row, capital(sentenceOf(row, 'event')))),
+    ...rows(guest, 'history').map((row) => toEvent(row, sentenceCase(localSentence(row, 'event')))),
     ...rows(guest, 'journal').map((row) => toEvent(row, h('code', text(row, 'line')))),
   ];
   if (events.length === 0 && lastChange === undefined) return false;
@@ -33,7 +33,7 @@ export function observationList(metrics: Answer): Child {
   const events = rows(metrics, 'observations').map((row) => {
     const tasks = texts(row, 'tasks_then').join(', ');
     const meanwhile = [tasks && `tasks then: ${tasks}`, text(row, 'guests_then')].filter(Boolean);
-    return toEvent(row, [capital(sentenceOf(row, 'what')), meanwhile.map((words) => muted(` · ${words}`))]);
+    return toEvent(row, [sentenceCase(localSentence(row, 'what')), meanwhile.map((words) => muted(` · ${words}`))]);
   });
   return drawEventList(events);
 }
@@ -43,7 +43,7 @@ function toEvent(row: Row, words: Child): EventRow {
 }
 
 function taskWords(task: Row): Child {
-  const details = [reasonOf(task), text(task, 'user'), text(task, 'node')];
+  const details = [taskFailureReason(task), text(task, 'user'), text(task, 'node')];
   return [`${taskName(task)}: ${text(task, 'state')} `, muted(details.filter(Boolean).join(' · '))];
 }
 

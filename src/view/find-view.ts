@@ -3,8 +3,8 @@
 import { thousands } from '../answer/units.ts';
 import { answerOf, type Question, type Replies, type Row, rows, text, texts } from './answers.ts';
 import { muted, mutedLine } from './elements.ts';
-import { headerOf } from './header.ts';
-import { link, missing, route, titleWithout, type ViewContext } from './parts.ts';
+import { drawHeader } from './header.ts';
+import { link, placeholderPart, placeholderTitle, route, type ViewContext } from './parts.ts';
 import { table } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
@@ -19,7 +19,10 @@ export function drawSearchResults(context: ViewContext, replies: Replies, query:
   const reply = replies['Found'];
   const answer = answerOf(reply);
   if (answer === undefined)
-    return [headerOf(context, replies, titleWithout(reply, `the matches for ${query}`)), missing(context, 'Found', reply)];
+    return [
+      drawHeader(context, replies, placeholderTitle(reply, `the matches for ${query}`)),
+      placeholderPart(context, 'Found', reply),
+    ];
   const matches = rows(answer, 'found');
   const howMany = matches.length === 0 ? 'Nothing' : thousands(matches.length);
   const columns = [
@@ -31,7 +34,7 @@ export function drawSearchResults(context: ViewContext, replies: Replies, query:
   const cutNote =
     matches.length > MAX_ROWS && mutedLine(`Showing the first ${MAX_ROWS}. Type more of the name to narrow the search.`);
   return [
-    headerOf(context, replies, `${howMany} found for ${query}.`),
+    drawHeader(context, replies, `${howMany} found for ${query}.`),
     h('div', table(columns, matches.slice(0, MAX_ROWS)), cutNote),
   ];
 }

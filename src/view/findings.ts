@@ -3,15 +3,15 @@
 import { shortList } from '../answer/units.ts';
 import { rankOf, SEVERITIES, type Severity } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { adviceOn, copyable } from './advice.ts';
+import { copyableCommand, drawAdvice } from './advice.ts';
 import { type Answer, number, type Row, record, rows, text } from './answers.ts';
 import { foldedUnder, muted, mutedLine } from './elements.ts';
-import { capital, count } from './format.ts';
+import { count, sentenceCase } from './format.ts';
+import { summariseUnexpectedGaps } from './gaps.ts';
 import { link, part, route, type ViewContext } from './parts.ts';
 import { acceptedCount, labelOf, labelsOf, type Problem, problemsOf, severityOf } from './problems.ts';
 import { andMore, table } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { unseenSummary } from './unseen.ts';
 
 const MAX_UNFOLDED_WARNINGS = 6;
 /** How many lines a closed box gives to its objects. It lists the others when it is opened. */
@@ -31,7 +31,7 @@ export function severityMark(severity: Severity): Element {
 }
 
 /** Draws the number of problems of each severity. A severity that the call didn't ask for gets no count, rather than a zero. */
-export function counts(health: Answer | undefined): Element {
+export function severityCounts(health: Answer | undefined): Element {
   const problems = problemsOf(health);
   const minSeverity = severityOf({ severity: record(health?.['verdict'])['min_severity'] });
   const accepted = acceptedCount(health);
@@ -55,7 +55,7 @@ export function counts(health: Answer | undefined): Element {
  * Lists the most urgent problems, and folds the others by severity. Critical ones are never folded, nor are warnings in a
  * report.
  */
-export function doFirst(context: ViewContext, health: Answer): Element {
+export function urgentProblemsPart(context: ViewContext, health: Answer): Element {
   const problems = problemsOf(health);
   const worst = problems[0]?.severity;
   const isReport = !context.live && !context.card;
@@ -85,7 +85,7 @@ function findingsPart(context: ViewContext, health: Answer, body: Child): Elemen
   const problems = problemsOf(health);
   const worst = problems[0]?.severity;
   const { length } = problems.filter(({ severity }) => severity === worst);
-  const caveat = unseenSummary({ Health: { answer: health } }) === undefined ? '' : ' in what could be checked';
+  const caveat = summariseUnexpectedGaps({ Health: { answer: health } }) === undefined ? '' : ' in what could be checked';
   if (worst === 'critical') return part(context, 'Do first', count(length, 'critical finding'), body);
   if (worst === 'warning') return part(context, 'This week', `${count(length, 'warning')}, nothing critical${caveat}`, body);
   const verdict = record(health['verdict']);
@@ -141,7 +141,7 @@ function problemBox(
 /** Draws one check's share of an opened box: a line for each of `faults`, and the advice for all its `findings`. */
 function drawDetails(findings: readonly Row[], faults: readonly Row[], drawLine: (finding: Row) => Element): Element {
   const lines = faults.slice(0, MAX_OPENED_LINES).map(drawLine);
-  return h('div', h('div.ob', lines), andMore(faults.length - MAX_OPENED_LINES), adviceOn(findings));
+  return h('div', h('div.ob', lines), andMore(faults.length - MAX_OPENED_LINES), drawAdvice(findings));
 }
 
 /** The faults of one object, as one finding. */
@@ -177,7 +177,11 @@ function objectLine(context: ViewContext, finding: Row, pageVmid: number | undef
 function advicePreview([finding = {}, ...others]: readonly Row[]): Element {
   const [why, command] = [text(finding, 'why'), text(finding, 'command')];
   const scope = others.some((other) => text(other, 'why') !== why) ? `for ${labelOf(finding)}: ` : '';
-  return h('div.ld', why !== undefined && h('p', `${capital(scope + why)}.`), command !== undefined && copyable(command));
+  return h(
+    'div.ld',
+    why !== undefined && h('p', `${sentenceCase(scope + why)}.`),
+    command !== undefined && copyableCommand(command),
+  );
 }
 
 function acceptedList(health: Answer): Child {

@@ -60,11 +60,11 @@ export function trueFirst(a: boolean, b: boolean): number {
 }
 
 /** Starts with a capital, unless the first word is a name such as `check_health`. */
-export function capital(words: string): string {
+export function sentenceCase(words: string): string {
   return /^\w+_/.test(words) ? words : words.slice(0, 1).toUpperCase() + words.slice(1);
 }
 
 /** Turns a key or an enum value into words: `no-job` becomes `No job`. */
 export function plainWords(key: string): string {
-  return capital(key.replace(/[-_]/g, ' '));
+  return sentenceCase(key.replace(/[-_]/g, ' '));
 }

@@ -1,18 +1,18 @@
 /** The chat cards of get_guest, for one guest or several. */
 
-import { alarmsOf } from './alarms.ts';
+import { createAlarmLookup } from './alarms.ts';
 import { type Answer, number, type Row, record, rows, text } from './answers.ts';
 import { muted } from './elements.ts';
 import { latelyPart } from './events.ts';
-import { bytes, DRAWN_SECTIONS, factsOf, guestParts } from './guest-view.ts';
+import { bytesCell, DRAWN_SECTIONS, guestHeaderFacts, guestParts } from './guest-view.ts';
 import { answerHeader } from './header.ts';
-import { bar, filtersOf, link, links, notesOf, part, route, type ViewContext } from './parts.ts';
-import { pairs, plainParts } from './plain-parts.ts';
-import { percent, table, used } from './table.ts';
+import { bar, drawNotes, filterLabels, link, links, part, route, type ViewContext } from './parts.ts';
+import { labelledValues, plainParts } from './plain-parts.ts';
+import { percent, table, usageBarColumns } from './table.ts';
 import { type Child, h } from './tree.ts';
 
 function sectionsFilter(answer: Answer): Child {
-  return filtersOf({ sections: record(answer['asked'])['sections'] });
+  return filterLabels({ sections: record(answer['asked'])['sections'] });
 }
 
 export function guestCard(context: ViewContext, answer: Answer): Child {
@@ -20,13 +20,13 @@ export function guestCard(context: ViewContext, answer: Answer): Child {
   // Leave out the fields that the header shows.
   const { name, status, uptime_s, pool, tags, ...details } = record(answer['guest']);
   return [
-    answerHeader(context, answer, [sectionsFilter(answer), factsOf(answer)]),
+    answerHeader(context, answer, [sectionsFilter(answer), guestHeaderFacts(answer)]),
     latelyPart(context, answer),
-    guestParts(context, answer, alarmsOf(undefined)),
-    Object.keys(details).length > 0 && part(context, 'Details', describeUsage(details), pairs(details)),
+    guestParts(context, answer, createAlarmLookup(undefined)),
+    Object.keys(details).length > 0 && part(context, 'Details', describeUsage(details), labelledValues(details)),
     fileSystemsPart(context, rows(answer, 'filesystems')),
     plainParts(context, answer, [...DRAWN_SECTIONS, 'guest', 'filesystems']),
-    notesOf(answer),
+    drawNotes(answer),
     links(context, [route('guest', vmid), 'Its findings, backups and load']),
   ];
 }
@@ -45,8 +45,8 @@ function fileSystemsPart(context: ViewContext, fileSystems: readonly Row[]): Chi
   const body = table(
     [
       ['File system', (row) => [text(row, 'mount'), ' ', muted(text(row, 'type'))]],
-      ...used('Used', 'used_pct'),
-      ['Size', (row) => bytes(row, 'size_bytes'), 'n'],
+      ...usageBarColumns('Used', 'used_pct'),
+      ['Size', (row) => bytesCell(row, 'size_bytes'), 'n'],
     ],
     sorted,
   );
@@ -62,6 +62,6 @@ export function guestsCard(context: ViewContext, answer: Answer): Child {
       return h('p.ro', h('b', link(context, route('guest', vmid), vmid)), ' ', text(row, 'guest'));
     }),
     plainParts(context, answer, ['guests']),
-    notesOf(answer),
+    drawNotes(answer),
   ];
 }

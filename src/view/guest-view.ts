@@ -2,7 +2,7 @@
 
 import { formatBytes, formatDuration } from '../answer/units.ts';
 import { lengthOf } from '../util/time/period.ts';
-import { type Alarms, alarmsOf } from './alarms.ts';
+import { type Alarms, createAlarmLookup } from './alarms.ts';
 import {
   type Answer,
   answerOf,
@@ -22,10 +22,10 @@ import { footnote, muted, mutedLine } from './elements.ts';
 import { LATELY_SECTIONS } from './events.ts';
 import { guestFindings } from './findings.ts';
 import { count } from './format.ts';
-import { headerOf } from './header.ts';
+import { drawHeader } from './header.ts';
 import { type Frame, guestIncidents, incidentsQuestion } from './incidents-view.ts';
 import { periodOf, seriesPanels } from './metrics-view.ts';
-import { link, missing, part, partOf, route, titleWithout, type ViewContext } from './parts.ts';
+import { link, part, partOrPlaceholder, placeholderPart, placeholderTitle, route, type ViewContext } from './parts.ts';
 import { table } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
@@ -46,17 +46,17 @@ export function guestQuestions(vmid: number, frame: Frame): Readonly<Record<stri
 export function drawGuest(context: ViewContext, replies: Replies, vmid: number, frame: Frame): readonly Element[] {
   const answer = answerOf(replies['Guest']);
   const health = answerOf(replies['Health']);
-  const alarms = alarmsOf(health);
+  const alarms = createAlarmLookup(health);
   if (answer === undefined)
     return [
-      headerOf(context, replies, titleWithout(replies['Guest'], `guest ${vmid}`)),
-      missing(context, 'Guest', replies['Guest']),
+      drawHeader(context, replies, placeholderTitle(replies['Guest'], `guest ${vmid}`)),
+      placeholderPart(context, 'Guest', replies['Guest']),
     ];
   return [
-    headerOf(context, replies, guestTitle(answer), factsOf(answer)),
+    drawHeader(context, replies, guestTitle(answer), guestHeaderFacts(answer)),
     h(
       'div.wide',
-      health === undefined ? missing(context, 'Findings', replies['Health']) : guestFindings(context, health, vmid),
+      health === undefined ? placeholderPart(context, 'Findings', replies['Health']) : guestFindings(context, health, vmid),
       guestIncidents(context, replies['Incidents'], answer, frame),
     ),
     h(
@@ -86,7 +86,7 @@ function guestTitle(answer: Answer): string {
 }
 
 /** The facts for the line above a guest's title. */
-export function factsOf(answer: Answer): Child {
+export function guestHeaderFacts(answer: Answer): Child {
   const [subject, guest] = [record(answer['subject']), record(answer['guest'])];
   const [uptime, pool] = [number(guest, 'uptime_s'), text(guest, 'pool')];
   return [
@@ -106,7 +106,7 @@ export function guestParts(context: ViewContext, answer: Answer, alarms: Alarms)
   return [disksPart, pendingPart, networkPart, snapshotsPart].map((draw) => draw(context, answer, alarms));
 }
 
-export function bytes(row: Row, key: string): Child {
+export function bytesCell(row: Row, key: string): Child {
   const value = number(row, key);
   return value === undefined ? '?' : formatBytes(value);
 }
@@ -128,7 +128,7 @@ function disksPart(context: ViewContext, answer: Answer, alarms: Alarms): Child 
       [
         ['Disk', (row) => text(row, 'key')],
         ['Storage', (row) => text(row, 'storage') ?? text(row, 'volume')],
-        ['Size', (row) => bytes(row, 'size_bytes'), 'n'],
+        ['Size', (row) => bytesCell(row, 'size_bytes'), 'n'],
         ['', (row) => row['backup'] === false && h('b', { class: level(row) }, 'excluded'), 'n'],
       ],
       disks,
@@ -137,7 +137,7 @@ function disksPart(context: ViewContext, answer: Answer, alarms: Alarms): Child 
 }
 
 function backupsPart(context: ViewContext, reply: Replies[string], alarms: Alarms): Child {
-  return partOf(context, 'Backups', reply, (answer) => {
+  return partOrPlaceholder(context, 'Backups', reply, (answer) => {
     const [row] = rows(answer, 'guests');
     if (row === undefined) return undefined;
     const lastBackup = time(row, 'last_backup');

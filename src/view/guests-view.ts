@@ -3,7 +3,7 @@
 import { formatBytes, thousands } from '../answer/units.ts';
 import { rankOf } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { type Alarms, alarmsOf } from './alarms.ts';
+import { type Alarms, createAlarmLookup } from './alarms.ts';
 import {
   type Answer,
   answerOf,
@@ -18,14 +18,26 @@ import {
   texts,
   time,
 } from './answers.ts';
-import { backupLevel, backupStates, hasNoBackup } from './backup-map.ts';
+import { backupLevel, backupStatesQuestion, hasNoBackup } from './backup-map.ts';
 import { muted, mutedLine } from './elements.ts';
 import { severityMark } from './findings.ts';
 import { age, byName, trueFirst } from './format.ts';
-import { headerOf } from './header.ts';
-import { bar, guestLink, link, links, missing, part, partOf, route, titleWithout, type ViewContext, waiting } from './parts.ts';
-import { HEALTH, severityOf } from './problems.ts';
-import { type Column, table, used } from './table.ts';
+import { drawHeader } from './header.ts';
+import {
+  bar,
+  guestLink,
+  link,
+  links,
+  loadingBar,
+  part,
+  partOrPlaceholder,
+  placeholderPart,
+  placeholderTitle,
+  route,
+  type ViewContext,
+} from './parts.ts';
+import { HEALTH_QUESTIONS, severityOf } from './problems.ts';
+import { type Column, table, usageBarColumns } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 /** The rest can be found by searching or by filtering by node. */
@@ -36,7 +48,7 @@ const MEMORY_NOTE = 'Memory is a share of what is configured; ballooning can lea
 const HOST_VIEW_TOOLTIP = 'What the VM takes on the host, cache included, because it reports no figure of its own';
 const TYPES: Readonly<Record<string, string>> = { qemu: 'VM', lxc: 'CT' };
 
-export function guestFigures(node?: string): Question {
+export function guestFiguresQuestion(node?: string): Question {
   const fields = ['vmid', 'type', 'name', 'node', 'status', 'cpu', 'mem', 'mem_from_host', 'boot_disk', 'uptime', 'lock'];
   return { tool: 'list_guests', args: { fields, node } };
 }
@@ -50,19 +62,24 @@ export interface GuestList {
 /** Backups and addresses are questions of their own, so a storage or an agent that hangs doesn't hold up the list. */
 export function guestListQuestions({ node, hasAddresses }: GuestList): Readonly<Record<string, Question>> {
   const addresses = { tool: 'list_guests', args: { fields: ['vmid', 'ip', 'os'], node } };
-  return { Guests: guestFigures(node), Backups: backupStates(node), ...(hasAddresses && { Addresses: addresses }), ...HEALTH };
+  return {
+    Guests: guestFiguresQuestion(node),
+    Backups: backupStatesQuestion(node),
+    ...(hasAddresses && { Addresses: addresses }),
+    ...HEALTH_QUESTIONS,
+  };
 }
 
 export function drawGuestList(context: ViewContext, replies: Replies, { node, hasAddresses }: GuestList): readonly Element[] {
   const answer = answerOf(replies['Guests']);
-  const header = (title: string): Element => headerOf(context, replies, title, node !== undefined && `${node} · `);
+  const header = (title: string): Element => drawHeader(context, replies, title, node !== undefined && `${node} · `);
   if (answer === undefined)
-    return [header(titleWithout(replies['Guests'], 'the guests')), missing(context, 'Guests', replies['Guests'])];
+    return [header(placeholderTitle(replies['Guests'], 'the guests')), placeholderPart(context, 'Guests', replies['Guests'])];
   const guests = rows(answer, 'guests');
   if (guests.length === 0) return [header(`Guests: ${emptyMessage(answer)}.`)];
   const health = answerOf(replies['Health']);
   const addresses = answerOf(replies['Addresses']);
-  const alarms = alarmsOf(health);
+  const alarms = createAlarmLookup(health);
   const findings = findingsByGuest(rows(health, 'details'));
   const isCut = guests.length > MAX_ROWS;
   const hasAlarm = (guest: Row): boolean => alarms('any', guest['vmid']) !== undefined;
@@ -74,9 +91,9 @@ export function drawGuestList(context: ViewContext, replies: Replies, { node, ha
     header(`${thousands(guests.filter(isRunning).length)} of ${thousands(nonTemplates.length)} guests are running.`),
     h(
       'div.gl',
-      replies['Backups'] === undefined && waiting('Backups'),
-      health === undefined && missing(context, 'Findings', replies['Health']),
-      hasAddresses && addresses === undefined && missing(context, 'Addresses', replies['Addresses']),
+      replies['Backups'] === undefined && loadingBar('Backups'),
+      health === undefined && placeholderPart(context, 'Findings', replies['Health']),
+      hasAddresses && addresses === undefined && placeholderPart(context, 'Addresses', replies['Addresses']),
       links(context, hasAddresses ? [route('guests', node), 'Usage'] : [route('addresses', node), 'Addresses and OS']),
       (isCut || addresses?.['cursor'] !== undefined) && h('p.tf', nodeLinks),
       table(
@@ -155,12 +172,12 @@ function reportsOwnMemory(guest: Row): boolean {
 
 function loadColumns(alarms: Alarms): readonly Column[] {
   const level = (row: Row) => alarms('memory', row['vmid']);
-  const [, figure] = used('Memory', 'mem_pct', { on: isRunning, level });
+  const [, figure] = usageBarColumns('Memory', 'mem_pct', { on: isRunning, level });
   const gauge = (row: Row): Child => {
     if (reportsOwnMemory(row)) return bar(number(row, 'mem_pct'), level(row));
     return isRunning(row) && h('small', { title: HOST_VIEW_TOOLTIP }, "host's view");
   };
-  return [...used('CPU', 'cpu_pct', { on: isRunning }), ['Memory', gauge, 'w'], figure];
+  return [...usageBarColumns('CPU', 'cpu_pct', { on: isRunning }), ['Memory', gauge, 'w'], figure];
 }
 
 function lockLabel(guest: Row, alarms: Alarms): Child {
@@ -190,7 +207,7 @@ function findingsCell(findings: readonly Row[]): Child {
 }
 
 export function guestsPart(context: ViewContext, reply: Reply, alarms: Alarms): Child {
-  return partOf(context, 'Guests', reply, (answer) => {
+  return partOrPlaceholder(context, 'Guests', reply, (answer) => {
     const guests = rows(answer, 'guests').filter((row) => text(row, 'status') !== 'template');
     const running = guests.filter(isRunning);
     const unknownCount = guests.filter((row) => text(row, 'status') === 'unknown').length;

@@ -1,37 +1,37 @@
 import { shortList } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { copyable, riskyCommands } from './advice.ts';
+import { copyableCommand, riskyCommands } from './advice.ts';
 import { type Answer, answerOf, answersIn, type Replies, type Row, rows, text } from './answers.ts';
 import { foldedUnder } from './elements.ts';
-import { readAt, type ViewContext } from './parts.ts';
+import { type Cause, collectGapCauses, summariseGapCauses } from './gaps.ts';
+import { clusterAndTimeLine, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { type Cause, causesIn, summaryOf } from './unseen.ts';
 
 const MAX_NAMED = 8;
 
 /** Draws the header of a view: the cluster name and time, a summary, and any data that couldn't be read. */
-export function headerOf(
+export function drawHeader(
   context: ViewContext,
   replies: Replies,
   title: string,
   prefix: Child = undefined,
   belowTitle: Child = undefined,
 ): Element {
-  return h('header', readAt(context, replies, prefix), h('h1', title), belowTitle, gapLines(replies));
+  return h('header', clusterAndTimeLine(context, replies, prefix), h('h1', title), belowTitle, gapLines(replies));
 }
 
 /** A card's header, with the answer's first line as its title. */
 export function answerHeader(context: ViewContext, answer: Answer, prefix: Child): Element {
   const summary = text(answer, 'summary') ?? '';
   const title = text(answer, 'headline') ?? summary;
-  return headerOf(context, { Answer: { answer } }, title, prefix, title !== summary && h('p', summary.slice(title.length)));
+  return drawHeader(context, { Answer: { answer } }, title, prefix, title !== summary && h('p', summary.slice(title.length)));
 }
 
 /**
  * Drops the health check's answer, but not its failure. A view that takes only its colours from it needn't list each check's
  * gaps.
  */
-export function besideFindings({ Health: health, ...others }: Replies): Replies {
+export function withoutHealthAnswer({ Health: health, ...others }: Replies): Replies {
   return answerOf(health) === undefined ? { ...others, Health: health } : others;
 }
 
@@ -40,7 +40,7 @@ export function besideFindings({ Health: health, ...others }: Replies): Replies 
  * grant missing privileges.
  */
 function gapLines(replies: Replies): Child {
-  const causes = causesIn(replies);
+  const causes = collectGapCauses(replies);
   const expectedGaps = causes.filter(({ isByDesign }) => isByDesign === true);
   const unexpectedGaps = causes.filter((cause) => !expectedGaps.includes(cause));
   const grants = answersIn(replies).flatMap((answer) => rows(answer, 'grants'));
@@ -48,7 +48,7 @@ function gapLines(replies: Replies): Child {
     const offered = grants.filter((grant) => grant['kind'] === grantKind);
     const byArea = groupBy(offered, (grant) => `${text(grant, 'gives_access_to')} ${text(grant, 'risk')}`);
     const table = h('table', gaps.map(causeRow), [...byArea.values()].map(grantRow));
-    return gaps.length > 0 && h(tag, h('summary', label, ` ${summaryOf(gaps)}`), table);
+    return gaps.length > 0 && h(tag, h('summary', label, ` ${summariseGapCauses(gaps)}`), table);
   };
   return [
     line('details.un', [h('i.i.u'), h('b', 'Could not be read:')], unexpectedGaps, 'core'),
@@ -69,7 +69,7 @@ function grantRow(steps: readonly [Row, ...Row[]]): Element {
   const commands = steps.flatMap((step) => text(step, 'command') ?? []);
   const shown =
     risk === undefined
-      ? commands.map(copyable)
+      ? commands.map(copyableCommand)
       : foldedUnder('Only with a privilege that allows changes', riskyCommands(risk, commands));
   return h('tr', h('th', `To see more of ${text(steps[0], 'gives_access_to') ?? ''}`), h('td', shown));
 }

@@ -1,14 +1,14 @@
 /** The cards of check_health and get_cluster_overview. */
 
 import { thousands } from '../answer/units.ts';
-import { alarmsOf } from './alarms.ts';
+import { createAlarmLookup } from './alarms.ts';
 import { type Answer, number, record, rows, text } from './answers.ts';
 import { footnote } from './elements.ts';
-import { counts, doFirst } from './findings.ts';
-import { headerOf } from './header.ts';
-import { bar, filtersOf, link, links, part, route, type ViewContext } from './parts.ts';
-import { pairs, plainParts } from './plain-parts.ts';
-import { andMore, percent, table, used } from './table.ts';
+import { severityCounts, urgentProblemsPart } from './findings.ts';
+import { drawHeader } from './header.ts';
+import { bar, filterLabels, link, links, part, route, type ViewContext } from './parts.ts';
+import { labelledValues, plainParts } from './plain-parts.ts';
+import { andMore, percent, table, usageBarColumns } from './table.ts';
 import { type Child, h } from './tree.ts';
 
 export function healthCard(context: ViewContext, answer: Answer): Child {
@@ -36,14 +36,14 @@ function headerAndFindings(context: ViewContext, answer: Answer): Child {
   const isLaterPage = args['cursor'] !== undefined;
   const title = text(verdict, 'says') ?? '';
   return [
-    headerOf(
+    drawHeader(
       context,
       { Answer: { answer } },
       isLaterPage ? (text(answer, 'summary') ?? title) : title,
-      filtersOf(args),
-      !isLaterPage && counts(answer),
+      filterLabels(args),
+      !isLaterPage && severityCounts(answer),
     ),
-    doFirst(context, answer),
+    urgentProblemsPart(context, answer),
   ];
 }
 
@@ -52,15 +52,15 @@ function nodesPart(context: ViewContext, answer: Answer): Child {
   if (shown.length === 0) return undefined;
   const cluster = record(answer['cluster']);
   const [total, online] = [number(cluster, 'nodes'), number(cluster, 'online')];
-  const alarms = alarmsOf(answer);
+  const alarms = createAlarmLookup(answer);
   const memoryLevel = (row: Answer) => alarms('memory', row['node']);
   const body = [
     table(
       [
         ['Node', (row) => link(context, route('metrics', 'node', text(row, 'node')), text(row, 'node'))],
         ['State', (row) => text(row, 'status')],
-        ...used('CPU', 'cpu_pct', { level: (row) => alarms('cpu', row['node']) }),
-        ...used('Memory', 'mem_pct', { level: memoryLevel }),
+        ...usageBarColumns('CPU', 'cpu_pct', { level: (row) => alarms('cpu', row['node']) }),
+        ...usageBarColumns('Memory', 'mem_pct', { level: memoryLevel }),
       ],
       shown,
     ),
@@ -78,7 +78,7 @@ function guestsPart(context: ViewContext, answer: Answer): Child {
   const cluster = record(answer['cluster']);
   const [total = 0, running = 0] = [number(cluster, 'guests'), number(cluster, 'running')];
   if (total === 0) return undefined;
-  const guestLists = Object.entries(record(answer['guests'])).map(([key, names]) => pairs({ [key]: names }));
+  const guestLists = Object.entries(record(answer['guests'])).map(([key, names]) => labelledValues({ [key]: names }));
   return part(context, 'Guests', `${thousands(running)} of ${thousands(total)} running`, guestLists);
 }
 
@@ -87,5 +87,5 @@ function clusterPart(context: ViewContext, answer: Answer): Child {
   const { nodes, online, guests, running, ...cluster } = record(answer['cluster']);
   const memory = number(cluster, 'mem_pct');
   const heading = `CPU ${percent(number(cluster, 'cpu_pct'))}, memory ${percent(memory)}, storage ${percent(number(cluster, 'storage_used_pct'))}`;
-  return answer['cluster'] !== undefined && part(context, 'Cluster', heading, pairs(cluster), bar(memory));
+  return answer['cluster'] !== undefined && part(context, 'Cluster', heading, labelledValues(cluster), bar(memory));
 }

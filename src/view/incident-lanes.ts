@@ -5,8 +5,8 @@ import type { Period } from '../util/time/period.ts';
 import { type Answer, number, type Row, record, rows, text, texts, time } from './answers.ts';
 import { muted } from './elements.ts';
 import { byName, shortTime } from './format.ts';
-import { along, timeAxis, timeGrid } from './time-axis.ts';
-import { type Child, type Element, HIDDEN, h } from './tree.ts';
+import { axisPosition, timeAxis, timeGrid } from './time-axis.ts';
+import { ARIA_HIDDEN, type Child, type Element, h } from './tree.ts';
 
 /** SVG paths around the origin: a circle, a triangle, a square and a flag. Later ones are drawn over earlier ones. */
 const SHAPES: Readonly<Record<string, string>> = {
@@ -31,12 +31,12 @@ export function titleOf(incident: Row): string {
   return text(incident, 'title') ?? '';
 }
 
-export function nodesOf(incident: Row): readonly string[] {
+export function incidentNodes(incident: Row): readonly string[] {
   const nodes = texts(incident, 'nodes');
   return nodes.length > 0 ? nodes : [text(incident, 'node') ?? ''];
 }
 
-export function idOf(incident: Row): string {
+export function incidentElementId(incident: Row): string {
   return `incident-${incident['id']}`;
 }
 
@@ -55,12 +55,12 @@ function drawShape(row: Row): Element {
 }
 
 /** The mark of an incident or an event, for a line of text. */
-export function markOf(row: Row): Element {
+export function incidentMark(row: Row): Element {
   return h('svg.im', { role: 'img', 'aria-label': text(row, 'severity'), viewBox: '-7 -13 18 26' }, drawShape(row));
 }
 
 /** Returns the times to mark, in epoch seconds. A reboot's mark stands at the boot, not where the problem before it began. */
-export function timesOf(incident: Row): readonly number[] {
+export function incidentTimes(incident: Row): readonly number[] {
   if (isReboot(incident)) return [time(incident, 'until') ?? 0];
   return texts(incident, 'occurrences').map((each) => Date.parse(each) / 1000);
 }
@@ -70,7 +70,7 @@ export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): 
   const journalByNode = new Map(rows(answer, 'nodes').map((row) => [text(row, 'node') ?? '', row]));
   // Only the node that rebooted gets the flag.
   const incidentsOnNodes = rows(answer, 'incidents').flatMap((row) =>
-    (isReboot(row) ? [text(row, 'node') ?? ''] : nodesOf(row)).map((node) => ({ node, row })),
+    (isReboot(row) ? [text(row, 'node') ?? ''] : incidentNodes(row)).map((node) => ({ node, row })),
   );
   const byNode = groupBy(incidentsOnNodes, ({ node }) => node);
   const grid = timeGrid(period);
@@ -89,10 +89,10 @@ export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): 
 /** A lane is hidden from screen readers and the keyboard, because the list below it has the same information. */
 function drawLane(period: Period, grid: Child, journal: Row, incidents: readonly Row[]): Element {
   const drawingOrder = (incident: Row): number => Object.keys(SHAPES).indexOf(shapeName(incident));
-  const gapBox = { y: 11, height: 6, width: along(period, time(journal, 'journal_from') ?? period.to) };
+  const gapBox = { y: 11, height: 6, width: axisPosition(period, time(journal, 'journal_from') ?? period.to) };
   return h(
     'svg',
-    HIDDEN,
+    ARIA_HIDDEN,
     grid,
     h('line.g', { x2: '100%', y1: '50%', y2: '50%' }),
     journal['journal'] !== 'read' && h('rect.gap', gapBox),
@@ -105,13 +105,13 @@ function drawLane(period: Period, grid: Child, journal: Row, incidents: readonly
  * its first and last, whose times aren't known.
  */
 function drawMarks(period: Period, incident: Row): Child {
-  const times = timesOf(incident);
+  const times = incidentTimes(incident);
   const [first, last] = [Math.min(...times), time(incident, 'until') ?? Math.max(...times)];
-  const [x1, x2] = [first, last].map((at) => along(period, at));
+  const [x1, x2] = [first, last].map((at) => axisPosition(period, at));
   const mark = (at: number): Element =>
     h(
       'svg',
-      { x: along(period, at), y: '50%', 'data-opens': idOf(incident) },
+      { x: axisPosition(period, at), y: '50%', 'data-opens': incidentElementId(incident) },
       h('title', `${shortTime(at)}: ${titleOf(incident)}`),
       drawShape(incident),
     );

@@ -2,7 +2,7 @@ import { giveJournal, type JournalRow } from 'fake-proxmox/world/journal.ts';
 import { expect, test } from 'vitest';
 import { columns, drawnAt, LIVE_PAGE, visible } from '../../test/support/drawn.ts';
 import { type HarnessOptions, openHarness } from '../../test/support/harness.ts';
-import { callWhole } from '../server/serve-view.ts';
+import { callForViewData } from '../server/serve-view.ts';
 import { DAY, HOUR } from '../util/time/durations.ts';
 import { type Answer, answerOf, record, rows } from './answers.ts';
 import { drawCard } from './card.ts';
@@ -38,7 +38,7 @@ function marksIn(drawn: Child): readonly string[] {
 async function weekOf(options: HarnessOptions, journal?: readonly JournalRow[]): Promise<Answer> {
   const harness = await openHarness({ nodes: 1, guests: 1, coarseHistory: true, ...options });
   if (journal !== undefined) giveJournal(harness.demo.world, 'pve1', journal);
-  const { reply } = await callWhole(harness.runtime, incidentsQuestion('week', {}), {}).finally(() => harness.close());
+  const { reply } = await callForViewData(harness.runtime, incidentsQuestion('week', {}), {}).finally(() => harness.close());
   return answerOf(reply) ?? {};
 }
 

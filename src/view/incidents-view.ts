@@ -17,11 +17,30 @@ import {
 } from './answers.ts';
 import { foldedUnder, footnote, muted } from './elements.ts';
 import { latelyPart } from './events.ts';
-import { capital, count, shortTime } from './format.ts';
-import { headerOf } from './header.ts';
-import { idOf, incidentLanes, isReboot, markOf, nodesOf, timesOf, titleOf } from './incident-lanes.ts';
-import { sentenceOf } from './local-time.ts';
-import { filtersOf, frameLinks, link, links, missing, notesOf, part, route, titleWithout, type ViewContext } from './parts.ts';
+import { count, sentenceCase, shortTime } from './format.ts';
+import { drawHeader } from './header.ts';
+import {
+  incidentElementId,
+  incidentLanes,
+  incidentMark,
+  incidentNodes,
+  incidentTimes,
+  isReboot,
+  titleOf,
+} from './incident-lanes.ts';
+import { localSentence } from './local-time.ts';
+import {
+  drawNotes,
+  filterLabels,
+  frameLinks,
+  link,
+  links,
+  part,
+  placeholderPart,
+  placeholderTitle,
+  route,
+  type ViewContext,
+} from './parts.ts';
 import { andMore } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
@@ -41,7 +60,7 @@ const PERIODS: Readonly<Record<Frame, { readonly since: string; readonly words: 
   week: { since: '7d', words: 'last 7 days' },
 };
 
-export function frameNamed(name: string | undefined): Frame {
+export function parseTimeFrame(name: string | undefined): Frame {
   return FRAMES.find((frame) => frame === name) ?? 'week';
 }
 
@@ -66,30 +85,30 @@ export function drawIncidents(
   const answer = answerOf(replies['Incidents']);
   if (answer === undefined)
     return [
-      headerOf(context, replies, titleWithout(replies['Incidents'], `the ${words}`), undefined, periodLinks),
-      missing(context, 'What happened', replies['Incidents']),
+      drawHeader(context, replies, placeholderTitle(replies['Incidents'], `the ${words}`), undefined, periodLinks),
+      placeholderPart(context, 'What happened', replies['Incidents']),
     ];
   const scope = node !== undefined && [link(context, route('incidents', frame), '‹ All nodes'), ' · '];
   const title = `The ${words}${node === undefined ? '' : ` of ${node}`}: ${summaryOf(answer)}`;
   // Show only the period's notes. The answer's other notes give the period on the nodes' clock, in a form that `since=`
   // takes as UTC.
-  const notes = notesOf(record(answer['period']));
+  const notes = drawNotes(record(answer['period']));
   return [
-    headerOf(context, replies, title, scope, periodLinks),
+    drawHeader(context, replies, title, scope, periodLinks),
     h('div', drawTimeline(context, answer, UNFOLDED_INCIDENTS_ON_PAGE, frame), notes),
   ];
 }
 
 /** @param guest the answer of get_guest, whose last start or stop can lie before the period */
 export function guestIncidents(context: ViewContext, reply: Replies[string], guest: Answer, frame: Frame): Child {
-  const name = capital(PERIODS[frame].words);
+  const name = sentenceCase(PERIODS[frame].words);
   const answer = answerOf(reply);
   // If the timeline has failed, the header says why, and get_guest's own events take its place.
-  if (answer === undefined) return reply === undefined ? missing(context, name, reply) : latelyPart(context, guest);
+  if (answer === undefined) return reply === undefined ? placeholderPart(context, name, reply) : latelyPart(context, guest);
   const lastChange = text(record(guest['last_change']), 'summary');
   return part(context, name, summaryOf(answer), [
     frameLinks(context, FRAMES, frame, (each) => route('guest', text(record(guest['subject']), 'id'), each)),
-    lastChange && footnote(capital(lastChange)),
+    lastChange && footnote(sentenceCase(lastChange)),
     drawTimeline(context, answer, UNFOLDED_INCIDENTS_IN_PART, frame),
   ]);
 }
@@ -102,12 +121,12 @@ export function incidentsCard(context: ViewContext, answer: Answer): Child {
   const hasIncidents = answer['period'] !== undefined;
   const excerpt = text(answer, 'log_excerpt');
   return [
-    headerOf(context, { Answer: { answer } }, summaryOf(answer), filtersOf(record(answer['asked']))),
+    drawHeader(context, { Answer: { answer } }, summaryOf(answer), filterLabels(record(answer['asked']))),
     hasIncidents
       ? drawTimeline(context, answer, UNFOLDED_INCIDENTS_IN_PART, 'week')
       : listWithFold(rows(answer, 'events'), UNFOLDED_EVENTS, eventList),
     excerpt !== undefined && foldedUnder("The task's log", h('pre', excerpt)),
-    !hasIncidents && notesOf(answer),
+    !hasIncidents && drawNotes(answer),
     links(context, ['incidents', 'The last 7 days']),
   ];
 }
@@ -145,7 +164,7 @@ function listWithFold(entries: readonly Row[], maxUnfolded: number, list: (group
 }
 
 function lastTime(incident: Row): number {
-  return Math.max(...timesOf(incident));
+  return Math.max(...incidentTimes(incident));
 }
 
 function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]): Element {
@@ -153,18 +172,18 @@ function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]
   const node = text(incident, 'node');
   const labels = texts(incident, 'guest_labels');
   const guests = texts(incident, 'guests').map((vmid, index) => ({ vmid, label: labels[index] ?? vmid }));
-  const reason = sentenceOf(incident, 'reason');
+  const reason = localSentence(incident, 'reason');
   const guestLinks = guests.map(({ vmid, label }) => [route('guest', vmid), `Guest ${label}`] as const);
   const nodeLinks = node === undefined ? [] : [[route('metrics', 'node', node, 'week'), `Metrics of ${node}`] as const];
   return h(
     isReboot(incident) ? 'details.in.rb' : 'details.in',
-    { id: idOf(incident) },
+    { id: incidentElementId(incident) },
     h(
       'summary',
-      markOf(incident),
+      incidentMark(incident),
       h('span.m', shortTime(lastTime(incident))),
       h('span', h('b', title), ' ', muted(describeExtent(incident, guests))),
-      h('span', capital(reason) !== title && reason),
+      h('span', sentenceCase(reason) !== title && reason),
     ),
     eventList(events.length > 0 ? events : [incident]),
     links(context, ...guestLinks, ...nodeLinks),
@@ -175,13 +194,13 @@ function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]
 function describeExtent(incident: Row, guests: readonly { readonly vmid: string; readonly label: string }[]): string {
   const titleWords = titleOf(incident).split(/[\s():,]+/);
   const isUnnamed = (name: string): boolean => !titleWords.includes(name);
-  const nodes = nodesOf(incident).filter(isUnnamed);
+  const nodes = incidentNodes(incident).filter(isUnnamed);
   const guestLabels = guests.filter(({ vmid }) => isUnnamed(vmid)).map(({ label }) => label);
   // `storage 'nas'` is looked for as `nas`.
   const objects = texts(incident, 'touched').filter((name) => isUnnamed(name.replace(/^storage '|'$/g, '')));
   const times = number(incident, 'times') ?? 1;
   const clauses = [
-    nodes.length > 0 && `${nodes.length < nodesOf(incident).length ? 'also seen on' : 'on'} ${shortList(nodes, 3)}`,
+    nodes.length > 0 && `${nodes.length < incidentNodes(incident).length ? 'also seen on' : 'on'} ${shortList(nodes, 3)}`,
     guestLabels.length > 0 && `${guestLabels.length === 1 ? 'guest' : 'guests'} ${shortList(guestLabels, 3)}`,
     objects.length > 0 && `involves ${shortList(objects, 2)}`,
     times > 1 && `${times} times`,
@@ -195,6 +214,6 @@ function eventList(events: readonly Row[]): Child {
 
 function eventRow(event: Row): Element {
   const when = `${shortTime(time(event, 'time') ?? 0, true)} · ${text(event, 'node') ?? 'cluster'}`;
-  const words = LOG_SOURCES.includes(event['source']) ? h('samp', text(event, 'what')) : h('span', sentenceOf(event, 'what'));
-  return h('li', markOf(event), h('span.m', when), words);
+  const words = LOG_SOURCES.includes(event['source']) ? h('samp', text(event, 'what')) : h('span', localSentence(event, 'what'));
+  return h('li', incidentMark(event), h('span.m', when), words);
 }

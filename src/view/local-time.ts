@@ -22,7 +22,7 @@ export function timeElement(at: number, isLong = false): Element {
 }
 
 /** Splits a text into pieces, and replaces each time by what `format` returns for its epoch seconds. */
-export function withTimes<T>(words: string, format: (at: number) => T): readonly (T | string)[] {
+export function replaceTimes<T>(words: string, format: (at: number) => T): readonly (T | string)[] {
   return words.split(UTC_TIME).map((piece, index) => {
     // `split` puts the captured times at the odd positions.
     const at = index % 2 === 1 ? Date.parse(piece) : Number.NaN;
@@ -33,7 +33,7 @@ export function withTimes<T>(words: string, format: (at: number) => T): readonly
 export function inLocalTime(element: Element): Element {
   if (VERBATIM_TAGS.includes(element.tag)) return element;
   const localise = (child: Element | string): Child =>
-    typeof child === 'string' ? withTimes(child, timeElement) : inLocalTime(child);
+    typeof child === 'string' ? replaceTimes(child, timeElement) : inLocalTime(child);
   return h(element.tag, element.attributes, element.children.map(localise));
 }
 
@@ -41,7 +41,7 @@ export function inLocalTime(element: Element): Element {
  * Returns a column's text with times of day, such as `02:00Z` for a daily event, made local. The row's `time` gives the
  * date, on which the offset depends.
  */
-export function sentenceOf(row: Row, key: string): string {
+export function localSentence(row: Row, key: string): string {
   const day = text(row, 'time')?.slice(0, 10);
   function localise(clock: string): string {
     const at = Date.parse(`${day}T${clock}`) / 1000;

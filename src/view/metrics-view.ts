@@ -15,14 +15,14 @@ import {
   text,
   time,
 } from './answers.ts';
-import { framed, lineChart, type Sample, scaleOf } from './chart.ts';
+import { chooseScale, lineChart, type Sample, withChartFrame } from './chart.ts';
 import { muted, mutedLine } from './elements.ts';
 import { observationList } from './events.ts';
-import { headerOf } from './header.ts';
+import { drawHeader } from './header.ts';
 import { timeText } from './local-time.ts';
-import { filtersOf, frameLinks, missing, route, titleWithout, type ViewContext } from './parts.ts';
+import { filterLabels, frameLinks, placeholderPart, placeholderTitle, route, type ViewContext } from './parts.ts';
 import { taskName } from './tasks-part.ts';
-import { along } from './time-axis.ts';
+import { axisPosition } from './time-axis.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 const FRAMES = ['hour', 'day', 'week', 'month', 'year'] as const;
@@ -100,7 +100,7 @@ export function drawMetrics(context: ViewContext, replies: Replies): readonly El
   const reply = replies['Metrics'];
   const answer = answerOf(reply);
   if (answer === undefined)
-    return [headerOf(context, replies, titleWithout(reply, 'the metrics')), missing(context, 'Metrics', reply)];
+    return [drawHeader(context, replies, placeholderTitle(reply, 'the metrics')), placeholderPart(context, 'Metrics', reply)];
   const subject = record(answer['subject']);
   const [kind, id, node] = [text(subject, 'kind'), text(subject, 'id'), text(subject, 'node')];
   const args = record(answer['asked']);
@@ -111,7 +111,7 @@ export function drawMetrics(context: ViewContext, replies: Replies): readonly El
   const step = (period.to - period.from) / Math.max(1, points.length - 1);
   const periodName = frame === undefined ? 'this period' : `the last ${frame}`;
   const title = titleOf(text(subject, 'name') ?? id ?? '', periodName, seriesOf(answer));
-  const scope = [filtersOf({ series: args['series'] }), `${kind} ${id}${node === undefined ? '' : ` on ${node}`} · `];
+  const scope = [filterLabels({ series: args['series'] }), `${kind} ${id}${node === undefined ? '' : ` on ${node}`} · `];
   const legend =
     step > 0 &&
     mutedLine(
@@ -119,7 +119,7 @@ export function drawMetrics(context: ViewContext, replies: Replies): readonly El
     );
   const periodLinks = frameLinks(context, FRAMES, frame, (each) => route('metrics', kind, id, each, node));
   return [
-    headerOf(context, replies, title, scope, [legend, periodLinks]),
+    drawHeader(context, replies, title, scope, [legend, periodLinks]),
     h('div', observationList(answer)),
     h('div', seriesPanels(answer), step > 0 && tasksPanel(replies['Tasks'], period)),
   ];
@@ -194,8 +194,8 @@ function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[]
       readouts: samples.map((sample) => ({ at: sample.at, words: sampleWords(sample, format) })),
       samples,
       scale: isWaiting(name)
-        ? scaleOf(Math.max(max, MIN_WAITING_AXIS_PCT), undefined, false)
-        : scaleOf(max, limit, unit.startsWith('_bytes')),
+        ? chooseScale(Math.max(max, MIN_WAITING_AXIS_PCT), undefined, false)
+        : chooseScale(max, limit, unit.startsWith('_bytes')),
       warn: warnAt === undefined || !limit ? undefined : (limit * warnAt) / 100,
       format,
     }),
@@ -216,7 +216,8 @@ function tasksPanel(reply: Replies[string], period: Period): Child {
   const tasks = rows(answer, 'tasks').filter((row) => startOf(row) >= period.from);
   const failed = tasks.filter((row) => text(row, 'state') === 'failed');
   const others = tasks.filter((row) => text(row, 'state') !== 'failed');
-  const mark = (tag: string, y: number) => (row: Row) => h(tag, { x: along(period, startOf(row)), y, width: 3, height: 16 - y });
+  const mark = (tag: string, y: number) => (row: Row) =>
+    h(tag, { x: axisPosition(period, startOf(row)), y, width: 3, height: 16 - y });
   const summary = `${failed.length} of ${tasks.length}${answer['coverage'] === 'complete' ? '' : ' visible'} failed`;
   const words = tasks.length === 0 ? emptyMessage(answer, 'none ran') : summary;
   const readouts = [...failed, ...others].map((row) => ({
@@ -227,6 +228,6 @@ function tasksPanel(reply: Replies[string], period: Period): Child {
   return h(
     'div.pn',
     h('p', h('span.m', 'Tasks'), ' ', h('b', words)),
-    tasks.length > 0 && framed({ label: `Tasks: ${words}`, height: 16, period, readouts }, marks),
+    tasks.length > 0 && withChartFrame({ label: `Tasks: ${words}`, height: 16, period, readouts }, marks),
   );
 }

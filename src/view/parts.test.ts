@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { columns, drawnAt, LIVE_PAGE as PLACE, visible } from '../../test/support/drawn.ts';
-import { adviceOn } from './advice.ts';
-import { alarmsOf } from './alarms.ts';
-import { doFirst } from './findings.ts';
+import { drawAdvice } from './advice.ts';
+import { createAlarmLookup } from './alarms.ts';
+import { urgentProblemsPart } from './findings.ts';
 import { age } from './format.ts';
 import { storagePart } from './storage-part.ts';
 import { taskName } from './tasks-part.ts';
@@ -25,7 +25,7 @@ const health = {
 };
 
 test('a trouble is one card with its consequences, and shows no change until it is opened', () => {
-  const drawn = doFirst(PLACE, health);
+  const drawn = urgentProblemsPart(PLACE, health);
   const [card, ...others] = visible(drawn, 'li');
   expect(others).toEqual([]);
   expect(visible(card, 'p').map(toText)).toContain('Leads to One vote away');
@@ -34,7 +34,7 @@ test('a trouble is one card with its consequences, and shows no change until it 
 });
 
 test('a finding that is only related is not called an effect', () => {
-  const drawn = doFirst(PLACE, { ...health, details: { ...health.details, is_related: [false, true] } });
+  const drawn = urgentProblemsPart(PLACE, { ...health, details: { ...health.details, is_related: [false, true] } });
   expect(visible(drawn, 'p').map(toText)).toContain('Related One vote away');
 });
 
@@ -45,7 +45,7 @@ test.each([
   ['warning', true, 1],
 ])('of 11 troubles that are %s (in a chat: %s), %i are shown unfolded', (severity, card, shown) => {
   const troubles = columns(...Array.from({ length: 11 }, (_, trouble) => ({ trouble, severity })));
-  expect(visible(doFirst({ ...PLACE, card }, { troubles }), 'li')).toHaveLength(shown);
+  expect(visible(urgentProblemsPart({ ...PLACE, card }, { troubles }), 'li')).toHaveLength(shown);
 });
 
 test('a job is called by its name, and its schedule and target stand once', () => {
@@ -65,7 +65,7 @@ test("a network device's option doesn't pass for a firewall that is on", () => {
 });
 
 test('a change without its risk, and a tool call, are never drawn as commands', () => {
-  const advice = adviceOn([{ change: ['qm destroy 100'], next: 'get_guest vmid=100', accept: 'mcp-proxmox accept G01 100' }]);
+  const advice = drawAdvice([{ change: ['qm destroy 100'], next: 'get_guest vmid=100', accept: 'mcp-proxmox accept G01 100' }]);
   expect(visible(advice, 'code').map(toText)).toEqual(['mcp-proxmox accept G01 100']);
   expect(toText(advice)).toContain('get_guest vmid=100');
 });
@@ -76,7 +76,7 @@ test('storages and datastores are sorted by the time that is left', () => {
   const drawn = storagePart(
     PLACE,
     { Capacity: { answer: { storages } }, Health: { answer: { datastores } } },
-    alarmsOf(undefined),
+    createAlarmLookup(undefined),
   );
   expect(visible(drawn, 'th').map((cell) => toText(cell))).toEqual([
     'soon shared',

@@ -15,9 +15,9 @@ import {
   time,
 } from './answers.ts';
 import { footnote, muted, mutedLine } from './elements.ts';
-import { capital } from './format.ts';
+import { sentenceCase } from './format.ts';
 import { timeElement } from './local-time.ts';
-import { type Child, type Element, HIDDEN, h, isBlank } from './tree.ts';
+import { ARIA_HIDDEN, type Child, type Element, h, isBlank } from './tree.ts';
 
 /** The context in which a view is rendered. */
 export interface ViewContext {
@@ -45,20 +45,20 @@ export function part(context: ViewContext, name: string, heading: Child, body: C
 }
 
 /** A hatched bar, shown until the answer arrives. */
-export function waiting(name: string): Element {
+export function loadingBar(name: string): Element {
   return h('i.bar.u.wait', { role: 'img', 'aria-label': `${name} is being read` });
 }
 
-/** Draws a section of a view, or the {@link missing} placeholder if there is no answer. */
-export function partOf(context: ViewContext, name: string, reply: Reply, draw: (answer: Answer) => Child): Child {
+/** Draws a section of a view, or the {@link placeholderPart} placeholder if there is no answer. */
+export function partOrPlaceholder(context: ViewContext, name: string, reply: Reply, draw: (answer: Answer) => Child): Child {
   const answer = answerOf(reply);
-  return answer === undefined ? missing(context, name, reply) : draw(answer);
+  return answer === undefined ? placeholderPart(context, name, reply) : draw(answer);
 }
 
 /** Draws a placeholder for a section without data: a hatched bar while loading, otherwise the error. */
-export function missing(context: ViewContext, name: string, reply: Reply): Element {
+export function placeholderPart(context: ViewContext, name: string, reply: Reply): Element {
   if (isFailed(reply)) return part(context, name, "can't be read", h('p.m.er', reply.error));
-  return part(context, name, '…', waiting(name));
+  return part(context, name, '…', loadingBar(name));
 }
 
 /** Builds a view's route, skipping undefined segments. */
@@ -71,7 +71,7 @@ export function link(context: ViewContext, route: string, ...children: readonly 
   return context.live ? h('a', { href: `#${route}` }, ...children) : children;
 }
 
-export function notesOf(answer: Answer): Child {
+export function drawNotes(answer: Answer): Child {
   return texts(answer, 'notes').map((note) => footnote(note));
 }
 
@@ -90,12 +90,14 @@ export function frameLinks(
   routeOf: (frame: string) => string,
 ): Child {
   const choice = (frame: string): Child =>
-    frame === chosen ? h('b', { 'aria-current': 'true' }, capital(frame)) : link(context, routeOf(frame), capital(frame));
+    frame === chosen
+      ? h('b', { 'aria-current': 'true' }, sentenceCase(frame))
+      : link(context, routeOf(frame), sentenceCase(frame));
   return context.live && h('p.tf', frames.map(choice));
 }
 
 /** Names the arguments that limit an answer, for the line above its title: `area=storage · `. */
-export function filtersOf({ cursor, ...args }: Row): Child {
+export function filterLabels({ cursor, ...args }: Row): Child {
   const labels = Object.entries(args)
     .filter(([, value]) => value !== undefined)
     .map(([key, value]) => `${key}=${value}`);
@@ -104,7 +106,7 @@ export function filtersOf({ cursor, ...args }: Row): Child {
 }
 
 /** The title of a view that has no answer yet, or an error: `Reading the backups …`. */
-export function titleWithout(reply: Reply, what: string): string {
+export function placeholderTitle(reply: Reply, what: string): string {
   return reply === undefined ? `Reading ${what} …` : `Couldn't load ${what}.`;
 }
 
@@ -117,11 +119,11 @@ export function guestLink(context: ViewContext, row: Row): Child {
 /** A usage bar; hatched if the usage is unknown. */
 export function bar(percent: number | undefined, level?: Level): Element {
   if (percent === undefined) return h('i.bar.u', { role: 'img', 'aria-label': 'not known' });
-  return h('svg.bar', HIDDEN, h('rect', { class: level, width: `${Math.min(100, percent)}%`, height: 6 }));
+  return h('svg.bar', ARIA_HIDDEN, h('rect', { class: level, width: `${Math.min(100, percent)}%`, height: 6 }));
 }
 
 /** The cluster's name and when the data was read. Always shown, because an embedded view stays in the chat history. */
-export function readAt(context: ViewContext, replies: Replies, ...before: readonly Child[]): Element {
+export function clusterAndTimeLine(context: ViewContext, replies: Replies, ...before: readonly Child[]): Element {
   const times = answersIn(replies).flatMap((answer) => time(answer, 'as_of') ?? []);
   const when = times.length > 0 && [context.cluster && ' · ', timeElement(Math.min(...times), true)];
   return mutedLine(before, context.cluster, when);

@@ -40,7 +40,7 @@ function formatField([key, value]: readonly [string, unknown]): readonly [string
 }
 
 /** Draws a row as labelled values, which wrap where a table's columns wouldn't fit. */
-export function pairs(row: Row): Child {
+export function labelledValues(row: Row): Child {
   return h(
     'p.kv',
     Object.entries(row)
@@ -50,7 +50,7 @@ export function pairs(row: Row): Child {
 }
 
 export function plainRows(tableRows: readonly Row[]): Child {
-  return [tableRows.slice(0, MAX_ROWS).map(pairs), andMore(tableRows.length - MAX_ROWS)];
+  return [tableRows.slice(0, MAX_ROWS).map(labelledValues), andMore(tableRows.length - MAX_ROWS)];
 }
 
 /** Draws all sections of an answer, apart from those that are drawn already. */
@@ -63,7 +63,7 @@ export function plainParts(context: ViewContext, answer: Answer, drawnSections: 
     const [first] = entries;
     if (first === undefined) return undefined;
     const isTable = entries.every(([, values]) => Array.isArray(values));
-    if (!isTable) return part(context, name, recordHeading(first), pairs(record(section)));
+    if (!isTable) return part(context, name, recordHeading(first), labelledValues(record(section)));
     // The heading names the first rows: findings by their title, and other rows by their first column.
     const [column, values] = entries.find(([column]) => column === 'what') ?? first;
     const rowNames = items(values).flatMap((value) => (value === null ? [] : formatField([column, value])[1]));

@@ -8,7 +8,7 @@ import { groupBy } from '../util/collections/group-by.ts';
 import { type Answer, type Question, type Row, rows, text } from './answers.ts';
 
 /** The views that draw findings ask alike, so that one answer serves them all. */
-export const HEALTH: Readonly<Record<string, Question>> = { Health: { tool: 'check_health', args: {} } };
+export const HEALTH_QUESTIONS: Readonly<Record<string, Question>> = { Health: { tool: 'check_health', args: {} } };
 
 export interface Problem {
   /** The id of the check that found the most severe of its findings. */

@@ -1,12 +1,12 @@
 /** The parts of the overview for a backup server without a cluster. */
 
 import { formatBytes, formatDuration, thousands } from '../answer/units.ts';
-import { alarmsOf } from './alarms.ts';
+import { createAlarmLookup } from './alarms.ts';
 import { type Answer, emptyMessage, number, type Reply, type Row, rows, text, time } from './answers.ts';
 import { muted } from './elements.ts';
 import { age, count, plainWords } from './format.ts';
-import { part, partOf, type ViewContext } from './parts.ts';
-import { type Column, table, used } from './table.ts';
+import { part, partOrPlaceholder, type ViewContext } from './parts.ts';
+import { type Column, table, usageBarColumns } from './table.ts';
 import { type Child, h } from './tree.ts';
 
 const MAX_JOBS = 8;
@@ -29,7 +29,7 @@ function worstFirst(jobsOrGroups: readonly Row[]): readonly Row[] {
 
 /** A bad state takes the colour of its finding, and any other is muted (`m`). */
 function stateColumn(answer: Answer): Column {
-  const alarms = alarmsOf(answer);
+  const alarms = createAlarmLookup(answer);
   const classOf = (row: Row) => (hasProblem(row) ? alarms('any', text(row, 'finding_on')) : 'm');
   return ['State', (row) => h('span', { class: classOf(row) }, plainWords(text(row, 'state') ?? '').toLowerCase())];
 }
@@ -41,7 +41,7 @@ function ageOf(row: Row, key: string, answer: Answer): string {
 
 /** Lists the backup groups. A group holds the snapshots of one guest or host. */
 export function groupsPart(context: ViewContext, reply: Reply): Child {
-  return partOf(context, 'Backups', reply, (answer) => {
+  return partOrPlaceholder(context, 'Backups', reply, (answer) => {
     const groups = worstFirst(rows(answer, 'server_groups'));
     const upToDate = groups.filter((row) => row['state'] === 'ok').length;
     const withProblems = groups.filter(hasProblem).length;
@@ -68,7 +68,7 @@ export function groupsPart(context: ViewContext, reply: Reply): Child {
 }
 
 export function serverJobsPart(context: ViewContext, reply: Reply): Child {
-  return partOf(context, 'Jobs', reply, (answer) => {
+  return partOrPlaceholder(context, 'Jobs', reply, (answer) => {
     const jobs = worstFirst(rows(answer, 'server_jobs'));
     const withProblems = jobs.filter(hasProblem).length;
     const body = table(
@@ -87,14 +87,18 @@ export function serverJobsPart(context: ViewContext, reply: Reply): Child {
 }
 
 export function hostsPart(context: ViewContext, reply: Reply): Child {
-  return partOf(context, 'Host', reply, (answer) => {
+  return partOrPlaceholder(context, 'Host', reply, (answer) => {
     const hosts = rows(answer, 'server_hosts');
     const describeHost = (row: Row): string => {
       const [version, uptime] = [text(row, 'version'), number(row, 'uptime_s')];
       return [version && `version ${version}`, uptime !== undefined && `up ${formatDuration(uptime)}`].filter(Boolean).join(', ');
     };
     const body = table(
-      [['Server', (row) => text(row, 'server')], ...used('CPU', 'cpu_pct'), ...used('Memory', 'memory_pct')],
+      [
+        ['Server', (row) => text(row, 'server')],
+        ...usageBarColumns('CPU', 'cpu_pct'),
+        ...usageBarColumns('Memory', 'memory_pct'),
+      ],
       hosts,
     );
     return part(context, 'Host', hosts.map(describeHost).join('; ') || emptyMessage(answer), body);

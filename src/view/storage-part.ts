@@ -1,11 +1,11 @@
 import { FORECAST_REACH, formatBytes, shortList } from '../answer/units.ts';
 import { DAY } from '../util/time/durations.ts';
-import { type Alarms, worstOf } from './alarms.ts';
+import { type Alarms, worstLevel } from './alarms.ts';
 import { answerOf, emptyMessage, items, number, type Replies, type Row, record, rows, text } from './answers.ts';
 import { muted } from './elements.ts';
 import { roughDuration, trueFirst } from './format.ts';
-import { bar, link, missing, part, route, type ViewContext } from './parts.ts';
-import { table, used } from './table.ts';
+import { bar, link, part, placeholderPart, route, type ViewContext } from './parts.ts';
+import { table, usageBarColumns } from './table.ts';
 import { type Child, h } from './tree.ts';
 
 const MAX_ROWS = 8;
@@ -15,7 +15,7 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
   // A backup server without a cluster has only the health check's answer.
   const source = 'Capacity' in replies ? replies['Capacity'] : replies['Health'];
   const answer = answerOf(source);
-  if (answer === undefined) return missing(context, 'Storage', source);
+  if (answer === undefined) return placeholderPart(context, 'Storage', source);
   const datastores = rows(answerOf(replies['Health']), 'datastores');
   const isMeasured = (row: Row): boolean => number(row, 'used_pct') !== undefined;
   const storages = [...rows(answer, 'storages'), ...datastores.filter(isMeasured)].sort(byUrgency);
@@ -24,7 +24,7 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
   const level = (row: Row) =>
     row['state'] === 'unwritable'
       ? 'bad'
-      : worstOf(storages.filter((other) => other === row || sharesFileSystem(other, row)).map(spaceLevel));
+      : worstLevel(storages.filter((other) => other === row || sharesFileSystem(other, row)).map(spaceLevel));
   const unreadPlaces = items(answer['problems']).flatMap((problem) => items(record(problem)['where']).map(record));
   const withoutFigures = [
     ...new Set(unreadPlaces.flatMap((each) => text(each, 'storage') ?? [])),
@@ -34,7 +34,7 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
     table(
       [
         ['Storage', (row) => [label(context, row), failsWrites(row) && [' ', h('b', { class: level(row) }, text(row, 'state'))]]],
-        ...used('Used', 'used_pct', { level }),
+        ...usageBarColumns('Used', 'used_pct', { level }),
         ['Free', freeText, 'n.h'],
         [
           'Full in',

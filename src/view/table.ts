@@ -48,7 +48,7 @@ interface UsageOptions {
 }
 
 /** Returns two columns for the percentage under `key`: a bar, hatched if unknown, and the figure. */
-export function used(
+export function usageBarColumns(
   heading: string,
   key: string,
   { on = () => true, level = () => undefined }: UsageOptions = {},

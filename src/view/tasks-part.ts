@@ -1,7 +1,7 @@
 import { emptyMessage, number, type Reply, type Row, rows, text, time } from './answers.ts';
 import { foldedUnder, muted, mutedLine } from './elements.ts';
-import { age, capital, count } from './format.ts';
-import { part, partOf, type ViewContext } from './parts.ts';
+import { age, count, sentenceCase } from './format.ts';
+import { part, partOrPlaceholder, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 /** As the overview asks for them. */
@@ -23,12 +23,12 @@ const TASK_NAMES: Readonly<Record<string, string>> = {
 export function taskName(row: Row): string {
   const type = text(row, 'type') ?? '';
   const action = type.replace(/^(?:qm|vz|pct)/, '');
-  return TASK_NAMES[type] ?? TASK_NAMES[action] ?? capital(action);
+  return TASK_NAMES[type] ?? TASK_NAMES[action] ?? sentenceCase(action);
 }
 
 /** Lists failed tasks and why they failed. A task that keeps failing is listed once. */
 export function tasksPart(context: ViewContext, reply: Reply): Child {
-  return partOf(context, 'Tasks', reply, (answer) => {
+  return partOrPlaceholder(context, 'Tasks', reply, (answer) => {
     const failed = rows(answer, 'tasks').filter((row) => text(row, 'state') === 'failed');
     const now = time(answer, 'as_of') ?? 0;
     const repeated = failed.filter((row) => (number(row, 'times') ?? 1) > 1 && !hasRecovered(row));
@@ -67,12 +67,12 @@ function taskLine(row: Row, now: number): Element {
     'li',
     h('p', h('b', `${taskName(row)}${guest === undefined ? '' : ` of ${guest}`}`), ' ', muted(text(row, 'node'))),
     h('span.n', times === 1 ? ago : `${times} times, last ${ago}`),
-    mutedLine(reasonOf(row), hasRecovered(row) && ' (succeeded later)'),
+    mutedLine(taskFailureReason(row), hasRecovered(row) && ' (succeeded later)'),
   );
 }
 
 /** Returns why a task failed, shortened for a glance: a URL keeps only its host, and apt's ` [IP: ...]` is dropped. */
-export function reasonOf(row: Row): string | undefined {
+export function taskFailureReason(row: Row): string | undefined {
   const reason = text(row, 'why') ?? text(row, 'status');
   return reason?.replace(/\bhttps?:\/\/([^\s/'"]+)[^\s'"]*| \[IP: .*?]/g, '$1');
 }

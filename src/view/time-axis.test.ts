@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { along, ticksOf } from './time-axis.ts';
+import { axisPosition, ticksOf } from './time-axis.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -23,5 +23,5 @@ test('the end of a month crowds no labels', () => {
 });
 
 test('a time outside the period lies at its end', () => {
-  expect([50, 125, 900].map((at) => along({ from: 100, to: 300 }, at))).toEqual(['0%', '12.5%', '100%']);
+  expect([50, 125, 900].map((at) => axisPosition({ from: 100, to: 300 }, at))).toEqual(['0%', '12.5%', '100%']);
 });

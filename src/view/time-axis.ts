@@ -1,7 +1,7 @@
 /** The time axis that all charts share. Its ticks are round in the reader's time zone. */
 import { timeDay, timeTicks } from 'd3-time';
 import type { Period } from '../util/time/period.ts';
-import { type Element, HIDDEN, h } from './tree.ts';
+import { ARIA_HIDDEN, type Element, h } from './tree.ts';
 
 interface Tick {
   readonly at: number;
@@ -18,7 +18,7 @@ function shareAt({ from, to }: Period, at: number): number {
 }
 
 /** Where a time lies on the axis, as an SVG length: `12.5%`. Times outside the period lie at its ends. */
-export function along(period: Period, at: number): string {
+export function axisPosition(period: Period, at: number): string {
   return `${Number((shareAt(period, at) * 100).toFixed(2))}%`;
 }
 
@@ -42,11 +42,11 @@ function tickLabel(date: Date): string {
 
 /** A vertical line at each tick, for the inside of a chart's `svg`. */
 export function timeGrid(period: Period): readonly Element[] {
-  return ticksOf(period).map(({ at }) => h('line.g', { x1: along(period, at), x2: along(period, at), y2: '100%' }));
+  return ticksOf(period).map(({ at }) => h('line.g', { x1: axisPosition(period, at), x2: axisPosition(period, at), y2: '100%' }));
 }
 
 /** The ticks' labels, to stand under a chart of the same width. */
 export function timeAxis(period: Period): Element {
-  const labels = ticksOf(period).map(({ at, label }) => h('text', { x: along(period, at), y: 12 }, label));
-  return h('svg.xa', { ...HIDDEN, width: '100%', height: 16, 'text-anchor': 'middle' }, labels);
+  const labels = ticksOf(period).map(({ at, label }) => h('text', { x: axisPosition(period, at), y: 12 }, label));
+  return h('svg.xa', { ...ARIA_HIDDEN, width: '100%', height: 16, 'text-anchor': 'middle' }, labels);
 }

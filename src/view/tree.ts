@@ -7,7 +7,7 @@ type Attribute = string | number | boolean | undefined;
 export type Attributes = Readonly<Record<string, Attribute>>;
 
 /** Hides decorative graphics from screen readers. */
-export const HIDDEN = { 'aria-hidden': 'true' };
+export const ARIA_HIDDEN = { 'aria-hidden': 'true' };
 
 export interface Element {
   readonly tag: string;

@@ -1,10 +1,10 @@
 import type { Question, Replies } from './answers.ts';
 import { backupQuestions, drawBackups } from './backups-view.ts';
-import { drawSources, SOURCES } from './capacity-parts.ts';
+import { drawMetricsIndex, METRICS_INDEX_QUESTIONS } from './capacity-parts.ts';
 import { drawSearchResults, findQuestions } from './find-view.ts';
 import { drawGuest, guestQuestions } from './guest-view.ts';
 import { drawGuestList, guestListQuestions } from './guests-view.ts';
-import { drawIncidents, frameNamed, incidentsQuestion } from './incidents-view.ts';
+import { drawIncidents, incidentsQuestion, parseTimeFrame } from './incidents-view.ts';
 import { drawMetrics, metricsQuestions } from './metrics-view.ts';
 import { type About, drawOverview, overviewQuestions } from './overview.ts';
 import type { ViewContext } from './parts.ts';
@@ -26,12 +26,12 @@ export function viewAt(address: string, about: About = 'cluster'): View {
       const [id, frameName] = segments;
       if (id === undefined) return overview;
       const vmid = Number(id);
-      const frame = frameNamed(frameName);
+      const frame = parseTimeFrame(frameName);
       return { questions: guestQuestions(vmid, frame), draw: (context, replies) => drawGuest(context, replies, vmid, frame) };
     }
     case 'incidents': {
       const [frameName, node] = segments;
-      const frame = frameNamed(frameName);
+      const frame = parseTimeFrame(frameName);
       return {
         questions: { Incidents: incidentsQuestion(frame, { node }) },
         draw: (context, replies) => drawIncidents(context, replies, frame, node),
@@ -48,7 +48,7 @@ export function viewAt(address: string, about: About = 'cluster'): View {
     }
     case 'metrics': {
       const [kind, id, frame = 'day', node] = segments;
-      if (kind === undefined || id === undefined) return { questions: SOURCES, draw: drawSources };
+      if (kind === undefined || id === undefined) return { questions: METRICS_INDEX_QUESTIONS, draw: drawMetricsIndex };
       return { questions: metricsQuestions({ kind, name: id, frame, node }), draw: drawMetrics };
     }
     case 'find': {

@@ -1,7 +1,7 @@
 /** Builds the input of the judge of backups. */
 import { NO_CREATION_TIMES } from '../../src/models/backups/copy.ts';
-import { type BackupFacts, backupJudge } from '../../src/models/backups/coverage.ts';
-import { issuesOf } from '../../src/models/backups/coverage-issues.ts';
+import { type BackupFacts, createBackupJudge } from '../../src/models/backups/coverage.ts';
+import { listCoverageIssues } from '../../src/models/backups/coverage-issues.ts';
 import type { LocationReading } from '../../src/models/backups/read-coverage.ts';
 import type { BackupJob } from '../../src/pve/backups/read-jobs.ts';
 import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
@@ -62,6 +62,6 @@ export function judge({ of = guest(), backups = [], places = [], runs, ...extra 
     ...extra,
     everywhere: { backups, places: all, history: runs && withRuns(runs), ...extra.everywhere },
   };
-  const coverage = backupJudge(facts, { now: NOW, maxAge })(of);
-  return { ...coverage, issues: issuesOf(coverage) };
+  const coverage = createBackupJudge(facts, { now: NOW, maxAge })(of);
+  return { ...coverage, issues: listCoverageIssues(coverage) };
 }

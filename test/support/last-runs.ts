@@ -1,4 +1,4 @@
-import { historyBuilder } from '../../src/models/backups/history/build-history.ts';
+import { createHistoryBuilder } from '../../src/models/backups/history/build-history.ts';
 import { parseBackupLog } from '../../src/pve/backups/backup-log.ts';
 import { newestTaskFirst } from '../../src/pve/tasks/read-tasks.ts';
 import { NOW, task } from './health-facts.ts';
@@ -12,7 +12,7 @@ export function historyOf(tasks, more = {}) {
     records: new Map(tasks.filter(({ log }) => log).map((one) => [one.upid, recordOf(one)])),
     ...more,
   };
-  return historyBuilder(sources)(sources.records);
+  return createHistoryBuilder(sources)(sources.records);
 }
 
 /** A successful backup on n1, an hour ago, with these lines in guest 100's part of its log. */

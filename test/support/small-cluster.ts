@@ -1,7 +1,7 @@
 /** Describes a cluster in a few lines, and turns it into API responses or straight into the placement model. */
 
 import { type HaReview, reviewHa } from '../../src/models/placement/ha-review.ts';
-import { type Model, modelOf, type PlacementFacts } from '../../src/models/placement/model.ts';
+import { buildPlacementModel, type Model, type PlacementFacts } from '../../src/models/placement/model.ts';
 import { parseGuestConfig } from '../../src/pve/guests/read-guest-config.ts';
 import { parseHaGroups, parseHaRules, parseHaStatus } from '../../src/pve/ha/read-ha.ts';
 import { parseReplicationRow } from '../../src/pve/ha/read-replication.ts';
@@ -202,7 +202,7 @@ export function modelFrom(cluster: SmallCluster, changes: Partial<PlacementFacts
   const guests = guestsOf(cluster);
   const perNode = <T>(make: (node: string) => T) => new Map(inventory.nodes.map(({ node }) => [node, make(node)]));
   const jobs = responses['/cluster/replication'];
-  return modelOf({
+  return buildPlacementModel({
     inventory,
     release: { major: 9, minor: 3, text: '9.3' },
     allGuests: true,

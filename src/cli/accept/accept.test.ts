@@ -6,10 +6,10 @@ import { finds, verdictOn } from '../../../test/support/findings.ts';
 import { NOW } from '../../../test/support/health-facts.ts';
 import { acceptLine, entryText } from '../../findings/accept-text.ts';
 import { onGuest, onNode, onPart } from '../../findings/finding.ts';
-import { perform } from './accept.ts';
-import { requestOf } from './arguments.ts';
+import { performAcceptRequest } from './accept.ts';
+import { parseAcceptRequest } from './arguments.ts';
 import { readEntries } from './edit-file.ts';
-import { nameOf } from './finding-line.ts';
+import { acceptNameOf } from './finding-line.ts';
 
 let folder: string;
 let file: string;
@@ -41,13 +41,13 @@ const tasks = (...faults: string[]) => {
 };
 
 const verdict = async () => verdictOn(checks, { guests, acceptances: [...configured, ...(await readEntries(file))] });
-const open = async () => (await verdict()).findings.map((found) => `${found.check.id.slice(4)} ${nameOf(found)}`).sort();
+const open = async () => (await verdict()).findings.map((found) => `${found.check.id.slice(4)} ${acceptNameOf(found)}`).sort();
 const stored = async () => (await readEntries(file)).map(entryText).sort();
 const store = (...entries: object[]) =>
   writeFileSync(file, JSON.stringify({ accepted: entries.map((entry) => ({ reason: 'old', ...entry })) }));
 
 function run(words: string[], flags = {}, context = {}) {
-  return perform(requestOf(words, { reason: 'r', ...flags }, NOW * 1000), {
+  return performAcceptRequest(parseAcceptRequest(words, { reason: 'r', ...flags }, NOW * 1000), {
     file,
     configured,
     cluster: 'lab',

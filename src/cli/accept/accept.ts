@@ -10,24 +10,24 @@ import { UsageError } from '../shell/tool-words.ts';
 import { openOneCluster } from '../view.ts';
 import type { AcceptContext } from './accept-context.ts';
 import { acceptAllWarnings, acceptByName } from './add.ts';
-import { type AcceptFlags, type Request, requestOf } from './arguments.ts';
-import { list } from './list.ts';
-import { narrow } from './narrow.ts';
-import { contextOn } from './open-context.ts';
+import { type AcceptFlags, parseAcceptRequest, type Request } from './arguments.ts';
+import { listAcceptedEntries } from './list.ts';
+import { narrowBroadEntries } from './narrow.ts';
+import { createAcceptContext } from './open-context.ts';
 import { removeByName, undoAllWarnings } from './remove.ts';
 
 const printLine = linePrinter('accept');
 
 export async function runAccept(words: readonly string[], flags: AcceptFlags): Promise<ExitCode> {
   try {
-    const request = requestOf(words, flags, systemClock.now());
+    const request = parseAcceptRequest(words, flags, systemClock.now());
     const { settings, close } = await openOneCluster(flags, printLine);
     const runtime = createRuntime(settings);
     try {
       for (const warning of settings.warnings) printLine(`warning: ${warning}`);
-      return await perform(
+      return await performAcceptRequest(
         request,
-        contextOn(runtime, { file: settings.acceptedFile, say: printLine, isConfirmed: flags.yes === true }),
+        createAcceptContext(runtime, { file: settings.acceptedFile, say: printLine, isConfirmed: flags.yes === true }),
       );
     } finally {
       await runtime.close();
@@ -40,7 +40,7 @@ export async function runAccept(words: readonly string[], flags: AcceptFlags): P
   }
 }
 
-export function perform(request: Request, context: AcceptContext): Promise<ExitCode> {
+export function performAcceptRequest(request: Request, context: AcceptContext): Promise<ExitCode> {
   switch (request.action) {
     case 'accept':
       return acceptByName(context, request);
@@ -51,8 +51,8 @@ export function perform(request: Request, context: AcceptContext): Promise<ExitC
     case 'undo-all-warnings':
       return undoAllWarnings(context);
     case 'narrow':
-      return narrow(context);
+      return narrowBroadEntries(context);
     case 'list':
-      return list(context);
+      return listAcceptedEntries(context);
   }
 }

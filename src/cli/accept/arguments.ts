@@ -34,7 +34,7 @@ export type Request =
   | (AcceptTerms & { readonly action: 'all-warnings'; readonly passingUntil: string });
 
 /** @throws UsageError, or an ApiError for a check that doesn't exist */
-export function requestOf(words: readonly string[], flags: AcceptFlags, nowMs: number): Request {
+export function parseAcceptRequest(words: readonly string[], flags: AcceptFlags, nowMs: number): Request {
   const flagWithoutNames = (flags.list && '--list') || (flags.narrow && '--narrow') || (flags.allWarnings && '--all-warnings');
   if (flagWithoutNames && words.length > 0) throw new UsageError(`${flagWithoutNames} takes no check or name`);
   if (flags.list === true) return { action: 'list' };

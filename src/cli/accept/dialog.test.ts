@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { afterEach, expect, test, vi } from 'vitest';
-import { confirmed } from './dialog.ts';
+import { askForConfirmation } from './dialog.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -8,7 +8,7 @@ function answering(answer: string, [isInput, isOutput]: readonly boolean[]) {
   const input = Object.assign(new PassThrough(), { isTTY: isInput });
   vi.spyOn(process, 'stdin', 'get').mockReturnValue(input);
   vi.spyOn(process, 'stdout', 'get').mockReturnValue(Object.assign(new PassThrough(), { isTTY: isOutput }));
-  const result = confirmed('Accept?');
+  const result = askForConfirmation('Accept?');
   input.end(answer);
   return result;
 }

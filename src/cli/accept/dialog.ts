@@ -16,7 +16,7 @@ export function show(lines: readonly string[]): void {
  * Asks a yes-or-no question, and throws without a terminal. The error doesn't mention `--yes`, since an assistant may be
  * reading it.
  */
-export async function confirmed(question: string): Promise<boolean> {
+export async function askForConfirmation(question: string): Promise<boolean> {
   if (process.stdin.isTTY !== true || process.stdout.isTTY !== true)
     throw new UsageError('nothing was accepted: the owner must confirm this, so run the command in a terminal');
   const terminal = createInterface({ input: process.stdin, output: process.stdout });

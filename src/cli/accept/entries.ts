@@ -68,7 +68,7 @@ export interface Chain {
   readonly consequences: readonly CheckFinding[];
 }
 
-export function chainsIn(findings: readonly CheckFinding[]): readonly Chain[] {
+export function groupIntoChains(findings: readonly CheckFinding[]): readonly Chain[] {
   const causesOf = causesAmong(findings);
   return problemsIn(findings.map((item) => ({ ...item, causes: causesOf(item), priority: 0 }))).map((problem) => {
     const cause = problem.cause ?? problem;
@@ -82,6 +82,6 @@ export function asCause(item: CheckFinding, tag?: string): AcceptedCause {
 }
 
 /** Equal for two entries of one cluster if the newer replaces the older. */
-export function keyOf(entry: Acceptance): string {
+export function replacementKey(entry: Acceptance): string {
   return JSON.stringify([entryKey(entry), entry.cluster === undefined, entry.allWarnings === true]);
 }

@@ -5,7 +5,7 @@ import { titleOf } from '../../findings/finding.ts';
 import { ownWord } from '../../util/words/own-command.ts';
 
 /** Returns the finding's name as `accept` takes it, e.g. `502:scsi1`. */
-export function nameOf({ finding: { on, fault } }: CheckFinding): string {
+export function acceptNameOf({ finding: { on, fault } }: CheckFinding): string {
   return faultName({ name: on.name, fault });
 }
 
@@ -16,6 +16,8 @@ export function nameOf({ finding: { on, fault } }: CheckFinding): string {
 export function findingLine(checkFinding: CheckFinding, clusterObjects: ClusterObjects): string {
   const { check, finding, severity } = checkFinding;
   const title = titleOf(finding.on) === finding.on.name ? undefined : finding.on.title;
-  const label = [ownWord(nameOf(checkFinding)), guestOf(finding.on, clusterObjects)?.name ?? title].filter(Boolean).join(' ');
+  const label = [ownWord(acceptNameOf(checkFinding)), guestOf(finding.on, clusterObjects)?.name ?? title]
+    .filter(Boolean)
+    .join(' ');
   return `${severity}  ${shortId(check)}  ${check.what}: ${label} (${finding.evidence})`;
 }

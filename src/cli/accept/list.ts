@@ -12,12 +12,12 @@ import { healthChecks } from '../../health/all-checks.ts';
 import { ownWord } from '../../util/words/own-command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
-import { keyOf } from './entries.ts';
-import { readStored } from './stored-entries.ts';
+import { replacementKey } from './entries.ts';
+import { readStoredEntries } from './stored-entries.ts';
 
-export async function list(context: AcceptContext): Promise<ExitCode> {
+export async function listAcceptedEntries(context: AcceptContext): Promise<ExitCode> {
   const { file, configured } = context;
-  const { own: ownEntries, other: otherClusterEntries, unsure: uncertainEntries } = await readStored(context);
+  const { own: ownEntries, other: otherClusterEntries, unsure: uncertainEntries } = await readStoredEntries(context);
   if (otherClusterEntries.length > 0)
     context.say(`${file} also has ${counted(otherClusterEntries.length, 'entry', 'entries')} for other clusters`);
   if (uncertainEntries.length > 0) context.show([unsureText(uncertainEntries, file)]);
@@ -30,17 +30,17 @@ export async function list(context: AcceptContext): Promise<ExitCode> {
     context.say(`can't tell which entries still match: ${thrown.message}`);
     return undefined;
   });
-  const lapses = new Map(verdict?.lapsed.map(({ entry, lapse }) => [keyOf(entry), LAPSE_TEXT[lapse]]));
+  const lapses = new Map(verdict?.lapsed.map(({ entry, lapse }) => [replacementKey(entry), LAPSE_TEXT[lapse]]));
   // Without a verdict, judge the entries by their form alone.
   const broad =
     verdict?.entries.broad ??
     [...ownEntries, ...configured]
       .map((entry) => ({ entry, covers: [] }))
       .filter((candidate) => isBroad(candidate, healthChecks));
-  const broadKeys = new Set(broad.map(({ entry }) => keyOf(entry)));
+  const broadKeys = new Set(broad.map(({ entry }) => replacementKey(entry)));
   const lineOf = (entry: Acceptance): string => {
-    const lapse = lapses.get(keyOf(entry));
-    const marks = [broadKeys.has(keyOf(entry)) && '(broad)', lapse && `(${lapse})`];
+    const lapse = lapses.get(replacementKey(entry));
+    const marks = [broadKeys.has(replacementKey(entry)) && '(broad)', lapse && `(${lapse})`];
     return [`  ${entryName(entry)}`, termsText(entry), JSON.stringify(entry.reason), ...marks].filter(Boolean).join('  ');
   };
   if (ownEntries.length > 0) context.show([`In ${file}:`, ...ownEntries.map(lineOf)]);

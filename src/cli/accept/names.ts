@@ -1,6 +1,13 @@
 /** Decides which findings a person means by what they typed. */
 
-import { type ClusterObjects, directNamesOf, faultOf, guestNamesOf, isWithin, namedBy } from '../../findings/accepting.ts';
+import {
+  type ClusterObjects,
+  directNamesOf,
+  faultOf,
+  guestNamesOf,
+  matchesServerAndTag,
+  namedBy,
+} from '../../findings/accepting.ts';
 import type { CheckFinding } from '../../findings/check.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { oneLine } from '../../redact/plain-text.ts';
@@ -23,7 +30,7 @@ export function itemsNamed<T>(
   const wholeNameMatches = itemsOn(name);
   if (wholeNameMatches.length > 0) return wholeNameMatches;
   for (const { index } of name.matchAll(/:/g)) {
-    const faultMatches = speltLike(name.slice(index + 1), itemsOn(name.slice(0, index)), (item) => [faultIn(item)]);
+    const faultMatches = matchSpelling(name.slice(index + 1), itemsOn(name.slice(0, index)), (item) => [faultIn(item)]);
     if (faultMatches.length > 0) return faultMatches;
   }
   return [];
@@ -33,7 +40,7 @@ export function itemsNamed<T>(
  * Returns the items with exactly this name, or else those whose name differs only in case or in characters that answers
  * don't print.
  */
-export function speltLike<T>(
+export function matchSpelling<T>(
   typed: string,
   items: readonly T[],
   namesOf: (item: T) => readonly (string | undefined)[],
@@ -64,10 +71,10 @@ function findingsOn(typed: string, findings: readonly CheckFinding[], clusterObj
   const knownNames = new Set(
     findings.flatMap(({ finding: { on } }) => [...directNamesOf(on), ...guestNamesOf(on, clusterObjects)]),
   );
-  const asTyped = speltLike(typed, [...knownNames], (name) => [name]);
+  const asTyped = matchSpelling(typed, [...knownNames], (name) => [name]);
   const names = asTyped.length > 0 ? asTyped : [...knownNames].filter((name) => name === guestInLabel(typed)?.vmid.toString());
   // A job's title is shown in quotation marks, which the shell takes off.
-  if (names.length === 0) return speltLike(typed, findings, ({ finding }) => [finding.on.title?.replaceAll('"', '')]);
+  if (names.length === 0) return matchSpelling(typed, findings, ({ finding }) => [finding.on.title?.replaceAll('"', '')]);
   return names.flatMap((name) => {
     const wholeNameMatches = findings.filter(({ finding }) => finding.on.name === name);
     return wholeNameMatches.length > 0 ? wholeNameMatches : namedBy({ on: name }, findings, clusterObjects);
@@ -81,6 +88,8 @@ export function findingsOfCheck({ findings, accepted }: HealthVerdict, id: strin
 
 export function findingsMeant(verdict: HealthVerdict, { id, names, tag }: Wanted): readonly CheckFinding[] {
   const { clusterObjects } = verdict;
-  const candidates = findingsOfCheck(verdict, id).filter(({ finding }) => isWithin({ tag }, finding.on, clusterObjects));
+  const candidates = findingsOfCheck(verdict, id).filter(({ finding }) =>
+    matchesServerAndTag({ tag }, finding.on, clusterObjects),
+  );
   return names.length === 0 ? candidates : [...new Set(names.flatMap((name) => findingsNamed(name, candidates, clusterObjects)))];
 }

@@ -12,12 +12,12 @@ import { type CheckGap, hasFailed } from '../../health/engine/missing-data.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
-import { entriesAccepting, entriesForTag, keyOf } from './entries.ts';
+import { entriesAccepting, entriesForTag, replacementKey } from './entries.ts';
 import { findingLine } from './finding-line.ts';
-import { readStored, type StoredEntries } from './stored-entries.ts';
+import { readStoredEntries, type StoredEntries } from './stored-entries.ts';
 
-export async function narrow(context: AcceptContext): Promise<ExitCode> {
-  const stored = await readStored(context);
+export async function narrowBroadEntries(context: AcceptContext): Promise<ExitCode> {
+  const stored = await readStoredEntries(context);
   const verdict = await context.readVerdict();
   if (verdict.entries.broad.length === 0) {
     context.show(['No entry needs narrowing.']);
@@ -69,10 +69,10 @@ async function confirmAndReplace(
   const isShared = ({ cluster, server }: Acceptance): boolean =>
     context.hasOtherClusters && cluster === undefined && server === undefined;
   // Where broad entries overlap, the one that ends last counts.
-  const newEntries = new Map(entries.toSorted(byEnd).map((entry) => [keyOf(entry), entry]));
+  const newEntries = new Map(entries.toSorted(byEnd).map((entry) => [replacementKey(entry), entry]));
   // An entry that is narrow already keeps its own reason and expiry.
   const lapsed = new Set(verdict.lapsed.map(({ entry }) => entry));
-  for (const { entry } of verdict.entries.inForce) if (!lapsed.has(entry)) newEntries.delete(keyOf(entry));
+  for (const { entry } of verdict.entries.inForce) if (!lapsed.has(entry)) newEntries.delete(replacementKey(entry));
   await stored.change(
     [...newEntries.values()],
     oldEntries.filter((entry) => !isShared(entry)),

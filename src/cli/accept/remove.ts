@@ -11,13 +11,13 @@ import type { ClusterObjects } from '../../findings/accepting.ts';
 import { type CheckFinding, shortId } from '../../findings/check.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
-import { nameOf } from './finding-line.ts';
-import { findingsNamed, findingsOfCheck, itemsNamed, speltLike, type Wanted } from './names.ts';
-import { readStored, type StoredEntries } from './stored-entries.ts';
+import { acceptNameOf } from './finding-line.ts';
+import { findingsNamed, findingsOfCheck, itemsNamed, matchSpelling, type Wanted } from './names.ts';
+import { readStoredEntries, type StoredEntries } from './stored-entries.ts';
 
 /** Removes all that was asked for, or nothing. */
 export async function removeByName(context: AcceptContext, wanted: Wanted): Promise<ExitCode> {
-  const stored = await readStored(context);
+  const stored = await readStoredEntries(context);
   const candidates = [...stored.own, ...context.configured].filter((entry) => hasCheckAndTag(entry, wanted));
   const matchesByName = await entriesByName(context, wanted, candidates);
   const unknownName = [...matchesByName].find(([, entries]) => entries.length === 0)?.[0];
@@ -36,7 +36,7 @@ export async function removeByName(context: AcceptContext, wanted: Wanted): Prom
 }
 
 export async function undoAllWarnings(context: AcceptContext): Promise<ExitCode> {
-  const stored = await readStored(context);
+  const stored = await readStoredEntries(context);
   const toRemove = stored.own.filter(({ allWarnings }) => allWarnings === true);
   if (toRemove.length > 0) return removeWithOrphans(toRemove, stored, context);
   context.say("no entry is marked as written by --all-warnings; earlier releases didn't mark theirs, so remove those by name");
@@ -105,7 +105,7 @@ function entriesOfFindings(
   entries: readonly Acceptance[],
 ): readonly Acceptance[] {
   const selected = new Set(findingsNamed(name, findings, clusterObjects));
-  const faults = new Set([...selected].map(nameOf));
+  const faults = new Set([...selected].map(acceptNameOf));
   const wholeObjects = new Set([...selected].map(({ finding }) => finding.on.name));
   for (const item of findings) if (!selected.has(item)) wholeObjects.delete(item.finding.on.name);
   return entries.filter(
@@ -120,7 +120,7 @@ function entriesListedAs(name: string, entries: readonly Acceptance[]): readonly
   };
   return itemsNamed(
     name,
-    (object) => speltLike(object, entries, namesOf),
+    (object) => matchSpelling(object, entries, namesOf),
     ({ fault }) => fault,
   );
 }

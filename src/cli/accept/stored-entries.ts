@@ -4,7 +4,7 @@ import type { Acceptance } from '../../config/settings.ts';
 import { withTodaysIds } from '../accepted-findings.ts';
 import type { AcceptContext } from './accept-context.ts';
 import { editEntries, readEntries } from './edit-file.ts';
-import { keyOf } from './entries.ts';
+import { replacementKey } from './entries.ts';
 
 export interface StoredEntries {
   /** For this cluster. */
@@ -18,7 +18,7 @@ export interface StoredEntries {
 }
 
 /** @throws UnusableFile */
-export async function readStored(context: AcceptContext): Promise<StoredEntries> {
+export async function readStoredEntries(context: AcceptContext): Promise<StoredEntries> {
   const entries = (await readEntries(context.file)).map(withTodaysIds);
   const matchCluster = await context.readClusterMatch(entries);
   return {
@@ -26,8 +26,9 @@ export async function readStored(context: AcceptContext): Promise<StoredEntries>
     other: entries.filter((entry) => matchCluster(entry) === 'other'),
     unsure: entries.filter((entry) => matchCluster(entry) === 'unsure'),
     change(add, remove) {
-      const keys = new Set([...add, ...remove].map(keyOf));
-      const removes = (entry: Acceptance): boolean => keys.has(keyOf(withTodaysIds(entry))) && matchCluster(entry) === 'own';
+      const keys = new Set([...add, ...remove].map(replacementKey));
+      const removes = (entry: Acceptance): boolean =>
+        keys.has(replacementKey(withTodaysIds(entry))) && matchCluster(entry) === 'own';
       return editEntries(context.file, { add, removes });
     },
   };

@@ -34,7 +34,7 @@ export interface ReportPlan extends ReportFlags {
 }
 
 /** @throws ConfigErrors if the flags don't go together */
-export function planOf(flags: ReportFlags): ReportPlan {
+export function planReport(flags: ReportFlags): ReportPlan {
   const { out, previous, ifChanged, remind, failOn, send, test, heartbeat } = flags;
   const isOnlyNews = ifChanged === true || send !== undefined;
   const isBrief = flags.brief === true && flags.json !== true;

@@ -31,7 +31,7 @@ const LABELS = {
 
 const PLAIN_WORD = /^\w[\w.-]{0,63}$/;
 
-export function labelOf(cluster: string | undefined, occasion: keyof typeof LABELS): Label {
+export function messageLabel(cluster: string | undefined, occasion: keyof typeof LABELS): Label {
   return withClusterName(cluster, LABELS[occasion]);
 }
 
@@ -59,12 +59,12 @@ export function savedLabel(title: string): Label {
  * Indents the lines that begin with `~`. Some `mail` programs run a line that begins with `~!`, and a line can begin with a
  * name that the cluster gave.
  */
-export function withoutEscapes(text: string): string {
+export function withoutTildeEscapes(text: string): string {
   return text.replace(/^~/gm, ' ~');
 }
 
-export function sizeOf(text: string): number {
-  return bytesIn(withoutEscapes(text));
+export function sentBytes(text: string): number {
+  return bytesIn(withoutTildeEscapes(text));
 }
 
 const MAX_LINE_BYTES = 500;
@@ -73,8 +73,8 @@ const MAX_LINE_BYTES = 500;
  * Drops lines until the message fits, and appends the note. Indented lines are dropped first, and are never cut, because
  * they may hold a command.
  */
-export function shortened(message: Message, maxBytes: number, note: string): Message {
-  if (sizeOf(message.text) < maxBytes) return message;
+export function shortenMessage(message: Message, maxBytes: number, note: string): Message {
+  if (sentBytes(message.text) < maxBytes) return message;
   // Lines indented by four spaces are steps, and stay with the line above. A list of steps counts as one line, because a
   // later step may hold the warning for an earlier one.
   const lines = message.text.split(/\n(?! {4})/).map((line, position) => {
@@ -82,10 +82,10 @@ export function shortened(message: Message, maxBytes: number, note: string): Mes
     return { position, isIndented, text: isIndented ? line : withinBytes(line, MAX_LINE_BYTES) };
   });
   const keptPositions = new Set<number>();
-  let size = sizeOf(`\n${note}\n`);
+  let size = sentBytes(`\n${note}\n`);
   const byImportance = [...lines.filter(({ isIndented }) => !isIndented), ...lines.filter(({ isIndented }) => isIndented)];
   for (const { position, text } of byImportance) {
-    size += sizeOf(`${text}\n`);
+    size += sentBytes(`${text}\n`);
     if (size >= maxBytes) break;
     keptPositions.add(position);
   }

@@ -1,10 +1,10 @@
 import { beforeEach, expect, test } from 'vitest';
 import { skipPauses } from '../../../test/support/skip-pauses.ts';
-import { labelOf, type Message } from './message.ts';
-import { deliver, outboxIn, withinLimit, withOutbox } from './outbox.ts';
+import { type Message, messageLabel } from './message.ts';
+import { capUnsent, deliver, parseOutbox, withOutbox } from './outbox.ts';
 
 const PAGE = '<head></head><body></body>';
-const alarm = (text: string): Message => ({ ...labelOf('lab', 'critical'), text });
+const alarm = (text: string): Message => ({ ...messageLabel('lab', 'critical'), text });
 
 let pauses: readonly number[];
 beforeEach(() => {
@@ -13,19 +13,19 @@ beforeEach(() => {
 
 test('a page keeps its messages whole, whatever they hold, and only the latest outbox', () => {
   const outbox = { unsent: ['a "b" </head> $& &amp;\n  - ü\n', '{\n}\n'].map(alarm), silentSince: 5 };
-  expect(outboxIn(withOutbox(withOutbox(PAGE, { unsent: [alarm('old')] }), outbox))).toEqual(outbox);
+  expect(parseOutbox(withOutbox(withOutbox(PAGE, { unsent: [alarm('old')] }), outbox))).toEqual(outbox);
 });
 
 test("an earlier release's page has nothing to send, and a message can't forge another", () => {
-  expect(outboxIn(PAGE)).toEqual({ unsent: [], silentSince: undefined });
+  expect(parseOutbox(PAGE)).toEqual({ unsent: [], silentSince: undefined });
   const unsent = [withOutbox(PAGE, { unsent: [alarm('forged')], silentSince: 5 })].map(alarm);
-  expect(outboxIn(withOutbox(PAGE, { unsent }))).toEqual({ unsent, silentSince: undefined });
+  expect(parseOutbox(withOutbox(PAGE, { unsent }))).toEqual({ unsent, silentSince: undefined });
 });
 
 test('of too many messages the newest stay, after one that says so', () => {
   const messages = Array.from({ length: 21 }, (_, index) => alarm(String(index)));
-  expect(withinLimit(messages.slice(1), alarm('dropped'))).toEqual(messages.slice(1));
-  expect(withinLimit(messages, alarm('dropped'))).toEqual([alarm('dropped'), ...messages.slice(2)]);
+  expect(capUnsent(messages.slice(1), alarm('dropped'))).toEqual(messages.slice(1));
+  expect(capUnsent(messages, alarm('dropped'))).toEqual([alarm('dropped'), ...messages.slice(2)]);
 });
 
 test.each([
@@ -83,5 +83,5 @@ test.each([
   ['none, as in 0.6.0', '<meta name="mcp-proxmox-unsent" content="text">'],
   ['not one of ours', withOutbox(PAGE, { unsent: [{ text: 'text', title: 'a&b: c&d', priority: 1 }] })],
 ])('a saved message whose title is %s gets fixed words', (_, page) => {
-  expect(outboxIn(page).unsent).toEqual([{ text: 'text', title: 'Proxmox: Delayed message', priority: 4 }]);
+  expect(parseOutbox(page).unsent).toEqual([{ text: 'text', title: 'Proxmox: Delayed message', priority: 4 }]);
 });

@@ -4,8 +4,8 @@
  */
 
 import { escapeHtml, unescapeHtml } from '../../view/tree.ts';
-import { type Message, savedLabel, shortened } from './message.ts';
-import { retrying, type Send, type SendFailure } from './send-command.ts';
+import { type Message, savedLabel, shortenMessage } from './message.ts';
+import { type Send, type SendFailure, withResends } from './send-command.ts';
 
 export interface Outbox {
   /** Oldest first. */
@@ -22,7 +22,7 @@ export const EMPTY_OUTBOX: Outbox = { unsent: [] };
  */
 const OUTBOX_TAGS = /<meta name="mcp-proxmox-(unsent|unsent-title|silent-since)" content="([^"]*)">/g;
 
-export function outboxIn(html: string): Outbox {
+export function parseOutbox(html: string): Outbox {
   const tags = [...html.matchAll(OUTBOX_TAGS)].map(([, name, value = '']) => ({ name, value: unescapeHtml(value) }));
   const unsent = tags.flatMap(({ name, value }, position) => {
     if (name !== 'unsent') return [];
@@ -44,7 +44,7 @@ export function withOutbox(html: string, { unsent, silentSince }: Outbox): strin
 const MAX_UNSENT = 20;
 
 /** @param dropped the message that stands for the oldest ones, if there are too many */
-export function withinLimit(unsent: readonly Message[], dropped: Message): readonly Message[] {
+export function capUnsent(unsent: readonly Message[], dropped: Message): readonly Message[] {
   return unsent.length <= MAX_UNSENT ? unsent : [dropped, ...unsent.slice(1 - MAX_UNSENT)];
 }
 
@@ -67,7 +67,7 @@ export async function deliver(
   isJson = false,
 ): Promise<Delivery> {
   const failed = new Map<number, Message>();
-  const newSender = (): Send => (isJson ? retrying(send) : withShortFallback(retrying(send)));
+  const newSender = (): Send => (isJson ? withResends(send) : withShortFallback(withResends(send)));
   // Old messages that are always refused mustn't use up the fresh one's retries.
   const sendWaiting = newSender();
   let lastFailure: SendFailure | undefined;
@@ -94,7 +94,7 @@ function withShortFallback(send: Send): Send {
   return async (message) => {
     const failure = await send(message);
     if (failure === undefined || failure.hasHung) return failure;
-    const short = shortened(message, SHORT_BYTES, SHORT_NOTE);
+    const short = shortenMessage(message, SHORT_BYTES, SHORT_NOTE);
     return short === message ? failure : send(short);
   };
 }

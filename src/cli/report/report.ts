@@ -1,13 +1,13 @@
 import { setFlagsFromString } from 'node:v8';
 import { ConfigErrors } from '../../config/config-error.ts';
 import type { ConnectionSettings, Settings } from '../../config/settings.ts';
-import { recheckBeforeAlert } from '../../report/compare/compare-findings.ts';
+import { needsRecheck } from '../../report/compare/compare-findings.ts';
 import { hasAlarm } from '../../report/compare/news.ts';
 import { makeReport, type Report, type ReportOptions } from '../../report/make-report.ts';
 import { readForReport } from '../../report/read-for-report.ts';
 import { closeOnSignal } from '../../server/close-on-signal.ts';
 import { createRuntime } from '../../server/runtime.ts';
-import { subjectOf } from '../../server/serve-view.ts';
+import { configuredSubject } from '../../server/serve-view.ts';
 import { VERSION } from '../../server/version.ts';
 import { systemClock } from '../../util/time/clock.ts';
 import { hasPassed } from '../../util/time/has-passed.ts';
@@ -19,20 +19,28 @@ import { linePrinter } from '../print-line.ts';
 import { exitCodeFor } from '../shell/call.ts';
 import { type OneCluster, openOneCluster } from '../view.ts';
 import {
-  delayedSummaryOf,
+  delayedSummaryMessage,
   droppedMessage,
   failedRunMessage,
-  fittedDelayed,
-  SILENCES,
-  summaryOf,
+  fitDelayedMessages,
+  NO_ANSWER_FAILURES,
+  summaryMessage,
   testMessage,
   unreadableMessage,
 } from './compose.ts';
-import { type EarlierReport, failedSince, forgetFailure, noteFailure, readPrevious, updateOutbox, writePage } from './files.ts';
-import { planOf, type ReportFlags, type ReportPlan } from './flags.ts';
-import { type Delivery, deliver, EMPTY_OUTBOX, type Outbox, withinLimit, withOutbox } from './outbox.ts';
+import {
+  type EarlierReport,
+  forgetFailure,
+  noteFailure,
+  readFirstFailureTime,
+  readPrevious,
+  updateOutbox,
+  writePage,
+} from './files.ts';
+import { planReport, type ReportFlags, type ReportPlan } from './flags.ts';
+import { capUnsent, type Delivery, deliver, EMPTY_OUTBOX, type Outbox, withOutbox } from './outbox.ts';
 import { retryUntilSettled } from './retry.ts';
-import { retrying, type Send, type SendFailure, senderFor } from './send-command.ts';
+import { createCommandSender, type Send, type SendFailure, withResends } from './send-command.ts';
 
 const printLine = linePrinter('report');
 
@@ -55,15 +63,15 @@ interface Outcome {
 
 /** `mcp-proxmox report`: renders the state of the cluster as a single page, and sums it up for a mail or a program. */
 export async function runReport(flags: ReportFlags): Promise<ExitCode> {
-  const plan = planOf(flags);
+  const plan = planReport(flags);
   if (plan.send !== undefined && plan.test === true) return sendTest(plan, plan.send);
   // Notices go to standard error last, and only if there is output: cron mails them too, and a push shows the first line.
   const notices: string[] = [];
   const notify: Notify = (line) => void notices.push(line);
-  let send = plan.send === undefined ? undefined : senderFor(plan.send, undefined);
+  let send = plan.send === undefined ? undefined : createCommandSender(plan.send, undefined);
   try {
     const opened = await openCluster(plan, notify);
-    if (plan.send !== undefined) send = senderFor(plan.send, opened.secrets);
+    if (plan.send !== undefined) send = createCommandSender(plan.send, opened.secrets);
     const pageErrors: unknown[] = [];
     const { code, output } = await makeAndPassOn(opened, { plan, send, notify, pageErrors }).finally(opened.close);
     if (output !== undefined) process.stdout.write(output);
@@ -72,7 +80,7 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
     return code;
   } catch (thrown) {
     // Send the failure too. Nobody reads what a scheduled job prints, and silence means that all is well.
-    const failure = send && (await retrying(send)(failedRunMessage(thrown, plan)));
+    const failure = send && (await withResends(send)(failedRunMessage(thrown, plan)));
     if (failure !== undefined) notify(describeSendFailure(failure));
     notices.forEach(printLine);
     throw thrown;
@@ -102,7 +110,7 @@ async function sendTest(plan: ReportPlan, command: string): Promise<ExitCode> {
     printLine(`warning: a real report would fail. ${thrown.message}`);
   });
   await opened?.close();
-  const failure = await senderFor(command, opened?.secrets, process.stderr.isTTY)(testMessage(plan));
+  const failure = await createCommandSender(command, opened?.secrets, process.stderr.isTTY)(testMessage(plan));
   if (failure === undefined) process.stdout.write('The command has accepted a test message. Check that it has arrived.\n');
   else printLine(describeSendFailure(failure, process.stderr.isTTY));
   return failure === undefined ? EXIT.ok : EXIT.failed;
@@ -117,14 +125,14 @@ async function makeAndPassOn({ settings, others }: OneCluster, run: Run): Promis
   const hasWaitingMessage = run.send !== undefined && outbox.unsent.length > 0;
   // A clock that was set back mustn't put off the heartbeat.
   const silentSeconds = Math.abs(nowInSeconds() - (outbox.silentSince ?? nowInSeconds()));
-  const { name } = subjectOf(settings);
+  const { name } = configuredSubject(settings);
   const options = {
     name,
     version: VERSION,
     previous,
     others,
     remindAfter,
-    failedSince: series === undefined ? undefined : failedSince(series),
+    failedSince: series === undefined ? undefined : readFirstFailureTime(series),
     isHeartbeatDue: heartbeatAfter !== undefined && !hasWaitingMessage && hasPassed(heartbeatAfter, silentSeconds),
   };
   const report = await makeReportWithRetries(settings, options, plan);
@@ -157,7 +165,7 @@ async function passOnFailure(name: string | undefined, failure: Failure, outbox:
     printLine(failure.error);
     return { code, output: '' };
   }
-  const delivery = await deliver(fittedDelayed(outbox.unsent, plan), message, send, plan.json);
+  const delivery = await deliver(fitDelayedMessages(outbox.unsent, plan), message, send, plan.json);
   const unsent = outbox.unsent.filter((_, position) => delivery.failed.has(position));
   if (plan.series !== undefined && unsent.length < outbox.unsent.length)
     await updateOutbox(plan.series, { ...outbox, unsent }).catch((thrown: unknown) => run.pageErrors.push(thrown));
@@ -171,21 +179,21 @@ async function passOnReport(report: Report, outbox: Outbox, run: Run): Promise<O
   const hasMessage = !plan.isOnlyNews || report.isNews || report.isHeartbeat;
   const silentSince = hasMessage ? nowInSeconds() : (outbox.silentSince ?? nowInSeconds());
   const isToSend = send !== undefined && hasMessage;
-  const waiting = isToSend ? [...outbox.unsent, delayedSummaryOf(report, plan)] : outbox.unsent;
-  const unsent = withinLimit(waiting, droppedMessage(report.news.saved.cluster, plan));
+  const waiting = isToSend ? [...outbox.unsent, delayedSummaryMessage(report, plan)] : outbox.unsent;
+  const unsent = capUnsent(waiting, droppedMessage(report.news.saved.cluster, plan));
   // The message is saved before it is sent, so a run that is killed in between repeats it rather than loses it.
   await savePage(report, { unsent, silentSince }, run);
   const isWritten = run.pageErrors.length === 0;
   if (isWritten && series !== undefined && report.news.failedSince !== undefined) await forgetFailure(series, notify);
 
-  const message = hasMessage ? summaryOf(report, plan, isWritten) : undefined;
+  const message = hasMessage ? summaryMessage(report, plan, isWritten) : undefined;
   const isPrinted = send === undefined && hasMessage;
   const code = exitCodeOf(report, failOn ?? (isPrinted ? 'critical' : 'never'));
   if (send === undefined || unsent.length === 0) return { code, output: message?.text };
 
   // The last of `unsent` is the saved copy of today's message.
   const delayed = isToSend ? unsent.slice(0, -1) : unsent;
-  const delivery = await deliver(fittedDelayed(delayed, plan), message, send, plan.json);
+  const delivery = await deliver(fitDelayedMessages(delayed, plan), message, send, plan.json);
   const stillUnsent = unsent.filter((_, position) => delivery.failed.has(position));
   if (series !== undefined && stillUnsent.length < unsent.length)
     await savePage(report, { unsent: stillUnsent, silentSince: nowInSeconds() }, run);
@@ -233,8 +241,8 @@ function makeReportWithRetries(settings: Settings, options: ReportOptions, flags
   function isUnsettled(result: Report | Failure): boolean {
     // Without an earlier report nothing is news, and the demo's problems stay as they are.
     if (options.previous === undefined || demo) return false;
-    if ('error' in result) return options.failedSince === undefined && SILENCES.has(result.kind);
-    return result.news.comparison !== undefined && recheckBeforeAlert(result.news.comparison);
+    if ('error' in result) return options.failedSince === undefined && NO_ANSWER_FAILURES.has(result.kind);
+    return result.news.comparison !== undefined && needsRecheck(result.news.comparison);
   }
   const restoreSignals = closeOnSignal(runtime.close);
   return retryUntilSettled(runtime.clock, attempt, isUnsettled, budgetMs).finally(runtime.close).finally(restoreSignals);

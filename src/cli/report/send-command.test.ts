@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { DIST, runCli } from '../../../test/support/run-cli.ts';
 import { hasTerminal, openTerminal } from '../../../test/support/terminal-session.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
-import { senderFor } from './send-command.ts';
+import { createCommandSender } from './send-command.ts';
 
 const alarm = (text = 'alarm\n') => ({ text, title: 'lab: Critical alarm', priority: 5 });
 /** For a process of its own, which `skipPauses` can't reach. */
@@ -24,21 +24,21 @@ test.each([
   [0, undefined],
   [3, { what: 'exited with code 3', hasHung: false }],
 ])('a command that leaves a long message unread is judged by its exit code, %i', async (code, failure) => {
-  expect(await senderFor(`exit ${code}`, [])(alarm('x'.repeat(2_000_000)))).toEqual(failure);
+  expect(await createCommandSender(`exit ${code}`, [])(alarm('x'.repeat(2_000_000)))).toEqual(failure);
 });
 
 test('the message is only ever input, and has no line that a mail program would run', async () => {
   const expected = ' ~!id\n$(exit 9) "ü" %PATH%\n';
   const command = nodeRunning(`process.exit(require('fs').readFileSync(0, 'utf8') === ${JSON.stringify(expected)} ? 0 : 1)`);
-  expect(await senderFor(command, [])(alarm(expected.trimStart()))).toBeUndefined();
+  expect(await createCommandSender(command, [])(alarm(expected.trimStart()))).toBeUndefined();
 });
 
 test.skipIf(process.platform === 'win32')('a command can open its input as a file', async () => {
-  expect(await senderFor('test "$(cat /dev/stdin)" = alarm', [])(alarm())).toBeUndefined();
+  expect(await createCommandSender('test "$(cat /dev/stdin)" = alarm', [])(alarm())).toBeUndefined();
 });
 
 test("a command that can't be started is not repeated", async () => {
-  expect(await senderFor('tk_s3cr3t\0', [])(alarm())).toEqual({
+  expect(await createCommandSender('tk_s3cr3t\0', [])(alarm())).toEqual({
     what: "couldn't be started (ERR_INVALID_ARG_VALUE)",
     hasHung: false,
   });
@@ -87,7 +87,7 @@ test('a command that hangs is ended after 60 s, with its children', async () => 
   const { command, started, childEnded } = await hangingCommand();
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
-  const sending = senderFor(command, [])(alarm());
+  const sending = createCommandSender(command, [])(alarm());
   await started;
   vi.advanceTimersByTime(60_000);
   expect(await sending).toMatchObject({ hasHung: true });

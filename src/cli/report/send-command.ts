@@ -11,7 +11,7 @@ import type { Secret } from '../../redact/secret.ts';
 import { closeOnSignal } from '../../server/close-on-signal.ts';
 import { abortAfter, systemClock } from '../../util/time/clock.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
-import { type Message, withoutEscapes } from './message.ts';
+import { type Message, withoutTildeEscapes } from './message.ts';
 
 export interface SendFailure {
   /** What went wrong, worded to follow "the command", e.g. `exited with code 1`. */
@@ -29,11 +29,11 @@ const SHELL_CODES: Readonly<Record<number, string>> = {
 };
 
 /** @param secrets those of all configured servers, or undefined if they aren't known */
-export function senderFor(command: string, secrets: readonly Secret[] | undefined, showsErrors = false): Send {
+export function createCommandSender(command: string, secrets: readonly Secret[] | undefined, showsErrors = false): Send {
   return async ({ text, title, priority }) => {
     const env = { ...withoutTokens(process.env, secrets), MCP_PROXMOX_TITLE: title, MCP_PROXMOX_PRIORITY: String(priority) };
     try {
-      return await writeAndAwaitExit(spawnInShell(command, env, showsErrors), withoutEscapes(text));
+      return await writeAndAwaitExit(spawnInShell(command, env, showsErrors), withoutTildeEscapes(text));
     } catch (thrown) {
       // Node's own error quotes the command.
       return { what: `couldn't be started (${codeOf(thrown) ?? 'no error code'})`, hasHung: false };
@@ -45,7 +45,7 @@ export function senderFor(command: string, secrets: readonly Secret[] | undefine
  * Returns a sender that retries after a failure. All its messages share one set of retries. A command that has hung may have
  * delivered, and isn't run again.
  */
-export function retrying(send: Send): Send {
+export function withResends(send: Send): Send {
   const pauses = [...LIMIT_MS.beforeResend];
   return async function attempt(message): ReturnType<Send> {
     const failure = await send(message);

@@ -1,4 +1,4 @@
-import { type ProgressReporter, throttled } from '../../server/throttled.ts';
+import { type ProgressReporter, throttleProgress } from '../../server/throttled.ts';
 import { systemClock } from '../../util/time/clock.ts';
 
 /** The part of a stream, such as `process.stderr`, that is needed to show progress. */
@@ -23,7 +23,7 @@ const ERASE_LINE = '\r\u001b[K';
 export function progressLine(screen: ProgressScreen, now: () => number = systemClock.now): ProgressLine {
   let isShown = false;
   return {
-    report: throttled((done, total) => {
+    report: throttleProgress((done, total) => {
       isShown = screen.isTTY === true;
       if (isShown) screen.write(`${ERASE_LINE}${done} of ${total} read`);
     }, now),

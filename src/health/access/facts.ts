@@ -4,7 +4,7 @@ import type { Reading } from '../../api/reading.ts';
 import type { AccessFinding } from '../../models/access/access-finding.ts';
 import { accessFindings } from '../../models/access/access-findings.ts';
 import { type AccessFacts, factsOf } from '../../models/access/holders.ts';
-import { knownObjects } from '../../models/access/read-known-objects.ts';
+import { readKnownObjects } from '../../models/access/read-known-objects.ts';
 import { readAccess } from '../../pve/access/read-access.ts';
 import { clusterFact, derivedFact, type Facts, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
 import { EXTRA, LISTING } from '../engine/pass-evidence.ts';
@@ -34,7 +34,7 @@ export interface AccessReview {
 }
 
 async function readAccessReview({ call, base }: ReadContext): Promise<Reading<AccessReview | undefined>> {
-  const [{ data, ...gaps }, known] = await Promise.all([readAccess(call), knownObjects(call, base.inventory)]);
+  const [{ data, ...gaps }, known] = await Promise.all([readAccess(call), readKnownObjects(call, base.inventory)]);
   const facts = factsOf(data, call.now());
   return { data: facts === undefined ? undefined : { facts, findings: accessFindings(facts, known.data) }, ...gaps };
 }

@@ -5,10 +5,10 @@ import { groupText } from '../../pbs/snapshots/read-groups.ts';
 import { isUsable } from '../../pbs/snapshots/read-snapshots.ts';
 import { shorten } from '../../util/words/cut.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
-import { ageText, type Limits, type ServerFinding } from './check.ts';
+import { ageText, type ServerCheckContext, type ServerFinding } from './check.ts';
 
 /** Builds a finding about a group, with the call that lists its snapshots. */
-export function about({ group, name }: GroupVerdict, evidence: string): ServerFinding {
+export function groupFinding({ group, name }: GroupVerdict, evidence: string): ServerFinding {
   const groupArgument = group.type === 'host' ? `name=${group.id}` : `vmid=${group.id}`;
   const next = suggestCall(
     'list_backup_snapshots',
@@ -18,7 +18,7 @@ export function about({ group, name }: GroupVerdict, evidence: string): ServerFi
 }
 
 /** What is left to restore from. */
-export function fallbackText({ snapshots, damaged, doubtful, copies }: GroupVerdict, context: Limits): string {
+export function fallbackText({ snapshots, damaged, doubtful, copies }: GroupVerdict, context: ServerCheckContext): string {
   const fallback = snapshots?.find((snapshot) => isUsable(snapshot) && !damaged.includes(snapshot));
   if (fallback === undefined) return `there is no usable backup${copies.synced.length > 0 ? ' on this datastore' : ''}`;
   const age = ageText(fallback.time, context);

@@ -3,10 +3,10 @@
 import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
-import { LONG_HAUL } from '../../models/backup-server/hung.ts';
+import { LONGEST_HEALTHY_TASK_SECONDS } from '../../models/backup-server/hung.ts';
 import type { DatastoreReport, ServerReport } from '../../models/backup-server/read-reports.ts';
 import type { ServerGroup, ServerSurvey } from '../../models/backup-server/read-survey.ts';
-import { REGULAR } from '../../models/backup-server/rhythm.ts';
+import { MIN_REGULAR_HISTORY } from '../../models/backup-server/rhythm.ts';
 import type { Verified } from '../../models/backup-server/verified.ts';
 import { aclPathOf, covers, placeText } from '../../pbs/datastores/place.ts';
 import { isScheduled, keptBy } from '../../pbs/jobs/job.ts';
@@ -15,8 +15,8 @@ import { reasonText } from '../../pbs/tasks/reasons.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
-import { about, fallbackText } from './about-group.ts';
-import { ageText, causedBySpace, type Limits, type ServerCheck, type ServerFinding } from './check.ts';
+import { fallbackText, groupFinding } from './about-group.ts';
+import { ageText, causedBySpace, type ServerCheck, type ServerCheckContext, type ServerFinding } from './check.ts';
 
 /** Most backups take less than this. */
 const USUAL_BACKUP_S = 6 * HOUR;
@@ -46,11 +46,11 @@ export const backupChecks: readonly ServerCheck[] = [
     remark: 'give the job a schedule, or run it by hand',
     parts: ['backups', 'jobs'],
     judge: ({ groups }) => {
-      const outdated = groups.filter((verdict) => countMarks([verdict], 'outdated') > 0);
+      const outdated = groups.filter((verdict) => countByVerification([verdict], 'outdated') > 0);
       return [...groupBy(outdated, ({ group }) => placeText(group))].map(([on, members]) => ({
         on,
         place: members[0].group,
-        evidence: `${counted(countMarks(members, 'outdated'), 'snapshot')} of ${namesOf(members)}`,
+        evidence: `${counted(countByVerification(members, 'outdated'), 'snapshot')} of ${namesOf(members)}`,
       }));
     },
   },
@@ -94,7 +94,7 @@ export const backupChecks: readonly ServerCheck[] = [
         // A template or a guest that is backed up by hand has no next backup to miss.
         const isByHand = interval === undefined && !hasOtherOwner && !isPrunedShort(group, survey);
         const severity = isByHand ? 'info' : 'warning';
-        return [{ ...about(verdict, clauses.join(', ')), severity, reason: hasOtherOwner ? 'another owner' : undefined }];
+        return [{ ...groupFinding(verdict, clauses.join(', ')), severity, reason: hasOtherOwner ? 'another owner' : undefined }];
       }),
   },
   {
@@ -112,7 +112,7 @@ export const backupChecks: readonly ServerCheck[] = [
         const isUnused = verdict.state === 'dormant' || (verdict.state === 'stale' && retired === 'gone');
         if (!isUnused || isCopy(verdict) || retired === 'template') return [];
         return [
-          about(
+          groupFinding(
             verdict,
             `the newest backup is ${ageText(time, context)} old${retired === 'gone' ? ', and its guest is gone' : ''}`,
           ),
@@ -134,7 +134,7 @@ export const backupChecks: readonly ServerCheck[] = [
       groups.flatMap((verdict) => {
         const { lastFinished = 0 } = verdict.group;
         return lastFinished > context.now + DAY && !isCopy(verdict)
-          ? [about(verdict, `its newest backup is dated ${formatDuration(lastFinished - context.now)} ahead`)]
+          ? [groupFinding(verdict, `its newest backup is dated ${formatDuration(lastFinished - context.now)} ahead`)]
           : [];
       }),
   },
@@ -142,7 +142,7 @@ export const backupChecks: readonly ServerCheck[] = [
 
 /** Whether a prune job keeps too few backups for any schedule to show. */
 function isPrunedShort(group: ServerGroup, { pruneJobs = [] }: ServerSurvey): boolean {
-  return pruneJobs.some((job) => isScheduled(job) && covers(job, group) && keptBy(job) < REGULAR.backups);
+  return pruneJobs.some((job) => isScheduled(job) && covers(job, group) && keptBy(job) < MIN_REGULAR_HISTORY.backups);
 }
 
 /**
@@ -153,7 +153,7 @@ export function isCopy({ copies }: GroupVerdict): boolean {
   return copies.origin?.group !== undefined;
 }
 
-function unfinishedFindings(verdict: GroupVerdict, context: Limits): readonly ServerFinding[] {
+function unfinishedFindings(verdict: GroupVerdict, context: ServerCheckContext): readonly ServerFinding[] {
   const failure = isCopy(verdict) ? undefined : backupFailureOf(verdict, context);
   if (failure === undefined) return [];
   const { group, longTask, failedTask } = verdict;
@@ -161,7 +161,7 @@ function unfinishedFindings(verdict: GroupVerdict, context: Limits): readonly Se
   const why = failedTask === undefined || longTask !== undefined ? '' : ` (${reasonText(failedTask.status)})`;
   return [
     {
-      ...about(verdict, what + why + suffix),
+      ...groupFinding(verdict, what + why + suffix),
       figures: what + suffix,
       fault: longTask === undefined ? 'failed' : 'stuck',
       severity: context.retired(group) === 'gone' ? 'info' : severity,
@@ -183,11 +183,11 @@ interface BackupFailure {
   readonly remark?: string;
 }
 
-function backupFailureOf(verdict: GroupVerdict, context: Limits): BackupFailure | undefined {
+function backupFailureOf(verdict: GroupVerdict, context: ServerCheckContext): BackupFailure | undefined {
   const { state, failedTask, longTask, writing, usable, snapshots } = verdict;
   if (longTask !== undefined) {
     // A first backup sends all data, which can take days.
-    const isFirst = usable === undefined && context.now - longTask.start < LONG_HAUL;
+    const isFirst = usable === undefined && context.now - longTask.start < LONGEST_HEALTHY_TASK_SECONDS;
     return {
       what: `its task has been running for ${ageText(longTask.start, context)}`,
       suffix: ', and blocks the next backup',
@@ -210,7 +210,7 @@ function backupFailureOf(verdict: GroupVerdict, context: Limits): BackupFailure 
 }
 
 /** Returns one finding for a datastore without a verify job, or else one for each namespace that its jobs miss. */
-function unverifiedFindings(report: ServerReport, context: Limits): readonly ServerFinding[] {
+function unverifiedFindings(report: ServerReport, context: ServerCheckContext): readonly ServerFinding[] {
   const { groups, survey, datastores } = report;
   const unverified = groups.filter((verdict) => hasUnverifiedSnapshot(verdict, context));
   const byNamespace = groupBy(unverified, ({ group }) => placeText(group));
@@ -221,7 +221,7 @@ function unverifiedFindings(report: ServerReport, context: Limits): readonly Ser
     if (namespaces.length === 0) return [];
     const toFinding = (members: readonly GroupVerdict[], where: string): ServerFinding => ({
       on: datastore,
-      evidence: `never verified here: ${counted(countMarks(members, 'never', 'elsewhere'), 'snapshot')}${where}`,
+      evidence: `never verified here: ${counted(countByVerification(members, 'never', 'elsewhere'), 'snapshot')}${where}`,
       severity:
         members.some((verdict) => isNobodyVerifying(verdict, context)) && !isNewDatastore(store, report, context)
           ? 'warning'
@@ -242,7 +242,7 @@ function unverifiedFindings(report: ServerReport, context: Limits): readonly Ser
 }
 
 /** Whether a snapshot was never verified on this datastore. New ones don't count: a datastore can verify them without a job. */
-function hasUnverifiedSnapshot({ verified }: GroupVerdict, { now }: Limits): boolean {
+function hasUnverifiedSnapshot({ verified }: GroupVerdict, { now }: ServerCheckContext): boolean {
   return [...verified].some(([{ time }, mark]) => (mark === 'never' || mark === 'elsewhere') && now - time > USUAL_BACKUP_S);
 }
 
@@ -266,7 +266,7 @@ function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
   const day = isoTime(copy.time)?.slice(0, 10);
   return [
     {
-      ...about(
+      ...groupFinding(
         verdict,
         `the backup of ${day} failed on ${original}; this copy only inherited that result, so verify it: it may be the one good backup`,
       ),
@@ -282,13 +282,17 @@ function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
  * Whether a group's recent backups go unverified. Without a job, they can still be verified on arrival, by hand, or before
  * they are synced here.
  */
-function isNobodyVerifying({ verified }: GroupVerdict, context: Limits): boolean {
+function isNobodyVerifying({ verified }: GroupVerdict, context: ServerCheckContext): boolean {
   const [, mark] = [...verified].find(([{ time }]) => context.now - time > USUAL_BACKUP_S) ?? [];
   return mark === 'never';
 }
 
 /** Whether a datastore is still in its grace period. Its oldest snapshot tells its age only while nothing is pruned. */
-function isNewDatastore({ datastore, space }: DatastoreReport, { groups, survey }: ServerReport, context: Limits): boolean {
+function isNewDatastore(
+  { datastore, space }: DatastoreReport,
+  { groups, survey }: ServerReport,
+  context: ServerCheckContext,
+): boolean {
   if ((space?.knownFor ?? 0) >= NEW_DATASTORE_GRACE_S) return false;
   if (survey.pruneJobs?.some((job) => job.datastore === datastore && isScheduled(job)) && !space?.knownFor) return false;
   const storeGroups = groups.filter(({ group }) => group.datastore === datastore);
@@ -296,7 +300,7 @@ function isNewDatastore({ datastore, space }: DatastoreReport, { groups, survey 
 }
 
 /** Counts the snapshots that are in any of these states of verification. */
-export function countMarks(groups: readonly GroupVerdict[], ...marks: readonly Verified[]): number {
+export function countByVerification(groups: readonly GroupVerdict[], ...marks: readonly Verified[]): number {
   return groups.reduce((sum, { verified }) => sum + [...verified.values()].filter((mark) => marks.includes(mark)).length, 0);
 }
 

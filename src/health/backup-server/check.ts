@@ -48,13 +48,13 @@ export interface ServerFacts {
   sameInCluster?(finding: ServerFinding): readonly Cause[];
 }
 
-export type Limits = CheckContext & Pick<ServerFacts, 'retired'>;
+export type ServerCheckContext = CheckContext & Pick<ServerFacts, 'retired'>;
 
 export interface ServerCheck extends Omit<CheckInfo, 'area' | 'about' | 'thresholds'> {
   /** The parts of the report that it looks at. */
   readonly parts: readonly [ReportPart, ...ReportPart[]];
   readonly thresholds?: CheckInfo['thresholds'];
-  judge(report: ServerReport, context: Limits): readonly ServerFinding[];
+  judge(report: ServerReport, context: ServerCheckContext): readonly ServerFinding[];
 }
 
 /** Makes a check of one server's report into a check of all servers. */
@@ -94,7 +94,7 @@ export function causedBySpace(datastore: string, errors: readonly (string | unde
   return errors.some(saysNoSpace) ? [{ check: 'PBS-D03', on: datastore }] : [];
 }
 
-export function ageText(time: number, { now }: Pick<Limits, 'now'>): string {
+export function ageText(time: number, { now }: Pick<ServerCheckContext, 'now'>): string {
   return formatDuration(Math.max(0, now - time));
 }
 

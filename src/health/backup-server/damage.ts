@@ -8,8 +8,8 @@ import { groupText } from '../../pbs/snapshots/read-groups.ts';
 import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
-import { about, fallbackText } from './about-group.ts';
-import type { Limits, ServerCheck, ServerFinding } from './check.ts';
+import { fallbackText, groupFinding } from './about-group.ts';
+import type { ServerCheck, ServerCheckContext, ServerFinding } from './check.ts';
 import { onJob } from './jobs.ts';
 
 /** Damage to an older backup stops being an alarm this long after it was found, if the newest backup has passed since. */
@@ -68,7 +68,7 @@ export const damageChecks: readonly ServerCheck[] = [
  * doesn't hide new. All have the severity of their group. Missing chunks are one fault, because each garbage collection
  * names the newest snapshot that needs them.
  */
-function damageFindings(verdict: GroupVerdict, context: Limits): readonly ServerFinding[] {
+function damageFindings(verdict: GroupVerdict, context: ServerCheckContext): readonly ServerFinding[] {
   const { damaged, usable, doubtful, newestWritten } = verdict;
   if (damaged.length === 0) return [];
   const isNewestSound = usable !== undefined && usable === newestWritten && !doubtful.has(usable);
@@ -77,7 +77,7 @@ function damageFindings(verdict: GroupVerdict, context: Limits): readonly Server
   const firstLackingChunk = damaged.find(lacksChunk);
   const snapshotsToReport = damaged.filter((snapshot) => snapshot === firstLackingChunk || !lacksChunk(snapshot));
   return snapshotsToReport.map((snapshot) => ({
-    ...about(verdict, damageText(snapshot, verdict) + fallback),
+    ...groupFinding(verdict, damageText(snapshot, verdict) + fallback),
     // A snapshot's time is its name on the server.
     fault: snapshot === firstLackingChunk ? 'missing-chunk' : isoTime(snapshot.time),
     faultTitle: snapshot === firstLackingChunk ? 'a missing chunk' : `snapshot of ${isoTime(snapshot.time)}`,
@@ -126,7 +126,7 @@ function isNewestLost({ damaged, doubtful, newestWritten }: GroupVerdict): boole
   return certainlyDamaged.includes(newestWritten) || (doubtful.has(newestWritten) && certainlyDamaged.some(lacksChunk));
 }
 
-function damageSeverity(verdict: GroupVerdict, context: Limits): Severity {
+function damageSeverity(verdict: GroupVerdict, context: ServerCheckContext): Severity {
   const { group, damaged, usable, verified } = verdict;
   if (isNewestLost(verdict)) return context.retired(group) === 'gone' ? 'warning' : 'critical';
   const isRecent = damaged.some((snapshot) => context.now - damageFoundAt(snapshot, context.now) < RECENT_DAMAGE_S);

@@ -2,7 +2,7 @@ import { counted, formatBytes, fullText } from '../../answer/units.ts';
 import { related } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import { DATASTORE_FILLING } from '../../findings/space-advice.ts';
-import { type Loss, lossIn, lossQuestion, lossText } from '../../models/backup-server/lost-backups.ts';
+import { findDatastoreLoss, type Loss, lossQuestion, lossText } from '../../models/backup-server/lost-backups.ts';
 import type { DatastoreReport, ServerReport } from '../../models/backup-server/read-reports.ts';
 import type { ServerSurvey } from '../../models/backup-server/read-survey.ts';
 import { placeText } from '../../pbs/datastores/place.ts';
@@ -11,7 +11,7 @@ import { isSameFileSystem, type Space } from '../../pbs/datastores/read-space.ts
 import { isScheduled } from '../../pbs/jobs/job.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
-import { ageText, type Limits, type ServerCause, type ServerCheck, type ServerFinding } from './check.ts';
+import { ageText, type ServerCause, type ServerCheck, type ServerCheckContext, type ServerFinding } from './check.ts';
 import { jobName, lackedSpace } from './jobs.ts';
 
 /** Garbage collection needs no schedule if it last ran within this time. */
@@ -116,7 +116,7 @@ function accessFindings(store: DatastoreReport, report: ServerReport): readonly 
         severity: 'warning',
       },
     ];
-  const loss = lossIn(store, report);
+  const loss = findDatastoreLoss(store, report);
   return loss === undefined ? [] : [lossFinding(store, loss)];
 }
 
@@ -152,7 +152,11 @@ function isEmpty({ datastore, namespaces }: DatastoreReport, { complete, groups 
 const NO_ROOM_TO_COLLECT =
   'garbage collection needs some room too, so first enlarge its file system or quota, or move other files off it, but delete no chunks by hand; then prune and collect';
 
-function fillFindings(store: DatastoreReport, { survey, datastores }: ServerReport, context: Limits): readonly ServerFinding[] {
+function fillFindings(
+  store: DatastoreReport,
+  { survey, datastores }: ServerReport,
+  context: ServerCheckContext,
+): readonly ServerFinding[] {
   const { datastore, space, isS3, state, collection } = store;
   // The space of an S3 datastore is that of its cache, which is meant to be full.
   if (space === undefined || isS3) return [];
@@ -190,7 +194,10 @@ function fillFindings(store: DatastoreReport, { survey, datastores }: ServerRepo
   ];
 }
 
-function fillSeverity({ used, total, fullAt = Number.POSITIVE_INFINITY }: Space, context: Limits): Severity | undefined {
+function fillSeverity(
+  { used, total, fullAt = Number.POSITIVE_INFINITY }: Space,
+  context: ServerCheckContext,
+): Severity | undefined {
   return (['critical', 'warning'] as const).find(
     (level) =>
       (100 * used) / total >= context.threshold(`storage-${level}`) ||

@@ -16,7 +16,14 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
-import { ageText, causedBySpace, type Limits, type ServerCause, type ServerCheck, type ServerFinding } from './check.ts';
+import {
+  ageText,
+  causedBySpace,
+  type ServerCause,
+  type ServerCheck,
+  type ServerCheckContext,
+  type ServerFinding,
+} from './check.ts';
 
 export function jobName({ kind, id }: Pick<Job, 'kind' | 'id'>): string {
   return kind === 'gc' ? `garbage collection of ${id}` : `${kind} job ${id}`;
@@ -42,7 +49,7 @@ export function allJobs({ jobs, datastores }: ServerReport): readonly JobVerdict
 }
 
 /** The call that shows a task's log, if the token can read it. */
-export function seeTask(upid: string | undefined, { survey }: ServerReport): Words | undefined {
+export function taskLogCall(upid: string | undefined, { survey }: ServerReport): Words | undefined {
   return upid !== undefined && seesAllTasks(survey.rights) ? suggestCall('list_backup_server_tasks', `upid=${upid}`) : undefined;
 }
 
@@ -120,7 +127,7 @@ export const jobChecks: readonly ServerCheck[] = [
   },
 ];
 
-function failureFindings(verdict: JobVerdict, report: ServerReport, context: Limits): readonly ServerFinding[] {
+function failureFindings(verdict: JobVerdict, report: ServerReport, context: ServerCheckContext): readonly ServerFinding[] {
   const { job, state, reasons } = verdict;
   if (job.last === undefined || (state !== 'failed' && state !== 'warning')) return [];
   const { status, end, upid } = job.last;
@@ -149,7 +156,7 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, context: Lim
       ...(groupCause === undefined ? [] : [{ check: groupCause.check, on: groupText(groupCause.group) }]),
       ...spaceCauses,
     ],
-    next: seeTask(upid, report),
+    next: taskLogCall(upid, report),
   }));
 }
 
@@ -165,7 +172,7 @@ function groupCauseOf({ job, reasons }: JobVerdict, { groups }: ServerReport) {
   return damaged && ({ check: 'PBS-V01', group: damaged.group } as const);
 }
 
-function cannotStartFindings(job: Job, { datastores }: ServerReport, context: Limits): readonly ServerFinding[] {
+function cannotStartFindings(job: Job, { datastores }: ServerReport, context: ServerCheckContext): readonly ServerFinding[] {
   const state = datastores.find(({ datastore }) => datastore === job.datastore)?.state;
   // A removable datastore is meant to be away at times.
   if (state === 'unplugged') return [];
@@ -233,7 +240,7 @@ const OBSTACLES = {
   unencrypted: 'it copies only encrypted backups, and the new ones are not',
 };
 
-function behindFindings(report: ServerReport, context: Limits): readonly ServerFinding[] {
+function behindFindings(report: ServerReport, context: ServerCheckContext): readonly ServerFinding[] {
   return findUncopiedGroups(report, isLeftBehind).map(({ group, copy: { newest, obstacle }, job, on, title, name }) => {
     const clauses = [
       `no current copy: ${name}${newest === undefined ? '' : ` (${ageText(newest, context)} old)`}`,

@@ -1,12 +1,12 @@
 import { formatDuration } from '../../answer/units.ts';
-import { type Hang, hangText, LONG_HAUL } from '../../models/backup-server/hung.ts';
+import { type Hang, hangText, LONGEST_HEALTHY_TASK_SECONDS } from '../../models/backup-server/hung.ts';
 import type { ServerReport } from '../../models/backup-server/read-reports.ts';
 import { hangOfJob } from '../../models/backup-server/stuck-jobs.ts';
 import { datastoreOf, groupOf, type Task } from '../../pbs/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import type { ServerCheck, ServerFinding } from './check.ts';
-import { allJobs, onJob, seeTask } from './jobs.ts';
+import { allJobs, onJob, taskLogCall } from './jobs.ts';
 
 export const stuckTaskCheck: ServerCheck = {
   id: 'PBS-S06',
@@ -27,7 +27,7 @@ function stuckJobs(report: ServerReport): readonly ServerFinding[] {
   return allJobs(report).flatMap(({ job }) => {
     const hang = hangOfJob(job, report.survey);
     if (hang === undefined) return [];
-    const next = seeTask(job.last?.upid, report);
+    const next = taskLogCall(job.last?.upid, report);
     return [{ ...hangFinding(hang, job.datastore), ...onJob(job), happened: 'Job hangs on the backup server', next }];
   });
 }
@@ -45,7 +45,7 @@ function stuckTasks(report: ServerReport): readonly ServerFinding[] {
     const datastore = datastoreOf(task) ?? '';
     if (hang === undefined || type === 'backup' || jobUpids.has(upid) || datastoresOutOfScope.includes(datastore)) return [];
     const happened = `${type === 'reader' ? 'Restore' : 'Task'} hangs on the backup server`;
-    return [{ ...hangFinding(hang, datastore), on: taskName(task), happened, next: seeTask(upid, report) }];
+    return [{ ...hangFinding(hang, datastore), on: taskName(task), happened, next: taskLogCall(upid, report) }];
   });
   // Keep one finding per name, because a guest's restore reads each disk in a task of its own.
   return [...groupBy(findings, ({ on }) => on).values()].map(([first]) => first);
@@ -61,7 +61,7 @@ function hangFinding(hang: Hang, datastore: string): Omit<ServerFinding, 'on'> {
   return {
     evidence: `${running}; ${hangText(hang)}`,
     figures: silence === undefined ? running : `${running}, nothing logged for ${formatDuration(silence.duration)}`,
-    severity: silence === undefined && runningFor < LONG_HAUL ? 'info' : 'warning',
+    severity: silence === undefined && runningFor < LONGEST_HEALTHY_TASK_SECONDS ? 'info' : 'warning',
     // The datastore doesn't respond.
     causedBy: [{ check: 'PBS-D01', on: datastore, fault: 'silent' }],
   };

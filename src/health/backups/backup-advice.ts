@@ -20,7 +20,7 @@ const WITHOUT_SNAPSHOTS = " (if its storage can't take snapshots, it is copied t
  *
  * @param storage limits the choice of job to those that write there
  */
-export function backupNow(coverage: GuestCoverage | undefined, storage?: string): Change | undefined {
+export function manualBackupAdvice(coverage: GuestCoverage | undefined, storage?: string): Change | undefined {
   if (coverage === undefined) return undefined;
   const { guest, targets = [], copies, isNodeOnline } = coverage;
   const candidates = targets.filter((candidate) => storage === undefined || candidate.storage === storage);

@@ -20,7 +20,7 @@ export function causedByJob(job: BackupJob, ...checks: readonly CheckId[]): read
  * Points to the findings that the storage is full (S03) or soon will be (S08), or that the root file system under it is
  * (N02).
  */
-export function causedByFull(target: Storage, nodes: readonly Node[]): readonly Cause[] {
+export function causedByFullStorage(target: Storage, nodes: readonly Node[]): readonly Cause[] {
   const { storage, shared } = target;
   const node = shared ? undefined : target.nodes[0];
   const causedBy: Cause[] = [

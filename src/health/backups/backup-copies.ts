@@ -4,20 +4,20 @@ import { failedNewest } from '../../models/backups/backup-flaws.ts';
 import { bestCopyText } from '../../models/backups/best-copy.ts';
 import { type BackupCopy, isSound } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { type GuestMirror, missedBy, type Safety } from '../../models/backups/safety.ts';
+import { type GuestMirror, type Safety, syncJobsSkippingGuest } from '../../models/backups/safety.ts';
 import type { ServerListing } from '../../models/backups/servers/listing.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { findingName, placeName } from '../backup-server/check.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
-import { backupNow } from './backup-advice.ts';
-import { FOR_JUDGE, judged } from './judged-backups.ts';
+import { manualBackupAdvice } from './backup-advice.ts';
+import { COVERAGE_FACTS, coverageOfGuests } from './judged-backups.ts';
 
 /** A sync job that hangs, has failed or can't start. */
 const SYNC_JOB_CHECKS = ['PBS-S06', 'PBS-S01', 'PBS-S02'] as const;
 
-const WITH_SERVER_FACTS = { area: 'backups', ...FOR_JUDGE, needs: [...FOR_JUDGE.needs, 'serverBackups'] } as const;
+const WITH_SERVER_FACTS = { area: 'backups', ...COVERAGE_FACTS, needs: [...COVERAGE_FACTS.needs, 'serverBackups'] } as const;
 
 /** The health checks that need both a cluster and its backup server. */
 export const backupCopyChecks: readonly Check[] = [
@@ -36,7 +36,7 @@ export const backupCopyChecks: readonly Check[] = [
       'back it up again without pruning, then verify the whole datastore without skipping verified snapshots, and check its disks',
     isFreeOfLogText: true,
     judge: (facts, context) =>
-      judged(facts, context).flatMap((coverage) => {
+      coverageOfGuests(facts, context).flatMap((coverage) => {
         const { guest, copies, best } = coverage;
         const fallback = best === undefined ? 'no usable one found' : bestCopyText(best, context.now);
         const failed = [...groupBy(copies, ({ storage }) => storage).values()].flatMap(
@@ -47,7 +47,7 @@ export const backupCopyChecks: readonly Check[] = [
           fault: copy.storage,
           evidence: `made ${formatDuration(context.now - (copy.time ?? context.now))} ago on ${copy.storage}; ${fallback}`,
           severity: gradeDamage(copy, coverage),
-          change: backupNow(coverage, copy.storage),
+          change: manualBackupAdvice(coverage, copy.storage),
         }));
       }),
   }),
@@ -61,7 +61,7 @@ export const backupCopyChecks: readonly Check[] = [
     remark: "change the job's group filter on the backup server",
     isFreeOfLogText: true,
     judge: (facts, context) =>
-      findSyncFaults(judged(facts, context), missedBy).map(({ on, fault, mirror, safety }) => {
+      findSyncFaults(coverageOfGuests(facts, context), syncJobsSkippingGuest).map(({ on, fault, mirror, safety }) => {
         const finding = { on, fault, evidence: `not copied to ${mirror.label}: ${fault}` };
         const excuse = whyLeftOut(mirror, safety, context.now);
         if (excuse !== undefined) return { ...finding, evidence: `${finding.evidence}; ${excuse}`, severity: 'info' };
@@ -81,7 +81,7 @@ export const backupCopyChecks: readonly Check[] = [
     remark: "read the log of the job's last run on the backup server, remove the cause, and run it again",
     isFreeOfLogText: true,
     judge: (facts, context) =>
-      findSyncFaults(judged(facts, context), ({ mirrors }) => mirrors.filter(({ state }) => state === 'behind')).map(
+      findSyncFaults(coverageOfGuests(facts, context), ({ mirrors }) => mirrors.filter(({ state }) => state === 'behind')).map(
         ({ on, fault, mirror: { label, server, isScheduled }, safety }) => ({
           on,
           fault,
@@ -106,7 +106,7 @@ export const backupCopyChecks: readonly Check[] = [
       "give each cluster a namespace of its own or, if the backups are this guest's, change their owner, which lets this cluster prune them",
     isFreeOfLogText: true,
     judge: (facts, context) =>
-      judged(facts, context).flatMap(({ guest, copies, targets = [] }) => {
+      coverageOfGuests(facts, context).flatMap(({ guest, copies, targets = [] }) => {
         const foreign = copies.filter(
           ({ otherOwner, storage }) => otherOwner !== undefined && targets.some((target) => target.storage === storage),
         );

@@ -3,7 +3,7 @@
 import { formatDuration } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
 import { type Finding, type FindingTarget, onGuest, onNode } from '../../findings/finding.ts';
-import { errorsThatStand, latestRuns, recentRunsOf } from '../../models/backups/history/history.ts';
+import { errorsStillRelevant, latestRuns, recentRunsOf } from '../../models/backups/history/history.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -25,7 +25,7 @@ export const backupErrorsCheck = defineCheck({
   judge: ({ lastRuns, guests }, { now }) => [
     ...guests.flatMap((guest) => {
       const run = recentRunsOf(lastRuns, guest.vmid).find(({ errors }) => errors !== undefined);
-      return run === undefined ? [] : findingPerErrorKind(onGuest(guest), run.task, errorsThatStand(run, guest, now), now);
+      return run === undefined ? [] : findingPerErrorKind(onGuest(guest), run.task, errorsStillRelevant(run, guest, now), now);
     }),
     ...latestRuns(lastRuns).flatMap(({ task, log }) => {
       // PVE-T01 reports a run that failed, and PVE-M08 the notifications.

@@ -4,10 +4,10 @@ import { overSsh } from '../../findings/advice.ts';
 import { type Change, type Finding, onGuest } from '../../findings/finding.ts';
 import { dataPathOn } from '../../models/backups/data-paths.ts';
 import { type ExcludingGuest, whyExcluded } from '../../models/backups/exclusion-reasons.ts';
-import { leftOutOf, lossOf, volumesText } from '../../models/backups/left-out.ts';
+import { leftOutByConfig, lossOf, volumesText } from '../../models/backups/left-out.ts';
 import { withSkippedVolumes } from '../../models/backups/skipped-volumes.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
-import { targetOf } from '../../pve/backups/read-jobs.ts';
+import { targetStorageOn } from '../../pve/backups/read-jobs.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import type { PendingChange } from '../../pve/guests/read-pending.ts';
@@ -33,7 +33,7 @@ export const excludedVolumesCheck = defineCheck({
   judge: ({ jobs, details, definitions = [], storages = [], guests = [], guestAddresses, leftOutFileSystems, nodePatterns }) => {
     const vmids = new Set(guests.map(({ vmid }) => vmid));
     return [...details.values()].flatMap(({ guest, config, changes = [] }) => {
-      const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetOf(job, guest.node));
+      const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetStorageOn(job, guest.node));
       if (config === undefined || targets.length === 0) return [];
       const room = largestStorageSize(targets, guest, storages);
       const effectiveConfig = withSkippedVolumes(config, guest, { jobs, nodePatterns });
@@ -51,7 +51,7 @@ function exclusionFindings(
   pending: readonly PendingChange[],
 ): readonly Finding[] {
   const { guest, config, definitions } = excluding;
-  const { volumes, data: dataVolumes } = leftOutOf(guest, config, definitions, fileSystems);
+  const { volumes, data: dataVolumes } = leftOutByConfig(guest, config, definitions, fileSystems);
   const pathOn = (disk: GuestDisk): string | undefined => dataPathOn(disk, config, fileSystems);
   // A volume that holds a database counts as forgotten whatever its flag says, because tools write `backup=0` by default.
   const isForgotten = (disk: GuestDisk): boolean =>

@@ -5,11 +5,11 @@ import { DAY, definition, factsOf, type GivenFacts, guest, job, NOW, node, task 
 import { withRuns } from '../../../test/support/last-runs.ts';
 import { checkContext } from '../../findings/check.ts';
 import type { FailedRuns } from '../../models/backups/history/job-results.ts';
-import { type LocationReading, NO_SERVER } from '../../models/backups/read-coverage.ts';
+import { type LocationReading, NO_SERVER_BACKUPS } from '../../models/backups/read-coverage.ts';
 import { parseBackupJobs } from '../../pve/backups/read-jobs.ts';
 import type { Backup } from '../../pve/storage/read-backups.ts';
 import type { GuestOutcome } from '../../pve/tasks/task-failure.ts';
-import { backupNow } from './backup-advice.ts';
+import { manualBackupAdvice } from './backup-advice.ts';
 import { backupChecks } from './checks.ts';
 
 function severities(id: string, given: GivenFacts) {
@@ -24,7 +24,7 @@ const found = (backups: readonly Backup[] = [], places: readonly LocationReading
     backups,
     places,
     byGuest: [],
-    server: NO_SERVER,
+    server: NO_SERVER_BACKUPS,
     creationTimes: new Map(),
   },
 });
@@ -96,7 +96,7 @@ test('without any job, the guests that a script dumps to a directory are not amo
   const backups = {
     backups: [],
     places: [],
-    server: NO_SERVER,
+    server: NO_SERVER_BACKUPS,
     creationTimes: new Map(),
     history: withRuns(new Map([[101, [run]]])),
   };
@@ -124,5 +124,5 @@ test.each<['qemu' | 'lxc', unknown, string]>([
 test('no backup by hand is advised into a group of another owner', () => {
   const coverage = judge({ backups: [backup(DAY)] });
   const copies = coverage.copies.map((copy) => ({ ...copy, otherOwner: 'other@pbs' }));
-  expect([backupNow(coverage), backupNow({ ...coverage, copies })]).toEqual([expect.anything(), undefined]);
+  expect([manualBackupAdvice(coverage), manualBackupAdvice({ ...coverage, copies })]).toEqual([expect.anything(), undefined]);
 });

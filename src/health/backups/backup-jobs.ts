@@ -1,17 +1,17 @@
 import { shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import { type Finding, onStorage, related } from '../../findings/finding.ts';
 import { jobSelects, knownSettingsSelect } from '../../pve/backups/job-coverage.ts';
-import { backupJobTitle, selectionText, targetsOf } from '../../pve/backups/read-jobs.ts';
+import { backupJobTitle, selectionText, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import { keepsAll, retentionOf } from '../../pve/backups/retention.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
-import { causedByFull, causedByJob } from './backup-causes.ts';
+import { causedByFullStorage, causedByJob } from './backup-causes.ts';
 import { unavailableTargetCheck } from './backup-targets.ts';
 import { failingJobCheck } from './failing-jobs.ts';
-import { coverageByVmid, onJob, TO_JUDGE } from './judged-backups.ts';
+import { coverageByVmid, OPTIONAL_COVERAGE_FACTS, onJob } from './judged-backups.ts';
 import { lostCopiesInUse } from './left-jobs.ts';
 
 /** The health checks that cover backup jobs. */
@@ -28,7 +28,7 @@ export const backupJobChecks: readonly Check[] = [
     remark:
       "if it should run, enable it under Datacenter > Backup; each run then deletes the backups that its retention doesn't keep",
     needs: ['jobs'],
-    uses: TO_JUDGE,
+    uses: OPTIONAL_COVERAGE_FACTS,
     isFreeOfLogText: true,
     // A disabled job can't be judged if its backups are known only from task logs: those of its last runs may be gone.
     unknown: ({ jobs, backups }) => {
@@ -87,7 +87,7 @@ export const backupJobChecks: readonly Check[] = [
     judge: ({ jobs, definitions, storages = [], nodes = [] }) =>
       definitions.flatMap(({ storage, plugin }) => {
         const jobsKeepingAll = jobs.filter(
-          (job) => job.enabled && targetsOf(job).includes(storage) && keepsAll(retentionOf(job, storage, definitions)),
+          (job) => job.enabled && targetStoragesOf(job).includes(storage) && keepsAll(retentionOf(job, storage, definitions)),
         );
         if (jobsKeepingAll.length === 0) return [];
         const finding = {
@@ -164,5 +164,9 @@ function fullestOf(instances: readonly Storage[]): Storage | undefined {
 function withFillLevel({ on, evidence }: Finding, storage: Storage, nodes: readonly Node[]): Finding {
   const place = isOnRoot(storage, nodes) ? `the root file system of ${storage.nodes[0]}` : 'it';
   const share = wholePercent(shareOf(storage.used, storage.total) ?? 0);
-  return { on, evidence: `${evidence}, and fills ${place}, now at ${share}`, causedBy: related(...causedByFull(storage, nodes)) };
+  return {
+    on,
+    evidence: `${evidence}, and fills ${place}, now at ${share}`,
+    causedBy: related(...causedByFullStorage(storage, nodes)),
+  };
 }

@@ -5,9 +5,9 @@ import { CLUSTER, type Finding, onGuest } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { servesBackups } from '../../models/backups/exclusion-reasons.ts';
-import { nearMissOf, nearMissText } from '../../models/backups/near-miss.ts';
+import { findNearMiss, nearMissText } from '../../models/backups/near-miss.ts';
 import { jobCoverage, undecidedJob, unknownJobText } from '../../pve/backups/job-coverage.ts';
-import { targetsOf } from '../../pve/backups/read-jobs.ts';
+import { targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
@@ -37,7 +37,7 @@ export const withoutJobChecks: readonly Check[] = [
       const { jobs, guests, details, definitions = [] } = facts;
       if (!jobs.some((job) => job.enabled)) return [];
       const coverage = coverageByVmid(facts, context);
-      const targetNames = new Set(jobs.filter((job) => job.enabled).flatMap(targetsOf));
+      const targetNames = new Set(jobs.filter((job) => job.enabled).flatMap(targetStoragesOf));
       const targets = definitions.filter(({ storage }) => targetNames.has(storage));
       return jobCoverage(jobs, guests).uncovered.map((guest) => {
         const backups = coverage.get(guest.vmid);
@@ -50,7 +50,7 @@ export const withoutJobChecks: readonly Check[] = [
           targets.length > 0 &&
           targets.every((target) => servesBackups(guest, config, [target], facts.guestAddresses));
         // A near miss is why a job that almost selects the guest doesn't, such as an exclusion.
-        const nearMiss = nearMissOf(jobs, guest, backups?.good[0]);
+        const nearMiss = findNearMiss(jobs, guest, backups?.good[0]);
         // An exclusion that has stopped a guest's backups may have been meant for one night, or for an earlier guest.
         const wasBackedUp = (backups?.copies[0] ?? backups?.others[0] ?? runs.find(({ ok }) => ok)) !== undefined;
         const isExcludedOnPurpose = nearMiss?.why === 'excluded' && !wasBackedUp;

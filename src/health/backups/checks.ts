@@ -1,12 +1,12 @@
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { type Cause, type Finding, onGuest, onStorage, sameFault } from '../../findings/finding.ts';
-import { type Flaw, flawOf, flawsIn } from '../../models/backups/backup-flaws.ts';
+import { type Flaw, findBackupFlaws, whyUnusable } from '../../models/backups/backup-flaws.ts';
 import { bestCopyText } from '../../models/backups/best-copy.ts';
 import { type BackupCopy, copiesByGuest, isSound } from '../../models/backups/copy.ts';
 import type { GuestCoverage, LateJob } from '../../models/backups/coverage.ts';
-import { issuesOf, unloggedText, vanishedText, waitingText } from '../../models/backups/coverage-issues.ts';
-import { awaitsAllJobs, goesByLogs, withoutAwaited } from '../../models/backups/job-targets.ts';
-import { orphansOf, REUSED } from '../../models/backups/orphans.ts';
+import { listCoverageIssues, unloggedText, vanishedText, waitingText } from '../../models/backups/coverage-issues.ts';
+import { awaitsAllJobs, isTargetJudgedByLogs, withoutAwaited } from '../../models/backups/job-targets.ts';
+import { findOrphanBackups, REUSED_VMID_TEXT } from '../../models/backups/orphans.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -16,14 +16,14 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 import { type GuestUsage, usageOf } from '../guests/guest-intent.ts';
 import { sameDisksCheck } from '../storage/storage-same-disks.ts';
 import { hangingBackup } from '../tasks/checks.ts';
-import { backupNow } from './backup-advice.ts';
+import { manualBackupAdvice } from './backup-advice.ts';
 import { causedByJob, isBackingUp } from './backup-causes.ts';
 import { backupCopyChecks, gradeDamage, placeOfStorage } from './backup-copies.ts';
 import { excludedVolumesCheck } from './backup-exclusions.ts';
 import { backupJobChecks } from './backup-jobs.ts';
 import { withoutJobChecks } from './backup-without-job.ts';
-import { coverageByVmid, FOR_JUDGE, judged, lacksBackup, onJob, unprovenGuests } from './judged-backups.ts';
-import { leftJobFindings, stillLeft } from './left-jobs.ts';
+import { COVERAGE_FACTS, coverageByVmid, coverageOfGuests, lacksBackup, onJob, unprovenGuests } from './judged-backups.ts';
+import { leftJobFindings, unresolvedLeftJobs } from './left-jobs.ts';
 
 /** A guest that is in use shouldn't wait longer for its first backup, however rarely its job runs. */
 const MAX_WAIT_FOR_FIRST_BACKUP_S = UNKNOWN_SCHEDULE;
@@ -53,13 +53,13 @@ export const backupChecks: readonly Check[] = [
     remark: "find out why its job failed or didn't run, then back the guest up now",
     command: 'ssh <node> pvenode task list --typefilter vzdump --errors 1',
     next: suggestCall('check_backup_coverage', 'vmid=<vmid>'),
-    needs: FOR_JUDGE.needs,
-    uses: [...FOR_JUDGE.uses, 'running'],
+    needs: COVERAGE_FACTS.needs,
+    uses: [...COVERAGE_FACTS.uses, 'running'],
     also: ['backupDetails'],
     isFreeOfLogText: true,
     unknown: unprovenGuests,
     judge: (facts, context) =>
-      judged(facts, context)
+      coverageOfGuests(facts, context)
         .filter(({ state }) => state === 'stale')
         .map((coverage) => ({
           on: onGuest(coverage.guest),
@@ -82,13 +82,13 @@ export const backupChecks: readonly Check[] = [
     remark: 'back the guest up now, and find out why its job has left no usable backup',
     command: 'ssh <node> pvenode task list --typefilter vzdump --errors 1',
     next: suggestCall('check_backup_coverage', 'vmid=<vmid>'),
-    needs: FOR_JUDGE.needs,
-    uses: [...FOR_JUDGE.uses, 'details', 'running'],
+    needs: COVERAGE_FACTS.needs,
+    uses: [...COVERAGE_FACTS.uses, 'details', 'running'],
     also: ['backupDetails'],
     isFreeOfLogText: true,
     unknown: unprovenGuests,
     judge: (facts, context) =>
-      judged(facts, context)
+      coverageOfGuests(facts, context)
         .filter(({ state }) => state === 'no-usable-backup-found')
         .map((coverage) => ({
           ...noBackupFinding(coverage, usageOf(coverage.guest, facts.details?.get(coverage.guest.vmid)?.config), context.now),
@@ -117,7 +117,7 @@ export const backupChecks: readonly Check[] = [
       return guests.flatMap((guest): Finding[] => {
         const { vmid, lock } = guest;
         const { own: guestCopies } = copiesOf(guest);
-        return flawsIn(guestCopies, lock, context.now).map((flaw): Finding => {
+        return findBackupFlaws(guestCopies, lock, context.now).map((flaw): Finding => {
           const { kind, copy, text } = flaw;
           const on = { ...onGuest(guest), within: placeOfStorage(backups.listing, copy.storage) ?? `storage ${copy.storage}` };
           const finding: Finding = {
@@ -131,7 +131,7 @@ export const backupChecks: readonly Check[] = [
           if (!stillMatters(flaw, guestCopies, context.now)) return { ...finding, severity: 'info' };
           const guestCoverage = coverage.get(vmid);
           const severity = kind === 'verification' && guestCoverage !== undefined ? gradeDamage(copy, guestCoverage) : 'warning';
-          return { ...finding, severity, change: backupNow(guestCoverage, copy.storage) };
+          return { ...finding, severity, change: manualBackupAdvice(guestCoverage, copy.storage) };
         });
       });
     },
@@ -148,12 +148,12 @@ export const backupChecks: readonly Check[] = [
     also: ['allBackups'],
     unknown: ({ backups }) => backups.places.filter(({ state }) => state === 'logs').map(({ storage }) => onStorage(storage)),
     judge: ({ allGuests, backups }) =>
-      orphansOf([...backups.backups, ...backups.server.backups], allGuests, backups.creationTimes)
+      findOrphanBackups([...backups.backups, ...backups.server.backups], allGuests, backups.creationTimes)
         // Another owner's backups are for that owner to prune.
         .filter(({ newest }) => newest.otherOwner === undefined)
         .map((orphan) => ({
           on: onStorage(orphan.storage),
-          evidence: `${orphan.type === 'lxc' ? 'CT' : 'VM'} ${orphan.vmid ?? '?'}: ${counted(orphan.count, 'backup')}${orphan.numberReused ? `, and the ${REUSED}` : ''}`,
+          evidence: `${orphan.type === 'lxc' ? 'CT' : 'VM'} ${orphan.vmid ?? '?'}: ${counted(orphan.count, 'backup')}${orphan.numberReused ? `, and the ${REUSED_VMID_TEXT}` : ''}`,
         })),
   }),
   excludedVolumesCheck,
@@ -167,17 +167,17 @@ export const backupChecks: readonly Check[] = [
     why: 'its guests are left with the backups of their other jobs',
     remark: 'make sure that the job still selects these guests and can reach its storage, then run it',
     command: 'pvesh get /cluster/backup --output-format yaml',
-    ...FOR_JUDGE,
+    ...COVERAGE_FACTS,
     isFreeOfLogText: true,
     unknown: (facts, context) =>
-      judged(facts, context).flatMap((coverage) => {
+      coverageOfGuests(facts, context).flatMap((coverage) => {
         const { targets = [] } = coverage;
         // A guest leaves this check when its other jobs stop too.
         const stopped = lacksBackup(coverage) && targets.length > 1 ? targets : [];
-        return [...stopped.map(({ storage }) => onStorage(storage)), ...stillLeft(coverage, facts.jobs)];
+        return [...stopped.map(({ storage }) => onStorage(storage)), ...unresolvedLeftJobs(coverage, facts.jobs)];
       }),
     judge: (facts, context) => {
-      const coverage = judged(facts, context);
+      const coverage = coverageOfGuests(facts, context);
       return [...lateJobFindings(coverage), ...leftJobFindings(coverage)];
     },
   }),
@@ -247,7 +247,7 @@ function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number
     on: onGuest(guest),
     // The runs are left out, because this evidence is mailed and must quote no log.
     evidence:
-      issuesOf({ ...coverage, runs: [], errors: [] })[0] ??
+      listCoverageIssues({ ...coverage, runs: [], errors: [] })[0] ??
       `none from job ${shortList(
         targets.map(({ job }) => backupJobTitle(job)),
         2,
@@ -255,13 +255,13 @@ function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number
     causedBy: causesOf(coverage),
     // Backups run on the guest's node, so an offline node must be brought back first.
     command: isNodeOnline ? undefined : 'pvecm status',
-    change: backupNow(coverage),
+    change: manualBackupAdvice(coverage),
   };
   if (best !== undefined) {
     const evidence = `none on the cluster's storages; ${bestCopyText(best, now)}`;
     return { ...finding, evidence, severity: isSound(best) ? 'warning' : 'critical' };
   }
-  if (newFor === undefined && targets.some(goesByLogs))
+  if (newFor === undefined && targets.some(isTargetJudgedByLogs))
     return {
       ...finding,
       evidence: vanished ? vanishedText(vanished, coverage.runs) : unloggedText(coverage),
@@ -278,7 +278,7 @@ function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number
  */
 function stillMatters({ kind, copy }: Flaw, copies: readonly BackupCopy[], now: number): boolean {
   if (kind === 'verification' || kind === 'shrunk') return true;
-  const newestSound = copies.find((other) => other.storage === copy.storage && flawOf(other, now) === undefined);
+  const newestSound = copies.find((other) => other.storage === copy.storage && whyUnusable(other, now) === undefined);
   return (newestSound?.time ?? 0) <= (copy.time ?? 0);
 }
 

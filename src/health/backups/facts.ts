@@ -1,19 +1,19 @@
 /** Facts about backup jobs and backups. */
 
 import { shortList } from '../../answer/units.ts';
-import { withoutMadeUpFor } from '../../answer/weigh-gaps.ts';
+import { withoutFallbackGaps } from '../../answer/weigh-gaps.ts';
 import { addToBacklog } from '../../api/backlog.ts';
 import { capFor } from '../../api/call.ts';
 import { lateGaps } from '../../api/fan-out.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
-import { backupJudge } from '../../models/backups/coverage.ts';
+import { createBackupJudge } from '../../models/backups/coverage.ts';
 import { MIN_AGE_WITHOUT_JOB } from '../../models/backups/former-schedule.ts';
 import type { BackupHistory } from '../../models/backups/history/history.ts';
-import { type FailedRuns, failedRunsIn, workingJobsIn } from '../../models/backups/history/job-results.ts';
-import { lastRunOf } from '../../models/backups/history/logs-for-jobs.ts';
+import { type FailedRuns, findFailingJobs, findWorkingJobIds } from '../../models/backups/history/job-results.ts';
+import { searchLastJobRun } from '../../models/backups/history/logs-for-jobs.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
-import { goesByLogs } from '../../models/backups/job-targets.ts';
+import { isTargetJudgedByLogs } from '../../models/backups/job-targets.ts';
 import {
   type ClusterBackups,
   readClusterBackups,
@@ -23,11 +23,11 @@ import {
   withSnapshots,
 } from '../../models/backups/read-coverage.ts';
 import { MAX_LOOKUPS, readCreationTimes } from '../../models/backups/read-creation-times.ts';
-import { withLogs } from '../../models/backups/read-logged-backups.ts';
+import { addLoggedBackups } from '../../models/backups/read-logged-backups.ts';
 import { isIncludedMount, type NodePatterns, readNodePatterns } from '../../models/backups/skipped-volumes.ts';
 import { backupServersOf } from '../../pbs/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
-import { type BackupJob, readBackupJobs, targetOf, targetsOf } from '../../pve/backups/read-jobs.ts';
+import { type BackupJob, readBackupJobs, targetStorageOn, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import { type Guest, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
@@ -48,8 +48,8 @@ import {
 import type { FactGap } from '../engine/missing-data.ts';
 import { EXTRA, LISTING } from '../engine/pass-evidence.ts';
 import { configsOf, details } from '../guests/facts.ts';
-import { LISTS_KEPT_S, withFreshLists } from './fresh-lists.ts';
-import { readOpensGroup, serverFactGaps } from './server-facts.ts';
+import { BACKUP_LIST_CACHE_S, withFreshLists } from './fresh-lists.ts';
+import { readGroupFilter, serverFactGaps } from './server-facts.ts';
 
 /** Maximum number of guests to look up individually on backup servers. */
 const MAX_GUESTS_ASKED = 60;
@@ -63,7 +63,7 @@ const backups = clusterFact('backups on storages', 4 + MAX_GUESTS_ASKED + MAX_LO
   requestsPerNode: 4,
   disturbs: 'storages',
   dependsOn: [jobs],
-  cacheSeconds: LISTS_KEPT_S,
+  cacheSeconds: BACKUP_LIST_CACHE_S,
   ...LISTING,
 });
 
@@ -165,11 +165,11 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   const guestsToAsk = wantedGuests.slice(0, capFor(call, MAX_GUESTS_ASKED));
   const [server, listsWithSnapshots] = await Promise.all([
     readServerBackups(call, inventory, guestsToAsk, lists.byGuest, guestsToAsk.length),
-    readOpensGroup(context).then((readsGroup) => withSnapshots(call, lists, guests, readsGroup)),
+    readGroupFilter(context).then((readsGroup) => withSnapshots(call, lists, guests, readsGroup)),
   ]);
   const isBrief = context.subject !== undefined && onlyGuest !== undefined;
   const isAboutCluster = context.node === undefined;
-  const completed = await withLogs(call, inventory, listsWithSnapshots.data, server, { guests, isBrief, isAboutCluster });
+  const completed = await addLoggedBackups(call, inventory, listsWithSnapshots.data, server, { guests, isBrief, isAboutCluster });
 
   // Record the guests that the backup servers weren't asked about, because of the limit or for lack of time.
   const { byGuest } = completed.data;
@@ -187,7 +187,7 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   const gaps = mergeGaps(
     listGaps,
     listsWithSnapshots,
-    isBrief ? withoutMadeUpFor(completed) : completed,
+    isBrief ? withoutFallbackGaps(completed) : completed,
     server.gaps,
     creationTimes,
     unconfirmedGaps(guests, copies),
@@ -213,9 +213,9 @@ function unloggedGaps(
     definitions: [],
     allStorages: false,
   };
-  const coverage = guests.map(backupJudge(facts, { now: call.now() / 1000 }));
+  const coverage = guests.map(createBackupJudge(facts, { now: call.now() / 1000 }));
   const unknown = coverage.filter(({ state, isRecent, newFor }) => state === 'hidden' && !isRecent && newFor === undefined);
-  const vmids = unknown.filter(({ targets }) => targets?.some(goesByLogs)).map(({ guest }) => guest.vmid);
+  const vmids = unknown.filter(({ targets }) => targets?.some(isTargetJudgedByLogs)).map(({ guest }) => guest.vmid);
   return unreadGaps(vmids.length > 0, `the task logs don't show whether there is a recent backup of ${shortList(vmids)}`);
 }
 
@@ -245,7 +245,7 @@ function guestsWorthAsking(
       const guestJobs = allJobs.filter((job) => job.enabled && jobSelects(job, guest) === true);
       const newest = copiesOf(guest).own.find(({ unfinished }) => !unfinished)?.time ?? 0;
       const isTarget = clusterBackups.byGuest.some(({ storage }) =>
-        guestJobs.some((job) => targetOf(job, guest.node) === storage),
+        guestJobs.some((job) => targetStorageOn(job, guest.node) === storage),
       );
       const maxAge = guestJobs.length === 0 ? MIN_AGE_WITHOUT_JOB : Math.min(UNKNOWN_SCHEDULE, ...guestJobs.map(allowedAge));
       return isTarget || now - newest > maxAge ? [{ guest, newest }] : [];
@@ -274,7 +274,7 @@ function readHistory(context: ReadContext): Promise<Reading<BackupHistory>> {
 
 async function readFailedRuns(context: ReadContext): Promise<Fact<readonly FailedRuns[]>> {
   const [jobsFact, { data, factGaps }] = await Promise.all([context.once(jobs.read), context.once(backupHistory.read)]);
-  const failed = jobsFact.data && data && failedRunsIn(data);
+  const failed = jobsFact.data && data && findFailingJobs(data);
   return { data: failed, factGaps: [...jobsFact.factGaps, ...factGaps] };
 }
 
@@ -283,10 +283,11 @@ async function readWorkingJobs({ call, base: { inventory }, once }: ReadContext)
     const states = inventory.storages.filter((row) => row.storage === storage).map(({ status }) => status);
     return states.includes('inactive') || !states.includes('available');
   };
-  const affectedJobs = (await once(jobs.read)).data?.filter((job) => job.enabled && targetsOf(job).some(isUnavailable)) ?? [];
+  const affectedJobs =
+    (await once(jobs.read)).data?.filter((job) => job.enabled && targetStoragesOf(job).some(isUnavailable)) ?? [];
   if (affectedJobs.length === 0) return withGaps(new Set());
   const nodes = onlineNodes(inventory);
-  const lastRuns = affectedJobs.flatMap((job) => nodes.map((node) => lastRunOf(job, node)));
+  const lastRuns = affectedJobs.flatMap((job) => nodes.map((node) => searchLastJobRun(job, node)));
   const history = await readBackupHistory(call, inventory, { guests: [], nodes, also: lastRuns });
-  return withGaps(workingJobsIn(history.data), history);
+  return withGaps(findWorkingJobIds(history.data), history);
 }

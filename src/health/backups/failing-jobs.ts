@@ -7,18 +7,18 @@ import type { Cause, Finding } from '../../findings/finding.ts';
 import { saysNoSpace } from '../../logs/error-line.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import type { FailedRuns } from '../../models/backups/history/job-results.ts';
-import { isJoined } from '../../models/backups/read-locations.ts';
+import { isListedByServer } from '../../models/backups/read-locations.ts';
 import type { ServerListing } from '../../models/backups/servers/listing.ts';
 import { serverSideStep } from '../../models/backups/servers/server-side.ts';
-import { type BackupJob, targetOf } from '../../pve/backups/read-jobs.ts';
+import { type BackupJob, targetStorageOn } from '../../pve/backups/read-jobs.ts';
 import { labelled } from '../../pve/inventory/guest-names.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { describeFailedGuests, type GuestOutcome, isVague } from '../../pve/tasks/task-failure.ts';
+import { describeFailedGuests, type GuestOutcome, hasVagueStatus } from '../../pve/tasks/task-failure.ts';
 import { defineCheck } from '../engine/define-check.ts';
-import { causedByFull, causedByJob, isBackingUp } from './backup-causes.ts';
-import { coverageByVmid, haveRecentBackups, onJob, overdueJobs, TO_JUDGE } from './judged-backups.ts';
+import { causedByFullStorage, causedByJob, isBackingUp } from './backup-causes.ts';
+import { coverageByVmid, haveRecentBackups, OPTIONAL_COVERAGE_FACTS, onJob, overdueJobs } from './judged-backups.ts';
 
 /** After this many failed runs in a row, the finding is critical. */
 const CRITICAL_STREAK = 3;
@@ -51,7 +51,7 @@ export const failingJobCheck = defineCheck({
   why: 'its guests may get no new backups, and a job that always fails hides new failures',
   remark: "read why in the log of the job's last run, remove the cause, and run the job again",
   needs: ['failedRuns'],
-  uses: [...TO_JUDGE, 'storages', 'running'],
+  uses: [...OPTIONAL_COVERAGE_FACTS, 'storages', 'running'],
   // A disabled or overdue job doesn't pass merely because it has no failed runs. Those also disappear when the task list is
   // rotated, and when the job is edited or disabled.
   unknown: (facts, context) => {
@@ -115,10 +115,12 @@ function failureFinding(runs: FailedRuns, fault: string, jobFacts: JobFacts): Fi
       ...(guests.length > 0 && guests.every(({ vmid }) => isGone(vmid)) ? causedByJob(job, 'PVE-B05') : []),
       ...fullStorageCauses(runs, jobFacts),
     ],
-    evidence: describe(describeFailedGuests(guests, isWholeLog, clusterGuests) ?? (isVague(last) ? undefined : last.status)),
+    evidence: describe(
+      describeFailedGuests(guests, isWholeLog, clusterGuests) ?? (hasVagueStatus(last) ? undefined : last.status),
+    ),
     figures: describe(shortList(guests.map(({ vmid }) => labelled(vmid, clusterGuests)))),
     command: overSsh(last.node, 'pvenode', 'task', 'log', last.upid),
-    next: isJoined(jobFacts.listing, targetOf(job, last.node))
+    next: isListedByServer(jobFacts.listing, targetStorageOn(job, last.node))
       ? serverSideStep(last, guests, jobFacts.listing?.seesTasks === true)
       : undefined,
   };
@@ -127,6 +129,6 @@ function failureFinding(runs: FailedRuns, fault: string, jobFacts: JobFacts): Fi
 /** Points to the findings about the job's full storage, but only if all the fault's failures were for lack of space. */
 function fullStorageCauses({ job, last, guests }: FailedRuns, { storages, nodes }: JobFacts): readonly Cause[] {
   const errors = guests.length === 0 ? [last.status] : guests.map(({ why }) => why);
-  const target = storages.find((s) => s.storage === targetOf(job, last.node) && s.nodes.includes(last.node));
-  return target !== undefined && errors.every(saysNoSpace) ? causedByFull(target, nodes) : [];
+  const target = storages.find((s) => s.storage === targetStorageOn(job, last.node) && s.nodes.includes(last.node));
+  return target !== undefined && errors.every(saysNoSpace) ? causedByFullStorage(target, nodes) : [];
 }

@@ -8,7 +8,7 @@ import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { RECENT_S, type ReadContext } from '../engine/define-fact.ts';
 
-export const LISTS_KEPT_S = 2 * MINUTE;
+export const BACKUP_LIST_CACHE_S = 2 * MINUTE;
 /** A task's end and the difference between the clocks are both known only to the second. */
 const MARGIN_S = 2;
 
@@ -29,6 +29,6 @@ export async function withFreshLists({ call, base, deep }: ReadContext): Promise
   const ends = tasks.filter((task) => isTaskType(task, 'backup', 'delete-volume', 'prune')).map(({ end = 0 }) => end);
   const clusterNow = call.now() / 1000 + base.inventory.clockAhead;
   const secondsSinceChange = clusterNow - Math.max(0, ...ends) - MARGIN_S;
-  const usualCacheSeconds = deep ? RECENT_S : LISTS_KEPT_S;
+  const usualCacheSeconds = deep ? RECENT_S : BACKUP_LIST_CACHE_S;
   return secondsSinceChange >= usualCacheSeconds ? call : withCache(call, 1000 * Math.max(0, secondsSinceChange));
 }

@@ -2,7 +2,7 @@
 
 import type { CheckContext } from '../../findings/check.ts';
 import { type FindingTarget, onGuest } from '../../findings/finding.ts';
-import { backupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
+import { createBackupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
 import { withoutAwaited } from '../../models/backups/job-targets.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
@@ -11,26 +11,26 @@ import { DAY } from '../../util/time/durations.ts';
 import type { FactData } from '../all-facts.ts';
 
 /** The facts that coverage is computed from, as a check declares them. */
-export const FOR_JUDGE = { needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'], uses: ['allStorages'] } as const;
+export const COVERAGE_FACTS = { needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'], uses: ['allStorages'] } as const;
 
 /** The same facts, for a check that can do without them. */
-export const TO_JUDGE = [...FOR_JUDGE.needs, ...FOR_JUDGE.uses] as const;
+export const OPTIONAL_COVERAGE_FACTS = [...COVERAGE_FACTS.needs, ...COVERAGE_FACTS.uses] as const;
 
-type CoverageFacts = Pick<FactData, (typeof FOR_JUDGE.needs)[number]> & {
+type CoverageFacts = Pick<FactData, (typeof COVERAGE_FACTS.needs)[number]> & {
   readonly allStorages: FactData['allStorages'] | undefined;
 };
 
 /** The last coverage computed from each `backups` fact. Several checks ask for it, and there can be thousands of guests. */
 const cache = new WeakMap<object, { readonly inputs: readonly unknown[]; readonly coverage: readonly GuestCoverage[] }>();
 
-export function judged(facts: CoverageFacts, context: CheckContext): readonly GuestCoverage[] {
+export function coverageOfGuests(facts: CoverageFacts, context: CheckContext): readonly GuestCoverage[] {
   const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
   const inputs = [context.now, jobs, guests, nodes, definitions, allStorages];
   const cached = cache.get(backups);
   if (cached?.inputs.every((value, index) => value === inputs[index])) return cached.coverage;
   const { server, creationTimes } = backups;
   const coverage = guests.map(
-    backupJudge({ ...facts, everywhere: backups, server, creationTimes, allStorages: allStorages !== undefined }, context),
+    createBackupJudge({ ...facts, everywhere: backups, server, creationTimes, allStorages: allStorages !== undefined }, context),
   );
   cache.set(backups, { inputs, coverage });
   return coverage;
@@ -44,7 +44,7 @@ export function coverageByVmid(
   const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
   if (!backups || !jobs || !guests || !nodes || !definitions) return new Map();
   return new Map(
-    judged({ backups, jobs, guests, nodes, definitions, allStorages }, context).map((guestCoverage) => [
+    coverageOfGuests({ backups, jobs, guests, nodes, definitions, allStorages }, context).map((guestCoverage) => [
       guestCoverage.guest.vmid,
       guestCoverage,
     ]),
@@ -91,7 +91,9 @@ export function onJob(job: BackupJob, guests: readonly Guest[] = []): FindingTar
 
 /** The guests that are neither late nor known to have a recent backup, such as one that was only taken out of its job. */
 export function unprovenGuests(facts: CoverageFacts, context: CheckContext): readonly FindingTarget[] {
-  const withoutFinding = judged(facts, context).filter((coverage) => !lacksBackup(coverage) && coverage.state !== 'template');
+  const withoutFinding = coverageOfGuests(facts, context).filter(
+    (coverage) => !lacksBackup(coverage) && coverage.state !== 'template',
+  );
   // Without a job, a much older backup counts as recent.
   const isSaved = ({ state, isRecent, age = 0 }: GuestCoverage): boolean => isRecent && (state !== 'no-job' || age < DAY);
   return withoutFinding.filter((coverage) => !isSaved(coverage)).map(({ guest }) => onGuest(guest));

@@ -36,7 +36,10 @@ export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Fin
  * Names the faults of `leftJobFindings` that mustn't count as fixed, because they may only have grown too old to report. The
  * job's storage holds a backup of the guest, and the job still neither saves the guest nor excludes it.
  */
-export function stillLeft({ guest: { vmid }, good, targets = [] }: GuestCoverage, jobs: readonly BackupJob[]): FindingTarget[] {
+export function unresolvedLeftJobs(
+  { guest: { vmid }, good, targets = [] }: GuestCoverage,
+  jobs: readonly BackupJob[],
+): FindingTarget[] {
   return jobs
     .filter(
       ({ storage }) => good.some((copy) => copy.storage === storage) && targets.every((target) => target.storage !== storage),

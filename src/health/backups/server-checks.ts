@@ -3,7 +3,7 @@
 import type { CheckId } from '../../findings/check-ids.ts';
 import { type Cause, sameFault } from '../../findings/finding.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { groupNameFor, isWrittenBy, type ServerListing } from '../../models/backups/servers/listing.ts';
+import { clusterWritesTo, groupNameFor, type ServerListing } from '../../models/backups/servers/listing.ts';
 import type { CoverageState } from '../../models/backups/verdict.ts';
 import { type Identity, serversMatching } from '../../pbs/api/read-identity.ts';
 import { placeText } from '../../pbs/datastores/place.ts';
@@ -13,7 +13,7 @@ import { serverChecks } from '../backup-server/catalog.ts';
 import { type ExpectedBackups, onEveryServer, type ServerFacts, type ServerFinding } from '../backup-server/check.ts';
 import { unreadServerCheck } from '../backup-server/unread-server.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
-import { coverageByVmid, TO_JUDGE } from './judged-backups.ts';
+import { coverageByVmid, OPTIONAL_COVERAGE_FACTS } from './judged-backups.ts';
 
 const FACT_BY_PART = {
   datastores: 'serverDatastores',
@@ -62,7 +62,7 @@ const reportChecks: readonly Check[] = serverChecks.map((serverCheck) => {
 const unreadCheck = defineCheck({
   ...unreadServerCheck,
   needs: ['unreadServers'],
-  uses: [...TO_JUDGE, 'failedRuns'],
+  uses: [...OPTIONAL_COVERAGE_FACTS, 'failedRuns'],
   judge(facts, context) {
     const expectedBackupsOn = (server: Identity): ExpectedBackups => {
       const storages = (facts.definitions ?? [])
@@ -98,7 +98,8 @@ export const MORE_GROUPS = "time ran out while reading the backup server's snaps
 function retirementLookup(listing: ServerListing | undefined, guests: readonly Guest[] | undefined): ServerFacts['retired'] {
   const byName = guests && new Map(guests.map((guest) => [groupNameFor(guest), guest]));
   return (group) => {
-    if (listing === undefined || byName === undefined || group.type === 'host' || !isWrittenBy(listing, group)) return undefined;
+    if (listing === undefined || byName === undefined || group.type === 'host' || !clusterWritesTo(listing, group))
+      return undefined;
     const guest = byName.get(groupName(group));
     if (guest === undefined) return 'gone';
     return guest.template ? 'template' : undefined;

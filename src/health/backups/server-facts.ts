@@ -10,13 +10,13 @@ import { isLimit } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
 import type { ObjectValues } from '../../findings/fact-values.ts';
 import { readUrgentFirst, sampleOf } from '../../models/backup-server/choose-groups.ts';
-import { withLosses } from '../../models/backup-server/lost-backups.ts';
+import { withLossGaps } from '../../models/backup-server/lost-backups.ts';
 import {
   type ReportPart,
   type Reports,
   readReportsOn,
   type ServerReport,
-  unopenedText,
+  unreadSnapshotsText,
 } from '../../models/backup-server/read-reports.ts';
 import { groupKey, readSurvey, type ServerGroup, type Survey } from '../../models/backup-server/read-survey.ts';
 import { groupNameFor, groupsOf } from '../../models/backups/servers/listing.ts';
@@ -62,7 +62,7 @@ async function readSample(context: ReadContext): Promise<readonly ServerGroup[]>
 }
 
 /** Returns a function that tells whether this health check reads a group's snapshots. The overview reads only a sample. */
-export async function readOpensGroup(context: ReadContext): Promise<(group: ServerGroup) => boolean> {
+export async function readGroupFilter(context: ReadContext): Promise<(group: ServerGroup) => boolean> {
   // A later page about the servers' groups judges no guest.
   if ((context.after ?? 0) >= GROUP_PAGES) return () => false;
   if (!context.isOverview || backupServersOf(context.call).length === 0) return () => true;
@@ -87,10 +87,10 @@ async function readAll(context: ReadContext): Promise<ServerReading> {
   const wholeSurvey = await context.once(readWholeSurvey);
   if (context.isOverview) {
     const sample = await context.once(readSample);
-    const what = `the backup server's ${unopenedText(wholeSurvey, sample)}`;
+    const what = `the backup server's ${unreadSnapshotsText(wholeSurvey, sample)}`;
     const factGap: FactGap = { what, why: 'check_health reads them all', skipped: 'spared' };
     return {
-      ...withLosses(await readReportsOn(wholeSurvey, sample)),
+      ...withLossGaps(await readReportsOn(wholeSurvey, sample)),
       spared: sample.length < wholeSurvey.groups.length ? [factGap] : [],
       stoppedAt: undefined,
     };
@@ -105,7 +105,7 @@ async function readPage(wholeSurvey: Survey, position: number): Promise<ServerRe
   const [server] = wholeSurvey.servers.values();
   const backlog = server?.call.backlog;
   const groups = offset === 0 ? await readUrgentFirst(survey) : survey.groups;
-  const reports = withLosses(await readReportsOn(survey, backlogFirst(backlog, 'groups', groups, groupKey)));
+  const reports = withLossGaps(await readReportsOn(survey, backlogFirst(backlog, 'groups', groups, groupKey)));
   const lateGroups = new Set(reports.reports.flatMap(lateGroupsOf));
   addToBacklog(backlog, 'groups', [...lateGroups].map(groupKey));
   // The first group is passed over, so that every page gets further.

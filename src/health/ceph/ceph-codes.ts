@@ -5,7 +5,7 @@
 
 import type { Finding, StateAdvice } from '../../findings/finding.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
-import { groupsIn, isAboutQuota } from '../../pve/ceph-map/check-parts.ts';
+import { isAboutQuota, parsePgLines } from '../../pve/ceph-map/check-parts.ts';
 import { type CephCheck, isAboutOldKeys } from '../../pve/ceph-map/parse-ceph.ts';
 
 export interface CodeAdvice extends StateAdvice, Pick<Finding, 'hindersIo'> {
@@ -261,14 +261,14 @@ export function urgencyOf({ check }: CephCheck): number {
 export function adviceOn(map: CephMap, check: CephCheck, lines = check.details): CodeAdvice | undefined {
   if (isAboutOldKeys(check)) return OLD_KEYS;
   const advice = CODES[urgencyOf(check)]?.[1];
-  if (advice === DAMAGED) return damageAdvice(map, lines.length > 0 ? lines : damagedGroups(map));
+  if (advice === DAMAGED) return damageAdvice(map, lines.length > 0 ? lines : damagedPgLines(map));
   if (!check.check.endsWith('FULL') || !isAboutQuota({ lines })) return advice;
   const isReached = lines.some((line) => line.includes("' is full"));
   return isReached ? QUOTA_REACHED : QUOTA;
 }
 
 /** Returns the lines in which Ceph names the damaged PGs. Its count of scrub errors (`OSD_SCRUB_ERRORS`) doesn't name them. */
-export function damagedGroups({ status }: CephMap): readonly string[] {
+export function damagedPgLines({ status }: CephMap): readonly string[] {
   return status.checks.find(({ check }) => check === 'PG_DAMAGED')?.details ?? [];
 }
 
@@ -277,7 +277,7 @@ export function damagedGroups({ status }: CephMap): readonly string[] {
  * been tried.
  */
 function damageAdvice({ pools }: CephMap, lines: readonly string[]): CodeAdvice | undefined {
-  const groups = groupsIn(lines);
+  const groups = parsePgLines(lines);
   if (groups.some(({ state }) => state.includes('unfound'))) return UNFOUND;
   const inconsistent = groups.filter(({ state }) => state.includes('inconsistent'));
   const group = inconsistent.find(({ state }) => !state.includes('repair')) ?? inconsistent[0];

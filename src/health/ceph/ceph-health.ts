@@ -8,30 +8,30 @@ import type { CheckId } from '../../findings/check-ids.ts';
 import { type Cause, type Finding, related } from '../../findings/finding.ts';
 import { osdsUnder } from '../../pve/ceph-map/ceph-map.ts';
 import {
+  affectedCephParts,
   type CephPart,
   type CheckedPart,
   daemonsIn,
-  groupsIn,
   isAboutQuota,
-  partsOf,
-  restsOn,
+  parsePgLines,
+  poolMayDependOn,
 } from '../../pve/ceph-map/check-parts.ts';
 import { type CephCheck, isAboutOldKeys } from '../../pve/ceph-map/parse-ceph.ts';
 import { withJournal } from '../../pve/inventory/steps.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
-import { adviceOn, type CodeAdvice, damagedGroups } from './ceph-codes.ts';
+import { adviceOn, type CodeAdvice, damagedPgLines } from './ceph-codes.ts';
 import {
-  affecting,
   CEPH,
   type CephInUse,
+  cephPartName,
+  daemonLogCall,
+  describeRuleShortage,
   hostOf,
-  nameOf,
-  naming,
   onCephPart,
   osdUsage,
-  shortRule,
-  whatWasLogged,
+  withAffectedInEvidence,
+  withAffectedStorages,
   writesStoppedBy,
 } from './ceph-parts.ts';
 import { movesBetweenObjects } from './moving-checks.ts';
@@ -68,12 +68,12 @@ interface NamedParts {
   readonly isCut: boolean;
 }
 
-export function findingsOf(map: CephInUse, check: CephCheck): readonly Finding[] {
-  const { parts, isCut } = partsOf(check, map.pools);
+export function cephCheckFindings(map: CephInUse, check: CephCheck): readonly Finding[] {
+  const { parts, isCut } = affectedCephParts(check, map.pools);
   // In a list of PGs that is cut short, those that Ceph happens to name say nothing about the other pools.
   const reportedParts = isCut ? parts.filter(({ lines }) => PART_NAME.test(lines[0] ?? '')) : parts;
   const namedParts = { parts, reportedParts, isCut };
-  const next = stepFor(map, check);
+  const next = cephDetailsCall(map, check);
   return [...partFindings(map, check, namedParts), ...clusterFindings(map, check, namedParts)].map((finding) => ({
     ...finding,
     next,
@@ -98,8 +98,8 @@ function partFindings(map: CephInUse, check: CephCheck, { reportedParts, isCut }
       causedBy: causesOf(map, check, part),
     };
     const affectedParts = isCut ? [] : [part];
-    if (isRestated || advice.sparesGuests) return affecting(map, affectedParts, finding);
-    return naming(map, affectedParts, finding);
+    if (isRestated || advice.sparesGuests) return withAffectedStorages(map, affectedParts, finding);
+    return withAffectedInEvidence(map, affectedParts, finding);
   });
 }
 
@@ -116,7 +116,13 @@ function clusterFindings(map: CephInUse, check: CephCheck, { parts, reportedPart
   const daemons = isCut ? [] : daemonsIn(check);
   const affectedParts = FILE_SYSTEM_CODE.test(check.check) ? [{ kind: 'mds', name: '' }] : daemons;
   return faults.map((fault) =>
-    affecting(map, affectedParts, { ...adviceOf(map, check), on: CEPH, fault, evidence, causedBy: causesOf(map, check) }),
+    withAffectedStorages(map, affectedParts, {
+      ...adviceOf(map, check),
+      on: CEPH,
+      fault,
+      evidence,
+      causedBy: causesOf(map, check),
+    }),
   );
 }
 
@@ -130,11 +136,11 @@ function adviceOf(map: CephInUse, check: CephCheck, lines?: readonly string[]): 
 }
 
 /** The call that shows what Ceph's own words leave out. */
-export function stepFor(map: CephInUse, check: CephCheck): Words | undefined {
-  if (FILE_SYSTEM_CODE.test(check.check)) return whatWasLogged(map, 'mds');
+export function cephDetailsCall(map: CephInUse, check: CephCheck): Words | undefined {
+  if (FILE_SYSTEM_CODE.test(check.check)) return daemonLogCall(map, 'mds');
   const [skewed] = skewedNodes(map, check);
   if (skewed !== undefined) return suggestCall('get_node_status', `node=${skewed} shows its clock and time service.`);
-  const [node] = scrubbingNodes(map, check.check === 'OSD_SCRUB_ERRORS' ? damagedGroups(map) : check.details);
+  const [node] = scrubbingNodes(map, check.check === 'OSD_SCRUB_ERRORS' ? damagedPgLines(map) : check.details);
   if (node === undefined) return undefined;
   const step = suggestCall('get_incident_timeline', `node=${node} grep=shard since=7d shows the bad copy: shard N is on osd.N.`);
   return withJournal(node, step);
@@ -148,14 +154,14 @@ export function skewedNodes(map: CephInUse, check: CephCheck): readonly string[]
  * Returns the nodes whose journals have the scrub errors. The primary of an inconsistent PG logs the scrub error, whichever
  * OSD has the bad copy.
  */
-export function scrubbingNodes(map: CephInUse, lines = damagedGroups(map)): readonly string[] {
-  const inconsistent = groupsIn(lines).filter(({ state }) => state.includes('inconsistent'));
+export function scrubbingNodes(map: CephInUse, lines = damagedPgLines(map)): readonly string[] {
+  const inconsistent = parsePgLines(lines).filter(({ state }) => state.includes('inconsistent'));
   return inconsistent.flatMap(({ primary = '' }) => hostOf(map, { kind: 'osd', name: primary }) ?? []);
 }
 
 /** Returns the findings about Ceph's insecure keys, all related to one of them: they are one problem, with one fix. */
 export function oldKeyFindings(map: CephInUse, checks: readonly CephCheck[]): readonly Finding[] {
-  const findings = checks.filter(isAboutOldKeys).flatMap((check) => findingsOf(map, check));
+  const findings = checks.filter(isAboutOldKeys).flatMap((check) => cephCheckFindings(map, check));
   const lead = findings.find(({ on }) => on === CEPH) ?? findings[0];
   const causedBy = related({ check: 'PVE-E01', fault: lead?.fault } as const);
   return findings.map((finding) => ({
@@ -188,7 +194,7 @@ function truncatedPoolClauses(map: CephInUse, parts: readonly CheckedPart[]): re
 /** Describes a pool's CRUSH rule, if its PGs lack copies and the rule has too few places for them. */
 function ruleAtFault(map: CephInUse, { name, lines }: CheckedPart): string | undefined {
   const pool = map.pools?.find((candidate) => candidate.name === name);
-  return lines.some((line) => /undersized|incomplete|unknown|down/.test(line)) ? shortRule(map, pool) : undefined;
+  return lines.some((line) => /undersized|incomplete|unknown|down/.test(line)) ? describeRuleShortage(map, pool) : undefined;
 }
 
 /** Returns a finding's fault: the code, and the name in the line if that counts, e.g. `OSD_NEARFULL osd.1`. */
@@ -205,7 +211,7 @@ function describePart(map: CephInUse, { check, summary, details }: CephCheck, pa
   const isUp = kind === 'osd' && map.osds?.some(({ id, up }) => up && String(id) === name);
   if (check === 'RECENT_CRASH' && isUp) return `${firstLine}, and is up again`;
   if (!firstLine.startsWith('pg ')) return firstLine;
-  const states = unique(groupsIn(lines).map(({ state }) => state));
+  const states = unique(parsePgLines(lines).map(({ state }) => state));
   const poolSummary = lines.length === details.length ? summary : `${summary}, ${lines.length} of them in this pool`;
   const withStates = states.length === 0 ? poolSummary : `${poolSummary} (${shortList(states, 2)})`;
   return [withStates, ruleAtFault(map, part)].filter(Boolean).join('; ');
@@ -225,24 +231,24 @@ function causesOf(map: CephInUse, { check }: CephCheck, part?: CheckedPart): rea
     const pool = map.pools?.find(({ name }) => name === part.name);
     const downOsds = pool && osdsUnder(map, pool)?.filter(({ up }) => up === false);
     const osds = downOsds?.map(({ id }): Cause => ({ check: 'PVE-E02', fault: `osd.${id}` })) ?? [{ check: 'PVE-E02' }];
-    return [...related({ check: 'PVE-E01', name: nameOf(part), fault: 'PG_AVAILABILITY' } as const), ...osds];
+    return [...related({ check: 'PVE-E01', name: cephPartName(part), fault: 'PG_AVAILABILITY' } as const), ...osds];
   }
-  if (part.kind === 'fs') return related({ check: 'PVE-E01', name: nameOf(part), fault: 'MDS_ALL_DOWN' } as const);
-  if (cause !== undefined) return [{ check: cause, name: nameOf(part) }];
+  if (part.kind === 'fs') return related({ check: 'PVE-E01', name: cephPartName(part), fault: 'MDS_ALL_DOWN' } as const);
+  if (cause !== undefined) return [{ check: cause, name: cephPartName(part) }];
   const lacksSpace = part.kind === 'pool' && FULLNESS_CODE.test(check) && !isAboutQuota(part);
-  return lacksSpace ? fullnessUnder(map, part.name, 'osd') : undefined;
+  return lacksSpace ? cephFullnessCauses(map, part.name, 'osd') : undefined;
 }
 
 /** Points to Ceph's own reports that a pool or its OSDs, depending on `kind`, are full. Without a pool, all are meant. */
-export function fullnessUnder(map: CephInUse, poolName: string | undefined, kind: CephPart['kind']): readonly Cause[] {
+export function cephFullnessCauses(map: CephInUse, poolName: string | undefined, kind: CephPart['kind']): readonly Cause[] {
   const pool = map.pools?.find(({ name }) => name === poolName);
   const reported = map.status.checks.filter(
     ({ check, muted }) => !muted && FULLNESS_CODE.test(check) && check.startsWith(kind.toUpperCase()),
   );
   return reported.flatMap((check): readonly Cause[] => {
-    const { parts } = partsOf(check, map.pools);
+    const { parts } = affectedCephParts(check, map.pools);
     if (parts.length === 0) return [{ check: 'PVE-E01', fault: check.check }];
-    const relevantParts = parts.filter((part) => !isAboutQuota(part) && (pool === undefined || restsOn(map, pool, part)));
+    const relevantParts = parts.filter((part) => !isAboutQuota(part) && (pool === undefined || poolMayDependOn(map, pool, part)));
     return relevantParts.map(({ lines }) => ({ check: 'PVE-E01', fault: faultOf(check, lines[0]) }));
   });
 }

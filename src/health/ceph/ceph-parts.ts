@@ -2,11 +2,11 @@
 
 import { counted, formatPercent, shortList } from '../../answer/units.ts';
 import { type Cause, type Finding, type FindingTarget, onObject } from '../../findings/finding.ts';
-import { mayHideUsers, onOwnCeph } from '../../models/storage/ceph-storages.ts';
+import { hasExternalMonitors, storagesOnOwnCeph } from '../../models/storage/ceph-storages.ts';
 import { describeLoad } from '../../models/storage-map/map-text.ts';
 import { guestsOnStorages, type Load } from '../../models/storage-map/storage-map.ts';
 import { byDomain, type CephMap, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
-import { type CephPart, liesOn } from '../../pve/ceph-map/check-parts.ts';
+import { type CephPart, storageMayDependOn } from '../../pve/ceph-map/check-parts.ts';
 import type { CephCheck, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 import { stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
@@ -22,14 +22,14 @@ export interface CephInUse extends CephMap, CephParts {
   readonly nodes?: FactData['nodes'] | undefined;
 }
 
-export function nameOf({ kind, name }: CephPart): string {
+export function cephPartName({ kind, name }: CephPart): string {
   if (kind === 'fs') return `Ceph file system ${name}`;
   return kind === 'pool' ? `Ceph pool ${name}` : `Ceph ${kind}.${name}`;
 }
 
 /** Returns a part as a finding's target. Its former name is `Ceph`, because earlier releases reported Ceph as a whole. */
 export function onCephPart(map: CephInUse, part: CephPart, host = hostOf(map, part)): FindingTarget {
-  return { name: nameOf(part), runsOn: host, formerNames: [CEPH.name] };
+  return { name: cephPartName(part), runsOn: host, formerNames: [CEPH.name] };
 }
 
 /** Returns the node that runs a daemon, if that is known. Other daemons than OSDs are usually named after their nodes. */
@@ -40,18 +40,18 @@ export function hostOf({ osds, nodes }: CephInUse, { kind, name }: CephPart): st
 }
 
 /** Limits a finding to the storages on these parts. Where those can't be told, it concerns all of Ceph. */
-export function affecting<F extends Pick<Finding, 'on'>>(map: CephInUse, parts: readonly CephPart[], finding: F): F {
+export function withAffectedStorages<F extends Pick<Finding, 'on'>>(map: CephInUse, parts: readonly CephPart[], finding: F): F {
   const load = loadOn(map, parts);
   if (load === undefined) return finding;
   return { ...finding, on: { ...finding.on, storages: load.storages } };
 }
 
 /** Limits a finding to the storages on these parts, and also names them and their guests in its evidence. */
-export function naming(map: CephInUse, parts: readonly CephPart[], finding: Finding): Finding {
+export function withAffectedInEvidence(map: CephInUse, parts: readonly CephPart[], finding: Finding): Finding {
   const load = loadOn(map, parts);
   if (load === undefined) return finding;
-  if (load.storages.length === 0 && mayHideUsers(map.definitions ?? [])) return affecting(map, parts, finding);
-  return affecting(map, parts, {
+  if (load.storages.length === 0 && hasExternalMonitors(map.definitions ?? [])) return withAffectedStorages(map, parts, finding);
+  return withAffectedStorages(map, parts, {
     ...finding,
     evidence: `${finding.evidence}; affects ${describeLoad(load) ?? 'no listed storage'}`,
   });
@@ -62,14 +62,16 @@ function loadOn(map: CephInUse, parts: readonly CephPart[]): Load | undefined {
   const { definitions = [], configs = [], unreadGuests = 0 } = map;
   if (definitions.length === 0 || parts.length === 0) return undefined;
   if (parts.some(({ kind }) => kind === 'mon' || kind === 'mgr')) return undefined;
-  const affected = onOwnCeph(definitions).filter(({ ceph }) => parts.some((part) => liesOn(map, ceph, part)));
+  const affected = storagesOnOwnCeph(definitions).filter(({ ceph }) => parts.some((part) => storageMayDependOn(map, ceph, part)));
   const storages = affected.map(({ storage }) => storage);
   return { pools: [], storages, guests: guestsOnStorages({ definitions, configs }, storages), unreadGuests };
 }
 
 /** What one of Ceph's checks does to the writes of the storages that its finding affects. */
 export function writesStoppedBy(map: CephInUse, check: CephCheck, { storages }: FindingTarget): Finding['stopsWrites'] {
-  const affected = onOwnCeph(map.definitions ?? []).filter(({ storage }) => storages === undefined || storages.includes(storage));
+  const affected = storagesOnOwnCeph(map.definitions ?? []).filter(
+    ({ storage }) => storages === undefined || storages.includes(storage),
+  );
   const stoppages = affected.map(({ ceph }) => stoppagesOf(map, ceph, [check])[0]);
   if (stoppages.every((stoppage) => stoppage === undefined)) return undefined;
   return stoppages.every((stoppage) => stoppage?.isCertain === true && stoppage.isPartial !== true) ? 'all' : 'some';
@@ -92,7 +94,7 @@ export function cephCauses(storage: string, definitions: FactData['definitions']
 }
 
 /** Describes a pool's CRUSH rule if it has fewer working hosts (or other failure domains) than the pool has copies. */
-export function shortRule(map: CephMap, pool: CephPool | undefined): string | undefined {
+export function describeRuleShortage(map: CephMap, pool: CephPool | undefined): string | undefined {
   const domain = pool && ruleOf(map, pool)?.domain;
   const osds = pool && osdsUnder(map, pool)?.filter((osd) => osd.in !== false && osd.up !== false);
   if (pool === undefined || osds === undefined || domain === undefined) return undefined;
@@ -117,7 +119,7 @@ export function osdUsage({ osds = [] }: CephMap, name: string): string | undefin
  * Suggests the call that shows a daemon's log. Ceph says that a daemon is down, and only the journal of its node says why.
  * Without a name, all of its kind are meant.
  */
-export function whatWasLogged({ nodes }: Pick<CephInUse, 'nodes'>, kind: string, name?: string, host?: string): Words {
+export function daemonLogCall({ nodes }: Pick<CephInUse, 'nodes'>, kind: string, name?: string, host?: string): Words {
   if (name === undefined || host === undefined)
     return withJournal(undefined, suggestCall('get_incident_timeline', `service=ceph-${kind} since=24h shows what they logged.`));
   if (nodes === undefined || isOnline(nodes, host)) return serviceStep(host, `ceph-${kind}@${name}`);

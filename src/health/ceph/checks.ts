@@ -2,15 +2,23 @@ import { counted, shareOf, shortList } from '../../answer/units.ts';
 import type { CheckInfo } from '../../findings/check.ts';
 import { type Cause, type Finding, type FindingTarget, onObject, related } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
-import { hasTooFewMonitors, poolRisks, WITHOUT_MANAGER } from '../../models/placement/ceph-risks.ts';
-import { partsOf } from '../../pve/ceph-map/check-parts.ts';
-import { type CephCheck, isAboutOldKeys, isGrave } from '../../pve/ceph-map/parse-ceph.ts';
+import { hasTooFewMonitors, NO_MANAGER_NOTE, poolRisks } from '../../models/placement/ceph-risks.ts';
+import { affectedCephParts } from '../../pve/ceph-map/check-parts.ts';
+import { type CephCheck, isAboutOldKeys, isSevereCephCheck } from '../../pve/ceph-map/parse-ceph.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
 import { cephNodeOf, flagAdvice, holdsUpRecovery, isHalting, onCephNode, UNSET_FLAG } from './ceph-advice.ts';
 import { FEW_COPIES, MGR_DOWN, MON_DOWN, OSD_DOWN, OSD_OUT } from './ceph-codes.ts';
-import { findingsOf, fullnessUnder, oldKeyFindings } from './ceph-health.ts';
-import { affecting, CEPH, type CephInUse, hostOf, naming, onCephPart, whatWasLogged } from './ceph-parts.ts';
+import { cephCheckFindings, cephFullnessCauses, oldKeyFindings } from './ceph-health.ts';
+import {
+  CEPH,
+  type CephInUse,
+  daemonLogCall,
+  hostOf,
+  onCephPart,
+  withAffectedInEvidence,
+  withAffectedStorages,
+} from './ceph-parts.ts';
 import type { CephFacts } from './facts.ts';
 import { movesBetweenObjects } from './moving-checks.ts';
 
@@ -45,7 +53,7 @@ export const cephChecks: readonly Check[] = [
       const otherFindings = unmuted
         .filter((check) => !isAboutOldKeys(check))
         .flatMap((check) =>
-          findingsOf(ceph, check).map((finding) => ({
+          cephCheckFindings(ceph, check).map((finding) => ({
             ...finding,
             severity: checkSeverity(check, flags),
             ...(check.check === 'OSDMAP_FLAGS' && {
@@ -82,13 +90,13 @@ export const cephChecks: readonly Check[] = [
       return down.map(({ name, host, isOut }) => {
         const part = { kind: 'osd', name };
         const where = down.length > hosts.length ? hosts.join(', ') : host;
-        return naming(ceph, [part], {
+        return withAffectedInEvidence(ceph, [part], {
           on: onCephPart(ceph, part, host),
           fault: `osd.${name}`,
           formerFault: down.every((osd) => osd.isOut) ? countFault : undefined,
           evidence: `${downText}${where ? `, on ${where}` : ''}${isOut ? ', marked out' : ''}`,
           causedBy: offlineNodeCause(host),
-          next: whatWasLogged(ceph, 'osd', name, host),
+          next: daemonLogCall(ceph, 'osd', name, host),
         });
       });
     },
@@ -160,7 +168,7 @@ export const cephChecks: readonly Check[] = [
           severity,
           evidence: `not in quorum: ${name}`,
           causedBy: offlineNodeCause(name),
-          next: whatWasLogged(ceph, 'mon', name, host),
+          next: daemonLogCall(ceph, 'mon', name, host),
         };
       });
     },
@@ -178,8 +186,8 @@ export const cephChecks: readonly Check[] = [
             on: CEPH,
             severity: 'critical',
             happened: 'Ceph has no active manager',
-            evidence: `no active manager; ${WITHOUT_MANAGER}`,
-            next: whatWasLogged({}, 'mgr'),
+            evidence: `no active manager; ${NO_MANAGER_NOTE}`,
+            next: daemonLogCall({}, 'mgr'),
           },
         ];
       return status.standbyManagers === 0 && status.monitors.length > 1
@@ -202,15 +210,15 @@ export const cephChecks: readonly Check[] = [
       if (ceph === 'absent') return [];
       const map = { ...ceph, ...cephParts, pools: cephPools };
       const common = { of: 'its space', ...onCephNode(FULLNESS_ADVICE, cephNodeOf(ceph, nodes)) };
-      const clusterCauses = related(...fullnessUnder(map, undefined, 'osd'), ...fullnessUnder(map, undefined, 'pool'));
+      const clusterCauses = related(...cephFullnessCauses(map, undefined, 'osd'), ...cephFullnessCauses(map, undefined, 'pool'));
       // A pool is full when its fullest OSD is, which can be long before the whole cluster.
       const pools = (cephPools ?? []).map(({ name, usedShare }) => {
-        const relatedCauses = related<Cause>(...fullnessUnder(map, name, 'pool'), { check: 'PVE-E07', name: CEPH.name });
-        return affecting(map, [{ kind: 'pool', name }], {
+        const relatedCauses = related<Cause>(...cephFullnessCauses(map, name, 'pool'), { check: 'PVE-E07', name: CEPH.name });
+        return withAffectedStorages(map, [{ kind: 'pool', name }], {
           on: onPool(name),
           share: usedShare,
           outlooks: storageOutlooks.filter(({ storage }) => storage.plugin === 'rbd' && storage.place === name),
-          causedBy: [...fullnessUnder(map, name, 'osd'), ...relatedCauses],
+          causedBy: [...cephFullnessCauses(map, name, 'osd'), ...relatedCauses],
           ...common,
         });
       });
@@ -231,7 +239,7 @@ export const cephChecks: readonly Check[] = [
       const evidence = `${osds - osdsIn} of ${counted(osds, 'OSD')} out${names}`;
       const blockingFlags = (ceph.flags ?? []).filter((flag) => holdsUpRecovery(flag, ceph.status));
       const causedBy = related(...blockingFlags.map((fault): Cause => ({ check: 'PVE-E03', fault })));
-      return [affecting(ceph, outOsds, { on: CEPH, evidence, causedBy })];
+      return [withAffectedStorages(ceph, outOsds, { on: CEPH, evidence, causedBy })];
     },
   }),
   defineCheck({
@@ -254,7 +262,7 @@ export const cephChecks: readonly Check[] = [
           ...onCephNode(FEW_COPIES, cephNodeOf(ceph, nodes)),
         };
         if (ceph === undefined || ceph === 'absent') return finding;
-        return naming({ ...ceph, ...cephParts, pools }, [{ kind: 'pool', name: pool }], finding);
+        return withAffectedInEvidence({ ...ceph, ...cephParts, pools }, [{ kind: 'pool', name: pool }], finding);
       }),
   }),
   defineCheck({
@@ -286,9 +294,9 @@ export const cephChecks: readonly Check[] = [
       ceph.status.checks
         .filter(({ muted }) => muted)
         .flatMap((check) =>
-          findingsOf(ceph, check).map((finding) => ({
+          cephCheckFindings(ceph, check).map((finding) => ({
             ...finding,
-            severity: isGrave(check) ? 'warning' : 'info',
+            severity: isSevereCephCheck(check) ? 'warning' : 'info',
             causedBy: undefined,
           })),
         ),
@@ -313,7 +321,7 @@ export const cephChecks: readonly Check[] = [
           evidence: `two attempts timed out, so its monitors (${shortList(silentMonitors.map(({ name }) => name))}) have probably lost their quorum`,
           causedBy: hosts.flatMap((host) => offlineNodeCause(host) ?? []),
           stopsWrites: 'all',
-          next: whatWasLogged({}, 'mon'),
+          next: daemonLogCall({}, 'mon'),
         },
       ];
     },
@@ -321,7 +329,7 @@ export const cephChecks: readonly Check[] = [
 ];
 
 function checkSeverity(check: CephCheck, flags: readonly string[]): Severity {
-  if (isGrave(check)) return 'critical';
+  if (isSevereCephCheck(check)) return 'critical';
   const isHarmless = check.check === 'OSDMAP_FLAGS' && flags.length > 0 && flagSeverity(flags) === 'info';
   return isHarmless ? 'info' : 'warning';
 }
@@ -345,7 +353,7 @@ function onPool(pool: string): FindingTarget {
  */
 function downOsds({ status, osds = [] }: CephInUse) {
   const check = status.checks.find(({ check }) => check === 'OSD_DOWN');
-  const reported = (check === undefined ? [] : partsOf(check).parts).map(({ name, lines }) => ({
+  const reported = (check === undefined ? [] : affectedCephParts(check).parts).map(({ name, lines }) => ({
     name,
     host: /\bhost=([^,)]+)/.exec(lines.join())?.[1],
     isOut: false,
@@ -387,7 +395,7 @@ function cephCheck({ command, judge, hasParts, lacksNames, ...info }: CephCheckD
       if (ceph === 'absent') return [];
       if (lacksNames?.({ ...ceph, ...cephParts }) === true) return [CEPH];
       // If Ceph has cut a list short, no pool passes: its finding may only have merged into the one about all of Ceph.
-      const isCut = ceph.status.checks.some((check) => !movesBetweenObjects(check) && partsOf(check, cephPools).isCut);
+      const isCut = ceph.status.checks.some((check) => !movesBetweenObjects(check) && affectedCephParts(check, cephPools).isCut);
       return isCut ? cephPools.map(({ name }) => onPool(name)) : [];
     },
   });

@@ -2,7 +2,7 @@
 
 import { attempt, complete, gather, optional, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import { poolRisks } from '../../models/placement/ceph-risks.ts';
-import { keepSilence, onOwnCeph, readGuestsForCeph } from '../../models/storage/ceph-storages.ts';
+import { catchCephSilence, readGuestsForCeph, storagesOnOwnCeph } from '../../models/storage/ceph-storages.ts';
 import {
   CephSilent,
   likelyNodes,
@@ -11,7 +11,7 @@ import {
   readCephStatus,
   readCephVersions,
 } from '../../pve/ceph/read-ceph.ts';
-import { isAmiss, readCephMap } from '../../pve/ceph/read-ceph-map.ts';
+import { hasCephProblem, readCephMap } from '../../pve/ceph/read-ceph-map.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import type { CephDaemon, CephPool, CephStatus, CephVersion } from '../../pve/ceph-map/parse-ceph.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
@@ -19,7 +19,7 @@ import { onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type Facts, nodesInScope, type ReadContext, sysAuditFact, withSources } from '../engine/define-fact.ts';
-import { COMPLETE, NO_PASS_EVIDENCE, whole } from '../engine/pass-evidence.ts';
+import { COMPLETE, forAllObjects, NO_PASS_EVIDENCE } from '../engine/pass-evidence.ts';
 import { onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 import { configsOf, guestFacts } from '../guests/facts.ts';
 import { nodeFacts } from '../nodes/facts.ts';
@@ -37,7 +37,7 @@ export interface CephFacts {
 const ceph = sysAuditFact('Ceph', 3, readCeph, {
   isFreeOfLogText: true,
   when: ifOnCeph,
-  passEvidence: whole((ceph) => {
+  passEvidence: forAllObjects((ceph) => {
     if (ceph === 'absent') return { state: undefined };
     const { health, osds, osdsUp, osdsIn, managerAvailable, monitors } = ceph.status;
     return { state: health, counts: [osds, osdsUp, osdsIn, monitors[0], managerAvailable !== undefined] };
@@ -86,7 +86,7 @@ async function readParts(context: ReadContext): Promise<Reading<CephParts>> {
   const { data } = await once(ceph.read);
   if (data === undefined || data === 'absent') return complete({});
   const [pools, { data: definitions }] = await Promise.all([once(cephPools.read), once(storageFacts.definitions.read)]);
-  if (!isAmiss(data.status) && poolRisks(pools.data ?? []).length === 0) return complete({ definitions });
+  if (!hasCephProblem(data.status) && poolRisks(pools.data ?? []).length === 0) return complete({ definitions });
   const [map, configs] = await Promise.all([readCephMap(call, base.inventory, data.status, true), readGuestConfigs(context)]);
   const { osds, rules } = map.data;
   const unreadGuests = configs === undefined ? 0 : base.inventory.guests.length - configs.length;
@@ -108,10 +108,10 @@ async function readGuestConfigs(context: ReadContext): Promise<ConfigScan['confi
 async function readSilentMonitors(context: ReadContext): Promise<Reading<readonly CephDaemon[]>> {
   const { call, once } = context;
   if ((await once(ceph.read)).data !== undefined) return complete([]);
-  const status = await readCephStatus(call, nodesToAsk(context)).catch(keepSilence);
+  const status = await readCephStatus(call, nodesToAsk(context)).catch(catchCephSilence);
   if (!(status instanceof CephSilent)) return complete([]);
   const { data, ...gaps } = await readStorageDefinitions(call);
-  return onOwnCeph(data).length > 0 ? complete(status.monitors) : { data: [], ...gaps };
+  return storagesOnOwnCeph(data).length > 0 ? complete(status.monitors) : { data: [], ...gaps };
 }
 
 /** Returns the nodes to ask for Ceph's status, beginning with the one that the call is about. */

@@ -3,7 +3,7 @@
 import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { type ClusterStatus, type Quorum, readClusterStatus, readQuorum } from '../../pve/inventory/read-cluster-status.ts';
 import { baseFact, type Facts, type ReadContext, sysAuditFact } from '../engine/define-fact.ts';
-import { LISTING, whole } from '../engine/pass-evidence.ts';
+import { forAllObjects, LISTING } from '../engine/pass-evidence.ts';
 import { onlyIf } from '../engine/when.ts';
 
 export const membership = sysAuditFact(
@@ -17,7 +17,7 @@ export const membership = sysAuditFact(
     isFreeOfLogText: true,
     when: ({ isNode, isClustered, inventory }) =>
       onlyIf(isClustered && (isNode || inventory.nodes.some(({ status }) => status !== 'online'))),
-    passEvidence: whole<ClusterStatus>(({ clustered, quorate, members }) => ({
+    passEvidence: forAllObjects<ClusterStatus>(({ clustered, quorate, members }) => ({
       state: !clustered || quorate !== undefined,
       address: members.map(({ online, ip }) => !online || ip),
     })),
@@ -65,7 +65,9 @@ export const clusterFacts = {
       dependsOn: [membership],
       isFreeOfLogText: true,
       when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
-      passEvidence: whole<Quorum>(({ nodes, votes, tooFewVotes }) => ({ counts: nodes.length === 0 || (votes ?? tooFewVotes) })),
+      passEvidence: forAllObjects<Quorum>(({ nodes, votes, tooFewVotes }) => ({
+        counts: nodes.length === 0 || (votes ?? tooFewVotes),
+      })),
     },
   ),
 } as const satisfies Facts;

@@ -123,7 +123,7 @@ const ENLARGE = `${FREE_ZFS_SPACE}; or add a whole mirror or RAIDZ group, as a s
 /** `autoexpand` is off by default, and a copied partition table keeps the old size. */
 const EXPAND = 'the space appears only after you grow each ZFS partition and run zpool online -e on it';
 
-export function makeRoom(pool?: string): string {
+export function enlargePoolRemark(pool?: string): string {
   return `${withBootStep(ENLARGE, pool)}; ${EXPAND}`;
 }
 
@@ -134,5 +134,5 @@ export function fullPoolAdvice(pool: ZfsPool): StateAdvice {
     paused: "its expansion adds no space until the resilver has finished or the disks' errors are cleared, so see to those first",
   };
   const expansion = expansionOf(pool);
-  return { remark: expansion === undefined ? makeRoom(pool.name) : remarks[expansion] };
+  return { remark: expansion === undefined ? enlargePoolRemark(pool.name) : remarks[expansion] };
 }

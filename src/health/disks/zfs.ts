@@ -14,9 +14,9 @@ import {
   DISK_HAS_ERRORS,
   dataErrorAdvice,
   deviceAdvice,
+  enlargePoolRemark,
   FAILED_READS,
   fullPoolAdvice,
-  makeRoom,
   unhealthyPoolAdvice,
 } from './zfs-states.ts';
 
@@ -61,7 +61,7 @@ export const zfsChecks: readonly Check[] = [
     what: 'ZFS pool filling up',
     headline: 'ZFS pool <name> is filling up',
     why: "ZFS slows down long before the pool is full, and a full pool can't be written to",
-    remark: makeRoom(),
+    remark: enlargePoolRemark(),
     command: 'ssh <node> zfs list -o space -r <name>',
     needs: ['zfsPools'],
     uses: ['storageOutlooks'],

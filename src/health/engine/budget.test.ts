@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { GIB, guest } from '../../../test/support/health-facts.ts';
 import { healthChecks } from '../all-checks.ts';
-import { entryOf } from '../all-facts.ts';
+import { factDefinitionOf } from '../all-facts.ts';
 import { budgetFor, FULLY_CHECKED, requestsPerGuest } from './budget.ts';
 import { withSources } from './define-fact.ts';
 
@@ -15,7 +15,7 @@ test.each([FULLY_CHECKED + 1, 150, 5_000])('%i guests share the budget, and ever
   const { limits } = budgetFor(healthChecks, many(count), 3);
   const spent = [...limits].reduce((sum, [{ requestsPerGuest: guest = 0 }, limit]) => sum + guest * limit, 0);
   expect(spent).toBeLessThanOrEqual(FULLY_CHECKED * requestsPerGuest(healthChecks));
-  expect(limits.get(entryOf('details'))).toBeGreaterThanOrEqual(Math.min(count, 200));
+  expect(limits.get(factDefinitionOf('details'))).toBeGreaterThanOrEqual(Math.min(count, 200));
   for (const [fact, limit] of limits) {
     expect(limit, fact.what).toBeGreaterThan(0);
     const ofGuests = withSources(fact).filter(({ requestsPerGuest: guest }) => guest !== undefined);
@@ -42,7 +42,7 @@ test('only a cluster with many guests and many nodes goes without the lesser fac
   const leftOut = (guests: number, nodes: number, checks = healthChecks) => budgetFor(checks, many(guests), nodes).leftOut;
   const updates = healthChecks.filter(({ area }) => area === 'updates');
   expect([leftOut(FULLY_CHECKED, 32), leftOut(500, 5), leftOut(500, 32, updates)].map(({ size }) => size)).toEqual([0, 0, 0]);
-  expect((['subscriptions', 'disks', 'zfsPools'] as const).map((name) => leftOut(500, 32).has(entryOf(name)))).toEqual([
+  expect((['subscriptions', 'disks', 'zfsPools'] as const).map((name) => leftOut(500, 32).has(factDefinitionOf(name)))).toEqual([
     true,
     false,
     false,

@@ -7,7 +7,7 @@ import { bySeverity } from '../../findings/priority.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { healthChecks } from '../all-checks.ts';
-import { entryOf } from '../all-facts.ts';
+import { factDefinitionOf } from '../all-facts.ts';
 import type { Check } from './define-check.ts';
 import { type Budget, type FactDefinition, FULLY_CHECKED, withSources } from './define-fact.ts';
 
@@ -26,14 +26,17 @@ function guestFactsOf(checks: readonly Check[]): readonly FactDefinition<unknown
 
 /** Returns the definitions of all facts that these checks use, and of the facts that those depend on. */
 function factsUsedBy(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
-  const facts = checks.flatMap(({ needs, also, uses }) => [...needs, ...also, ...uses]).map(entryOf);
+  const facts = checks.flatMap(({ needs, also, uses }) => [...needs, ...also, ...uses]).map(factDefinitionOf);
   return [...new Set(facts.flatMap(withSources))];
 }
 
 /** Returns the facts that cost requests on each node, but that no critical check needs. */
 function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
   // A node's status also shows whether its figures in the inventory are current.
-  const vital = new Set([entryOf('nodeStatus'), ...factsUsedBy(healthChecks.filter(({ severity }) => severity === 'critical'))]);
+  const vital = new Set([
+    factDefinitionOf('nodeStatus'),
+    ...factsUsedBy(healthChecks.filter(({ severity }) => severity === 'critical')),
+  ]);
   return factsUsedBy(healthChecks).filter((entry) => entry.requestsPerNode !== undefined && !vital.has(entry));
 }
 

@@ -5,9 +5,9 @@ import type { ThresholdName } from '../../config/health-thresholds.ts';
 import type { Area, CheckContext, CheckInfo, CheckOn } from '../../findings/check.ts';
 import type { Finding, FindingTarget } from '../../findings/finding.ts';
 import type { Severity, Stake } from '../../findings/severity.ts';
-import { type Outlook, reliablyFullIn, type StorageForecast, soonest } from '../../models/metrics/forecast.ts';
+import { type Outlook, reliablyFullIn, type StorageForecast, soonestFull } from '../../models/metrics/forecast.ts';
 import { noRoomText } from '../../pve/storage/read-space.ts';
-import { entryOf, type FactData, type FactName, type HealthFacts } from '../all-facts.ts';
+import { type FactData, type FactName, factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 
 /** What the findings of an area are usually about. For the other areas, it is a node. */
 const DEFAULT_ABOUT: Partial<Record<Area, Check['about']>> = {
@@ -97,7 +97,8 @@ export function defineCheck<const N extends FactName, const A extends FactName =
     also,
     uses,
     thresholds: definition.thresholds ?? [],
-    isFreeOfLogText: definition.isFreeOfLogText ?? [...needs, ...also, ...uses].every((name) => entryOf(name).isFreeOfLogText),
+    isFreeOfLogText:
+      definition.isFreeOfLogText ?? [...needs, ...also, ...uses].every((name) => factDefinitionOf(name).isFreeOfLogText),
     judge: (facts, context) => (canRun(facts) ? definition.judge(pickData(facts), context) : undefined),
     undecided: (facts) => (canRun(facts) ? (definition.undecided?.(pickData(facts)) ?? []) : []),
     unknown: (facts, context) => (canRun(facts) ? (definition.unknown?.(pickData(facts), context) ?? []) : []),
@@ -153,7 +154,7 @@ export function limitCheck<const N extends FactName, const U extends FactName = 
         if (share === undefined || !(isCritical || isOver(warning))) return [];
         const severityByLimit: Severity = isCritical ? 'critical' : 'warning';
         const usage = `${wholePercent(share)}${of === undefined ? '' : ` of ${of}`}`;
-        const evidence = [usage, ...whenFull(soonest(outlooks), context)].join(', ');
+        const evidence = [usage, ...whenFull(soonestFull(outlooks), context)].join(', ');
         return [{ ...finding, severity: critical === undefined ? severity : severityByLimit, evidence }];
       }),
   });

@@ -14,7 +14,7 @@ import { SLOTS } from '../../api/workers/limiter.ts';
 import { resourcesOf } from '../../pve/api/blocking.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isUnbounded } from '../../pve/api/endpoints.ts';
-import { overdueOn } from '../../pve/api/lost-requests.ts';
+import { overdueRequestsOn } from '../../pve/api/lost-requests.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 
 const CONCURRENT_GUEST_READS = 3;
@@ -59,7 +59,7 @@ function classifyRead(call: Call, path: string, { node: nodeParam = '', storage,
     return { node, hangProneTarget, queue: { name: hangProneTarget, concurrency: SLOTS } };
   }
   const isResourceOverdue = (): boolean =>
-    overdueOn(call.session, node).some(({ state, resources }) => state === 'awaited' && resources[0] === resource);
+    overdueRequestsOn(call.session, node).some(({ state, resources }) => state === 'awaited' && resources[0] === resource);
   // Requests that can hang for ever are sent one at a time, so this one may only be waiting behind a disk that spins up.
   const isQueued = (): boolean => isUnbounded(path) && !isResourceOverdue();
   if (resource === 'storage')

@@ -25,7 +25,7 @@ export const COMPLETE: PassEvidence<unknown> = { objects: () => [] };
 /** Like `COMPLETE`, but the object's node must have answered. */
 export const NODE_SETTINGS: PassEvidence<ReadonlyMap<string, unknown>> = perNode(() => ({}));
 /** Lets nothing pass, because every check needs a `state`. Only for facts that no check lists in `needs`. */
-export const NO_PASS_EVIDENCE: PassEvidence<unknown> = whole(() => ({ state: undefined }));
+export const NO_PASS_EVIDENCE: PassEvidence<unknown> = forAllObjects(() => ({ state: undefined }));
 
 /** The usual options of a fact that holds settings or a list, and is always read. */
 export const LISTING = { when: 'at once', passEvidence: COMPLETE } as const;
@@ -33,7 +33,7 @@ export const LISTING = { when: 'at once', passEvidence: COMPLETE } as const;
 export const EXTRA = { when: 'at once', passEvidence: NO_PASS_EVIDENCE } as const;
 
 /** For a fact with one set of values, on which all objects depend. */
-export function whole<T>(valuesOf: (data: T) => Values): PassEvidence<T> {
+export function forAllObjects<T>(valuesOf: (data: T) => Values): PassEvidence<T> {
   return { objects: (data) => [{ name: EVERY_OBJECT, ...valuesOf(data) }] };
 }
 

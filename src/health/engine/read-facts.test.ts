@@ -4,15 +4,15 @@ import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { healthChecks } from '../all-checks.ts';
-import { entryOf, FACT_NAMES } from '../all-facts.ts';
+import { FACT_NAMES, factDefinitionOf } from '../all-facts.ts';
 import { factsOf } from '../run/judge.ts';
 import { readHealthFacts } from './read-facts.ts';
 
 const ALL = factsOf(healthChecks);
 
 test('every fact is used by a check, and every check needs facts', () => {
-  const sources = new Set(FACT_NAMES.flatMap((name) => entryOf(name).dependsOn ?? []));
-  expect(FACT_NAMES.filter((name) => !ALL.has(name) && !sources.has(entryOf(name)))).toEqual([]);
+  const sources = new Set(FACT_NAMES.flatMap((name) => factDefinitionOf(name).dependsOn ?? []));
+  expect(FACT_NAMES.filter((name) => !ALL.has(name) && !sources.has(factDefinitionOf(name)))).toEqual([]);
   expect(healthChecks.filter((c) => c.needs.length === 0)).toEqual([]);
 });
 

@@ -33,7 +33,7 @@ import {
   withSources,
 } from './define-fact.ts';
 import type { GuestDetail } from './guest-detail.ts';
-import { type Pass, readInTurns } from './guest-turns.ts';
+import { type Pass, readInPasses } from './guest-passes.ts';
 import type { FactGap } from './missing-data.ts';
 
 /** Keyed by vmid, in ascending order. Excludes templates and guests on offline nodes. */
@@ -297,7 +297,7 @@ async function readWithinBudget(call: Call, { guests, limits }: NonNullable<Heal
   }
   const nodeData = passFor(reader.facts.filter((fact) => !entersGuests(fact)));
   const agentData = passFor(reader.facts.filter(entersGuests));
-  return { guestFailures: [...(await readInTurns(call, nodeData, agentData))], stoppedAfter: undefined };
+  return { guestFailures: [...(await readInPasses(call, nodeData, agentData))], stoppedAfter: undefined };
 }
 
 /** Explains why checks that compare all guests can't run, if `fact` wasn't read for all of them in this call. */

@@ -50,7 +50,7 @@ export function isDue(rule: WhenToRead, subject: SubjectOutline, causes: readonl
 }
 
 /** Whether a fact isn't due now, but would be if another cause were suspected. */
-export function awaitsSymptom(rule: WhenToRead, subject: SubjectOutline, causes: readonly SuspectedCause[]): boolean {
+export function isDeferredFact(rule: WhenToRead, subject: SubjectOutline, causes: readonly SuspectedCause[]): boolean {
   return isDue(rule, subject, IF_WRONG) && !isDue(rule, subject, causes);
 }
 

@@ -12,7 +12,7 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 import { GUEST_OPTIONS, GUEST_RULES, LOCKS_OUT, STARTS_FILTERING, SWITCH_ON, switchToNftables } from './firewall-advice.ts';
 import { exposureChecks } from './firewall-exposure.ts';
 import { policyChecks } from './firewall-policy.ts';
-import { eachGuest, guestOn, isOff } from './firewall-state.ts';
+import { hasFirewallOn, isOff, judgeGuestFirewalls } from './firewall-state.ts';
 
 const ON_PUBLIC_NETWORK = ', on a public network';
 
@@ -37,7 +37,7 @@ export const firewallChecks: readonly Check[] = [
         .filter(([, firewall]) => enabledRules(firewall.rules).length > 0)
         .map(([node]) => node);
       const guests = [...(guestFirewalls?.values() ?? [])]
-        .filter((detail) => guestOn(detail) && enabledRules(detail.firewall?.rules ?? []).length > 0)
+        .filter((detail) => hasFirewallOn(detail) && enabledRules(detail.firewall?.rules ?? []).length > 0)
         .map((detail) => detail.guest);
       const parts = [
         ...(datacenterRuleCount === 0 ? [] : [`${counted(datacenterRuleCount, 'datacenter rule')}`]),
@@ -97,9 +97,9 @@ export const firewallChecks: readonly Check[] = [
     needs: ['guestFirewalls'],
     uses: ['clusterFirewall', 'networks', 'details'],
     judge: ({ guestFirewalls, ...facts }) =>
-      eachGuest(guestFirewalls, facts, (detail, reach) => {
+      judgeGuestFirewalls(guestFirewalls, facts, (detail, reach) => {
         const ruleCount = enabledRules(detail.firewall?.rules ?? []).length;
-        if (guestOn(detail) || ruleCount === 0) return [];
+        if (hasFirewallOn(detail) || ruleCount === 0) return [];
         // Off is the default, so the option shows that somebody switched it off: for good, or for a test.
         const isSwitchedOff = detail.firewall?.options['enable'] !== undefined;
         const state = isSwitchedOff ? 'switched off' : 'never switched on';
@@ -120,9 +120,9 @@ export const firewallChecks: readonly Check[] = [
     needs: ['details', 'guestFirewalls'],
     uses: ['clusterFirewall', 'networks'],
     judge: (facts) =>
-      eachGuest(facts.details, facts, (detail, reach) => {
+      judgeGuestFirewalls(facts.details, facts, (detail, reach) => {
         const nics = detail.config?.nics ?? [];
-        if (!guestOn(detail) || nics.length === 0 || nics.some((n) => n.firewall)) return [];
+        if (!hasFirewallOn(detail) || nics.length === 0 || nics.some((n) => n.firewall)) return [];
         const evidence = `firewall=0 on ${shortList(nics.map((n) => n.key))}${reach === 'public' ? ON_PUBLIC_NETWORK : ''}`;
         return [{ evidence, isChoice: enabledRules(detail.firewall?.rules ?? []).length === 0 && reach !== 'public' }];
       }),
@@ -255,8 +255,8 @@ export const firewallChecks: readonly Check[] = [
     needs: ['guestFirewalls'],
     uses: ['clusterFirewall'],
     judge: ({ guestFirewalls, ...facts }) =>
-      eachGuest(guestFirewalls, facts, (detail) =>
-        brokenRules(detail.firewall?.rules ?? []).map((rule) => ({ ...rule, isChoice: !guestOn(detail) })),
+      judgeGuestFirewalls(guestFirewalls, facts, (detail) =>
+        brokenRules(detail.firewall?.rules ?? []).map((rule) => ({ ...rule, isChoice: !hasFirewallOn(detail) })),
       ),
   }),
   ...policyChecks,

@@ -22,7 +22,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
-import { eachGuest, guestOn, undecidedBy } from './firewall-state.ts';
+import { hasFirewallOn, judgeGuestFirewalls, undecidedByUnknownRules } from './firewall-state.ts';
 
 export const exposureChecks: readonly Check[] = [
   defineCheck({
@@ -37,7 +37,8 @@ export const exposureChecks: readonly Check[] = [
     needs: ['clusterFirewall'],
     also: ['nodeFirewalls', 'securityGroups', 'firewallNames'],
     uses: ['networks', 'access'],
-    undecided: (facts) => nodeRuleLists(facts).flatMap(({ on, rules }) => undecidedBy(on, inboundRules(rules), coversAdminPort)),
+    undecided: (facts) =>
+      nodeRuleLists(facts).flatMap(({ on, rules }) => undecidedByUnknownRules(on, inboundRules(rules), coversAdminPort)),
     judge: (facts) => {
       const { clusterFirewall, firewallNames = UNREAD_NAMES, networks, access } = facts;
       if (!levelEnabled('cluster', clusterFirewall.options)) return [];
@@ -62,13 +63,13 @@ export const exposureChecks: readonly Check[] = [
     uses: ['clusterFirewall', 'securityGroups', 'firewallNames', 'networks', 'details'],
     undecided: ({ guestFirewalls, securityGroups }) =>
       [...guestFirewalls.values()]
-        .filter(guestOn)
+        .filter(hasFirewallOn)
         .flatMap(({ guest, firewall }) =>
-          undecidedBy(onGuest(guest), inboundRules(firewall?.rules ?? [], securityGroups), coversAdminPort),
+          undecidedByUnknownRules(onGuest(guest), inboundRules(firewall?.rules ?? [], securityGroups), coversAdminPort),
         ),
     judge: ({ guestFirewalls, securityGroups = [], firewallNames = UNREAD_NAMES, ...facts }) =>
-      eachGuest(guestFirewalls, facts, (detail, reach) => {
-        if (!guestOn(detail)) return [];
+      judgeGuestFirewalls(guestFirewalls, facts, (detail, reach) => {
+        if (!hasFirewallOn(detail)) return [];
         const guestRules = detail.firewall?.rules ?? [];
         const openings = [
           ...openingsIn(guestRules, namesOf(firewallNames, UNREAD_NAMES)),

@@ -14,7 +14,7 @@ import { type FirewallRule, type LevelRules, levelEnabled, policies, type Securi
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { CUTS_OFF_GUEST, GUEST_OPTIONS, GUEST_RULES, LOCKS_OUT } from './firewall-advice.ts';
-import { eachGuest, undecidedBy } from './firewall-state.ts';
+import { judgeGuestFirewalls, undecidedByUnknownRules } from './firewall-state.ts';
 
 export const policyChecks: readonly Check[] = [
   defineCheck({
@@ -32,10 +32,10 @@ export const policyChecks: readonly Check[] = [
     undecided: ({ guestFirewalls, securityGroups }) =>
       [...guestFirewalls.values()].flatMap(({ guest, firewall }) => {
         if (firewall === undefined || !acceptsByDefault('guest', firewall)) return [];
-        return undecidedBy(onGuest(guest), inboundRules(firewall.rules, securityGroups), dropsAnyPort);
+        return undecidedByUnknownRules(onGuest(guest), inboundRules(firewall.rules, securityGroups), dropsAnyPort);
       }),
     judge: ({ guestFirewalls, securityGroups, firewallNames = UNREAD_NAMES, ...facts }) =>
-      eachGuest(guestFirewalls, facts, (detail, reach) => {
+      judgeGuestFirewalls(guestFirewalls, facts, (detail, reach) => {
         const { guest, firewall } = detail;
         if (firewall === undefined || !acceptsByDefault('guest', firewall)) return [];
         const nics = facts.details?.get(guest.vmid)?.config?.nics ?? [];
@@ -65,7 +65,7 @@ export const policyChecks: readonly Check[] = [
       if (!acceptsByDefault('cluster', clusterFirewall)) return [];
       const enabledNodeFirewalls = [...(nodeFirewalls?.values() ?? [])].filter(({ options }) => levelEnabled('node', options));
       const rules = [...enabledNodeFirewalls, clusterFirewall].flatMap((level) => inboundRules(level.rules, securityGroups));
-      return undecidedBy(CLUSTER, rules, dropsAnyPort);
+      return undecidedByUnknownRules(CLUSTER, rules, dropsAnyPort);
     },
     judge: (facts) => {
       const { clusterFirewall, nodeFirewalls, securityGroups, firewallNames = UNREAD_NAMES, networks } = facts;

@@ -10,7 +10,7 @@ import type { FactData } from '../all-facts.ts';
 import type { Undecided } from '../engine/define-check.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 
-export function guestOn({ firewall }: GuestDetail): boolean {
+export function hasFirewallOn({ firewall }: GuestDetail): boolean {
   return firewall !== undefined && levelEnabled('guest', firewall.options);
 }
 
@@ -34,7 +34,7 @@ type FirewallFacts = { readonly [K in 'clusterFirewall' | 'networks' | 'details'
  * Turns the faults that the callback finds in each guest's firewall into graded findings. `reach` says who can get to the
  * guest.
  */
-export function eachGuest(
+export function judgeGuestFirewalls(
   guests: FactData['details'],
   { clusterFirewall, networks, details }: FirewallFacts,
   faultsOf: (detail: GuestDetail, reach: Reach) => readonly GuestFault[],
@@ -55,7 +55,7 @@ export function eachGuest(
  *
  * @param matters whether the check's result can depend on a rule
  */
-export function undecidedBy(
+export function undecidedByUnknownRules(
   on: FindingTarget,
   rules: readonly FirewallRule[],
   matters: (rule: FirewallRule) => boolean,

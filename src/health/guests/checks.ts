@@ -1,8 +1,14 @@
 import { counted, formatBytes, isoTime, shortList } from '../../answer/units.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { type Cause, type Change, type Finding, onGuest, onPart } from '../../findings/finding.ts';
-import { balloonOf, memoryUsed, showsHostMemory, swapsHeavily, usableMemory } from '../../models/guests/guest-memory.ts';
-import { type Footing, footingOf } from '../../models/storage-map/storage-map.ts';
+import {
+  memoryLeftByBalloon,
+  memoryUsed,
+  showsHostMemory,
+  swapsHeavily,
+  usableMemory,
+} from '../../models/guests/guest-memory.ts';
+import { type BackingStore, findBackingStore } from '../../models/storage-map/storage-map.ts';
 import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { canHaveLeftLock, hasLeftOverLock, isBackupLock } from '../../pve/tasks/left-over-lock.ts';
@@ -248,7 +254,7 @@ function explainIoError(
   map: FactData['storageMap'] | undefined,
 ): Pick<Finding, 'evidence' | 'causedBy'> {
   const disks = detail?.config?.disks.filter(({ kind }) => kind === 'disk') ?? [];
-  const footings = map === undefined ? [] : disks.map((disk) => footingOf(map, node, disk));
+  const footings = map === undefined ? [] : disks.map((disk) => findBackingStore(map, node, disk));
   const places = [...new Set(footings.map(footingText))].filter(Boolean);
   const onStorages = (check: CheckId): Cause[] => disks.flatMap(({ storage }) => (storage ? [{ check, storage, node }] : []));
   const thinPools = (map?.definitions ?? [])
@@ -268,7 +274,7 @@ function explainIoError(
 }
 
 /** Describes what a disk is on, e.g. `local-lvm (volume group pve on /dev/sda3)`. */
-function footingText({ storage, pool, devices }: Footing): string {
+function footingText({ storage, pool, devices }: BackingStore): string {
   if (pool === undefined) return storage ?? devices.join();
   const base = devices.length === 1 ? `${pool.kind} ${pool.name} on ${devices.join()}` : `${pool.kind} ${pool.name}`;
   return storage === undefined ? base : `${storage} (${base})`;
@@ -278,7 +284,7 @@ function memoryUsage(guest: Guest): Usage {
   if (guest.status === 'stopped') return { on: onGuest(guest), share: undefined };
   const usage = bytesUsed(onGuest(guest), memoryUsed(guest), usableMemory(guest));
   if (guest.type === 'lxc') return usage;
-  const balloon = balloonOf(guest);
+  const balloon = memoryLeftByBalloon(guest);
   if (balloon === undefined) return { ...usage, of: `${usage.of}, may include cache`, severity: 'info' };
   const capacityText = `${usage.of} usable (ballooning leaves it ${formatBytes(balloon)} of ${formatBytes(guest.maxMem ?? 0)})`;
   if (!swapsHeavily(guest)) return { ...usage, of: `${capacityText}, may include cache`, severity: 'info' };

@@ -17,7 +17,7 @@ export type GuestFault = Omit<Finding, 'on'>;
 type GuestEvidence = string | GuestFault | readonly GuestFault[] | undefined;
 
 /** Creates the findings for which the callback returns evidence. */
-export function each(
+export function judgeEachGuest(
   details: FactData['details'],
   judge: (detail: GuestDetail, guest: Guest) => GuestEvidence,
 ): readonly Finding[] {
@@ -29,11 +29,11 @@ export function each(
 }
 
 /** Does the same for the guests whose configuration was read. */
-export function eachConfig(
+export function judgeEachConfig(
   details: FactData['details'],
   judge: (config: GuestConfig, guest: Guest) => GuestEvidence,
 ): readonly Finding[] {
-  return each(details, ({ config }, guest) => config && judge(config, guest));
+  return judgeEachGuest(details, ({ config }, guest) => config && judge(config, guest));
 }
 
 /** A guest's disks, including those that it gets at its next start: they exist already. */

@@ -10,9 +10,9 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { defineCheck } from '../engine/define-check.ts';
-import { eachConfig } from './each-guest.ts';
+import { judgeEachConfig } from './each-guest.ts';
 import { isDesktop, startsByItself } from './guest-intent.ts';
-import { tenureOf } from './neighbours-facts.ts';
+import { classifyUptime } from './neighbours-facts.ts';
 import type { LeftOff } from './read-left-off.ts';
 
 /** Guests usually start at boot if at least this share of the other running ones do. */
@@ -42,11 +42,11 @@ export const startAtBootCheck = defineCheck({
     const inScope = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
     const running = [...inScope, ...neighbours].filter(({ guest }) => guest.status === 'running');
     const byNode = groupBy(running, ({ guest }) => guest.node);
-    return eachConfig(details, (config, guest) => {
+    return judgeEachConfig(details, (config, guest) => {
       if (guest.status !== 'running' || startsByItself(config, guest)) return undefined;
       const { uptime = 0, node } = guest;
       const evidence = `onboot is off, though it has run for ${formatDuration(uptime)}`;
-      const tenure = tenureOf(guest, nodes);
+      const tenure = classifyUptime(guest, nodes);
       if (tenure === 'permanent') return evidence;
 
       const onSameNode = byNode.get(node) ?? [];

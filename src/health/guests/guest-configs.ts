@@ -2,8 +2,8 @@ import { formatDuration, shortList } from '../../answer/units.ts';
 import { propertiesOf } from '../../api/lenient.ts';
 import { overSsh } from '../../findings/advice.ts';
 import { type Change, type Finding, related } from '../../findings/finding.ts';
-import { carries } from '../../models/placement/obstacles/network.ts';
-import { volumeKeys } from '../../models/placement/volume-use.ts';
+import { carriesVlan } from '../../models/placement/obstacles/network.ts';
+import { createVolumeKeyMaker } from '../../models/placement/volume-use.ts';
 import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
 import { agentEnabled } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
@@ -17,7 +17,7 @@ import { shellWord } from '../../util/words/shell-word.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
-import { disksOf, each, eachConfig, type GuestFault } from './each-guest.ts';
+import { disksOf, type GuestFault, judgeEachConfig, judgeEachGuest } from './each-guest.ts';
 import { startsByItself, usageOf } from './guest-intent.ts';
 
 /** A guest that started less than this long ago may not have started its agent yet. */
@@ -34,7 +34,7 @@ export const guestConfigChecks: readonly Check[] = [
     command: 'ssh <node> <qm> pending <vmid>',
     needs: ['details'],
     judge: ({ details }) =>
-      each(details, ({ changes }) =>
+      judgeEachGuest(details, ({ changes }) =>
         changes === undefined || changes.length === 0 ? undefined : `changed: ${shortList(changes.map((change) => change.key))}`,
       ),
   }),
@@ -49,7 +49,7 @@ export const guestConfigChecks: readonly Check[] = [
     needs: ['snapshots'],
     thresholds: ['snapshot-days'],
     judge: ({ snapshots: guests }, context) =>
-      each(guests, ({ snapshots }) => {
+      judgeEachGuest(guests, ({ snapshots }) => {
         const limit = context.threshold('snapshot-days') * DAY;
         const old = (snapshots?.snapshots ?? [])
           .flatMap(({ name, time, state }) =>
@@ -79,7 +79,7 @@ export const guestConfigChecks: readonly Check[] = [
     also: ['running'],
     isFreeOfLogText: true,
     judge: ({ snapshots: guests, running }) =>
-      each(guests, ({ snapshots }, guest) => {
+      judgeEachGuest(guests, ({ snapshots }, guest) => {
         const { vmid } = guest;
         const unfinished = (snapshots?.snapshots ?? [])
           .filter(({ state }) => state !== undefined)
@@ -107,7 +107,7 @@ export const guestConfigChecks: readonly Check[] = [
     remark: 'qemu-guest-agent must run in the guest',
     needs: ['agents'],
     judge: ({ agents }) =>
-      each(agents, ({ agent }, { vmid, uptime }) => {
+      judgeEachGuest(agents, ({ agent }, { vmid, uptime }) => {
         const isBooting = uptime !== undefined && uptime < AGENT_STARTUP_S;
         if (agent !== 'silent' || isBooting) return undefined;
         return {
@@ -129,7 +129,7 @@ export const guestConfigChecks: readonly Check[] = [
     change: enableAgentAdvice('1'),
     needs: ['details'],
     judge: ({ details }) =>
-      eachConfig(details, ({ values }, guest) => {
+      judgeEachConfig(details, ({ values }, guest) => {
         const agent = values.get('agent');
         if (guest.type !== 'qemu' || guest.status !== 'running' || agentEnabled(agent)) return undefined;
         // Setting the option replaces all its parts, such as a freeze that was switched off.
@@ -161,7 +161,7 @@ export const guestConfigChecks: readonly Check[] = [
     needs: ['details', 'storages'],
     uses: ['nodes'],
     judge: ({ details, storages, nodes }) =>
-      each(details, ({ config }) => {
+      judgeEachGuest(details, ({ config }) => {
         if (nodes?.length === 1) return undefined;
         const mounted = (config?.disks ?? []).filter(
           (disk) => disk.kind === 'cdrom' && disk.storage !== undefined && isLocal(disk.storage, storages),
@@ -188,7 +188,7 @@ export const guestConfigChecks: readonly Check[] = [
     remark: 'tick "VLAN aware" on the bridge; running guests with a tag can lose their network until they restart',
     needs: ['details', 'networks'],
     judge: ({ details, networks }) =>
-      eachConfig(details, (config, guest) =>
+      judgeEachConfig(details, (config, guest) =>
         config.nics.flatMap(({ key, bridge, vlan, trunks }): GuestFault[] => {
           const isUnaware = networks
             .get(guest.node)
@@ -211,10 +211,10 @@ export const guestConfigChecks: readonly Check[] = [
     remark: "add the VLAN to the bridge's VLAN IDs under the node's System > Network, or correct the guest's tag",
     needs: ['details', 'networks'],
     judge: ({ details, networks }) =>
-      eachConfig(details, (config, guest) =>
+      judgeEachConfig(details, (config, guest) =>
         config.nics.flatMap(({ key, bridge: name, vlan, linkDown }): GuestFault[] => {
           const bridge = networks.get(guest.node)?.interfaces.find((iface) => iface.name === name && iface.ports.length > 0);
-          if (linkDown || vlan === undefined || carries(bridge, vlan)) return [];
+          if (linkDown || vlan === undefined || carriesVlan(bridge, vlan)) return [];
           const evidence = `${key} has tag ${vlan}; ${name} allows ${bridge?.vids}`;
           return [{ fault: key, evidence, severity: usageOf(guest, config) === 'off' ? 'info' : 'warning' }];
         }),
@@ -230,14 +230,14 @@ export const guestConfigChecks: readonly Check[] = [
     needs: ['details'],
     uses: ['allGuests', 'definitions'],
     judge: ({ details, allGuests, definitions }) => {
-      const keyOf = volumeKeys(definitions ?? []);
+      const keyOf = createVolumeKeyMaker(definitions ?? []);
       const attachments = [...details.values()].flatMap((detail) =>
         disksOf(detail).flatMap((disk) => (disk.kind === 'unused' ? [] : [{ user: detail.guest, key: keyOf(disk.volume) }])),
       );
       const attachmentsByVolume = groupBy(attachments, ({ key }) => key);
       const isAllRead =
         definitions !== undefined && allGuests?.every(({ template, vmid }) => template || details.get(vmid)?.config) === true;
-      return eachConfig(details, ({ disks }, guest) => {
+      return judgeEachConfig(details, ({ disks }, guest) => {
         const unused = disks
           .filter(({ kind }) => kind === 'unused')
           .map(({ key, volume, storage }): UnusedDisk => {
@@ -261,7 +261,7 @@ export const guestConfigChecks: readonly Check[] = [
       "the option can't be changed in place: restore a backup as an unprivileged container with a new VMID, and fix the owners of bind mounts",
     needs: ['details'],
     judge: ({ details }) =>
-      each(details, ({ config }, guest) =>
+      judgeEachGuest(details, ({ config }, guest) =>
         guest.type === 'lxc' && config !== undefined && config.values.get('unprivileged') !== '1'
           ? 'the "unprivileged" option is off'
           : undefined,
@@ -278,7 +278,7 @@ export const guestConfigChecks: readonly Check[] = [
     remark: "choose another cache mode for the disk under the VM's Hardware; it takes effect at the next cold start",
     needs: ['details'],
     judge: ({ details }) =>
-      eachConfig(details, (config, guest) => {
+      judgeEachConfig(details, (config, guest) => {
         const unsafe = config.disks.filter((disk) => disk.options.includes('cache=unsafe') && isWritten(disk));
         // Nobody sets this mode by accident, so it only matters for a service that is always on.
         const severity = guest.status !== 'stopped' && startsByItself(config, guest) ? 'warning' : 'info';
@@ -295,7 +295,7 @@ export const guestConfigChecks: readonly Check[] = [
     remark: 'web interface: the guest, its network device, Disconnect',
     needs: ['details'],
     judge: ({ details }) =>
-      each(details, ({ config }, guest) => {
+      judgeEachGuest(details, ({ config }, guest) => {
         const nics = guest.status === 'running' ? (config?.nics ?? []) : [];
         const isCutOff = nics.length > 0 && nics.every((nic) => nic.linkDown);
         return isCutOff ? `link_down=1 on ${shortList(nics.map((nic) => nic.key))}` : undefined;
@@ -361,7 +361,7 @@ function judgeHaGuests(
   describe: (detail: GuestDetail, guest: GuestDetail['guest']) => string | undefined,
 ): readonly Finding[] {
   const managed = managedVmids(ha);
-  return each(details, (detail, guest) => (managed.has(guest.vmid) ? describe(detail, guest) : undefined));
+  return judgeEachGuest(details, (detail, guest) => (managed.has(guest.vmid) ? describe(detail, guest) : undefined));
 }
 
 /** True only if the storage is known to be local on every node. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { gradesOf } from '../../../test/support/findings-of.ts';
 import { detail, details, guest, job } from '../../../test/support/health-facts.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { type GuestUsage, gradeOfDeath, usageOf } from './guest-intent.ts';
+import { type GuestUsage, gradeUnexpectedStop, usageOf } from './guest-intent.ts';
 
 test.each<[Partial<Guest>, number, GuestUsage]>([
   [{ status: 'running' }, 0, 'in use'],
@@ -33,5 +33,5 @@ test.each<[Partial<Guest>, GuestUsage]>([
 });
 
 test("a death stays a warning if the guest's settings couldn't be read", () => {
-  expect(gradeOfDeath(guest(100, { status: 'stopped' }), undefined)).toBe('warning');
+  expect(gradeUnexpectedStop(guest(100, { status: 'stopped' }), undefined)).toBe('warning');
 });

@@ -35,7 +35,7 @@ export function isDesktop(config: GuestConfig | undefined): boolean {
  * Grades a guest that stopped without a stop task. A shutdown from inside looks like a crash, so it is no alarm in a guest
  * that is known not to run all the time.
  */
-export function gradeOfDeath(guest: Guest, config: GuestConfig | undefined): 'warning' | 'info' {
+export function gradeUnexpectedStop(guest: Guest, config: GuestConfig | undefined): 'warning' | 'info' {
   if (config === undefined) return 'warning';
   return startsByItself(config, guest) && !isDesktop(config) ? 'warning' : 'info';
 }

@@ -6,7 +6,7 @@ import { type Finding, onGuest } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { LastStart } from '../../models/guests/read-last-starts.ts';
 import { isBridge } from '../../models/nodes/network-faults.ts';
-import { isNeeded } from '../../models/placement/guest-dependencies.ts';
+import { isEssentialDisk } from '../../models/placement/guest-dependencies.ts';
 import { type StartObstacle, startObstacles } from '../../models/placement/start-obstacles.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { isIsoImage } from '../../pve/guests/guest-disks.ts';
@@ -16,9 +16,9 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
-import { eachConfig, type GuestFault, guestsWithDisk } from './each-guest.ts';
+import { type GuestFault, guestsWithDisk, judgeEachConfig } from './each-guest.ts';
 import { leftOffFinding, startAtBootCheck } from './guest-boot.ts';
-import { gradeOfDeath, isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
+import { gradeUnexpectedStop, isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
 import { hasExpiredSecureBootKeys } from './secure-boot.ts';
 
 /**
@@ -45,7 +45,7 @@ export const guestStartChecks: readonly Check[] = [
     uses: ['jobs'],
     judge: ({ details, networks, sdn, jobs }) => {
       const vnets = new Set(sdn.vnets.map((vnet) => vnet.id));
-      return eachConfig(details, (config, guest) => {
+      return judgeEachConfig(details, (config, guest) => {
         const network = networks.get(guest.node);
         // The API hides bridges from tokens without SDN.Audit.
         if (network === undefined || network.hidesBridges === true || !network.interfaces.some(isBridge)) return undefined;
@@ -80,11 +80,11 @@ export const guestStartChecks: readonly Check[] = [
         storages.some((s) => s.storage === storage && s.nodes.includes(node) && s.state === 'unknown'),
       ),
     judge: ({ details, allStorages, storages, jobs }) =>
-      eachConfig(details, (config, guest) =>
+      judgeEachConfig(details, (config, guest) =>
         ofKind(startObstacles({ guest, config, definitions: allStorages, storages }), 'storage').map(({ key, text, disk }) => ({
           fault: key,
           evidence: text,
-          severity: isActive(guest) && disk && isNeeded(disk) ? 'critical' : gradeFailingStart(config, guest, jobs),
+          severity: isActive(guest) && disk && isEssentialDisk(disk) ? 'critical' : gradeFailingStart(config, guest, jobs),
           // The storage is unreachable, from all nodes or from this one.
           causedBy: (['PVE-S01', 'PVE-S02'] as const).map((check) => ({ check, storage: disk?.storage, node: guest.node })),
         })),
@@ -107,13 +107,16 @@ export const guestStartChecks: readonly Check[] = [
       guestsWithDisk(
         details,
         (disk, guest) =>
-          isNeeded(disk) && disk.storage !== undefined && !isIsoImage(disk) && volumes.has(disk.volume, guest) === undefined,
+          isEssentialDisk(disk) &&
+          disk.storage !== undefined &&
+          !isIsoImage(disk) &&
+          volumes.has(disk.volume, guest) === undefined,
       ),
     judge: ({ details, volumes }) =>
-      eachConfig(details, (config, guest) => {
+      judgeEachConfig(details, (config, guest) => {
         // A storage doesn't list an ISO image among its disks, though a VM can attach it as one.
         const missingDisks = config.disks.filter(
-          (disk) => isNeeded(disk) && !isIsoImage(disk) && volumes.has(disk.volume, guest) === false,
+          (disk) => isEssentialDisk(disk) && !isIsoImage(disk) && volumes.has(disk.volume, guest) === false,
         );
         return ofKind(startObstacles({ guest, config, lost: missingDisks }), 'volume').flatMap(
           ({ key, text, disk }): GuestFault[] => {
@@ -145,7 +148,7 @@ export const guestStartChecks: readonly Check[] = [
     also: ['missingImages', 'takenDevices', 'figures'],
     uses: ['jobs'],
     judge: ({ details, nodes, missingImages, takenDevices, jobs }) =>
-      eachConfig(details, (config, guest) => {
+      judgeEachConfig(details, (config, guest) => {
         const node = nodes.find((n) => n.node === guest.node);
         const obstacles = startObstacles({
           guest,
@@ -176,7 +179,7 @@ export const guestStartChecks: readonly Check[] = [
     remark: 'web interface: the VM, Options, Boot Order',
     needs: ['details'],
     judge: ({ details }) =>
-      eachConfig(details, ({ values, disks }) => {
+      judgeEachConfig(details, ({ values, disks }) => {
         const order = propertiesOf(values.get('boot')).get('order')?.split(';');
         const diskKeys = disks.filter((disk) => disk.kind === 'disk').map((disk) => disk.key);
         const media = disks.filter((disk) => disk.volume !== 'none' && disk.kind !== 'cloud-init').map((disk) => disk.key);
@@ -198,7 +201,7 @@ export const guestStartChecks: readonly Check[] = [
     },
     needs: ['details'],
     judge: ({ details }) =>
-      eachConfig(details, (config) => (hasExpiredSecureBootKeys(config) ? 'efidisk0 lacks ms-cert=2023k' : undefined)),
+      judgeEachConfig(details, (config) => (hasExpiredSecureBootKeys(config) ? 'efidisk0 lacks ms-cert=2023k' : undefined)),
   }),
   defineCheck({
     id: 'PVE-G36',
@@ -213,7 +216,7 @@ export const guestStartChecks: readonly Check[] = [
     unknown: ({ details }) =>
       [...details.values()].flatMap(({ guest, config }) => (usageOf(guest, config) === 'off' ? onGuest(guest) : [])),
     judge: ({ details, networks }) =>
-      eachConfig(details, (config, guest) => {
+      judgeEachConfig(details, (config, guest) => {
         if (usageOf(guest, config) === 'off') return undefined;
         // Open vSwitch can start its bridges in a way that the API doesn't show.
         const manualBridges = (networks.get(guest.node)?.interfaces ?? []).filter(
@@ -263,7 +266,7 @@ function unfulfilledStartFinding({ guest, task, why }: LastStart, config: GuestC
     fault: 'stopped',
     evidence,
     figures: evidence,
-    severity: gradeOfDeath(guest, config),
+    severity: gradeUnexpectedStop(guest, config),
     // The journal may show that it crashed or was killed.
     causedBy: [{ check: 'PVE-N18', vmid: guest.vmid, since: start }],
   };

@@ -18,7 +18,7 @@ const MIN_SERVICE_UPTIME_S = 3 * DAY;
 const MIN_SHARE_OF_NODE_UPTIME = 0.8;
 
 /** Classifies how long a guest has been running. `with its node` means nearly since its node booted. */
-export function tenureOf({ node, uptime = 0 }: Guest, nodes: readonly Node[]): 'permanent' | 'with its node' | 'brief' {
+export function classifyUptime({ node, uptime = 0 }: Guest, nodes: readonly Node[]): 'permanent' | 'with its node' | 'brief' {
   if (uptime >= PERMANENT_UPTIME_S) return 'permanent';
   const nodeUptime = nodes.find((candidate) => candidate.node === node)?.uptime;
   return nodeUptime !== undefined && uptime >= Math.max(MIN_SERVICE_UPTIME_S, nodeUptime * MIN_SHARE_OF_NODE_UPTIME)
@@ -35,7 +35,7 @@ export const neighbours = clusterFact('configurations of other running guests', 
 
 async function readNeighbours({ call, base, vmid }: ReadContext): Promise<Reading<ConfigScan['configs']>> {
   const subjectGuest = base.inventory.guests.find((guest) => guest.vmid === vmid);
-  if (subjectGuest === undefined || tenureOf(subjectGuest, base.inventory.nodes) !== 'with its node') return withGaps([]);
+  if (subjectGuest === undefined || classifyUptime(subjectGuest, base.inventory.nodes) !== 'with its node') return withGaps([]);
   const running = guestsToScan({ base, node: undefined }).filter((guest) => guest.status === 'running' && guest !== subjectGuest);
   const onSameNode = running.filter(({ node }) => node === subjectGuest.node);
   const others = onSameNode.length > 0 ? onSameNode : running;

@@ -16,7 +16,7 @@ import {
   onObject,
   related,
 } from '../../findings/finding.ts';
-import { hostsOf, plainNode } from '../../models/placement/ha-rules.ts';
+import { hostsOf, withoutPriority } from '../../models/placement/ha-rules.ts';
 import { isUnknownRule, ruleStatus, unknownRuleText } from '../../models/placement/rule-status.ts';
 import { type HaGroup, type HaManager, type HaResource, type HaRule, type HaStatus, silentFor } from '../../pve/ha/read-ha.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
@@ -370,7 +370,7 @@ function unmetRuleFindings(
       },
     ];
   if (rule.type !== 'node-affinity') return [];
-  const nodes = hostsOf(rule, allNodes).map(plainNode);
+  const nodes = hostsOf(rule, allNodes).map(withoutPriority);
   if (rule.strict && managed.length > 0 && nodes.length > 0 && !nodes.some((node) => online.includes(node)))
     return [
       {
@@ -385,7 +385,7 @@ function unmetRuleFindings(
 /** Reports a restricted HA group that has resources to run, but no node online. */
 function unmetGroupFindings(group: HaGroup, resources: readonly HaResource[], online: readonly string[]): readonly Finding[] {
   const members = resources.filter((resource) => resource.group === group.group).map((resource) => resource.sid);
-  const nodes = group.nodes.map(plainNode);
+  const nodes = group.nodes.map(withoutPriority);
   if (!group.restricted || members.length === 0 || nodes.some((node) => online.includes(node))) return [];
   return [
     {

@@ -7,14 +7,14 @@ import { type Finding, type FindingTarget, onGuest, onNode } from '../../finding
 import {
   describeShortage,
   describeStray,
+  findMemoryShortages,
+  findStrayGuests,
   type HaReview,
   isPinned,
   ownRecovery,
-  shortagesOf,
-  straysOf,
 } from '../../models/placement/ha-review.ts';
 import { constraintsOf } from '../../models/placement/ha-rules.ts';
-import { missingVlansOf } from '../../models/placement/missing-vlans.ts';
+import { findMissingVlans } from '../../models/placement/missing-vlans.ts';
 import type { Recovery } from '../../models/placement/node-loss.ts';
 import { unknownRuleText } from '../../models/placement/rule-status.ts';
 import type { Obstacle, Topic } from '../../models/placement/verdict.ts';
@@ -97,7 +97,7 @@ export const failoverChecks: readonly Check[] = [
     needs: ['placement'],
     undecided: (facts) => underUnknownRules(facts, ({ node }) => onNode(node)),
     judge: ({ placement }) =>
-      shortagesOf(placement).map((shortage) => ({ on: onNode(shortage.node), evidence: describeShortage(shortage) })),
+      findMemoryShortages(placement).map((shortage) => ({ on: onNode(shortage.node), evidence: describeShortage(shortage) })),
   }),
   defineCheck({
     id: 'PVE-H17',
@@ -111,7 +111,8 @@ export const failoverChecks: readonly Check[] = [
     next: suggestCall('get_guest', 'vmid=<vmid> sections=migration'),
     needs: ['placement'],
     undecided: underUnknownRules,
-    judge: ({ placement }) => straysOf(placement).map((stray) => ({ on: onGuest(stray.guest), evidence: describeStray(stray) })),
+    judge: ({ placement }) =>
+      findStrayGuests(placement).map((stray) => ({ on: onGuest(stray.guest), evidence: describeStray(stray) })),
   }),
   defineCheck({
     id: 'PVE-G16',
@@ -155,7 +156,7 @@ export const failoverChecks: readonly Check[] = [
     unknown: ({ details }) => [...details.values()].flatMap(({ guest }) => (isActive(guest) ? [] : onGuest(guest))),
     judge: ({ placement, details }) => {
       const running = [...details.values()].filter(({ guest }) => isActive(guest) && !isManaged(guest.haState));
-      return missingVlansOf(placement.model, running).flatMap(({ guest, obstacles }) => findingPerFault(guest, obstacles));
+      return findMissingVlans(placement.model, running).flatMap(({ guest, obstacles }) => findingPerFault(guest, obstacles));
     },
   }),
 ];

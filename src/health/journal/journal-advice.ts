@@ -35,10 +35,10 @@ export const BEING_REBUILT: StateAdvice = {
  * Overrides an array's advice for LVM's RAID volumes: /proc/mdstat doesn't list them, and no line says which one is
  * affected.
  */
-export const OF_LVM_RAID: StateAdvice = { command: SEE_VOLUMES, stopsWrites: undefined };
+export const LVM_RAID_ADVICE: StateAdvice = { command: SEE_VOLUMES, stopsWrites: undefined };
 
 /** The advice for each lasting state of a device. `is` is the state's word in the evidence, as in `degraded for 2h`. */
-export const OF_STATES: Readonly<Record<StateKind, StateAdvice & { readonly is: string }>> = {
+export const ADVICE_BY_STATE: Readonly<Record<StateKind, StateAdvice & { readonly is: string }>> = {
   'raid-degraded': {
     is: 'degraded',
     happened: 'RAID array is degraded',

@@ -5,7 +5,7 @@ import { applyEntries, NO_OBJECTS } from '../../findings/accepting.ts';
 import { type CheckFinding, checkContext } from '../../findings/check.ts';
 import { currentFindingsOf } from '../../findings/current-findings.ts';
 import { parseDisks } from '../../pve/nodes/read-disks.ts';
-import { hasNews, newsOf } from '../../report/compare/news.ts';
+import { findNews, hasNews } from '../../report/compare/news.ts';
 import type { SavedRun } from '../../report/runs.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { journalChecks } from './checks.ts';
@@ -207,7 +207,7 @@ describe('a report on each of several mornings', () => {
         factValues: [{ checks: [check.id], objects: [] }],
         watches: [watchOf('n1', { ...digest, disks })],
       };
-      const news = newsOf(run, { previous, remindAfter: DAY }, { checks: [check], nodeOf: () => 'n1' });
+      const news = findNews(run, { previous, remindAfter: DAY }, { checks: [check], nodeOf: () => 'n1' });
       previous = news.saved;
       const change = news.comparison?.changes.find(({ finding }) => finding.knownUntil !== undefined)?.kind;
       const isOpen = news.saved.findings.some(({ knownUntil }) => knownUntil !== undefined);

@@ -16,7 +16,7 @@ import { unique } from '../../util/collections/unique.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { withLoad } from '../storage/storage-users.ts';
 import type { LoggedFaults } from './facts.ts';
-import { BEING_REBUILT, DISK_GONE, OF_LVM_RAID, OF_STATES } from './journal-advice.ts';
+import { ADVICE_BY_STATE, BEING_REBUILT, DISK_GONE, LVM_RAID_ADVICE } from './journal-advice.ts';
 
 /** Matches a whole disk, such as `sda` or `nvme0n1`. */
 export const REAL_DISK = /^(?:[shv]d[a-z]+|nvme\d+n\d+|mmcblk\d+)$/;
@@ -66,7 +66,7 @@ export function stateFindings(node: string, logged: LoggedFaults, map: StorageMa
 
   function judgeArray(faulty: FaultyDevice): Finding {
     const finding = baseFinding(node, faulty, now);
-    if (faulty.device === LVM_RAID) return { ...finding, ...OF_LVM_RAID };
+    if (faulty.device === LVM_RAID) return { ...finding, ...LVM_RAID_ADVICE };
     const load = map && loadOnDevice(map, node, faulty.device);
     if (load === undefined || load.pools.length === 0)
       return withPossibleStorages(finding, storagesThatMayBeOn(faulty.device, directories));
@@ -166,7 +166,7 @@ function addEvidence(finding: Finding, words: string): Finding {
 
 function baseFinding(node: string, faulty: FaultyDevice, now: number): Finding {
   const { state, stoppedAt } = faulty;
-  const { is: stateWord, ...advice } = OF_STATES[state.kind];
+  const { is: stateWord, ...advice } = ADVICE_BY_STATE[state.kind];
   const age = (time: number): string => formatDuration(Math.max(0, now - time));
   const isRebuilding = state.isRebuilding === true && stoppedAt === undefined;
   const lasting = `${stateWord} for ${state.isOnset ? '' : 'at least '}${age(state.first)}`;

@@ -2,12 +2,12 @@ import { counted, shortList } from '../../answer/units.ts';
 import { type Finding, onNode, onObject, onPart } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import {
+  competingGateways,
   faultText,
   hasAddresses,
   type LostNic,
   type NetworkFault,
   networkFaults,
-  rivalGateways,
   stackOf,
   unusedNics,
 } from '../../models/nodes/network-faults.ts';
@@ -132,7 +132,7 @@ export const networkChecks: readonly Check[] = [
     needs: ['networks'],
     judge: ({ networks }) =>
       [...networks].flatMap(([node, network]) =>
-        [...groupBy(rivalGateways(network), ({ gateway }) => (gateway.includes(':') ? 'IPv6' : 'IPv4'))].map(
+        [...groupBy(competingGateways(network), ({ gateway }) => (gateway.includes(':') ? 'IPv6' : 'IPv4'))].map(
           ([family, rivals]) => ({
             on: onNode(node),
             fault: `${family} ${rivals.map(({ name }) => name).join(' ')}`,

@@ -1,6 +1,6 @@
 import { formatBytes } from '../../answer/units.ts';
 import { type Finding, onNode, related } from '../../findings/finding.ts';
-import { claimedOn, isLikelyCache, nodeMemory, sumOn } from '../../models/nodes/node-memory.ts';
+import { isLikelyCache, memoryClaimedOn, nodeMemory, sumOverActiveGuests } from '../../models/nodes/node-memory.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
 /** Below this share of memory in use, overcommitting works: by default, the node starts to take memory back from VMs here. */
@@ -60,11 +60,11 @@ export const nodeMemoryChecks: readonly Check[] = [
       figures.flatMap((figure): Finding[] => {
         const { node, maxMem = 0 } = figure;
         const isOver = (bytes: number): boolean => maxMem > 0 && (bytes / maxMem) * 100 >= context.threshold('memory-assigned');
-        const assigned = sumOn(node, guests, (guest) => guest.maxMem);
+        const assigned = sumOverActiveGuests(node, guests, (guest) => guest.maxMem);
         if (!isOver(assigned)) return [];
         const on = onNode(node);
         const evidence = `${formatBytes(assigned)} assigned on a node with ${formatBytes(maxMem)}`;
-        if (!isOver(claimedOn(node, guests)))
+        if (!isOver(memoryClaimedOn(node, guests)))
           return [{ on, evidence: `${evidence}, counting limits that containers don't use`, severity: 'info' }];
         const memory = nodeMemory(figure, zfsCaches);
         if (memory !== undefined && memory.used / memory.total < BALLOONING_SHARE)

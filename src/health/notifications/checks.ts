@@ -3,7 +3,13 @@ import { type Cause, type Change, CLUSTER, type Finding, type FindingTarget, onN
 import { shortenError } from '../../logs/error-line.ts';
 import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { unknownText } from '../../pve/inventory/unknown-settings.ts';
-import { type Condition, conditionText, expressionText, plainValue, unknownIn } from '../../pve/tasks/match-expression.ts';
+import {
+  type Condition,
+  conditionText,
+  expressionText,
+  plainValue,
+  unknownExpressionSettings,
+} from '../../pve/tasks/match-expression.ts';
 import type { NotificationMatcher, Notifications } from '../../pve/tasks/read-notifications.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -128,7 +134,7 @@ export const notificationChecks: readonly Check[] = [
       ...possibleFailures(facts).flatMap((failure) =>
         undecidedMatchers(failure, facts.notifications).map(({ name, when }) => ({
           on: onObject(failure.fault),
-          why: unknownText(`matcher ${name}`, unknownIn(when)),
+          why: unknownText(`matcher ${name}`, unknownExpressionSettings(when)),
         })),
       ),
     ],

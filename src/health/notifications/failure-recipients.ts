@@ -7,11 +7,11 @@
 import { unknownText } from '../../pve/inventory/unknown-settings.ts';
 import {
   type Condition,
-  combined,
+  combineExpressions,
   type Expression,
   expressionText,
   plainValue,
-  unknownIn,
+  unknownExpressionSettings,
 } from '../../pve/tasks/match-expression.ts';
 import type { NotificationMatcher, Notifications } from '../../pve/tasks/read-notifications.ts';
 import { type Coverage, runsWithin } from '../../util/time/schedule.ts';
@@ -54,7 +54,7 @@ export function isUnheard(job: FailingJob, notifications: Notifications): boolea
 /** The matchers whose unknown settings decide whether anyone hears of the job's failure. */
 export function undecidedMatchers(job: FailingJob, notifications: Notifications): readonly NotificationMatcher[] {
   const possible = workingMatchers(notifications).filter(({ when }) => sendsFor(when, job) !== 'never');
-  return possible.every(({ when }) => unknownIn(undecidedPart(when, job)).length > 0) ? possible : [];
+  return possible.every(({ when }) => unknownExpressionSettings(undecidedPart(when, job)).length > 0) ? possible : [];
 }
 
 /** Describes who is notified when the job fails, e.g. `mail-relay; chat (only mon..fri 06:00-20:00); pager (disabled)`. */
@@ -90,7 +90,7 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
  */
 function undecidedConditionsText({ name, when }: NotificationMatcher, job: FailingJob): string {
   const undecided = undecidedPart(when, job);
-  const unknown = unknownIn(undecided);
+  const unknown = unknownExpressionSettings(undecided);
   if (unknown.length > 0) return `can't tell: ${unknownText(`matcher ${name}`, unknown)}`;
   return undecided.kind === 'not'
     ? `except ${expressionText(undecided.part, plainValue)}`
@@ -104,7 +104,7 @@ function undecidedPart(when: Expression, job: FailingJob): Expression {
   if (when.kind === 'not') return { kind: 'not', part: undecidedPart(when.part, job) };
   if (when.kind !== 'all-of' && when.kind !== 'any-of') return when;
   const undecided = when.parts.map((part) => undecidedPart(part, job)).filter(({ kind }) => kind !== 'constant');
-  return combined(when.kind, undecided);
+  return combineExpressions(when.kind, undecided);
 }
 
 const OPPOSITE: Readonly<Record<Coverage, Coverage>> = { never: 'always', sometimes: 'sometimes', always: 'never' };

@@ -1,4 +1,4 @@
-import { deliveryIn } from '../../logs/deliveries.ts';
+import { parseDelivery } from '../../logs/deliveries.ts';
 import type { BackupRun } from '../../models/backups/history/history.ts';
 
 /** A notification that a node failed to hand to its target. */
@@ -8,7 +8,7 @@ export type Undelivered = Readonly<ReturnType<typeof undeliveredIn>[number]>;
 export function undeliveredIn(runs: readonly BackupRun[]) {
   return runs.flatMap(({ task: { node }, log }) =>
     (log?.errors ?? []).flatMap(({ line }) => {
-      const { target, error } = deliveryIn(line.text) ?? {};
+      const { target, error } = parseDelivery(line.text) ?? {};
       return target === undefined || error === undefined ? [] : [{ node, target, error }];
     }),
   );

@@ -11,7 +11,7 @@ import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';
+import { FACT_NAMES, type FactName, factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import { withSources } from '../engine/define-fact.ts';
 import { type CheckGap, type FactGap, hasFailed } from '../engine/missing-data.ts';
@@ -58,7 +58,7 @@ export const UNKNOWN_RULES = 'rules with unknown settings';
  * Returns a gap for each rule of Proxmox VE that a check can't evaluate. The administrator can't fix that, so the gaps are
  * marked `unable`, and a report doesn't take them for lost visibility.
  */
-export function undecidedOf(
+export function unknownRuleGaps(
   checks: readonly Check[],
   facts: HealthFacts,
   isInFocus: (on: FindingTarget) => boolean,
@@ -72,13 +72,13 @@ export function undecidedOf(
 }
 
 /** Returns the failed reads of the checks' optional data (`uses`), which can still decide a finding's name or severity. */
-export function unsureOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
+export function failedOptionalGaps(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const failed = optionalGapsOf(checks, facts).filter((factGap) => hasFailed(factGap) || factGap.isDown === true);
   return [...failed, ...failoverGaps(checks, facts)];
 }
 
 /** Returns the checks' optional data that the token isn't allowed to read. */
-export function withheldFrom(checks: readonly Check[], facts: HealthFacts): readonly WithheldData[] {
+export function refusedOptionalData(checks: readonly Check[], facts: HealthFacts): readonly WithheldData[] {
   const refused = optionalGapsOf(checks, facts).filter(({ needs, kind }) => needs !== undefined || kind === 'forbidden');
   const byData = groupBy(refused, ({ what, needs }) => `${what} without ${needs?.privilege ?? 'permission'}`);
   return [...byData].map(([id, gaps]) => ({ id, checks: unique(gaps.map(({ check }) => check.id)) }));
@@ -109,7 +109,7 @@ function failoverGaps(checks: readonly Check[], facts: HealthFacts): readonly Ch
 
 /** Returns what messages call a fact's data. A derived fact without a name takes that of its source. */
 function dataNameOf(name: FactName): string | undefined {
-  return withSources(entryOf(name)).findLast(({ what }) => what !== undefined)?.what;
+  return withSources(factDefinitionOf(name)).findLast(({ what }) => what !== undefined)?.what;
 }
 
 /** Whether a problem could hide behind this gap. Data that doesn't apply (`asked`) hides nothing, if the check still ran. */
@@ -125,7 +125,11 @@ type HiddenDataLabel = (hidden: readonly CheckGap[]) => string;
  *
  * @param alreadyReported the missing privileges that the answer names already
  */
-export function gapsOf(checkGaps: readonly CheckGap[], label: HiddenDataLabel, alreadyReported: readonly Hidden[] = []): Gaps {
+export function summariseCheckGaps(
+  checkGaps: readonly CheckGap[],
+  label: HiddenDataLabel,
+  alreadyReported: readonly Hidden[] = [],
+): Gaps {
   const problems = checkGaps.flatMap(({ needs, kind, skipped, nodes, why, about, problem }): ReadProblem[] => {
     if (needs !== undefined || kind === undefined || skipped !== undefined) return [];
     if (problem?.where.node !== undefined && kind !== 'node-unreachable') return [problem];
@@ -165,7 +169,7 @@ function groupByPrivileges(
  * Adds `clause` as the reason for incomplete coverage, unless the gaps have a reason already. It is meant for the structured
  * data: the answer's text names what is missing.
  */
-export function explainedBy(clause: string, gaps: Gaps): Gaps {
+export function withFallbackReason(clause: string, gaps: Gaps): Gaps {
   const isExplained = gaps.coverage === 'complete' || gaps.problems.length + gaps.hidden.length > 0 || gaps.why !== undefined;
   return isExplained ? gaps : { ...gaps, why: [clause], limits: [...(gaps.limits ?? []), { why: clause }] };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { finds } from '../../../test/support/findings.ts';
 import type { CheckGap } from '../engine/missing-data.ts';
-import { hiddenData, missingData } from './data-names.ts';
+import { hiddenDataText, missingDataNames } from './data-names.ts';
 
 const check = finds('D01', 'disks', 'warning');
 const gap = (part: Partial<CheckGap>): CheckGap => ({
@@ -22,16 +22,16 @@ test.each<[Partial<CheckGap>[], string[]]>([
   [[{ places: datastore('cold') }, { places: datastore('usb'), what: 'snapshots' }], ['2 datastores (cold, usb)']],
   [[{ places: datastore('main') }, { places: datastore('main', 'b') }], ['2 datastores (main on a, main on b)']],
 ])('data that is missing in %j is named with its places', (gaps, names) => {
-  expect(missingData(gaps.map(gap))).toEqual(names);
+  expect(missingDataNames(gaps.map(gap))).toEqual(names);
 });
 
 test.each<Partial<CheckGap>>([{}, { needs: { privilege: 'VM.Audit', path: '/vms' } }])(
   'no places are named if the data may be missing elsewhere too: %j',
   (anywhere) => {
-    expect(missingData([gap({ nodes: ['n1'] }), gap(anywhere)])).toEqual(['disks (partly)']);
+    expect(missingDataNames([gap({ nodes: ['n1'] }), gap(anywhere)])).toEqual(['disks (partly)']);
   },
 );
 
 test('hidden data is named once, however many checks need it', () => {
-  expect(hiddenData([gap({}), gap({}), gap({ what: 'updates' })])).toBe('disks, updates');
+  expect(hiddenDataText([gap({}), gap({}), gap({ what: 'updates' })])).toBe('disks, updates');
 });

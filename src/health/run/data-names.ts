@@ -11,12 +11,12 @@ const MAX_NAMED = 3;
 export const INVENTORY = 'nodes, guests or storages';
 
 /** Lists the kinds of data for a `Hidden:` line, which continues with the privilege and its paths. */
-export function hiddenData(hidden: readonly CheckGap[]): string {
+export function hiddenDataText(hidden: readonly CheckGap[]): string {
   return shortList(unique(hidden.map(({ what = INVENTORY }) => what)), MAX_NAMED);
 }
 
 /** One name for each kind of data, in their order: `certificates`, `backups on storages (nas)`, `2 datastores (cold, usb)`. */
-export function missingData(checkGaps: readonly CheckGap[]): readonly string[] {
+export function missingDataNames(checkGaps: readonly CheckGap[]): readonly string[] {
   // A datastore that can't be read lacks every kind of data, so the datastore is named instead.
   const kinds = groupBy(checkGaps, (gap) => (isInDatastores(gap) ? DATASTORES : gap.what));
   return [...kinds].flatMap(([what, gaps]) => {

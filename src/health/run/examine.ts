@@ -1,6 +1,6 @@
 /** Examines a cluster. check_health, the overview, the report and the page all show the result of this one function. */
 
-import { brokenIn, type Outage } from '../../api/outage.ts';
+import { type Outage, outagesBehind } from '../../api/outage.ts';
 import { attempt, type Gaps, mergeGaps } from '../../api/reading.ts';
 import { allEntries } from '../../findings/accepting.ts';
 import { checkContext } from '../../findings/check.ts';
@@ -18,7 +18,7 @@ import { absencesAmong, type FactReading, readHealthFacts } from '../engine/read
 import { guestsToScan } from '../engine/read-guests.ts';
 import { judgeReplicas } from '../subject/judge-targets.ts';
 import { causeChecksOf, type Focus, factsOf, type HealthVerdict, judgeHealth } from './judge.ts';
-import { readAcceptedEntries, shownTo } from './read-accepted.ts';
+import { hideForeignEntries, readAcceptedEntries } from './read-accepted.ts';
 import { compareAdvice } from './select-checks.ts';
 
 export interface HealthRequest extends Partial<Focus>, Partial<Pick<HealthScope, 'deep' | 'isOverview' | 'after' | 'upTo'>> {
@@ -73,7 +73,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
     unsure: accepted.unsure,
     skipped: accepted.skipped,
   });
-  const { verdict, acceptedFault } = shownTo(call, { verdict: fullVerdict, acceptedFault: accepted.fault });
+  const { verdict, acceptedFault } = hideForeignEntries(call, { verdict: fullVerdict, acceptedFault: accepted.fault });
 
   const gaps = mergeGaps(base.guests, base.storages, staleInventoryGaps(inventory));
   const tokenOutages = (await lacksPrivileges(call, base)) ? [NO_PRIVILEGES] : [];
@@ -94,7 +94,7 @@ function findOutages(
   { inventory, facts, gaps }: Pick<Examination, 'inventory' | 'facts' | 'gaps'>,
   { isAboutAll, host }: HealthRequest,
 ): readonly Outage[] {
-  const observed = brokenIn([...Object.values(facts).flatMap(({ factGaps }) => factGaps), ...gaps.problems]);
+  const observed = outagesBehind([...Object.values(facts).flatMap(({ factGaps }) => factGaps), ...gaps.problems]);
   if (isAboutAll) return outageOf(inventory, facts.membership.data?.quorate, observed);
   const nodes = inventory.nodes.filter(({ node, lacksCorosync }) => node === host || lacksCorosync);
   return [...outageOf({ ...inventory, nodes }, undefined, []), ...observed];

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { onNode } from '../../findings/finding.ts';
-import { entryOf } from '../all-facts.ts';
-import { placed } from './blind-spots.ts';
-import { sortGaps } from './explained-gaps.ts';
+import { factDefinitionOf } from '../all-facts.ts';
+import { splitByPlace } from './blind-spots.ts';
+import { separateExplainedGaps } from './explained-gaps.ts';
 import { checkOf } from './select-checks.ts';
 
-const DISKS = { check: checkOf('D01'), what: entryOf('disks').what, kind: 'timeout', nodes: ['n1'] };
+const DISKS = { check: checkOf('D01'), what: factDefinitionOf('disks').what, kind: 'timeout', nodes: ['n1'] };
 const ON_BOTH = { ...DISKS, nodes: ['n1', 'n2'] };
 
 const found = (id: string) => [{ check: checkOf(id), finding: { on: onNode('n1') }, severity: 'warning' }];
@@ -17,14 +17,14 @@ test.each([
   ["a failed read of the cluster's beside an offline node", { ...DISKS, nodes: undefined }, found('Q02'), 1],
   ['what is missing by design', { ...DISKS, skipped: 'unable', isByDesign: true }, [], 0],
 ])('what stays unexplained of %s', (_, gap, findings, left) => {
-  expect(sortGaps([gap], findings, []).unexplained).toHaveLength(left);
+  expect(separateExplainedGaps([gap], findings, []).unexplained).toHaveLength(left);
 });
 
 test.each([
   ['a hang', found('N19'), []],
-  ['an accepted gap', [], [{ gaps: placed(DISKS) }]],
+  ['an accepted gap', [], [{ gaps: splitByPlace(DISKS) }]],
 ])("%s doesn't explain the same gap on another node", (_, findings, accepted) => {
-  expect(sortGaps([ON_BOTH], findings, accepted)).toMatchObject({
+  expect(separateExplainedGaps([ON_BOTH], findings, accepted)).toMatchObject({
     explainedAt: [{ node: 'n1' }],
     unexplained: [{ places: [{ node: 'n2' }] }],
   });

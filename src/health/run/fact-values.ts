@@ -7,7 +7,7 @@ import type { CheckContext } from '../../findings/check.ts';
 import { EVERY_OBJECT, type FactValues, type ListedObject, type ObjectValues, VALUE_NAMES } from '../../findings/fact-values.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { entryOf, type FactName, type HealthFacts } from '../all-facts.ts';
+import { type FactName, factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 
 interface ClusterData {
@@ -21,7 +21,7 @@ export function collectFactValues(checks: readonly Check[], cluster: ClusterData
     needs.map((fact, index) => ({
       id,
       fact,
-      mustList: index === 0 ? (mustList ?? entryOf(fact).passEvidence.mustList) : undefined,
+      mustList: index === 0 ? (mustList ?? factDefinitionOf(fact).passEvidence.mustList) : undefined,
     })),
   );
   const factValues = [...groupBy(requirements, ({ fact, mustList }) => `${fact} ${mustList}`).values()].map((sameFact) => {
@@ -39,7 +39,7 @@ export function collectFactValues(checks: readonly Check[], cluster: ClusterData
 function listObjects(fact: FactName, { facts, guests }: ClusterData): readonly ObjectValues[] {
   const { data } = facts[fact];
   if (data === undefined) return [{ name: EVERY_OBJECT, state: undefined }];
-  return entryOf(fact).passEvidence.objects(data, { guests, storages: facts.storages.data ?? [] });
+  return factDefinitionOf(fact).passEvidence.objects(data, { guests, storages: facts.storages.data ?? [] });
 }
 
 function withMissingValues(object: ObjectValues): ListedObject {

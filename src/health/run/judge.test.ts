@@ -9,8 +9,8 @@ import { healthChecks } from '../all-checks.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import { ABSENT, denied } from '../engine/define-fact.ts';
-import { gapsOf, uncheckedRows } from './check-gaps.ts';
-import { hiddenData } from './data-names.ts';
+import { summariseCheckGaps, uncheckedRows } from './check-gaps.ts';
+import { hiddenDataText } from './data-names.ts';
 import { idRanges } from './id-ranges.ts';
 import { type Focus, judgeHealth } from './judge.ts';
 
@@ -190,7 +190,7 @@ describe('checks that were not run', () => {
     });
     expect([run, total]).toEqual([[], 3]);
     expect(uncheckedRows(checkGaps)).toEqual([{ checks: 'Q01, H01, H02', run: 'no', why: 'needs Sys.Audit on /' }]);
-    expect(gapsOf(checkGaps, ({ length }) => `${length} checks`).hidden).toEqual([{ ...needs, what: '3 checks' }]);
+    expect(summariseCheckGaps(checkGaps, ({ length }) => `${length} checks`).hidden).toEqual([{ ...needs, what: '3 checks' }]);
   });
 
   test('no data is named on two Hidden lines, and no privilege that the answer names already', () => {
@@ -201,7 +201,7 @@ describe('checks that were not run', () => {
     const gap = (what: string, path: string) => ({ ...check, what, needs: { privilege: 'VM.Audit', path } });
     const checkGaps = [gap('a', '/vms/100'), gap('a', '/vms/101'), gap('b', '/vms/101'), gap('c', '/vms/102')];
     const told = [{ what: 'guests', privilege: 'VM.Audit', path: '/vms/102' }];
-    expect(gapsOf(checkGaps, hiddenData, told).hidden.map(({ what, path }) => [what, path])).toEqual([
+    expect(summariseCheckGaps(checkGaps, hiddenDataText, told).hidden.map(({ what, path }) => [what, path])).toEqual([
       ['a, b', '/vms/100'],
       ['a, b', '/vms/101'],
     ]);
@@ -222,7 +222,7 @@ describe('checks that were not run', () => {
       { checks: 'N11', run: 'partly', nodes: ['n2', 'n3'], why: 'needs Sys.Audit on /nodes/n2, /nodes/n3' },
       { checks: 'N11', run: 'partly', nodes: ['n4'], why: 'n4 is offline' },
     ]);
-    expect(gapsOf(checkGaps, () => '').problems).toEqual([]);
+    expect(summariseCheckGaps(checkGaps, () => '').problems).toEqual([]);
   });
 
   test('a check that throws is reported, and the others still run', () => {

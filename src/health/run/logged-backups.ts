@@ -6,7 +6,7 @@
 import type { CheckContext } from '../../findings/check.ts';
 import type { LoggedBackups } from '../../findings/health-run.ts';
 import { restsOnLogs } from '../../models/backups/coverage.ts';
-import { unlistedPlace } from '../../models/backups/read-coverage.ts';
+import { findUnlistedPlace } from '../../models/backups/read-coverage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import { coverageByVmid } from '../backups/judged-backups.ts';
@@ -18,7 +18,7 @@ export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, co
   const { data: guests = [] } = facts.guests;
   const refusedPlaces = backups.places.filter(({ state }) => state === 'logs');
   const unlistedPlaces = refusedPlaces.filter((place) =>
-    guests.some((guest) => !guest.template && unlistedPlace([place], place.storage, guest)),
+    guests.some((guest) => !guest.template && findUnlistedPlace([place], place.storage, guest)),
   );
   const otherFacts = {
     jobs: facts.jobs.data,

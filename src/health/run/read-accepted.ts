@@ -5,9 +5,9 @@
 
 import type { Acceptance, AcceptedEntries } from '../../config/settings.ts';
 import {
-  belongingAmong,
   type ClusterMatch,
   type ConfiguredCluster,
+  createClusterMatcher,
   guestsNamedIn,
   isStray,
   NO_MARKS,
@@ -34,9 +34,9 @@ export async function readClusterMatch(
   entries: readonly Acceptance[],
 ): Promise<(entry: Acceptance) => ClusterMatch> {
   const thisCluster = configuredAs(call);
-  if (!entries.some((entry) => needsMarks(entry, thisCluster))) return belongingAmong(entries, thisCluster, NO_MARKS);
+  if (!entries.some((entry) => needsMarks(entry, thisCluster))) return createClusterMatcher(entries, thisCluster, NO_MARKS);
   const unproven = entries.filter((entry) => isStray(entry, thisCluster) && entry.clusterIdentity === undefined);
-  return belongingAmong(entries, thisCluster, await readClusterMarks(call, inventory, guestsNamedIn(unproven)));
+  return createClusterMatcher(entries, thisCluster, await readClusterMarks(call, inventory, guestsNamedIn(unproven)));
 }
 
 export async function readAcceptedEntries(call: Call, inventory: Inventory): Promise<ClusterEntries> {
@@ -70,7 +70,7 @@ const HIDDEN_FAULT = "the server's log says why";
  * Leaves out what isn't the caller's to see. An entry that doesn't name the caller's cluster may concern another, and any entry can
  * name what a caller's own token isn't allowed to see.
  */
-export function shownTo({ session, lacksClusters }: Call, outcome: Outcome): Outcome {
+export function hideForeignEntries({ session, lacksClusters }: Call, outcome: Outcome): Outcome {
   const { isSupplied: isCallersToken, name, health } = session;
   if (!isCallersToken && !lacksClusters) return outcome;
   const { verdict, acceptedFault } = outcome;

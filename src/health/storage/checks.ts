@@ -7,7 +7,7 @@ import { type Cause, type Change, type Finding, onPart, onStorage, type StateAdv
 import type { Severity } from '../../findings/severity.ts';
 import { isOftenAway } from '../../models/metrics/read-absences.ts';
 import { sizeChangeText } from '../../models/metrics/size-change.ts';
-import { isNeeded } from '../../models/placement/guest-dependencies.ts';
+import { isEssentialDisk } from '../../models/placement/guest-dependencies.ts';
 import {
   isDetachable,
   nodesWithItOnRoot,
@@ -18,7 +18,7 @@ import {
 import { describeServer } from '../../models/storage-map/map-text.ts';
 import { namedPool } from '../../models/storage-map/storage-map.ts';
 import { type ServedStorage, servedStorages } from '../../models/storage-map/storage-servers.ts';
-import { targetsOf } from '../../pve/backups/read-jobs.ts';
+import { targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import type { StorageRow } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
@@ -274,7 +274,7 @@ function gradeOutage(
   if (isUnused(inactive, users, jobs)) return { severity: 'info', because };
   const isOftenOff = isOftenAway(absences, storage, nodes);
   if (isOftenOff === false) return { severity: 'warning', because: 'not usually away this long' };
-  const writers = jobs.filter((job) => job.enabled && targetsOf(job).includes(storage));
+  const writers = jobs.filter((job) => job.enabled && targetStoragesOf(job).includes(storage));
   if (writers.length > 0) {
     // A working job alone proves nothing: the last backup to a storage that has just died worked too.
     const isExpected = isOftenOff === true && writers.every(({ id }) => workingJobs?.has(id));
@@ -304,7 +304,7 @@ function activeUsers({ known }: StorageUsers): StorageUsers['known'] {
 
 /** Whether a guest in use can't run without the storage, or one that wasn't read may have a disk on it. */
 function stopsGuests(storage: Storage, users: StorageUsers): boolean {
-  const needsIt = activeUsers(users).some(({ disks }) => disks.some((disk) => isNeeded(disk) || disk.kind === 'bind'));
+  const needsIt = activeUsers(users).some(({ disks }) => disks.some((disk) => isEssentialDisk(disk) || disk.kind === 'bind'));
   return needsIt || (holdsDisks(storage) && !users.isWhole);
 }
 
@@ -317,7 +317,7 @@ function hasNoGuests({ content }: Storage, { known, isWhole }: StorageUsers): bo
 /** Whether no guest and no job uses a storage. Where there is no job at all, a script may write its backups there. */
 function isUnused(storage: Storage, users: StorageUsers, jobs: OutageFacts['jobs']): boolean {
   if (jobs === undefined || !hasNoGuests(storage, users)) return false;
-  const jobTargets = jobs.filter(({ enabled }) => enabled).flatMap(targetsOf);
+  const jobTargets = jobs.filter(({ enabled }) => enabled).flatMap(targetStoragesOf);
   return jobTargets.length === 0 ? !storage.content.includes('backup') : !jobTargets.includes(storage.storage);
 }
 

@@ -8,7 +8,7 @@ import { type Absence, MAX_ABSENCES, readAbsences } from '../../models/metrics/r
 import { MAX_CONTAINER_HISTORIES, readContainerOutlooks } from '../../models/metrics/read-container-outlooks.ts';
 import { readSpaceOutlooks } from '../../models/metrics/read-space-outlooks.ts';
 import { isDetachable } from '../../models/storage/storage-health.ts';
-import { targetsOf } from '../../pve/backups/read-jobs.ts';
+import { targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
 import { readGuestVolumes } from '../../pve/storage/read-guest-volumes.ts';
@@ -141,7 +141,7 @@ async function readForecasts({ call, base, node, subject, once }: ReadContext): 
 
 async function readStorageAbsences({ call, base, once }: ReadContext): Promise<Reading<readonly Absence[]>> {
   const [definitionsFact, jobsFact] = await Promise.all([once(definitions.read), once(jobs.read)]);
-  const jobTargets = new Set(jobsFact.data?.filter(({ enabled }) => enabled).flatMap(targetsOf));
+  const jobTargets = new Set(jobsFact.data?.filter(({ enabled }) => enabled).flatMap(targetStoragesOf));
   const storages = mergeStorages(base.inventory, definitionsFact.data ?? []);
   const absentTargets = storages.filter(
     ({ storage, state }) => jobTargets.has(storage) && (state === 'inactive' || state === 'disabled'),

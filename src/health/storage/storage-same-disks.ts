@@ -2,10 +2,10 @@
 
 import { type Finding, onStorage } from '../../findings/finding.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
-import { keptDisks } from '../../models/backups/left-out.ts';
+import { listBackedUpDisks } from '../../models/backups/left-out.ts';
 import { sharesDisk } from '../../models/storage-map/storage-map.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
-import { type BackupJob, targetOf } from '../../pve/backups/read-jobs.ts';
+import { type BackupJob, targetStorageOn } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { coverageByVmid } from '../backups/judged-backups.ts';
@@ -31,10 +31,10 @@ export const sameDisksCheck = defineCheck({
     const coverage = coverageByVmid(facts, context);
     return [...details.values()].flatMap(({ guest, config }): Finding[] => {
       const { vmid, node } = guest;
-      const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetOf(job, node));
+      const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetStorageOn(job, node));
       const [target] = targets;
       if (config === undefined || target === undefined) return [];
-      const diskStorages = keptDisks(config).map(({ storage }) => storage);
+      const diskStorages = listBackedUpDisks(config).map(({ storage }) => storage);
       const sharedStorage = diskStorages.find((storage) =>
         targets.every((jobTarget) => sharesDisk(map, node, jobTarget, storage)),
       );
@@ -59,7 +59,7 @@ export const sameDisksCheck = defineCheck({
  */
 function isRecent({ storage, time = 0 }: BackupCopy, guest: Guest, jobs: readonly BackupJob[], now: number): boolean {
   const writingJobs = jobs.filter(
-    (job) => targetOf(job, guest.node) === storage && jobSelects({ ...job, node: undefined }, guest),
+    (job) => targetStorageOn(job, guest.node) === storage && jobSelects({ ...job, node: undefined }, guest),
   );
   return now - time <= Math.min(UNKNOWN_SCHEDULE, ...writingJobs.map(allowedAge));
 }

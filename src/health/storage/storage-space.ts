@@ -17,7 +17,7 @@ import type { Severity } from '../../findings/severity.ts';
 import { DATASTORE_FILLING, FREE_ZFS_SPACE, POOL_HAS_ROOM, RELEASE_RESERVATION } from '../../findings/space-advice.ts';
 import { reliablyFullIn, type StorageForecast } from '../../models/metrics/forecast.ts';
 import { provisionedSize, storagesOn } from '../../models/metrics/read-thin-pool-use.ts';
-import { isOrphan, useText, volumeJudge } from '../../models/placement/volume-use.ts';
+import { createVolumeJudge, isOrphan, useText } from '../../models/placement/volume-use.ts';
 import { fullnessOf, isFullerThanPool, isThick, zfsPoolOf } from '../../models/storage/storage-health.ts';
 import { poolUnder } from '../../models/storage-map/storage-map.ts';
 import { isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
@@ -201,7 +201,7 @@ export const storageSpaceChecks: readonly Check[] = [
     also: ['replicas'],
     thresholds: ['storage-warning'],
     judge: ({ volumes, details, allGuests, definitions, storages, replicas }, context) => {
-      const useOf = volumeJudge({
+      const useOf = createVolumeJudge({
         guests: allGuests,
         seesAll: true,
         disks: new Map(

@@ -3,8 +3,8 @@ import type { ReadProblem } from '../../api/reading.ts';
 import { type Gaps, mergeGaps, truncationGaps, unreadGaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type CheckGap, isUnexpectedGap } from '../engine/missing-data.ts';
-import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../run/check-gaps.ts';
-import { hiddenData, INVENTORY, missingData } from '../run/data-names.ts';
+import { isReportedElsewhere, summariseCheckGaps, UNKNOWN_RULES } from '../run/check-gaps.ts';
+import { hiddenDataText, INVENTORY, missingDataNames } from '../run/data-names.ts';
 
 const MAX_RULES_NAMED = 2;
 
@@ -18,7 +18,7 @@ export function toAnswerGaps(checkGaps: readonly CheckGap[], reported: Gaps): Ga
   const unknownRules = unique(checkGaps.filter(({ what }) => what === UNKNOWN_RULES).map(({ why }) => String(why)));
   return mergeGaps(
     unreadGaps(unknownRules.length > 0, inSentence(unknownRules, 'and', MAX_RULES_NAMED)),
-    gapsOf(unreported, hiddenData, reported.hidden),
+    summariseCheckGaps(unreported, hiddenDataText, reported.hidden),
     unreadGaps(unexpected.length > 0, `${missingText(unexpected)} couldn't be checked`),
     truncationGaps(expected.length > 0, `not checked: ${missingText(expected)}`, missingText(expected)),
   );
@@ -46,5 +46,7 @@ function repeatsProblem({ places = [], broken, kind, nodes = [] }: CheckGap, pro
 
 /** Lists the missing kinds of data. Gaps in the inventory have no name, so they are described by their reasons. */
 function missingText(checkGaps: readonly CheckGap[]): string {
-  return inSentence(missingData(checkGaps)) || `${INVENTORY} (${inSentence(unique(checkGaps.map(({ why }) => String(why))))})`;
+  return (
+    inSentence(missingDataNames(checkGaps)) || `${INVENTORY} (${inSentence(unique(checkGaps.map(({ why }) => String(why))))})`
+  );
 }

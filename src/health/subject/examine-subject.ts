@@ -11,14 +11,14 @@ import { type Dependencies, readDependencies } from '../../models/needs/read-dep
 import { type Call, failingFast } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import { guestCoverage, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
-import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';
+import { FACT_NAMES, type FactName, factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 import { NO_BUDGET } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { Fact, HealthBase, PerNode } from '../engine/define-fact.ts';
 import type { CheckGap } from '../engine/missing-data.ts';
 import { readHealthFacts } from '../engine/read-facts.ts';
-import { awaitsSymptom, isDue, type SubjectOutline, type SuspectedCause } from '../engine/when.ts';
-import { UNKNOWN_RULES, undecidedOf } from '../run/check-gaps.ts';
+import { isDeferredFact, isDue, type SubjectOutline, type SuspectedCause } from '../engine/when.ts';
+import { UNKNOWN_RULES, unknownRuleGaps } from '../run/check-gaps.ts';
 import { causeChecksOf, factsOf, type HealthVerdict, judgeHealth } from '../run/judge.ts';
 import type { ClusterEntries } from '../run/read-accepted.ts';
 import { readAcceptedEntries } from '../run/read-accepted.ts';
@@ -100,7 +100,7 @@ export async function examineSubject(
     symptoms,
     isWrong: symptoms.length > 0,
     run,
-    spared: FACT_NAMES.filter((name) => !(name in preloaded) && awaitsSymptom(entryOf(name).when, outline, symptoms)),
+    spared: FACT_NAMES.filter((name) => !(name in preloaded) && isDeferredFact(factDefinitionOf(name).when, outline, symptoms)),
     checkGaps,
     dependencyGaps: mergeGaps(dependencies),
   };
@@ -110,14 +110,16 @@ export async function examineSubject(
 /** The first pass: runs the checks without their optional facts, and repeats while new symptoms call for further facts. */
 async function screen(setup: Setup, symptoms: readonly SuspectedCause[]): Promise<Screening> {
   const { call, base, subject, outline, preloaded } = setup;
-  const skippedFacts = FACT_NAMES.filter((name) => !(name in preloaded) && !isDue(entryOf(name).when, outline, symptoms));
+  const skippedFacts = FACT_NAMES.filter(
+    (name) => !(name in preloaded) && !isDue(factDefinitionOf(name).when, outline, symptoms),
+  );
   const checks = checksFor(subject).filter((check) => essentialFacts(check).every((name) => !skippedFacts.includes(name)));
   const factNames = [...FREE_FACTS, ...CEPH_LAYOUT_FACTS, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
   const given = { ...Object.fromEntries(skippedFacts.map((name) => [name, NOT_READ])), ...preloaded };
   const facts = await readFacts(assumingFullView(call), factNames, { base, subject, given, isFirstPass: true });
   const verdict = judge(setup, checks, facts);
   const allSymptoms = [...symptoms, ...verdict.findings.flatMap((finding) => symptomOf(finding, subject) ?? [])];
-  const needsMoreFacts = skippedFacts.some((name) => isDue(entryOf(name).when, outline, allSymptoms));
+  const needsMoreFacts = skippedFacts.some((name) => isDue(factDefinitionOf(name).when, outline, allSymptoms));
   return needsMoreFacts ? screen(setup, allSymptoms) : { ...verdict, symptoms: allSymptoms };
 }
 
@@ -151,7 +153,7 @@ function judge(
   const verdict = judgeHealth(checks, facts, { by: context, focus, guests: base.inventory.guests, acceptances });
   const checkGaps = [
     ...verdict.checkGaps.filter(({ what }) => what !== UNKNOWN_RULES),
-    ...undecidedOf(verdict.run, facts, ({ vmid }) => vmid === subject.guest?.vmid),
+    ...unknownRuleGaps(verdict.run, facts, ({ vmid }) => vmid === subject.guest?.vmid),
   ];
   return { ...verdict, checkGaps, findings: verdict.findings.filter((finding) => concerns(finding, subject, outline.list)) };
 }

@@ -1,7 +1,7 @@
 /** Tells the placement model, which decides where a guest can run, which storages on the target nodes take no writes. */
 
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { configuredGuests, type Model, modelOf } from '../../models/placement/model.ts';
+import { buildPlacementModel, configuredGuests, type Model } from '../../models/placement/model.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';
@@ -27,7 +27,7 @@ export async function judgeTargets(
     return matching.length < usedNames.length ? nodeStorages : matching;
   });
   const stops = await readWriteStops(call, inventory, { storages });
-  return withGaps(modelOf({ ...model.facts, writeStops: stops.data }), stops);
+  return withGaps(buildPlacementModel({ ...model.facts, writeStops: stops.data }), stops);
 }
 
 /**

@@ -6,7 +6,7 @@
 import type { CheckFinding } from '../../findings/check.ts';
 import { type Dependency, dependenciesOf } from '../../models/needs/dependencies.ts';
 import type { Dependencies } from '../../models/needs/read-dependencies.ts';
-import { STOPPED_STATES, stopOf, type WriteStop } from '../../models/storage/write-stop.ts';
+import { STOPPED_STATES, type WriteStop, worstWriteStop } from '../../models/storage/write-stop.ts';
 import { isAbout } from './subject.ts';
 
 export interface JudgedDependency extends Dependency {
@@ -22,7 +22,9 @@ export function withWriteStops(dependencies: Dependencies, findings: readonly Ch
   const stops = writeStopsOf(dependencies, findings);
   return dependencies.list.map((dependency) => {
     const writeStop =
-      dependency.kind === 'storage' ? stopOf({ storage: dependency.name, nodes: [dependency.node ?? ''] }, stops) : undefined;
+      dependency.kind === 'storage'
+        ? worstWriteStop({ storage: dependency.name, nodes: [dependency.node ?? ''] }, stops)
+        : undefined;
     return writeStop === undefined
       ? dependency
       : { ...dependency, writeStop, figures: STOPPED_STATES[writeStop.extent] ?? dependency.figures };

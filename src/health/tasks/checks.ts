@@ -6,7 +6,7 @@ import { refusedPlace } from '../../models/backups/history/build-history.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { hadStartedBy, newestTaskFirst, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { type Streak, streaksOf } from '../../pve/tasks/streaks.ts';
-import { failedAsOne, type GuestOutcome } from '../../pve/tasks/task-failure.ts';
+import { allGuestsFailedAlike, type GuestOutcome } from '../../pve/tasks/task-failure.ts';
 import { actionName, isMultiGuestBackup, isTaskType, locksOf, movesData } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { HOUR } from '../../util/time/durations.ts';
@@ -17,7 +17,7 @@ import { backupErrorsCheck } from '../backups/backup-errors.ts';
 import { onJob } from '../backups/judged-backups.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { START_OBSTACLES } from '../guests/guest-starts.ts';
-import { outcomeOf } from './task-aftermath.ts';
+import { whyNoActionNeeded } from './task-aftermath.ts';
 
 const MAX_REASON_CHARS = 120;
 const ENDINGS: Partial<Record<Task['state'], string>> = { unknown: 'was interrupted', warning: 'ended with warnings' };
@@ -54,7 +54,7 @@ export const taskChecks: readonly Check[] = [
       toFindings(
         streaksOf(ended, aftermath.latestTasks ?? [], 'failed')
           .flatMap((streak) => attributeFailure(toFault(streak, taskCauses), aftermath.failedRuns, guestOutcomes))
-          .map((failure) => ({ ...failure, outcome: outcomeOf(failure.streak, aftermath) })),
+          .map((failure) => ({ ...failure, outcome: whyNoActionNeeded(failure.streak, aftermath) })),
       ),
   }),
   defineCheck({
@@ -165,7 +165,8 @@ function splitByGuest(taskFault: TaskFault, outcomes: FactData['guestOutcomes'] 
   const guestOutcomes = outcomes?.get(upid) ?? [];
   const missed = guestOutcomes.filter(({ result }) => result !== 'ok');
   if (!isMultiGuestBackup({ type, id })) return [taskFault];
-  if (missed.length === 0 || failedAsOne(guestOutcomes)) return [{ ...taskFault, fault: nameOfRun(last, guestOutcomes) }];
+  if (missed.length === 0 || allGuestsFailedAlike(guestOutcomes))
+    return [{ ...taskFault, fault: nameOfRun(last, guestOutcomes) }];
   return missed.map(({ vmid, why }) => ({ ...taskFault, fault: `vzdump ${vmid}`, reason: why ?? taskFault.reason }));
 }
 

@@ -1,6 +1,6 @@
 /** Whether what has happened since a task failed shows that it needs no action. */
 
-import { recoveryOf } from '../../models/backups/history/job-results.ts';
+import { findRecoveringRun } from '../../models/backups/history/job-results.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { newestTaskFirst, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import type { Streak } from '../../pve/tasks/streaks.ts';
@@ -28,9 +28,12 @@ export interface Aftermath {
 }
 
 /** Says why a failure needs no action any more, e.g. `succeeded later`. Undefined if it may still need some. */
-export function outcomeOf(streak: Streak, { guests, allGuests, latestTasks = [], lastRuns }: Aftermath): string | undefined {
+export function whyNoActionNeeded(
+  streak: Streak,
+  { guests, allGuests, latestTasks = [], lastRuns }: Aftermath,
+): string | undefined {
   const { last, recovery } = streak;
-  if (isTaskType(last, 'backup')) return lastRuns && recoveryOf(lastRuns, streak) ? 'succeeded later' : undefined;
+  if (isTaskType(last, 'backup')) return lastRuns && findRecoveringRun(lastRuns, streak) ? 'succeeded later' : undefined;
   if (recovery !== undefined) return 'succeeded later';
   if (INTERRUPTED.test(last.status ?? '') && !endedInShutdown(last, latestTasks)) return 'cancelled';
   if (isTaskType(last, 'transfer')) return 'only a file transfer';

@@ -3,8 +3,8 @@ import { type Cause, type Finding, onNode, related } from '../../findings/findin
 import { coreUpdates, isDebianFix, type Repository } from '../../pve/maintenance/read-updates.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
-import { BACKLOG } from './facts.ts';
-import { isPastFirstMaintenance, overdueUptime, upgradeOf } from './upgrading.ts';
+import { MIN_UPDATE_BACKLOG } from './facts.ts';
+import { isPastFirstMaintenance, overdueUptime, upgradeAdvice } from './upgrading.ts';
 
 /** This many waiting updates show that a node is neglected, however often it is rebooted. */
 const MIN_NEGLECTED_UPDATES = 50;
@@ -32,12 +32,12 @@ export const updateChecks: readonly Check[] = [
       [...updates].flatMap(([node, list]): Finding[] => {
         const fixes = list.filter(isDebianFix).map((update) => update.name);
         if (fixes.length === 0) return [];
-        const isBacklog = fixes.length >= BACKLOG && overdueUptime(node, nodes) !== undefined;
+        const isBacklog = fixes.length >= MIN_UPDATE_BACKLOG && overdueUptime(node, nodes) !== undefined;
         const isNeglected = fixes.length >= MIN_NEGLECTED_UPDATES && isPastFirstMaintenance(certificates?.get(node), now);
         // A point release of Debian brings dozens at once, also to a node that is updated every week.
-        const isKeptUp = (recentUpgrades?.get(node) ?? 0) >= BACKLOG;
+        const isKeptUp = (recentUpgrades?.get(node) ?? 0) >= MIN_UPDATE_BACKLOG;
         const severity = (isBacklog || isNeglected) && !isKeptUp ? 'warning' : 'info';
-        return [{ on: onNode(node), evidence: shortList(fixes), severity, change: upgradeOf(node) }];
+        return [{ on: onNode(node), evidence: shortList(fixes), severity, change: upgradeAdvice(node) }];
       }),
   }),
   defineCheck({
@@ -52,7 +52,7 @@ export const updateChecks: readonly Check[] = [
       [...updates].flatMap(([node, list]): Finding[] => {
         if (list.length === 0) return [];
         const evidence = counted(list.length, 'package');
-        return [{ on: onNode(node), evidence, change: upgradeOf(node), causedBy: related({ check: 'PVE-U01', node }) }];
+        return [{ on: onNode(node), evidence, change: upgradeAdvice(node), causedBy: related({ check: 'PVE-U01', node }) }];
       }),
   }),
   defineCheck({
@@ -69,7 +69,7 @@ export const updateChecks: readonly Check[] = [
       [...versions].flatMap(([node, nodeVersions]) => {
         // Skip nodes whose full update list is available, because PVE-U01 and PVE-U02 already cover them.
         const core = updates?.has(node) === true ? [] : coreUpdates(nodeVersions).map((update) => update.name);
-        return core.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(core), change: upgradeOf(node) }];
+        return core.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(core), change: upgradeAdvice(node) }];
       }),
   }),
   defineCheck({

@@ -14,7 +14,7 @@ import { ofSafeguards } from '../engine/when.ts';
  */
 export const MAINTENANCE_INTERVAL = 45 * DAY;
 /** A few of Debian's updates are waiting on most days. From this many, they have piled up. */
-export const BACKLOG = 10;
+export const MIN_UPDATE_BACKLOG = 10;
 
 const updates = nodeFact('available updates', readUpdates, {
   isFreeOfLogText: true,
@@ -49,7 +49,9 @@ export const updateFacts = {
 
 async function readRecentUpgrades(context: ReadContext): Promise<Fact<PerNode<number>>> {
   const { data = [] } = await context.once(updates.read);
-  const nodesWithBacklog = [...data].filter(([, list]) => list.filter(isDebianFix).length >= BACKLOG).map(([node]) => node);
+  const nodesWithBacklog = [...data]
+    .filter(([, list]) => list.filter(isDebianFix).length >= MIN_UPDATE_BACKLOG)
+    .map(([node]) => node);
   if (nodesWithBacklog.length === 0) return { data: new Map(), factGaps: [] };
   const to = context.base.inventory.readAt;
   return askNodes(context, nodesWithBacklog, async (node) => {

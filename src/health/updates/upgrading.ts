@@ -24,7 +24,7 @@ export function isPastFirstMaintenance(certificates: readonly Certificate[] = []
 export const KEEP_CONNECTED =
   'A dropped SSH connection interrupts dpkg halfway, so rather run it at the console, or in tmux on the node';
 
-export function upgradeOf(node: string): Change {
+export function upgradeAdvice(node: string): Change {
   return {
     // `ssh -t` provides the terminal on which packages ask their questions.
     steps: [overSsh(node, 'apt', 'update'), `ssh -t ${shellWord(node)} apt dist-upgrade`],

@@ -5,7 +5,7 @@ import { type Drift, findDrift } from '../../pve/maintenance/read-updates.ts';
 import { kernelPending } from '../../pve/nodes/read-node-versions.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
-import { KEEP_CONNECTED, overdueUptime, upgradeOf } from './upgrading.ts';
+import { KEEP_CONNECTED, overdueUptime, upgradeAdvice } from './upgrading.ts';
 
 /** End-of-support date of each major release, in seconds since the epoch. */
 const END_OF_SUPPORT: Readonly<Record<number, number>> = {
@@ -175,7 +175,7 @@ function catchUpAdvice(node: string, version: string, newest: string): Omit<Find
   if (differsIn(/^\d+/))
     return { command, remark: "follow Proxmox's upgrade guide: apt alone doesn't lead to the next major release" };
   // Nodes are updated one after the other, so patch levels such as 9.2.10 and 9.2.11 differ all the time.
-  return { command, change: upgradeOf(node), severity: differsIn(/^\d+\.\d+/) ? 'warning' : 'info' };
+  return { command, change: upgradeAdvice(node), severity: differsIn(/^\d+\.\d+/) ? 'warning' : 'info' };
 }
 
 function driftText(drift: Drift): string {

@@ -8,7 +8,16 @@ import { shellQuoted, shellWord } from '../../util/words/shell-word.ts';
 import type { AccessFinding } from './access-finding.ts';
 import { describeUseLevel, isRelevant, LEVEL_RANK, type Level, levelOf } from './access-verbs.ts';
 import { danglingEntries, type KnownObjects } from './dangling-entries.ts';
-import { type AccessFacts, blockedText, blockedToken, blockedUser, dayOf, isPast, personOf, resolutionOf } from './holders.ts';
+import {
+  type AccessFacts,
+  blockedText,
+  dayOf,
+  isPast,
+  personOf,
+  resolutionOf,
+  whyTokenIsBlocked,
+  whyUserIsBlocked,
+} from './holders.ts';
 import { type Resolution, ROOT } from './permission-resolution.ts';
 
 /** Returns all findings, skipping rules whose data could not be read. */
@@ -73,7 +82,7 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
     const isService = isServiceUser(facts, resolution, user);
     return user.tokens.flatMap((token): AccessFinding[] => {
       if (isPast(token.expires, facts.now)) return [expiredTokenFinding(user, token, token.expires)];
-      if (blockedUser(user, facts.now) !== undefined) return [];
+      if (whyUserIsBlocked(user, facts.now) !== undefined) return [];
       const active = { user, token, isService, ...assessPower(facts, resolution, user, token) };
       return [
         ...rootTokenFindings(active),
@@ -216,7 +225,7 @@ export function factorOf(facts: Pick<AccessData, 'tfa' | 'realms'>, user: Access
 
 function humanAdministrators(facts: AccessFacts, resolution: Resolution): readonly AccessUser[] {
   return (facts.users ?? []).filter((user) => {
-    if (blockedUser(user, facts.now) !== undefined || isServiceUser(facts, resolution, user)) return false;
+    if (whyUserIsBlocked(user, facts.now) !== undefined || isServiceUser(facts, resolution, user)) return false;
     return user.user === ROOT || highestLevel(facts, resolution, user) === 'has admin rights';
   });
 }
@@ -405,9 +414,9 @@ function unusedFindings(facts: AccessFacts): readonly AccessFinding[] {
 export function administrators(facts: AccessFacts): readonly string[] {
   const resolution = resolutionOf(facts);
   return (facts.users ?? []).flatMap((user) => {
-    if (blockedUser(user, facts.now) !== undefined) return [];
+    if (whyUserIsBlocked(user, facts.now) !== undefined) return [];
     // `undefined` stands for the user itself.
-    const userAndTokens = [undefined, ...user.tokens.filter((token) => blockedToken(token, facts.now) === undefined)];
+    const userAndTokens = [undefined, ...user.tokens.filter((token) => whyTokenIsBlocked(token, facts.now) === undefined)];
     return userAndTokens.flatMap((token) =>
       highestLevel(facts, resolution, user, token) === 'has admin rights' ? [token?.id ?? user.user] : [],
     );

@@ -67,7 +67,7 @@ interface Principal {
 }
 
 function principalsOf(user: AccessUser, now: number): readonly Principal[] {
-  const blocked = blockedUser(user, now);
+  const blocked = whyUserIsBlocked(user, now);
   return [
     { id: user.user, kind: 'user', asUser: user.user, blocked },
     ...user.tokens.map(
@@ -75,7 +75,7 @@ function principalsOf(user: AccessUser, now: number): readonly Principal[] {
         id: token.id,
         kind: 'token',
         asUser: token.privsep ? token.id : user.user,
-        blocked: blocked ?? blockedToken(token, now),
+        blocked: blocked ?? whyTokenIsBlocked(token, now),
       }),
     ),
   ];
@@ -174,12 +174,12 @@ function describeGrantSource(principal: string, grants: readonly RoleGrant[]): s
   return [...new Set(words)].join('; ');
 }
 
-export function blockedUser(user: AccessUser, now: number): string | undefined {
+export function whyUserIsBlocked(user: AccessUser, now: number): string | undefined {
   if (!user.enabled) return 'user disabled';
   return isPast(user.expires, now) ? 'user expired' : undefined;
 }
 
-export function blockedToken(token: AccessToken, now: number): string | undefined {
+export function whyTokenIsBlocked(token: AccessToken, now: number): string | undefined {
   return isPast(token.expires, now) ? 'token expired' : undefined;
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { parseInventory } from '../../pve/inventory/read-inventory.ts';
-import { poolsOf } from './read-acl-object.ts';
+import { readPoolMembership } from './read-acl-object.ts';
 
 const NETWORKS = new Map([
   ['untagged', 'vnet/lab/net1'],
@@ -23,7 +23,7 @@ test.each([
     if (poolid === undefined) return [...NETWORKS.keys()].map((name) => ({ poolid: name }));
     return [{ poolid, members: [{ type: 'network', 'network-type': 'vnet', network: NETWORKS.get(String(poolid)) }] }];
   });
-  const found = await poolsOf(call, aclPath, parseInventory([]));
+  const found = await readPoolMembership(call, aclPath, parseInventory([]));
   expect(found.unread).toEqual([]);
   expect(found.poolsOf.get(aclPath) ?? []).toEqual(expected);
 });

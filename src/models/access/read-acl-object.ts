@@ -17,7 +17,7 @@ const MAX_POOLS = 20;
 const GUEST_ID = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i;
 
 /** Resolves a vmid, an exact name or a path to an ACL path. */
-export async function objectPath(call: Call, on: string, inventory: Inventory): Promise<string> {
+export async function resolveAclPath(call: Call, on: string, inventory: Inventory): Promise<string> {
   const given = on.trim();
   if (given.startsWith('/')) {
     const path = normalAclPath(given);
@@ -78,7 +78,7 @@ interface PoolMembership {
 }
 
 /** Finds the pools that contain an object. Guests are looked up in the inventory; others take one request per pool. */
-export async function poolsOf(call: Call, path: string, inventory: Inventory): Promise<PoolMembership> {
+export async function readPoolMembership(call: Call, path: string, inventory: Inventory): Promise<PoolMembership> {
   const vmid = /^\/vms\/(\d+)$/.exec(path)?.[1];
   if (vmid !== undefined) {
     const pool = inventory.guests.find((guest) => guest.vmid === Number(vmid))?.pool;

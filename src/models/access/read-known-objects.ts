@@ -8,7 +8,7 @@ import type { KnownObjects } from './dangling-entries.ts';
  * Reads which guests, storages, nodes and pools exist. A list that may be incomplete is left undefined, because an object missing
  * from it hasn't necessarily been deleted.
  */
-export async function knownObjects(call: Call, inventory: Inventory): Promise<Reading<KnownObjects>> {
+export async function readKnownObjects(call: Call, inventory: Inventory): Promise<Reading<KnownObjects>> {
   const [guests, storages, pools] = await Promise.all([
     guestCoverage(call),
     attempt({}, () => readStorageDefinitions(call)),

@@ -4,11 +4,11 @@
  */
 
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
-import { countOf, requestsFor, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
+import { countOf, planSnapshotRequests, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
 import { readReasons } from '../../pbs/tasks/read-task-log.ts';
 import { datastoreOf, groupOf, outcomeOf, seesAllTasks } from '../../pbs/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { sourceOf } from './copy-routes.ts';
+import { syncSourceOf } from './copy-routes.ts';
 import { groupKey, type ServerGroup, type ServerSurvey, type Survey } from './read-survey.ts';
 
 /** How much the overview reads of a large server. Each group costs a request. */
@@ -32,7 +32,7 @@ export async function readUrgentFirst(survey: Survey, preferred: readonly string
   const failedNames = new Set((await Promise.all([...survey.servers.values()].map(readFailedGroupNames))).flat());
   const hasFailedTask = (group: ServerGroup): boolean =>
     failedNames.has(`${group.server} ${group.datastore} ${groupName(group)}`);
-  const originals = groups.filter((group) => routes.every((route) => sourceOf(route, group) === undefined));
+  const originals = groups.filter((group) => routes.every((route) => syncSourceOf(route, group) === undefined));
   const hasStopped = ({ lastFinished }: ServerGroup): boolean =>
     lastFinished === undefined || (now - lastFinished > STOPPED_MIN_AGE && now - lastFinished < STOPPED_MAX_AGE);
   // Weekly backups look stopped on most days, so they get only a part of a sample ahead of the preferred groups.
@@ -55,7 +55,7 @@ export function sampleOf(groups: readonly ServerGroup[]): readonly ServerGroup[]
 }
 
 function fitsSample(groups: readonly ServerGroup[]): boolean {
-  return countOf(groups) <= SAMPLE_LIMITS.snapshots && requestsFor(groups, groups).length <= SAMPLE_LIMITS.groups;
+  return countOf(groups) <= SAMPLE_LIMITS.snapshots && planSnapshotRequests(groups, groups).length <= SAMPLE_LIMITS.groups;
 }
 
 /**

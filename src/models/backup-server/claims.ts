@@ -12,7 +12,7 @@ export interface Claim {
 export type ClaimsOn = (group: ServerGroup) => readonly Claim[];
 
 /** Why a group needs no more backups, if every cluster that writes to it says so. */
-export function retiredBy(claims: readonly Claim[]): 'gone' | 'template' | undefined {
+export function whyRetired(claims: readonly Claim[]): 'gone' | 'template' | undefined {
   if (claims.length === 0 || claims.some(({ guest }) => guest === 'exists' || guest === 'unseen')) return undefined;
   return claims.some(({ guest }) => guest === 'template') ? 'template' : 'gone';
 }

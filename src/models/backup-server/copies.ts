@@ -9,7 +9,7 @@ import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
-import { type CopyRoute, type RouteEnd, sourceOf, targetOf } from './copy-routes.ts';
+import { type CopyRoute, type RouteEnd, syncSourceOf, syncTargetOf } from './copy-routes.ts';
 import { filterVerdicts } from './group-filter.ts';
 import { isKnownAt, type ListedServer } from './read-servers.ts';
 import { groupKey, type ServerGroup, type Survey } from './read-survey.ts';
@@ -108,7 +108,7 @@ export function createCopyFinder(
   };
   return (group) => ({
     synced: routes.flatMap((route) => {
-      const place = targetOf(route, group);
+      const place = syncTargetOf(route, group);
       if (place === undefined) return [];
       const copy = judgeCopy(facts, route, place, group);
       return [{ ...copy, isOverdue: isOverdue(copy.state, route.job, now) }];
@@ -170,7 +170,7 @@ function findObstacle(
 
 /** How many seconds a backup can take to pass this job. If the job's source is a copy too, the backup has to get there first. */
 function allowedDelay({ routes }: CopyFacts, job: SyncJob, group: ServerGroup): number {
-  const incomingRoutes = routes.filter((route) => fitsOwner(route.job, group) && sourceOf(route, group) !== undefined);
+  const incomingRoutes = routes.filter((route) => fitsOwner(route.job, group) && syncSourceOf(route, group) !== undefined);
   return allowedAge(job) + Math.max(0, ...incomingRoutes.map((route) => allowedAge(route.job)));
 }
 
@@ -227,7 +227,7 @@ function mayBeAnotherGuests(facts: CopyFacts, route: CopyRoute, original: Server
   if (isWrittenByClient) return true;
   return facts.routes.some((other) => {
     if (other === route || facts.selects(other.job, targetGroup) === false) return false;
-    const source = sourceOf(other, targetGroup);
+    const source = syncSourceOf(other, targetGroup);
     if (source === undefined) return false;
     const otherOriginal = facts.groupAt(source, targetGroup);
     return otherOriginal === undefined ? !facts.isKnown(source) : otherOriginal !== original;
@@ -237,7 +237,7 @@ function mayBeAnotherGuests(facts: CopyFacts, route: CopyRoute, original: Server
 /** Finds the sync job that brought a group here, preferring one whose original can be seen. */
 function findOrigin(facts: CopyFacts, group: ServerGroup): Copies['origin'] {
   const origins = facts.routes.flatMap((route) => {
-    const place = sourceOf(route, group);
+    const place = syncSourceOf(route, group);
     if (place === undefined || facts.selects(route.job, group) === false) return [];
     const original = facts.groupAt(place, group);
     if (original !== undefined && mayBeAnotherGuests(facts, route, original, group)) return [];

@@ -55,12 +55,12 @@ export function copyRoutes(servers: readonly SyncSetup[]): readonly CopyRoute[] 
 }
 
 /** Where the route copies a place's backups to; undefined if the place is outside its source. Filters aren't considered. */
-export function targetOf({ job, source, target }: CopyRoute, place: ServerPlace): RouteEnd | undefined {
+export function syncTargetOf({ job, source, target }: CopyRoute, place: ServerPlace): RouteEnd | undefined {
   return translatePlace(source, target, job.maxDepth, place);
 }
 
 /** Where the route copies a place's backups from; undefined if the place is outside its target. */
-export function sourceOf({ job, source, target }: CopyRoute, place: ServerPlace): RouteEnd | undefined {
+export function syncSourceOf({ job, source, target }: CopyRoute, place: ServerPlace): RouteEnd | undefined {
   return translatePlace(target, source, job.maxDepth, place);
 }
 

@@ -11,12 +11,12 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { longestPause } from '../../util/time/schedule.ts';
 import type { Copies } from './copies.ts';
-import { sourceOf } from './copy-routes.ts';
+import { syncSourceOf } from './copy-routes.ts';
 import { damageOf, doubtfulAmong } from './damage.ts';
 import { runsLong } from './hung.ts';
 import type { ServerGroup, ServerSurvey, Survey } from './read-survey.ts';
 import { rhythmOf } from './rhythm.ts';
-import { type Location, type Verified, verifiedOf } from './verified.ts';
+import { judgeVerification, type Location, type Verified } from './verified.ts';
 
 /**
  * - `failed`: its newest finished snapshot failed verification; `older-failed`: only an older one did, or is damaged
@@ -114,7 +114,9 @@ export function createGroupJudge(
       damaged: snapshots?.filter((snapshot) => damageOf(snapshot) !== undefined) ?? [],
       failed: finished?.filter(({ verification }) => verification?.state === 'failed') ?? [],
       doubtful,
-      verified: new Map(finished?.map((snapshot) => [snapshot, verifiedOf(snapshot, { location, verifyJobs, doubtful }, now)])),
+      verified: new Map(
+        finished?.map((snapshot) => [snapshot, judgeVerification(snapshot, { location, verifyJobs, doubtful }, now)]),
+      ),
       writing: findSnapshotInProgress(survey, server, group, snapshots?.[0], tasks, now),
       isOverdue,
       interval,
@@ -167,12 +169,12 @@ function locationOf(
 }
 
 /** A backup's task starts within this many seconds of its snapshot's time. */
-export const SAME_RUN = 120;
+export const SAME_RUN_SECONDS = 120;
 
 /** The newest failure that belongs to a later run than the last finished backup. */
 function findFailedTask(tasks: readonly Task[], lastFinishedAt = 0, newest: Snapshot | undefined): Task | undefined {
   const nextRun = newest !== undefined && isUnfinished(newest) ? newest.time : Number.POSITIVE_INFINITY;
-  const cutOff = lastFinishedAt + Math.min(SAME_RUN, (nextRun - lastFinishedAt) / 2);
+  const cutOff = lastFinishedAt + Math.min(SAME_RUN_SECONDS, (nextRun - lastFinishedAt) / 2);
   return tasks.find(({ status, start }) => outcomeOf(status) === 'failed' && start > cutOff);
 }
 
@@ -215,7 +217,7 @@ function findSnapshotInProgress(
   if (newest === undefined || !isUnfinished(newest)) return undefined;
   const isBeingBackedUp = tasks.some(({ status, start }) => status === undefined && Math.abs(start - newest.time) < HOUR);
   const isBeingSynced = survey.routes.some(
-    (route) => route.job.last !== undefined && route.job.last.status === undefined && sourceOf(route, group) !== undefined,
+    (route) => route.job.last !== undefined && route.job.last.status === undefined && syncSourceOf(route, group) !== undefined,
   );
   if (isBeingBackedUp || isBeingSynced) return { snapshot: newest, maybe: false };
   const seesTask = seesAllTasks(server.rights) || server.call.session.identity === group.owner;

@@ -10,7 +10,7 @@ import { DAY, HOUR } from '../../util/time/durations.ts';
 
 const MAX_LINE_CHARS = 120;
 /** Healthy work on a large datastore can take this long. */
-export const LONG_HAUL = 3 * DAY;
+export const LONGEST_HEALTHY_TASK_SECONDS = 3 * DAY;
 
 type Clock = Pick<ServerCall, 'now' | 'session'>;
 type Run = Pick<Task, 'status' | 'start' | 'type'>;
@@ -40,7 +40,7 @@ export function runsLong(call: Clock, { status, start, type }: Run): boolean {
  *
  * @param log undefined if it wasn't read
  */
-export function hangOf(call: Clock, task: Run, log: TaskLog | undefined): Hang | undefined {
+export function detectHang(call: Clock, task: Run, log: TaskLog | undefined): Hang | undefined {
   if (!runsLong(call, task)) return undefined;
   const now = call.now() / 1000;
   const runningFor = now - task.start;

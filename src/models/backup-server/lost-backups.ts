@@ -52,7 +52,7 @@ function detectLoss(store: Datastore, server: ListedServer, counted = 0): Loss |
   return empty.length > 0 && left < counted * MIN_SHARE_LEFT ? { counted, left, empty, mayBeHidden } : undefined;
 }
 
-export function lossIn(store: DatastoreReport, { survey }: ServerReport): Loss | undefined {
+export function findDatastoreLoss(store: DatastoreReport, { survey }: ServerReport): Loss | undefined {
   return detectLoss(store, survey, store.collection?.job.figures?.indexFiles);
 }
 
@@ -68,10 +68,10 @@ export function lossQuestion({ mayBeHidden }: Loss): string {
  * Adds a gap for each datastore that has lost backups. What was wrong with the lost backups may still be, so every verdict
  * on their datastore is incomplete.
  */
-export function withLosses(allReports: Reports): Reports {
+export function withLossGaps(allReports: Reports): Reports {
   const { reports, gaps } = allReports;
   const lossGaps = reports.flatMap((report) =>
-    report.datastores.flatMap((store) => toLossGaps(store, report.survey, lossIn(store, report))),
+    report.datastores.flatMap((store) => toLossGaps(store, report.survey, findDatastoreLoss(store, report))),
   );
   const addLossGaps = (part: ReportPart): Gaps => mergeGaps(gaps[part], ...lossGaps);
   return {

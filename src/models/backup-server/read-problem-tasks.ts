@@ -4,7 +4,7 @@ import type { ServerCall } from '../../pbs/api/call.ts';
 import { readLogs } from '../../pbs/tasks/read-task-log.ts';
 import { readTasks, type Task } from '../../pbs/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { type Hang, hangOf, runsLong } from './hung.ts';
+import { detectHang, type Hang, runsLong } from './hung.ts';
 
 export interface ProblemTask extends Task {
   readonly hang: Hang | undefined;
@@ -26,6 +26,6 @@ export async function readProblemTasks(call: ServerCall): Promise<Reading<readon
   const tasks = [...new Map([...data.recent, ...olderRunning].map((task) => [task.upid, task])).values()];
   const longRunningUpids = tasks.filter((task) => runsLong(call, task)).map(({ upid }) => upid);
   const logs = await readLogs(call, longRunningUpids.slice(0, capFor(call, MAX_LOGS)));
-  const problemTasks = tasks.map((task) => ({ ...task, hang: hangOf(call, task, logs.data.get(task.upid)) }));
+  const problemTasks = tasks.map((task) => ({ ...task, hang: detectHang(call, task, logs.data.get(task.upid)) }));
   return withGaps(problemTasks, gaps, logs);
 }

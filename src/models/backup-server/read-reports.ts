@@ -82,12 +82,12 @@ export async function readReports(calls: readonly ServerCall[], selection: Selec
   const skippedGaps = capGaps(
     groupsToRead.length < survey.groups.length,
     'the other backup groups',
-    `${unopenedText(survey, groupsToRead)} were not read${advice}`,
+    `${unreadSnapshotsText(survey, groupsToRead)} were not read${advice}`,
   );
   return { ...reports, gaps: { ...reports.gaps, backups: mergeGaps(reports.gaps.backups, skippedGaps) } };
 }
 
-export function unopenedText({ groups }: Survey, groupsToRead: readonly ServerGroup[]): string {
+export function unreadSnapshotsText({ groups }: Survey, groupsToRead: readonly ServerGroup[]): string {
   const snapshots = counted(countOf(groups) - countOf(groupsToRead), 'snapshot');
   return `${snapshots} in ${groups.length - groupsToRead.length} of ${groups.length} backup groups`;
 }

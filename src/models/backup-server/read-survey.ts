@@ -6,7 +6,7 @@
 import { inOrder } from '../../answer/page.ts';
 import type { SortKey } from '../../answer/spec.ts';
 import { attemptReading, type Gaps, gather, mergeGaps, optional, type Reading, withGaps } from '../../api/reading.ts';
-import { labelled, onServer, type ServerCall } from '../../pbs/api/call.ts';
+import { labelledWithServer, onServer, type ServerCall } from '../../pbs/api/call.ts';
 import type { Identity } from '../../pbs/api/read-identity.ts';
 import { parseUpid } from '../../pbs/api/upid.ts';
 import { covers, placeText } from '../../pbs/datastores/place.ts';
@@ -14,7 +14,7 @@ import { readZone } from '../../pbs/host/read-host.ts';
 import type { PruneJob, VerifyJob } from '../../pbs/jobs/job.ts';
 import { readPruneJobs, readVerifyJobs } from '../../pbs/jobs/read-jobs.ts';
 import { type Group, groupText } from '../../pbs/snapshots/read-groups.ts';
-import { type CopyRoute, type RouteEnd, type ServerPlace, sourceOf, targetOf } from './copy-routes.ts';
+import { type CopyRoute, type RouteEnd, type ServerPlace, syncSourceOf, syncTargetOf } from './copy-routes.ts';
 import { type ProblemTask, readProblemTasks } from './read-problem-tasks.ts';
 import { type ListedServer, readServerGroups, readServers, type ServerGroup, type ServerSetup } from './read-servers.ts';
 
@@ -144,7 +144,7 @@ async function readSelected(setup: ServerSetup, selection: Selection, routes: re
   const listed = await readServerGroups(setup, datastores, (place) => isNearSelection(place, selection, routes));
   const aclPaths = isWholeServer ? ['/datastore'] : datastores.map((datastore) => `/datastore/${datastore}`);
   const privilegeGaps = aclPaths.map((path) =>
-    labelled(setup.rights.canSeeAll('other backups', 'Datastore.Audit', path), server),
+    labelledWithServer(setup.rights.canSeeAll('other backups', 'Datastore.Audit', path), server),
   );
   return { ...listed, gaps: { ...listed.gaps, datastores: mergeGaps(listed.gaps.datastores, ...privilegeGaps) } };
 }
@@ -172,7 +172,7 @@ function isNearSelection(place: ServerPlace, selection: Selection, routes: reado
   if (isSelected(selection, place)) return true;
   const neighboursOf = (from: ServerPlace): readonly ServerPlace[] =>
     routes
-      .flatMap((route) => [sourceOf(route, from), targetOf(route, from)])
+      .flatMap((route) => [syncSourceOf(route, from), syncTargetOf(route, from)])
       .flatMap((end) => (end?.server === undefined ? [] : [{ ...end, server: end.server }]));
   return neighboursOf(place).some((neighbour) =>
     [neighbour, ...neighboursOf(neighbour)].some((nearby) => isSelected(selection, nearby)),

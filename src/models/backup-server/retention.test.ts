@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { retentionOf } from './retention.ts';
+import { simulatePrune } from './retention.ts';
 
 const localTime = (time: number): string => new Date(time * 1000).toISOString().slice(0, 19).replace('T', ' ');
 const snapshot = (day: number, hour: number, finished = true) => ({
@@ -10,6 +10,6 @@ const snapshot = (day: number, hour: number, finished = true) => ({
 
 test("a backup that is still running doesn't take its day's place", () => {
   const snapshots = [snapshot(26, 9, false), snapshot(26, 1), snapshot(25, 1), snapshot(24, 1)];
-  const outcomes = retentionOf({ keep: [['daily', 2]] }, snapshots, localTime);
+  const outcomes = simulatePrune({ keep: [['daily', 2]] }, snapshots, localTime);
   expect([...outcomes.values()]).toEqual(['kept', 'daily', 'daily', 'removed']);
 });

@@ -19,7 +19,7 @@ export type Retention = KeepRule | 'protected' | 'kept' | 'removed';
  * @param snapshots newest first
  * @param localTime formats a time in the server's zone, as `2026-12-25 01:00:03`
  */
-export function retentionOf<S extends PrunableSnapshot>(
+export function simulatePrune<S extends PrunableSnapshot>(
   { keep }: Pick<PruneJob, 'keep'>,
   snapshots: readonly S[],
   localTime: (time: number) => string,

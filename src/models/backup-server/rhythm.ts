@@ -3,7 +3,7 @@ import { DAY, HOUR } from '../../util/time/durations.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 
 /** It takes this many backups, spread over more than this time, to show a schedule. */
-export const REGULAR = { backups: 3, span: 1.5 * DAY };
+export const MIN_REGULAR_HISTORY = { backups: 3, span: 1.5 * DAY };
 /** A backup is overdue after this many of the usual pauses, plus the time that a slow run can take. */
 const PAUSES_ALLOWED = 1.5;
 const SLOW_RUN = 12 * HOUR;
@@ -27,7 +27,7 @@ export function rhythmOf(times: readonly number[], utcOffset: number): Rhythm {
   const recent = times.filter((time, index) => index < 2 || time >= newest - UNKNOWN_SCHEDULE);
   const interval = longestInterval(recent);
   const usualMaxAge = interval * PAUSES_ALLOWED + SLOW_RUN;
-  const isRegular = times.length >= REGULAR.backups && newest - (times.at(-1) ?? 0) > REGULAR.span;
+  const isRegular = times.length >= MIN_REGULAR_HISTORY.backups && newest - (times.at(-1) ?? 0) > MIN_REGULAR_HISTORY.span;
   if (!isRegular) return { interval: undefined, allowedAge: Math.max(usualMaxAge, UNKNOWN_SCHEDULE) };
   if (interval < WEEKEND && maySkipWeekends(recent, utcOffset)) return { interval, allowedAge: usualMaxAge + WEEKEND };
   return { interval, allowedAge: usualMaxAge };

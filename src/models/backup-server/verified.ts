@@ -32,7 +32,11 @@ interface GroupFacts {
   readonly doubtful: ReadonlySet<Snapshot>;
 }
 
-export function verifiedOf(snapshot: Snapshot, { location, verifyJobs: jobs, doubtful }: GroupFacts, now: number): Verified {
+export function judgeVerification(
+  snapshot: Snapshot,
+  { location, verifyJobs: jobs, doubtful }: GroupFacts,
+  now: number,
+): Verified {
   const { time, verification } = snapshot;
   if (verification === undefined)
     return jobs.some((job) => isScheduled(job) && isStillToRun(job, time, now)) ? 'not-yet' : 'never';

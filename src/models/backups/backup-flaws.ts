@@ -36,7 +36,7 @@ export interface Flaw {
  *
  * @param now seconds since the epoch
  */
-export function flawOf(copy: BackupCopy, now: number): string | undefined {
+export function whyUnusable(copy: BackupCopy, now: number): string | undefined {
   return defectOf(copy, now)?.why;
 }
 
@@ -68,7 +68,7 @@ export function runningBackup(copies: readonly BackupCopy[], lock: string | unde
 }
 
 /** Takes one guest's backups, newest first, and its lock. A backup that is still being written has no flaw. */
-export function flawsIn(allCopies: readonly BackupCopy[], lock: string | undefined, now: number): readonly Flaw[] {
+export function findBackupFlaws(allCopies: readonly BackupCopy[], lock: string | undefined, now: number): readonly Flaw[] {
   const running = runningBackup(allCopies, lock, now);
   const copies = allCopies.filter((copy) => copy !== running);
   const flawed = copies.flatMap((copy) => {
@@ -83,8 +83,8 @@ export function flawsIn(allCopies: readonly BackupCopy[], lock: string | undefin
   return [...flaws, ...findShrinkage(copies.filter((copy) => defectOf(copy, now) === undefined))];
 }
 
-export function flawsOf(allCopies: readonly BackupCopy[], lock: string | undefined, now: number): readonly string[] {
-  return flawsIn(allCopies, lock, now).map(({ text }) => text);
+export function describeBackupFlaws(allCopies: readonly BackupCopy[], lock: string | undefined, now: number): readonly string[] {
+  return findBackupFlaws(allCopies, lock, now).map(({ text }) => text);
 }
 
 function findShrinkage([newest, ...older]: readonly BackupCopy[]): readonly Flaw[] {

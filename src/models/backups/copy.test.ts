@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { backup, D, guest, H, NOW } from '../../../test/support/backup-facts.ts';
 import { config, task } from '../../../test/support/health-facts.ts';
 import { historyOf } from '../../../test/support/last-runs.ts';
-import { isCopyOf, NO_CREATION_TIMES, otherNameOn } from './copy.ts';
+import { isCopyOf, NO_CREATION_TIMES, otherGuestNameOn } from './copy.ts';
 import { loggedCreationOf } from './history/lineage.ts';
-import { orphansOf } from './orphans.ts';
+import { findOrphanBackups } from './orphans.ts';
 import { creationTimeOf } from './read-creation-times.ts';
 
 test("a copy is a guest's if it has its VMID and type, and isn't older than it", () => {
@@ -43,7 +43,7 @@ test.each([
   ['pve1', false],
   ['100', false],
 ])('the note %j names another guest than dns: %s', (notes, isOther) => {
-  expect(otherNameOn(backup(H, { notes }), guest({ name: 'dns' }))).toBe(isOther ? notes : undefined);
+  expect(otherGuestNameOn(backup(H, { notes }), guest({ name: 'dns' }))).toBe(isOther ? notes : undefined);
 });
 
 test('orphans are grouped by guest and storage, and include backups of an earlier guest with a reused id', () => {
@@ -55,7 +55,9 @@ test('orphans are grouped by guest and storage, and include backups of an earlie
     backup(H, { vmid: 100, type: 'lxc' }),
     backup(H, { vmid: undefined, type: undefined }),
   ];
-  expect(orphansOf(rows, [guest()], NO_CREATION_TIMES).map((o) => [o.vmid, o.type, o.storage, o.count, o.numberReused])).toEqual([
+  expect(
+    findOrphanBackups(rows, [guest()], NO_CREATION_TIMES).map((o) => [o.vmid, o.type, o.storage, o.count, o.numberReused]),
+  ).toEqual([
     [undefined, undefined, 'nas', 1, false],
     [100, 'lxc', 'nas', 1, true],
     [777, 'qemu', 'nas', 2, false],

@@ -62,7 +62,7 @@ export interface BackupCopy {
 /** What a verdict rests on, as answers name it. */
 export type BackupSource = 'backup-server' | 'storage-list' | 'task-logs';
 
-export const SOURCE_ABOUT = 'backup-server, storage-list, or task-logs: made, but not known to still exist';
+export const SOURCE_DESCRIPTION = 'backup-server, storage-list, or task-logs: made, but not known to still exist';
 
 export function sourceOf({ source }: BackupCopy): BackupSource {
   if (source === 'log') return 'task-logs';
@@ -136,7 +136,7 @@ const MANUAL_LABEL =
  * Returns a copy's note if it looks like the name of another guest. Jobs put the guest's name there by default. This is only a
  * hint, because guests get renamed.
  */
-export function otherNameOn(copy: BackupCopy, guest: { readonly name: string | undefined; readonly node: string }) {
+export function otherGuestNameOn(copy: BackupCopy, guest: { readonly name: string | undefined; readonly node: string }) {
   const note = copy.notes?.trim().toLowerCase() ?? '';
   if (guest.name === undefined || !HOST_NAME.test(note) || MANUAL_LABEL.test(note)) return undefined;
   // A job's template can join the name to the node or the VMID with hyphens.

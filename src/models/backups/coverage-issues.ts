@@ -13,7 +13,7 @@ import { bestCopyText } from './best-copy.ts';
 import { type BackupCopy, countOfCopies, isUnchecked } from './copy.ts';
 import type { GuestCoverage, LateJob } from './coverage.ts';
 import type { GuestRun } from './history/history.ts';
-import { awaitsAllJobs, goesByLogs, type JobTarget } from './job-targets.ts';
+import { awaitsAllJobs, isTargetJudgedByLogs, type JobTarget } from './job-targets.ts';
 import { comingLossText, lossText } from './left-out.ts';
 import type { LostCopy } from './lost-copies.ts';
 import { nearMissText } from './near-miss.ts';
@@ -23,7 +23,7 @@ import { COVERAGE_STATES } from './verdict.ts';
 const MAX_QUOTED_CHARS = 100;
 
 /** Everything that is wrong with a guest's backups, beyond what its state says. */
-export function issuesOf(coverage: GuestCoverage): readonly string[] {
+export function listCoverageIssues(coverage: GuestCoverage): readonly string[] {
   const { guest, state, targets = [], vanished } = coverage;
   const issues = [
     ...new Set(targets.flatMap((target) => targetIssue(target, coverage))),
@@ -62,7 +62,7 @@ export function issuesOf(coverage: GuestCoverage): readonly string[] {
 /** Says why a guest for which no backup was found may have one all the same. */
 function caveatsWithoutBackup(coverage: GuestCoverage): readonly (string | false)[] {
   const { targets = [], vanished, isByLogs, isAllRead } = coverage;
-  const isMissingFromLogs = targets.some(goesByLogs) && vanished === undefined && !awaitsAllJobs(targets);
+  const isMissingFromLogs = targets.some(isTargetJudgedByLogs) && vanished === undefined && !awaitsAllJobs(targets);
   return [
     isMissingFromLogs && unloggedText(coverage),
     !isByLogs && !isAllRead && "there may be a backup on a storage that couldn't be read",
@@ -203,6 +203,7 @@ export function coverageRank(coverage: GuestCoverage): number {
   const rank = COVERAGE_STATES.indexOf(coverage.state) * 10;
   // A guest that isn't in any backup job is ranked as more urgent if it also has no backups.
   if (coverage.state === 'no-job') return coverage.good.length === 0 && coverage.dump === undefined ? 1 : rank;
-  const isFlawless = coverage.state === 'covered' && issuesOf(coverage).length === 0 && coverage.leftOut.volumes.length === 0;
+  const isFlawless =
+    coverage.state === 'covered' && listCoverageIssues(coverage).length === 0 && coverage.leftOut.volumes.length === 0;
   return isFlawless ? rank + 5 : rank;
 }

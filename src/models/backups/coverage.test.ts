@@ -4,11 +4,11 @@ import { task } from '../../../test/support/health-facts.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import type { Backup } from '../../pve/storage/read-backups.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
-import { flawOf } from './backup-flaws.ts';
+import { whyUnusable } from './backup-flaws.ts';
 import { coverageRank } from './coverage-issues.ts';
 import type { GuestRun } from './history/history.ts';
 import type { LeftOut } from './left-out.ts';
-import { NO_SERVER } from './read-coverage.ts';
+import { NO_SERVER_BACKUPS } from './read-coverage.ts';
 import { undatedAmong } from './read-creation-times.ts';
 
 const lacking = (loss: LeftOut['loss']) => {
@@ -97,7 +97,7 @@ describe('state', () => {
     ['a target that may be hidden', { jobs: [job({ storage: 'gone' })], allStorages: false }, undefined, 'hidden'],
     [
       'a backup server that was not queried for the guest',
-      { jobs: [job({ storage: 'pbs' })], places: [place('pbs', 'guests')], server: NO_SERVER },
+      { jobs: [job({ storage: 'pbs' })], places: [place('pbs', 'guests')], server: NO_SERVER_BACKUPS },
       undefined,
       'hidden',
     ],
@@ -150,7 +150,7 @@ describe('state', () => {
   });
 
   test('a backup is not reported as missing if it may be on a server that was not queried', () => {
-    const blind = { places: [place('pbs', 'guests')], server: NO_SERVER };
+    const blind = { places: [place('pbs', 'guests')], server: NO_SERVER_BACKUPS };
     expect(judge(blind).state).toBe('hidden');
     expect(judge({ ...blind, backups: [backup(9 * D)] }).state).toBe('stale');
   });
@@ -196,7 +196,7 @@ describe('details', () => {
     const read = { everywhere: { backups: [], places: [place('nas'), place('usb', 'unreachable', 'pve2')] } };
     expect(judge(read).isAllRead).toBe(true);
     expect(judge({ ...read, allStorages: false }).isAllRead).toBe(false);
-    expect(judge({ ...read, server: { ...NO_SERVER, failed: new Map([[100, ['pbs']]]) } }).isAllRead).toBe(false);
+    expect(judge({ ...read, server: { ...NO_SERVER_BACKUPS, failed: new Map([[100, ['pbs']]]) } }).isAllRead).toBe(false);
   });
 
   test('missing, disabled and hidden job targets are reported once each, and so is an offline node', () => {
@@ -312,9 +312,9 @@ test("allows a backup to be late by half its job's interval, clamped to between 
 });
 
 test('a backup is bad if it failed verification or is too small', () => {
-  expect(flawOf(backup(1), NOW)).toBeUndefined();
-  expect(flawOf(backup(1, { verification: 'none' }), NOW)).toBeUndefined();
-  expect(flawOf(backup(1, { verification: 'failed' }), NOW)).toBe('failed verification');
-  expect(flawOf(backup(1, { type: 'qemu', size: 2_000 }), NOW)).toBeUndefined();
-  expect(flawOf(backup(1, { type: 'lxc', size: 2_000 }), NOW)).toBe('only 2000 bytes');
+  expect(whyUnusable(backup(1), NOW)).toBeUndefined();
+  expect(whyUnusable(backup(1, { verification: 'none' }), NOW)).toBeUndefined();
+  expect(whyUnusable(backup(1, { verification: 'failed' }), NOW)).toBe('failed verification');
+  expect(whyUnusable(backup(1, { type: 'qemu', size: 2_000 }), NOW)).toBeUndefined();
+  expect(whyUnusable(backup(1, { type: 'lxc', size: 2_000 }), NOW)).toBe('only 2000 bytes');
 });

@@ -12,7 +12,7 @@ import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
-import { flawOf, flawsOf, runningBackup } from './backup-flaws.ts';
+import { describeBackupFlaws, runningBackup, whyUnusable } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
 import {
   type BackupCopy,
@@ -20,31 +20,31 @@ import {
   type CreationTimes,
   copiesByGuest,
   type GuestCopies,
-  otherNameOn,
+  otherGuestNameOn,
   sourceOf,
 } from './copy.ts';
 import { formerMaxAge, recentDump } from './former-schedule.ts';
 import { awaitsFirstRun } from './history/first-run.ts';
-import { type BackupHistory, errorsThatStand, type GuestRun, lacksWholeLog, ownRunsOf, runsOn } from './history/history.ts';
+import { type BackupHistory, errorsStillRelevant, type GuestRun, lacksWholeLog, ownRunsOf, runsOn } from './history/history.ts';
 import { copyOfRun, logStateOf, runThatMade } from './history/log-evidence.ts';
 import {
   type BackupSearch,
-  goesByLogs,
   isAllRead,
   isOutOfReach,
+  isTargetJudgedByLogs,
   type JobTarget,
   targetOfJob,
   wasSkipped,
   withoutAwaited,
 } from './job-targets.ts';
 import { isScratchPath, type LeftOut, leftOutOfBackup, NOTHING_LEFT_OUT } from './left-out.ts';
-import { type LostCopy, lostCopiesOf } from './lost-copies.ts';
-import { type NearMiss, nearMissOf } from './near-miss.ts';
+import { findLostCopies, type LostCopy } from './lost-copies.ts';
+import { findNearMiss, type NearMiss } from './near-miss.ts';
 import { usesLogs } from './read-coverage.ts';
-import { isJoined } from './read-locations.ts';
-import { type Safety, safetyOf } from './safety.ts';
+import { isListedByServer } from './read-locations.ts';
+import { judgeBackupSafety, type Safety } from './safety.ts';
 import { withServerFacts } from './server-facts.ts';
-import { type BackupEvidence, type BackupVerdict, type CoverageOptions, verdictOn } from './verdict.ts';
+import { type BackupEvidence, type BackupVerdict, type CoverageOptions, judgeBackupEvidence } from './verdict.ts';
 
 /** The input for determining each guest's backup state. */
 export interface BackupFacts extends BackupSearch {
@@ -123,7 +123,7 @@ interface GuestFacts
 }
 
 /** Returns a function that evaluates one guest. Data shared by all guests is prepared only once. */
-export function backupJudge(facts: BackupFacts, options: CoverageOptions): (guest: Guest) => GuestCoverage {
+export function createBackupJudge(facts: BackupFacts, options: CoverageOptions): (guest: Guest) => GuestCoverage {
   // The logs stand in for a refused list, which is what an auditor gets every day, and for a storage that is off as usual.
   const listablePlaces = facts.everywhere.places.filter(({ state, standIn }) => state !== 'logs' && standIn !== 'asleep');
   const shared: SharedFacts = {
@@ -136,7 +136,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
   return (guest) => {
     const guestFacts = collectGuestFacts(guest, shared);
     const evidence = deriveEvidence(guestFacts, shared);
-    const verdict = verdictOn(evidence, options);
+    const verdict = judgeBackupEvidence(evidence, options);
     return addDetails(guestFacts, evidence, verdict, shared);
   };
 }
@@ -147,7 +147,7 @@ function collectGuestFacts(guest: Guest, { facts, options, enabledJobs, copiesOf
   const { listing, history } = facts.everywhere;
   const { own: ownCopies, others } = copiesOf(guest);
   const copies = withServerFacts(ownCopies, listing, facts.definitions);
-  const good = copies.filter((copy) => flawOf(copy, now) === undefined);
+  const good = copies.filter((copy) => whyUnusable(copy, now) === undefined);
   const runs = ownRunsOf(history, guest, creationTimes.get(guest.vmid));
   const targets = enabledJobs
     ?.filter((job) => jobSelects(job, guest) === true)
@@ -162,7 +162,7 @@ function collectGuestFacts(guest: Guest, { facts, options, enabledJobs, copiesOf
     runs,
     targets,
     areAllStoragesRead,
-    safety: listing && safetyOf(guest, good, { listing, creationTimes, now, isAllRead: areAllStoragesRead }),
+    safety: listing && judgeBackupSafety(guest, good, { listing, creationTimes, now, isAllRead: areAllStoragesRead }),
     uncheckedBackups: listUncheckedBackups(runs, targets ?? []),
     isNodeOnline: isOnline(facts.nodes, guest.node),
   };
@@ -223,13 +223,13 @@ function addDetails(
     others,
     isAllRead: guestFacts.areAllStoragesRead,
     newFor: isTooNewForBackup ? guestAge : undefined,
-    otherName: good[0] && otherNameOn(good[0], guest),
+    otherName: good[0] && otherGuestNameOn(good[0], guest),
     lateJobs: isRecentBySchedule ? findLateJobs(withoutAwaited(targets), good, now, guestAge) : [],
-    lostCopies: lostCopiesOf(evidence, jobs, now),
-    nearMiss: verdict.state === 'no-job' ? nearMissOf(jobs, guest, good[0]) : undefined,
+    lostCopies: findLostCopies(evidence, jobs, now),
+    nearMiss: verdict.state === 'no-job' ? findNearMiss(jobs, guest, good[0]) : undefined,
     safety,
     skippedPaths: guest.type === 'lxc' ? pathsSkippedByAllJobs(targets ?? []) : [],
-    flaws: flawsOf(copies, guest.lock, now),
+    flaws: describeBackupFlaws(copies, guest.lock, now),
     running: runningBackup(copies, guest.lock, now),
     runs,
     mayHaveMoreFailures: history !== undefined && runs[0]?.ok === false && mayHaveUnreadFailures(history, guest),
@@ -248,7 +248,7 @@ function lastBackupOfStoppedJob({ uncheckedBackups, targets }: GuestFacts): Back
 
 /** Whether anything that is said of a guest's backups comes from the tasks' logs. */
 export function restsOnLogs({ isByLogs, good, targets = [] }: GuestCoverage): boolean {
-  return isByLogs || good[0]?.source === 'log' || targets.some(goesByLogs);
+  return isByLogs || good[0]?.source === 'log' || targets.some(isTargetJudgedByLogs);
 }
 
 /** Adds what the tasks' logs show to a target whose backups can't be listed. Other targets are returned unchanged. */
@@ -258,7 +258,7 @@ function withLogState(
   { everywhere: { history }, creationTimes }: BackupFacts,
   { now, maxAge }: CoverageOptions,
 ): JobTarget {
-  if (history === undefined || !(goesByLogs(target) || isOutOfReach(target))) return target;
+  if (history === undefined || !(isTargetJudgedByLogs(target) || isOutOfReach(target))) return target;
   const { job, storage, isAwaited } = target;
   const runs = allRuns.filter((run) => run.storage === storage);
   const newest = [...good, ...listUncheckedBackups(runs, [target])].find((copy) => copy.storage === storage)?.time;
@@ -273,7 +273,7 @@ function withLogState(
     now,
     isAwaited,
   });
-  if (goesByLogs(target)) return { ...target, state };
+  if (isTargetJudgedByLogs(target)) return { ...target, state };
   return { ...target, hasStopped: state === 'logged' && newest !== undefined && newest < dueSince };
 }
 
@@ -297,10 +297,10 @@ function sourceWithoutBackup(
   areAllStoragesRead: boolean,
   { everywhere }: BackupFacts,
 ): BackupSource | undefined {
-  if (targets.some(goesByLogs)) return 'task-logs';
+  if (targets.some(isTargetJudgedByLogs)) return 'task-logs';
   const listedTargets = targets.filter(({ state }) => state === 'read');
   if (listedTargets.length > 0)
-    return listedTargets.every(({ storage }) => isJoined(everywhere.listing, storage)) ? 'backup-server' : 'storage-list';
+    return listedTargets.every(({ storage }) => isListedByServer(everywhere.listing, storage)) ? 'backup-server' : 'storage-list';
   if (areAllStoragesRead) return 'storage-list';
   return everywhere.places.some(usesLogs) ? 'task-logs' : undefined;
 }
@@ -327,7 +327,7 @@ function errorsOfNewest(
 ): readonly SurvivedError[] {
   const run = runs.find(({ ok, fate }) => ok && fate !== 'deleted');
   if (run === undefined || (good[0]?.time ?? 0) > (run.task.end ?? now)) return [];
-  return errorsThatStand(run, guest, now);
+  return errorsStillRelevant(run, guest, now);
 }
 
 /** Returns at most one overdue job per storage. Without a backup there, the guest's age in seconds counts instead. */

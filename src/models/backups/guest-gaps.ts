@@ -6,7 +6,7 @@ import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import type { GuestCoverage } from './coverage.ts';
 import type { ServerListing } from './servers/listing.ts';
 
-export async function gapsAbout(
+export async function backupGapsForGuest(
   call: Call,
   coverage: GuestCoverage,
   listing: ServerListing | undefined,

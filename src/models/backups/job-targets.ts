@@ -1,16 +1,16 @@
 /** Where a guest's backup jobs write to, and how much of that could be read. */
 
 import type { Requirement } from '../../api/requirement.ts';
-import { type BackupJob, targetOf } from '../../pve/backups/read-jobs.ts';
+import { type BackupJob, targetStorageOn } from '../../pve/backups/read-jobs.ts';
 import { type Guest, isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { LOG_STATES, type LogState } from './history/log-evidence.ts';
 import {
   type ClusterBackups,
+  findUnlistedPlace,
   isStorageOfNode,
   type LocationReading,
   type ServerBackups,
-  unlistedPlace,
 } from './read-coverage.ts';
 
 /** The backups that were found, and the places that were searched. */
@@ -52,7 +52,7 @@ export function withoutAwaited(targets: readonly JobTarget[] = []): readonly Job
   return targets.filter(({ isAwaited }) => !isAwaited);
 }
 
-export function goesByLogs({ state }: JobTarget): boolean {
+export function isTargetJudgedByLogs({ state }: JobTarget): boolean {
   return LOG_STATES.some((logState) => logState === state);
 }
 
@@ -73,14 +73,14 @@ export function wasSkipped({ vmid }: Guest, { server, everywhere }: BackupSearch
 /** Determines which storage a job backs the guest up to, and whether the backups on that storage could be listed. */
 export function targetOfJob(job: BackupJob, guest: Guest, facts: BackupSearch): JobTarget {
   if (job.directory !== undefined) return { job, storage: job.directory, state: 'outside' };
-  const storage = targetOf(job, guest.node);
+  const storage = targetStorageOn(job, guest.node);
   if (storage === undefined)
     return {
       job,
       storage: `the default storage of ${guest.node}`,
       state: isOnline(facts.nodes, guest.node) ? 'hidden' : 'unreachable',
     };
-  if (unlistedPlace(facts.everywhere.places, storage, guest)) return { job, storage, state: 'logs-unread' };
+  if (findUnlistedPlace(facts.everywhere.places, storage, guest)) return { job, storage, state: 'logs-unread' };
   if (facts.server.failed.get(guest.vmid)?.includes(storage) === true) return { job, storage, state: 'unreachable' };
   const place = facts.everywhere.places.find((candidate) => isStorageOfNode(candidate, storage, guest.node));
   if (place === undefined) return targetWithoutPlace(job, storage, facts);

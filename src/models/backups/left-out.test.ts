@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { config, definition, GIB } from '../../../test/support/health-facts.ts';
-import { leftOutOf } from './left-out.ts';
+import { leftOutByConfig } from './left-out.ts';
 
 const SYSTEM = { qemu: { scsi0: 'tank:vm-100-disk-0,size=32G' }, lxc: { rootfs: 'tank:subvol-100-disk-0,size=8G' } };
 const storages = [definition('nas', { path: '/mnt/pve/nas' }), definition('hdd', { path: '/mnt/pve/hdd', shared: false })];
@@ -31,5 +31,5 @@ test.each([
   ['a read-only bind mount', 'lxc', { mp0: '/tank/films,mp=/media,ro=1' }, 'nothing'],
   ['a bind mount of a device directory', 'lxc', { mp0: '/dev/dri,mp=/dev/dri' }, 'nothing'],
 ] as const)('without %s, what a restore loses', (_, type, volumes, loss) => {
-  expect(leftOutOf({ maxMem: 4 * GIB }, config(type, { ...SYSTEM[type], ...volumes }), storages).loss).toBe(loss);
+  expect(leftOutByConfig({ maxMem: 4 * GIB }, config(type, { ...SYSTEM[type], ...volumes }), storages).loss).toBe(loss);
 });

@@ -57,14 +57,14 @@ export function isScratchPath(path: string): boolean {
  *
  * @param fileSystems those that a VM's agent reports
  */
-export function leftOutOf(
+export function leftOutByConfig(
   guest: Pick<Guest, 'maxMem'>,
   config: GuestConfig,
   definitions: readonly StorageDefinition[],
   fileSystems?: readonly FileSystem[],
 ): LeftOut<GuestDisk> {
   const volumes = config.disks.filter(({ backup }) => backup === false);
-  const included = keptDisks(config).map(({ key, volume }) => ({ key, volume }));
+  const included = listBackedUpDisks(config).map(({ key, volume }) => ({ key, volume }));
   if (volumes.length === 0) return { included, ...NOTHING_LEFT_OUT };
   const isBackupEmpty = included.length === 0;
   const boot = bootDiskOf(config);
@@ -112,7 +112,7 @@ function matchVolumes(loggedVolumes: readonly IncludedVolume[], today: readonly 
 
 /** How much of a guest a restore loses with these volumes. */
 export function lossOf(config: GuestConfig, lostDisks: readonly GuestDisk[]): LeftOut['loss'] {
-  const kept = keptDisks(config);
+  const kept = listBackedUpDisks(config);
   if (lostDisks.length === 0) return 'nothing';
   if (kept.length === 0) return 'all';
   if (lostDisks.some((disk) => disk === bootDiskOf(config))) return 'most';
@@ -122,7 +122,7 @@ export function lossOf(config: GuestConfig, lostDisks: readonly GuestDisk[]): Le
 }
 
 /** The volumes with user data that are in a guest's backups. */
-export function keptDisks({ disks }: GuestConfig): readonly GuestDisk[] {
+export function listBackedUpDisks({ disks }: GuestConfig): readonly GuestDisk[] {
   return disks.filter(({ backup, kind }) => backup === true && kind !== 'efi' && kind !== 'tpm');
 }
 

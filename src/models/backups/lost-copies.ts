@@ -25,7 +25,7 @@ type History = Pick<BackupEvidence, 'guest' | 'good' | 'targets'>;
  *
  * @param jobs including the disabled ones
  */
-export function lostCopiesOf(history: History, jobs: readonly BackupJob[], now: number): readonly LostCopy[] {
+export function findLostCopies(history: History, jobs: readonly BackupJob[], now: number): readonly LostCopy[] {
   const { guest, good, targets = [] } = history;
   const copiesWithoutJob = good.filter(({ storage }) => targets.every((target) => target.storage !== storage));
   return [...groupBy(copiesWithoutJob, ({ storage }) => storage)].flatMap(([storage, copies]) => {

@@ -4,7 +4,7 @@ import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { readDryRun } from '../../pve/storage/read-backups.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { withCompletion } from './mark-unfinished.ts';
+import { markUnfinishedSnapshots } from './mark-unfinished.ts';
 
 const LAST = now() - HOUR;
 const iso = (time: number) => new Date(time * 1000).toISOString().replace('.000', '');
@@ -44,7 +44,7 @@ async function judge(runs: readonly Run[], times = [LAST], { lock = '', seesTask
     logs += 1;
     return numbered(runs[Number(upid)]?.log ?? []);
   });
-  const backups = await withCompletion(call, await readDryRun(call, { node: 'n1', storage: 'pbs', vmid: 100 }));
+  const backups = await markUnfinishedSnapshots(call, await readDryRun(call, { node: 'n1', storage: 'pbs', vmid: 100 }));
   const states = backups.map(({ isBeingWritten, unfinished, isDoubtful }) => {
     if (unfinished) return isBeingWritten ? 'running' : 'failed';
     return isDoubtful ? 'doubtful' : 'counts';

@@ -29,7 +29,7 @@ const MARKS: Readonly<Record<Completion, Partial<Backup>>> = {
  * Returns the backups in the same order, with their marks. No log is read while all runs succeed, and a log that can't be
  * read leaves its snapshots unconfirmed.
  */
-export async function withCompletion(
+export async function markUnfinishedSnapshots(
   call: Call,
   backups: readonly Backup[],
   knownInventory?: Inventory,

@@ -2,7 +2,7 @@
 
 import { shortList } from '../../answer/units.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
-import { type BackupJob, backupJobTitle, selectionText, targetsOf } from '../../pve/backups/read-jobs.ts';
+import { type BackupJob, backupJobTitle, selectionText, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { BackupCopy } from './copy.ts';
 
@@ -16,7 +16,7 @@ export interface NearMiss {
  *
  * @param newest its newest good backup
  */
-export function nearMissOf(jobs: readonly BackupJob[], guest: Guest, newest: BackupCopy | undefined): NearMiss | undefined {
+export function findNearMiss(jobs: readonly BackupJob[], guest: Guest, newest: BackupCopy | undefined): NearMiss | undefined {
   const enabled = jobs.filter((job) => job.enabled);
   const selectsOnOtherNode = (job: BackupJob): boolean =>
     job.selection.kind !== 'all' && jobSelects({ ...job, node: undefined }, guest) === true;
@@ -25,7 +25,7 @@ export function nearMissOf(jobs: readonly BackupJob[], guest: Guest, newest: Bac
   const mayHaveLeftPool = (job: BackupJob): boolean =>
     job.selection.kind === 'pool' &&
     (job.node === undefined || job.node === guest.node) &&
-    targetsOf(job).some((storage) => storage === newest?.storage);
+    targetStoragesOf(job).some((storage) => storage === newest?.storage);
   const selectsIfEnabled = (job: BackupJob) => !job.enabled && jobSelects(job, guest);
   return (
     toNearMiss('disabled', jobs.filter(selectsIfEnabled)) ??

@@ -3,7 +3,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { type BackupCopy, type CreationTimes, countOfCopies, type GuestId, isCopyOf } from './copy.ts';
 
 /** Stands in for the guest's name on a backup of another guest that had the same VMID. */
-export const REUSED = 'VMID now belongs to another guest';
+export const REUSED_VMID_TEXT = 'VMID now belongs to another guest';
 
 /** A group of backups that don't belong to any visible guest. */
 export interface OrphanGroup {
@@ -19,7 +19,7 @@ export interface OrphanGroup {
   readonly numberReused: boolean;
 }
 
-export function orphansOf(
+export function findOrphanBackups(
   copies: readonly BackupCopy[],
   guests: readonly GuestId[],
   creationTimes: CreationTimes,

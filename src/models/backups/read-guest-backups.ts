@@ -17,19 +17,19 @@ import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { flawOf, flawsOf } from './backup-flaws.ts';
+import { describeBackupFlaws, whyUnusable } from './backup-flaws.ts';
 import { backupLocations } from './backup-locations.ts';
 import { bestCopy } from './best-copy.ts';
-import { type BackupCopy, copiesByGuest, countOfCopies, otherNameOn } from './copy.ts';
+import { type BackupCopy, copiesByGuest, countOfCopies, otherGuestNameOn } from './copy.ts';
 import { type GuestRun, ownRunsOf } from './history/history.ts';
 import { runThatMade } from './history/log-evidence.ts';
 import { type LeftOut, leftOutOfBackup, NOTHING_LEFT_OUT } from './left-out.ts';
-import { type LocationReading, NO_SERVER, readClusterBackups, usesLogs, withSnapshots } from './read-coverage.ts';
+import { type LocationReading, NO_SERVER_BACKUPS, readClusterBackups, usesLogs, withSnapshots } from './read-coverage.ts';
 import { readCreationTimes } from './read-creation-times.ts';
-import { readLeftOutOf } from './read-left-out.ts';
-import { isJoined } from './read-locations.ts';
-import { withLogs } from './read-logged-backups.ts';
-import { type Safety, safetyOf } from './safety.ts';
+import { readLeftOutByConfigs } from './read-left-out.ts';
+import { isListedByServer } from './read-locations.ts';
+import { addLoggedBackups } from './read-logged-backups.ts';
+import { judgeBackupSafety, type Safety } from './safety.ts';
 import { withServerFacts } from './server-facts.ts';
 import type { ServerListing } from './servers/listing.ts';
 
@@ -103,7 +103,7 @@ export async function readGuestBackups(
     readGuestLeftOut(call, guest, config),
   ]);
   const withServerSnapshots = await withSnapshots(call, clusterBackups.data, [guest]);
-  const withLoggedBackups = await withLogs(call, inventory, withServerSnapshots.data, NO_SERVER, {
+  const withLoggedBackups = await addLoggedBackups(call, inventory, withServerSnapshots.data, NO_SERVER_BACKUPS, {
     guests: [guest],
     isBrief: !thorough,
   });
@@ -123,7 +123,7 @@ export async function readGuestBackups(
     config && new Map([[guest.vmid, config]]),
   );
   const { own: copies, others } = copiesByGuest(copiesWithVmid, creationTimes.data)(guest);
-  const good = copies.filter((copy) => flawOf(copy, now) === undefined);
+  const good = copies.filter((copy) => whyUnusable(copy, now) === undefined);
   const { storages, unreadCount } = summarisePlaces(places, copies, now);
   const hasRecentBackup = storages.some(
     (summary) => summary.newest?.time !== undefined && summary.newest.time > now - RECENT_SECONDS,
@@ -137,16 +137,16 @@ export async function readGuestBackups(
   const hasUnlistedPlace = places.some(({ state, node }) => state !== 'read' && (node === undefined || node === guest.node));
   const isAllRead = !hasUnlistedPlace && notAsked.length === 0 && visibility.hidden.length === 0;
   const runs = ownRunsOf(history, guest, creationTimes.data.get(guest.vmid));
-  const safety = listing && safetyOf(guest, good, { listing, creationTimes: creationTimes.data, now, isAllRead });
+  const safety = listing && judgeBackupSafety(guest, good, { listing, creationTimes: creationTimes.data, now, isAllRead });
   return withGaps(
     {
       storages,
       notAsked,
       unread: unreadCount,
       hidden: visibility.hidden.length > 0,
-      flaws: flawsOf(copies, guest.lock, now),
+      flaws: describeBackupFlaws(copies, guest.lock, now),
       others,
-      otherName: good[0] && otherNameOn(good[0], guest),
+      otherName: good[0] && otherGuestNameOn(good[0], guest),
       leftOut: leftOutOfBackup(leftOut.data, runThatMade(good[0], runs)),
       unseenRuns: copies.length === 0 ? runs.filter(({ fate }) => fate !== undefined) : undefined,
       best: bestCopy(safety?.everywhere ?? good),
@@ -175,7 +175,7 @@ function summarisePlaces(places: readonly LocationReading[], copies: readonly Ba
   );
   const storages = places
     .filter((place) => !unreadPlaces.includes(place))
-    .map((place) => summarize({ ...place, isByLogs: usesLogs(place), copies: copiesAt(place) }, now))
+    .map((place) => summariseStorageBackups({ ...place, isByLogs: usesLogs(place), copies: copiesAt(place) }, now))
     .sort((a, b) => (b.newest?.time ?? 0) - (a.newest?.time ?? 0) || byText(a.storage, b.storage) || byText(a.node, b.node));
   return { storages, unreadCount: unreadPlaces.length };
 }
@@ -189,7 +189,7 @@ function listSkippedStorages(
 ): readonly string[] {
   return backupLocations(inventory, guest.node, thorough)
     .places.slice(limit)
-    .filter(({ storage }) => !isJoined(listing, storage))
+    .filter(({ storage }) => !isListedByServer(listing, storage))
     .map(({ storage, shared, node }) => (shared ? storage : `${storage} (${node})`));
 }
 
@@ -204,7 +204,7 @@ async function readGuestLeftOut(call: Call, guest: Guest, config: GuestConfig | 
   // Only the storages' definitions show whether a bind mount lies on a file server.
   const hasBind = config.disks.some(({ kind }) => kind === 'bind');
   const { data = [], ...gaps } = hasBind ? await attemptReading(() => readStorageDefinitions(call)) : withGaps([]);
-  const leftOut = await readLeftOutOf(call, [{ guest, config }], data);
+  const leftOut = await readLeftOutByConfigs(call, [{ guest, config }], data);
   return withGaps(leftOut.get(guest.vmid) ?? NOTHING_LEFT_OUT, gaps);
 }
 
@@ -225,14 +225,14 @@ interface PlacedCopies extends Pick<StorageBackups, 'storage' | 'node' | 'isByLo
 }
 
 /** Expects the newest copy first. */
-export function summarize({ storage, node, isByLogs, copies }: PlacedCopies, now: number): StorageBackups {
+export function summariseStorageBackups({ storage, node, isByLogs, copies }: PlacedCopies, now: number): StorageBackups {
   const finished = copies.filter(({ unfinished }) => unfinished !== true);
   return {
     storage,
     node,
     isByLogs,
     count: countOfCopies(finished),
-    newest: copies.find((copy) => flawOf(copy, now) === undefined),
+    newest: copies.find((copy) => whyUnusable(copy, now) === undefined),
     oldest: finished.findLast(({ time, standsFor = 1 }) => time !== undefined && standsFor === 1)?.time,
     protectedCount: copies.filter((copy) => copy.protected === true).length,
   };

@@ -12,7 +12,7 @@ import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { readExcludedFileSystems } from '../storage-map/read-excluded-file-systems.ts';
 import type { BackupHistory } from './history/history.ts';
-import { isScratchPath, type LeftOut, leftOutOf, NOTHING_LEFT_OUT } from './left-out.ts';
+import { isScratchPath, type LeftOut, leftOutByConfig, NOTHING_LEFT_OUT } from './left-out.ts';
 import { readRunningConfig } from './read-creation-times.ts';
 import { allJobsSkip, readNodePatterns, withSkippedVolumes } from './skipped-volumes.ts';
 
@@ -73,7 +73,7 @@ export async function readLeftOut(
     guest: item,
     config: withSkippedVolumes(data, item, exclusions),
   }));
-  for (const [vmid, byConfig] of await readLeftOutOf(call, configured, definitions)) leftOut.set(vmid, byConfig);
+  for (const [vmid, byConfig] of await readLeftOutByConfigs(call, configured, definitions)) leftOut.set(vmid, byConfig);
   return withGaps(
     leftOut,
     jobVolumes.gaps,
@@ -108,25 +108,25 @@ export async function readRearrangedGuests(
   });
   const configs = await eachGuest(call, rearranged.slice(0, MAX_CONFIGS), readRunningConfig);
   const configured = configs.results.map(({ item, data }) => ({ guest: item, config: data }));
-  return withGaps(await readLeftOutOf(call, configured, history.definitions), configs.gaps);
+  return withGaps(await readLeftOutByConfigs(call, configured, history.definitions), configs.gaps);
 }
 
 /**
  * Judges guests by their configurations, by vmid. A VM with a disk that looks like swap is asked whether it holds a database. An agent
  * that doesn't answer is no gap: the disk is then judged like that of a VM without one.
  */
-export async function readLeftOutOf(
+export async function readLeftOutByConfigs(
   call: Call,
   guests: ConfigScan['configs'],
   definitions: readonly StorageDefinition[],
 ): Promise<ReadonlyMap<number, LeftOut>> {
   const guestsWithScratchDisks = guests.filter(({ guest, config }) => {
-    const { volumes, data } = leftOutOf(guest, config, definitions);
+    const { volumes, data } = leftOutByConfig(guest, config, definitions);
     return data.length < volumes.length;
   });
   const { data: fileSystems } = await readExcludedFileSystems(call, guestsWithScratchDisks);
   return new Map(
-    guests.map(({ guest, config }) => [guest.vmid, leftOutOf(guest, config, definitions, fileSystems.get(guest.vmid))]),
+    guests.map(({ guest, config }) => [guest.vmid, leftOutByConfig(guest, config, definitions, fileSystems.get(guest.vmid))]),
   );
 }
 

@@ -7,7 +7,7 @@ import { type BackupList, readStorageBackups } from '../../pve/storage/read-back
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import type { StorageLocation } from './backup-locations.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
-import { withCompletion } from './mark-unfinished.ts';
+import { markUnfinishedSnapshots } from './mark-unfinished.ts';
 import type { ServerListing } from './servers/listing.ts';
 import { readServerListing } from './servers/read-listing.ts';
 
@@ -37,7 +37,7 @@ export async function readLocations(
       places,
       ({ node, storage }) => ({ node, storage }),
       async (place) =>
-        place.plugin === 'pbs' && isJoined((await pendingListing).data, place.storage)
+        place.plugin === 'pbs' && isListedByServer((await pendingListing).data, place.storage)
           ? undefined
           : readLocation(call, place, guest),
     ),
@@ -46,16 +46,16 @@ export async function readLocations(
   const searched = {
     listing,
     readings: places
-      .filter(({ storage }) => !isJoined(listing, storage))
+      .filter(({ storage }) => !isListedByServer(listing, storage))
       .map((place) => ({ place, reading: readingByPlace.get(place) })),
-    unreachable: unreachable.filter(({ where }) => !isJoined(listing, where.storage)),
+    unreachable: unreachable.filter(({ where }) => !isListedByServer(listing, where.storage)),
   };
   return withGaps(searched, gaps, clusterLists.gaps);
 }
 
 async function readLocation(call: Call, place: StorageLocation, guest?: GuestId): Promise<ListedCopies> {
   const listed = await readStorageBackups(call, { ...place, vmid: guest?.vmid, type: guest?.type });
-  const reading = { ...listed, data: await withCompletion(call, listed.data) };
+  const reading = { ...listed, data: await markUnfinishedSnapshots(call, listed.data) };
   if (reading.data.some(({ verification }) => verification === 'failed')) return markSyncedFailures(call, place, reading);
   if (place.isUnmounted !== true) return reading;
   return { ...reading, data: reading.data.map((backup) => ({ ...backup, strandedOn: place.node })) };
@@ -74,6 +74,6 @@ async function markSyncedFailures(call: Call, { storage }: StorageLocation, read
 }
 
 /** Whether a configured backup server has listed this storage itself, so that the cluster needn't. */
-export function isJoined(listing: ServerListing | undefined, storage: string | undefined): boolean {
+export function isListedByServer(listing: ServerListing | undefined, storage: string | undefined): boolean {
   return listing?.joined.some((joined) => joined.storage === storage) ?? false;
 }

@@ -3,7 +3,7 @@
 import { attemptReading, type Gaps, NO_GAPS, problemGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
-import { readVisibleJobs, targetsOf } from '../../pve/backups/read-jobs.ts';
+import { readVisibleJobs, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { nodesWaitingFor } from '../../pve/storage/ask-storage.ts';
 import { listedGuests } from '../../pve/storage/read-backups.ts';
@@ -17,7 +17,7 @@ import type { BackupHistory, BackupRun, GuestRun } from './history/history.ts';
 import { copyOfRun } from './history/log-evidence.ts';
 import type { HistoryQuery } from './history/log-search.ts';
 import { readBackupHistory } from './history/read-history.ts';
-import { type ClusterBackups, type LocationReading, type ServerBackups, unlistedPlace, usesLogs } from './read-coverage.ts';
+import { type ClusterBackups, findUnlistedPlace, type LocationReading, type ServerBackups, usesLogs } from './read-coverage.ts';
 
 export interface LogQuery extends Pick<HistoryQuery, 'guests' | 'maxAge' | 'also' | 'isAboutCluster'> {
   /** Guests that no longer exist. They may have been on any node. */
@@ -36,7 +36,7 @@ export interface FoundWithLogs extends ClusterBackups {
  * Reads the history of backups, and adds the backups that it shows on storages without a list. The gaps include those of the
  * storages that couldn't be listed.
  */
-export async function withLogs(
+export async function addLoggedBackups(
   call: Call,
   inventory: Inventory,
   clusterBackups: ClusterBackups,
@@ -77,7 +77,7 @@ export async function withLogs(
 
   const guestJobs = jobs?.filter((job) => job.enabled && guests.some((guest) => jobSelects(job, guest) !== false));
   const isUnused = (storage: string): boolean =>
-    query.isBrief === true && guestJobs !== undefined && !guestJobs.flatMap(targetsOf).includes(storage);
+    query.isBrief === true && guestJobs !== undefined && !guestJobs.flatMap(targetStoragesOf).includes(storage);
   const backups = [...clusterBackups.backups, ...runs.flatMap((run) => loggedCopy(run, places) ?? [])];
   const byGuest = clusterBackups.byGuest.filter(({ storage }) => !server.refused.has(storage));
   return withGaps(
@@ -150,7 +150,7 @@ function gapsOf({ problems = [] }: LocationReading, hasFallback: boolean): Gaps 
 function loggedCopy(run: GuestRun, places: readonly LocationReading[]): BackupCopy | undefined {
   const { node } = run.task;
   if (run.fate !== 'kept' || run.isOutside) return undefined;
-  const place = unlistedPlace(places, run.storage, { node, vmid: run.vmid });
+  const place = findUnlistedPlace(places, run.storage, { node, vmid: run.vmid });
   if (place === undefined) return undefined;
   const strandedOn = place.isUnmounted ? node : undefined;
   return { node: place.node, strandedOn, isOff: place.standIn === 'asleep', ...copyOfRun(run, place.storage) };

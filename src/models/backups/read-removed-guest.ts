@@ -5,13 +5,13 @@ import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, onlineNodes, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import { hasSucceeded, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
-import { flawOf, flawsOf } from './backup-flaws.ts';
+import { describeBackupFlaws, whyUnusable } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
 import type { GuestRun } from './history/history.ts';
-import { existedSince } from './history/lineage.ts';
+import { removedGuestExistedSince } from './history/lineage.ts';
 import { copyOfRun, runThatMade } from './history/log-evidence.ts';
-import { backupsOfRemoved } from './history/logs-for-former-backups.ts';
+import { searchBackupsOfRemoved } from './history/logs-for-former-backups.ts';
 import {
   isStorageOfNode,
   type LocationReading,
@@ -20,7 +20,7 @@ import {
   usesLogs,
   withSnapshots,
 } from './read-coverage.ts';
-import { withLogs } from './read-logged-backups.ts';
+import { addLoggedBackups } from './read-logged-backups.ts';
 
 export interface RemovedGuest {
   /** The guest's name, as its last backup logged it. */
@@ -63,10 +63,10 @@ export async function readRemovedGuest(
       .filter(({ state, node }) => state === 'unreachable' && node === undefined)
       .map(({ storage }) => storage),
   );
-  const withLoggedBackups = await withLogs(call, inventory, withServerSnapshots.data, server, {
+  const withLoggedBackups = await addLoggedBackups(call, inventory, withServerSnapshots.data, server, {
     guests: [],
     removed: ofEitherType,
-    also: [backupsOfRemoved(vmid, unreachableStorages)],
+    also: [searchBackupsOfRemoved(vmid, unreachableStorages)],
   });
   const { history, backups, places, listing } = withLoggedBackups.data;
 
@@ -75,9 +75,9 @@ export async function readRemovedGuest(
   const copies = [...backups, ...server.backups]
     .filter((copy) => copy.vmid === vmid)
     .sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
-  const createdAt = existedSince(history, vmid, removal);
+  const createdAt = removedGuestExistedSince(history, vmid, removal);
   const ownCopies = copies.filter((copy) => belongsToRemovedGuest(copy, createdAt, removal));
-  const best = bestCopy(ownCopies.filter((copy) => flawOf(copy, history.now) === undefined));
+  const best = bestCopy(ownCopies.filter((copy) => whyUnusable(copy, history.now) === undefined));
   const lastKeptRun = runs.find(({ time, fate }) => time >= createdAt && fate === 'kept');
   const isOutOfReach = lastKeptRun !== undefined && lastKeptRun.time > (best?.time ?? 0) && isUnreachable(lastKeptRun, places);
   const guest = {
@@ -87,7 +87,7 @@ export async function readRemovedGuest(
     best,
     excluded: runThatMade(best, runs)?.part?.excluded ?? [],
     outOfReach: isOutOfReach ? copyOfRun(lastKeptRun, lastKeptRun.storage ?? '') : undefined,
-    flaws: flawsOf(ownCopies, undefined, history.now),
+    flaws: describeBackupFlaws(ownCopies, undefined, history.now),
     others: copies.filter((copy) => !ownCopies.includes(copy)),
     isByLogs: places.some(usesLogs),
   };

@@ -1,10 +1,10 @@
 import { inSentence } from '../../answer/units.ts';
-import { type GuestMirror, missedBy, type Safety } from './safety.ts';
+import { type GuestMirror, type Safety, syncJobsSkippingGuest } from './safety.ts';
 
 /** What is wrong with the jobs that should copy a guest's backups. */
 export function safetyIssues(safety: Safety | undefined): readonly string[] {
   if (safety === undefined) return [];
-  const skippingJobs = [...new Set(missedBy(safety).map(({ jobTitle }) => jobTitle))];
+  const skippingJobs = [...new Set(syncJobsSkippingGuest(safety).map(({ jobTitle }) => jobTitle))];
   const secondCopyNote = safety.hasSecond === 'yes' ? `, but it has a second copy on ${safety.second?.storage}` : '';
   return [
     ...(skippingJobs.length === 0 ? [] : [`sync job ${inSentence(skippingJobs)} leaves it out${secondCopyNote}`]),

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { backup, D, guest, H, job, judge, NOW, place } from '../../../test/support/backup-facts.ts';
 import { type GivenListing, listingOf, route, snapshotAt } from '../../../test/support/server-listing.ts';
 import { NO_GAPS } from '../../api/reading.ts';
-import { daysCopiesOf, daysVerifiedOf } from '../../tools/backups/by-day.ts';
+import { copyCountByDay, verificationByDay } from '../../tools/backups/by-day.ts';
 import type { BackupCopy } from './copy.ts';
 import { listedCopies, type ServerListing, siteAt } from './servers/listing.ts';
 
@@ -107,7 +107,7 @@ test("fresh backups of another owner don't make a guest covered", () => {
 
 test('each day shows its verification and its number of copies', () => {
   const c = judged({ home: [at(H), at(H + D, 'failed'), at(H + 2 * D, 'ok')], mirror: [at(H + 2 * D, 'ok')] });
-  expect([daysVerifiedOf(c, NOW), daysCopiesOf(c, NOW)]).toEqual(['-----------vxn', '00000000000201']);
+  expect([verificationByDay(c, NOW), copyCountByDay(c, NOW)]).toEqual(['-----------vxn', '00000000000201']);
 });
 
 test.each<[string, GivenListing['job'], string]>([

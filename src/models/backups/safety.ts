@@ -8,11 +8,11 @@ import { isScheduled, serverJobTitle } from '../../pbs/jobs/job.ts';
 import type { SyncedCopy } from '../backup-server/copies.ts';
 import type { ServerPlace } from '../backup-server/copy-routes.ts';
 import { filterVerdicts } from '../backup-server/group-filter.ts';
-import { flawOf } from './backup-flaws.ts';
+import { whyUnusable } from './backup-flaws.ts';
 import { type Verification, verificationOf } from './best-copy.ts';
 import { type BackupCopy, type CreationTimes, type GuestId, isCopyOf } from './copy.ts';
-import { copiesIn, groupNameFor, otherOwnerOf, type ServerListing } from './servers/listing.ts';
-import { absentAt, syncedFrom } from './servers/mirrors.ts';
+import { groupNameFor, groupToCopies, otherOwnerOf, type ServerListing } from './servers/listing.ts';
+import { emptyGroupAt, listSyncedCopies } from './servers/mirrors.ts';
 
 /** A sync job's part in copying one guest. */
 export interface GuestMirror {
@@ -73,11 +73,11 @@ export interface SafetyFacts {
 }
 
 /** @param good the guest's good backups on the cluster's storages, newest first */
-export function safetyOf(guest: GuestId, good: readonly BackupCopy[], facts: SafetyFacts): Safety {
+export function judgeBackupSafety(guest: GuestId, good: readonly BackupCopy[], facts: SafetyFacts): Safety {
   const { listing, now } = facts;
   const [newest] = good;
   const { mirrors, unseen, tapes } = findMirrors(guest, facts);
-  const mirrored = mirrors.flatMap(({ copies }) => copies.filter((copy) => flawOf(copy, now) === undefined));
+  const mirrored = mirrors.flatMap(({ copies }) => copies.filter((copy) => whyUnusable(copy, now) === undefined));
   const allCopies = [...good, ...mirrored].map((copy) => withSite(copy, listing));
   // Backups of different owners may be of different clusters' guests, so neither stands in for the other.
   const everywhere = allCopies
@@ -142,13 +142,13 @@ function findMirrors(guest: GuestId, { listing, creationTimes }: SafetyFacts) {
   const homeGroups = listing.backupTargets.flatMap(({ place, listed, mirrors }) => {
     // If the original group is gone or can't be listed, an empty one stands in for it, so that its copies are still found.
     const mirroredGroup = mirrors.map(({ groups }) => groups.get(name)).find((group) => group !== undefined);
-    return listed?.groups.get(name) ?? (mirroredGroup && absentAt(place, mirroredGroup)) ?? [];
+    return listed?.groups.get(name) ?? (mirroredGroup && emptyGroupAt(place, mirroredGroup)) ?? [];
   });
-  const synced = homeGroups.flatMap((home) => syncedFrom(home, listing.copiesOf).map((copy) => ({ home, copy })));
+  const synced = homeGroups.flatMap((home) => listSyncedCopies(home, listing.copiesOf).map((copy) => ({ home, copy })));
   const mirrors = synced.map(({ home, copy }): GuestMirror => {
     const { route, group } = copy;
     const label = labelOf(copy);
-    const mirroredCopies = group === undefined ? [] : copiesIn(listing, group, label, otherOwnerOf(listing, home));
+    const mirroredCopies = group === undefined ? [] : groupToCopies(listing, group, label, otherOwnerOf(listing, home));
     const copies = mirroredCopies.filter((candidate) => isCopyOf(candidate, guest, creationTimes));
     const exclusions = route.job.filters.filter((filter) => filter.startsWith('exclude:'));
     return {
@@ -190,7 +190,7 @@ function stateOf({ state, isFiltered, isOverdue, route: { job } }: SyncedCopy): 
 }
 
 /** The scheduled sync jobs that leave a guest out, unless another job copies it. */
-export function missedBy({ mirrors, maybeOn }: Safety): readonly GuestMirror[] {
+export function syncJobsSkippingGuest({ mirrors, maybeOn }: Safety): readonly GuestMirror[] {
   const isCopied = maybeOn.length > 0 || mirrors.some(({ state }) => state === 'current' || state === 'behind');
   return isCopied ? [] : mirrors.filter(({ state }) => state === 'filtered');
 }

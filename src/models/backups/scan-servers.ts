@@ -8,12 +8,12 @@ import { capFor } from '../../api/call.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
-import { type ClusterBackups, NO_SERVER, readServerBackups, type ServerBackups } from './read-coverage.ts';
+import { type ClusterBackups, NO_SERVER_BACKUPS, readServerBackups, type ServerBackups } from './read-coverage.ts';
 
 /** Maximum number of per-guest requests to backup servers in one call; each starts a program on a node. */
 const MAX_SERVER_READS = 120;
 /** Sort key prefix used when a per-guest scan of backup servers spans several pages. */
-export const SCAN = 'scan';
+export const SCAN_KEY_PREFIX = 'scan';
 
 /** One page of results from backup servers that can only be queried per guest. */
 export interface ServerScan {
@@ -28,11 +28,17 @@ export interface ServerScan {
   looksAt(vmid: number): boolean;
 }
 
-const NO_SCAN: ServerScan = { server: NO_SERVER, byNumber: false, continued: false, unfinished: undefined, looksAt: () => true };
+const NO_SCAN: ServerScan = {
+  server: NO_SERVER_BACKUPS,
+  byNumber: false,
+  continued: false,
+  unfinished: undefined,
+  looksAt: () => true,
+};
 
 /** The guests that the earlier pages of a scan haven't covered. */
-export function unscanned(guests: readonly Guest[], after: SortKey | undefined): readonly Guest[] {
-  return remainingGuests(guests, after, SCAN) ?? [];
+export function listUnscannedGuests(guests: readonly Guest[], after: SortKey | undefined): readonly Guest[] {
+  return remainingGuests(guests, after, SCAN_KEY_PREFIX) ?? [];
 }
 
 /** Infinite if no backup server must be asked guest by guest. */
@@ -40,7 +46,7 @@ export function guestsPerCall({ byGuest }: ClusterBackups): number {
   return Math.max(1, Math.floor(MAX_SERVER_READS / byGuest.length));
 }
 
-export async function readServers(
+export async function scanBackupServers(
   call: Call,
   inventory: Inventory,
   guests: readonly Guest[],
@@ -50,8 +56,8 @@ export async function readServers(
 ): Promise<ServerScan> {
   const servers = everywhere.byGuest;
   if (servers.length === 0) return NO_SCAN;
-  const continued = after?.[0] === SCAN;
-  const pendingGuests = unscanned(guests, after);
+  const continued = after?.[0] === SCAN_KEY_PREFIX;
+  const pendingGuests = listUnscannedGuests(guests, after);
   const maxGuests = capFor(call, guestsPerCall(everywhere));
   // If all guests fit in one call, ignore `limit` and read them all, so that the rows can be sorted worst first.
   const spansPages = continued || pendingGuests.length > maxGuests;
@@ -68,7 +74,7 @@ export async function readServers(
     byNumber: spansPages || server.stoppedAfter !== undefined,
     continued,
     unfinished: resumePoint(
-      SCAN,
+      SCAN_KEY_PREFIX,
       highestVmid,
       `${servers.map((backupServer) => backupServer.storage).join(', ')} can only be read one guest at a time`,
     ),

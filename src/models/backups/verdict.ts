@@ -5,7 +5,7 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
-import { type BackupCopy, type BackupSource, hasNameOf, isSound, otherNameOn } from './copy.ts';
+import { type BackupCopy, type BackupSource, hasNameOf, isSound, otherGuestNameOn } from './copy.ts';
 import type { GuestRun } from './history/history.ts';
 import { isOutOfReach, type JobTarget, withoutAwaited } from './job-targets.ts';
 import type { LeftOut } from './left-out.ts';
@@ -89,7 +89,7 @@ export interface BackupVerdict {
 }
 
 /** The first case that applies decides. */
-export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): BackupVerdict {
+export function judgeBackupEvidence(evidence: BackupEvidence, options: CoverageOptions): BackupVerdict {
   const { guest, judged, age } = evidence;
   // A job that the guest has just joined sets its limit only if there is no other.
   const targets = nonEmpty(withoutAwaited(evidence.targets)) ?? evidence.targets;
@@ -171,7 +171,8 @@ function judgeWithoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
       : { ...unknownVerdict('no-job', undefined), isRecent: true };
   }
   if (judged.mayBeUnfinished) return unknownVerdict('no-job', undefined);
-  if (otherNameOn(judged, guest) !== undefined || judged.otherOwner !== undefined) return unknownVerdict('no-job', undefined);
+  if (otherGuestNameOn(judged, guest) !== undefined || judged.otherOwner !== undefined)
+    return unknownVerdict('no-job', undefined);
   return { state: 'no-job', allowed, isRecent: true, restorable: restorableSince(now - formerMaxAge, evidence) };
 }
 
@@ -206,7 +207,7 @@ function mayBeAnotherGuests({ guest, good, mayPredate }: BackupEvidence, judged:
   if (mayPredate) return true;
   // The cluster can't add to a group of another owner.
   if (judged.otherOwner !== undefined) return true;
-  if (otherNameOn(judged, guest) === undefined) return false;
+  if (otherGuestNameOn(judged, guest) === undefined) return false;
   // A renaming doesn't explain the other name if only older backups have today's.
   const lastWithOwnName = good.find((copy) => copy.storage === judged.storage && hasNameOf(copy, guest));
   return lastWithOwnName?.time !== undefined && lastWithOwnName.time < freshSince;

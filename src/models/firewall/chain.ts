@@ -2,7 +2,7 @@
 
 import { type FirewallOptions, type FirewallRule, isForDirection } from '../../pve/firewall/read-rules.ts';
 import { type IpRange, relationOf, relationToAny, type SetEntry } from '../../pve/inventory/ip-ranges.ts';
-import { matchRule, type Packet, type RuleMatch, unusable } from './match.ts';
+import { matchRule, type Packet, type RuleMatch, whyRuleCannotApply } from './match.ts';
 import { datacenterOnly, type FirewallNames, type Groups } from './names.ts';
 
 /** A rule that isn't known by its position alone, because its chain is made of several lists. */
@@ -37,7 +37,7 @@ export interface LevelResult {
 }
 
 /** Builds the result of a level that one setting decides, without any rule. */
-export function single(level: string, what: string, outcome: Outcome, why: string): LevelResult {
+export function singleStepResult(level: string, what: string, outcome: Outcome, why: string): LevelResult {
   return { level, outcome, by: why, steps: [{ level, rule: undefined, what, result: outcome, why, decides: true }] };
 }
 
@@ -45,7 +45,7 @@ export function blocks({ outcome }: Pick<LevelResult, 'outcome'>): boolean {
   return outcome === 'drop' || outcome === 'reject';
 }
 
-export function undecided(step: PathStep): PathStep {
+export function asUndecided(step: PathStep): PathStep {
   return { ...step, decides: false };
 }
 
@@ -79,7 +79,7 @@ interface Evaluation {
  * The first matching rule wins; if none matches, the default policy applies. Rules that can't be evaluated are ignored unless they
  * could change the result.
  */
-export function walk(chain: Chain, traffic: Traffic): LevelResult {
+export function walkChain(chain: Chain, traffic: Traffic): LevelResult {
   const earlier: Evaluation[] = [];
   for (const rule of chain.rules) {
     const position = rule.place ?? String(rule.pos);
@@ -111,7 +111,7 @@ function evaluateGroup(rule: FirewallRule, position: string, chain: Chain, traff
   const note = (result: PathStep['result'], why: string | undefined): readonly Evaluation[] => [
     { step: { level: chain.level, rule: position, what, result, why, decides: false }, action: undefined },
   ];
-  const unusableMatch = unusable(rule, chain.direction, chain.nic);
+  const unusableMatch = whyRuleCannotApply(rule, chain.direction, chain.nic);
   if (unusableMatch !== undefined) return note(unusableMatch.result, unusableMatch.why);
   const rules = traffic.groups.get(rule.action);
   if (rules === undefined) return note('ignored', 'invalid rule: there is no such group');
@@ -178,7 +178,7 @@ function toLevelResult(decision: Evaluation, earlier: readonly Evaluation[]): Le
   if (doubts.length === 0) return { ...result, by: `${decidedBy}${except}`, hasExceptions: exceptions.length > 0 };
   const why = doubts.map((doubt) => `rule ${doubt.rule} (${doubt.what}): ${doubt.why}`).join('; ');
   const unless = `if ${doubts.length === 1 ? "that rule doesn't" : "those rules don't"} match, ${decidedBy} applies${except}`;
-  return { ...result, outcome: 'unknown', by: `${why}; ${unless}`, steps: steps.map(undecided) };
+  return { ...result, outcome: 'unknown', by: `${why}; ${unless}`, steps: steps.map(asUndecided) };
 }
 
 function outcomeOf(action: string): Outcome {

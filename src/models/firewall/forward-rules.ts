@@ -1,7 +1,7 @@
 /** What a node does with the packets that it routes: its own forward rules, then the datacenter's, then `policy_forward`. */
 
 import { type FirewallRule, isForDirection, type LevelRules, levelEnabled } from '../../pve/firewall/read-rules.ts';
-import { type ChainRule, type LevelResult, policyOf, single, undecided, walk } from './chain.ts';
+import { asUndecided, type ChainRule, type LevelResult, policyOf, singleStepResult, walkChain } from './chain.ts';
 import type { Packet } from './match.ts';
 import type { FirewallNames, Groups } from './names.ts';
 import { appliesForwardRules, type Router } from './read-routing.ts';
@@ -29,7 +29,7 @@ export function forwardLevels(
   const ignoresForwardRules = nodeFirewall !== undefined && !appliesForwardRules(nodeFirewall);
   if (nodeFirewall === undefined || datacenter === undefined) {
     const why = "the node may route this packet, and its own or the datacenter's forward rules can't be read";
-    return ignoresForwardRules || routes === 'no' ? [] : [single(level, 'rules', 'unknown', why)];
+    return ignoresForwardRules || routes === 'no' ? [] : [singleStepResult(level, 'rules', 'unknown', why)];
   }
   const rules = [
     ...toForwardChain('node', nodeFirewall.rules, traffic.groups),
@@ -37,14 +37,14 @@ export function forwardLevels(
   ];
   const policy = policyOf(datacenter.options, 'policy_forward', 'ACCEPT');
   if (policy.action === 'ACCEPT' && !rules.some(({ enabled }) => enabled)) return [];
-  const result = walk({ level, rules, policy, direction: 'forward', nic: undefined, names: traffic.names }, traffic);
+  const result = walkChain({ level, rules, policy, direction: 'forward', nic: undefined, names: traffic.names }, traffic);
   const passes = result.outcome === 'accept' && !result.hasExceptions;
   if (ignoresForwardRules || routes === 'no')
-    return passes ? [] : [single(level, 'forward rules', 'unfiltered', whyUnused(nodeFirewall))];
+    return passes ? [] : [singleStepResult(level, 'forward rules', 'unfiltered', whyUnused(nodeFirewall))];
   if (routes === 'yes') return [result];
   // The node may or may not route the packet, so only a pass is certain.
   const by = `if the node routes this packet: ${result.by}`;
-  return [passes ? { ...result, by } : { level, outcome: 'unknown', by, steps: result.steps.map(undecided) }];
+  return [passes ? { ...result, by } : { level, outcome: 'unknown', by, steps: result.steps.map(asUndecided) }];
 }
 
 function whyUnused(nodeFirewall: LevelRules): string {

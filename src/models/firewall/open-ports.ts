@@ -4,7 +4,7 @@ import { type FirewallRule, insertedBy, isForDirection, type SecurityGroup } fro
 import { type Family, parseIpRange } from '../../pve/inventory/ip-ranges.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { matchAddress, matchRule, type Packet, sourceInSet, trafficOf } from './match.ts';
+import { matchAddress, matchRule, matchTraffic, type Packet, sourceInSet } from './match.ts';
 import { type FirewallNames, MANAGEMENT, namesOf, UNREAD_NAMES } from './names.ts';
 import type { PublicUplink } from './reach.ts';
 
@@ -133,7 +133,7 @@ function internetPackets(service: Service): readonly Packet[] {
 function matchesEveryone(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
   const anyTarget = { ...rule, dest: undefined };
   // Ports are much cheaper to compare than addresses.
-  const packets = derive(service, internetPackets).filter((packet) => trafficOf(rule, packet).result !== 'no-match');
+  const packets = derive(service, internetPackets).filter((packet) => matchTraffic(rule, packet).result !== 'no-match');
   return packets.some((packet) => matchRule(anyTarget, packet, names, 'in', undefined).result === 'match');
 }
 

@@ -2,7 +2,7 @@
 
 import { boolOf } from '../../api/lenient.ts';
 import type { FirewallOptions, FirewallRule } from '../../pve/firewall/read-rules.ts';
-import { blocks, type ChainRule, type LevelResult, policyOf, single, undecided, walk } from './chain.ts';
+import { asUndecided, blocks, type ChainRule, type LevelResult, policyOf, singleStepResult, walkChain } from './chain.ts';
 import { forwardLevels, type RouterSide } from './forward-rules.ts';
 import { type Packet, sourceInSet } from './match.ts';
 import type { FirewallNames, Groups } from './names.ts';
@@ -73,7 +73,7 @@ export function tracePath(facts: PathFacts): PathResult {
     return {
       verdict: 'not filtered',
       by,
-      levels: [single('datacenter', 'firewall option', 'unfiltered', 'the firewall is off')],
+      levels: [singleStepResult('datacenter', 'firewall option', 'unfiltered', 'the firewall is off')],
     };
   }
   const levels = [
@@ -97,9 +97,9 @@ export function tracePath(facts: PathFacts): PathResult {
 /** An unplugged interface passes no traffic, regardless of the firewall. */
 function unpluggedLevel({ from, to }: PathFacts): LevelResult | undefined {
   if (from?.linkDown === true)
-    return single(`${from.label} ${from.nic} out`, 'link_down', 'drop', 'the interface is unplugged (link_down)');
+    return singleStepResult(`${from.label} ${from.nic} out`, 'link_down', 'drop', 'the interface is unplugged (link_down)');
   if ('node' in to || !to.linkDown) return undefined;
-  return single(`${to.label} ${to.nic} in`, 'link_down', 'drop', 'the interface is unplugged (link_down)');
+  return singleStepResult(`${to.label} ${to.nic} in`, 'link_down', 'drop', 'the interface is unplugged (link_down)');
 }
 
 function verdictOf(levels: readonly LevelResult[]): Omit<PathResult, 'levels'> {
@@ -125,16 +125,22 @@ function guestLevel(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
 
 function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFacts): LevelResult {
   const level = `node ${node}${nic === undefined ? '' : ` ${nic}`} inbound`;
-  if (isOn === undefined) return single(level, 'firewall option', 'unknown', "the node's firewall options can't be read");
-  if (!isOn) return single(level, 'firewall option', 'unfiltered', "the node's firewall is off");
+  if (isOn === undefined)
+    return singleStepResult(level, 'firewall option', 'unknown', "the node's firewall options can't be read");
+  if (!isOn) return singleStepResult(level, 'firewall option', 'unfiltered', "the node's firewall is off");
   const implicit = implicitInboundRules(level, facts);
   if (implicit?.outcome === 'drop') return implicit;
   if (rules === undefined || options === undefined)
-    return single(level, 'rules', 'unknown', "the node's or the datacenter's rules can't be read");
+    return singleStepResult(level, 'rules', 'unknown', "the node's or the datacenter's rules can't be read");
   if (nic === undefined && rules.some(({ enabled, type, iface }) => enabled && type !== 'out' && iface !== undefined))
-    return single(level, 'rules', 'unknown', "some rules apply to one interface only, and the node's interfaces are not known");
+    return singleStepResult(
+      level,
+      'rules',
+      'unknown',
+      "some rules apply to one interface only, and the node's interfaces are not known",
+    );
   const policy = policyOf(options, 'policy_in', 'DROP');
-  const result = walk({ level, rules, policy, direction: 'in', nic, names: facts.names }, facts);
+  const result = walkChain({ level, rules, policy, direction: 'in', nic, names: facts.names }, facts);
   return withBlacklistCaveat(afterImplicit(implicit, result), facts);
 }
 
@@ -151,33 +157,38 @@ function isPartlyBlacklisted({ packet, names }: PathFacts): boolean {
 
 function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts): LevelResult {
   const level = `${side.label} ${side.nic} ${direction}bound`;
-  if (side.nicFirewall === false) return single(level, "interface's firewall flag", 'unfiltered', `${side.nic} has firewall=0`);
+  if (side.nicFirewall === false)
+    return singleStepResult(level, "interface's firewall flag", 'unfiltered', `${side.nic} has firewall=0`);
   const { options } = side;
   const implicit = direction === 'in' ? implicitInboundRules(level, facts) : implicitOutboundRules(level, side);
   // The blacklist applies to every interface with firewall=1, even if the guest's firewall is off.
   if (direction === 'in' && side.nicFirewall === true && implicit?.outcome === 'drop') return implicit;
-  if (options === undefined) return single(level, 'firewall option', 'unknown', "the guest's firewall options can't be read");
+  if (options === undefined)
+    return singleStepResult(level, 'firewall option', 'unknown', "the guest's firewall options can't be read");
   if (boolOf(options['enable']) !== true) return disabledGuestLevel(level, side, direction === 'in' ? implicit : undefined);
   if (side.nicFirewall === undefined)
-    return single(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
+    return singleStepResult(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
   if (isAllowedDhcp(options, direction, facts.packet))
-    return single(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
+    return singleStepResult(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
   if (implicit !== undefined && implicit.outcome !== 'unknown') return implicit;
-  if (side.rules === undefined) return single(level, 'rules', 'unknown', "the guest's rules can't be read");
+  if (side.rules === undefined) return singleStepResult(level, 'rules', 'unknown', "the guest's rules can't be read");
   const policy = direction === 'in' ? policyOf(options, 'policy_in', 'DROP') : policyOf(options, 'policy_out', 'ACCEPT');
-  return afterImplicit(implicit, walk({ level, rules: side.rules, policy, direction, nic: side.nic, names: side.names }, facts));
+  return afterImplicit(
+    implicit,
+    walkChain({ level, rules: side.rules, policy, direction, nic: side.nic, names: side.names }, facts),
+  );
 }
 
 /** Returns the result for a guest whose firewall is off. It is unknown if the blacklist may still drop the packet. */
 function disabledGuestLevel(level: string, side: GuestSide, blacklist: LevelResult | undefined): LevelResult {
-  const unfiltered = single(level, 'firewall option', 'unfiltered', "the guest's firewall is off");
+  const unfiltered = singleStepResult(level, 'firewall option', 'unfiltered', "the guest's firewall is off");
   if (blacklist === undefined) return unfiltered;
   const caveat = side.nicFirewall === undefined ? `${blacklist.by}, which applies if the interface has firewall=1` : blacklist.by;
   return {
     ...blacklist,
     outcome: 'unknown',
     by: `${unfiltered.by}; ${caveat}`,
-    steps: [...blacklist.steps, ...unfiltered.steps].map(undecided),
+    steps: [...blacklist.steps, ...unfiltered.steps].map(asUndecided),
   };
 }
 
@@ -186,7 +197,7 @@ function afterImplicit(implicit: LevelResult | undefined, result: LevelResult): 
   if (implicit === undefined || (blocks(result) && !result.hasExceptions))
     return { ...result, steps: [...(implicit?.steps ?? []), ...result.steps] };
   const by = result.outcome === 'unknown' || result.hasExceptions ? `${result.by}; ${implicit.by}` : implicit.by;
-  return { ...implicit, by, steps: [...implicit.steps, ...result.steps].map(undecided) };
+  return { ...implicit, by, steps: [...implicit.steps, ...result.steps].map(asUndecided) };
 }
 
 /**
@@ -197,18 +208,23 @@ function implicitInboundRules(level: string, facts: PathFacts): LevelResult | un
   if (isPartlyBlacklisted(facts)) return undefined;
   const listed = sourceInSet(facts.packet, 'dc', 'blacklist', facts.names);
   const what = 'datacenter blacklist IP set';
-  if (listed === 'yes') return single(level, what, 'drop', "the source is in the datacenter's blacklist IP set");
+  if (listed === 'yes') return singleStepResult(level, what, 'drop', "the source is in the datacenter's blacklist IP set");
   return listed === 'unknown'
-    ? single(level, what, 'unknown', "can't tell whether the source is in the datacenter's blacklist IP set")
+    ? singleStepResult(level, what, 'unknown', "can't tell whether the source is in the datacenter's blacklist IP set")
     : undefined;
 }
 
 /** Applies the IP filter, with which a guest can send only from its own addresses. Undefined if the packet passes. */
 function implicitOutboundRules(level: string, side: GuestSide): LevelResult | undefined {
   if (side.ipfilter === 'no')
-    return single(level, 'IP filter', 'drop', `the IP filter on ${side.nic} does not allow its address`);
+    return singleStepResult(level, 'IP filter', 'drop', `the IP filter on ${side.nic} does not allow its address`);
   if (side.ipfilter !== 'unknown') return undefined;
-  return single(level, 'IP filter', 'unknown', `it is not known whether the IP filter on ${side.nic} allows its address`);
+  return singleStepResult(
+    level,
+    'IP filter',
+    'unknown',
+    `it is not known whether the IP filter on ${side.nic} allows its address`,
+  );
 }
 
 function isAllowedDhcp(options: FirewallOptions, direction: 'in' | 'out', packet: Packet): boolean {
@@ -219,13 +235,19 @@ function isAllowedDhcp(options: FirewallOptions, direction: 'in' | 'out', packet
 
 function vnetLevel(side: VnetSide, facts: PathFacts): LevelResult {
   const { label: level, options } = side;
-  if (options === undefined) return single(level, 'firewall option', 'unknown', "the VNet's firewall can't be read");
-  if (boolOf(options['enable']) !== true) return single(level, 'firewall option', 'unfiltered', "the VNet's firewall is off");
+  if (options === undefined) return singleStepResult(level, 'firewall option', 'unknown', "the VNet's firewall can't be read");
+  if (boolOf(options['enable']) !== true)
+    return singleStepResult(level, 'firewall option', 'unfiltered', "the VNet's firewall is off");
   if (side.nftables === false)
-    return single(level, "node's nftables option", 'unfiltered', 'the node does not use nftables, so VNet rules have no effect');
+    return singleStepResult(
+      level,
+      "node's nftables option",
+      'unfiltered',
+      'the node does not use nftables, so VNet rules have no effect',
+    );
   if (side.nftables === undefined)
-    return single(level, "node's nftables option", 'unknown', 'it is not known whether the node uses nftables');
-  if (side.rules === undefined) return single(level, 'rules', 'unknown', "the VNet's rules can't be read");
+    return singleStepResult(level, "node's nftables option", 'unknown', 'it is not known whether the node uses nftables');
+  if (side.rules === undefined) return singleStepResult(level, 'rules', 'unknown', "the VNet's rules can't be read");
   const policy = policyOf(options, 'policy_forward', 'ACCEPT');
-  return walk({ level, rules: side.rules, policy, direction: 'forward', nic: undefined, names: side.names }, facts);
+  return walkChain({ level, rules: side.rules, policy, direction: 'forward', nic: undefined, names: side.names }, facts);
 }

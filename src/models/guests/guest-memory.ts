@@ -38,7 +38,7 @@ export function hostMemoryNotes(guests: readonly Guest[]): readonly string[] {
 }
 
 /** The bytes that the balloon leaves a VM, if it has taken any. */
-export function balloonOf({ balloon, maxMem = 0 }: Partial<Memory> = {}): number | undefined {
+export function memoryLeftByBalloon({ balloon, maxMem = 0 }: Partial<Memory> = {}): number | undefined {
   return balloon !== undefined && balloon < maxMem ? balloon : undefined;
 }
 
@@ -48,7 +48,7 @@ export function balloonOf({ balloon, maxMem = 0 }: Partial<Memory> = {}): number
  */
 export function memoryUsed(memory: Memory): number | undefined {
   const { mem, memSeen = 0 } = memory;
-  const leftByBalloon = balloonOf(memory);
+  const leftByBalloon = memoryLeftByBalloon(memory);
   const inBalloon = leftByBalloon === undefined ? 0 : Math.max(0, memSeen - leftByBalloon);
   return mem && Math.max(0, mem - inBalloon);
 }
@@ -58,7 +58,7 @@ export function memoryUsed(memory: Memory): number | undefined {
  * before it has used the balloon's size.
  */
 export function usableMemory(memory: Memory): number | undefined {
-  const balloon = balloonOf(memory);
+  const balloon = memoryLeftByBalloon(memory);
   return balloon === undefined ? memory.maxMem : Math.min(balloon, memory.memSeen ?? balloon);
 }
 
@@ -74,12 +74,12 @@ export function memoryShare(memory: Memory): number | undefined {
  */
 export function swapsHeavily(live: Guest | GuestStatus): boolean {
   const { swappedOut = 0, uptime = 0, maxMem = Number.POSITIVE_INFINITY } = live;
-  return swappedOut >= (balloonOf(live) ?? maxMem) * Math.max(1, uptime / DAY);
+  return swappedOut >= (memoryLeftByBalloon(live) ?? maxMem) * Math.max(1, uptime / DAY);
 }
 
 /** `ballooning leaves it 2 GiB of its 8 GiB, of which it uses 85%; it has swapped out 84 GiB` */
 export function describeBalloon(live: GuestStatus): string | undefined {
-  const balloon = balloonOf(live);
+  const balloon = memoryLeftByBalloon(live);
   if (balloon === undefined) return undefined;
   const use = live.memSeen ? `, of which it uses ${formatPercent(memoryShare(live) ?? 0)}` : '';
   const swap = swapsHeavily(live) ? `; it has swapped out ${formatBytes(live.swappedOut ?? 0)}` : '';

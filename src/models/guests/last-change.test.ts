@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { DAY, guest, HOUR, NOW, task } from '../../../test/support/health-facts.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { describeLastChange, endedUnasked, lastChangeOf, stoppedUnexpectedly, withStopTime } from './last-change.ts';
+import { describeLastChange, endedUnexpectedly, lastChangeOf, stoppedUnexpectedly, withStopTime } from './last-change.ts';
 import { findUnfulfilledStart } from './read-last-starts.ts';
 
 /** A task of guest 100 that began so many seconds ago and took five, or `part.end`. */
@@ -182,7 +182,7 @@ test.each<[string, Task[], { began?: number; beganAgain?: number }, boolean]>([
 ])('an end 1,000 s ago, where %s', (_, around, { began, beganAgain }, isUnasked) => {
   const end = { vmid: 100, time: NOW - 1_000, began: began && NOW - began, beganAgain: beganAgain && NOW - beganAgain };
   const tasks = around.filter(({ id }) => id === '100');
-  expect(endedUnasked(end, { guest: guest(100), tasks, nodeTasks: around, now: NOW, boot: undefined })).toBe(isUnasked);
+  expect(endedUnexpectedly(end, { guest: guest(100), tasks, nodeTasks: around, now: NOW, boot: undefined })).toBe(isUnasked);
 });
 
 const MOVED = [ran('qmstart', HOUR + 58, THERE), ran('qmigrate', HOUR + 60), ran('hamigrate', HOUR + 70, ANN)];

@@ -4,8 +4,8 @@ import { formatDuration } from '../../answer/units.ts';
 import type { GuestEnd } from '../../logs/digest.ts';
 import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { MAX_GUEST_TASKS, RECENT } from '../../pve/tasks/read-guest-tasks.ts';
-import { requestBehind } from '../../pve/tasks/read-ha-tasks.ts';
+import { MAX_GUEST_TASKS, RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
+import { haRequestBehind } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { type Action, isHaRequest, isTaskType, stopsGuest } from '../../pve/tasks/task-types.ts';
 import { HOUR, MINUTE } from '../../util/time/durations.ts';
@@ -112,7 +112,7 @@ function lastStart(facts: PowerFacts): LastChange | undefined {
 
 function startByTask(time: number, start: Task, facts: PowerFacts): LastChange {
   const actor = actorOf(start, facts);
-  const previous = facts.now - time < RECENT ? changeBeforeStart(start, facts.tasks) : undefined;
+  const previous = facts.now - time < RECENT_TASK_S ? changeBeforeStart(start, facts.tasks) : undefined;
   const earlierStart = previous !== undefined && isTaskType(previous, 'start') ? previous : undefined;
   const earlierStop = actor.kind === 'user' && isStopByAnother(previous, actor.user) ? previous : undefined;
   return { event: 'started', time, by: actor, task: start, earlierStart, earlierStop };
@@ -127,7 +127,7 @@ function startWithoutTask(time: number, effectiveTasks: readonly Task[], facts: 
     const includedGuest = backup.id !== undefined || effectiveTasks.some(isStopDuringBackup);
     if (includedGuest) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
   }
-  if (facts.now - time >= RECENT || isTaskListCutOff(time, facts)) return undefined;
+  if (facts.now - time >= RECENT_TASK_S || isTaskListCutOff(time, facts)) return undefined;
   return { event: 'started', time, by: undefined, task: undefined, beside: backup && 'backup' };
 }
 
@@ -188,7 +188,7 @@ function mayHaveRunUnseen(last: Task, laterTasks: readonly Task[], { guest, now 
   if (newest === undefined) return false;
   // A migration is listed on the node that the guest left.
   const isReturnUnseen = newest.node === guest.node;
-  return isTaskType(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT);
+  return isTaskType(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT_TASK_S);
 }
 
 /** Describes a guest that went down without a successful stop task, with anything since its start that may explain it. */
@@ -240,7 +240,7 @@ function actorOf(task: Task, { guest, tasks, nodeTasks, boot = 0 }: PowerFacts):
   }
   if (bulkAction !== undefined) return { kind: 'bulk action', user };
   if (user !== SYSTEM_USER || isTaskType(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
-  const request = requestBehind(task, tasks);
+  const request = haRequestBehind(task, tasks);
   if (request !== undefined) return { kind: 'HA', user: request.user };
   if (!isManaged(guest.haState)) return { kind: 'user', user };
   const wasManaged = tasks.some((candidate) => isHaRequest(candidate) && (candidate.start ?? 0) <= start);
@@ -270,7 +270,7 @@ export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
  * @param facts with the tasks on the node that logged it. The start of that run may be older than all of them.
  * @param readTo up to when the journal was read
  */
-export function endedUnasked({ time, began, beganAgain }: GuestEnd, facts: PowerFacts, readTo = facts.now): boolean {
+export function endedUnexpectedly({ time, began, beganAgain }: GuestEnd, facts: PowerFacts, readTo = facts.now): boolean {
   const { guest, tasks, nodeTasks, now } = facts;
   const isStart = (task: Task): boolean => isTaskType(task, 'start') && hasSucceeded(task);
   const canEndRun = (task: Task): boolean => stopsGuest(task) || (isTaskType(task, 'start') && !isStart(task));

@@ -2,7 +2,7 @@
 
 import { MINUTE } from '../../util/time/durations.ts';
 import { minuteOf } from '../metrics/observation-text.ts';
-import { FENCING_SPAN, type Fencing, fencingStory } from './fencings.ts';
+import { type Fencing, fencingStory, MAX_FENCING_SECONDS } from './fencings.ts';
 import { isOfCorosync } from './shared-parts.ts';
 import type { TimelineEvent } from './timeline.ts';
 
@@ -22,7 +22,7 @@ export function fencingEvent(fencing: Fencing): TimelineEvent {
  */
 export function isTraceOf({ node, from, time: fencedAt, recoveries }: Fencing, event: TimelineEvent): boolean {
   const { time, vmid, lines, source } = event;
-  if (time < from - NOTICED_WITHIN_SECONDS || time > fencedAt + FENCING_SPAN) return false;
+  if (time < from - NOTICED_WITHIN_SECONDS || time > fencedAt + MAX_FENCING_SECONDS) return false;
   if (vmid !== undefined) return recoveries.some((recovery) => recovery.vmid === vmid);
   if (source === 'ha') return event.node === node;
   const isOfCluster = lines?.family === 'cluster' || isOfCorosync(lines) || lines?.program.startsWith('pve-ha-') === true;

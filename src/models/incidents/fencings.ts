@@ -21,7 +21,7 @@ export interface Fencing {
 }
 
 /** The longest time from the loss of a node to the start of its last guest elsewhere. */
-export const FENCING_SPAN = 10 * MINUTE;
+export const MAX_FENCING_SECONDS = 10 * MINUTE;
 /** How far before a fencing the node's own lines are searched. HA declares a node fenced about two minutes after its loss. */
 const LEAD_UP_SECONDS = 4 * MINUTE;
 const MAX_LISTED_GUESTS = 8;
@@ -51,7 +51,7 @@ export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly R
 function collectSigns(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Sign[] {
   const logged = digests.flatMap(({ cluster }) => cluster.recoveries);
   const isLogged = ({ vmid, time }: Recovery): boolean =>
-    logged.some((entry) => entry.vmid === vmid && entry.time <= time + MINUTE && time - entry.time < FENCING_SPAN);
+    logged.some((entry) => entry.vmid === vmid && entry.time <= time + MINUTE && time - entry.time < MAX_FENCING_SECONDS);
   // If several nodes were lost together, the tasks don't tell which of them a guest came from.
   const isAmbiguous = ({ vmid, from, time }: Recovery): boolean =>
     takeovers.some((other) => other.vmid === vmid && other.time === time && other.from !== from);
@@ -68,7 +68,7 @@ function collectSigns(digests: readonly NodeDigest[], takeovers: readonly Recove
 function groupByFencing(signs: readonly Sign[]): ReadonlyMap<Sign, readonly Sign[]> {
   const firstSigns: Sign[] = [];
   return groupBy(signs, (sign) => {
-    const first = firstSigns.findLast(({ node, time }) => node === sign.node && sign.time - time < FENCING_SPAN);
+    const first = firstSigns.findLast(({ node, time }) => node === sign.node && sign.time - time < MAX_FENCING_SECONDS);
     // Only a guest's move joins an earlier sign. Each time that HA declares a node fenced is another fencing.
     if (first !== undefined && sign.recoveries.length > 0) return first;
     firstSigns.push(sign);

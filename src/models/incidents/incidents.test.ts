@@ -5,11 +5,11 @@ import { NO_GAPS } from '../../api/reading.ts';
 import type { Replication } from '../../pve/ha/read-replication.ts';
 import type { Inventory, Node } from '../../pve/inventory/read-inventory.ts';
 import { nodeBootEvents } from '../../tools/timeline/boot-events.ts';
-import { briefOf } from '../../tools/timeline/brief.ts';
+import { shortenTimeline } from '../../tools/timeline/brief.ts';
 import { journalEvents } from '../../tools/timeline/journal-events.ts';
 import { replicationEvents } from '../../tools/timeline/task-events.ts';
 import { timelineLines } from '../../tools/timeline/timeline-headline.ts';
-import { tablesOf } from '../../tools/timeline/timeline-tables.ts';
+import { timelineTables } from '../../tools/timeline/timeline-tables.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { incidentsIn, leadOf } from './incidents.ts';
 import { withNames } from './shared-parts.ts';
@@ -28,7 +28,7 @@ function logged(...rows: Row[]): readonly TimelineEvent[] {
 }
 
 const lead = (...events: TimelineEvent[]) => leadOf(incidentsIn(mergeEvents(SPAN, events)));
-const tableOf = (events: readonly TimelineEvent[]) => tablesOf(events, incidentsIn(events), 'info');
+const tableOf = (events: readonly TimelineEvent[]) => timelineTables(events, incidentsIn(events), 'info');
 
 const KILL = 'kernel: Out of memory: Killed process 77 (x)';
 const DISK = 'kernel: I/O error, dev sda, sector 8';
@@ -304,7 +304,7 @@ describe('boots', () => {
 describe('the rows of the text', () => {
   const shownOf = (...events: TimelineEvent[]) => {
     const all = mergeEvents(SPAN, events);
-    return briefOf({ headline: '', sections: {}, gaps: NO_GAPS }, all, incidentsIn(all), NOW * 1000).shown;
+    return shortenTimeline({ headline: '', sections: {}, gaps: NO_GAPS }, all, incidentsIn(all), NOW * 1000).shown;
   };
   const wordy = (ago: number, vmid: number, grade: Grade = 'error') =>
     event(ago, 'task', grade, { vmid, what: `${ago} `.repeat(40) });
@@ -331,7 +331,7 @@ describe('the rows of the text', () => {
       others,
       logged([900, KILL], [890, DISK], [880, 'chronyd[4]: Could not send: failed'], [700, BOOT]),
     );
-    const { inText } = briefOf({ headline: '', sections: {}, gaps: NO_GAPS }, all, incidentsIn(all), NOW * 1000);
+    const { inText } = shortenTimeline({ headline: '', sections: {}, gaps: NO_GAPS }, all, incidentsIn(all), NOW * 1000);
     expect(JSON.stringify(inText)).toContain('[2 more events: disk errors, chronyd, sda]');
   });
 

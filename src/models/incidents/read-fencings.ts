@@ -8,14 +8,14 @@ import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { type NodeDigest, readLastDayDigests, readShortDigest } from '../../pve/logs/read-digest.ts';
 import { migrationBehind, type Takeover, takeoversIn } from '../../pve/tasks/guest-moves.ts';
-import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
-import { canBeOfHa, readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
+import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
+import { mayBeRunByHa, readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { DAY, MINUTE } from '../../util/time/durations.ts';
-import { FENCING_SPAN, type Fencing, fencingsIn } from './fencings.ts';
+import { type Fencing, fencingsIn, MAX_FENCING_SECONDS } from './fencings.ts';
 
 /** Enough journals for the fenced node, HA's master, and a few nodes that may have been the master then. */
 const MAX_JOURNALS = 5;
@@ -38,12 +38,12 @@ export async function readTakeovers(
   const fromOffline = await readTakeoversFromOffline(call, inventory, tasks);
   const additional = fromOffline.data.filter(({ start }) => !fromTasks.some((other) => other.start === start));
   const takeovers = [...fromTasks, ...additional]
-    .filter(({ time, start }) => time >= since && canBeOfHa(start))
+    .filter(({ time, start }) => time >= since && mayBeRunByHa(start))
     .sort((a, b) => b.time - a.time);
   // Guests that left a node together form a batch, and one task log shows whether HA started them.
   const batches = [
     ...groupBy(takeovers, ({ from, time }) =>
-      takeovers.find((other) => other.from === from && other.time - time < FENCING_SPAN),
+      takeovers.find((other) => other.from === from && other.time - time < MAX_FENCING_SECONDS),
     ).values(),
   ];
   const wasRunByHa = await readRunByHa(
@@ -84,7 +84,9 @@ async function readTakeoversFromOffline(
 
 /** Returns the guests whose first task after a node's last heartbeat is a start, without a migration behind it. */
 function findTakeoversAfter(lostNode: string, heartbeat: number, tasks: readonly Task[]): readonly Takeover[] {
-  const afterLoss = tasks.filter(({ start = 0 }) => heartbeat + FENCE_DELAY_SECONDS < start && start - heartbeat < FENCING_SPAN);
+  const afterLoss = tasks.filter(
+    ({ start = 0 }) => heartbeat + FENCE_DELAY_SECONDS < start && start - heartbeat < MAX_FENCING_SECONDS,
+  );
   return [...groupBy(afterLoss, taskVmid)].flatMap(([vmid, guestTasks]) => {
     const firstTask = guestTasks.at(-1);
     if (vmid === undefined || firstTask === undefined) return [];
@@ -112,7 +114,7 @@ export async function readFencings(
   lostNodes: readonly string[],
 ): Promise<Reading<readonly Fencing[]>> {
   const now = inventory.readAt;
-  const takeovers = await readTakeovers(call, inventory, tasks, now - RECENT);
+  const takeovers = await readTakeovers(call, inventory, tasks, now - RECENT_TASK_S);
   const suspects = [...takeovers.data.map(({ from }) => from), ...lostNodes];
   if (suspects.length === 0) return withGaps([], takeovers);
   const status = await readStatus(call);
@@ -136,7 +138,7 @@ async function readJournals(
   time: number | undefined,
 ): Promise<Reading<readonly NodeDigest[]>> {
   if (time === undefined) return readLastDayDigests(call, nodes);
-  const period = { from: time - FENCING_SPAN, to: time + FENCING_SPAN };
+  const period = { from: time - MAX_FENCING_SECONDS, to: time + MAX_FENCING_SECONDS };
   const readings = await Promise.all(nodes.map((node) => readShortDigest(call, node, period)));
   return withGaps(
     readings.flatMap(({ data }) => data),

@@ -4,7 +4,7 @@ import type { Boot } from '../../logs/digest.ts';
 import { parseClusterLog } from '../../pve/logs/read-node-log.ts';
 import type { Point } from '../../pve/metrics/read-metrics.ts';
 import { guestBootEvents, nodeBootEvents } from '../../tools/timeline/boot-events.ts';
-import { haEvents, haNow } from '../../tools/timeline/ha-events.ts';
+import { haEvents, listHaProblemStates } from '../../tools/timeline/ha-events.ts';
 import { historyEvents } from '../../tools/timeline/history-events.ts';
 import { logEvents } from '../../tools/timeline/log-events.ts';
 import { replicationEvents, taskEvents } from '../../tools/timeline/task-events.ts';
@@ -174,8 +174,8 @@ test('HA: an unresponsive manager appears at its last heartbeat, and resources i
   expect(haEvents(status, [node('n1', { status: 'offline' })], NOW).map((e) => [e.time - NOW, e.what])).toEqual([
     [-900, 'the HA LRM on n1 stopped sending heartbeats; the node is offline now'],
   ]);
-  expect(haNow(status, {})).toEqual(['vm:100 error']);
-  expect(haNow(status, { node: 'n2' })).toEqual([]);
+  expect(listHaProblemStates(status, {})).toEqual(['vm:100 error']);
+  expect(listHaProblemStates(status, { node: 'n2' })).toEqual([]);
 });
 
 test('replication: only failing jobs that are enabled become events', () => {

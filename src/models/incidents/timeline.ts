@@ -78,7 +78,7 @@ export interface TimelineEvent {
  * Returns a sort key for events of the same moment, causes first: the journal's lines as the digest ranks them, and then the
  * other sources.
  */
-export function turnOf({ source, place }: Pick<TimelineEvent, 'source' | 'place'>): number {
+export function orderWithinMoment({ source, place }: Pick<TimelineEvent, 'source' | 'place'>): number {
   // The key of a journal line is negative, and rises with its place.
   return place === undefined ? EVENT_SOURCES.indexOf(source) : -1 / (place + 1);
 }
@@ -96,7 +96,7 @@ export function mergeEvents(span: Period, ...lists: readonly (readonly TimelineE
     .sort(
       (a, b) =>
         a.time - b.time ||
-        turnOf(a) - turnOf(b) ||
+        orderWithinMoment(a) - orderWithinMoment(b) ||
         byText(a.node, b.node) ||
         startTicks(a.upid) - startTicks(b.upid) ||
         byText(a.what, b.what),

@@ -53,7 +53,7 @@ export function isUsualAbsence(storagePoints: readonly Point[], nodePoints: read
  * Returns for how many seconds a storage has been away. The newest point doesn't count, because it may be empty only for
  * being unfinished.
  */
-export function awayFor(storagePoints: readonly Point[]): number {
+export function secondsAbsent(storagePoints: readonly Point[]): number {
   return totalSeconds(intervalsOf(storagePoints.slice(storagePoints.findLastIndex(isMeasured) + 1)).slice(1));
 }
 

@@ -3,7 +3,7 @@ import { between, END, historyOf, taskOf } from '../../../test/support/histories
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { HOUR } from '../../util/time/durations.ts';
 import { textFor } from '../../util/words/phrase.ts';
-import { beganAt, type Found, isAccountedFor, withTasks } from './explain.ts';
+import { beganAt, isAccountedFor, type TargetObservation, withTasks } from './explain.ts';
 import { notableIn } from './notable.ts';
 import { historyText } from './observation-text.ts';
 import { observe } from './observe.ts';
@@ -35,7 +35,7 @@ test('what still goes on began with a boot, and a peak that passed did not', () 
 
 const MINUTES = 1 / 60;
 const stepAt = (grid: 'day' | 'oldWeek', hours: number) => first(historyOf(grid, (ago) => ({ cpu: ago <= hours ? 0.6 : 0.1 })));
-const explained = (found: readonly Found[], tasks: readonly Task[]) =>
+const explained = (found: readonly TargetObservation[], tasks: readonly Task[]) =>
   found.map((one) => withTasks(one, { tasks, completeSince: 0 }));
 
 test('"it began when" needs the same minute', () => {

@@ -31,7 +31,7 @@ export interface Explained {
 }
 
 /** An observation whose tasks haven't been looked up yet. */
-export type Found = Omit<Explained, 'tasks'>;
+export type TargetObservation = Omit<Explained, 'tasks'>;
 
 interface Host {
   /** True if the node recorded nothing either. */
@@ -51,7 +51,7 @@ const MAX_TASKS = 3;
 /** A node goes on recording for this long after it has stopped its guests. */
 const RECORDING_LAG_SECONDS = 3 * MINUTE;
 /** A node records again within this many seconds of its boot. */
-export const BOOT_TAKES = 10 * MINUTE;
+export const BOOT_TO_METRICS_SECONDS = 10 * MINUTE;
 /** A task that didn't begin with a peak must have run for this share of it. */
 const MIN_COVERED_SHARE = 0.25;
 const CLOSE_UP_MARGIN_SECONDS = 10 * MINUTE;
@@ -98,7 +98,7 @@ export function tasksAt(observation: Observation, target: MetricsTarget, tasks: 
     .map(({ task }) => task);
 }
 
-export function withTasks(observed: Found, taskList: TasksAt | undefined): Explained {
+export function withTasks(observed: TargetObservation, taskList: TasksAt | undefined): Explained {
   const matchingTasks = tasksAt(observed.observation, observed.target, taskList?.tasks ?? []);
   const lastMoment = momentsOf(observed.observation).at(-1);
   const isKnown =
@@ -164,7 +164,7 @@ function ranAt(task: Task, moment: Period, observation: Observation, target: Met
   if (isGap(observation)) {
     // Recording can have stopped in the last interval that has a measurement.
     const from = moment.from - interval - (isTaskType(task, 'stop-all') ? RECORDING_LAG_SECONDS : 0);
-    return stops(task, target) && overlapOf(run, { from, to: moment.to }) >= 0;
+    return stopsTarget(task, target) && overlapOf(run, { from, to: moment.to }) >= 0;
   }
   // A change late in a long interval hardly moves its average, and shows only in the next.
   const from = moment.from - (interval > MINUTE ? interval : 0);
@@ -172,7 +172,7 @@ function ranAt(task: Task, moment: Period, observation: Observation, target: Met
 }
 
 /** Whether a task is an order after which a node or guest records nothing, or next to nothing. */
-export function stops(task: Task, target: MetricsTarget): boolean {
+export function stopsTarget(task: Task, target: MetricsTarget): boolean {
   return target.kind === 'guest' ? stopsGuest(task) || isTaskType(task, 'pause') : isTaskType(task, 'stop-all');
 }
 

@@ -124,7 +124,7 @@ export function forecastStorages(
   return forecasts.map((storageForecast) => {
     const group = groups.find((storages) => storages.includes(storageForecast.storage));
     const sameFileSystem = forecasts.filter(({ storage }) => group?.includes(storage));
-    return { ...storageForecast, forecast: soonest(sameFileSystem)?.forecast ?? storageForecast.forecast };
+    return { ...storageForecast, forecast: soonestFull(sameFileSystem)?.forecast ?? storageForecast.forecast };
   });
 }
 
@@ -135,7 +135,7 @@ export function reliablyFullIn({ free, forecast }: Outlook): number | undefined 
 }
 
 /** The storage that will be full first. Low-confidence forecasts are used only if there are no others. */
-export function soonest(forecasts: readonly StorageForecast[]): StorageForecast | undefined {
+export function soonestFull(forecasts: readonly StorageForecast[]): StorageForecast | undefined {
   const uncertainty = ({ forecast }: StorageForecast): number => (forecast?.confidence === 'low' ? 1 : 0);
   return forecasts
     .filter(({ forecast }) => forecast?.fullIn !== undefined)

@@ -10,7 +10,7 @@ export interface MetricsHole extends Period {
 }
 
 /** Finds all times without measurements, oldest first. */
-export function gapsOf(points: readonly Point[]): readonly MetricsHole[] {
+export function findMetricsHoles(points: readonly Point[]): readonly MetricsHole[] {
   const intervals = intervalsOf(points);
   const whole = periodOf(intervals);
   return runsOf(intervals, ({ point }) => !isMeasured(point)).map((run) => {

@@ -9,7 +9,7 @@ import { isTaskType, stopsGuest } from '../../pve/tasks/task-types.ts';
 import { DAY, MINUTE } from '../../util/time/durations.ts';
 import { during, lengthOf, overlapOf } from '../../util/time/period.ts';
 import { isCpuRise } from './cpu-rise.ts';
-import { type Explained, type Found, rhythmOf } from './explain.ts';
+import { type Explained, rhythmOf, type TargetObservation } from './explain.ts';
 import { isMeasured } from './gaps.ts';
 import { type Change, type Observation, observe } from './observe.ts';
 import { type Ceiling, hasPausedBefore } from './shape/plateaus.ts';
@@ -48,7 +48,7 @@ export function notableIn(
   day: readonly Point[],
   week: readonly Point[],
   { ceilings, isSlowOrFrozen = false }: GuestNow = {},
-): readonly Found[] {
+): readonly TargetObservation[] {
   const weekObservations = observe(week, target.kind);
   const lasting = weekObservations.filter(
     (observation) => isNotable(observation, target) && stillHolds(observation, weekObservations, day),
@@ -66,11 +66,11 @@ export function notableIn(
     .filter((candidate) => !isDailyWork(candidate));
 
   const onlyInWeek = lasting.filter((weekly) => !recent.some((daily) => isSameEvent(weekly, daily)));
-  return [...recent, ...onlyInWeek.map((observation): Found => ({ observation, target, isOfWeek: true }))];
+  return [...recent, ...onlyInWeek.map((observation): TargetObservation => ({ observation, target, isOfWeek: true }))];
 }
 
 /** Whether an observation of the week's history repeats one of the day's. */
-function isSameEvent(weekly: Observation, { observation, recurs }: Found): boolean {
+function isSameEvent(weekly: Observation, { observation, recurs }: TargetObservation): boolean {
   return recurs === weekly || (weekly.kind === observation.kind && overlapOf(weekly, observation) > 0);
 }
 
@@ -116,7 +116,7 @@ function isHeadingForProblem(climb: Extract<Observation, { kind: 'climb' }>, tar
 }
 
 /** Whether a peak is a guest's own daily work, such as a nightly job, and is over. */
-function isDailyWork({ observation, target, recurs }: Found): boolean {
+function isDailyWork({ observation, target, recurs }: TargetObservation): boolean {
   if (target.kind !== 'guest' || recurs === undefined || observation.kind !== 'peak' || observation.isOngoing) return false;
   const hadToWait = [observation, ...observation.along].some(({ series, isSevere }) => isSevere && series.stalls === true);
   return !hadToWait && lengthOf(observation) <= 2 * median(recurs.times.map(lengthOf));

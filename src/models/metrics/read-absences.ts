@@ -5,7 +5,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { awayFor, isUsualAbsence } from './absences.ts';
+import { isUsualAbsence, secondsAbsent } from './absences.ts';
 
 /** Maximum number of storages looked up in one call. Each costs up to two requests. */
 export const MAX_ABSENCES = 6;
@@ -59,7 +59,7 @@ async function readAbsence(call: Call, storage: string, node: string): Promise<R
   const nodeHistory = await attempt({ node }, async () => (hasGaps ? readMetrics(call, { kind: 'node', node }, 'month') : []));
   // Without the node's history, the node's own downtime would look like an absence of the storage.
   const isUsual = nodeHistory.data && isUsualAbsence(points, nodeHistory.data);
-  return withGaps(isUsual === undefined ? undefined : { storage, node, isUsual, lasted: awayFor(points) }, nodeHistory);
+  return withGaps(isUsual === undefined ? undefined : { storage, node, isUsual, lasted: secondsAbsent(points) }, nodeHistory);
 }
 
 /** Whether a storage is often away, on all of the nodes that were asked, or only on the given ones. Undefined if that isn't known. */

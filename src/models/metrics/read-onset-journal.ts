@@ -19,7 +19,7 @@ import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
 import { linesAboutGuest } from '../related-lines/guest-lines.ts';
 import { isLoad } from './busy-guests.ts';
-import { BOOT_TAKES, isAccountedFor } from './explain.ts';
+import { BOOT_TO_METRICS_SECONDS, isAccountedFor } from './explain.ts';
 import { readMigrations } from './guest-location.ts';
 import { minuteOf } from './observation-text.ts';
 import type { Observation } from './observe.ts';
@@ -55,7 +55,7 @@ export function needsExplaining(circumstances: Circumstances): boolean {
 export function onsetOf(observation: Observation, now: number): Period {
   const { from, to, interval, kind } = observation;
   const firstHour = from + interval + HOUR;
-  const end = kind === 'gap' ? Math.min(to + BOOT_TAKES, from + DAY) : firstHour;
+  const end = kind === 'gap' ? Math.min(to + BOOT_TO_METRICS_SECONDS, from + DAY) : firstHour;
   const isOverSooner = kind === 'peak' && to < end;
   return { from: from - interval - LEAD_SECONDS, to: Math.min(isOverSooner ? to + MINUTE : end, Math.floor(now)) };
 }

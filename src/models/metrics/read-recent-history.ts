@@ -11,7 +11,7 @@ import { stopsGuest } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { isLoad } from './busy-guests.ts';
-import { type Explained, type Found, hostAt, tasksAt, withTasks } from './explain.ts';
+import { type Explained, hostAt, type TargetObservation, tasksAt, withTasks } from './explain.ts';
 import { isMeasured } from './gaps.ts';
 import { type GuestNow, isOrdinary, notableIn, slowedGuest } from './notable.ts';
 import { isGap, observe, severeFirst } from './observe.ts';
@@ -107,7 +107,7 @@ async function readNotable(
   call: Call,
   inventory: Inventory,
   node: string,
-  candidates: readonly Found[],
+  candidates: readonly TargetObservation[],
 ): Promise<Reading<readonly Explained[]>> {
   const observations = candidates.map(({ observation }) => observation);
   const taskList = await readTasksAt(call, inventory, node, observations, BACKUP_LOOKBACK_SECONDS);

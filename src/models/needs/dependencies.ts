@@ -18,7 +18,7 @@ import {
   type StorageDefinition,
   storagesOf,
 } from '../../pve/storage/read-storage.ts';
-import { isWayOut, stackOf } from '../nodes/network-faults.ts';
+import { hasDefaultRoute, stackOf } from '../nodes/network-faults.ts';
 import { type DiskPool, devicesOf, poolUnder, type StorageMap } from '../storage-map/storage-map.ts';
 import type { Needs } from './needs.ts';
 
@@ -243,5 +243,5 @@ function interfacesFor(
  */
 function routeTo(server: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {
   const direct = interfaces.find(({ addresses }) => isWithin(server, addresses));
-  return direct ?? (parseIpRange(server)?.family === 4 ? interfaces.find(isWayOut) : undefined);
+  return direct ?? (parseIpRange(server)?.family === 4 ? interfaces.find(hasDefaultRoute) : undefined);
 }

@@ -38,7 +38,7 @@ export function hasAddresses({ addresses, method }: NodeInterface): boolean {
 const DEFAULT_ROUTE = /\broute (?:add|replace) default (?:via|gw) \d+\./;
 
 /** Whether IPv4 traffic for other networks can leave through this interface. */
-export function isWayOut({ method, gateways, options }: NodeInterface): boolean {
+export function hasDefaultRoute({ method, gateways, options }: NodeInterface): boolean {
   return (
     method === 'dhcp' || gateways.some((gateway) => !gateway.includes(':')) || options.some((line) => DEFAULT_ROUTE.test(line))
   );
@@ -98,7 +98,7 @@ function isSpareUplink({ type, exists, addresses }: NodeInterface, { interfaces,
   const isIdleNic = type === 'unknown' || (type === 'eth' && exists === true);
   if (!isIdleNic || addresses.length > 0) return false;
   // The way out is usually a bridge, which the token may not see.
-  return hidesBridges === true || interfaces.some((other) => other.active && isWayOut(other));
+  return hidesBridges === true || interfaces.some((other) => other.active && hasDefaultRoute(other));
 }
 
 function findInterface(name: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {
@@ -157,7 +157,7 @@ export function leavesNode(name: string, interfaces: readonly NodeInterface[]): 
 }
 
 /** Returns the interfaces that compete for the default route, if there are several for IPv4 or for IPv6. */
-export function rivalGateways({ interfaces }: NodeNetwork): readonly { readonly name: string; readonly gateway: string }[] {
+export function competingGateways({ interfaces }: NodeNetwork): readonly { readonly name: string; readonly gateway: string }[] {
   const routes = interfaces
     .filter((entry) => (entry.active || entry.autostart) && !entry.options.some((line) => /^(?:vrf|metric)\b/.test(line)))
     .flatMap(({ name, gateways, vrf }) => gateways.map((gateway) => ({ name, gateway, vrf, isV6: gateway.includes(':') })));

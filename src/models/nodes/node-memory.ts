@@ -35,7 +35,7 @@ const LIKELY_CACHE_SHARE = 0.25;
 
 /** For a node with ZFS: whether its memory only looks short, because the size of the cache is unknown. */
 export function isLikelyCache(node: string, { used, total, cache }: NodeMemory, guests: readonly Guest[]): boolean {
-  return cache === undefined && guests.length > 0 && (used - claimedOn(node, guests)) / total >= LIKELY_CACHE_SHARE;
+  return cache === undefined && guests.length > 0 && (used - memoryClaimedOn(node, guests)) / total >= LIKELY_CACHE_SHARE;
 }
 
 export function hasZfs(node: string, storages: Inventory['storages']): boolean {
@@ -46,11 +46,15 @@ export function hasZfs(node: string, storages: Inventory['storages']): boolean {
  * The bytes of memory that a node's running guests need. A VM takes all its memory sooner or later. A container's is only a
  * limit, so its use counts.
  */
-export function claimedOn(node: string, guests: readonly Guest[]): number {
-  return sumOn(node, guests, (guest) => (guest.type === 'qemu' ? guest.maxMem : guest.mem));
+export function memoryClaimedOn(node: string, guests: readonly Guest[]): number {
+  return sumOverActiveGuests(node, guests, (guest) => (guest.type === 'qemu' ? guest.maxMem : guest.mem));
 }
 
 /** Adds up a figure of the guests that run on a node. */
-export function sumOn(node: string, guests: readonly Guest[], bytesOf: (guest: Guest) => number | undefined): number {
+export function sumOverActiveGuests(
+  node: string,
+  guests: readonly Guest[],
+  bytesOf: (guest: Guest) => number | undefined,
+): number {
   return guests.reduce((sum, guest) => sum + (guest.node === node && isActive(guest) ? (bytesOf(guest) ?? 0) : 0), 0);
 }

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { GIB, modelFrom, nodeRule, type SmallCluster } from '../../../test/support/small-cluster.ts';
-import { failoverOf, outlooksOf } from './capacity.ts';
+import { judgeFailover, listNodeOutlooks } from './capacity.ts';
 
-const failover = (cluster: SmallCluster, allGuests = true) => failoverOf(modelFrom(cluster, { allGuests }), 'n1');
+const failover = (cluster: SmallCluster, allGuests = true) => judgeFailover(modelFrom(cluster, { allGuests }), 'n1');
 const pair = (free: number) => ({ n1: {}, n2: { free } });
 
 describe('losing a node', () => {
@@ -10,7 +10,7 @@ describe('losing a node', () => {
     const cluster: SmallCluster = { nodes: pair(free), guests: { 100: { ha: 'started', memory: 30, uses: 29 } } };
     const { ha } = modelFrom(cluster).facts;
     const model = modelFrom(cluster, { ha: ha && { ...ha, rules: undefined } });
-    expect(failoverOf(model, 'n1')).toMatchObject({ verdict: 'unknown', leftOut: [] });
+    expect(judgeFailover(model, 'n1')).toMatchObject({ verdict: 'unknown', leftOut: [] });
   });
 
   test.each<[string, SmallCluster, string, string]>([
@@ -79,7 +79,7 @@ test('allocation counts only the active guests on each node', () => {
     102: { memory: 4, template: true },
     103: { memory: 2, status: 'paused' },
   };
-  expect(outlooksOf(modelFrom({ nodes: { n1: { total: 32, free: 24 }, n2: { offline: true } }, guests }))).toMatchObject([
+  expect(listNodeOutlooks(modelFrom({ nodes: { n1: { total: 32, free: 24 }, n2: { offline: true } }, guests }))).toMatchObject([
     { active: 2, allocated: 18 * GIB, vcpus: 2, memUsed: 8 * GIB },
     { active: 0, memUsed: undefined, cpu: undefined },
   ]);

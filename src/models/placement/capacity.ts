@@ -9,7 +9,7 @@ import type { QuorumOutcome } from './fencing.ts';
 import { constraintsOf, isPredictable } from './ha-rules.ts';
 import { type Model, otherHosts } from './model.ts';
 import { clusterWithout } from './move-options.ts';
-import { assignedMemory, type Move, spread } from './spread.ts';
+import { assignedMemory, distributeGuests, type Move } from './spread.ts';
 
 /** A node's total, allocated and used resources. A field is undefined if the node doesn't report it. */
 export interface NodeCapacity {
@@ -41,7 +41,7 @@ export interface NodeOutlook extends NodeCapacity {
   readonly ceph?: CephStall | undefined;
 }
 
-export function outlooksOf(model: Model): readonly NodeOutlook[] {
+export function listNodeOutlooks(model: Model): readonly NodeOutlook[] {
   return [...model.hosts.values()].map(({ node, status, guests, maxCpu, maxMem, cpu, mem }) => {
     const active = guests.filter(isActive);
     const outlook = {
@@ -57,7 +57,7 @@ export function outlooksOf(model: Model): readonly NodeOutlook[] {
     };
     if (status !== 'online') return { ...outlook, cpu: undefined, memUsed: undefined };
     const { quorum, ceph, moves } = clusterWithout(model, node);
-    return { ...outlook, cpu, memUsed: mem, quorum, ceph, down: failoverOf(model, node, [...moves.values()]) };
+    return { ...outlook, cpu, memUsed: mem, quorum, ceph, down: judgeFailover(model, node, [...moves.values()]) };
   });
 }
 
@@ -82,7 +82,11 @@ export interface Failover {
   readonly unknownRules: readonly HaRule[];
 }
 
-export function failoverOf(model: Model, node: string, moves: readonly Move[] = [...spread(model, node).values()]): Failover {
+export function judgeFailover(
+  model: Model,
+  node: string,
+  moves: readonly Move[] = [...distributeGuests(model, node).values()],
+): Failover {
   const unknownRules = moves.flatMap(({ guest }) => constraintsOf(model.ha, guest.vmid)?.unknownRule ?? []);
   const haMoves = moves.filter(({ options }) => options !== undefined);
   const isComplete = model.facts.allGuests && haMoves.every(({ guest }) => isPredictable(constraintsOf(model.ha, guest.vmid)));
@@ -103,7 +107,7 @@ export function failoverOf(model: Model, node: string, moves: readonly Move[] = 
   // Guests that are hidden or can't be placed would need memory too, so only "does not fit" is certain without them.
   if (leftOut.length === 0 && !isComplete) return result('unknown');
   if (leftOut.length === 0) return result(moves.length === 0 ? 'nothing-runs' : 'fits');
-  const movesByUsage = [...spread(model, node, (guest) => guest.mem ?? assignedMemory(guest)).values()];
+  const movesByUsage = [...distributeGuests(model, node, (guest) => guest.mem ?? assignedMemory(guest)).values()];
   if (movesByUsage.some(({ onlyFree }) => onlyFree !== undefined)) return result('does-not-fit', leftOut);
   return isComplete ? result('fits-by-use', leftOut) : result('unknown');
 }

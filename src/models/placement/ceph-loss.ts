@@ -2,11 +2,11 @@
 
 import { counted } from '../../answer/units.ts';
 import { byDomain, type CephMap, cephPlaceOf, holdsData, osdsUnder } from '../../pve/ceph-map/ceph-map.ts';
-import { partsOf } from '../../pve/ceph-map/check-parts.ts';
+import { affectedCephParts } from '../../pve/ceph-map/check-parts.ts';
 import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { onOwnCeph, type Stoppages, storagesOnPools, withOwnMonitors } from '../storage/ceph-storages.ts';
+import { type Stoppages, storagesOnOwnCeph, storagesOnPools, withOwnMonitors } from '../storage/ceph-storages.ts';
 
 type CephStorage = Pick<StorageDefinition, 'storage'> & Partial<StorageDefinition>;
 
@@ -18,7 +18,7 @@ export interface CephStall {
 }
 
 /** Returns what would stall if the node were lost; undefined if Ceph isn't used, or keeps working. */
-export function cephWithout(
+export function predictCephStall(
   ceph: CephMap | 'absent' | undefined,
   allStorages: readonly CephStorage[],
   node: string,
@@ -26,7 +26,7 @@ export function cephWithout(
 ): CephStall | undefined {
   if (ceph === 'absent') return undefined;
   const definitions = allStorages.map(withPlace);
-  const cephStorages = onOwnCeph(
+  const cephStorages = storagesOnOwnCeph(
     ceph === undefined ? definitions : definitions.map((definition) => withOwnMonitors(definition, ceph.status)),
   );
   if (cephStorages.length === 0) return undefined;
@@ -72,7 +72,7 @@ export function mayServeData({ osds }: CephMap, node: string): boolean {
 const DAMAGE_CODES = ['PG_DAMAGED', 'OBJECT_UNFOUND', 'OSD_SCRUB_ERRORS'];
 
 /** What Ceph says of copies that are bad or can't be found, even if muted. It doesn't say which OSDs have the good ones. */
-export function damageIn({ status }: CephMap): string | undefined {
+export function findCephDamage({ status }: CephMap): string | undefined {
   const group = status.groupStates.find(({ state }) => /inconsistent|unfound|incomplete|down|stale|unknown/.test(state));
   if (group !== undefined) return `${counted(group.count, 'PG')} ${group.state}`;
   return status.checks.find(({ check }) => DAMAGE_CODES.includes(check))?.summary;
@@ -134,7 +134,7 @@ function degradedCopiesLeft(ceph: CephMap, pool: CephPool, node: string): readon
 /** Splits the details of Ceph's PG_DEGRADED check by pool. */
 function degradedParts({ status, pools }: CephMap) {
   const check = status.checks.find(({ check }) => check === 'PG_DEGRADED');
-  return check && partsOf(check, pools);
+  return check && affectedCephParts(check, pools);
 }
 
 /** An OSD that is down, and whose data Ceph hasn't begun to copy elsewhere. */

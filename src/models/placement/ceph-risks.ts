@@ -21,7 +21,7 @@ export function poolRisks(pools: readonly CephPool[]): readonly PoolRisk[] {
   });
 }
 
-export function copiesOf({ type, size = 0 }: CephPool): string {
+export function describePoolCopies({ type, size = 0 }: CephPool): string {
   return type === 'erasure' ? `${size} erasure-coded chunks` : counted(size, 'copy', 'copies');
 }
 
@@ -34,5 +34,5 @@ export function hasTooFewMonitors({ monitors }: CephStatus, nodeCount: number): 
 }
 
 /** The monitors go on serving the last figures of a manager that has gone, and don't mark them. */
-export const WITHOUT_MANAGER =
+export const NO_MANAGER_NOTE =
   "PG states, usage and rates are out of date until a manager runs, but guests' I/O doesn't need one";

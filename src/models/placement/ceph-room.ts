@@ -1,9 +1,9 @@
 /** How large a new disk on Ceph can be. It must leave every OSD of its pool below near-full. */
 
 import { type CephMap, type CephPlace, dataPoolOf, isOnPool } from '../../pve/ceph-map/ceph-map.ts';
-import { partsOf } from '../../pve/ceph-map/check-parts.ts';
+import { affectedCephParts } from '../../pve/ceph-map/check-parts.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { FULL, NEAR_FULL, roomIn } from '../storage/ceph-room.ts';
+import { CEPH_FULL_RATIO, CEPH_NEAR_FULL_RATIO, freeSpaceInPool } from '../storage/ceph-room.ts';
 import { poolRisks } from './ceph-risks.ts';
 import type { Model } from './model.ts';
 
@@ -25,14 +25,17 @@ export function cephRoom({ facts, storages }: Model, { storage, plugin, used = 0
   // An external Ceph's OSDs can't be read. Its reported total ends where the fullest OSD is full, so that is scaled to
   // near-full.
   if (externalMonitors !== undefined)
-    return { bytes: total && Math.max(0, (total * NEAR_FULL) / FULL - used), why: 'its external Ceph would be near full' };
+    return {
+      bytes: total && Math.max(0, (total * CEPH_NEAR_FULL_RATIO) / CEPH_FULL_RATIO - used),
+      why: 'its external Ceph would be near full',
+    };
   const map = facts.ceph === 'absent' ? undefined : facts.ceph;
   const pool = map && dataPoolOf(map, place);
   const unknownRoom = { bytes: undefined, why: "the OSDs under it couldn't be read" };
   if (map === undefined || pool === undefined || place === undefined) return unknownRoom;
   const warning = findFullWarning(map, place);
   if (warning !== undefined) return { bytes: 0, why: `Ceph says that ${warning}` };
-  const room = roomIn(map, pool, NEAR_FULL, 'uneven');
+  const room = freeSpaceInPool(map, pool, CEPH_NEAR_FULL_RATIO, 'uneven');
   return room === undefined
     ? unknownRoom
     : { bytes: room.bytes, why: `osd.${room.osd} could become near full`, risk: poolRisks([pool])[0]?.text };
@@ -41,6 +44,8 @@ export function cephRoom({ facts, storages }: Model, { storage, plugin, used = 0
 /** Returns Ceph's own warning that a storage's pool is full, or nearly. A cluster can have lower ratios than the defaults, or a quota. */
 function findFullWarning({ pools = [], status }: CephMap, place: CephPlace): string | undefined {
   const storagePools = pools.filter((pool) => isOnPool(place, pool));
-  const warnings = status.checks.filter(({ check }) => /^POOL_\w*FULL$/.test(check)).flatMap((check) => partsOf(check).parts);
+  const warnings = status.checks
+    .filter(({ check }) => /^POOL_\w*FULL$/.test(check))
+    .flatMap((check) => affectedCephParts(check).parts);
   return warnings.find(({ name }) => storagePools.some((pool) => pool.name === name))?.lines[0];
 }

@@ -27,7 +27,7 @@ export function quorumWithout(model: Model, node: string): QuorumOutcome {
  *
  * @param receiving the nodes that HA guests move to first, which arms their watchdogs
  */
-export function fencedWith(model: Model, node: string, receiving: readonly string[] = []): readonly string[] {
+export function nodesFencedWithout(model: Model, node: string, receiving: readonly string[] = []): readonly string[] {
   if (quorumWithout(model, node) !== 'lost') return [];
   const newlyArmedNodes = isArmed(model.ha?.status) ? receiving : [];
   return otherHosts(model, node).flatMap((host) =>

@@ -8,7 +8,7 @@ import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 /** Volumes that a guest can't run without. */
 const ESSENTIAL_KINDS: ReadonlySet<DiskKind> = new Set(['root', 'disk', 'mount', 'efi', 'tpm']);
 
-export function isNeeded(disk: GuestDisk): boolean {
+export function isEssentialDisk(disk: GuestDisk): boolean {
   return ESSENTIAL_KINDS.has(disk.kind);
 }
 
@@ -16,7 +16,7 @@ export function isNeeded(disk: GuestDisk): boolean {
 export function localDisksOf(config: GuestConfig | undefined, { storages }: Inventory): readonly GuestDisk[] {
   return (
     config?.disks.filter(
-      (disk) => isNeeded(disk) && storages.some(({ storage, shared }) => storage === disk.storage && !shared),
+      (disk) => isEssentialDisk(disk) && storages.some(({ storage, shared }) => storage === disk.storage && !shared),
     ) ?? []
   );
 }

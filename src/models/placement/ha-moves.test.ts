@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { NOW, task } from '../../../test/support/health-facts.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { isRestless, movesIn, movesText } from './ha-moves.ts';
+import { listMigrations, migratesTooOften, movesText } from './ha-moves.ts';
 
 const thereAndBack = (ago: number) => [
   task('hamigrate', { id: '140', node: 'a', user: 'mover@pve', start: NOW - ago }),
@@ -14,7 +14,7 @@ test('a request accounts for the next migration of its guest, and for no other',
     task('qmigrate', { id: '141', start: NOW - HOUR + 5 }),
     task('hamigrate', { id: '141', user: 'mover@pve', start: NOW - 2 * HOUR }),
   ];
-  const moves = movesIn([...thereAndBack(2 * DAY), ...thereAndBack(HOUR), ...others], NOW - DAY);
+  const moves = listMigrations([...thereAndBack(2 * DAY), ...thereAndBack(HOUR), ...others], NOW - DAY);
   expect(moves.map(({ task: { id }, askedBy }) => [id, askedBy])).toEqual([
     ['140', undefined],
     ['140', 'mover@pve'],
@@ -23,14 +23,14 @@ test('a request accounts for the next migration of its guest, and for no other',
 });
 
 test("a migration that another user ran wasn't HA's", () => {
-  expect(movesIn([task('qmigrate', { id: '140', user: 'anna@pve' })], 0)).toMatchObject([{ askedBy: 'anna@pve' }]);
+  expect(listMigrations([task('qmigrate', { id: '140', user: 'anna@pve' })], 0)).toMatchObject([{ askedBy: 'anna@pve' }]);
 });
 
 test('a node that is rebooted twice and a round of updates are maintenance, and leaving one node three times is restless', () => {
-  const twice = movesIn([HOUR, 2 * HOUR].flatMap(thereAndBack), 0);
-  const thrice = movesIn([HOUR, 2 * HOUR, 3 * HOUR].flatMap(thereAndBack), 0);
+  const twice = listMigrations([HOUR, 2 * HOUR].flatMap(thereAndBack), 0);
+  const thrice = listMigrations([HOUR, 2 * HOUR, 3 * HOUR].flatMap(thereAndBack), 0);
   const round = [...'abcde'].map((node) => ({ task: task('qmigrate', { node }), askedBy: undefined }));
-  expect([twice, round, thrice].map(isRestless)).toEqual([false, false, true]);
+  expect([twice, round, thrice].map(migratesTooOften)).toEqual([false, false, true]);
   expect(movesText(twice, NOW * 1000)).toMatchInlineSnapshot(
     `"4 migrations, the last 59 min ago: 2 from b by HA itself or ha-manager; 2 from a asked for by mover@pve"`,
   );
@@ -38,5 +38,5 @@ test('a node that is rebooted twice and a round of updates are maintenance, and 
 
 test('a failed migration uses up its request', () => {
   const failed = thereAndBack(HOUR).map((one) => (one.type === 'qmigrate' ? task(one.type, { ...one, state: 'failed' }) : one));
-  expect(movesIn(failed, 0).map(({ askedBy }) => askedBy)).toEqual([undefined, 'mover@pve']);
+  expect(listMigrations(failed, 0).map(({ askedBy }) => askedBy)).toEqual([undefined, 'mover@pve']);
 });

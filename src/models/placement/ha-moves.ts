@@ -5,12 +5,12 @@ import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
-import { canBeOfHa, requestBehind } from '../../pve/tasks/read-ha-tasks.ts';
+import { haRequestBehind, mayBeRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { FAILURES, newestTaskFirst, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { type HaReview, straysOf } from './ha-review.ts';
+import { findStrayGuests, type HaReview } from './ha-review.ts';
 
 export interface Move {
   readonly task: Task;
@@ -40,10 +40,10 @@ const DEFAULT_SCHEDULER = 'basic, without automatic rebalancing (default)';
  */
 export async function readRecentMoves(call: Call, review: HaReview): Promise<Reading<RecentMoves | undefined>> {
   const managed = review.model.facts.inventory.guests.filter(({ haState }) => isManaged(haState));
-  const mayHaveMoved = managed.some(({ uptime }) => uptime !== undefined && uptime < DAY) || straysOf(review).length > 0;
+  const mayHaveMoved = managed.some(({ uptime }) => uptime !== undefined && uptime < DAY) || findStrayGuests(review).length > 0;
   if (!mayHaveMoved || review.model.hosts.size < 2) return NOT_ASKED;
   const tasks = await attempt({}, () => readClusterTasks(call));
-  const moves = movesIn(tasks.data ?? [], call.now() / 1000 - DAY).filter(({ task }) =>
+  const moves = listMigrations(tasks.data ?? [], call.now() / 1000 - DAY).filter(({ task }) =>
     managed.some(({ vmid }) => vmid === taskVmid(task)),
   );
   const options = moves.length === 0 ? NOT_ASKED : await attempt({}, () => readDatacenterOptions(call));
@@ -52,14 +52,14 @@ export async function readRecentMoves(call: Call, review: HaReview): Promise<Rea
 }
 
 /** Newest first. */
-export function movesIn(tasks: readonly Task[], since: number): readonly Move[] {
+export function listMigrations(tasks: readonly Task[], since: number): readonly Move[] {
   return tasks
     .filter((task) => isTaskType(task, 'migrate') && (task.start ?? 0) >= since)
     .sort(newestTaskFirst)
-    .map((task) => ({ task, askedBy: canBeOfHa(task) ? requestBehind(task, tasks)?.user : task.user }));
+    .map((task) => ({ task, askedBy: mayBeRunByHa(task) ? haRequestBehind(task, tasks)?.user : task.user }));
 }
 
-export function isRestless(moves: readonly Move[] = []): boolean {
+export function migratesTooOften(moves: readonly Move[] = []): boolean {
   return [...groupBy(moves, ({ task }) => task.node).values()].some(
     (departures) => departures.length >= MIN_SUSPICIOUS_DEPARTURES,
   );

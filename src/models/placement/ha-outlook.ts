@@ -2,9 +2,9 @@
 
 import { inSentence, shortList } from '../../answer/units.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { type HaReview, ownRecovery, shortagesOf, straysOf } from './ha-review.ts';
+import { findMemoryShortages, findStrayGuests, type HaReview, ownRecovery } from './ha-review.ts';
 import { outcomeOf, type RecoveryOutcome } from './node-loss.ts';
-import { decisive, detailsOf } from './verdict.ts';
+import { decisiveObstaclesFor, detailsOf } from './verdict.ts';
 
 export interface HaOutlook {
   /** For the headline, worst first; none if HA would work. */
@@ -28,7 +28,7 @@ export function haOutlookOf(review: HaReview): HaOutlook {
     return names.length === 0 ? [] : [`if ${inSentence(names, 'or', 3)} fails, ${effect}`];
   };
   const byOutcome = groupBy(recoveries.map(ownRecovery), outcomeOf);
-  const strayVmids = straysOf(review).map(({ guest }) => guest.vmid);
+  const strayVmids = findStrayGuests(review).map(({ guest }) => guest.vmid);
   const quorumLosses = losses.filter(({ quorum }) => quorum === 'lost');
   const cephStalls = losses.filter(({ ceph }) => ceph?.isCertain === true);
   const strayVerb = strayVmids.length === 1 ? 'is' : 'are';
@@ -39,13 +39,15 @@ export function haOutlookOf(review: HaReview): HaOutlook {
       const vmids = byOutcome.get(outcome)?.map(({ guest }) => guest.vmid);
       return vmids === undefined ? [] : [phrase(shortList(vmids))];
     }),
-    ...failureClause(shortagesOf(review), 'memory is short for its HA guests'),
+    ...failureClause(findMemoryShortages(review), 'memory is short for its HA guests'),
     ...(strayVmids.length === 0 ? [] : [`${shortList(strayVmids)} ${strayVerb} off the preferred node`]),
   ];
   // Quorum is left out here, because the headline says what its loss means for all guests.
   const hindrances = recoveries.flatMap(({ guest, obstacles }) => {
     const guestObstacles = obstacles.filter(({ what }) => what !== 'quorum');
-    return guestObstacles.length === 0 ? [] : [[guest.vmid, detailsOf(decisive(guestObstacles, 'recovery'))] as const];
+    return guestObstacles.length === 0
+      ? []
+      : [[guest.vmid, detailsOf(decisiveObstaclesFor(guestObstacles, 'recovery'))] as const];
   });
   return { clauses, hindrances: new Map(hindrances) };
 }

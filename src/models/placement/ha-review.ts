@@ -7,10 +7,10 @@ import { isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { onlyWith, textFor } from '../../util/words/phrase.ts';
-import { betterNodes, constraintsOf, failsBack, hostsOf, plainNode } from './ha-rules.ts';
+import { betterNodes, constraintsOf, failsBack, hostsOf, withoutPriority } from './ha-rules.ts';
 import type { Model } from './model.ts';
 import { type ClusterWithoutNode, clusterWithout, moveOptions } from './move-options.ts';
-import { disregarding, predictRecovery, type Recovery } from './node-loss.ts';
+import { ignoringObstacles, predictRecovery, type Recovery } from './node-loss.ts';
 import { readPlacement } from './read-placement.ts';
 import { assignedMemory } from './spread.ts';
 import type { Topic } from './verdict.ts';
@@ -70,7 +70,7 @@ const SHARED_TOPICS: ReadonlySet<Topic> = new Set(['quorum', 'Ceph', 'HA', 'memo
 
 /** The recovery that a guest would have if the rest of the cluster were in order. */
 export function ownRecovery(recovery: Recovery): Recovery {
-  return disregarding(recovery, ({ what }) => SHARED_TOPICS.has(what));
+  return ignoringObstacles(recovery, ({ what }) => SHARED_TOPICS.has(what));
 }
 
 /** Whether a strict rule or a restricted group allows the guest only the node that it is on. */
@@ -78,7 +78,7 @@ export function isPinned({ ha, facts }: Model, { vmid, node }: Guest): boolean {
   const { nodeRule: rule, unknownRule } = constraintsOf(ha, vmid) ?? {};
   // Even a rule that can't be evaluated shows the administrator's intention.
   if (unknownRule?.type === 'node-affinity')
-    return unknownRule.strict && hostsOf(unknownRule, facts.inventory.nodes).every((host) => plainNode(host) === node);
+    return unknownRule.strict && hostsOf(unknownRule, facts.inventory.nodes).every((host) => withoutPriority(host) === node);
   return rule?.strict === true && [...rule.priorities.keys()].every((allowed) => allowed === node);
 }
 
@@ -94,7 +94,7 @@ export interface Shortage {
   readonly free: number;
 }
 
-export function shortagesOf({ model, losses }: HaReview): readonly Shortage[] {
+export function findMemoryShortages({ model, losses }: HaReview): readonly Shortage[] {
   return losses.flatMap(({ node, moves }) => {
     const haMoves = [...moves.values()].filter(({ options }) => options !== undefined);
     const unfittingMoves = haMoves.filter(({ onlyFree }) => onlyFree !== undefined);
@@ -120,7 +120,7 @@ export interface Stray {
   readonly failsBack: boolean;
 }
 
-export function straysOf({ model: { ha }, recoveries }: HaReview): readonly Stray[] {
+export function findStrayGuests({ model: { ha }, recoveries }: HaReview): readonly Stray[] {
   return recoveries.flatMap(({ guest }) => {
     const resource = ha?.resources.get(guest.vmid);
     const rule = resource && ha?.constraints?.get(resource.sid)?.nodeRule;
@@ -143,7 +143,7 @@ export interface Unmoved {
 }
 
 /** HA marks a guest as migrating as soon as it has a node for it, so one that is still "started" has none, or has failed to move. */
-export function unmovedOf({ model: { ha }, recoveries }: HaReview): readonly Unmoved[] {
+export function findUnmovedGuests({ model: { ha }, recoveries }: HaReview): readonly Unmoved[] {
   return recoveries.flatMap(({ guest, obstacles }) => {
     if (ha?.resting.has(guest.node) !== true || ha.resources.get(guest.vmid)?.state !== 'started') return [];
     return [{ guest, byRule: obstacles.find(({ what, recovery }) => what === 'HA rule' && recovery === 'no')?.detail }];

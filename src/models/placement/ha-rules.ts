@@ -164,7 +164,7 @@ function separationsBySid(
 /** The nodes on which a rule wants its resources, with priority where given. */
 export function hostsOf({ nodes, isNegative }: NodeAffinityRule, allNodes: readonly Node[]): readonly string[] {
   if (!isNegative) return nodes;
-  const avoided = nodes.map(plainNode);
+  const avoided = nodes.map(withoutPriority);
   return allNodes.map(({ node }) => node).filter((node) => !avoided.includes(node));
 }
 
@@ -193,11 +193,11 @@ function bundlesOf(rules: readonly HaRule[]): ReadonlyMap<string, readonly strin
 }
 
 function createNodeRule(name: string, nodes: readonly string[], strict: boolean): NodeRule {
-  return { name, strict, priorities: new Map(nodes.map((entry) => [plainNode(entry), Number(entry.split(':')[1] ?? 0)])) };
+  return { name, strict, priorities: new Map(nodes.map((entry) => [withoutPriority(entry), Number(entry.split(':')[1] ?? 0)])) };
 }
 
 /** Removes the priority: `pve1:2` becomes `pve1`. */
-export function plainNode(entry: string): string {
+export function withoutPriority(entry: string): string {
   return entry.split(':')[0] ?? entry;
 }
 
@@ -226,7 +226,7 @@ export function allowedNodes(
 }
 
 /** Narrows the nodes to the one that runs most of the resource's bundle, if any does. */
-export function withBundle(
+export function narrowToBundleNode(
   constraints: HaConstraints | undefined,
   nodes: readonly string[],
   nodeOf: ActiveNode,
@@ -244,7 +244,7 @@ export function countsAsLoad({ resources, active, status }: HaModel, guest: Gues
 }
 
 /** Whether HA is asked to keep the resource running. */
-export function isWanted({ requested, state }: HaResource): boolean {
+export function isRequestedToRun({ requested, state }: HaResource): boolean {
   return !['stopped', 'disabled'].includes(requested ?? state);
 }
 

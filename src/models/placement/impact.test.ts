@@ -12,7 +12,7 @@ import { parseSdnObjects } from '../../pve/sdn/read-sdn.ts';
 import { parseStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { dependentGuest } from './dependent-guests.ts';
 import { type Dependent, dependentObjects, impactNext, impactNotes } from './impact.ts';
-import { lossOf } from './node-loss.ts';
+import { predictNodeLoss } from './node-loss.ts';
 import { type ImpactFacts, parseTarget } from './read-impact-facts.ts';
 
 const inventory = parseInventory([
@@ -184,7 +184,8 @@ describe('a node', () => {
     `);
   });
 
-  const notes = (nodes: NonNullable<SmallCluster['nodes']>) => impactNotes({ ...n1, loss: lossOf(modelFrom({ nodes }), 'n1') });
+  const notes = (nodes: NonNullable<SmallCluster['nodes']>) =>
+    impactNotes({ ...n1, loss: predictNodeLoss(modelFrom({ nodes }), 'n1') });
   test('reports whether the cluster stays quorate, and who is fenced if not', () => {
     expect(notes({ n1: {}, n2: {}, n3: {} })).toMatchInlineSnapshot(`
       [

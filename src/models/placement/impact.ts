@@ -5,7 +5,7 @@
 
 import { inSentence } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
-import { backupJobTitle, targetsOf } from '../../pve/backups/read-jobs.ts';
+import { backupJobTitle, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { neverSynced } from '../../pve/ha/read-replication.ts';
 import { votesWithout } from '../../pve/inventory/read-cluster-status.ts';
@@ -14,7 +14,7 @@ import { type SdnObject, zoneNodes } from '../../pve/sdn/read-sdn.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { describeServer } from '../storage-map/map-text.ts';
 import { addressesByNode, servedStorages } from '../storage-map/storage-servers.ts';
-import { hostsOf, plainNode } from './ha-rules.ts';
+import { hostsOf, withoutPriority } from './ha-rules.ts';
 import { describeStall } from './loss-text.ts';
 import { unseenServersNote } from './lost-storages.ts';
 import { memoryNote } from './model.ts';
@@ -50,7 +50,7 @@ export function isVlanZone(zone: SdnObject | undefined): boolean {
 }
 
 function namesOnlyNode(nodes: readonly string[], node: string): boolean {
-  return nodes.length > 0 && nodes.every((entry) => plainNode(entry) === node);
+  return nodes.length > 0 && nodes.every((entry) => withoutPriority(entry) === node);
 }
 
 const NO_DETAILS = { name: undefined, node: undefined, status: undefined };
@@ -88,7 +88,7 @@ function dependentJobs({ jobs = [], target, loss }: ImpactFacts): Dependent[] {
         effect: job.enabled ? effect : 'no effect: the job is disabled',
       },
     ];
-    const jobStorages = targetsOf(job);
+    const jobStorages = targetStoragesOf(job);
     if (target.kind === 'storage')
       return jobStorages.includes(target.id) ? row('writes backups to this storage', 'the job would fail') : [];
     if (job.node === target.id) return row('restricted to this node', 'the job would not run');
@@ -106,11 +106,11 @@ function servedFromNode({ loss, storages }: ImpactFacts): Dependent[] {
 }
 
 function dependentHaRules({ ha, target, inventory }: ImpactFacts): Dependent[] {
-  const includesTarget = (nodes: readonly string[]): boolean => nodes.some((entry) => plainNode(entry) === target.id);
+  const includesTarget = (nodes: readonly string[]): boolean => nodes.some((entry) => withoutPriority(entry) === target.id);
   const effectOn = (nodes: readonly string[], strict: boolean): string => {
     if (namesOnlyNode(nodes, target.id))
       return strict ? 'its resources would have no node to run on' : 'would lose its preferred node';
-    const remainingNodes = nodes.map(plainNode).filter((entry) => entry !== target.id);
+    const remainingNodes = nodes.map(withoutPriority).filter((entry) => entry !== target.id);
     return `would lose one of its nodes, leaving ${inSentence(remainingNodes)}`;
   };
   return [

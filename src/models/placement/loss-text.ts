@@ -7,8 +7,8 @@ import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { ServedStorage } from '../storage-map/storage-servers.ts';
 import type { CephStall } from './ceph-loss.ts';
-import { disregarding, type NodeLoss, outcomeOf, type Recovery, type RecoveryOutcome } from './node-loss.ts';
-import { decisive, detailsOf } from './verdict.ts';
+import { ignoringObstacles, type NodeLoss, outcomeOf, type Recovery, type RecoveryOutcome } from './node-loss.ts';
+import { decisiveObstaclesFor, detailsOf } from './verdict.ts';
 
 /** How many guests or nodes a clause names. */
 const MAX_NAMES = 3;
@@ -21,11 +21,11 @@ function goesDown({ guest, options }: Recovery): boolean {
 /** For example `would be down; HA can start it on pve2 from its replica, which is 4 min old`. */
 export function describeRecovery(withQuorumLoss: Recovery): string {
   // A lost quorum hinders every guest alike, so the sentence goes on to what holds once it is back.
-  const recovery = disregarding(withQuorumLoss, (obstacle) => obstacle.what === 'quorum' && obstacle.recovery === 'no');
+  const recovery = ignoringObstacles(withQuorumLoss, (obstacle) => obstacle.what === 'quorum' && obstacle.recovery === 'no');
   const quorumClause = recovery.obstacles.length < withQuorumLoss.obstacles.length ? 'once quorum is restored, ' : '';
   const { guest, isHa, replica } = recovery;
   const stopClause = describeStop(recovery);
-  const decisiveObstacles = decisive(recovery.obstacles, 'recovery');
+  const decisiveObstacles = decisiveObstaclesFor(recovery.obstacles, 'recovery');
   const why = `(${detailsOf(decisiveObstacles)})`;
   switch (outcomeOf(recovery)) {
     case 'stays down':

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { askSmall } from '../../../test/support/ask-small-cluster.ts';
 import { modelFrom, type SmallCluster, type SmallGuest } from '../../../test/support/small-cluster.ts';
 import { unseenServersNote } from './lost-storages.ts';
-import { lossOf } from './node-loss.ts';
-import { rebootOf, type ShutdownPolicy } from './reboot.ts';
+import { predictNodeLoss } from './node-loss.ts';
+import { planReboot, type ShutdownPolicy } from './reboot.ts';
 
 const NODE = '192.0.2.11';
 const GUEST = '192.0.2.50';
@@ -15,7 +15,7 @@ const cluster = (server: string, guests: Record<number, SmallGuest>): SmallClust
   guests,
 });
 const reboot = (given: SmallCluster, policy: ShutdownPolicy = 'conditional') =>
-  rebootOf({ model: modelFrom(given), node: 'n1', policy, pending: new Map(), lostImages: new Map(), findings: [] });
+  planReboot({ model: modelFrom(given), node: 'n1', policy, pending: new Map(), lostImages: new Map(), findings: [] });
 
 test.each<[string, string, SmallGuest, string]>([
   ['the node', NODE, nas(), 'no'],
@@ -26,7 +26,7 @@ test.each<[string, string, SmallGuest, string]>([
   ['another machine', '192.0.2.99', nas(), 'yes'],
 ])('recovery with a storage served by %s', (_name, server, other, verdict) => {
   const model = modelFrom(cluster(server, { 100: user('n1', { ha: 'started' }), 101: other }));
-  expect(lossOf(model, 'n1').recoveries[0]?.verdict).toBe(verdict);
+  expect(predictNodeLoss(model, 'n1').recoveries[0]?.verdict).toBe(verdict);
 });
 
 test.each<[string, string, SmallGuest, string, ShutdownPolicy?]>([
@@ -69,6 +69,6 @@ test.each([
   [[GUEST], ['share'], false],
 ])('a VM that reports the addresses %j takes down %j, and leaves a doubt: %s', (addresses, storages, isInDoubt) => {
   const model = modelFrom(cluster(GUEST, { 101: {} }), { guestAddresses: addresses && new Map([[101, addresses]]) });
-  expect(lossOf(model, 'n1').lostStorages.map(({ storage }) => storage)).toEqual(storages);
+  expect(predictNodeLoss(model, 'n1').lostStorages.map(({ storage }) => storage)).toEqual(storages);
   expect(unseenServersNote(model, 'n1') !== undefined).toBe(isInDoubt);
 });

@@ -4,7 +4,7 @@ import { shortList } from '../../answer/units.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { mayHideAddress } from '../storage-map/read-guest-addresses.ts';
 import { type GuestUse, guestsOnStorages, isOnNode } from '../storage-map/storage-map.ts';
-import { type ServedStorage, unplacedStorages } from '../storage-map/storage-servers.ts';
+import { type ServedStorage, storagesWithUnknownServer } from '../storage-map/storage-servers.ts';
 import { configuredGuests, type Model, otherHosts, storageMapOf } from './model.ts';
 
 export function storagesServedFrom({ served }: Model, node: string): readonly ServedStorage[] {
@@ -37,7 +37,7 @@ export function usersAmong(model: Model, guests: readonly Guest[], lostStorages:
  * Undefined if there is no such storage or guest.
  */
 export function unseenServersNote(model: Model, node: string): string | undefined {
-  const withUnknownServer = unplacedStorages(storageMapOf(model.facts));
+  const withUnknownServer = storagesWithUnknownServer(storageMapOf(model.facts));
   const uncheckedVmids = configuredGuests(model, model.hosts.get(node)?.guests ?? [])
     .filter(({ guest, config }) => mayHideAddress(guest, config) && model.facts.guestAddresses?.has(guest.vmid) !== true)
     .map(({ guest }) => guest.vmid);

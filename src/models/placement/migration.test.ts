@@ -8,7 +8,7 @@ import {
   type SmallGuest,
   type SmallNode,
 } from '../../../test/support/small-cluster.ts';
-import { describeMigration, type Migration, migrationOf } from './migration.ts';
+import { describeMigration, judgeMigration, type Migration } from './migration.ts';
 import type { PlacementFacts } from './model.ts';
 import { detailsOf, type MoveVerdicts, type Obstacle } from './verdict.ts';
 
@@ -18,7 +18,7 @@ function judge(guest: SmallGuest, cluster: SmallCluster = {}, facts: Partial<Pla
   const model = modelFrom({ ...cluster, guests: { 100: guest, ...cluster.guests } }, facts);
   const [first] = model.facts.inventory.guests;
   if (first === undefined) throw new Error('no guest');
-  return migrationOf(model, first);
+  return judgeMigration(model, first);
 }
 
 /** The verdicts for live, offline and recovery, followed by the topics that hinder any of them. */

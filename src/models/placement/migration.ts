@@ -8,7 +8,16 @@ import type { Host, Model } from './model.ts';
 import { clusterWithout, moveOptions } from './move-options.ts';
 import { predictRecovery, type Recovery } from './node-loss.ts';
 import { copiedVolumes } from './obstacles/parsed-guest.ts';
-import { decisive, detailsOf, type MoveVerdict, type MoveVerdicts, type Obstacle, RANK, verdictOf, type Way } from './verdict.ts';
+import {
+  decisiveObstaclesFor,
+  detailsOf,
+  MOVE_VERDICT_RANK,
+  type MoveVerdict,
+  type MoveVerdicts,
+  type Obstacle,
+  verdictOf,
+  type Way,
+} from './verdict.ts';
 
 export interface TargetNode extends MoveVerdicts {
   readonly host: Host;
@@ -48,7 +57,7 @@ export function effectOf({ what, live, offline, recovery }: Obstacle): (typeof E
   return what === 'local disks' ? 'needs copying' : 'note';
 }
 
-export function migrationOf(model: Model, guest: Guest): Migration {
+export function judgeMigration(model: Model, guest: Guest): Migration {
   const options = moveOptions(clusterWithout(model, guest.node), guest, 'migration');
   const { general, parsed } = options;
   const targets = [...model.hosts.values()]
@@ -65,9 +74,17 @@ export function migrationOf(model: Model, guest: Guest): Migration {
         recovery: verdictOf(allObstacles, 'recovery'),
       };
     })
-    .sort((a, b) => RANK[a.live] - RANK[b.live] || RANK[a.offline] - RANK[b.offline] || freeMemoryOf(b) - freeMemoryOf(a));
+    .sort(
+      (a, b) =>
+        MOVE_VERDICT_RANK[a.live] - MOVE_VERDICT_RANK[b.live] ||
+        MOVE_VERDICT_RANK[a.offline] - MOVE_VERDICT_RANK[b.offline] ||
+        freeMemoryOf(b) - freeMemoryOf(a),
+    );
   const bestVerdict = (way: Way) =>
-    targets.reduce<MoveVerdict>((best, target) => (RANK[target[way]] < RANK[best] ? target[way] : best), 'no');
+    targets.reduce<MoveVerdict>(
+      (best, target) => (MOVE_VERDICT_RANK[target[way]] < MOVE_VERDICT_RANK[best] ? target[way] : best),
+      'no',
+    );
   const effectRank = (obstacle: Obstacle) => EFFECTS.indexOf(effectOf(obstacle));
   const ifNodeFails = predictRecovery(options);
   return {
@@ -87,7 +104,7 @@ function offlineNodeObstacle({ status }: Host): Obstacle {
 }
 
 function severity({ live, offline, recovery }: Obstacle): number {
-  return RANK[live] + RANK[offline] + RANK[recovery];
+  return MOVE_VERDICT_RANK[live] + MOVE_VERDICT_RANK[offline] + MOVE_VERDICT_RANK[recovery];
 }
 
 /** A node whose free memory is unknown sorts last. */
@@ -130,7 +147,7 @@ export function describeMigration({
   if (live === 'unknown') return `can't tell whether it can migrate live (${topicsOf(allObstacles, 'live', 'unknown')})`;
   const blockers = topicsOf(obstacles, 'offline', 'no');
   // The details of HA's obstacles name HA themselves, so they are shown instead of the topic.
-  if (blockers === 'HA') return `it can't migrate: ${detailsOf(decisive(obstacles, 'offline'))}`;
+  if (blockers === 'HA') return `it can't migrate: ${detailsOf(decisiveObstaclesFor(obstacles, 'offline'))}`;
   if (blockers !== '') return `it can't migrate (blocked by ${blockers})`;
   return "it can't migrate: no other node can run it";
 }

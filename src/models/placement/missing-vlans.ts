@@ -9,7 +9,7 @@ import type { Obstacle } from './verdict.ts';
  * Finds guests on shared storage that Proxmox VE would migrate to a node on which their traffic goes nowhere. Guests with local
  * disks rarely move, and their VLANs are often left out on purpose.
  */
-export function missingVlansOf(
+export function findMissingVlans(
   model: Model,
   guests: readonly { readonly guest: Guest; readonly config?: GuestConfig | undefined }[],
 ): readonly { readonly guest: Guest; readonly obstacles: readonly Obstacle[] }[] {

@@ -103,7 +103,7 @@ export interface Model {
 
 export type StorageFacts = Pick<StorageDefinition, 'storage' | 'shared' | 'content'> & Partial<StorageDefinition>;
 
-export function modelOf(facts: PlacementFacts): Model {
+export function buildPlacementModel(facts: PlacementFacts): Model {
   const { inventory } = facts;
   const guestsByNode = groupBy(inventory.guests, (guest) => guest.node);
   const storageRowsByNode = groupBy(inventory.storages, (row) => row.node);

@@ -3,27 +3,27 @@
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { ServedStorage } from '../storage-map/storage-servers.ts';
-import { type CephStall, cephWithout } from './ceph-loss.ts';
+import { type CephStall, predictCephStall } from './ceph-loss.ts';
 import { type QuorumOutcome, quorumWithout } from './fencing.ts';
 import { storagesServedFrom } from './lost-storages.ts';
 import type { Host, Model } from './model.ts';
 import { CPU_RULES, CPU_TYPE_RULES, dependsOnCpu } from './obstacles/cpu.ts';
 import { BRIDGE_RULES, ZONE_RULES } from './obstacles/network.ts';
-import { type GuestOnTarget, needsKey, type ParsedGuest, parseGuest } from './obstacles/parsed-guest.ts';
+import { type GuestOnTarget, type ParsedGuest, parseGuest, recoveryCacheKey } from './obstacles/parsed-guest.ts';
 import { SETTING_RULES } from './obstacles/settings.ts';
 import { NODE_STATE_RULES, type Situation, STATE_RULES } from './obstacles/state.ts';
 import { STORAGE_SERVER_RULES } from './obstacles/storage-servers.ts';
 import { LOCAL_STORAGE_RULES, MAPPING_RULES, REPLICA_RULES, SHARED_STORAGE_RULES } from './obstacles/target.ts';
 import { needsUidSupport, VERSION_RULES } from './obstacles/versions.ts';
 import { VOLUME_RULES } from './obstacles/volumes.ts';
-import { type Move, spread } from './spread.ts';
+import { distributeGuests, type Move } from './spread.ts';
 import {
   applyRows,
-  decisive,
+  decisiveObstaclesFor,
   detailsOf,
+  MOVE_VERDICT_RANK,
   type Obstacle,
   type Purpose,
-  RANK,
   type Rows,
   type Table,
   type Topic,
@@ -47,14 +47,14 @@ export interface ClusterWithoutNode {
 }
 
 export function clusterWithout(model: Model, node: string): ClusterWithoutNode {
-  const ceph = cephWithout(model.facts.ceph, [...model.storages.values()], node, model.facts.stoppages);
+  const ceph = predictCephStall(model.facts.ceph, [...model.storages.values()], node, model.facts.stoppages);
   return {
     model,
     node,
     quorum: quorumWithout(model, node),
     ceph,
     lostStorages: storagesServedFrom(model, node),
-    moves: spread(model, node),
+    moves: distributeGuests(model, node),
     judged: new Map(),
   };
 }
@@ -166,7 +166,7 @@ function obstacleCacheFor(
   sharedCache: ClusterWithoutNode['judged'] | undefined,
 ): Map<Host, readonly Obstacle[]> {
   if (purpose !== 'recovery' || sharedCache === undefined) return new Map();
-  const key = needsKey(parsed);
+  const key = recoveryCacheKey(parsed);
   if (key === undefined) return new Map();
   const cache = sharedCache.get(key) ?? new Map<Host, readonly Obstacle[]>();
   sharedCache.set(key, cache);
@@ -207,7 +207,10 @@ export function bestDestination(options: MoveOptions, hosts: readonly Host[], wa
   let best: Destination = { host: undefined, obstacles: [NO_NODE] };
   for (const host of hosts) {
     const obstacles = options.at(host);
-    if (best.host === undefined || RANK[verdictOf(obstacles, way)] < RANK[verdictOf(best.obstacles, way)])
+    if (
+      best.host === undefined ||
+      MOVE_VERDICT_RANK[verdictOf(obstacles, way)] < MOVE_VERDICT_RANK[verdictOf(best.obstacles, way)]
+    )
       best = { host, obstacles };
     if (verdictOf(obstacles, way) === 'yes') break;
   }
@@ -234,12 +237,12 @@ export function haDestination(options: MoveOptions, way: Way): Destination {
   const canRelocate =
     way === 'recovery' &&
     failing.length <= (resource?.maxRelocate ?? 1) &&
-    failing.every(({ obstacles }) => decisive(obstacles, way).every(({ what }) => RELOCATABLE_TOPICS.has(what)));
+    failing.every(({ obstacles }) => decisiveObstaclesFor(obstacles, way).every(({ what }) => RELOCATABLE_TOPICS.has(what)));
   if (firstFailing === undefined || canRelocate) return worstViable;
 
   // Some of HA's choices work and some don't, which is a risk of its own.
-  const detail = `HA may choose ${firstFailing.host.node}, but ${detailsOf(decisive(firstFailing.obstacles, way))}`;
-  const reasons = failing.flatMap(({ obstacles }) => decisive(obstacles, way));
+  const detail = `HA may choose ${firstFailing.host.node}, but ${detailsOf(decisiveObstaclesFor(firstFailing.obstacles, way))}`;
+  const reasons = failing.flatMap(({ obstacles }) => decisiveObstaclesFor(obstacles, way));
   const deadManager = reasons.every((reason) => reason.deadManager) ? firstFailing.host.node : undefined;
   const risk: Obstacle = { what: 'HA choice', live: 'yes', offline: 'yes', recovery: 'yes', [way]: 'risky', detail, deadManager };
   return { host: worstViable.host, obstacles: [risk, ...worstViable.obstacles] };
@@ -258,7 +261,7 @@ function judgeHaChoices({ model, move, at: obstaclesOn }: MoveOptions, way: Way)
     if (obstacles.length === 0 && worstViable !== undefined) continue;
     const verdict = verdictOf(obstacles, way);
     if (verdict === 'no') failing.push({ host, obstacles });
-    else if (worstViable === undefined || RANK[verdict] > RANK[verdictOf(worstViable.obstacles, way)])
+    else if (worstViable === undefined || MOVE_VERDICT_RANK[verdict] > MOVE_VERDICT_RANK[verdictOf(worstViable.obstacles, way)])
       worstViable = { host, obstacles };
   }
   return { failing, worstViable };

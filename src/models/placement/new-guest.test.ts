@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { askSmall } from '../../../test/support/ask-small-cluster.ts';
 import { GIB, type SmallCluster } from '../../../test/support/small-cluster.ts';
-import { parseWish } from '../../tools/capacity/new-guest-answer.ts';
+import { parseNewGuestSize } from '../../tools/capacity/new-guest-answer.ts';
 
 const ask = async (cluster: SmallCluster, args: Record<string, unknown>) =>
   (await askSmall(cluster, 'check_capacity', args)).structured;
@@ -39,9 +39,9 @@ test('a disk needs a storage that the node reaches and that has room', async () 
 });
 
 test.each(['16G', '16g', '16 GB', '16GiB', '16384M'])('%s is a size', (memory) => {
-  expect(parseWish({ memory })).toEqual({ memory: 16 * GIB });
+  expect(parseNewGuestSize({ memory })).toEqual({ memory: 16 * GIB });
 });
 
 test.each(['16', '', '0G', '-1G', 'large', '16X'])('%j is not a size', (disk) => {
-  expect(() => parseWish({ disk })).toThrow(expect.objectContaining({ kind: 'bad-argument' }));
+  expect(() => parseNewGuestSize({ disk })).toThrow(expect.objectContaining({ kind: 'bad-argument' }));
 });

@@ -2,13 +2,13 @@
 
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { type FailoverVerdict, failoverOf } from './capacity.ts';
+import { type FailoverVerdict, judgeFailover } from './capacity.ts';
 import { type CephRoom, cephRoom } from './ceph-room.ts';
-import { type Host, type Model, modelOf } from './model.ts';
+import { buildPlacementModel, type Host, type Model } from './model.ts';
 import { withZfsMargin } from './zfs-margin.ts';
 
 /** The size of the new guest, in bytes. At least one is given. */
-export interface Wish {
+export interface NewGuestSize {
   readonly memory: number | undefined;
   readonly disk: number | undefined;
 }
@@ -54,7 +54,7 @@ const FIT_ORDER: readonly Candidate['fits'][] = ['yes', 'unknown', 'no'];
  *
  * @param free free bytes by storage
  */
-export function spacesFor(
+export function rankStoragesForDisk(
   model: Model,
   disk: number,
   storages: readonly Storage[],
@@ -87,7 +87,12 @@ function roomRank({ freeAfter }: Space): number {
 }
 
 /** Ranks the nodes: those that fit first, then by what becomes of failover, then by the memory that is left. */
-export function candidatesFor(model: Model, hosts: readonly Host[], size: Wish, spaces: readonly Space[]): readonly Candidate[] {
+export function rankNodesForGuest(
+  model: Model,
+  hosts: readonly Host[],
+  size: NewGuestSize,
+  spaces: readonly Space[],
+): readonly Candidate[] {
   return hosts
     .map((host) => candidateOf(model, host, size, spaces))
     .sort(
@@ -98,7 +103,7 @@ export function candidatesFor(model: Model, hosts: readonly Host[], size: Wish, 
     );
 }
 
-function candidateOf(model: Model, host: Host, { memory = 0, disk }: Wish, spaces: readonly Space[]): Candidate {
+function candidateOf(model: Model, host: Host, { memory = 0, disk }: NewGuestSize, spaces: readonly Space[]): Candidate {
   const memoryAfter = host.freeMemory === undefined ? undefined : host.freeMemory - memory;
   const space = spaces.find(({ storage }) => storage.nodes.includes(host.node) && !storage.unreachableFrom.includes(host.node));
   const hasMemory = memoryAfter === undefined ? undefined : memoryAfter >= 0;
@@ -126,7 +131,7 @@ function overallFit(results: readonly (boolean | undefined)[]): Candidate['fits'
 }
 
 export function worstFailover(model: Model): FailoverVerdict | undefined {
-  const ranks = model.online.map(({ node }) => FAILOVER_ORDER.indexOf(failoverOf(model, node).verdict));
+  const ranks = model.online.map(({ node }) => FAILOVER_ORDER.indexOf(judgeFailover(model, node).verdict));
   return FAILOVER_ORDER[Math.max(...ranks)];
 }
 
@@ -137,7 +142,7 @@ function withGuest({ facts }: Model, { node }: Host, memory: number): Model {
   const nodes = inventory.nodes.map((entry) =>
     entry.node === node && entry.mem !== undefined ? { ...entry, mem: entry.mem + memory } : entry,
   );
-  return modelOf({ ...facts, inventory: { ...inventory, nodes, guests: [...inventory.guests, guest] } });
+  return buildPlacementModel({ ...facts, inventory: { ...inventory, nodes, guests: [...inventory.guests, guest] } });
 }
 
 const NEW_GUEST: Omit<Guest, 'node' | 'mem' | 'maxMem'> = {

@@ -11,9 +11,9 @@ import {
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import { type CephStatus, parseCephOsds, parseCephPools } from '../../pve/ceph-map/parse-ceph.ts';
 import { describeLoss, describeRecovery } from './loss-text.ts';
-import { lossOf } from './node-loss.ts';
+import { predictNodeLoss } from './node-loss.ts';
 
-const loss = (cluster: SmallCluster, node = 'n1') => lossOf(modelFrom(cluster), node);
+const loss = (cluster: SmallCluster, node = 'n1') => predictNodeLoss(modelFrom(cluster), node);
 const ha = (node = 'n1', rest: SmallGuest = {}): SmallGuest => ({ ha: 'started', node, ...rest });
 const strict = (resources: string, nodes: string) => nodeRule(resources, nodes, { strict: 1 });
 const five = { n1: {}, n2: {}, n3: {}, n4: {}, n5: {} };
@@ -245,7 +245,7 @@ describe('in words', () => {
   });
 
   test("a guest whose configuration wasn't read is never counted as restarted", () => {
-    expect(describeLoss(lossOf(modelFrom({ guests: { 100: ha() } }, { configs: undefined }), 'n1'))).toBe(
+    expect(describeLoss(predictNodeLoss(modelFrom({ guests: { 100: ha() } }, { configs: undefined }), 'n1'))).toBe(
       "can't tell for 1 HA guest",
     );
   });

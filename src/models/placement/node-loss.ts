@@ -2,7 +2,7 @@
 
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { fencedWith } from './fencing.ts';
+import { nodesFencedWithout } from './fencing.ts';
 import { type Model, otherHosts } from './model.ts';
 import {
   bestDestination,
@@ -13,7 +13,7 @@ import {
   moveOptions,
 } from './move-options.ts';
 import { replicaUsed } from './obstacles/target.ts';
-import { decisive, type MoveVerdict, type Obstacle, verdictOf } from './verdict.ts';
+import { decisiveObstaclesFor, type MoveVerdict, type Obstacle, verdictOf } from './verdict.ts';
 
 /** What becomes of a guest without its node. */
 export interface Recovery {
@@ -34,12 +34,12 @@ export interface NodeLoss extends ClusterWithoutNode {
   readonly recoveries: readonly Recovery[];
 }
 
-export function lossOf(model: Model, node: string): NodeLoss {
+export function predictNodeLoss(model: Model, node: string): NodeLoss {
   const cluster = clusterWithout(model, node);
   const guests = model.hosts.get(node)?.guests ?? [];
   return {
     ...cluster,
-    fenced: fencedWith(model, node),
+    fenced: nodesFencedWithout(model, node),
     recoveries: guests.map((guest) => predictRecovery(moveOptions(cluster, guest, 'recovery'))),
   };
 }
@@ -63,7 +63,7 @@ export function predictRecovery(options: MoveOptions): Recovery {
 }
 
 /** The recovery that a guest would have without some of its obstacles. */
-export function disregarding(recovery: Recovery, isIgnored: (obstacle: Obstacle) => boolean): Recovery {
+export function ignoringObstacles(recovery: Recovery, isIgnored: (obstacle: Obstacle) => boolean): Recovery {
   const obstacles = recovery.obstacles.filter((obstacle) => !isIgnored(obstacle));
   return { ...recovery, obstacles, verdict: verdictOf(obstacles, 'recovery') };
 }
@@ -75,7 +75,7 @@ export function outcomeOf({ verdict, obstacles }: Recovery): RecoveryOutcome {
   if (verdict === 'no') return 'stays down';
   if (verdict === 'unknown') return 'unknown';
   if (verdict === 'yes') return 'restarts';
-  const risks = decisive(obstacles, 'recovery');
+  const risks = decisiveObstaclesFor(obstacles, 'recovery');
   if (risks.some(({ what }) => what === 'replica')) return 'stale replica';
   if (risks.every(({ what }) => what === 'memory')) return 'no memory';
   return 'may fail';

@@ -26,8 +26,8 @@ import { readSdn, type SdnObject } from '../../pve/sdn/read-sdn.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { possibleUsers } from './lost-storages.ts';
-import { lossOf, type NodeLoss } from './node-loss.ts';
-import { readPlacementOf } from './read-placement.ts';
+import { type NodeLoss, predictNodeLoss } from './node-loss.ts';
+import { readNodePlacement } from './read-placement.ts';
 
 export const TARGET_KINDS = ['node', 'storage', 'bridge', 'vnet', 'vlan', 'mapping'] as const;
 type TargetKind = (typeof TARGET_KINDS)[number];
@@ -109,14 +109,14 @@ async function readNodeFacts(call: Call, target: DependencyTarget, inventory: In
   requireNode(inventory, target.id);
   const { data, ...gaps } = await gather({
     guests: guestCoverage(call),
-    placement: readPlacementOf(call, inventory, target.id),
+    placement: readNodePlacement(call, inventory, target.id),
     jobs: readJobs(call, inventory),
     replication: attemptReading(() => readReplication(call, inventory, undefined)),
     mappings: attemptReading(() => readMappings(call)),
   });
   const { placement, jobs, replication, mappings } = data;
   const { ha, storages, zones } = placement.facts;
-  const loss = lossOf(placement, target.id);
+  const loss = predictNodeLoss(placement, target.id);
   return withGaps(
     { target, inventory, loss, ha, storages, zones, jobs, replication: replication?.jobs, mappings },
     gaps,

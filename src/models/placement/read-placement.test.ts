@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { parseInventory } from '../../pve/inventory/read-inventory.ts';
-import { readPlacementOf } from './read-placement.ts';
+import { readNodePlacement } from './read-placement.ts';
 
 test("a storage's server is found among a node's guests by the address that it reports", async () => {
   const inventory = parseInventory([
@@ -15,6 +15,6 @@ test("a storage's server is found among a node's guests by the address that it r
     if (path.endsWith('/pending')) return [{ key: 'net0', value: 'name=eth0,ip=dhcp' }];
     return path.endsWith('/interfaces') ? [{ name: 'eth0', 'ip-addresses': [{ 'ip-address': '192.0.2.50' }] }] : [];
   });
-  const { data } = await readPlacementOf(call, inventory, 'n1');
+  const { data } = await readNodePlacement(call, inventory, 'n1');
   expect(data.served).toMatchObject([{ storage: 'share', guest: { vmid: 100 }, isCertain: true }]);
 });

@@ -28,7 +28,14 @@ import { hasZfs } from '../nodes/node-memory.ts';
 import { readCephStorages } from '../storage/ceph-storages.ts';
 import { readGuestAddresses } from '../storage-map/read-guest-addresses.ts';
 import { possibleUsers, storagesServedFrom } from './lost-storages.ts';
-import { configuredGuests, type Model, modelOf, type PlacementFacts, type SnapshotVolumes, storageMapOf } from './model.ts';
+import {
+  buildPlacementModel,
+  configuredGuests,
+  type Model,
+  type PlacementFacts,
+  type SnapshotVolumes,
+  storageMapOf,
+} from './model.ts';
 import { dependsOnCpu } from './obstacles/cpu.ts';
 import { hasUid } from './obstacles/versions.ts';
 
@@ -68,14 +75,14 @@ export async function readPlacement(call: Call, inventory: Inventory, query: Pla
   const base: PlacementFacts = { inventory, release, allGuests: guestGaps.coverage === 'complete' };
   const facts = parts.reduce((merged, { data }) => Object.assign(merged, data), base);
   const versions = await readVersions(call, facts, moving);
-  return withGaps(modelOf({ ...facts, ...versions.data }), ...parts, versions);
+  return withGaps(buildPlacementModel({ ...facts, ...versions.data }), ...parts, versions);
 }
 
 /**
  * Reads the model for all guests of a node. If the node serves a storage, it also reads the other nodes' guests that could
  * use it.
  */
-export async function readPlacementOf(
+export async function readNodePlacement(
   call: Call,
   inventory: Inventory,
   node: string,
@@ -86,13 +93,13 @@ export async function readPlacementOf(
   const map = storageMapOf(placement.data.facts);
   // `unseenServersNote` names the guests whose addresses stay unknown, so they are no gap in the answer.
   const { data: guestAddresses } = await readGuestAddresses(call, map, map.configs);
-  const withAddresses = withGaps(modelOf({ ...placement.data.facts, guestAddresses }), placement);
+  const withAddresses = withGaps(buildPlacementModel({ ...placement.data.facts, guestAddresses }), placement);
   const users = possibleUsers(withAddresses.data, node, storagesServedFrom(withAddresses.data, node));
   if (users.length === 0) return withAddresses;
   const scan = await readCurrentConfigs(call, users);
   const configs = new Map(withAddresses.data.facts.configs);
   for (const { guest, config } of scan.data) configs.set(guest.vmid, config);
-  return withGaps(modelOf({ ...withAddresses.data.facts, configs }), withAddresses, scan);
+  return withGaps(buildPlacementModel({ ...withAddresses.data.facts, configs }), withAddresses, scan);
 }
 
 async function readCluster(call: Call, inventory: Inventory): Promise<PartialFacts> {

@@ -19,8 +19,8 @@ import { withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { isNeeded } from './guest-dependencies.ts';
-import { type StartFacts, shortMemory, type TakenDevice, volumesToStart } from './start-obstacles.ts';
+import { isEssentialDisk } from './guest-dependencies.ts';
+import { freeMemoryIfShort, type StartFacts, type TakenDevice, volumesToStart } from './start-obstacles.ts';
 
 /** Maximum number of running VMs to check for a PCI device conflict with this guest. */
 const MAX_OTHER_VMS = 40;
@@ -49,7 +49,7 @@ export async function readStartFacts(
     disks: readMissingDisks(call, guest, inventory, config),
     images: readMissingImages(call, inventory, [{ guest, config }]),
     taken: readOwnDevicesInUse(call, guest, inventory, config),
-    caches: readZfsCaches(call, shortMemory({ guest, node }) === undefined ? [] : [guest.node]),
+    caches: readZfsCaches(call, freeMemoryIfShort({ guest, node }) === undefined ? [] : [guest.node]),
     causes: failedStart === undefined ? NOT_ASKED : readCauses(call, [failedStart], inventory.guests),
   });
   const { defined, disks, images, taken, caches, causes } = data;
@@ -75,7 +75,7 @@ export async function readStartFacts(
 /** Finds a guest's own disks that are missing from their storages. */
 async function readMissingDisks(call: Call, guest: Guest, inventory: Inventory, config: GuestConfig) {
   const { vmid } = guest;
-  const needed = config.disks.filter(isNeeded);
+  const needed = config.disks.filter(isEssentialDisk);
   if (needed.length > 0 && !(await call.rights.has('VM.Config.Disk', `/vms/${vmid}`))) {
     const hidden = { what: "whether the guest's disks exist", privilege: 'VM.Config.Disk', path: `/vms/${vmid}` };
     return withGaps([], { ...NO_GAPS, hidden: [hidden] });

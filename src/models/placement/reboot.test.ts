@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { askSmall } from '../../../test/support/ask-small-cluster.ts';
 import { modelFrom, nodeRule, type SmallCluster, type SmallGuest } from '../../../test/support/small-cluster.ts';
-import { rebootOf, type ShutdownPolicy } from './reboot.ts';
+import { planReboot, type ShutdownPolicy } from './reboot.ts';
 
 const reboot = (cluster: SmallCluster, policy: ShutdownPolicy | undefined) =>
-  rebootOf({ model: modelFrom(cluster), node: 'n1', policy, pending: new Map(), lostImages: new Map(), findings: [] });
+  planReboot({ model: modelFrom(cluster), node: 'n1', policy, pending: new Map(), lostImages: new Map(), findings: [] });
 const ha = (rest: SmallGuest = {}): SmallGuest => ({ ha: 'started', ...rest });
 const onTank = { scsi0: 'tank:a' };
 const pinned = { rules: [nodeRule('vm:100', 'n1', { strict: 1 })] };
@@ -94,12 +94,12 @@ test('the tool reads the policy, the pending changes and the inserted images', a
 test("a running guest whose configuration wasn't read may not come back", () => {
   const model = modelFrom({ guests: { 100: {} } }, { configs: new Map() });
   const facts = { pending: new Map(), lostImages: new Map(), findings: [] };
-  expect(rebootOf({ model, node: 'n1', policy: 'conditional', ...facts }).verdict).toBe('unknown');
+  expect(planReboot({ model, node: 'n1', policy: 'conditional', ...facts }).verdict).toBe('unknown');
 });
 
 test('checks that were cut short leave the answer open', () => {
   const facts = { pending: new Map(), lostImages: new Map(), findings: [], isCutShort: true };
-  expect(rebootOf({ model: modelFrom({}), node: 'n1', policy: 'conditional', ...facts }).verdict).toBe('unknown');
+  expect(planReboot({ model: modelFrom({}), node: 'n1', policy: 'conditional', ...facts }).verdict).toBe('unknown');
 });
 
 describe('what bites at the next start', () => {

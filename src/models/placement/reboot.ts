@@ -6,9 +6,9 @@ import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { WriteStop } from '../storage/write-stop.ts';
 import type { ServedStorage } from '../storage-map/storage-servers.ts';
-import { damageIn, mayServeData } from './ceph-loss.ts';
-import { fencedWith } from './fencing.ts';
-import { isNeeded } from './guest-dependencies.ts';
+import { findCephDamage, mayServeData } from './ceph-loss.ts';
+import { nodesFencedWithout } from './fencing.ts';
+import { isEssentialDisk } from './guest-dependencies.ts';
 import { possibleUsers, usersAmong } from './lost-storages.ts';
 import { type Host, type Model, otherHosts } from './model.ts';
 import {
@@ -22,7 +22,7 @@ import {
 import { type BootFacts, type BootFinding, bootFindings, whyStaysOff } from './next-boot.ts';
 import { predictRecovery } from './node-loss.ts';
 import { assignedMemory } from './spread.ts';
-import { decisive, type MoveVerdict, type Obstacle, verdictOf, type Way } from './verdict.ts';
+import { decisiveObstaclesFor, type MoveVerdict, type Obstacle, verdictOf, type Way } from './verdict.ts';
 
 /**
  * What HA does with its guests when their node reboots.
@@ -98,7 +98,7 @@ type Plan = Pick<Step, 'action' | 'to' | 'obstacles' | 'isHaActing'>;
 /** For a guest that is off now, perhaps on purpose, but set to start with its node. */
 const STARTS_AT_BOOT: Plan = { action: 'starts at boot', to: undefined, obstacles: [], isHaActing: false };
 
-export function rebootOf(facts: RebootFacts): Reboot {
+export function planReboot(facts: RebootFacts): Reboot {
   const { model, node } = facts;
   // A node in maintenance waits for its guests to leave, whatever the policy.
   const policy = model.ha?.resting.has(node) === true ? 'migrate' : facts.policy;
@@ -116,9 +116,9 @@ export function rebootOf(facts: RebootFacts): Reboot {
     lostStorages,
     policy,
     steps,
-    fenced: fencedWith(model, node, receivingNodes),
+    fenced: nodesFencedWithout(model, node, receivingNodes),
     hasOsds,
-    cephDamage: hasOsds ? damageIn(ceph) : undefined,
+    cephDamage: hasOsds ? findCephDamage(ceph) : undefined,
     poolFaults: facts.poolFaults ?? [],
     stalled: guestsWithDisksOn(model, possibleUsersElsewhere, lostStorages),
     unread: runningGuests.filter(({ vmid }) => model.facts.configs?.has(vmid) !== true),
@@ -152,7 +152,9 @@ export function guestsWithDisksOn(
   lostStorages: readonly ServedStorage[],
 ): readonly Guest[] {
   const uses = usersAmong(model, guests, lostStorages);
-  return uses.filter(({ disks }) => disks.some((disk) => isNeeded(disk) || disk.kind === 'bind')).map(({ guest }) => guest);
+  return uses
+    .filter(({ disks }) => disks.some((disk) => isEssentialDisk(disk) || disk.kind === 'bind'))
+    .map(({ guest }) => guest);
 }
 
 function isMovedLiveByHa({ action, guest }: Pick<Step, 'action' | 'guest'>): boolean {
@@ -222,7 +224,7 @@ function planOfHa(cluster: ClusterWithoutNode, guest: Guest, policy: ShutdownPol
   const { verdict, obstacles } = predictRecovery(moveOptions(cluster, guest, 'recovery'));
   return {
     ...actionOfHa(verdict, 'HA restarts it elsewhere', move.node),
-    obstacles: decisive(obstacles, 'recovery'),
+    obstacles: decisiveObstaclesFor(obstacles, 'recovery'),
     isHaActing: true,
   };
 }
@@ -230,7 +232,7 @@ function planOfHa(cluster: ClusterWithoutNode, guest: Guest, policy: ShutdownPol
 function migrationByHa(options: MoveOptions): Plan {
   const { guest, move, general } = options;
   const way = guest.type === 'qemu' ? 'live' : 'offline';
-  const obstacles = decisive([...general, ...haDestination(options, way).obstacles], way);
+  const obstacles = decisiveObstaclesFor([...general, ...haDestination(options, way).obstacles], way);
   return { ...actionOfHa(verdictOf(obstacles, way), 'HA moves it', move?.node), obstacles, isHaActing: true };
 }
 
@@ -251,7 +253,7 @@ function planByHand(options: MoveOptions, freeByHost: ReadonlyMap<Host, number>)
     .map(([host, free]): Host => ({ ...host, freeMemory: host.freeMemory === undefined ? undefined : Math.max(0, free) }));
   const attempt = (way: Way) => {
     const { host, obstacles } = bestDestination(options, hosts, way);
-    const decisiveObstacles = decisive([...options.general, ...obstacles], way);
+    const decisiveObstacles = decisiveObstaclesFor([...options.general, ...obstacles], way);
     const storageChoice = obstacles.filter(({ what }) => what === 'target storage');
     return { to: host?.node, obstacles: decisiveObstacles, storageChoice, verdict: verdictOf(decisiveObstacles, way) };
   };

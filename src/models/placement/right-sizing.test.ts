@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Point } from '../../pve/metrics/read-metrics.ts';
-import { sizingOf } from './right-sizing.ts';
+import { judgeSizing } from './right-sizing.ts';
 
 const GIB = 2 ** 30;
 
@@ -28,7 +28,7 @@ test.each([
   ['a small memory allocation is left alone', vm(4, 1), 0.5, 0.1, []],
 ] as const)('%s', (_what, guest, cpu, mem, advice) => {
   expect(
-    sizingOf(
+    judgeSizing(
       guest,
       week(() => cpu, mem, guest.memory),
     ).advice,
@@ -37,7 +37,7 @@ test.each([
 
 test('rare peaks do not change the advice', () => {
   expect(
-    sizingOf(
+    judgeSizing(
       vm(8, 4),
       week((i) => (i === 7 ? 1 : 0.03), 0.6, 4 * GIB),
     ).advice,
@@ -45,7 +45,7 @@ test('rare peaks do not change the advice', () => {
 });
 
 test('two days of measurements are not enough for advice', () => {
-  const sizing = sizingOf(
+  const sizing = judgeSizing(
     vm(8, 32),
     week(() => 0.01, 0.01, 32 * GIB, 96),
   );
@@ -54,7 +54,7 @@ test('two days of measurements are not enough for advice', () => {
 });
 
 test('without measurements there is no advice', () => {
-  expect(sizingOf(vm(8, 32), [{ time: 1, values: new Map() }])).toMatchObject({
+  expect(judgeSizing(vm(8, 32), [{ time: 1, values: new Map() }])).toMatchObject({
     cpuTypical: undefined,
     memMost: undefined,
     advice: [],
@@ -66,5 +66,5 @@ test("the host's figure in a part of the history is no peak of the guest", () =>
     time,
     values: new Map(values).set('memhost', 9 * GIB).set('mem', (at < 30 ? 9 : 2) * GIB),
   }));
-  expect(sizingOf(vm(4, 8), points).memMost).toBe(0.25);
+  expect(judgeSizing(vm(4, 8), points).memMost).toBe(0.25);
 });

@@ -1,7 +1,7 @@
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
 import type { Point } from '../../pve/metrics/read-metrics.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { balloonOf, describeBalloon, memoryShare, swapsHeavily } from '../guests/guest-memory.ts';
+import { describeBalloon, memoryLeftByBalloon, memoryShare, swapsHeavily } from '../guests/guest-memory.ts';
 import { inOneMemoryView } from '../metrics/memory-views.ts';
 import { quantile } from '../metrics/shape/samples.ts';
 
@@ -48,7 +48,7 @@ const MEMORY_STEP_BYTES = GIB / 2;
  * Works out from a guest's metrics whether it is oversized or undersized. The 95th percentile is taken as typical usage and the
  * 99th as the peak, to ignore brief spikes. A guest is oversized if half its allocation would be enough, including headroom.
  */
-export function sizingOf(guest: SizedGuest, points: readonly Point[]): Sizing {
+export function judgeSizing(guest: SizedGuest, points: readonly Point[]): Sizing {
   const cpu = points.flatMap((point) => point.values.get('cpu') ?? []);
   const mem = inOneMemoryView(points).flatMap(
     ({ values }) => memoryShare({ mem: values.get('mem'), maxMem: values.get('maxmem') ?? guest.memory }) ?? [],
@@ -93,7 +93,7 @@ function smallerMemory(memory: number, peakShare: number): number | undefined {
 
 /** Whether a VM's peak, in bytes, is what it needed and not just what it was allowed. The balloon may have let go since. */
 function isPeakReliable(peak: number, live: GuestStatus): boolean {
-  const isCapped = peak * HEADROOM > (balloonOf(live) ?? Number.POSITIVE_INFINITY);
+  const isCapped = peak * HEADROOM > (memoryLeftByBalloon(live) ?? Number.POSITIVE_INFINITY);
   const isBalloonUnknown = live.isGuessed && live.balloonMin !== undefined;
   return !isCapped && !isBalloonUnknown && (live.swappedOut ?? 0) < peak;
 }

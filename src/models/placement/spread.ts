@@ -3,7 +3,7 @@
 import type { HaResource } from '../../pve/ha/read-ha.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { allowedNodes, type HaModel, isPredictable, isWanted, withBundle } from './ha-rules.ts';
+import { allowedNodes, type HaModel, isPredictable, isRequestedToRun, narrowToBundleNode } from './ha-rules.ts';
 import { type Host, type Model, otherHosts } from './model.ts';
 
 export interface Move {
@@ -30,7 +30,7 @@ interface ReceivingNode {
  * @param memoryOf the memory that a guest takes, in bytes
  * @returns the moves by vmid
  */
-export function spread(model: Model, lostNode: string, memoryOf = assignedMemory): ReadonlyMap<number, Move> {
+export function distributeGuests(model: Model, lostNode: string, memoryOf = assignedMemory): ReadonlyMap<number, Move> {
   const { ha } = model;
   const guests = model.hosts.get(lostNode)?.guests ?? [];
   const receivers = new Map(
@@ -54,9 +54,9 @@ export function spread(model: Model, lostNode: string, memoryOf = assignedMemory
     const order = weighsMemory(ha) ? byFreeShare : byGuestCount;
     for (const { guest, resource } of listGuestsToRecover(ha, guests)) {
       const constraints = ha.constraints?.get(resource.sid);
-      const options = withBundle(constraints, allowedNodes(constraints, usable, nodeOf), (sid) => ha.active.get(sid));
+      const options = narrowToBundleNode(constraints, allowedNodes(constraints, usable, nodeOf), (sid) => ha.active.get(sid));
       // A guest also follows those that it is kept together with, and that have just been recovered.
-      const choices = withBundle(constraints, options, nodeOf).map((node) => receivers.get(node));
+      const choices = narrowToBundleNode(constraints, options, nodeOf).map((node) => receivers.get(node));
       // Under an unread or unknown rule it could go anywhere, so no node is charged with its memory.
       const receiver = isPredictable(constraints) ? pickBest(choices, order) : undefined;
       if (receiver !== undefined) recovered.set(resource.sid, receiver.host.node);
@@ -78,7 +78,7 @@ function listGuestsToRecover(ha: HaModel, guests: readonly Guest[]): readonly { 
   return guests
     .flatMap((guest) => {
       const resource = ha.resources.get(guest.vmid);
-      return resource !== undefined && isWanted(resource) && resource.state !== 'error' ? [{ guest, resource }] : [];
+      return resource !== undefined && isRequestedToRun(resource) && resource.state !== 'error' ? [{ guest, resource }] : [];
     })
     .sort((a, b) => (a.resource.sid < b.resource.sid ? -1 : 1));
 }

@@ -9,8 +9,8 @@ import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import type { ZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import type { Storage, StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { nodeMemory } from '../nodes/node-memory.ts';
-import { cpusToStart, isNeeded } from './guest-dependencies.ts';
-import { unusableStorage } from './unusable-storage.ts';
+import { cpusToStart, isEssentialDisk } from './guest-dependencies.ts';
+import { whyStorageUnusable } from './unusable-storage.ts';
 
 /** The data needed to check whether a guest can start. An optional field is absent if it wasn't read or isn't relevant. */
 export interface StartFacts {
@@ -59,7 +59,7 @@ function reportsMissingFile(reason: string): boolean {
 
 /** Returns the disks and images that must exist for a guest to start. */
 export function volumesToStart({ disks }: GuestConfig): readonly GuestDisk[] {
-  return disks.filter((disk) => isNeeded(disk) || (disk.kind === 'cdrom' && disk.storage !== undefined));
+  return disks.filter((disk) => isEssentialDisk(disk) || (disk.kind === 'cdrom' && disk.storage !== undefined));
 }
 
 /** Lists the known reasons why a guest can't start right now. */
@@ -73,7 +73,7 @@ export function startObstacles(facts: StartFacts): readonly StartObstacle[] {
   if (guest.haState === 'error')
     obstacles.push({ kind: 'ha-error', text: 'HA keeps it in the error state until someone clears it' });
   for (const disk of volumesToStart(config)) {
-    const why = disk.storage && definitions && unusableStorage(disk.storage, guest.node, definitions, storages);
+    const why = disk.storage && definitions && whyStorageUnusable(disk.storage, guest.node, definitions, storages);
     if (why) obstacles.push({ kind: 'storage', key: disk.key, disk, text: `${disk.key} is on ${disk.storage}, which is ${why}` });
   }
   for (const disk of missingVolumes)
@@ -105,7 +105,11 @@ function sizeObstacles({ guest, config, node }: StartFacts): readonly StartObsta
 }
 
 /** Returns the node's free memory if that is less than the VM needs. */
-export function shortMemory({ guest, node, zfsCaches }: Pick<StartFacts, 'guest' | 'node' | 'zfsCaches'>): number | undefined {
+export function freeMemoryIfShort({
+  guest,
+  node,
+  zfsCaches,
+}: Pick<StartFacts, 'guest' | 'node' | 'zfsCaches'>): number | undefined {
   const free = node && nodeMemory(node, zfsCaches)?.free;
   return guest.type === 'qemu' && free !== undefined && (guest.maxMem ?? 0) > free ? free : undefined;
 }
@@ -133,7 +137,7 @@ export function describeStartObstacles(facts: StartFacts, nowMs: number): string
       ? `it can't start: ${why} (last attempt${agoText(failure, nowMs)})`
       : failedStartText(failure, nowMs);
   }
-  const free = shortMemory(facts);
+  const free = freeMemoryIfShort(facts);
   return free === undefined
     ? undefined
     : `it may not start: it needs ${formatBytes(guest.maxMem ?? 0)} of memory but ${guest.node} has only ${formatBytes(free)} free`;

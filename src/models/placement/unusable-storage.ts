@@ -5,7 +5,7 @@ import type { Storage, StorageDefinition } from '../../pve/storage/read-storage.
  *
  * @param definitions all of them; a storage missing from this list is treated as not defined
  */
-export function unusableStorage(
+export function whyStorageUnusable(
   storage: string,
   node: string,
   definitions: readonly StorageDefinition[],

@@ -131,14 +131,17 @@ export function applyRows<S>(rows: Rows<S>, input: S, obstacles: Obstacle[]): Ob
 }
 
 /** Higher is worse. */
-export const RANK: Readonly<Record<MoveVerdict, number>> = { yes: 0, risky: 1, unknown: 2, no: 3 };
+export const MOVE_VERDICT_RANK: Readonly<Record<MoveVerdict, number>> = { yes: 0, risky: 1, unknown: 2, no: 3 };
 
 export function verdictOf(obstacles: readonly Obstacle[], way: Way): MoveVerdict {
-  return obstacles.reduce<MoveVerdict>((worst, obstacle) => (RANK[obstacle[way]] > RANK[worst] ? obstacle[way] : worst), 'yes');
+  return obstacles.reduce<MoveVerdict>(
+    (worst, obstacle) => (MOVE_VERDICT_RANK[obstacle[way]] > MOVE_VERDICT_RANK[worst] ? obstacle[way] : worst),
+    'yes',
+  );
 }
 
 /** The obstacles that decide the verdict; none if it is `yes`. */
-export function decisive(obstacles: readonly Obstacle[], way: Way): readonly Obstacle[] {
+export function decisiveObstaclesFor(obstacles: readonly Obstacle[], way: Way): readonly Obstacle[] {
   const verdict = verdictOf(obstacles, way);
   return verdict === 'yes' ? [] : obstacles.filter((obstacle) => obstacle[way] === verdict);
 }
@@ -149,7 +152,7 @@ export function detailsOf(obstacles: readonly Obstacle[]): string {
 }
 
 /** Builds a row's evidence from the items that it applies to, or returns undefined if there are none. */
-export function ifAny<T>(items: readonly T[], describe: (items: readonly T[]) => string): string | undefined {
+export function describeIfAny<T>(items: readonly T[], describe: (items: readonly T[]) => string): string | undefined {
   return items.length === 0 ? undefined : describe(items);
 }
 
@@ -157,7 +160,7 @@ export function ifAny<T>(items: readonly T[], describe: (items: readonly T[]) =>
  * Builds a row's evidence with one part per item, so that each is a fault of its own. Returns undefined if there are no
  * items.
  */
-export function forEachOf<T extends { readonly key: string }>(
+export function evidencePerItem<T extends { readonly key: string }>(
   items: readonly T[],
   describe: (items: readonly T[]) => string,
 ): Evidence | undefined {

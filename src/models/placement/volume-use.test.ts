@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { config, definition, guest, replication } from '../../../test/support/health-facts.ts';
-import { type VolumeFacts, volumeJudge } from './volume-use.ts';
+import { createVolumeJudge, type VolumeFacts } from './volume-use.ts';
 
 const { disks } = config('qemu', { scsi0: 'tank:vm-100-disk-0', scsi1: 'tank:vm-900-disk-0', unused0: 'tank:vm-100-disk-1' });
 const pool = { plugin: 'zfspool', place: 'tank' };
@@ -28,5 +28,5 @@ test.each<[string, string, string, Partial<VolumeFacts>?]>([
   ['tank:vm-100-disk-0', 'n2', 'elsewhere', { replication: undefined }],
 ])('%s on %s is %s', (volid, node, kind, changed) => {
   const vmid = Number(/vm-(\d+)/.exec(volid)?.[1]);
-  expect(volumeJudge({ ...usual, ...changed })({ volid, vmid, node }).kind).toBe(kind);
+  expect(createVolumeJudge({ ...usual, ...changed })({ volid, vmid, node }).kind).toBe(kind);
 });

@@ -42,7 +42,7 @@ export function isOrphan({ kind }: VolumeUse): boolean {
 const DRIVE_NAME = /^(?:vm|base|subvol|basevol)-\d+-(?:disk-\d+|cloudinit)(?:\.\w+)?$/;
 
 /** Returns the judge for the volumes of one cluster. */
-export function volumeJudge({
+export function createVolumeJudge({
   guests,
   seesAll,
   disks,
@@ -50,7 +50,7 @@ export function volumeJudge({
   definitions,
 }: VolumeFacts): (volume: PlacedDisk) => VolumeUse {
   const byVmid = new Map(guests.map((guest) => [guest.vmid, guest]));
-  const keyOf = volumeKeys(definitions);
+  const keyOf = createVolumeKeyMaker(definitions);
   const configuredDisks = guests.flatMap((guest) => (disks.get(guest.vmid) ?? []).map((disk) => ({ guest, disk })));
   const users = groupBy(configuredDisks, ({ disk }) => keyOf(disk.volume));
   // Unread templates don't matter, because a template lists only its own base volumes.
@@ -83,7 +83,7 @@ function keepsReplica(job: ReplicationJob, guest: Guest, node: string | undefine
  * Returns a function that identifies a volume by its location. Two storages can be defined on the same pool or directory. A
  * volume then has two ids, but one key.
  */
-export function volumeKeys(definitions: readonly StorageDefinition[]): (volid: string) => string {
+export function createVolumeKeyMaker(definitions: readonly StorageDefinition[]): (volid: string) => string {
   const places = new Map(
     definitions.map(({ storage, plugin, vgname, place, namespace }) => [
       storage,

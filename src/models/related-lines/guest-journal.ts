@@ -7,7 +7,15 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import type { Period } from '../../util/time/period.ts';
 import type { GuestLines } from './guest-lines.ts';
-import { cameIn, distinctLines, echoes, failedStartsSince, isOfUnknownVm, linesAtTheTime, linesOfBoot } from './node-lines.ts';
+import {
+  distinctLines,
+  failedStartsSince,
+  isOfUnknownVm,
+  linesAtTheTime,
+  linesOfBoot,
+  repeatsTaskStatus,
+  wasLoggedIn,
+} from './node-lines.ts';
 
 /** Lines from this long before an unexpected stop may explain it. */
 const BEFORE_STOP_SECONDS = 30;
@@ -51,7 +59,7 @@ export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPas
   );
   return {
     /** The complaints about the guest itself, its storages and the devices that it was given, without its tasks' statuses. */
-    own: guestComplaints.filter((group) => !echoes(group, tasks)),
+    own: guestComplaints.filter((group) => !repeatsTaskStatus(group, tasks)),
     /** The complaints about the pools, disks and links under those. */
     below: dependencyComplaints,
     /** What went wrong in the boot since which it hasn't started. These lines name nothing of the guest. */
@@ -74,9 +82,9 @@ function findCoincidingLines(
   times: readonly Period[],
   { guest, tasks }: GuestPast,
 ): readonly LineGroup[] {
-  const problems = linesAtTheTime(nodeLines, times).filter((group) => !echoes(group, tasks));
+  const problems = linesAtTheTime(nodeLines, times).filter((group) => !repeatsTaskStatus(group, tasks));
   const unknownVmLines = guest.type === 'qemu' ? nodeLines.filter(isOfUnknownVm) : [];
-  return [...problems, ...unknownVmLines.filter((group) => times.some((time) => cameIn(group, time)))];
+  return [...problems, ...unknownVmLines.filter((group) => times.some((time) => wasLoggedIn(group, time)))];
 }
 
 /**

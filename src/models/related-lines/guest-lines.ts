@@ -8,12 +8,12 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import {
   addressPatterns,
   anyOf,
-  exactly,
   type HostNames,
   identityPatterns,
   type Need,
   needPatterns,
   usedPatterns,
+  wholeNamePattern,
 } from './guest-patterns.ts';
 
 /** Everyday complaints count only from this number on: a daily start or backup brings a few on a healthy guest too. */
@@ -60,7 +60,7 @@ function createClassifier(guest: LoggedGuest, host: HostNames): (group: LineGrou
   const identityPattern = anyOf(identityPatterns(config));
   const addressPattern = anyOf(addressPatterns(config, addresses));
   const resourcePattern = anyOf(config === undefined ? [] : usedPatterns(config, host));
-  const dependencyPattern = anyOf([...needs.flatMap((need) => needPatterns(need, host)), ...links.map(exactly)]);
+  const dependencyPattern = anyOf([...needs.flatMap((need) => needPatterns(need, host)), ...links.map(wholeNamePattern)]);
   return (group) => {
     // Search the names too, because a long example has lost its middle.
     const text = [group.example ?? '', ...group.names].join('\n');

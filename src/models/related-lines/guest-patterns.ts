@@ -26,7 +26,7 @@ export interface HostNames {
 }
 
 /** Matches a whole name: `vmbr1` is not in `vmbr10`, nor `10.0.0.1` in `10.0.0.12`. */
-export function exactly(name: string): Pattern {
+export function wholeNamePattern(name: string): Pattern {
   return String.raw`(?<![\w.-])${escapedForPattern(name)}(?![\w-]|\.\w)`;
 }
 
@@ -40,7 +40,7 @@ export function identityPatterns(config: GuestConfig | undefined): readonly Patt
   const { nics = [], disks = [] } = config ?? {};
   const macs = nics.flatMap(({ mac }) => mac ?? []);
   const volumes = disks.filter(({ kind, storage }) => kind !== 'cdrom' && storage !== undefined).map(({ volume }) => volume);
-  return [...macs, ...volumes].map(exactly);
+  return [...macs, ...volumes].map(wholeNamePattern);
 }
 
 /** @param reported the addresses that the guest reports */
@@ -51,7 +51,7 @@ export function addressPatterns(config: GuestConfig | undefined, reported: reado
 }
 
 function addressPattern(ip: string): Pattern {
-  return ip.includes(':') ? String.raw`(?<![\w:])${escapedForPattern(ip)}(?![\w:])` : exactly(ip);
+  return ip.includes(':') ? String.raw`(?<![\w:])${escapedForPattern(ip)}(?![\w:])` : wholeNamePattern(ip);
 }
 
 /** Patterns for a guest's storages, and for the node's devices and folders that it was given. */
@@ -96,7 +96,7 @@ function usbPatterns(port: string): readonly Pattern[] {
   const [, hub, socket] = USB_HUB_AND_SOCKET.exec(port) ?? [];
   if (hub === undefined) return [];
   const hubName = hub.includes('-') ? hub : `usb${hub}`;
-  return [String.raw`\busb ${escapedForPattern(port)}(?![\d-])`, exactly(`${hubName}-port${socket}`)];
+  return [String.raw`\busb ${escapedForPattern(port)}(?![\d-])`, wholeNamePattern(`${hubName}-port${socket}`)];
 }
 
 /** Captures the domain, bus, slot and function of `0000:01:00.0`. The first and the last are optional. */
@@ -137,7 +137,7 @@ function pathPatterns(path: string, host: HostNames): readonly Pattern[] {
   const bus = /^\/dev\/bus\/usb\/0*(\d+)/.exec(path)?.[1];
   if (bus !== undefined) return [String.raw`\busb ${bus}-\d`];
   const tty = /^\/dev\/(tty\w+)$/.exec(path)?.[1];
-  return tty === undefined ? diskPatterns(path, host) : [exactly(tty)];
+  return tty === undefined ? diskPatterns(path, host) : [wholeNamePattern(tty)];
 }
 
 /**
@@ -152,7 +152,7 @@ function folderPatterns(path: string): readonly Pattern[] {
   // What lies below such a folder is mostly another mount, which a bind mount leaves out.
   const holdsMounts = parts.length === 1 || folder === '/mnt/pve';
   const end = holdsMounts ? String.raw`(?![\w-]|[./]\w)` : String.raw`(?![\w-]|\.\w)`;
-  return [`(?<![\\w/])${escapedForPattern(folder)}${end}`, ...units.map((unit) => exactly(`${unit.join('-')}.mount`))];
+  return [`(?<![\\w/])${escapedForPattern(folder)}${end}`, ...units.map((unit) => wholeNamePattern(`${unit.join('-')}.mount`))];
 }
 
 /** Whether a disk is given as a link under `/dev/disk/`, so that only the node's list of disks has its kernel name. */
@@ -181,7 +181,7 @@ export function needPatterns({ kind, name, devices = [] }: Need, host: HostNames
     case 'volume group':
       return underlyingDisks;
     case 'thin pool':
-      return [exactly(name), exactly(`${name.replaceAll('-', '--').replace('/', '-')}-tpool`)];
+      return [wholeNamePattern(name), wholeNamePattern(`${name.replaceAll('-', '--').replace('/', '-')}-tpool`)];
     case 'Ceph':
       return ['^(?:libceph|rbd): '];
     default:

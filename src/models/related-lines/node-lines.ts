@@ -26,7 +26,7 @@ const STATUS_PREFIX_CHARS = 40;
  * Whether one of a group's lines probably came in the period. Only the first and the last have a time, so the others are
  * assumed to be evenly spread.
  */
-export function cameIn(group: LineGroup, period: Period): boolean {
+export function wasLoggedIn(group: LineGroup, period: Period): boolean {
   if (beginsOrEndsIn(group, period)) return true;
   const spansIt = group.first < period.from && period.to < group.last;
   return spansIt && (group.last - group.first) / group.count <= lengthOf(period);
@@ -36,7 +36,7 @@ export function cameIn(group: LineGroup, period: Period): boolean {
 export function linesAtTheTime(nodeLines: readonly LineGroup[], times: readonly Period[]): readonly LineGroup[] {
   const widenedTimes = times.map((time) => widened(time, FAULT_MARGIN_SECONDS));
   const moments = times.filter((time) => lengthOf(time) <= MAX_MOMENT_SECONDS);
-  const faults = nodeLines.filter((group) => isSeriousFault(group) && widenedTimes.some((time) => cameIn(group, time)));
+  const faults = nodeLines.filter((group) => isSeriousFault(group) && widenedTimes.some((time) => wasLoggedIn(group, time)));
   const others = problemLinesIn(nodeLines).filter((group) => moments.some((time) => beginsOrEndsIn(group, time)));
   return [...new Set([...faults, ...others])];
 }
@@ -57,7 +57,7 @@ export function isOfUnknownVm({ program, vmids, example = '' }: LineGroup): bool
  * Whether a line only repeats the status of one of these tasks. The worker of a task that fails writes its status to the
  * journal too.
  */
-export function echoes({ example }: LineGroup, tasks: readonly Pick<Task, 'status'>[]): boolean {
+export function repeatsTaskStatus({ example }: LineGroup, tasks: readonly Pick<Task, 'status'>[]): boolean {
   return (
     example !== undefined &&
     tasks.some(({ status }) => status?.slice(0, STATUS_PREFIX_CHARS) === example.slice(0, STATUS_PREFIX_CHARS))
@@ -79,7 +79,7 @@ export function linesOfBoot(digest: Digest, boot: number, starts: readonly Task[
   const errorWords = new Set(starts.flatMap(({ status = '' }) => status.toLowerCase().split(/[^a-z\d]+/)));
   const isNamed = ({ example = '' }: LineGroup): boolean => wordsOfUnitsIn(example).some((word) => errorWords.has(word));
   const isOfBoot = (group: LineGroup): boolean =>
-    group.vmids.length === 0 && group.first >= boot && group.first - boot <= BOOT_SECONDS && !echoes(group, starts);
+    group.vmids.length === 0 && group.first >= boot && group.first - boot <= BOOT_SECONDS && !repeatsTaskStatus(group, starts);
   const named = digest.linesAbout((group) => isOfBoot(group) && isNamed(group));
   const others = digest.linesAbout((group) => isOfBoot(group) && !isNamed(group));
   return problemLinesIn([...named.news, ...others.news]);

@@ -7,7 +7,7 @@ import { faultTypeOf } from '../../logs/faults.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type NodeDigest, readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { anyOf, exactly } from './guest-patterns.ts';
+import { anyOf, wholeNamePattern } from './guest-patterns.ts';
 
 const MAX_NODES = 2;
 const MAX_LINES = 5;
@@ -76,7 +76,7 @@ export function pickedText(lines: readonly PickedLine[], nowMs: number): string 
 
 export function isAbout(group: LineGroup, { names = [], programs = [], hardware }: Topic): boolean {
   const { program, category, example = '' } = group;
-  if (programs.includes(program) || anyOf(names.map(exactly)).test(example)) return true;
+  if (programs.includes(program) || anyOf(names.map(wholeNamePattern)).test(example)) return true;
   if (hardware !== undefined && faultTypeOf(group)?.part === hardware) return true;
   // A disk that drops off its bus needn't log an unmistakable fault, and the line that says why never is one.
   return hardware === 'disk' && program === 'kernel' && category !== 'chronic' && DISK_LINE.test(example);

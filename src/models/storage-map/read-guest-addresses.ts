@@ -8,7 +8,7 @@ import { readContainerAddresses, readVmAddresses } from '../../pve/guests/read-g
 import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { GuestAddresses, StorageMap } from './storage-map.ts';
-import { unplacedStorages } from './storage-servers.ts';
+import { storagesWithUnknownServer } from './storage-servers.ts';
 
 /** Maximum number of guests asked in one call. */
 export const MAX_ASKED_GUESTS = 20;
@@ -38,7 +38,7 @@ export async function readGuestAddresses(
 ): Promise<Reading<GuestAddresses>> {
   const guestAddresses = new Map<number, readonly string[]>();
   const definitions = map.definitions.filter(({ server = '' }) => parseIpRange(server) !== undefined);
-  const areAllServersFound = (): boolean => unplacedStorages({ ...map, definitions, guestAddresses }).length === 0;
+  const areAllServersFound = (): boolean => storagesWithUnknownServer({ ...map, definitions, guestAddresses }).length === 0;
   if (areAllServersFound() || sparesAgents(call)) return withGaps(guestAddresses);
 
   const askable = await listAskableGuests(call, candidates);

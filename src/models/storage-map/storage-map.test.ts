@@ -5,7 +5,7 @@ import { parseDisks } from '../../pve/nodes/read-disks.ts';
 import { parseVolumeGroups } from '../../pve/nodes/read-lvm.ts';
 import { parseZfsDetail, parseZfsPools } from '../../pve/nodes/read-zfs.ts';
 import { parseStorageDefinitions } from '../../pve/storage/read-storage.ts';
-import { footingOf, loadOnDisk, poolUnder, type StorageMap, sharesDisk } from './storage-map.ts';
+import { findBackingStore, loadOnDisk, poolUnder, type StorageMap, sharesDisk } from './storage-map.ts';
 import { servedStorages } from './storage-servers.ts';
 
 const CONFIGS: Readonly<Record<number, object>> = {
@@ -65,7 +65,7 @@ test.each([
 });
 
 test("a guest's volumes lead to their devices", () => {
-  expect(map.configs[2]?.config.disks.map((disk) => footingOf(map, 'n1', disk))).toEqual([
+  expect(map.configs[2]?.config.disks.map((disk) => findBackingStore(map, 'n1', disk))).toEqual([
     { storage: 'local-lvm', pool: { kind: 'volume group', name: 'pve' }, devices: ['/dev/sda3'] },
     { storage: undefined, pool: { kind: 'ZFS pool', name: 'tank' }, devices: ['/dev/sdb1', 'nvme-FAST_S3_1-part1'] },
   ]);

@@ -103,7 +103,7 @@ function loadOn(map: StorageMap, node: string, pools: readonly DiskPool[], isPas
     .filter((entry) => isOnNode(entry, node) && isAmongPools(poolUnder(map, node, entry)))
     .map((entry) => entry.storage);
   const configs = map.configs.filter(({ guest }) => guest.node === node);
-  const isAffected = (disk: GuestDisk) => isPassedThrough(disk) || isAmongPools(footingOf(map, node, disk).pool);
+  const isAffected = (disk: GuestDisk) => isPassedThrough(disk) || isAmongPools(findBackingStore(map, node, disk).pool);
   const unreadGuests = map.inventory.guests.filter((guest) => guest.node === node).length - configs.length;
   return { pools, storages, guests: findGuestUses(configs, isAffected, storages), unreadGuests };
 }
@@ -139,14 +139,14 @@ export function snippetsOf({ values }: GuestConfig): readonly { readonly key: st
 }
 
 /** What a guest's volume rests on. */
-export interface Footing {
+export interface BackingStore {
   readonly storage: string | undefined;
   readonly pool: DiskPool | undefined;
   /** As ZFS, LVM or the guest's configuration name them; `diskNamed` finds their disks. */
   readonly devices: readonly string[];
 }
 
-export function footingOf(map: StorageMap, node: string, disk: GuestDisk): Footing {
+export function findBackingStore(map: StorageMap, node: string, disk: GuestDisk): BackingStore {
   if (isDevice(disk.volume)) return { storage: undefined, pool: undefined, devices: [disk.volume] };
   const storage = storageUnder(disk, map.definitions);
   const definition = map.definitions.find((entry) => entry.storage === storage);

@@ -9,8 +9,8 @@ import { byDomain, type CephMap, osdsUnder, ruleOf } from '../../pve/ceph-map/ce
 import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 
 /** Ceph's default ratios. The API doesn't show a cluster's own. */
-export const NEAR_FULL = 0.85;
-export const FULL = 0.95;
+export const CEPH_NEAR_FULL_RATIO = 0.85;
+export const CEPH_FULL_RATIO = 0.95;
 
 /** By default, Ceph's balancer leaves an OSD with up to this many PGs of a pool too many. */
 const MAX_EXTRA_PGS = 5;
@@ -28,7 +28,12 @@ export interface Room {
  * @param limit the share to which an OSD may fill
  * @param spread `uneven` for a safe estimate: each OSD may then hold more of the pool than its weight says
  */
-export function roomIn(map: CephMap, pool: CephPool, limit: number, spread: 'even' | 'uneven' = 'even'): Room | undefined {
+export function freeSpaceInPool(
+  map: CephMap,
+  pool: CephPool,
+  limit: number,
+  spread: 'even' | 'uneven' = 'even',
+): Room | undefined {
   const osds = osdsUnder(map, pool)?.filter((osd) => osd.in !== false && weightOf([osd]) > 0);
   const { size: pieces, minSize = 0 } = pool;
   if (ruleOf(map, pool) === undefined || osds === undefined || pieces === undefined) return undefined;

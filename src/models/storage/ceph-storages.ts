@@ -3,7 +3,7 @@
 import { attemptReading, capGaps, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { CephSilent, readCephStatus } from '../../pve/ceph/read-ceph.ts';
-import { isAmiss, readCephMap } from '../../pve/ceph/read-ceph-map.ts';
+import { hasCephProblem, readCephMap } from '../../pve/ceph/read-ceph-map.ts';
 import { type CephMap, type CephPlace, isOnPool } from '../../pve/ceph-map/ceph-map.ts';
 import type { CephPool, CephStatus } from '../../pve/ceph-map/parse-ceph.ts';
 import { NO_QUORUM, type Stoppage, stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
@@ -27,14 +27,14 @@ type CephDefinition = Pick<StorageDefinition, 'storage'> &
   Partial<Pick<StorageDefinition, 'ceph' | 'cephIfOwn' | 'externalMonitors' | 'enabled'>>;
 
 /** Returns the enabled storages on the cluster's own Ceph, as opposed to an external one. */
-export function onOwnCeph(
+export function storagesOnOwnCeph(
   definitions: readonly CephDefinition[],
 ): readonly { readonly storage: string; readonly ceph: CephPlace }[] {
   return definitions.flatMap(({ storage, ceph, enabled }) => (ceph === undefined || enabled === false ? [] : { storage, ceph }));
 }
 
 /** Whether any storage names its monitors. It then counts as external, although they can be those of these nodes. */
-export function mayHideUsers(definitions: readonly CephDefinition[]): boolean {
+export function hasExternalMonitors(definitions: readonly CephDefinition[]): boolean {
   return definitions.some(({ externalMonitors }) => externalMonitors !== undefined);
 }
 
@@ -51,7 +51,9 @@ function withoutPort(address: string): string {
 }
 
 export function storagesOnPools(definitions: readonly CephDefinition[], pools: readonly CephPool[]): readonly string[] {
-  return onOwnCeph(definitions).flatMap(({ storage, ceph }) => (pools.some((pool) => isOnPool(ceph, pool)) ? storage : []));
+  return storagesOnOwnCeph(definitions).flatMap(({ storage, ceph }) =>
+    pools.some((pool) => isOnPool(ceph, pool)) ? storage : [],
+  );
 }
 
 /**
@@ -66,16 +68,16 @@ export async function readCephStorages(
   definitions: readonly CephDefinition[],
   withOsds = false,
 ): Promise<Reading<CephStorages>> {
-  const ownStorages = onOwnCeph(definitions);
+  const ownStorages = storagesOnOwnCeph(definitions);
   const noResult = { map: undefined, isAbsent: false, stoppages: new Map() };
   const { data = noResult, ...gaps } = await attemptReading<CephStorages>(async () => {
-    const isNeeded = ownStorages.length > 0 || (withOsds && mayHideUsers(definitions));
-    const status = isNeeded ? await readCephStatus(call, onlineNodes(inventory)).catch(keepSilence) : undefined;
+    const isNeeded = ownStorages.length > 0 || (withOsds && hasExternalMonitors(definitions));
+    const status = isNeeded ? await readCephStatus(call, onlineNodes(inventory)).catch(catchCephSilence) : undefined;
     if (status instanceof CephSilent)
       return withGaps({ ...noResult, stoppages: new Map(ownStorages.map(({ storage }) => [storage, NO_QUORUM])) });
     if (status?.state !== 'present') return withGaps({ ...noResult, isAbsent: true });
-    const { data: map, ...mapGaps } = await readCephMap(call, inventory, status.data, withOsds || isAmiss(status.data));
-    const placedStorages = onOwnCeph(definitions.map((definition) => withOwnMonitors(definition, status.data)));
+    const { data: map, ...mapGaps } = await readCephMap(call, inventory, status.data, withOsds || hasCephProblem(status.data));
+    const placedStorages = storagesOnOwnCeph(definitions.map((definition) => withOwnMonitors(definition, status.data)));
     const worstStoppages = placedStorages.flatMap(({ storage, ceph }) =>
       stoppagesOf(map, ceph)
         .slice(0, 1)
@@ -87,7 +89,7 @@ export async function readCephStorages(
 }
 
 /** For `catch`: returns the error as a result if Ceph didn't answer, and rethrows any other. */
-export function keepSilence(thrown: unknown): CephSilent {
+export function catchCephSilence(thrown: unknown): CephSilent {
   if (thrown instanceof CephSilent) return thrown;
   throw thrown;
 }

@@ -4,7 +4,7 @@ import { type CephMap, dataPoolOf } from '../../pve/ceph-map/ceph-map.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { type LiveState, readVerifiedState } from '../../pve/storage/read-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { FULL, roomIn } from './ceph-room.ts';
+import { CEPH_FULL_RATIO, freeSpaceInPool } from './ceph-room.ts';
 import { readCephStorages } from './ceph-storages.ts';
 
 /** The free space that every answer uses: what the node reports, and on Ceph no more than the OSDs can still take. */
@@ -21,7 +21,7 @@ export async function readFreeSpace(
   const { map } = data.ceph;
   const capByCeph = (storage: Storage, reportedBytes: number): number => {
     const pool = map && dataPoolOf(map, storage.ceph);
-    const room = map && pool && roomIn(map, pool, FULL);
+    const room = map && pool && freeSpaceInPool(map, pool, CEPH_FULL_RATIO);
     return room === undefined ? reportedBytes : Math.min(reportedBytes, room.bytes);
   };
   const free = new Map([...data.live.free].map(([storage, bytes]) => [storage, capByCeph(storage, bytes)]));

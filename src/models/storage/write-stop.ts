@@ -18,7 +18,7 @@ export interface WriteStop {
 }
 
 /** Returns a storage's worst write stop on any of its nodes. */
-export function stopOf(
+export function worstWriteStop(
   { storage, nodes }: Pick<Storage, 'storage' | 'nodes'>,
   stops: readonly WriteStop[] = [],
 ): WriteStop | undefined {
@@ -43,7 +43,7 @@ export function stateAndRoom(
   stops: readonly WriteStop[],
   free: number | undefined,
 ): { state: string; free: number | undefined } {
-  const stop = stopOf(storage, stops);
+  const stop = worstWriteStop(storage, stops);
   const stoppedState = stop && STOPPED_STATES[stop.extent];
   if (stoppedState === undefined && free === undefined && mayHaveOnlyReserve(storage)) return { state: 'unknown', free };
   return { state: stoppedState ?? storage.state, free: stoppedState === 'unwritable' ? 0 : free };

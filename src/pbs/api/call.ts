@@ -28,17 +28,17 @@ export async function onServer<T>(
 ): Promise<Reading<T | undefined>> {
   try {
     const { data, ...gaps } = await read(call);
-    return { data, ...labelled(gaps, call.session.name) };
+    return { data, ...labelledWithServer(gaps, call.session.name) };
   } catch (thrown) {
     const error = toApiError(thrown);
     if (error.kind === 'cancelled') throw error;
     const gaps: Gaps = { problems: [problemFrom(error, {})], coverage: 'partial', hidden: [] };
-    return { data: undefined, ...labelled(gaps, call.session.name) };
+    return { data: undefined, ...labelledWithServer(gaps, call.session.name) };
   }
 }
 
 /** Adds the server's name to everything that is missing. */
-export function labelled(unlabelled: Gaps, server: string): Gaps {
+export function labelledWithServer(unlabelled: Gaps, server: string): Gaps {
   const gaps = deniedAsHidden(unlabelled);
   return {
     ...gaps,

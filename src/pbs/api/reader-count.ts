@@ -25,7 +25,7 @@ const NO_REMOTE = '-';
 const MIN_WAIT_MS = 600;
 const FIRST_PAUSE_MS = 200;
 
-export function canCount(rights: Rights, store: string): boolean {
+export function canCountReaders(rights: Rights, store: string): boolean {
   return rights.has('Datastore.Audit', `/datastore/${store}`);
 }
 
@@ -42,7 +42,7 @@ export async function judgeReaders(
   countHarmless = (): number => 0,
 ): Promise<Readers> {
   const rights = await readRights(call);
-  if (!canCount(rights, store)) return 'unknown';
+  if (!canCountReaders(rights, store)) return 'unknown';
   const { data = 'unknown' } = await attempt({}, async (): Promise<Readers> => {
     let msLeft = Math.max(MIN_WAIT_MS, waitMs);
     for (let pauseMs = FIRST_PAUSE_MS; (await countSurplus(call, store)) > countHarmless(); pauseMs *= 2) {

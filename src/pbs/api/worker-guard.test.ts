@@ -19,7 +19,7 @@ import {
 import { listRepoFiles } from '../../../test/support/tree.ts';
 import { timeoutError } from '../../api/transport-error.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
-import { HeldBack } from './worker-turn.ts';
+import { HeldBack } from './worker-lock.ts';
 
 test('the simulated server freezes after two requests that open a dead mount on a worker', async () => {
   const { hang, sendRaw } = serverWithNas();

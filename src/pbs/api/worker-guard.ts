@@ -2,7 +2,7 @@
  * Keeps a datastore that hangs from freezing the whole backup server. The server has one worker thread per core and never
  * cancels a request, so each request that opens a dead mount on a worker blocks that worker for good.
  *
- * Such a request must take a lock (worker-turn.ts), so that we never block more than one worker. A probe comes first
+ * Such a request must take a lock (worker-lock.ts), so that we never block more than one worker. A probe comes first
  * (probe.ts), so that we rarely block any. One risk remains: after a restart or a change to datastore.cfg, any client's
  * first request reopens all datastores while it holds a lock within the server.
  */
@@ -23,7 +23,7 @@ import { createProbes } from './probe.ts';
 import { needsAudit, readRights } from './rights.ts';
 import type { ServerCall, UnguardedCall } from './server-call.ts';
 import { createWatch } from './silence.ts';
-import { createTurns, HeldBack } from './worker-turn.ts';
+import { createWorkerLock, HeldBack } from './worker-lock.ts';
 
 const NAMESPACES = '/admin/datastore/{store}/namespace';
 const GROUPS = '/admin/datastore/{store}/groups';
@@ -41,7 +41,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   const probes = createProbes(call, watch, (store) =>
     watch.over(store, unguarded.get('/admin/datastore/{store}/status', { store }, { verbose: true })),
   );
-  const workerLock = createTurns(call, watch);
+  const workerLock = createWorkerLock(call, watch);
 
   /** Lists a namespace's snapshots once per call, because both a probe and a reader ask for them. */
   const listAllSnapshots = oncePerCall(

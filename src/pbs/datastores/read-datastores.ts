@@ -17,7 +17,7 @@ import {
 import type { ServerCall } from '../api/call.ts';
 import { isReadable, type ListedDatastore, readDatastoreNames, readListedDatastores } from '../api/listed-datastores.ts';
 import { listableNamespace, type Rights, readRights } from '../api/rights.ts';
-import { HeldBack } from '../api/worker-turn.ts';
+import { HeldBack } from '../api/worker-lock.ts';
 import { aclPathOf, type Place } from './place.ts';
 
 export { isReadable, readDatastoreNames };

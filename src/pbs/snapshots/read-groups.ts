@@ -7,7 +7,7 @@ import { atLeast } from '../../api/release.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { ServerCall } from '../api/call.ts';
 import { readRights } from '../api/rights.ts';
-import { HeldBack } from '../api/worker-turn.ts';
+import { HeldBack } from '../api/worker-lock.ts';
 import { type Place, placeText } from '../datastores/place.ts';
 import { visibleGroupsAt } from '../datastores/read-datastores.ts';
 

@@ -103,7 +103,7 @@ export async function readSnapshotsOf<G extends Group>(
     queues.set(place.datastore, queue);
     return queue(() => (call.remaining() > 0 ? readSnapshots(call, place, only) : Promise.reject(outOfTimeError())));
   };
-  const requests = requestsFor(wanted, allGroups);
+  const requests = planSnapshotRequests(wanted, allGroups);
   const [missingChunks, { results, gaps }] = await Promise.all([
     requests.length === 0 ? NOT_ASKED : attemptReading(() => readMissingChunks(call)),
     fanOut(call, requests, ({ place }) => ({ datastore: placeText(place) }), readQueued),
@@ -148,7 +148,10 @@ function snapshotNeeding({ time, foundAt }: MissingChunk, newestFirst: readonly 
 }
 
 /** Plans one request per group, or a single one for a place where that is cheaper. */
-export function requestsFor<G extends Group>(wanted: readonly G[], allGroups: readonly Group[]): readonly SnapshotRequest<G>[] {
+export function planSnapshotRequests<G extends Group>(
+  wanted: readonly G[],
+  allGroups: readonly Group[],
+): readonly SnapshotRequest<G>[] {
   const groupsByPlace = groupBy(allGroups, placeText);
   const nonEmptyGroups = wanted.filter(({ count }) => count > 0);
   const cheaperAsWhole = [...groupBy(nonEmptyGroups, placeText)].filter(([place, groups]) => {

@@ -2,7 +2,7 @@ import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { intOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { type LogLine, quoted } from '../../logs/log-excerpt.ts';
+import { excerptText, type LogLine } from '../../logs/log-excerpt.ts';
 import type { ServerCall } from '../api/call.ts';
 import { reasonsIn, taskExcerpt } from './reasons.ts';
 
@@ -77,5 +77,5 @@ export async function readReasons(
 export async function readExcerpt(call: ServerCall, upid: string): Promise<Reading<string | undefined>> {
   const { data, ...gaps } = await readLogs(call, call.logExcerpts ? [upid] : []);
   const [log] = data.values();
-  return withGaps(log && quoted(taskExcerpt(log.lines)), gaps);
+  return withGaps(log && excerptText(taskExcerpt(log.lines)), gaps);
 }

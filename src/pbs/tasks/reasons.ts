@@ -1,6 +1,6 @@
 /** Finds the lines of a task's log that say what went wrong. A job's last line usually says only that something did. */
 import { shortList } from '../../answer/units.ts';
-import { isVagueError, kindOf, type LogWording, shortenError } from '../../logs/error-line.ts';
+import { classifyLogLine, isVagueError, type LogWording, shortenError } from '../../logs/error-line.ts';
 import { excerptOf, type LogLine } from '../../logs/log-excerpt.ts';
 
 const WORDING: LogWording = {
@@ -18,7 +18,7 @@ const WORDING: LogWording = {
 
 function isReason(line: string): boolean {
   // A warning counts too: that is how garbage collection reports a missing chunk.
-  return !line.startsWith('TASK ') && (/^warn/i.test(line) || kindOf(line, WORDING) === 'specific');
+  return !line.startsWith('TASK ') && (/^warn/i.test(line) || classifyLogLine(line, WORDING) === 'specific');
 }
 
 export function taskExcerpt(lines: readonly LogLine[]): readonly LogLine[] {

@@ -57,7 +57,7 @@ function isProof({ status, reason, body }: RawResponse): boolean {
   return status === 200 || (status === 500 && !/not online|unreachable|is disabled|ipcc_send_rec/.test(reason + body));
 }
 
-export function runBy({ type = '' }: Pick<ListedStorage, 'type'>): Resource | undefined {
+export function storageBackendOf({ type = '' }: Pick<ListedStorage, 'type'>): Resource | undefined {
   return Object.hasOwn(BACKEND_BY_STORAGE_TYPE, type) ? BACKEND_BY_STORAGE_TYPE[type] : undefined;
 }
 
@@ -66,7 +66,7 @@ export function storagesBehind(request: GateRequest, storages: readonly ListedSt
   const resources = resourcesOf(request);
   if (resources.includes('storages')) return storages;
   return storages.filter((listed) => {
-    const backend = runBy(listed);
+    const backend = storageBackendOf(listed);
     return listed.storage === request.params?.['storage'] || (backend !== undefined && resources.includes(backend));
   });
 }

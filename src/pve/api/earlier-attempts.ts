@@ -10,7 +10,7 @@ import { isHang, toApiError } from '../../api/errors.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import type { Session } from '../../api/session.ts';
 import { endpointSpec, type endpoints } from './endpoints.ts';
-import { isSameRequest, lostOn } from './lost-requests.ts';
+import { isSameRequest, lostRequestsOn } from './lost-requests.ts';
 
 type Get = Call<typeof endpoints>['get'];
 
@@ -40,7 +40,7 @@ export function withEarlierAttempts(session: Session, get: Get): Get {
     } catch (thrown) {
       const error = toApiError(thrown);
       const earlier = responses.get(key);
-      const hasHungItself = lostOn(session.ledger, String(node)).some((lost) =>
+      const hasHungItself = lostRequestsOn(session.ledger, String(node)).some((lost) =>
         isSameRequest(lost, { path, params, query: query ?? {} }),
       );
       const wasHeldBack = isHang(error) && error.isUnsent;

@@ -13,17 +13,17 @@ import type { Blocking, Clearance, Gate, GateContext, GateReader, GateRequest } 
 import { SLOTS } from '../../api/workers/limiter.ts';
 import { clearingStep } from '../../api/workers/unblocking.ts';
 import { onlyWith, phrase, variable, type Words } from '../../util/words/phrase.ts';
-import { blockingOf, resourcesOf, runBy, storagesBehind } from './blocking.ts';
+import { blockingOf, resourcesOf, storageBackendOf, storagesBehind } from './blocking.ts';
 import type { Resource } from './endpoints.ts';
-import { HAD_OUTAGE, type HeldRequest, isSameRequest, isShutOut, lostOn } from './lost-requests.ts';
+import { HAD_OUTAGE, type HeldRequest, isSameRequest, isShutOut, lostRequestsOn } from './lost-requests.ts';
 import {
   ifReadable,
   isStatdStopped,
+  MAX_SIGN_AGE_MS,
   pingDaemon,
-  readDefinition,
   readEntryNode,
   readNodeSigns,
-  SIGN_MS,
+  readStorageDefinition,
   whyCephBlocks,
 } from './node-signs.ts';
 import { hasStalledWith, isPbsListing, type Review, removeEnded, reviewLost } from './review-lost.ts';
@@ -63,7 +63,7 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
   /** Records whether an outage accompanies a request that has just been lost. The next call may come after the recovery. */
   async function noteWhatHangs(node: string): Promise<void> {
     await reviewLost(await startReview(readAlone, node, 0));
-    const [firstLost, secondLost] = lostOn(ledger, node);
+    const [firstLost, secondLost] = lostRequestsOn(ledger, node);
     if (firstLost?.status !== 'too slow' || secondLost !== undefined) return;
     // If pvedaemon doesn't answer a ping either, other clients may hold all workers, so that the listing only waited for
     // one. Recording that as an outage allows a retry, though never with the last worker.
@@ -99,7 +99,7 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     // A full review asks Ceph itself, so a request to Ceph can't wait for one.
     if (resourcesOf(request).includes('ceph')) return removeEnded(review).then(() => undefined);
     const due = await reviewLost(await excusingStoppedStatd(request, review));
-    if (due === undefined || now() - (retriedAt.get(due.name) ?? 0) <= SIGN_MS) return undefined;
+    if (due === undefined || now() - (retriedAt.get(due.name) ?? 0) <= MAX_SIGN_AGE_MS) return undefined;
     // A retry after a timeout waits until it matters: for a request with the same cause, or before a large listing, which
     // could take the slot that the retry needs every day.
     if (due.status !== 'timed out' || isLargeListing(request, review)) return due;
@@ -120,12 +120,12 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     if (blocking === undefined) return undefined;
     const node = textOf(request.params?.['node']) ?? (await readEntryNode(read));
     // Requests that went through another URL are recognised by the node's boot time.
-    if (ledger.needsBoot(node)) await startReview(read, node, SIGN_MS);
+    if (ledger.needsBoot(node)) await startReview(read, node, MAX_SIGN_AGE_MS);
     if (!blocking.isBounded) await lossReviews.get(node);
-    const lostBefore = lostOn(ledger, node);
+    const lostBefore = lostRequestsOn(ledger, node);
     if (blocking.isBounded && !isShutOut(lostBefore)) return boundedClearance(node, lostBefore);
 
-    const review = await startReview(read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : SIGN_MS);
+    const review = await startReview(read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : MAX_SIGN_AGE_MS);
     const due = await findDueRetry(request, review);
     const postpone = afterOthers && (() => afterOthers().then(() => check(request, read)));
     // If the retry fails, nothing more can be read, so the other reads go first.
@@ -148,14 +148,14 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     postpone: (() => Promise<Clearance | undefined>) | undefined,
   ): Promise<Clearance | undefined> {
     const { node } = review;
-    const lost = lostOn(ledger, node);
+    const lost = lostRequestsOn(ledger, node);
     if (blocking.isBounded && !isShutOut(lost)) return boundedClearance(node, lost);
     await throwIfHeldBack(request, review, lost);
     await throwIfSignOfHang(request, review, lost);
     if (lost[0]?.status === 'too slow' && isLargeListing(request, review)) {
       // This listing may be too slow as well, so other reads, such as of disks, go first. Further listings follow without a
       // pause.
-      const isFirst = now() - (listedAt.get(node) ?? 0) > SIGN_MS;
+      const isFirst = now() - (listedAt.get(node) ?? 0) > MAX_SIGN_AGE_MS;
       if (isFirst && postpone !== undefined) return postpone();
       listedAt.set(node, now());
     }
@@ -184,7 +184,7 @@ function boundedClearance(node: string, lost: readonly HeldRequest[]): Clearance
 async function excusingStoppedStatd(request: GateRequest, review: Review): Promise<Review> {
   const { ledger, read, node, signs } = review;
   if (signs.isStalled !== true || resourcesOf(request).includes('service')) return review;
-  if (lostOn(ledger, node).length !== 1 || !(await isStatdStopped(read, node))) return review;
+  if (lostRequestsOn(ledger, node).length !== 1 || !(await isStatdStopped(read, node))) return review;
   return { ...review, signs: { ...signs, isStalled: false, reportedAt: undefined } };
 }
 
@@ -227,13 +227,13 @@ async function hasSameCause(request: GateRequest, review: Review, lost: HeldRequ
  */
 async function partsNeededBy(request: GateRequest, { read, signs }: Review): Promise<readonly string[]> {
   const resources = resourcesOf(request);
-  if (resources.includes('storages')) return [...resources, ...signs.storages.map(runBy).filter(isLvmOrZfs)];
+  if (resources.includes('storages')) return [...resources, ...signs.storages.map(storageBackendOf).filter(isLvmOrZfs)];
   const storage = textOf(request.params?.['storage']);
   if (storage === undefined) return resources;
-  const { type, server, portal, base } = (await readDefinition(read, storage)) ?? {};
+  const { type, server, portal, base } = (await readStorageDefinition(read, storage)) ?? {};
   const host = textOf(server ?? portal);
   const parts = [storage, textOf(base)?.split(':')[0]].map((name) => name && `storage ${name}`);
-  return [...parts, host && `server ${host}`, runBy({ type: textOf(type) })].filter((part) => part !== undefined);
+  return [...parts, host && `server ${host}`, storageBackendOf({ type: textOf(type) })].filter((part) => part !== undefined);
 }
 
 function isLvmOrZfs(resource: Resource | undefined): resource is 'lvm' | 'zfs' {
@@ -247,7 +247,7 @@ function isLvmOrZfs(resource: Resource | undefined): resource is 'lvm' | 'zfs' {
 async function suspectedParts(request: GateRequest, review: Review): Promise<readonly string[]> {
   const needed = await partsNeededBy(request, review);
   if (!needed.includes('storages')) return needed;
-  const mounts = review.signs.storages.filter((storage) => !isLvmOrZfs(runBy(storage)));
+  const mounts = review.signs.storages.filter((storage) => !isLvmOrZfs(storageBackendOf(storage)));
   return [...needed.filter((part) => part !== 'lvm'), ...mounts.map(({ storage }) => `storage ${storage}`)];
 }
 

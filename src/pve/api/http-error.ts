@@ -1,7 +1,7 @@
 import type { Params } from '../../api/allow-list.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { HostResponse } from '../../api/product.ts';
-import { quoting } from '../../api/quoting.ts';
+import { markVariables } from '../../api/quoting.ts';
 import { atLeast, type Release } from '../../api/release.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import { shortenError } from '../../logs/error-line.ts';
@@ -34,7 +34,7 @@ export function errorFromResponse(path: string, params: Params, response: HostRe
     return new ApiError(
       'forbidden',
       needs === undefined
-        ? phrase`Not allowed: ${quoting(apiMessage || 'permission denied', params)}.`
+        ? phrase`Not allowed: ${markVariables(apiMessage || 'permission denied', params)}.`
         : 'This token lacks a required privilege.',
       {
         ...detail,
@@ -52,7 +52,7 @@ export function errorFromResponse(path: string, params: Params, response: HostRe
     );
   }
   if (status === 400) return badParameter(errors, params, detail);
-  if (status === 404) return new ApiError('not-found', quoting(apiMessage || 'Not found.', params), detail);
+  if (status === 404) return new ApiError('not-found', markVariables(apiMessage || 'Not found.', params), detail);
   return applicationError(params, detail);
 }
 
@@ -82,12 +82,12 @@ interface Detail {
 /** Classifies an error by its message, for the statuses that say nothing, such as 500. */
 function applicationError(params: Params, detail: Detail): ApiError {
   const apiMessage = detail.reason;
-  const quoted = quoting(apiMessage, params);
+  const quoted = markVariables(apiMessage, params);
   // The text after `Agent error:` comes from the guest and could be anything, so it is shortened, quoted, and not matched against
   // known errors.
   const agent = /^Agent error: (.*)$/.exec(apiMessage)?.[1];
   if (agent !== undefined) {
-    const agentMessage = quoting(JSON.stringify(oneLine(agent, 100)), params);
+    const agentMessage = markVariables(JSON.stringify(oneLine(agent, 100)), params);
     return new ApiError('upstream', phrase`The guest agent returned an error: ${agentMessage}.`, { status: detail.status });
   }
   for (const { pattern, text } of NOT_CONFIGURED) {
@@ -133,7 +133,7 @@ export function isAgentSilent(thrown: unknown): boolean {
  */
 function relayError(node: string | undefined, { host, withoutDaemon }: HostResponse, params: Params, detail: Detail): ApiError {
   const apiMessage = detail.reason;
-  const why = apiMessage === '' ? '' : phrase` (${quoting(apiMessage, params)})`;
+  const why = apiMessage === '' ? '' : phrase` (${markVariables(apiMessage, params)})`;
   if (node === undefined || withoutDaemon !== undefined) {
     const down = withoutDaemon ?? host;
     return new ApiError('node-unreachable', phrase`${daemonDownText(down)}${why}.`, { ...detail, broken: daemonDown(down) });
@@ -161,8 +161,8 @@ function badParameter(errors: Readonly<Record<string, string>>, params: Params, 
   const listed = Object.entries(errors).sort(([a], [b]) => (a < b ? -1 : 1));
   const text = listed.map(([name, why]) => `${name}: ${tidy(why)}`).join('; ');
   if (text === '')
-    return new ApiError('bad-parameter', quoting(detail.reason || 'Proxmox VE rejected a parameter.', params), detail);
-  const quoted = quoting(text, params);
+    return new ApiError('bad-parameter', markVariables(detail.reason || 'Proxmox VE rejected a parameter.', params), detail);
+  const quoted = markVariables(text, params);
   return listed.every(([, why]) => /no such|not found|does not exist/i.test(why))
     ? new ApiError('not-found', quoted, { ...detail, reason: text })
     : new ApiError('bad-parameter', phrase`Proxmox VE rejected a parameter: ${quoted}`, { ...detail, reason: text });

@@ -67,12 +67,12 @@ export function isShutOut(lost: readonly HeldRequest[]): boolean {
   return lost.filter(({ status }) => status !== 'interrupted').length >= SLOTS;
 }
 
-export function lostOn(ledger: NodeLedger, node: string): readonly HeldRequest[] {
+export function lostRequestsOn(ledger: NodeLedger, node: string): readonly HeldRequest[] {
   return heldRequestsOn(ledger, node).filter(isLost);
 }
 
 /** The lost requests, and a pending one that is late. */
-export function overdueOn({ ledger, clock }: Session, node: string, lateMs = LATE_MS): readonly HeldRequest[] {
+export function overdueRequestsOn({ ledger, clock }: Session, node: string, lateMs = LATE_MS): readonly HeldRequest[] {
   return heldRequestsOn(ledger, node).filter((held) => isLost(held) || clock.now() - held.sentAt >= lateMs);
 }
 

@@ -14,7 +14,7 @@ import { isCephTimeout } from './http-error.ts';
 import { isOverdue } from './metrics-age.ts';
 
 /** How long the responses behind a sign are reused: as long as an ordinary call lasts. */
-export const SIGN_MS = 20_000;
+export const MAX_SIGN_AGE_MS = 20_000;
 /** pvestatd waits about this many seconds in each round for a shared storage that it can't reach. */
 const UNREACHABLE_S = 10;
 
@@ -39,7 +39,7 @@ export interface NodeSigns {
 }
 
 /** Throws if the node doesn't respond at all. */
-export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = SIGN_MS): Promise<NodeSigns> {
+export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = MAX_SIGN_AGE_MS): Promise<NodeSigns> {
   const [resources, status] = await Promise.all([
     ifReadable(read({ path: '/cluster/resources' }, maxAgeMs)),
     read({ path: '/nodes/{node}/status', params: { node } }, maxAgeMs).catch(throwIfNodeSilent),
@@ -77,7 +77,7 @@ function nodesAndStorages({ data }: ApiResponse): readonly Raw[] {
 
 /** Whether pvestatd is stopped, in which case its silence is no sign of a hang. Undefined if its state can't be read. */
 export async function isStatdStopped(read: GateReader, node: string): Promise<boolean | undefined> {
-  const services = await ifReadable(read({ path: '/nodes/{node}/services', params: { node } }, SIGN_MS));
+  const services = await ifReadable(read({ path: '/nodes/{node}/services', params: { node } }, MAX_SIGN_AGE_MS));
   const state = rowsOf(services?.data).find(({ service, name }) => (service ?? name) === 'pvestatd')?.['state'];
   return state === undefined ? undefined : state !== 'running';
 }
@@ -102,12 +102,12 @@ export async function readDaemonRestart(read: GateReader, node: string): Promise
 
 /** The name of the node that runs the requests without one in their path; empty if the token can't see it. */
 export async function readEntryNode(read: GateReader): Promise<string> {
-  const status = await ifReadable(read({ path: '/cluster/status' }, SIGN_MS));
+  const status = await ifReadable(read({ path: '/cluster/status' }, MAX_SIGN_AGE_MS));
   return textOf(rowsOf(status?.data).find(({ local }) => boolOf(local) === true)?.['name']) ?? '';
 }
 
-export async function readDefinition(read: GateReader, storage: string): Promise<Raw | undefined> {
-  const definitions = await ifReadable(read({ path: '/storage' }, SIGN_MS));
+export async function readStorageDefinition(read: GateReader, storage: string): Promise<Raw | undefined> {
+  const definitions = await ifReadable(read({ path: '/storage' }, MAX_SIGN_AGE_MS));
   return rowsOf(definitions?.data).find((row) => row['storage'] === storage);
 }
 
@@ -118,16 +118,16 @@ export async function whyCephBlocks(
   { storage, type }: ListedStorage,
 ): Promise<string | undefined> {
   if (type !== 'rbd' && type !== 'cephfs') return undefined;
-  const place = cephPlaceOf({ type, ...(await readDefinition(read, storage)) });
+  const place = cephPlaceOf({ type, ...(await readStorageDefinition(read, storage)) });
   if (place === undefined) return undefined;
-  const response = await read({ path: '/cluster/ceph/status' }, SIGN_MS).catch((thrown: unknown) => toApiError(thrown));
+  const response = await read({ path: '/cluster/ceph/status' }, MAX_SIGN_AGE_MS).catch((thrown: unknown) => toApiError(thrown));
   if (response instanceof Error)
     return response.kind === 'timeout' || isCephTimeout(response) ? "Ceph's status couldn't be read in time" : undefined;
   const status = parseCephStatus(response.data);
   const whyReadsStop = (map: CephMap) => stoppagesOf(map, place).find(({ stopsReads }) => stopsReads)?.why;
   // Read the pools only if the status points to a stoppage, because they can only rule one out.
   if (whyReadsStop({ status }) === undefined) return undefined;
-  const poolList = await ifReadable(read({ path: '/nodes/{node}/ceph/pool', params: { node } }, SIGN_MS));
+  const poolList = await ifReadable(read({ path: '/nodes/{node}/ceph/pool', params: { node } }, MAX_SIGN_AGE_MS));
   return whyReadsStop({ status, pools: poolList && parseCephPools(rowsOf(poolList.data)) });
 }
 
@@ -144,7 +144,7 @@ export async function readFiguresSince(
   const hours = (now - at) / 3_600_000;
   const timeframe = timeframeCovering(hours);
   const path = '/nodes/{node}/storage/{storage}/rrddata';
-  const history = await ifReadable(read({ path, params, query: { timeframe } }, SIGN_MS));
+  const history = await ifReadable(read({ path, params, query: { timeframe } }, MAX_SIGN_AGE_MS));
   const steps = rowsOf(history?.data);
   if (steps.length === 0) return undefined;
   const since = steps.filter(({ time }) => 1000 * (numberOf(time) ?? 0) >= at + (history?.clockOffset ?? 0));

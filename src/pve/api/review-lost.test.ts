@@ -3,12 +3,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { openWorkers } from '../../../test/support/node-workers.ts';
-import { lostOn } from './lost-requests.ts';
+import { lostRequestsOn } from './lost-requests.ts';
 
 const CONTENT = 'storage/{storage}/content';
 const NAS = { storage: 'nas-backup' };
 const HELD_BACK = { sign: 'lost request' };
-const statusesIn = (lab) => lostOn(lab.start().session.ledger, 'pve1').map(({ status }) => status);
+const statusesIn = (lab) => lostRequestsOn(lab.start().session.ledger, 'pve1').map(({ status }) => status);
 
 async function slowOnce(path = 'disks/lvm', params = {}, query = {}) {
   const lab = await openWorkers();

@@ -9,14 +9,14 @@ import { commaList, numberOf, textOf } from '../../api/lenient.ts';
 import type { GateReader, GateRequest } from '../../api/product.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
 import type { NodeLedger } from '../../api/workers/node-ledger.ts';
-import { runBy } from './blocking.ts';
-import { HAD_OUTAGE, type HeldRequest, isListing, lostOn } from './lost-requests.ts';
+import { storageBackendOf } from './blocking.ts';
+import { HAD_OUTAGE, type HeldRequest, isListing, lostRequestsOn } from './lost-requests.ts';
 import {
   type ListedStorage,
   type NodeSigns,
   readDaemonRestart,
-  readDefinition,
   readFiguresSince,
+  readStorageDefinition,
   whyCephBlocks,
 } from './node-signs.ts';
 
@@ -43,7 +43,7 @@ export interface Review {
 
 /** Frees the slots of the requests that can't be running any more. */
 export async function removeEnded({ ledger, read, node, signs, now }: Review): Promise<void> {
-  for (const lost of lostOn(ledger, node)) {
+  for (const lost of lostRequestsOn(ledger, node)) {
     const hasExpired = now - lost.sentAt >= PBS_LISTING_MS && (await isPbsListing(read, lost.request));
     if (hasExpired || hasRebooted(lost, signs) || (await readDaemonRestart(read, node)) > lost.sentAt) ledger.remove(lost);
   }
@@ -51,7 +51,7 @@ export async function removeEnded({ ledger, read, node, signs, now }: Review): P
 
 export async function isPbsListing(read: GateReader, request: GateRequest | undefined): Promise<boolean> {
   const storage = textOf(request?.params?.['storage']);
-  return storage !== undefined && (await readDefinition(read, storage))?.['type'] === 'pbs';
+  return storage !== undefined && (await readStorageDefinition(read, storage))?.['type'] === 'pbs';
 }
 
 function hasRebooted({ sentAt, detail }: HeldRequest, { uptime, at = 0 }: NodeSigns): boolean {
@@ -63,10 +63,10 @@ function hasRebooted({ sentAt, detail }: HeldRequest, { uptime, at = 0 }: NodeSi
 export async function reviewLost(review: Review): Promise<HeldRequest | undefined> {
   const { ledger, node } = review;
   await removeEnded(review);
-  for (const lost of lostOn(ledger, node)) await noteOutage(review, lost);
-  for (const lost of lostOn(ledger, node)) {
+  for (const lost of lostRequestsOn(ledger, node)) await noteOutage(review, lost);
+  for (const lost of lostRequestsOn(ledger, node)) {
     if (!isRetryDue(review, lost) || !canSeeSigns(review, lost) || (await showsOutage(review, lost))) continue;
-    if (lostOn(ledger, node).length < SLOTS) return lost;
+    if (lostRequestsOn(ledger, node).length < SLOTS) return lost;
     // No slot is free for a retry. If pvestatd shows that the outage is over, free this one, and review the other request.
     if (lost.status === 'hangs' && isWatchedByStatd(lost)) {
       ledger.remove(lost);
@@ -82,7 +82,7 @@ function isRetryDue(review: Review, lost: HeldRequest): boolean {
   if (lost.status !== 'hangs') return lost.status === 'interrupted';
   // pvestatd gives up on ZFS and goes on reporting, which looks like a recovery until the pool is listed as inactive.
   const waitsForZfs =
-    !lost.resources.includes('storages') && storagesOf(review, lost).some((storage) => runBy(storage) === 'zfs');
+    !lost.resources.includes('storages') && storagesOf(review, lost).some((storage) => storageBackendOf(storage) === 'zfs');
   return hasWaited || !waitsForZfs;
 }
 
@@ -100,7 +100,7 @@ async function noteOutage(review: Review, lost: HeldRequest): Promise<void> {
   if (await showsOutage(review, lost)) {
     // An outage that shows much later may be unrelated. Count it only while a slot is free, so that the last worker is never
     // risked.
-    if (!isOld || lostOn(ledger, node).length < SLOTS) ledger.amend(lost, { [HAD_OUTAGE]: true });
+    if (!isOld || lostRequestsOn(ledger, node).length < SLOTS) ledger.amend(lost, { [HAD_OUTAGE]: true });
     return;
   }
   if (lost.state === 'left' || !canSeeSigns(review, lost)) return;

@@ -42,7 +42,7 @@ export function backupFigures(lines: readonly LogLine[]): ReadonlyMap<number, Re
       startedAtMs = undefined;
       byGuest.set(boundary.vmid, figures);
     }
-    if (boundary?.step === 'finished') figures.took = durationIn(text);
+    if (boundary?.step === 'finished') figures.took = parseBackupDuration(text);
     // A failed backup logs no duration, so calculate it from the times of its start and its failure.
     const [, event, day, time] = START_OR_FAILURE_TIME.exec(text) ?? [];
     if (event === 'Backup started') startedAtMs = Date.parse(`${day}T${time}Z`);
@@ -59,7 +59,7 @@ export function backupFigures(lines: readonly LogLine[]): ReadonlyMap<number, Re
 }
 
 /** Returns the seconds in a line such as `Finished Backup of VM 100 (00:01:35)`. */
-export function durationIn(line: string): number | undefined {
+export function parseBackupDuration(line: string): number | undefined {
   const [, hours, minutes, seconds] = /\((\d+):(\d\d):(\d\d)\)/.exec(line) ?? [];
   return hours === undefined ? undefined : Number(hours) * HOUR + Number(minutes) * MINUTE + Number(seconds);
 }

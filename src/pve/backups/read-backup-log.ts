@@ -7,7 +7,7 @@ import { LRUCache } from 'lru-cache';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { createCallerCache } from '../../api/caller-cache.ts';
 import { attempt, NOT_ASKED, type Reading } from '../../api/reading.ts';
-import { quoted } from '../../logs/log-excerpt.ts';
+import { excerptText } from '../../logs/log-excerpt.ts';
 import type { Call } from '../api/call.ts';
 import { taskExcerpt } from '../tasks/failure-reason.ts';
 import { sharingLogOf } from '../tasks/read-causes.ts';
@@ -83,6 +83,6 @@ export async function readRunExcerpt(call: Call, vmid: number, { node, upid }: T
   if (!call.logExcerpts) return NOT_ASKED;
   return attempt({ node }, async () => {
     const { lines } = await readTaskLogUpTo(call, node, upid, MAX_BACKUP_LINES);
-    return quoted(taskExcerpt(linesOfBackup(lines, vmid)));
+    return excerptText(taskExcerpt(linesOfBackup(lines, vmid)));
   });
 }

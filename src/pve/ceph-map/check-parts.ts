@@ -33,7 +33,7 @@ const CUT_MARK = /left out for brevity|more pgs|\.\.\.|^Truncated/;
 const PG = /\bpg (\d+)\.[\da-f]+/;
 const DAEMON = /\b(osd|mon|mgr|mds)\.([\w-]+)/g;
 
-export function partsOf({ summary, details }: CephCheck, pools: readonly CephPool[] = []): CheckParts {
+export function affectedCephParts({ summary, details }: CephCheck, pools: readonly CephPool[] = []): CheckParts {
   const attributedLines = details.flatMap((line) => {
     const part = subjectOf(line, pools);
     return part === undefined ? [] : [{ ...part, line }];
@@ -68,7 +68,7 @@ function findPoolName(line: string, pools: readonly CephPool[]): string | undefi
 }
 
 /** The PGs of lines such as `pg 1.12 is active+clean+inconsistent, acting [5,3,0]`. */
-export function groupsIn(lines: readonly string[]) {
+export function parsePgLines(lines: readonly string[]) {
   return lines.flatMap((line) => {
     const [, id, state, primary] = /^pg (\d+\.[\da-f]+) .*?([a-z_+]+), (?:last )?acting \[(\d*)/.exec(line) ?? [];
     return id === undefined || state === undefined ? [] : [{ id, pool: Number.parseInt(id, 10), state, primary }];
@@ -87,17 +87,17 @@ export function daemonsIn({ summary, details }: CephCheck): readonly CephPart[] 
 }
 
 /** Whether a pool may depend on a part. Every pool depends on the monitors and managers. */
-export function restsOn(map: CephMap, pool: CephPool, { kind, name }: CephPart): boolean {
+export function poolMayDependOn(map: CephMap, pool: CephPool, { kind, name }: CephPart): boolean {
   if (kind === 'pool') return pool.name === name;
   return kind !== 'osd' || mayUseOsd(map, pool, Number(name));
 }
 
 /** Whether a storage may depend on a part. If its pools weren't read, only its definition can rule that out. */
-export function liesOn(map: CephMap, place: CephPlace, part: CephPart): boolean {
+export function storageMayDependOn(map: CephMap, place: CephPlace, part: CephPart): boolean {
   const { kind, name } = part;
   if (kind === 'mds') return place.kind === 'cephfs';
   if (kind === 'fs') return place.kind === 'cephfs' && mayBeSame(place.fileSystem, name);
   if (kind === 'pool' && place.kind === 'rbd') return name === place.pool || name === place.dataPool;
   const storagePools = (map.pools ?? []).filter((pool) => isOnPool(place, pool));
-  return storagePools.length === 0 || storagePools.some((pool) => restsOn(map, pool, part));
+  return storagePools.length === 0 || storagePools.some((pool) => poolMayDependOn(map, pool, part));
 }

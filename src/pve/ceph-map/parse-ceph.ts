@@ -108,7 +108,7 @@ export function isAboutOldKeys({ check }: Pick<CephCheck, 'check'>): boolean {
   return /^AUTH_INSECURE_(?:\w+_KEY_TYPE|KEYS_\w+|SERVICE_TICKETS)$/.test(check);
 }
 
-export function isGrave({ check, severity }: CephCheck): boolean {
+export function isSevereCephCheck({ check, severity }: CephCheck): boolean {
   if (isAboutOldKeys({ check })) return false;
   return severity === 'HEALTH_ERR' || SEVERE_WARNINGS.has(check);
 }
@@ -127,7 +127,7 @@ function laggyChecks(quorumNames: readonly string[]): readonly CephCheck[] {
 function parseChecks(health: Raw): readonly CephCheck[] {
   const rank = (check: CephCheck): number => {
     if (check.muted) return 2;
-    return isGrave(check) ? 0 : 1;
+    return isSevereCephCheck(check) ? 0 : 1;
   };
   return Object.entries(rawOf(health['checks']))
     .map(([check, value]) => {
@@ -273,27 +273,27 @@ function listLength(value: unknown): number | undefined {
 export function parseCephDaemons(kind: 'mon' | 'mgr' | 'mds', data: unknown) {
   return listOf(data, 'Ceph daemons')
     .flatMap((row) => {
-      const name = short(row['name']);
+      const name = shortText(row['name']);
       if (name === undefined) return [];
       return [
         {
           kind,
           name,
-          host: short(row['host']),
-          address: short(row['addr']),
+          host: shortText(row['host']),
+          address: shortText(row['addr']),
           /** For example, `running`, `active`, `standby` or `up:active`. */
-          state: short(row['state']),
+          state: shortText(row['state']),
           /** Only for monitors. */
           inQuorum: kind === 'mon' ? boolOf(row['quorum']) : undefined,
           /** The file system that a metadata server serves. */
-          fileSystem: short(row['fs_name']),
+          fileSystem: shortText(row['fs_name']),
         },
       ];
     })
     .sort((a, b) => byText(a.name, b.name));
 }
 
-export function short(value: unknown): string | undefined {
+export function shortText(value: unknown): string | undefined {
   const text = textOf(value);
   return text === undefined ? undefined : oneLine(text, 120);
 }

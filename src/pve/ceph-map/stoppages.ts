@@ -7,7 +7,7 @@
  */
 
 import { type CephMap, type CephPlace, isOnPool, mayBeSame } from './ceph-map.ts';
-import { liesOn, partsOf } from './check-parts.ts';
+import { affectedCephParts, storageMayDependOn } from './check-parts.ts';
 import type { CephCheck } from './parse-ceph.ts';
 
 /** A reason why writes to a storage, and perhaps reads, have stopped. */
@@ -62,9 +62,11 @@ function judgePauseFlags({ summary }: CephCheck): readonly Stoppage[] {
  * GiB (max 10 GiB)`.
  */
 function judgeFullPools(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
-  const { parts } = partsOf(check, map.pools);
+  const { parts } = affectedCephParts(check, map.pools);
   if (parts.length === 0) return [{ why: 'a pool of Ceph is full, which may be its own', isCertain: false, stopsReads: false }];
-  const fullPools = parts.filter((part) => liesOn(map, place, part) && part.lines.some((line) => line.includes("' is full")));
+  const fullPools = parts.filter(
+    (part) => storageMayDependOn(map, place, part) && part.lines.some((line) => line.includes("' is full")),
+  );
   return fullPools.map(({ name, lines }) => ({
     why: `Ceph pool ${name} ${/\(.*quota/.test(lines.join()) ? 'has reached its quota' : 'is full'}`,
     isCertain: place.kind === 'rbd' || arePoolsKnown(map, place),
@@ -82,11 +84,11 @@ function hasUnreportedInactive({ status }: CephMap): boolean {
 }
 
 function judgeInactivePgs(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
-  const { parts, isCut } = partsOf(check, map.pools);
+  const { parts, isCut } = affectedCephParts(check, map.pools);
   const inactiveStates = map.status.groupStates.filter(({ state }) => !/^active\b/.test(state));
   const inactiveCount = inactiveStates.reduce((sum, state) => sum + state.count, 0);
   if (inactiveCount === map.status.groups) return [{ why: 'Ceph has no active PG', isCertain: true, stopsReads: true }];
-  const affectedPool = parts.find((part) => liesOn(map, place, part));
+  const affectedPool = parts.find((part) => storageMayDependOn(map, place, part));
   if (affectedPool !== undefined && arePoolsKnown(map, place)) {
     const pool = map.pools?.find(({ name }) => name === affectedPool.name);
     // The check has a line for each inactive PG.
@@ -102,8 +104,8 @@ function judgeInactivePgs(check: CephCheck, place: CephPlace, map: CephMap): rea
 function fileSystemJudge(stoppage: Stoppage): Judge {
   return (check, place, map) => {
     if (place.kind !== 'cephfs') return [];
-    const namedFileSystems = partsOf(check).parts.filter(({ kind }) => kind === 'fs');
-    if (namedFileSystems.length > 0 && !namedFileSystems.some((part) => liesOn(map, place, part))) return [];
+    const namedFileSystems = affectedCephParts(check).parts.filter(({ kind }) => kind === 'fs');
+    if (namedFileSystems.length > 0 && !namedFileSystems.some((part) => storageMayDependOn(map, place, part))) return [];
     return [{ ...stoppage, isCertain: stoppage.isCertain && (place.fileSystem !== undefined || arePoolsKnown(map, place)) }];
   };
 }

@@ -2,7 +2,7 @@ import { boolOf, byText, listOf, numberOf, rawOf, rowsOf, textOf } from '../../a
 import { attempt, gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
-import { type CephDaemon, parseCephDaemons, short } from '../ceph-map/parse-ceph.ts';
+import { type CephDaemon, parseCephDaemons, shortText } from '../ceph-map/parse-ceph.ts';
 import { type CephReading, firstWithCeph } from './read-ceph.ts';
 
 /** Reads all daemons except OSDs. Source: GET /nodes/{node}/ceph/mon, /mgr, /mds. */
@@ -30,10 +30,12 @@ export function readCephFileSystems(call: Call, nodes: readonly string[]): Promi
 export function parseCephFileSystems(data: unknown) {
   return listOf(data, 'Ceph file systems')
     .flatMap((row) => {
-      const name = short(row['name']);
+      const name = shortText(row['name']);
       if (name === undefined) return [];
       const dataPools: readonly unknown[] = Array.isArray(row['data_pools']) ? row['data_pools'] : [row['data_pool']];
-      return [{ name, metadataPool: short(row['metadata_pool']), dataPools: dataPools.flatMap((pool) => short(pool) ?? []) }];
+      return [
+        { name, metadataPool: shortText(row['metadata_pool']), dataPools: dataPools.flatMap((pool) => shortText(pool) ?? []) },
+      ];
     })
     .sort((a, b) => byText(a.name, b.name));
 }
@@ -42,7 +44,7 @@ export function parseCephFileSystems(data: unknown) {
 export function readCephRules(call: Call, nodes: readonly string[]): Promise<CephReading<readonly string[]>> {
   return firstWithCeph(call, nodes, async (node) =>
     listOf((await call.get('/nodes/{node}/ceph/rules', { node })).data, 'CRUSH rules')
-      .flatMap((row) => short(row['name']) ?? [])
+      .flatMap((row) => shortText(row['name']) ?? [])
       .sort(byText),
   );
 }
@@ -75,16 +77,16 @@ export function readCephConfig(call: Call, nodes: readonly string[]): Promise<Ce
 export function parseCephSettings(data: unknown) {
   return listOf(data, 'Ceph settings')
     .flatMap((row) => {
-      const name = short(row['name']);
+      const name = shortText(row['name']);
       if (name === undefined) return [];
       const value = textOf(row['value']);
       return [
         {
-          section: short(row['section']) ?? 'global',
+          section: shortText(row['section']) ?? 'global',
           name,
           value: value === undefined ? undefined : oneLine(value, 200),
           /** Restricts the setting to matching daemons, e.g. `class:ssd` or `host:a`. */
-          mask: short(row['mask']),
+          mask: shortText(row['mask']),
         },
       ];
     })
@@ -110,21 +112,21 @@ export function parseCephOsdDetail(metadata: unknown, volume: unknown) {
   const osd = rawOf(rawOf(metadata)['osd']);
   const lv = rawOf(volume);
   const memory = numberOf(osd['mem_usage']);
-  const path = [short(lv['vg_name']), short(lv['lv_name'])].filter((part) => part !== undefined).join('/');
+  const path = [shortText(lv['vg_name']), shortText(lv['lv_name'])].filter((part) => part !== undefined).join('/');
   return {
     /** The OSD's devices, e.g. `block on nvme0n1 (ssd)`. */
     devices: rowsOf(rawOf(metadata)['devices']).map((row) => {
-      const type = short(row['type']);
-      const physicalDevice = short(row['physical_device']) ?? short(row['dev_node']) ?? 'unknown';
-      return `${short(row['device']) ?? 'device'} on ${physicalDevice}${type === undefined ? '' : ` (${type})`}`;
+      const type = shortText(row['type']);
+      const physicalDevice = shortText(row['physical_device']) ?? shortText(row['dev_node']) ?? 'unknown';
+      return `${shortText(row['device']) ?? 'device'} on ${physicalDevice}${type === undefined ? '' : ` (${type})`}`;
     }),
-    store: short(osd['osd_objectstore']),
+    store: shortText(osd['osd_objectstore']),
     encrypted: boolOf(osd['encrypted']),
     /** Memory usage in bytes; undefined while the OSD is down. */
     memory: memory === 0 ? undefined : memory,
-    front: short(osd['front_addr']),
-    back: short(osd['back_addr']),
-    version: short(osd['version'])?.split(' ')[0],
+    front: shortText(osd['front_addr']),
+    back: shortText(osd['back_addr']),
+    version: shortText(osd['version'])?.split(' ')[0],
     /** The OSD's LVM logical volume, in the form `vg/lv`. */
     volume: path === '' ? undefined : path,
     /** Creation time, in epoch seconds. */

@@ -11,7 +11,7 @@ import { readCephCrush } from './read-ceph-details.ts';
  * Whether Ceph has a problem that its pools or OSDs could explain. The OSDs are counted too, because one that is down and
  * out raises no health check.
  */
-export function isAmiss({ checks, osds, osdsUp, osdsIn }: CephStatus): boolean {
+export function hasCephProblem({ checks, osds, osdsUp, osdsIn }: CephStatus): boolean {
   return checks.length > 0 || osdsUp !== osds || osdsIn !== osds;
 }
 

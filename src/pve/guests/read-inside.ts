@@ -46,7 +46,7 @@ export type InsideReader = (guest: Guest, config: GuestConfig | undefined) => Pr
  * Returns a function that reads these parts from one guest. An unresponsive agent holds a worker for 3 s, so once one is
  * found, the other agents on its node are asked one at a time.
  */
-export function insideReader(call: Call, parts: readonly InsidePart[]): InsideReader {
+export function createInsideReader(call: Call, parts: readonly InsidePart[]): InsideReader {
   const queuesByNode = new Map<string, LimitFunction>();
   const cachingCall = withCache(call, CACHE_MS);
   // Any command shows whether the agent responds.

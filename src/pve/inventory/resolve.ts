@@ -54,7 +54,7 @@ export async function resolveGuest(call: Call, query: GuestQuery): Promise<Resol
     });
   }
   const inventory = await readInventory(call);
-  const matches = guestsMeant(inventory, query);
+  const matches = findMatchingGuests(inventory, query);
   const [guest] = matches;
   if (guest === undefined) throw await notFoundError(call, inventory, query);
   if (matches.length > 1) {
@@ -69,7 +69,7 @@ export async function resolveGuest(call: Call, query: GuestQuery): Promise<Resol
 }
 
 /** Returns the guests that match the query. Tries the exact name, then the name in any case, then a label such as `VM 502`. */
-export function guestsMeant(inventory: Inventory, { vmid, name }: GuestQuery): readonly Guest[] {
+export function findMatchingGuests(inventory: Inventory, { vmid, name }: GuestQuery): readonly Guest[] {
   const guests = inventory.guests.filter((g) => vmid === undefined || g.vmid === vmid);
   if (name === undefined) return guests;
   const exact = guests.filter((g) => g.name === name || (vmid !== undefined && isNameless(inventory, g)));
@@ -77,7 +77,7 @@ export function guestsMeant(inventory: Inventory, { vmid, name }: GuestQuery): r
   const caseInsensitive = guests.filter((g) => g.name?.toLowerCase() === name.trim().toLowerCase());
   const label = guestInLabel(name);
   if (caseInsensitive.length > 0 || label === undefined) return caseInsensitive;
-  return guestsMeant({ ...inventory, guests }, label);
+  return findMatchingGuests({ ...inventory, guests }, label);
 }
 
 function mismatchNotes(guest: Guest, inventory: Inventory, query: GuestQuery): string[] {
@@ -181,7 +181,11 @@ export const ABSENCE_LABELS: Readonly<Record<Absence, string>> = {
  * Returns a function that tells hidden guests from deleted ones, by whether their vmids are in use. Checks at most
  * `MAX_VMID_LOOKUPS` vmids.
  */
-export async function absenceOf(call: Call, vmids: readonly number[], guestGaps: Gaps): Promise<(vmid?: number) => Absence> {
+export async function readGuestAbsence(
+  call: Call,
+  vmids: readonly number[],
+  guestGaps: Gaps,
+): Promise<(vmid?: number) => Absence> {
   if (guestGaps.coverage === 'complete') return () => 'gone';
   const vmidsToCheck = [...new Set(vmids)].slice(0, MAX_VMID_LOOKUPS);
   const inUse = new Map(await Promise.all(vmidsToCheck.map(async (vmid) => [vmid, await existsButHidden(call, vmid)] as const)));

@@ -6,7 +6,7 @@
 import { lineOf } from '../../answer/shown-text.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { chooseReadings, type Grep, type Hit, type Matched, matcherOf, parseGrep } from '../../logs/grep.ts';
+import { createGrepMatcher, type Grep, type Hit, type Matched, parseGrep, preferLiteralHits } from '../../logs/grep.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
 import { type Quote, quoteOf } from '../../logs/line-group.ts';
 import { namesIn, withoutStamps } from '../../logs/line-shape.ts';
@@ -16,10 +16,10 @@ import { familyOf, type ProgramFamily, programNameOf } from '../../logs/quoted-p
 import { isChildOfSystemd, isSpawnFailure } from '../../logs/spawn-failures.ts';
 import type { Period } from '../../util/time/period.ts';
 import type { Call } from '../api/call.ts';
-import { containing, hasPattern, headOf, type LineFilter } from './line-filters.ts';
+import { containing, hasPattern, type LineFilter, programPrefix } from './line-filters.ts';
 import { type Extent, extentOf } from './read-digest.ts';
 import { readJournal } from './read-journal.ts';
-import { ofService } from './service-filter.ts';
+import { createServiceFilter } from './service-filter.ts';
 
 const MAX_LINES_READ = 300_000;
 /** Every match stays in memory until the node's similar lines are grouped into rows. */
@@ -73,7 +73,7 @@ export function parseWords(grep: string): Promise<Grep> {
  * Splits a search into lower-case words: `link down` gives two, and `"link down"` one. `*`, `.*` and `…` stand for anything,
  * so they are dropped.
  */
-export function wordsOf(text: string): readonly string[] {
+export function splitSearchWords(text: string): readonly string[] {
   const words = text.replace(/\.?\*|^\.$|…/g, ' ').match(/"[^"]+"|\S+/g) ?? [];
   return words.map((word) =>
     word
@@ -85,7 +85,7 @@ export function wordsOf(text: string): readonly string[] {
 
 /** Source: GET /nodes/{node}/journal (Sys.Syslog on the node). */
 export async function findLines(call: Call, node: string, search: LineSearch, maxMs: number): Promise<Reading<FoundLines>> {
-  const isOfService = search.service === undefined ? () => true : await ofService(search.service, shownText);
+  const isOfService = search.service === undefined ? () => true : await createServiceFilter(search.service, shownText);
   const match = createMatcher(search);
   const hits: Hit<FoundLine>[] = [];
   const programs = new Set<string>();
@@ -115,12 +115,12 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
   });
   const { data: extent, ...gaps } = extentOf(node, reach, search);
   const otherPrograms = hasService ? undefined : programs;
-  return withGaps({ ...extent, ...chooseReadings(hits), linesRead: reach.lines, unquoted, otherPrograms }, gaps);
+  return withGaps({ ...extent, ...preferLiteralHits(hits), linesRead: reach.lines, unquoted, otherPrograms }, gaps);
 }
 
 /** Whether the search needs a line to contain some word or vmid, instead of matching every line. */
 export function hasWords({ grep, vmid }: LineSearch): boolean {
-  return vmid !== undefined || grep.every(({ text }) => wordsOf(text).length > 0);
+  return vmid !== undefined || grep.every(({ text }) => splitSearchWords(text).length > 0);
 }
 
 function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searchable) => Hit<Searchable> | undefined {
@@ -130,9 +130,9 @@ function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searc
     const hasAll = havingWords(text);
     return (line) => hasAll(line) && keeps(line.shown());
   }
-  const match = matcherOf(grep, literalFilter, matchesPattern);
+  const match = createGrepMatcher(grep, literalFilter, matchesPattern);
   const hasVmid = havingWords(String(vmid ?? ''));
-  const words = grep.flatMap(({ text }) => wordsOf(text));
+  const words = grep.flatMap(({ text }) => splitSearchWords(text));
   const isProgramRequested = ({ program }: Searchable): boolean =>
     service !== undefined || words.some((word) => program.toLowerCase().startsWith(word));
   return (line) => {
@@ -147,19 +147,19 @@ function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searc
  * bracket, as in `sshd\[12`.
  */
 function matchesPattern(line: Searchable, pattern: Pattern): boolean {
-  const withPid = /\w\\\[/.test(pattern.source) ? [headOf(line)] : [];
+  const withPid = /\w\\\[/.test(pattern.source) ? [programPrefix(line)] : [];
   return hasPattern(line, pattern, [`${line.program}: `, ...withPid], shownText);
 }
 
 function havingWords(text: string): LineFilter<Searchable> {
-  const filters = wordsOf(text).map(havingWord);
+  const filters = splitSearchWords(text).map(havingWord);
   return (line) => filters.every((has) => has(line));
 }
 
 /** Returns a filter for one word. A number matches only as a whole, so that a guest's id isn't found in every larger figure. */
 function havingWord(word: string): LineFilter<Searchable> {
   const mentionsPid = /\w\[|\[\d/.test(word);
-  const contains = containing(word, shownText, mentionsPid ? headOf : ({ program }) => `${program}: `);
+  const contains = containing(word, shownText, mentionsPid ? programPrefix : ({ program }) => `${program}: `);
   if (!/^\d+$/.test(word)) return contains;
   const wholeNumber = new RegExp(`(?<!\\d)${word}(?!\\d)`);
   return (line) => contains(line) && wholeNumber.test(shownText(line));

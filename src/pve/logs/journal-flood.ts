@@ -14,7 +14,7 @@ const MIN_RATE_SHARE = 0.2;
 /** From `warning` to `emerg`. */
 const PROBLEM_PRIORITIES = [4, 3, 2, 1, 0];
 
-export function rateOf({ entries }: Page): number {
+export function linesPerSecond({ entries }: Page): number {
   const seconds = (entries[0]?.time ?? 0) - (entries.at(-1)?.time ?? 0);
   return entries.length / Math.max(seconds, 1);
 }
@@ -85,17 +85,17 @@ export function linesBetween(older: Cursor, newer: Cursor): number | undefined {
 }
 
 /** The filters that leave out most of a flood's lines, so that the remaining ones can still be read. */
-export interface Siftings {
+export interface FloodFilters {
   /** The least severe priority that works as such a filter, from `warning` up. Undefined if none does. */
   readonly priority: number | undefined;
   /** True if the filter for the kernel's lines works. */
   readonly hasKernel: boolean;
 }
 
-export const NO_SIFTINGS: Siftings = { priority: undefined, hasKernel: false };
+export const NO_FLOOD_FILTERS: FloodFilters = { priority: undefined, hasKernel: false };
 
 /** Chooses the filters that keep less than a twentieth of a sample of the flood. */
-export function siftingsOf(flood: readonly JournalEntry[]): Siftings {
+export function chooseFloodFilters(flood: readonly JournalEntry[]): FloodFilters {
   const keepsFew = (keeps: (entry: JournalEntry) => boolean): boolean => flood.filter(keeps).length < flood.length / 20;
   return {
     priority: PROBLEM_PRIORITIES.find((wanted) => keepsFew(({ priority = 0 }) => priority <= wanted)),

@@ -1,13 +1,13 @@
 /** The newest lines of a node's journal that match a search, as get_node_log shows them. */
 
-import { chooseReadings, type Hit, matcherOf, parseGrep, readingNotes } from '../../logs/grep.ts';
+import { createGrepMatcher, grepNotes, type Hit, parseGrep, preferLiteralHits } from '../../logs/grep.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
 import { isPostfix, quotablePartOfPostfix } from '../../logs/postfix-lines.ts';
 import type { Call } from '../api/call.ts';
-import { containing, hasPattern, headOf, timeOf } from './line-filters.ts';
+import { containing, hasPattern, programPrefix, timePrefix } from './line-filters.ts';
 import { type JournalReach, readJournal } from './read-journal.ts';
 import { cleanLine, type LogQuery } from './read-node-log.ts';
-import { noServiceNotes, ofService } from './service-filter.ts';
+import { createServiceFilter, noServiceNotes } from './service-filter.ts';
 
 /**
  * Maximum number of lines that a search reads: `period` with `since`, and `open` without, when nobody has asked to go far
@@ -41,9 +41,9 @@ export interface JournalMatches {
 
 export async function searchJournal(call: Call, search: JournalSearch): Promise<JournalMatches> {
   const { node, since, until, lines, grep, service } = search;
-  const isOfService = service === undefined ? () => true : await ofService(service, shownMessage);
+  const isOfService = service === undefined ? () => true : await createServiceFilter(service, shownMessage);
   const alternatives = grep === undefined ? [] : await parseGrep(grep);
-  const match = matcherOf<JournalEntry>(
+  const match = createGrepMatcher<JournalEntry>(
     alternatives,
     (text) => containing(text, shownMessage),
     (entry, pattern) => hasPattern(entry, pattern, searchablePrefixes(entry, pattern.source), shownMessage),
@@ -67,8 +67,8 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
     }
     return undefined;
   });
-  const { lines: matches, matched } = chooseReadings(hits);
-  const notes = hasService ? readingNotes(alternatives, [matched]) : noServiceNotes(programs);
+  const { lines: matches, matched } = preferLiteralHits(hits);
+  const notes = hasService ? grepNotes(alternatives, [matched]) : noServiceNotes(programs);
   return { shown: matches.slice(0, lines), following: matches[lines], found: matches.length, searched, notes, reach };
 }
 
@@ -77,14 +77,14 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
  * `\d{4}` would match every line.
  */
 function searchablePrefixes(entry: JournalEntry, source: string): readonly string[] {
-  const head = LOOKS_FOR_TIME.test(source) ? timeOf(entry) + headOf(entry) : headOf(entry);
+  const head = LOOKS_FOR_TIME.test(source) ? timePrefix(entry) + programPrefix(entry) : programPrefix(entry);
   return [head, `${entry.program}: `];
 }
 
 /** Formats entries as `2026-11-30T06:00:01Z pvestatd[912]: text`. Without `grep`, reboots are marked too. */
 export function shownLines(entries: readonly JournalEntry[], { grep }: JournalSearch): string[] {
   return entries.flatMap((entry, index) => {
-    const line = timeOf(entry) + cleanLine(headOf(entry) + shownMessage(entry));
+    const line = timePrefix(entry) + cleanLine(programPrefix(entry) + shownMessage(entry));
     const newer = entries[index - 1] ?? entry;
     return grep === undefined && newer.boot !== entry.boot ? ['-- Reboot --', line] : line;
   });

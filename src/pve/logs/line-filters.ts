@@ -13,23 +13,23 @@ export type LineFilter<E> = (entry: E) => boolean;
 /** Returns as much of an entry's message as the caller can be shown. */
 export type ShownOf<E> = (entry: E) => string;
 
-export function timeOf({ time }: JournalEntry): string {
+export function timePrefix({ time }: JournalEntry): string {
   return `${isoTime(time) ?? '?'} `;
 }
 
-export function headOf({ program, pid }: JournalEntry): string {
+export function programPrefix({ program, pid }: JournalEntry): string {
   return pid === undefined ? `${program}: ` : `${program}[${pid}]: `;
 }
 
 /** Returns a filter for the lines that contain the text, ignoring case and the amount of white space. */
-export function containing<E extends JournalEntry>(grep: string, shownOf: ShownOf<E>, shownHead = headOf): LineFilter<E> {
+export function containing<E extends JournalEntry>(grep: string, shownOf: ShownOf<E>, shownHead = programPrefix): LineFilter<E> {
   const wanted = grep.toLowerCase();
   const words = wanted.split(/\s+/).filter((word) => word !== '');
   const phrase = wanted.replace(/\s+/g, ' ');
   // Include a line's time only if the search looks like one (`06:00`), because formatting it is slow.
   const mayBeTime = /\d[-:t]\d/.test(wanted);
   return (entry) => {
-    const head = ((mayBeTime ? timeOf(entry) : '') + shownHead(entry)).toLowerCase();
+    const head = ((mayBeTime ? timePrefix(entry) : '') + shownHead(entry)).toLowerCase();
     // Redaction is costly, so first rule out the lines whose raw text lacks a word.
     if (!words.every((word) => head.includes(word) || entry.message.includes(word))) return false;
     return (head + lineOf(shownOf(entry), Number.POSITIVE_INFINITY).toLowerCase()).includes(phrase);

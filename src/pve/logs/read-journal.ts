@@ -12,10 +12,18 @@ import { ApiError } from '../../api/errors.ts';
 import { type Gaps, gapFrom, NO_GAPS } from '../../api/reading.ts';
 import { isFromKernel, type JournalEntry } from '../../logs/journal-entry.ts';
 import type { Call } from '../api/call.ts';
-import { findFloodStart, linesBetween, NO_SIFTINGS, rateOf, runsOutOfTime, type Siftings, siftingsOf } from './journal-flood.ts';
+import {
+  chooseFloodFilters,
+  type FloodFilters,
+  findFloodStart,
+  linesBetween,
+  linesPerSecond,
+  NO_FLOOD_FILTERS,
+  runsOutOfTime,
+} from './journal-flood.ts';
 import { type Cursor, type Filter, type JournalSource, openJournal, type Page } from './journal-page.ts';
 import { PeriodStart } from './journal-period.ts';
-import { fairShare, readInTurn } from './journal-turns.ts';
+import { fairShare, readWhenSlotIsFree } from './journal-queue.ts';
 
 /** Most of a quiet node's day. Later pages are sized by how fast the lines came. */
 const FIRST_PAGE_LINES = 2_000;
@@ -55,7 +63,7 @@ export interface JournalQuery {
 }
 
 /** A flood that was skipped, except for the lines that pass its filters. It never contains a reboot. */
-export interface Skipped extends Siftings {
+export interface Skipped extends FloodFilters {
   readonly from: number;
   readonly to: number;
   /** How many lines were left unread, if the cursors tell. */
@@ -83,10 +91,10 @@ export interface JournalReach {
 }
 
 /** Takes a page of entries, newest first. Can return `enough` to end the read. */
-export type PageTaker = (entries: readonly JournalEntry[]) => unknown;
+export type JournalConsumer = (entries: readonly JournalEntry[]) => unknown;
 
 /** Hands over the entries of a period, newest page first. Throws only if nothing could be read. Needs Sys.Syslog on the node. */
-export async function readJournal(call: Call, query: JournalQuery, consume: PageTaker): Promise<JournalReach> {
+export async function readJournal(call: Call, query: JournalQuery, consume: JournalConsumer): Promise<JournalReach> {
   const deadline = call.now() + Math.min(query.maxMs ?? Number.POSITIVE_INFINITY, call.remaining() * TIME_SHARE);
   const read = new BackwardRead(call, await openJournal(call, query.node), query, consume, () => deadline - call.now());
   return read.run();
@@ -100,7 +108,7 @@ class BackwardRead {
   readonly #query: JournalQuery;
   readonly #neededSince: number;
   readonly #periodStart: PeriodStart;
-  readonly #consume: PageTaker;
+  readonly #consume: JournalConsumer;
   readonly #msLeft: () => number;
   readonly #skipped: Skipped[] = [];
   #linesLeft: number;
@@ -119,7 +127,7 @@ class BackwardRead {
   /** The budget that was left when the reserve was set, for measuring the pace since. */
   #budgetAtReserve = { lines: 0, ms: 0 };
 
-  constructor(call: Call, source: JournalSource, query: JournalQuery, consume: PageTaker, msLeft: () => number) {
+  constructor(call: Call, source: JournalSource, query: JournalQuery, consume: JournalConsumer, msLeft: () => number) {
     this.#call = call;
     this.#source = source;
     this.#query = query;
@@ -229,7 +237,7 @@ class BackwardRead {
   #requestOlder(newer: Page): Promise<Page | undefined> {
     const lines = this.#nextPageLines(newer);
     const request = (): Promise<Page> => this.#request(lines);
-    const page = this.#isDeep() ? readInTurn(this.#call.session, this.#query.node, this.#msLeft(), request) : request();
+    const page = this.#isDeep() ? readWhenSlotIsFree(this.#call.session, this.#query.node, this.#msLeft(), request) : request();
     // A page that is read ahead can fail before it is awaited.
     page.catch(() => undefined);
     return page;
@@ -253,7 +261,7 @@ class BackwardRead {
 
   /** How many lines lie between a time and the oldest entry, if they came as fast as this page's. */
   #linesBackTo(time: number, page: Page): number {
-    return rateOf(page) * ((this.#oldest?.time ?? 0) - time);
+    return linesPerSecond(page) * ((this.#oldest?.time ?? 0) - time);
   }
 
   /** Sizes the next page to reach `since`. If the needed lines exceed the budget, the page ends where the reserve begins. */
@@ -285,8 +293,8 @@ class BackwardRead {
   /** Moves the read to the flood's start, and hands over the flood's severe and kernel lines if they are few enough. */
   async #skipFlood(page: Page, end: Cursor): Promise<void> {
     const since = this.#neededSince;
-    const start = await findFloodStart(this.#probeSource(), { end, rate: rateOf(page) }, since, this.#linesLeft);
-    const { priority, hasKernel } = this.#source.hasFilters ? siftingsOf(page.entries) : NO_SIFTINGS;
+    const start = await findFloodStart(this.#probeSource(), { end, rate: linesPerSecond(page) }, since, this.#linesLeft);
+    const { priority, hasKernel } = this.#source.hasFilters ? chooseFloodFilters(page.entries) : NO_FLOOD_FILTERS;
     const canFilter = priority !== undefined || hasKernel;
     // If the flood fills the rest of the period and can't be filtered, skipping gains nothing, so go on reading it.
     if (start === undefined || (start.time < since && !canFilter)) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { SealedText } from '../../redact/sealed-text.ts';
-import { ofService } from './service-filter.ts';
+import { createServiceFilter } from './service-filter.ts';
 
 const ENTRIES = [
   ['nut-driver@rack'],
@@ -33,6 +33,6 @@ test.each<[string, number[]]>([
   ['pvestat', []],
   ['pve[', []],
 ])('service=%s', async (service, wanted) => {
-  const matches = await ofService(service, ({ message }) => message.text);
+  const matches = await createServiceFilter(service, ({ message }) => message.text);
   expect(ENTRIES.flatMap((entry, at) => (matches(entry) ? at : []))).toEqual(wanted);
 });

@@ -16,7 +16,7 @@ const MAX_PROGRAMS = 30;
  * Returns a filter for the lines of the services' programs and their helpers (`postfix/smtp`, `sshd-session`), and for what
  * systemd says about the services.
  */
-export async function ofService<E extends JournalEntry>(services: string, shownOf: ShownOf<E>): Promise<LineFilter<E>> {
+export async function createServiceFilter<E extends JournalEntry>(services: string, shownOf: ShownOf<E>): Promise<LineFilter<E>> {
   const names = services.toLowerCase().split(/[,|]/);
   // A group such as `pve{daemon,proxy}` matches nothing, because splitting it gives no valid names.
   const hasGroup = /[{(].*[,|]/.test(services);

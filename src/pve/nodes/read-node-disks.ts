@@ -10,7 +10,7 @@ import { readZfsPools, type ZfsPool } from './read-zfs.ts';
 export const DISK_SECTIONS = ['disks', 'lvm', 'lvmthin', 'zfs', 'directories'] as const;
 export type DiskSection = (typeof DISK_SECTIONS)[number];
 
-export const WORDS: Readonly<Record<DiskSection, string>> = {
+export const DISK_SECTION_LABELS: Readonly<Record<DiskSection, string>> = {
   disks: 'disks',
   lvm: 'volume groups',
   lvmthin: 'thin pools',
@@ -39,7 +39,7 @@ export async function readNodeDisks(
   const read = async <T>(section: DiskSection, reader: () => Promise<Reading<T>>): Promise<Reading<T | undefined>> => {
     if (!wanted.has(section)) return complete(undefined);
     const { data, ...gaps } = await attemptReading(reader, { node });
-    return { data, ...deniedAsHidden(gaps, WORDS[section]) };
+    return { data, ...deniedAsHidden(gaps, DISK_SECTION_LABELS[section]) };
   };
   const { data, ...gaps } = await gather({
     disks: read('disks', () => (health ? readDisksWithSmart(call, node) : readDisks(call, node, false).then(complete))),

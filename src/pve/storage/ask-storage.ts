@@ -10,7 +10,7 @@ import type { RecordedRequest } from '../../api/workers/request-files.ts';
 import type { Call } from '../api/call.ts';
 import type { QueryOf } from '../api/endpoints.ts';
 import { WouldHang } from '../api/hang-gate.ts';
-import { type HeldRequest, overdueOn } from '../api/lost-requests.ts';
+import { type HeldRequest, overdueRequestsOn } from '../api/lost-requests.ts';
 import { isOnline, readInventory } from '../inventory/read-inventory.ts';
 
 const CONTENT_PATH = '/nodes/{node}/storage/{storage}/content';
@@ -49,10 +49,11 @@ export async function askStorage<T>(
     // A storage of the same type may be on the same server.
     return storages.some((row) => row.storage === storageOf(held) && row.plugin === sharedRows[0]?.plugin);
   }
-  const isBusy = (name: string): boolean => overdueOn(session, name, BUSY_MS).some(({ status }) => status === 'pending');
-  const isStorageSuspect = (): boolean => overdueOn(session, node, BUSY_MS).some(mayHangOnStorage);
+  const isBusy = (name: string): boolean => overdueRequestsOn(session, name, BUSY_MS).some(({ status }) => status === 'pending');
+  const isStorageSuspect = (): boolean => overdueRequestsOn(session, node, BUSY_MS).some(mayHangOnStorage);
   const isStorageOverdue = (): boolean => findWaitingNode() !== undefined;
-  const findFreeNode = (): string | undefined => otherNodes.find((name) => overdueOn(session, name, BUSY_MS).length === 0);
+  const findFreeNode = (): string | undefined =>
+    otherNodes.find((name) => overdueRequestsOn(session, name, BUSY_MS).length === 0);
 
   /** Whether to stop queuing for the first node, and use another. */
   function shouldSwitchNode(): boolean {
@@ -80,7 +81,7 @@ export async function askStorage<T>(
 /** The nodes on which a request for the storage is lost or overdue. */
 export function nodesWaitingFor({ session }: Call, storage: string): readonly string[] {
   const isForStorage = (request: RecordedRequest): boolean => storageOf(request) === storage;
-  return session.ledger.nodesWith(isForStorage).filter((node) => overdueOn(session, node).some(isForStorage));
+  return session.ledger.nodesWith(isForStorage).filter((node) => overdueRequestsOn(session, node).some(isForStorage));
 }
 
 function storageOf({ detail }: RecordedRequest): unknown {

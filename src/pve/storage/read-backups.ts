@@ -22,7 +22,7 @@ export interface Backup {
   /** PBS only: true if the backup is still being written, or was interrupted. */
   readonly unfinished?: boolean | undefined;
   /**
-   * A dry run doesn't show whether a backup is complete, so `withCompletion` sets `unfinished` and these three from the
+   * A dry run doesn't show whether a backup is complete, so `markUnfinishedSnapshots` sets `unfinished` and these three from the
    * tasks.
    */
   readonly isBeingWritten?: boolean | undefined;

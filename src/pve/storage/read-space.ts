@@ -4,7 +4,7 @@ import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type Call, createCall } from '../api/call.ts';
 import { WouldHang } from '../api/hang-gate.ts';
-import { overdueOn } from '../api/lost-requests.ts';
+import { overdueRequestsOn } from '../api/lost-requests.ts';
 import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { isOnRoot } from './file-systems.ts';
 import { mergeStorages, type Storage, storagesOf } from './read-storage.ts';
@@ -88,7 +88,9 @@ function findSuspects(call: Call, node: string, inventory: Inventory, isStatdStu
   // The node touches all its storages, not only those in question.
   const nodeStorages = storagesOf(node, mergeStorages(inventory, [])).filter(({ state }) => state === 'available');
   // A request in the state `left` shows nothing, because nobody is listening for its answer.
-  const hangs = overdueOn(call.session, node).some(({ resources, state }) => resources.includes('storages') && state !== 'left');
+  const hangs = overdueRequestsOn(call.session, node).some(
+    ({ resources, state }) => resources.includes('storages') && state !== 'left',
+  );
   if (!hangs) return isStatdStuck ? { node, how: 'unasked', suspects: nodeStorages } : undefined;
   // The root file system is an unlikely cause: if that hangs, a node doesn't answer at all.
   const outsideRoot = nodeStorages.filter((storage) => !isOnRoot(storage, inventory.nodes));

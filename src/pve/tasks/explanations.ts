@@ -1,6 +1,6 @@
 /** Explains the common errors of tasks in plain words. */
 
-import { NO_SPACE, wordsOf } from '../../logs/error-line.ts';
+import { NO_SPACE, plainWordsOf } from '../../logs/error-line.ts';
 import { onlyWith, phrase, type Words } from '../../util/words/phrase.ts';
 
 /** A pattern for an error, and what the error meant when it occurred. The health checks report the current state. */
@@ -91,7 +91,7 @@ const BY_WORDS: readonly Explanation[] = [
 
 /** Explains a failure's reason, or returns undefined if no pattern matches. No other line of the log is considered. */
 export function explanationOf(reason: string): Words | undefined {
-  const words = wordsOf(reason);
+  const words = plainWordsOf(reason);
   const row = BY_NAME.find(([pattern]) => pattern.test(reason)) ?? BY_WORDS.find(([pattern]) => pattern.test(words));
   return row?.[1];
 }

@@ -1,6 +1,6 @@
 /** Picks the log line that says why a task, a guest's backup or a replication run failed. No other module decides this. */
 
-import { firstError, isHarmlessLine, isVagueError, kindOf, type LogWording, messageOf } from '../../logs/error-line.ts';
+import { classifyLogLine, firstError, isHarmlessLine, isVagueError, type LogWording, messageOf } from '../../logs/error-line.ts';
 import { excerptOf, type LogLine, MAX_EXCERPT_LINES } from '../../logs/log-excerpt.ts';
 
 const WORDING: LogWording = {
@@ -85,7 +85,7 @@ export function isHarmless(line: string): boolean {
  * the programs that it runs.
  */
 export function firstWarning(lines: readonly string[]): string | undefined {
-  const warnings = lines.filter((line) => kindOf(line, WORDING) === 'warning').map(messageOf);
+  const warnings = lines.filter((line) => classifyLogLine(line, WORDING) === 'warning').map(messageOf);
   return (warnings.find((message) => message.startsWith('WARN: ')) ?? warnings[0])?.replace(/^WARN: /, '');
 }
 

@@ -9,7 +9,7 @@ import { type Task, taskVmid } from './read-tasks.ts';
 const MAX_GUESTS = 8;
 const DISK_LINE = /^INFO: (?:include disk|exclude disk|skip unused drive) .*/gm;
 
-export type Involved = Readonly<ReturnType<typeof involvedIn>>;
+export type Involved = Readonly<ReturnType<typeof findInvolved>>;
 
 /** The task's own guest, and those that a backup missed. */
 export function vmidsOfTask(
@@ -21,7 +21,7 @@ export function vmidsOfTask(
 }
 
 /** Looks up the task's node, guests and storages in the inventory. */
-export function involvedIn(node: string, vmids: readonly number[], log: string, inventory: Inventory) {
+export function findInvolved(node: string, vmids: readonly number[], log: string, inventory: Inventory) {
   const candidates = inventory.storages.filter((storage) => storage.node === node);
   const relevantLog = withoutDisksOfSavedGuests(log);
   return {

@@ -48,14 +48,14 @@ const MAX_DEPTH = 32;
 const TOO_DEEP: Expression = { kind: 'unknown', settings: [`expression nested over ${MAX_DEPTH} levels deep`] };
 const UNREADABLE: Expression = { kind: 'unknown', settings: ['expression'] };
 
-export function expressionOf(matcher: Raw): Expression {
+export function parseMatcherExpression(matcher: Raw): Expression {
   const settings = unknownSettings(matcher, MATCHER_SETTINGS);
   if (settings.length > 0) return { kind: 'unknown', settings };
   if (matcher['expression']) return parseExpression(matcher['expression']);
   const parts = CONDITION_KINDS.flatMap((kind) => cleanedList(matcher[`match-${kind}`]).map((value) => conditionOf(kind, value)));
   // Without conditions, a matcher matches everything, even if it is inverted.
   if (parts.length === 0) return { kind: 'constant', matches: true };
-  const part = combined(matcher['mode'] === 'any' ? 'any-of' : 'all-of', parts);
+  const part = combineExpressions(matcher['mode'] === 'any' ? 'any-of' : 'all-of', parts);
   return boolOf(matcher['invert-match']) === true ? { kind: 'not', part } : part;
 }
 
@@ -81,7 +81,7 @@ function parseOperator(data: unknown, depth: number): Expression {
   if (kind === 'match') return parseCondition(rawOf(operand));
   if (kind === 'constant' && typeof operand === 'boolean') return { kind, matches: operand };
   const isCombination = kind === 'all-of' || kind === 'any-of' || kind === 'one-of';
-  return isCombination && Array.isArray(operand) ? combined(kind, operand.map(parsePart)) : UNREADABLE;
+  return isCombination && Array.isArray(operand) ? combineExpressions(kind, operand.map(parsePart)) : UNREADABLE;
 }
 
 function parseCondition(row: Raw): Expression {
@@ -100,16 +100,16 @@ function conditionOf(kind: Condition['kind'], value: string): Expression {
 }
 
 /** Joins the parts. A single part is returned as it is, and no parts give a constant. */
-export function combined(kind: Combination['kind'], parts: readonly Expression[]): Expression {
+export function combineExpressions(kind: Combination['kind'], parts: readonly Expression[]): Expression {
   const [first, second] = parts;
   if (first === undefined) return { kind: 'constant', matches: kind === 'all-of' };
   return second === undefined ? first : { kind, parts };
 }
 
-export function unknownIn(expression: Expression): readonly string[] {
+export function unknownExpressionSettings(expression: Expression): readonly string[] {
   if (expression.kind === 'unknown') return expression.settings;
-  if (expression.kind === 'not') return unknownIn(expression.part);
-  return 'parts' in expression ? expression.parts.flatMap(unknownIn) : [];
+  if (expression.kind === 'not') return unknownExpressionSettings(expression.part);
+  return 'parts' in expression ? expression.parts.flatMap(unknownExpressionSettings) : [];
 }
 
 export function expressionText(expression: Expression, wordsFor: (condition: Condition) => string = conditionText): string {

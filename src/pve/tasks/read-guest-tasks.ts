@@ -15,7 +15,7 @@ export const MAX_GUEST_TASKS = 50;
 /** This many of the latest tasks are shown, however old they are. */
 export const LATEST_TASKS = 8;
 /** Further tasks are shown if they were active within this many seconds. */
-export const RECENT = 7 * DAY;
+export const RECENT_TASK_S = 7 * DAY;
 
 /** Reads the guest's latest tasks on its current node, and the one that holds its lock. Seeing other users' tasks needs Sys.Audit. */
 export async function readGuestTasks(
@@ -45,8 +45,8 @@ export async function readGuestTasks(
 /** Returns a gap if the node has dropped the tasks that would show who recently started or stopped the guest. */
 async function readDroppedGaps(call: Call, { node, uptime = 0, template }: Guest, tasks: readonly Task[]): Promise<Gaps> {
   const hasStartOrStop = tasks.some((task) => isTaskType(task, 'start') || stopsGuest(task));
-  if (template || hasStartOrStop || uptime >= RECENT || tasks.length >= MAX_GUEST_TASKS) return NO_GAPS;
-  const since = call.now() / 1000 - (uptime || RECENT);
+  if (template || hasStartOrStop || uptime >= RECENT_TASK_S || tasks.length >= MAX_GUEST_TASKS) return NO_GAPS;
+  const since = call.now() / 1000 - (uptime || RECENT_TASK_S);
   const keptSince = await readKeptSince(call, node, since);
   return mergeGaps(keptSince, droppedTaskGaps(new Map([[node, keptSince.data]]), since, call.now()));
 }
@@ -58,7 +58,7 @@ export async function readTasksOn(call: Call, node: string, vmid: number): Promi
 
 /** @param tasks newest first */
 export function recentTasks(tasks: readonly Task[], now: number): readonly Task[] {
-  return tasks.filter((task, index) => index < LATEST_TASKS || wasActiveAfter(task, now - RECENT));
+  return tasks.filter((task, index) => index < LATEST_TASKS || wasActiveAfter(task, now - RECENT_TASK_S));
 }
 
 function isRunning({ state }: Task): boolean {
@@ -84,7 +84,7 @@ export function withoutRefusedRequests({ haState }: Pick<Guest, 'haState'>, task
   return tasks.filter((task) => !(isHaRequest(task) && task.state === 'failed'));
 }
 
-export function isOpen({ state }: Task): boolean {
+export function isRunningOrHasProblem({ state }: Task): boolean {
   return state !== 'ok' && state !== 'closed';
 }
 
@@ -94,7 +94,7 @@ export function openTasks(tasks: readonly Task[]): readonly Task[] {
     tasks.some(
       (other) => other.type === type && (other.state === 'ok' || other.state === 'warning') && (other.start ?? 0) > start,
     );
-  return tasks.filter((task) => isOpen(task) && (task.state === 'running' || !hasLaterSuccess(task)));
+  return tasks.filter((task) => isRunningOrHasProblem(task) && (task.state === 'running' || !hasLaterSuccess(task)));
 }
 
 /** Quotes the log of the guest's newest task that failed or warned, unless a later run succeeded. */

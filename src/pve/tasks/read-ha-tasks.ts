@@ -24,7 +24,7 @@ const CARRIED_OUT_BY: readonly (readonly [request: Action, ...work: Action[]])[]
   ['ha-migrate', 'migrate'],
 ];
 
-export function canBeOfHa(task: Task): boolean {
+export function mayBeRunByHa(task: Task): boolean {
   return task.user === 'root@pam' && CARRIED_OUT_BY.some(([, ...work]) => isTaskType(task, ...work));
 }
 
@@ -32,9 +32,9 @@ export function canBeOfHa(task: Task): boolean {
  * Returns the request that HA carried out with this task. A request is carried out only once, so a later failback or restart
  * has none.
  */
-export function requestBehind(task: Task, tasks: readonly Task[]): Task | undefined {
+export function haRequestBehind(task: Task, tasks: readonly Task[]): Task | undefined {
   const [requestType, ...workTypes] = CARRIED_OUT_BY.find(([, ...actions]) => isTaskType(task, ...actions)) ?? [];
-  if (requestType === undefined || !canBeOfHa(task)) return undefined;
+  if (requestType === undefined || !mayBeRunByHa(task)) return undefined;
   const since = (task.start ?? 0) - MAX_REQUEST_WAIT_S;
   const earlierTasks = tasks
     .filter((other) => other !== task)
@@ -49,7 +49,7 @@ export function requestBehind(task: Task, tasks: readonly Task[]): Task | undefi
   if (request !== undefined || !isTaskType(task, 'start')) return request;
   // A guest that can't migrate live is started afterwards, so that start belongs to the migration's request.
   const migration = tasksSince.find((other) => isTaskType(other, 'migrate'));
-  return migration && requestBehind(migration, tasks);
+  return migration && haRequestBehind(migration, tasks);
 }
 
 export function isLogOfHa([first]: readonly LogLine[]): boolean {
@@ -62,7 +62,7 @@ export function isLogOfHa([first]: readonly LogLine[]): boolean {
  * Source: GET /nodes/{node}/tasks/{upid}/log, the first page of each, which other readers of that log share.
  */
 export async function readRunByHa(call: Call, tasks: readonly Task[]): Promise<Reading<ReadonlyMap<string, boolean>>> {
-  const { results, gaps } = await eachOnItsNode(call, tasks.filter(canBeOfHa), (_, task) =>
+  const { results, gaps } = await eachOnItsNode(call, tasks.filter(mayBeRunByHa), (_, task) =>
     readTaskLogUpTo(sharingLogOf(call, task), task.node, task.upid, 1),
   );
   return withGaps(new Map(results.flatMap(({ item, data }) => (data.gone ? [] : [[item.upid, isLogOfHa(data.lines)]]))), gaps);
@@ -90,7 +90,7 @@ export async function readRequestOutcome(
   };
   const taskList = await attemptReading(() => readTasks(call, inventory, query));
   const tasks = taskList.data?.tasks ?? [];
-  const task = tasks.findLast((other) => requestBehind(other, [request, ...tasks])?.upid === request.upid);
+  const task = tasks.findLast((other) => haRequestBehind(other, [request, ...tasks])?.upid === request.upid);
   const causes = await readCauses(call, task === undefined ? [] : [task], inventory.guests);
   return withGaps({ task, cause: task && causes.data.get(task.upid) }, taskList, causes);
 }

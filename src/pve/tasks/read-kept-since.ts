@@ -10,9 +10,9 @@ const ROTATES_AT_BYTES = 50_000;
 /** Besides the UPID and the status, a task's line in those files has the end time, two spaces and a line break. */
 const LINE_OVERHEAD_BYTES = 11;
 /** The cluster's list has only this many of each node's newest tasks. */
-export const IN_CLUSTER_LIST = 25;
+export const CLUSTER_LIST_TASKS_PER_NODE = 25;
 /** A row limit that returns every task, because it is more than the two files can hold. */
-export const ALL_TASKS = 5_000;
+export const ALL_TASKS_LIMIT = 5_000;
 
 /**
  * Returns the earliest end time in a node's whole list, or undefined if the list is too short for anything to have been
@@ -46,7 +46,7 @@ async function listsTaskEndedBy(call: Call, node: string, time: number): Promise
 async function isQuietSince(call: Call, node: string, time: number): Promise<boolean> {
   if (!(await call.rights.has('Sys.Audit', '/'))) return false;
   const nodeTasks = listOf((await call.get('/cluster/tasks', {})).data, 'tasks').filter((row) => row['node'] === node);
-  return nodeTasks.length > 0 && (nodeTasks.length < IN_CLUSTER_LIST || reachesBack(nodeTasks, time));
+  return nodeTasks.length > 0 && (nodeTasks.length < CLUSTER_LIST_TASKS_PER_NODE || reachesBack(nodeTasks, time));
 }
 
 /**
@@ -61,7 +61,7 @@ export async function readKeptSince(call: Call, node: string, time: number): Pro
     // Without this privilege, the token sees only its own tasks, which the answer says already.
     if (!(await call.rights.has('Sys.Audit', `/nodes/${node}`))) return undefined;
     if ((await isQuietSince(call, node, time)) || (await listsTaskEndedBy(call, node, time))) return undefined;
-    return keptSinceOf((await call.get('/nodes/{node}/tasks', { node }, { source: 'all', limit: ALL_TASKS })).data);
+    return keptSinceOf((await call.get('/nodes/{node}/tasks', { node }, { source: 'all', limit: ALL_TASKS_LIMIT })).data);
   });
   return withGaps(data, gaps);
 }

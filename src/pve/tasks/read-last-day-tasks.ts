@@ -2,7 +2,7 @@ import { attempt, capGaps, hiddenGaps, type Reading, withGaps } from '../../api/
 import { DAY } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
-import { IN_CLUSTER_LIST } from './read-kept-since.ts';
+import { CLUSTER_LIST_TASKS_PER_NODE } from './read-kept-since.ts';
 import {
   LONG_TASK_S,
   newestTaskFirst,
@@ -94,7 +94,7 @@ function findBusyNodes(tasks: readonly Task[], since: number): readonly string[]
   return [...new Set(tasks.map((task) => task.node))].sort().filter((node) => {
     const nodeTasks = tasks.filter((task) => task.node === node);
     return (
-      nodeTasks.length >= IN_CLUSTER_LIST &&
+      nodeTasks.length >= CLUSTER_LIST_TASKS_PER_NODE &&
       nodeTasks.every(({ state, start = 0 }) => state === 'running' || start > since - LONG_TASK_S)
     );
   });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseMatchers, parsePlaces, parseTargets } from '../tasks/read-notifications.ts';
+import { parseDestinations, parseMatchers, parseTargets } from '../tasks/read-notifications.ts';
 
 test('targets are enabled by default, and have a destination if known', () => {
   const places = new Map([['relay', 'smtp.example']]);
@@ -42,7 +42,7 @@ test('parses any number of conditions, and accepts a string instead of a list', 
 });
 
 test('a destination shows only server and recipients', () => {
-  const places = parsePlaces([
+  const places = parseDestinations([
     { name: 'relay', server: 'smtp.example', mailto: ['ops@example.com'], 'mailto-user': 'root@pam', username: 'u' },
     { name: 'silent' },
     { server: 'nameless' },

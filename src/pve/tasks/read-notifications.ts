@@ -3,7 +3,7 @@ import { toApiError } from '../../api/errors.ts';
 import { boolOf, listOf } from '../../api/lenient.ts';
 import { attempt, complete, gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
-import { expressionOf } from './match-expression.ts';
+import { parseMatcherExpression } from './match-expression.ts';
 
 type NotificationTarget = Readonly<ReturnType<typeof parseTargets>[number]>;
 
@@ -39,7 +39,7 @@ async function readDestinations(call: Call): Promise<Reading<ReadonlyMap<string,
     TARGET_TYPES.map((kind) =>
       attempt({}, async () => {
         try {
-          return parsePlaces((await call.get(`/cluster/notifications/endpoints/${kind}`, {})).data);
+          return parseDestinations((await call.get(`/cluster/notifications/endpoints/${kind}`, {})).data);
         } catch (thrown) {
           // Older releases have no webhook targets, so don't report this error as missing data.
           if (toApiError(thrown).kind === 'unsupported-by-this-release') return undefined;
@@ -54,7 +54,7 @@ async function readDestinations(call: Call): Promise<Reading<ReadonlyMap<string,
 }
 
 /** Maps a target's name to its destination. */
-export function parsePlaces(data: unknown): ReadonlyMap<string, string> {
+export function parseDestinations(data: unknown): ReadonlyMap<string, string> {
   return new Map(
     listOf(data, 'notification endpoints').flatMap((row) => {
       const name = cleaned(row['name']);
@@ -87,7 +87,7 @@ export function parseMatchers(data: unknown) {
     name,
     enabled: boolOf(row['disable']) !== true,
     targets: cleanedList(row['target']),
-    when: expressionOf(row),
+    when: parseMatcherExpression(row),
     comment: commentOf(row['comment']),
   }));
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseTasks, type TaskState } from './read-tasks.ts';
-import { joinable, joinByCause, taskStreaks } from './streaks.ts';
+import { joinableStreaks, joinByCause, taskStreaks } from './streaks.ts';
 
 const NIGHT = 1_795_000_000 - (1_795_000_000 % 86_400);
 
@@ -69,6 +69,6 @@ test.each([
     start: (task.start ?? 0) + i * 3_600,
   }));
   const streaks = taskStreaks(tasks, ['failed']);
-  const causes = new Map(joinable(streaks).map(({ last: { upid } }) => [upid, logs[Number(upid)] ?? '']));
+  const causes = new Map(joinableStreaks(streaks).map(({ last: { upid } }) => [upid, logs[Number(upid)] ?? '']));
   expect(joinByCause(streaks, causes, tasks).map(({ count }) => count)).toEqual(counts);
 });

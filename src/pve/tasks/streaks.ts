@@ -75,7 +75,7 @@ function streaksOfSubject(runs: readonly Task[], states: readonly TaskState[]): 
 }
 
 /** Returns the streaks whose logs `joinByCause` needs: those of backup jobs, where a node has more than one. */
-export function joinable(streaks: readonly Streak[]): readonly Streak[] {
+export function joinableStreaks(streaks: readonly Streak[]): readonly Streak[] {
   const jobStreaks = streaks.filter(({ last }) => isMultiGuestBackup(last));
   return [...groupBy(jobStreaks, ({ last }) => last.node).values()].filter((sameNode) => sameNode.length > 1).flat();
 }

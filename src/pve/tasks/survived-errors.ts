@@ -3,7 +3,7 @@
  * task's status doesn't show them, because it is OK all the same. No other module decides this.
  */
 
-import { messageOf, shortenError, wordsOf } from '../../logs/error-line.ts';
+import { messageOf, plainWordsOf, shortenError } from '../../logs/error-line.ts';
 import type { LogLine } from './read-task-log.ts';
 import { MAX_STATUS_CHARS } from './read-tasks.ts';
 import { backupStepOf } from './task-failure.ts';
@@ -130,7 +130,7 @@ function isErrorOfOtherProgram(line: string): boolean {
   // apt uses these prefixes, and succeeds even if it could fetch nothing.
   if (/^(?:E:|W: Failed) /.test(line)) return true;
   if (!line.includes('ERROR') || /^TASK |\b(?:VM|CT) Name: /.test(line)) return false;
-  return /\bERROR\b/.test(wordsOf(line));
+  return /\bERROR\b/.test(plainWordsOf(line));
 }
 
 export function isHarmful({ bearsOn }: SurvivedError): boolean {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { saysNoSpace } from '../../logs/error-line.ts';
 import { explanationOf } from './explanations.ts';
 import { taskExcerpt } from './failure-reason.ts';
-import { backupOutcomes, causeIn, describeFailedGuests, explainFailure } from './task-failure.ts';
+import { backupOutcomes, describeFailedGuests, describeTaskCause, explainFailure } from './task-failure.ts';
 
 const log = (...texts: string[]) => texts.map((text, i) => ({ n: i + 1, text }));
 const failed = (status: string) => ({ state: 'failed', status }) as const;
@@ -189,12 +189,12 @@ describe('a backup', () => {
     ],
     [failed('no such storage'), ['INFO: starting', 'TASK ERROR: no such storage'], undefined],
   ])('that ended as %j adds from its log %j', (task, lines, cause) => {
-    expect(causeIn({ lines: log(...lines), total: lines.length, gone: false }, task, [])).toBe(cause);
+    expect(describeTaskCause({ lines: log(...lines), total: lines.length, gone: false }, task, [])).toBe(cause);
   });
 
   test('says that only part of a long log was read', () => {
     const lines = log(...guest(100, 'ERROR: Backup of VM 100 failed - full'));
-    expect(causeIn({ lines, total: 90_000, gone: false }, failed('job errors'), [])).toMatchInlineSnapshot(
+    expect(describeTaskCause({ lines, total: 90_000, gone: false }, failed('job errors'), [])).toMatchInlineSnapshot(
       `"100: full; its log is long, and only part of it was read"`,
     );
   });
@@ -215,7 +215,7 @@ test('a guest whose old backups could not be pruned has its new one', () => {
 test('a start that timed out is not blamed on a reset that it did without', () => {
   const lines = log('failed to reset PCI device, but trying to continue');
   expect(
-    causeIn({ lines, total: 1, gone: false }, failed("start failed: command 'kvm' failed: got timeout"), []),
+    describeTaskCause({ lines, total: 1, gone: false }, failed("start failed: command 'kvm' failed: got timeout"), []),
   ).toBeUndefined();
 });
 

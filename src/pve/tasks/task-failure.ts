@@ -1,7 +1,7 @@
 /** Works out from a task's log why it failed and, for a backup, how each guest fared. */
 
 import { shortList } from '../../answer/units.ts';
-import { messageOf, shortenError, wordsOf } from '../../logs/error-line.ts';
+import { messageOf, plainWordsOf, shortenError } from '../../logs/error-line.ts';
 import { shapeOf } from '../../logs/log-excerpt.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
@@ -33,7 +33,7 @@ export interface GuestOutcome {
 type Ending = Pick<Task, 'state' | 'status'>;
 
 /** The analysis of a failed task's log. */
-export interface FailureReading {
+export interface FailureAnalysis {
   /** The line that says why the task failed. Undefined if it died, or if a backup's guests have reasons of their own. */
   readonly reason: string | undefined;
   /** The last line of a task that died. */
@@ -45,7 +45,7 @@ export interface FailureReading {
 const MAX_REASON_CHARS = 400;
 
 /** Searches the whole log for the reason of a failure, because the last line is often just a generic error. */
-export function explainFailure(lines: readonly LogLine[], { state, status }: Ending): FailureReading {
+export function explainFailure(lines: readonly LogLine[], { state, status }: Ending): FailureAnalysis {
   const texts = lines.map(({ text }) => text);
   const guestReasons = backupOutcomes(lines).flatMap(({ why }) => why ?? []);
   const hasDied = state === 'unknown';
@@ -63,9 +63,9 @@ const EXTERNAL_CAUSE =
   /time[d ]*out|signal|killed|interrupt|input\/output|i\/o error|broken pipe|connect|not (?:running|online)|memory|read-only|quorum|\block\b/i;
 
 /** Whether the log shows only the effect of something else, or no reason at all. */
-export function leavesCauseOpen({ reason }: Pick<FailureReading, 'reason'>, outcomes: readonly GuestOutcome[]): boolean {
+export function leavesCauseOpen({ reason }: Pick<FailureAnalysis, 'reason'>, outcomes: readonly GuestOutcome[]): boolean {
   const reasons = reason === undefined ? outcomes.flatMap(({ why }) => why ?? []) : [reason];
-  return reasons.length === 0 || reasons.some((text) => needsLog(text) || EXTERNAL_CAUSE.test(wordsOf(text)));
+  return reasons.length === 0 || reasons.some((text) => needsLog(text) || EXTERNAL_CAUSE.test(plainWordsOf(text)));
 }
 
 function lastMessage(lines: readonly string[]): string | undefined {
@@ -159,7 +159,7 @@ function findProgress(guestLines: readonly LogLine[], failure: string): Pick<Gue
 }
 
 /** Whether a run failed on each of several guests in the same way. That is one fault, such as a full storage, and not one each. */
-export function failedAsOne(outcomes: readonly GuestOutcome[]): boolean {
+export function allGuestsFailedAlike(outcomes: readonly GuestOutcome[]): boolean {
   const reasons = new Set(outcomes.map(({ why = '' }) => shapeOf(why)));
   return outcomes.length > 1 && reasons.size === 1 && outcomes.every(({ result }) => result === 'failed');
 }
@@ -234,7 +234,7 @@ function reasonForAnyGuest({ vmid, why = 'not finished' }: GuestOutcome): string
 }
 
 /** Whether a failed task's status is too generic to explain the failure without the log. */
-export function isVague({ status }: { readonly status: string | undefined }): boolean {
+export function hasVagueStatus({ status }: { readonly status: string | undefined }): boolean {
   return needsLog(status);
 }
 
@@ -242,7 +242,7 @@ export function isVague({ status }: { readonly status: string | undefined }): bo
  * Says in one table cell what a task's log adds to its status: its first warning, the guests that a backup missed, the first specific error
  * with a migration's target, or else where the log stops.
  */
-export function causeIn({ lines, total }: TaskLog, task: Ending, guests: readonly Guest[]): string | undefined {
+export function describeTaskCause({ lines, total }: TaskLog, task: Ending, guests: readonly Guest[]): string | undefined {
   if (task.state === 'warning') {
     const warning = firstWarning(lines.map(({ text }) => text));
     return warning && shortenError(warning, MAX_STATUS_CHARS);
@@ -251,7 +251,7 @@ export function causeIn({ lines, total }: TaskLog, task: Ending, guests: readonl
   const missed = describeFailedGuests(backupOutcomes(lines), lines.length >= total, guests);
   const target = lines.flatMap(({ text }) => migrationTarget(text) ?? [])[0];
   const reasonAddsToStatus = reason !== undefined && shortenError(reason, MAX_STATUS_CHARS) !== task.status;
-  const isUnclear = stopsAt === undefined && missed === undefined && !reasonAddsToStatus && isVague(task);
+  const isUnclear = stopsAt === undefined && missed === undefined && !reasonAddsToStatus && hasVagueStatus(task);
   // Fall back to the last output, as a hook script can give its reason in any words. It may be irrelevant, so keep the status too.
   const output = isUnclear ? lastOutput(lines) : undefined;
   const lastLine = stopsAt ?? output;

@@ -5,7 +5,7 @@
 
 import { oneLine } from '../plain-text.ts';
 import { SealedText } from '../sealed-text.ts';
-import { keyLinesIn, withoutKeyPart } from './key-lines.ts';
+import { findPrivateKeyLines, withoutKeyPart } from './key-lines.ts';
 
 export class JournalLine {
   /** Text has the host's local time, `Nov 30 07:00:01`; a structured line has microseconds since the epoch. */
@@ -49,7 +49,7 @@ export function sealJournal(items: readonly unknown[], redact: (text: string) =>
   const rows = items
     .map((item) => (typeof item === 'string' ? parseTextLine(item) : parseRecord(item)))
     .filter((row) => row !== undefined);
-  const keyLines = keyLinesIn(rows.map((row) => ('mark' in row ? undefined : row.message)));
+  const keyLines = findPrivateKeyLines(rows.map((row) => ('mark' in row ? undefined : row.message)));
   const redactedPrograms = new Map<string, string>();
   function redactProgram(name: string): string {
     const shown = redactedPrograms.get(name) ?? oneLine(redact(name), MAX_PROGRAM_CHARS);

@@ -52,7 +52,7 @@ function mayShowKey(line: string): boolean {
   return line.includes('PRIVATE KEY') || (line.length >= 60 && !line.slice(-60, -18).includes(' '));
 }
 
-/** Hides the word that {@link keyLinesIn} took for a part of a key, and keeps the line's prefix. */
+/** Hides the word that {@link findPrivateKeyLines} took for a part of a key, and keeps the line's prefix. */
 export function withoutKeyPart(line: string): string {
   return closesPrivateKey(line) ? line.replace(END_LINE, REDACTED) : line.replace(ONLY_WORD, `$1${REDACTED}`);
 }
@@ -61,7 +61,7 @@ export function withoutKeyPart(line: string): string {
  * Returns the indexes of the lines that only their neighbours show to be part of a key: its short last line, and lines of an
  * unusual width. Other lines between BEGIN and END stay, or anyone who can get a BEGIN line logged could blank the log.
  */
-export function keyLinesIn(lines: Lines): ReadonlySet<number> {
+export function findPrivateKeyLines(lines: Lines): ReadonlySet<number> {
   const keyLines = new Set<number>();
   let previousEnd = 0;
   // The last index that the latest BEGIN line can reach, or -1 if no key is open.

@@ -5,14 +5,14 @@ import { hideSpans, type Span } from '../hide.ts';
 import { REDACTED, type Scrubbed } from '../marker.ts';
 import { SHELL_WORD } from '../shell-words.ts';
 import { isHarmless } from './harmless.ts';
-import { looksChosen, UUID } from './looks.ts';
+import { looksLikeChosenPassword, UUID } from './looks.ts';
 
 /** How `set -x`, sudo, cron, Proxmox and other programs announce a command. */
 const COMMAND_PREFIX =
   /(?:^|[:\]] )\+{1,8} |\bCOMMAND=|\bCMD \(|\bcommand '|\b(?:run|running(?: command)?|exec|executing|cmd): /i;
 
 /** Returns the span of the command that a line quotes, if any. */
-export function commandIn(line: string): Span | undefined {
+export function findLoggedCommand(line: string): Span | undefined {
   const prefix = COMMAND_PREFIX.exec(line);
   if (prefix === null) return undefined;
   const start = prefix.index + prefix[0].length;
@@ -60,7 +60,7 @@ const HEX_ID = /^[\da-f]{20,48}$/;
 
 function isPassword({ value, program, previous, writtenTo }: Argument): boolean {
   if (value.includes(REDACTED) || isHarmless(value)) return false;
-  if (looksChosen(value)) return true;
+  if (looksLikeChosenPassword(value)) return true;
   if (writtenTo !== undefined && /^(?:echo|printf)$/.test(program)) return SECRET_FILE.test(writtenTo);
   if (PASSWORD_COMMAND_OPTION.test(previous)) return /^(?:echo|printf) /.test(value);
   if (TAKES_TEXT.test(program) || /^[/-]/.test(value)) return false;
@@ -76,7 +76,7 @@ const ARGUMENT_PARTS = /^((?:[\w-]{1,64}=)?["']?)(.*?)["']?$/s;
 const MAX_PROGRAM_CHARS = 64;
 
 export function scrubLoggedCommand(line: string): Scrubbed {
-  const command = commandIn(line);
+  const command = findLoggedCommand(line);
   if (command === undefined) return { text: line, redacted: 0 };
   const words = [...line.slice(command.start, command.end).matchAll(SHELL_WORD)];
   const wordAt = (at: number): string => words[at]?.[0] ?? '';

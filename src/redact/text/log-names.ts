@@ -24,10 +24,10 @@ const IDENTIFIER_ENDING = new RegExp(
 const HARMLESS_KEY_QUALIFIER = /^(?:public|pub|host|gpg|pgp|kernel|missing|ssh|sort|cache|primary|config)$/;
 
 export function mayNameSecret(name: string): boolean {
-  return ['secret', 'suspect'].includes(meaningOf(name));
+  return ['secret', 'suspect'].includes(classifyValueName(name));
 }
 
-export function meaningOf(name: string): Meaning {
+export function classifyValueName(name: string): Meaning {
   const words = wordsOf(name);
   const lastWord = words.at(-1) ?? '';
   if (isSecretName(name)) return 'secret';

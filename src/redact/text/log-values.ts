@@ -9,8 +9,8 @@ import type { Scrubbed } from '../marker.ts';
 import { REST_OF_ARGUMENT } from '../shell-words.ts';
 import { isWorkingDirectory } from '../working-directory.ts';
 import { isHarmless } from './harmless.ts';
-import { commandIn } from './log-commands.ts';
-import { mayNameSecret, meaningOf } from './log-names.ts';
+import { findLoggedCommand } from './log-commands.ts';
+import { classifyValueName, mayNameSecret } from './log-names.ts';
 import { looksLikeToken, looksRandom, UUID } from './looks.ts';
 
 const NAME = String.raw`(?<![\w./@!-])[A-Za-z_][\w.-]{0,63}`;
@@ -51,7 +51,7 @@ const USER_AND_PASSWORD = /^[\w.@-]+:[^:]+$/;
 function isSecretAssignment(candidate: Candidate): boolean {
   const { before, rest, value } = candidate;
   const name = leadingName(before);
-  const meaning = meaningOf(name);
+  const meaning = classifyValueName(name);
   if (meaning === 'secret') return mayBeSecret(candidate) && !isWorkingDirectory(before + rest, 0);
   // In lower case, `key=` and `auth=` often name a setting or a method.
   const isVariable = /^[A-Z]/.test(name);
@@ -103,7 +103,7 @@ function isSecretWord(value: string, lead: string, isCommand: boolean): boolean 
   if (!isToken && !looksRandom(word, MIN_RANDOM_CHARS)) return false;
   if (PUBLIC_KEY_TYPE.test(lead)) return false;
   const [, qualifier = '', name = '', separator = ''] = LABEL.exec(lead) ?? [];
-  const meaning = meaningOf(name.startsWith('key') ? `${qualifier} ${name}` : name);
+  const meaning = classifyValueName(name.startsWith('key') ? `${qualifier} ${name}` : name);
   if (meaning === 'identifier') return false;
   if (isToken || meaning === 'secret') return true;
   if (meaning === 'suspect') return !KEY_ID.test(word);
@@ -118,7 +118,7 @@ export function scrubQuotedAssignments(line: string): Scrubbed {
 }
 
 export function scrubLoggedValues(line: string): Scrubbed {
-  const isCommand = commandIn(line) !== undefined;
+  const isCommand = findLoggedCommand(line) !== undefined;
   return applyScrubbers(line, [
     (text) => hideAfterPrefix(text, HEADER, isSecretHeader),
     (text) => hideAfterPrefix(text, ASSIGNMENT, isSecretAssignment),

@@ -98,7 +98,7 @@ const MAX_PASSWORD_CHARS = 64;
 const AT_SIGN_WITHOUT_DOT = /^[^.]*@[^.]*$/;
 
 /** Whether an argument of a command looks like a password that somebody chose: `Autumn2025!`, `P@ssw0rd`. */
-export function looksChosen(word: string): boolean {
+export function looksLikeChosenPassword(word: string): boolean {
   if (word.length < MIN_PASSWORD_CHARS || word.length > MAX_PASSWORD_CHARS || SHELL_SYNTAX.test(word) || VOLUME.test(word))
     return false;
   const hasSymbol = /[!#$%&*?^]/.test(word) || (AT_SIGN_WITHOUT_DOT.test(word) && /[A-Z]/.test(word));

@@ -27,7 +27,7 @@ function isHarmlessAbsence({ check, severity }: SavedFinding): boolean {
 }
 
 /** Whether a storage that went away as usual has now stayed away for longer than usual. */
-export function hasOverslept(finding: CurrentFinding, { told: savedKeys = [] }: SavedRun): boolean {
+export function isAwayLongerThanUsual(finding: CurrentFinding, { told: savedKeys = [] }: SavedRun): boolean {
   return finding.isUnexpectedAbsence === true && savedKeys.includes(usualAbsenceKey(finding));
 }
 
@@ -36,7 +36,7 @@ export function hasOverslept(finding: CurrentFinding, { told: savedKeys = [] }: 
  *
  * @param earlierVersions has a key for each finding that the earlier report had too
  */
-export function listSleeping(
+export function listUsualStorageAbsences(
   findings: readonly CurrentFinding[],
   earlierVersions: ReadonlyMap<CurrentFinding, unknown>,
   { told: savedKeys = [] }: SavedRun,

@@ -67,7 +67,7 @@ function worstOfEach<F extends SavedFinding>(findings: readonly F[], keyOf: KeyO
  * Returns `nas` for `pve1/nas`, or undefined if the name doesn't begin with the node. A storage is named with its node only
  * while no other node is affected.
  */
-export function withoutNode({ on, node }: SavedFinding): string | undefined {
+export function nameWithoutNode({ on, node }: SavedFinding): string | undefined {
   return node !== undefined && on.startsWith(`${node}/`) ? on.slice(node.length + 1) : undefined;
 }
 
@@ -83,7 +83,7 @@ function createRenameLookup(
       return name === undefined ? undefined : keyOf(old.check, name, old.fault);
     });
   const byName = indexBy(({ on }) => on);
-  const byStorage = indexBy(withoutNode);
+  const byStorage = indexBy(nameWithoutNode);
   const byDevice = indexBy(({ device }) => device);
   const byGuest = indexBy(({ vmid }) => (release === 'unrecorded' ? vmid?.toString() : undefined));
 
@@ -96,7 +96,7 @@ function createRenameLookup(
     // A run of this release can have carried a finding over, or not have known its exact object.
     const { formerNames = [], formerCheck } = finding;
     const candidates = [
-      ...[finding.on, ...formerNames, withoutNode(finding)].flatMap((name) => lookUp(byName, name)),
+      ...[finding.on, ...formerNames, nameWithoutNode(finding)].flatMap((name) => lookUp(byName, name)),
       ...(formerCheck === undefined ? [] : (byName.get(keyOf(formerCheck, finding.on, finding.fault)) ?? [])),
       ...lookUp(byStorage, finding.on),
       ...lookUp(byDevice, finding.device),

@@ -22,7 +22,7 @@ export function toDo(advice: string, label = 'To do'): Step {
  * Returns one step for each distinct advice (`remark`) among the findings. A step names its objects unless it applies to
  * all.
  */
-export function stepsFor(findings: readonly CurrentFinding[], label = 'To do'): readonly Step[] {
+export function adviceSteps(findings: readonly CurrentFinding[], label = 'To do'): readonly Step[] {
   const variants = [...groupBy(findings, ({ remark }) => remark)].slice(0, MAX_STEPS);
   return variants.flatMap(([remark, group]) => {
     if (!remark) return [];

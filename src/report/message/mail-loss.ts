@@ -11,8 +11,8 @@ import type { Comparison } from '../compare/compare-findings.ts';
 import { hasLostVisibility } from '../compare/compare-visibility.ts';
 import { unreadNames } from '../compare/lasting-gaps.ts';
 import type { News } from '../compare/news.ts';
-import { stepsFor, toDo } from './mail-advice.ts';
-import { atMost, type Item } from './mail-alarms.ts';
+import { adviceSteps, toDo } from './mail-advice.ts';
+import { capMailLines, type Item } from './mail-alarms.ts';
 
 const MAX_NAMED = 2;
 
@@ -38,11 +38,11 @@ export function lossExplanation({ comparison, newlyUnread }: News): Pick<Item, '
   const unread = newlyUnread.filter(({ fault }) => !hasOutageAlarm || fault !== WHOLE_NODE);
   if (hasOutageAlarm || unread.length > 0)
     return {
-      details: atMost(
+      details: capMailLines(
         MAX_NAMED,
         unread.flatMap(({ figures }) => figures ?? []),
       ),
-      advice: stepsFor(unread),
+      advice: adviceSteps(unread),
     };
   return { details: [], advice: [toDo(chooseAdvice(comparison))] };
 }

@@ -69,7 +69,7 @@ export function plainAddress(remote: string): string {
 }
 
 /** Identifies a machine by its IPv4 address or its IPv6 /64, since a machine can use any address in its /64. */
-export function ownerOf(remote: string): string {
+export function machineKey(remote: string): string {
   const address = plainAddress(remote);
   const network = isIP(address) === 6 ? parseIpRange(`${address}/64`) : undefined;
   if (network === undefined) return address;

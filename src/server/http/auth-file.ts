@@ -206,7 +206,7 @@ function parseCallers(text: string, options: AuthFileOptions): readonly Register
     const hasUnknownCluster = (entry.clusters ?? []).some((name) => !options.clusters.includes(name));
     if (hasUnknownCluster) reject('clusters', 'names a cluster that is not configured', options.clusters.join(', '));
     const toolsets = entry.toolsets && problems.take(fieldName('toolsets'), selectToolsets(entry.toolsets));
-    const expiresAt = entry.expires === undefined ? undefined : timeOf(asIsoDay(entry.expires));
+    const expiresAt = entry.expires === undefined ? undefined : parseExpiryTime(asIsoDay(entry.expires));
     if (Number.isNaN(expiresAt)) reject('expires', 'is not a time', 'a date such as 2027-01-31, or an ISO time');
     return {
       caller: {
@@ -263,7 +263,7 @@ function checkCredentials(
 }
 
 /** Parses an ISO date or timestamp into epoch milliseconds, or NaN if invalid. The time zone defaults to UTC. */
-export function timeOf(text: string): number {
+export function parseExpiryTime(text: string): number {
   const match = /^(\d{4}-\d{2}-\d{2})(?:T(\d{2}:\d{2}(?::\d{2}(?:\.\d{1,9})?)?)(Z|[+-]\d{2}:\d{2})?)?$/.exec(text);
   const [, day = '', clock = '00:00', zone = 'Z'] = match ?? [];
   return Date.parse(`${day}T${clock}${zone}`);

@@ -45,7 +45,7 @@ function readBytes(request: IncomingMessage): Promise<Buffer | undefined> {
 }
 
 /** Counts the messages in a body and detects whether it opens a long-lived stream. */
-export function messagesIn(json: unknown): { readonly count: number; readonly listens: boolean } {
+export function inspectMessages(json: unknown): { readonly count: number; readonly listens: boolean } {
   const messages = Array.isArray(json) ? json : [json];
   const listens = messages.some((message: unknown) => methodOf(message) === 'subscriptions/listen');
   return { count: Math.max(1, messages.length), listens };

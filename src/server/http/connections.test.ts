@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
-import { ownerOf, parsePeers } from './address.ts';
-import { boundConnections, isShared } from './connections.ts';
+import { machineKey, parsePeers } from './address.ts';
+import { isSharedAddress, limitConnections } from './connections.ts';
 
 const opened: { destroy(): unknown }[] = [];
 let server: Server | undefined;
@@ -16,7 +16,7 @@ afterEach(() => {
 async function openBounded(isExempt: () => boolean, most: number): Promise<() => Promise<{ socket: Socket; isIn: boolean }>> {
   const bounded = createServer();
   turnedAway = [];
-  boundConnections(bounded, { isExempt, most, refused: (address) => turnedAway.push(address) });
+  limitConnections(bounded, { isExempt, most, refused: (address) => turnedAway.push(address) });
   bounded.on('connection', (socket) => {
     opened.push(socket.on('error', () => undefined));
     if (!socket.destroyed) socket.write('in');
@@ -61,12 +61,12 @@ it('only a trusted proxy, or one on this machine, counts as a proxy', () => {
   const proxy = { kind: 'proxy', header: 'x-user', peers, file: undefined } as const;
   const bearer = { kind: 'bearer', file: 'x' } as const;
   const addresses = ['127.0.0.1', '::1', '::ffff:127.0.0.1', '192.0.2.7', '::ffff:192.0.2.7', '198.51.100.1', ''];
-  expect(addresses.filter((address) => isShared(address, proxy))).toEqual(addresses.slice(0, 5));
-  expect(addresses.filter((address) => isShared(address, bearer))).toEqual(addresses.slice(0, 3));
+  expect(addresses.filter((address) => isSharedAddress(address, proxy))).toEqual(addresses.slice(0, 5));
+  expect(addresses.filter((address) => isSharedAddress(address, bearer))).toEqual(addresses.slice(0, 3));
 });
 
 it('IPv6 addresses are grouped by /64, but IPv4 addresses count individually', () => {
-  const owners = (...addresses: string[]) => [...new Set(addresses.map(ownerOf))];
+  const owners = (...addresses: string[]) => [...new Set(addresses.map(machineKey))];
   expect(owners('2001:db8:0:1::5', '2001:db8:0:1:ffff:1:2:3', '2001:db8:0:1::')).toEqual(['2001:db8:0:1::/64']);
   expect(owners('2001:db8::5', '2001:db8::1:0:0:5', '2001:db8:0:0:9:8:7:6')).toEqual(['2001:db8:0:0::/64']);
   expect(owners('fe80::1%eth0', 'fe80::2%eth1')).toEqual(['fe80:0:0:0::/64']);

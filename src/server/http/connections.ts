@@ -1,6 +1,6 @@
 import type { Server } from 'node:net';
 import { isLoopback } from '../../config/loopback.ts';
-import { isPeer, ownerOf, plainAddress } from './address.ts';
+import { isPeer, machineKey, plainAddress } from './address.ts';
 import { createLimiter } from './limiter.ts';
 import type { AuthMode } from './options.ts';
 
@@ -22,7 +22,7 @@ export interface ConnectionBounds {
 }
 
 /** Limits the connections in total and per address. Connections beyond a limit are closed before anything is read from them. */
-export function boundConnections(
+export function limitConnections(
   server: Server,
   { isExempt, refused, most: maxPerAddress = MAX_PER_ADDRESS }: ConnectionBounds,
 ): void {
@@ -33,7 +33,7 @@ export function boundConnections(
   server.on('connection', (socket) => {
     const { remoteAddress = '' } = socket;
     if (isExempt(remoteAddress)) return;
-    const admission = limiter.admit(ownerOf(remoteAddress), limits);
+    const admission = limiter.admit(machineKey(remoteAddress), limits);
     if (admission.refused === undefined) {
       socket.once('close', admission.release);
       return;
@@ -44,6 +44,6 @@ export function boundConnections(
 }
 
 /** Whether many callers can come from the same address: a trusted proxy, or this machine. */
-export function isShared(address: string, auth: AuthMode): boolean {
+export function isSharedAddress(address: string, auth: AuthMode): boolean {
   return isLoopback(plainAddress(address)) || (auth.kind === 'proxy' && isPeer(auth.peers, address));
 }

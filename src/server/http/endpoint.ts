@@ -10,7 +10,7 @@ import type { Metrics } from '../metrics.ts';
 import type { Runtime } from '../runtime.ts';
 import type { AuthFile } from './auth-file.ts';
 import { authenticate, takeOwnTokens } from './authenticate.ts';
-import { messagesIn, readJson } from './body.ts';
+import { inspectMessages, readJson } from './body.ts';
 import {
   allowOrigin,
   answerPreflight,
@@ -140,7 +140,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     const exchange = track(request, response, admission.release);
     const body = await readJson(request);
     if (body.refusal !== undefined) return body.refusal;
-    const { count, listens } = messagesIn(body.json);
+    const { count, listens } = inspectMessages(body.json);
     // The first message of a batch has been counted already.
     const batchOverload = admission.add(count - 1);
     if (batchOverload !== undefined) return overloadRefusal(batchOverload);

@@ -37,7 +37,7 @@ export function parseWebUrl(text: string): Parsed<URL> {
  *
  * @param hasCallers whether callers are identified by their tokens and listed in a file
  */
-export function oauthOptions(flags: OAuthFlags, hasCallers: boolean, problems: Problems): OAuthOptions | undefined {
+export function parseOAuthOptions(flags: OAuthFlags, hasCallers: boolean, problems: Problems): OAuthOptions | undefined {
   const { oauthIssuer: issuer, publicUrl, oauthAudience, oauthScope = [] } = flags;
   if (issuer === undefined) {
     const dependentFlags = { '--public-url': publicUrl, '--oauth-audience': oauthAudience, '--oauth-scope': flags.oauthScope };

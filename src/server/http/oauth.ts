@@ -4,7 +4,7 @@ import { type JWTPayload, jwtVerify } from 'jose';
 import { systemClock } from '../../util/time/clock.ts';
 import type { OAuthOptions } from './oauth-options.ts';
 import { providerKeys } from './provider-keys.ts';
-import { expired, faultOf, idToken, type TokenFault, wrongIssuer } from './token-faults.ts';
+import { expiredFault, idTokenFault, type TokenFault, toTokenFault, wrongIssuerFault } from './token-faults.ts';
 
 /** Only signatures that a public key checks: with a shared key, whoever can check a token could also make one. */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA', 'Ed25519'];
@@ -43,12 +43,12 @@ export function createOAuth({ issuer, resource, audience, scopes }: OAuthOptions
         const checks = { audience, algorithms: ALGORITHMS, requiredClaims: ['exp'], clockTolerance: CLOCK_LEAD_S };
         const { payload: claims, protectedHeader } = await jwtVerify(token, provider.keyFor, checks);
         // Checked here, because the issuer's spelling is known only once the keys have been read.
-        if (claims.iss !== provider.issuer()) return { fault: wrongIssuer(claims, provider.issuer()) };
-        if ([claims['typ'], claims['token_use'], protectedHeader.typ].some(namesIdToken)) return { fault: idToken(claims) };
+        if (claims.iss !== provider.issuer()) return { fault: wrongIssuerFault(claims, provider.issuer()) };
+        if ([claims['typ'], claims['token_use'], protectedHeader.typ].some(namesIdToken)) return { fault: idTokenFault(claims) };
         // Check the expiry again, because `clockTolerance` has relaxed it too.
-        return (claims.exp ?? 0) * 1000 > systemClock.now() ? { claims } : { fault: expired(claims) };
+        return (claims.exp ?? 0) * 1000 > systemClock.now() ? { claims } : { fault: expiredFault(claims) };
       } catch (thrown) {
-        return { fault: faultOf(thrown, audience) };
+        return { fault: toTokenFault(thrown, audience) };
       }
     },
   };

@@ -2,7 +2,7 @@ import type { BlockList } from 'node:net';
 import { isLoopback } from '../../config/loopback.ts';
 import { Problems } from '../../config/problems.ts';
 import { isWildcard, type ListenAddress, parseListenAddress, parsePeers, urlHost } from './address.ts';
-import { type OAuthFlags, type OAuthOptions, oauthOptions } from './oauth-options.ts';
+import { type OAuthFlags, type OAuthOptions, parseOAuthOptions } from './oauth-options.ts';
 
 /** The raw `serve --http` flags. An empty `http` or `metrics` means the default address. */
 export interface HttpFlags extends OAuthFlags {
@@ -77,7 +77,7 @@ export function httpOptions(flags: HttpFlags): HttpOptions {
   const listen = problems.take('--http', parseListenAddress(flags.http, DEFAULT_LISTEN)) ?? DEFAULT_LISTEN;
   const isLocal = isLoopback(listen.host);
   const auth = parseAuthMode(flags, isLocal, problems);
-  const oauth = oauthOptions(flags, auth.kind === 'bearer', problems);
+  const oauth = parseOAuthOptions(flags, auth.kind === 'bearer', problems);
   const publicHost = oauth === undefined ? [] : [oauth.resource.host];
   const hosts = allowedHostNames([...(flags.allowedHost ?? []), ...publicHost], listen, problems);
   const origins = new Set((flags.allowedOrigin ?? []).flatMap((text) => parseOrigin(text, problems)));

@@ -25,9 +25,9 @@ const DETAIL_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   [errors.JWSSignatureVerificationFailed.code]: "the token's signature is wrong",
 };
 
-export function faultOf(thrown: unknown, audience: string): TokenFault {
+export function toTokenFault(thrown: unknown, audience: string): TokenFault {
   if (thrown instanceof NoKeys) return { kind: 'no-keys', detail: `the provider's keys can't be read: ${thrown.message}` };
-  if (thrown instanceof errors.JWTExpired) return expired(thrown.payload);
+  if (thrown instanceof errors.JWTExpired) return expiredFault(thrown.payload);
   // The library checks the claims after the signature.
   if (thrown instanceof errors.JWTClaimValidationFailed) return claimFault(thrown, audience);
   const detail = thrown instanceof errors.JOSEError ? DETAIL_BY_ERROR_CODE[thrown.code] : undefined;
@@ -49,15 +49,15 @@ function claimFault({ claim, reason, payload }: errors.JWTClaimValidationFailed,
   return { kind: 'invalid', detail: `${nameToken(payload)} has no valid ${claim}` };
 }
 
-export function expired(claims: JWTPayload): TokenFault {
+export function expiredFault(claims: JWTPayload): TokenFault {
   return { kind: 'expired', detail: `${nameToken(claims)} expired at ${timeText(claims.exp)}` };
 }
 
-export function wrongIssuer(claims: JWTPayload, issuer: string): TokenFault {
+export function wrongIssuerFault(claims: JWTPayload, issuer: string): TokenFault {
   return { kind: 'issuer', detail: `${nameToken(claims)} has iss ${quoteForLog(claims.iss)}, not ${quoteForLog(issuer)}` };
 }
 
-export function idToken(claims: JWTPayload): TokenFault {
+export function idTokenFault(claims: JWTPayload): TokenFault {
   return { kind: 'id-token', detail: `${nameToken(claims)} is an ID token; the client must send the access token` };
 }
 

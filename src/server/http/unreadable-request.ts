@@ -9,7 +9,7 @@ export const MAX_HEADER_BYTES = MAX_HEADER_KIB * 1024;
  * Returns the refusal for a parser error (`HPE_...`) or a timeout. Undefined if the connection itself failed, so that
  * nothing was refused.
  */
-export function refusalFor(error: Error): Refusal | undefined {
+export function refusalForClientError(error: Error): Refusal | undefined {
   const code = 'code' in error ? String(error.code) : '';
   if (code === 'HPE_HEADER_OVERFLOW') {
     const message = `The request's headers are larger than ${MAX_HEADER_KIB} KiB.`;

@@ -3,7 +3,7 @@ import type { Answer } from '../../answer/answer.ts';
 import { inOrder } from '../../answer/page.ts';
 import { bool, extra, int, list, record, type SortKey, table, text, whole } from '../../answer/spec.ts';
 import { counted, inSentence } from '../../answer/units.ts';
-import { hasNews } from '../../answer/weigh-gaps.ts';
+import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import { ApiError } from '../../api/errors.ts';
 import { attemptReading, complete, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { changeText } from '../../findings/advice.ts';
@@ -21,8 +21,8 @@ import { describeUseLevel } from '../../models/access/access-verbs.ts';
 import type { KnownObjects } from '../../models/access/dangling-entries.ts';
 import { type AccessFacts, blockedText, factsOf, type Holder, holdersOf, rightsOf } from '../../models/access/holders.ts';
 import { readActivity } from '../../models/access/last-activity.ts';
-import { guestCoverageAt, objectPath, poolsOf } from '../../models/access/read-acl-object.ts';
-import { knownObjects } from '../../models/access/read-known-objects.ts';
+import { guestCoverageAt, readPoolMembership, resolveAclPath } from '../../models/access/read-acl-object.ts';
+import { readKnownObjects } from '../../models/access/read-known-objects.ts';
 import { readOpenLogins } from '../../models/firewall/read-open-logins.ts';
 import { type AccessData, type AccessUser, readAccess } from '../../pve/access/read-access.ts';
 import { guestsIn } from '../../pve/access/read-pools.ts';
@@ -34,7 +34,7 @@ import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type ArgsOf, defineTool } from '../common/define-tool.ts';
-import { firstLines, namesThat } from '../common/first-lines.ts';
+import { firstLines, namesWithVerb } from '../common/first-lines.ts';
 import {
   ACCESS_LISTS,
   ACCESS_TABLES,
@@ -122,9 +122,9 @@ async function reviewObject(
   call: Call,
   inventory: Inventory,
 ): Promise<Answer<typeof output>> {
-  const path = await objectPath(call, args.on ?? '/', inventory);
+  const path = await resolveAclPath(call, args.on ?? '/', inventory);
   const guestGaps = path.startsWith('/vms/') ? await guestCoverageAt(call, path, inventory) : NO_GAPS;
-  const pools = await poolsOf(call, path, inventory);
+  const pools = await readPoolMembership(call, path, inventory);
   const allGaps = mergeGaps(gaps, guestGaps, pools.gaps);
   const facts = factsOf(data, call.now(), pools.poolsOf);
   if (facts === undefined || facts.users === undefined) {
@@ -282,7 +282,7 @@ async function reviewCluster(call: Call, data: AccessData, gaps: Gaps, inventory
       gaps,
     };
   }
-  const { data: known, ...objectGaps } = await knownObjects(call, inventory);
+  const { data: known, ...objectGaps } = await readKnownObjects(call, inventory);
   const baseFindings = accessFindings(facts, known);
   const logins = passwordOnlyAdministrators(baseFindings).length === 0 ? complete([]) : await readOpenLogins(call, inventory);
   const findings = withOpenLogins(baseFindings, logins.data);
@@ -292,7 +292,7 @@ async function reviewCluster(call: Call, data: AccessData, gaps: Gaps, inventory
     ...firstLines(
       [worstSentence(findings, gaps), facts.users === undefined && 'Users, tokens and second factors could not be checked'],
       findings.length > 0 && `${counted(warnings, 'warning')}, ${findings.length - warnings} info`,
-      admins.length > 0 && `${namesThat(admins, 'has', 'have')} admin rights`,
+      admins.length > 0 && `${namesWithVerb(admins, 'has', 'have')} admin rights`,
     ),
     sections: {
       summary: {
@@ -332,10 +332,10 @@ function worstSentence(findings: readonly AccessFinding[], gaps: Gaps): string {
   const [worst] = inOrder(findings, findingKey);
   if (worst?.code === 'admin-without-second-factor') {
     const names = findings.filter(({ code }) => code === worst.code).map(({ subject }) => subject);
-    return `${namesThat(names, 'is an administrator', 'are administrators')} without a second factor`;
+    return `${namesWithVerb(names, 'is an administrator', 'are administrators')} without a second factor`;
   }
   if (worst?.severity === 'warning') return `${worst.subject} needs attention (${worst.what})`;
-  return hasNews(gaps) ? NONE_SEEN : 'No problems found with users, tokens or permissions';
+  return hasUnexpectedGaps(gaps) ? NONE_SEEN : 'No problems found with users, tokens or permissions';
 }
 
 const FACTOR_SUFFIXES = {
@@ -416,7 +416,7 @@ function whoCan(activeHolders: readonly Holder[], privilege: string | undefined,
     return privilege === undefined ? `${who} ${topLevelText(activeHolders)}` : `${who} has ${privilege}`;
   }
   const namesOrNobody = (group: readonly Holder[]) => (group.length === 0 ? ['Nobody'] : group.map(({ principal }) => principal));
-  if (privilege !== undefined) return `${namesThat(namesOrNobody(activeHolders), 'has', 'have')} ${privilege}`;
+  if (privilege !== undefined) return `${namesWithVerb(namesOrNobody(activeHolders), 'has', 'have')} ${privilege}`;
   const writers = activeHolders.filter((holder) => holder.level === 'has admin rights' || holder.level === 'can make changes');
   return `${inSentence(namesOrNobody(writers), 'and', 3)} can make changes`;
 }

@@ -15,7 +15,7 @@ import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
 import { serverChecks } from '../../health/backup-server/catalog.ts';
 import { onEveryServer, type ServerFacts } from '../../health/backup-server/check.ts';
 import { unreadServerCheck } from '../../health/backup-server/unread-server.ts';
-import { type ClaimsOn, retiredBy } from '../../models/backup-server/claims.ts';
+import { type ClaimsOn, whyRetired } from '../../models/backup-server/claims.ts';
 import type { Reports } from '../../models/backup-server/read-reports.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -42,7 +42,7 @@ export async function judgeReports(
   claimsOn: ClaimsOn,
 ): Promise<Judgement<CheckOn<ServerFacts>>> {
   const { entries: acceptances } = await entriesFor(health, undefined);
-  const facts: ServerFacts = { reports, unread, retired: (group) => retiredBy(claimsOn(group)) };
+  const facts: ServerFacts = { reports, unread, retired: (group) => whyRetired(claimsOn(group)) };
   return runChecks(CHECKS, facts, {
     by: checkContext(now * 1000, health.thresholds),
     acceptances,

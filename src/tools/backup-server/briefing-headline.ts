@@ -12,7 +12,7 @@ import { countOf } from '../../pbs/snapshots/read-snapshots.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { asClause } from '../../util/words/phrase.ts';
 import { byObject } from './briefing-findings.ts';
-import { ledBy, unansweredClauses } from './unanswered.ts';
+import { prefixWithClauses, unansweredClauses } from './unanswered.ts';
 
 const PART_NAMES: readonly (readonly [ReportPart, string])[] = [
   ['backups', 'backups'],
@@ -46,7 +46,10 @@ export function briefingLines(serverData: Reports, findings: readonly Problem[],
   const size = `${counted(datastoreCount, `${visiblePrefix(gaps.datastores)}datastore`)}, ${counted(countOf(survey.groups), 'snapshot')} listed`;
   return {
     // The gaps lead, unless a finding is critical.
-    headline: worst?.severity === 'critical' ? sentences([verdict, ...gapClauses.map(capitalise)]) : ledBy(gapClauses, verdict),
+    headline:
+      worst?.severity === 'critical'
+        ? sentences([verdict, ...gapClauses.map(capitalise)])
+        : prefixWithClauses(gapClauses, verdict),
     subline:
       sentences([
         findings.length > 0 && `${countsBySeverity(findings)} on ${servers}`,

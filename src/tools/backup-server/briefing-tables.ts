@@ -2,10 +2,10 @@
 
 import { bytes, duration, forecast, int, list, number, percent, type RowOf, table, text, time } from '../../answer/spec.ts';
 import { counted, formatBytes, shareOf, shortList } from '../../answer/units.ts';
-import { countMarks } from '../../health/backup-server/backups.ts';
+import { countByVerification } from '../../health/backup-server/backups.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
 import { hangText } from '../../models/backup-server/hung.ts';
-import { lossIn } from '../../models/backup-server/lost-backups.ts';
+import { findDatastoreLoss } from '../../models/backup-server/lost-backups.ts';
 import type { JobVerdict, ServerReport } from '../../models/backup-server/read-reports.ts';
 import type { ServerSurvey } from '../../models/backup-server/read-survey.ts';
 import { keepText } from '../../models/backup-server/retention.ts';
@@ -51,7 +51,7 @@ export function datastoreRows(report: ServerReport, now: number): RowOf<typeof d
     const { figures, last, nextRun } = collection?.job ?? {};
     return {
       datastore,
-      state: lossIn(store, report)?.left === 0 ? 'emptied' : state,
+      state: findDatastoreLoss(store, report)?.left === 0 ? 'emptied' : state,
       used: shareOf(space?.used, space?.total),
       free: space?.free,
       total: space?.total,
@@ -81,7 +81,7 @@ function jobState({ job, state }: JobVerdict, survey: ServerSurvey): string {
 /** Undefined unless all snapshots were read. */
 function countUnverified(groups: readonly GroupVerdict[]): number | undefined {
   return groups.every(({ snapshots }) => snapshots !== undefined)
-    ? countMarks(groups, 'never', 'elsewhere', 'not-yet')
+    ? countByVerification(groups, 'never', 'elsewhere', 'not-yet')
     : undefined;
 }
 
@@ -190,7 +190,7 @@ function remarkOn({ job, state, reasons, damaged }: JobVerdict, groups: readonly
   if (state === 'misleading-ok')
     return `says OK, but skips the failed backup of ${shortList(damaged.map(({ group }) => groupName(group)))}`;
   const covered = job.kind === 'verify' ? groups.filter(({ group }) => covers(job, group)) : [];
-  const missedCount = isScheduled(job) && job.last !== undefined ? countMarks(covered, 'never') : 0;
+  const missedCount = isScheduled(job) && job.last !== undefined ? countByVerification(covered, 'never') : 0;
   const remarks = [
     reasonText(job.last?.status, reasons),
     missedCount > 0 && `${counted(missedCount, 'snapshot')} older than its last run never verified`,

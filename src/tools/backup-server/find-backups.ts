@@ -23,14 +23,14 @@ import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { countOf, SNAPSHOT_BUDGET, type Snapshot, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
 import { clusterCallsIn } from '../../pve/api/call.ts';
 import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts';
-import { guestsMeant } from '../../pve/inventory/resolve.ts';
+import { findMatchingGuests } from '../../pve/inventory/resolve.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { chosenServers, requireAnswer } from './selection.ts';
 
 export const STATES = ['failed', 'unfinished', 'unverified', 'protected', 'stale', 'uncopied', 'any'] as const;
 type State = (typeof STATES)[number];
 
-export interface Wanted {
+export interface BackupFilters {
   readonly vmid?: number | undefined;
   readonly name?: string | undefined;
   readonly state?: State | undefined;
@@ -66,14 +66,14 @@ const MAX_SNAPSHOTS_PER_PAGE = 3_000;
 /** Sorts after every snapshot of a group. */
 const END_OF_GROUP = Number.MAX_VALUE;
 
-export function isOneGuest({ vmid, name }: Wanted): boolean {
+export function isOneGuest({ vmid, name }: BackupFilters): boolean {
   return vmid !== undefined || name !== undefined;
 }
 
 /** @param namesakes the clusters' guests that have exactly the wanted name */
 export async function findBackups(
   survey: Survey,
-  wanted: Wanted,
+  wanted: BackupFilters,
   after: SortKey | undefined,
   claimsOn: ClaimsOn,
   namesakes: readonly Guest[] = [],
@@ -165,7 +165,7 @@ function selectByName(
 
 async function readGuestsNamed(context: CallContext, name: string): Promise<Reading<readonly Guest[]>> {
   const clusters = await Promise.all(clusterCallsIn(context).map((call) => attempt({}, () => readInventory(call))));
-  const guests = clusters.flatMap(({ data }) => (data === undefined ? [] : guestsMeant(data, { name })));
+  const guests = clusters.flatMap(({ data }) => (data === undefined ? [] : findMatchingGuests(data, { name })));
   return withGaps(guests, ...clusters);
 }
 

@@ -5,7 +5,7 @@ import { type Problem, problemsIn } from '../../findings/causes.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import type { ClaimsOn } from '../../models/backup-server/claims.ts';
-import { withLosses } from '../../models/backup-server/lost-backups.ts';
+import { withLossGaps } from '../../models/backup-server/lost-backups.ts';
 import { type Reports, readReports, type ServerReport } from '../../models/backup-server/read-reports.ts';
 import { readClaims } from '../../models/backups/servers/read-claims.ts';
 import { backupServersOf } from '../../pbs/api/call.ts';
@@ -26,7 +26,15 @@ import {
   namespacesTable,
 } from './briefing-tables.ts';
 import { withoutInText } from './narrow-table.ts';
-import { chosenServers, datastore, noRightsNotes, readFailureNotes, requireSelected, selectionOf, server } from './selection.ts';
+import {
+  chosenServers,
+  datastore,
+  noRightsNotes,
+  parseSelection,
+  readFailureNotes,
+  requireSelected,
+  server,
+} from './selection.ts';
 import { sharedChunkNotes } from './shared-chunks.ts';
 
 /** Updates and SMART data are never read, because on a backup server those requests can change its state or wake its disks. */
@@ -60,8 +68,8 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
   output,
   async run(args, context) {
     const servers = chosenServers(context, args.server);
-    const selection = selectionOf(args);
-    const serverData = withLosses(await readReports(backupServersOf(context), selection));
+    const selection = parseSelection(args);
+    const serverData = withLossGaps(await readReports(backupServersOf(context), selection));
     requireSelected(serverData.survey, selection);
     const claims = await readClaimsIfNeeded(context, serverData);
     const judgement = await judgeReports(serverData, servers[0].session.health, serverData.survey.now, claims.data);

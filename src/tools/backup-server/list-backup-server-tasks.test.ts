@@ -3,7 +3,7 @@ import { afterAll, expect, test } from 'vitest';
 import { suggestedCalls } from '../../../test/support/follow-next.ts';
 import { openHarness } from '../../../test/support/harness.ts';
 import { tableOf } from '../../../test/support/read-answer.ts';
-import { hangOf } from '../../models/backup-server/hung.ts';
+import { detectHang } from '../../models/backup-server/hung.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 
 const h = await openHarness({ backupServer: {} });
@@ -42,7 +42,7 @@ test("a datastore's failures include its tape jobs, and a task that has hung sin
 
 test('a long task whose log grows is not stuck', () => {
   const call = { now: () => now * 1000, session: h.session };
-  const hangAfter = (silence: number) => hangOf(call, hung, { lines: [], total: 0, lastWritten: now - silence });
+  const hangAfter = (silence: number) => detectHang(call, hung, { lines: [], total: 0, lastWritten: now - silence });
   expect([hangAfter(HOUR), hangAfter(2 * DAY)?.silence?.duration]).toEqual([undefined, 2 * DAY]);
 });
 

@@ -20,9 +20,9 @@ import { suggestCall } from '../../util/words/phrase.ts';
 import type { ArgsOf, PageRequest } from '../common/define-tool.ts';
 import { readIdsNamed } from './find-backups.ts';
 import { type ListQuery, readTaskRows, type TaskRow, type TaskRows, taskText } from './read-task-rows.ts';
-import { chosenServers, datastore, ownerName, requireAnswer, selectionOf, server, vmid } from './selection.ts';
+import { chosenServers, datastore, ownerName, parseSelection, requireAnswer, server, vmid } from './selection.ts';
 import { answerWithTaskLog } from './task-log-answer.ts';
-import { ledBy, unansweredClauses } from './unanswered.ts';
+import { prefixWithClauses, unansweredClauses } from './unanswered.ts';
 
 /** Each kind of task, with the part of its type that the server can filter by. Manual runs have types of their own. */
 const TYPES = {
@@ -107,7 +107,7 @@ async function buildQuery(
     typefilter: args.type && TYPES[args.type].typefilter,
     running: args.state === 'running' || undefined,
   };
-  const namedIds = args.name === undefined ? NOT_ASKED : await readIdsNamed(context, args.name, selectionOf(args));
+  const namedIds = args.name === undefined ? NOT_ASKED : await readIdsNamed(context, args.name, parseSelection(args));
   // A group is written as `vm/100`.
   const idOf = (task: Task): string => groupOf(task)?.split('/')[1] ?? '';
   const isWanted = (task: Task): boolean =>
@@ -151,7 +151,7 @@ function buildAnswer(
   const total = countRuns(rows);
   const noun = `${visiblePrefix(gaps)}matching task`;
   return {
-    headline: ledBy(
+    headline: prefixWithClauses(
       unansweredClauses(gaps, hasSeveralServers),
       total === 0 ? `Found no ${noun}s${sinceText}` : describeWorstTask(rows),
     ),

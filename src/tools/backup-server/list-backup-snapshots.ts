@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { prose, type SortKey } from '../../answer/spec.ts';
 import { type CallContext, withTimeout } from '../../api/call.ts';
 import { type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
-import { countMarks } from '../../health/backup-server/backups.ts';
+import { countByVerification } from '../../health/backup-server/backups.ts';
 import { secondCopyOf } from '../../models/backup-server/copies.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
 import { readLossGaps } from '../../models/backup-server/lost-backups.ts';
@@ -13,11 +13,11 @@ import { pbs } from '../../pbs/api/product.ts';
 import { readExcerpt } from '../../pbs/tasks/read-task-log.ts';
 import { clusterCallsIn } from '../../pve/api/call.ts';
 import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts';
-import { guestsMeant } from '../../pve/inventory/resolve.ts';
+import { findMatchingGuests } from '../../pve/inventory/resolve.ts';
 import { defineToolFor, type Tool } from '../../toolkit/define-tool.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { PageRequest } from '../common/define-tool.ts';
-import { type FoundBackups, findBackups, isOneGuest, STATES, type Wanted } from './find-backups.ts';
+import { type BackupFilters, type FoundBackups, findBackups, isOneGuest, STATES } from './find-backups.ts';
 import { withoutInText } from './narrow-table.ts';
 import { readSnapshotDetails } from './read-snapshot-details.ts';
 import {
@@ -26,23 +26,23 @@ import {
   noRightsHeadline,
   noRightsNotes,
   ownerName,
+  parseSelection,
   requireAnswer,
   requireSelected,
-  selectionOf,
   server,
   vmid,
 } from './selection.ts';
 import { sharedChunkNotes } from './shared-chunks.ts';
 import { groupRow, groupsTable, type RowContext, snapshotRow, snapshotsTable } from './snapshot-tables.ts';
 import { snapshotLines } from './snapshots-headline.ts';
-import { ledBy, unansweredClauses } from './unanswered.ts';
+import { prefixWithClauses, unansweredClauses } from './unanswered.ts';
 
 /** Up to this many groups are summed up above their snapshots. */
 const MAX_GROUP_SUMMARIES = 12;
 
 type SnapshotColumn = keyof typeof snapshotsTable.columns;
 /** For each `state` filter, the columns that the text leaves out. */
-const OMITTED_SNAPSHOT_COLUMNS: Readonly<Record<NonNullable<Wanted['state']>, readonly SnapshotColumn[]>> = {
+const OMITTED_SNAPSHOT_COLUMNS: Readonly<Record<NonNullable<BackupFilters['state']>, readonly SnapshotColumn[]>> = {
   failed: ['state', 'encryption', 'protected', 'size', 'duration', 'retention'],
   unverified: ['state', 'encryption', 'protected', 'size', 'duration', 'copies', 'retention'],
   unfinished: ['verified', 'verified_at', 'encryption', 'protected', 'size', 'duration', 'copies', 'retention'],
@@ -71,7 +71,7 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
   output: tablesFor({}, false),
   async run(args, context, page) {
     const servers = chosenServers(context, args.server);
-    const selection = selectionOf(args);
+    const selection = parseSelection(args);
     const survey = await readSurvey(backupServersOf(context), selection);
     await requireAnswer(servers, survey.servers.keys(), survey.gaps.servers);
     requireSelected(survey, selection);
@@ -89,7 +89,7 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
     const { verdict, subline } = snapshotLines(backups.data, args, backupGaps, survey.now);
     return {
       output: tablesFor(args, hasSnapshotNotes(backups.data)),
-      headline: noRightsHeadline(survey, selection) ?? ledBy(unanswered, verdict),
+      headline: noRightsHeadline(survey, selection) ?? prefixWithClauses(unanswered, verdict),
       subline,
       sections: { ...buildTables(backups.data, rowContext, page), log_excerpt: excerpt.data },
       gaps: mergeGaps(backupGaps, survey.gaps.jobs, details, claims, excerpt),
@@ -128,16 +128,16 @@ function hasSnapshotNotes({ matches = [] }: FoundBackups): boolean {
 }
 
 /** Finds the clusters' guests with the wanted name. `readClaims` reads the same list, and reports a cluster that fails. */
-async function readNamesakes(context: CallContext, { name }: Wanted): Promise<readonly Guest[]> {
+async function readNamesakes(context: CallContext, { name }: BackupFilters): Promise<readonly Guest[]> {
   if (name === undefined) return [];
   const reads = clusterCallsIn(context).map((call) => withTimeout(call, LIMIT_MS.clusterOfBackups).wait(readInventory(call)));
   const results = await Promise.allSettled(reads);
   const inventories = results.filter((result) => result.status === 'fulfilled').flatMap(({ value }) => value ?? []);
-  return inventories.flatMap((inventory) => guestsMeant(inventory, { name }));
+  return inventories.flatMap((inventory) => findMatchingGuests(inventory, { name }));
 }
 
 /** Declares the tables, so that the text shows only the columns that matter for these filters. */
-function tablesFor(filters: Wanted, hasOwnNotes: boolean) {
+function tablesFor(filters: BackupFilters, hasOwnNotes: boolean) {
   return {
     groups: withoutInText(groupsTable, omittedGroupColumns(filters)),
     snapshots: withoutInText(snapshotsTable, omittedSnapshotColumns(filters, hasOwnNotes)),
@@ -145,13 +145,13 @@ function tablesFor(filters: Wanted, hasOwnNotes: boolean) {
   };
 }
 
-function omittedSnapshotColumns(filters: Wanted, hasOwnNotes: boolean): readonly SnapshotColumn[] {
+function omittedSnapshotColumns(filters: BackupFilters, hasOwnNotes: boolean): readonly SnapshotColumn[] {
   if (!isOneGuest(filters)) return OMITTED_SNAPSHOT_COLUMNS[filters.state ?? 'any'];
   // The group's row already shows the name, so the snapshots repeat it only if theirs differ.
   return hasOwnNotes ? ['verified_at', 'encryption'] : ['name', 'verified_at', 'encryption'];
 }
 
-function omittedGroupColumns(filters: Wanted): readonly (keyof typeof groupsTable.columns)[] {
+function omittedGroupColumns(filters: BackupFilters): readonly (keyof typeof groupsTable.columns)[] {
   if (isOneGuest(filters)) return ['size'];
   if (filters.state === 'uncopied') return ['usable_verified', 'snapshots', 'restorable_days', 'size', 'encryption', 'owner'];
   if (filters.state === 'stale') return ['usable_verified', 'restorable_days', 'encryption', 'second_copy', 'copies'];
@@ -173,7 +173,7 @@ function explainValues(verdicts: readonly GroupVerdict[], { survey, claimsOn }: 
     ...sharedChunkNotes(verdicts),
     verdicts.some(({ usable, verified }) => usable !== undefined && verified.get(usable) === 'elsewhere') &&
       'elsewhere: the result came with a sync; nobody has verified this copy.',
-    countMarks(verdicts, 'failed-elsewhere') > 0 &&
+    countByVerification(verdicts, 'failed-elsewhere') > 0 &&
       'failed-elsewhere: the result came with a sync. This copy may be intact: verify it without skipping verified snapshots.',
   ].filter((note) => note !== false);
 }

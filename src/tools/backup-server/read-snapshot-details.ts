@@ -1,9 +1,9 @@
 /** What a list of snapshots adds from other requests: retention and the backup's duration. */
 
 import { complete, type Reading, withGaps } from '../../api/reading.ts';
-import { type GroupVerdict, SAME_RUN } from '../../models/backup-server/group-verdict.ts';
+import { type GroupVerdict, SAME_RUN_SECONDS } from '../../models/backup-server/group-verdict.ts';
 import type { ServerSurvey, Survey } from '../../models/backup-server/read-survey.ts';
-import { type Retention, retentionOf } from '../../models/backup-server/retention.ts';
+import { type Retention, simulatePrune } from '../../models/backup-server/retention.ts';
 import { onServer } from '../../pbs/api/call.ts';
 import { covers } from '../../pbs/datastores/place.ts';
 import { readLocalTime } from '../../pbs/host/read-host.ts';
@@ -55,7 +55,7 @@ async function readRetention(
   );
   if (jobsWithSnapshots.length === 0) return complete([]);
   const localTime = await readLocalTime(call);
-  const outcomes = jobsWithSnapshots.flatMap(({ job, snapshots }) => [...retentionOf(job, snapshots, localTime)]);
+  const outcomes = jobsWithSnapshots.flatMap(({ job, snapshots }) => [...simulatePrune(job, snapshots, localTime)]);
   // Repeat the removals at the end, where they win in the caller's map: one job that removes a snapshot is enough.
   return complete([...outcomes, ...outcomes.filter(([, outcome]) => outcome === 'removed')]);
 }
@@ -75,7 +75,7 @@ async function readDurations(
     snapshots.flatMap((snapshot) => {
       const groupTasks = tasks.get(`${group.datastore} ${groupName(group)} ${group.owner}`) ?? [];
       // A task names no namespace, so two that fit leave it open which is this snapshot's.
-      const [task, secondMatch] = groupTasks.filter(({ start }) => Math.abs(start - snapshot.time) <= SAME_RUN);
+      const [task, secondMatch] = groupTasks.filter(({ start }) => Math.abs(start - snapshot.time) <= SAME_RUN_SECONDS);
       return task?.end === undefined || secondMatch !== undefined ? [] : [[snapshot, task.end - task.start] as const];
     }),
   );

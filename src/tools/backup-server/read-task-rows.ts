@@ -2,8 +2,8 @@
 
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { quoted } from '../../logs/log-excerpt.ts';
-import { hangOf, hangText, runsLong } from '../../models/backup-server/hung.ts';
+import { excerptText } from '../../logs/log-excerpt.ts';
+import { detectHang, hangText, runsLong } from '../../models/backup-server/hung.ts';
 import type { ServerCall } from '../../pbs/api/call.ts';
 import { readLogs, reasonsOf, type TaskLog } from '../../pbs/tasks/read-task-log.ts';
 import { outcomeOf, readTasksOn, type Task, type TaskFilter } from '../../pbs/tasks/read-tasks.ts';
@@ -18,7 +18,7 @@ export function taskRow(task: Task, call: ServerCall, log: TaskLog | undefined) 
   const { start, type, id, user, status, end, upid } = task;
   const state = outcomeOf(status);
   const until = state === 'running' ? call.now() / 1000 : end;
-  const hang = hangOf(call, task, log);
+  const hang = detectHang(call, task, log);
   return {
     server: call.session.name,
     start,
@@ -79,9 +79,9 @@ export async function readTaskRows(
   const quotable = wantsExcerpt && problemTask ? [problemTask] : [];
   const needingLog = [...quotable, ...longRunning, ...latestRuns.filter(({ status }) => needsLog(status))];
   const logs = await readLogs(call, [...new Set(needingLog.map(({ upid }) => upid))].slice(0, MAX_LOGS));
-  const hung = longRunning.filter((task) => hangOf(call, task, logs.data.get(task.upid)) !== undefined);
+  const hung = longRunning.filter((task) => detectHang(call, task, logs.data.get(task.upid)) !== undefined);
   const newest = wantsExcerpt ? [...hung, ...quotable].sort((a, b) => b.start - a.start)[0] : undefined;
-  const quote = newest && { ...newest, excerpt: quoted(taskExcerpt(logs.data.get(newest.upid)?.lines ?? [])) };
+  const quote = newest && { ...newest, excerpt: excerptText(taskExcerpt(logs.data.get(newest.upid)?.lines ?? [])) };
 
   const toRow = (task: Task): TaskRow => taskRow(task, call, logs.data.get(task.upid));
   if (!onlyProblems) return withGaps({ rows: listed.map(toRow), everyRun: listed.map(toRow), quote }, allTasks, logs);

@@ -34,7 +34,7 @@ export function chosenServers(context: CallContext, name: string | undefined): r
 }
 
 /** Accepts `datastore=main/office`, as answers write it, and `/` for the root namespace. */
-export function selectionOf(args: Selection): Selection {
+export function parseSelection(args: Selection): Selection {
   const [store, ...levels] = args.datastore?.split('/') ?? [];
   const namespaceInPath = levels.length === 0 ? undefined : levels.join('/');
   const namespace = (args.namespace ?? namespaceInPath)?.replace(/^\/+|\/+$/g, '');

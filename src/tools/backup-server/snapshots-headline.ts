@@ -6,7 +6,7 @@ import { type Gaps, visiblePrefix } from '../../api/reading.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { type FoundBackups, isOneGuest, type Wanted } from './find-backups.ts';
+import { type BackupFilters, type FoundBackups, isOneGuest } from './find-backups.ts';
 
 const MAX_NAMED_GROUPS = 3;
 
@@ -24,7 +24,7 @@ const PROBLEMS: readonly (readonly [GroupVerdict['state'], (groups: string) => s
 ];
 
 /** @param now seconds since the epoch */
-export function snapshotLines({ verdicts, matches, partOf }: FoundBackups, filters: Wanted, gaps: Gaps, now: number) {
+export function snapshotLines({ verdicts, matches, partOf }: FoundBackups, filters: BackupFilters, gaps: Gaps, now: number) {
   const { state = 'any' } = filters;
   const adjectives = `${visiblePrefix(gaps)}${state === 'any' ? '' : `${state} `}`;
   const inGroups = verdicts.length === 0 ? '' : ` in ${counted(verdicts.length, 'group')}`;

@@ -5,7 +5,7 @@ import { ApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import { unreadGaps } from '../../api/reading.ts';
 import { grepLines } from '../../logs/grep-lines.ts';
-import { type LogLine, MAX_EXCERPT_LINES, numbered, shapeOf, shorterTails } from '../../logs/log-excerpt.ts';
+import { type LogLine, MAX_EXCERPT_LINES, shapeOf, shorterTails, withLineNumbers } from '../../logs/log-excerpt.ts';
 import type { ServerCall } from '../../pbs/api/call.ts';
 import { parseUpid } from '../../pbs/api/upid.ts';
 import { readLog, reasonsOf, type TaskLog } from '../../pbs/tasks/read-task-log.ts';
@@ -41,7 +41,7 @@ export async function answerWithTaskLog(servers: readonly ServerCall[], query: L
   const pageWith = (shown: readonly LogLine[]) => ({
     sections: {
       task: { ...row, server: hasSeveralServers ? row.server : undefined },
-      log: omitsLog ? undefined : numbered(shown),
+      log: omitsLog ? undefined : withLineNumbers(shown),
     },
     notes: [
       ...(shown.length === log.total ? [] : [`${shown.length} of ${log.total} lines: ${description}.`]),

@@ -32,6 +32,6 @@ function clauseOf(noun: string, names: ReadonlySet<string>, predicate: string): 
 }
 
 /** Puts the clauses in front of a verdict. */
-export function ledBy(clauses: readonly string[], verdict: string): string {
+export function prefixWithClauses(clauses: readonly string[], verdict: string): string {
   return sentences([...clauses.map(capitalise), verdict]);
 }

@@ -4,7 +4,7 @@ import { task } from '../../../test/support/health-facts.ts';
 import { listedSince } from '../../../test/support/last-runs.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import type { GuestRun } from '../../models/backups/history/history.ts';
-import { daysOf, reasonOf } from './by-day.ts';
+import { backupProblemReason, statusByDay } from './by-day.ts';
 
 const DAY = 86_400;
 const MIDNIGHT = Date.UTC(2026, 11, 17) / 1000;
@@ -28,24 +28,25 @@ const failed = (ago: number, why?: string): GuestRun => ({
 
 test("a day without a backup is unknown unless that day's runs are known", () => {
   const kept = guest([night(0), night(1), night(2)]);
-  expect(daysOf(kept, 'fresh', listedSince(undefined), NOW)).toBe('???????????bbb');
-  expect(daysOf(kept, 'fresh', listedSince(night(30)), NOW)).toBe('nnnnnnnnnnnbbb');
-  expect(daysOf(kept, 'fresh', listedSince(night(5)), NOW)).toBe('?????????nnbbb');
+  expect(statusByDay(kept, 'fresh', listedSince(undefined), NOW)).toBe('???????????bbb');
+  expect(statusByDay(kept, 'fresh', listedSince(night(30)), NOW)).toBe('nnnnnnnnnnnbbb');
+  expect(statusByDay(kept, 'fresh', listedSince(night(5)), NOW)).toBe('?????????nnbbb');
 });
 
 test('a successful run counts as a backup even if the backup has since been pruned', () => {
   expect(
-    daysOf(guest([night(1)], { runs: [ok(1), failed(2), failed(3), ok(4), ok(5)] }), 'fresh', listedSince(night(30)), NOW),
+    statusByDay(guest([night(1)], { runs: [ok(1), failed(2), failed(3), ok(4), ok(5)] }), 'fresh', listedSince(night(30)), NOW),
   ).toBe('nnnnnnnnbboobf');
 });
 
 test('today shows the current state of the guest', () => {
-  expect(daysOf(guest([]), 'unseen', listedSince(night(30)), NOW)).toBe('nnnnnnnnnnnnn?');
-  expect(daysOf(guest([night(3)]), 'old', listedSince(undefined), NOW)).toBe('??????????b??o');
+  expect(statusByDay(guest([]), 'unseen', listedSince(night(30)), NOW)).toBe('nnnnnnnnnnnnn?');
+  expect(statusByDay(guest([night(3)]), 'old', listedSince(undefined), NOW)).toBe('??????????b??o');
 });
 
 test('gives the most specific known reason', () => {
-  const why = (more: Partial<GuestCoverage>, ...own: readonly GuestRun[]) => reasonOf(guest([], { ...more, runs: own }), 'old');
+  const why = (more: Partial<GuestCoverage>, ...own: readonly GuestRun[]) =>
+    backupProblemReason(guest([], { ...more, runs: own }), 'old');
   expect(why({}, failed(1, 'no space'), failed(2), ok(3))).toBe('failed 2 times: no space');
   expect(why({ mayHaveMoreFailures: true }, failed(1), failed(2))).toBe('failed at least 2 times');
   expect(why({}, failed(1), failed(2))).toBe('failed 2 times');
@@ -55,5 +56,5 @@ test('gives the most specific known reason', () => {
   expect(why({ age: 9 * DAY })).toMatchInlineSnapshot(`"no recent backup from job nightly; the last backup is 9 d old"`);
   const volumes = [{ key: 'scsi1', size: 2 ** 37 }];
   const incomplete = guest([], { state: 'incomplete', leftOut: { volumes, data: volumes, loss: 'most' } });
-  expect(reasonOf(incomplete, 'fresh')).toMatchInlineSnapshot(`"its backups lack scsi1 (128 GiB)"`);
+  expect(backupProblemReason(incomplete, 'fresh')).toMatchInlineSnapshot(`"its backups lack scsi1 (128 GiB)"`);
 });

@@ -6,7 +6,7 @@
 import { formatDuration } from '../../answer/units.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { doubtsOn, failureStreak, issuesOf, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
+import { doubtsOn, failureStreak, listCoverageIssues, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
 import { type BackupHistory, type GuestRun, lacksWholeLog, runsOn } from '../../models/backups/history/history.ts';
 import { lossText } from '../../models/backups/left-out.ts';
 import { siteOf } from '../../models/backups/safety.ts';
@@ -23,7 +23,7 @@ const DAYS = 14;
  * How many seconds of backup history to read. This goes back further than DAYS, because the first day's status depends on earlier
  * backups.
  */
-export const RUNS_SPAN = DAYS * DAY + UNKNOWN_SCHEDULE;
+export const BY_DAY_HISTORY_S = DAYS * DAY + UNKNOWN_SCHEDULE;
 
 /** Describes the `days` column, which has one letter per day. */
 export const DAYS_ABOUT = `end of each of the last ${DAYS} days (UTC): b backed up that day, f an earlier one still fresh, o too old, n none found, ? unknown`;
@@ -40,7 +40,7 @@ const TODAY_LETTERS: Readonly<Record<Restorable, string>> = { fresh: 'f', old: '
  *
  * @param now seconds since the epoch
  */
-export function daysOf(coverage: GuestCoverage, today: Restorable, history: BackupHistory, now: number): string {
+export function statusByDay(coverage: GuestCoverage, today: Restorable, history: BackupHistory, now: number): string {
   const countedRuns = coverage.isByLogs ? coverage.runs.filter((run) => isToKnownStorage(run, coverage)) : coverage.runs;
   const loggedTimes = countedRuns.filter(({ ok, fate }) => ok && (fate === undefined || fate === 'kept')).map(({ time }) => time);
   const unconfirmed = coverage.good.filter(({ mayBeUnfinished }) => mayBeUnfinished);
@@ -87,7 +87,7 @@ function isToKnownStorage({ isOutside, storage }: GuestRun, { good }: GuestCover
 }
 
 /** Returns one letter per day for the verification of that day's backups. A failure outweighs the other results. */
-export function daysVerifiedOf({ copies, safety }: GuestCoverage, now: number): string | undefined {
+export function verificationByDay({ copies, safety }: GuestCoverage, now: number): string | undefined {
   if (safety === undefined) return undefined;
   const allCopies = [...copies, ...safety.mirrors.flatMap((mirror) => mirror.copies)];
   return eachDay(now, (dayStart) => {
@@ -100,7 +100,7 @@ export function daysVerifiedOf({ copies, safety }: GuestCoverage, now: number): 
 }
 
 /** Returns one digit per day for the number of places that keep a good backup of that day. */
-export function daysCopiesOf({ safety }: GuestCoverage, now: number): string | undefined {
+export function copyCountByDay({ safety }: GuestCoverage, now: number): string | undefined {
   if (safety === undefined) return undefined;
   return eachDay(now, (dayStart) => {
     const siteCount = new Set(madeOn(dayStart, safety.everywhere).map(siteOf)).size;
@@ -124,7 +124,7 @@ function mayHaveUnreadSnapshot(dayStart: number, copies: readonly BackupCopy[]):
 }
 
 /** Briefly explains why a guest has no fresh backup, or what its backup excludes. */
-export function reasonOf(coverage: GuestCoverage, today: Restorable): string | undefined {
+export function backupProblemReason(coverage: GuestCoverage, today: Restorable): string | undefined {
   if (coverage.state === 'incomplete') return lossText(coverage.leftOut);
   if (coverage.state === 'doubtful' || (coverage.isRecent && coverage.state === 'hidden'))
     return [...coverage.flaws, ...doubtsOn(coverage.judged)][0] ?? loggedErrorsText(coverage) ?? lossText(coverage.leftOut);
@@ -143,7 +143,7 @@ function whyNotFresh(coverage: GuestCoverage): string | undefined {
   if (coverage.guest.lock !== undefined) return `locked (${coverage.guest.lock})`;
   // A damaged backup says more about why there is no fresh one than what all backups lack.
   const isNewestDamaged = coverage.copies[0] !== coverage.good[0];
-  const [issue] = isNewestDamaged ? coverage.flaws : issuesOf(coverage);
+  const [issue] = isNewestDamaged ? coverage.flaws : listCoverageIssues(coverage);
   if (issue !== undefined) return issue;
   const job = coverage.targets?.map((target) => backupJobTitle(target.job)).join(', ');
   if (job === undefined) return undefined;

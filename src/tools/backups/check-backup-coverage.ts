@@ -7,7 +7,7 @@ import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED, truncationGaps, visiblePrefix
 import { type GuestCoverage, restsOnLogs } from '../../models/backups/coverage.ts';
 import { betterCopyText } from '../../models/backups/coverage-issues.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
-import { orphansOf } from '../../models/backups/orphans.ts';
+import { findOrphanBackups } from '../../models/backups/orphans.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import { COVERAGE_STATES } from '../../models/backups/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -22,10 +22,10 @@ import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { type ArgsOf, defineTool, type PageRequest } from '../common/define-tool.ts';
 import { type FirstLines, firstLines } from '../common/first-lines.ts';
 import { node, vmid } from '../common/params.ts';
-import { coverageNews, guestLines } from './coverage-headline.ts';
+import { coverageSentences, restorabilityLines } from './coverage-headline.ts';
 import { guestColumns, guestRow } from './coverage-row.ts';
 import { type Filters, guestsWithoutJob } from './guests-without-job.ts';
-import { type LabelledOrphan, labelled, orphanRow, orphansText } from './orphan-rows.ts';
+import { type LabelledOrphan, labelOrphans, orphanRow, orphansText } from './orphan-rows.ts';
 import { type CoveragePage, readCoveragePage } from './read-coverage-page.ts';
 import { answerIfRemoved } from './removed-guest.ts';
 import { NO_SECOND_COPY_NOTE } from './safety-answer.ts';
@@ -137,7 +137,7 @@ async function readReport(
   const orphans =
     isFiltered || data.scan.continued
       ? []
-      : await labelled(call, orphansOf(data.found, inventory.guests, data.creationTimes), guestGaps);
+      : await labelOrphans(call, findOrphanBackups(data.found, inventory.guests, data.creationTimes), guestGaps);
   return { ...data, maxAge, byDay, orphans, guestGaps, gaps };
 }
 
@@ -165,7 +165,7 @@ async function buildAnswer(
   };
   const partialReason = `verification was read for ${part?.guests.length} of ${covered.length} guests; of the others, only the age of the newest backup is known`;
   return {
-    ...(singleGuest ? guestLines(singleGuest, now) : summaryLines(selection, report)),
+    ...(singleGuest ? restorabilityLines(singleGuest, now) : summaryLines(selection, report)),
     sections: {
       guests: {
         rows: shown.map(toRow),
@@ -192,7 +192,7 @@ function summaryLines({ args, matching, nonTemplates, guestsToCheck }: Selection
   const { covered, scan, maxAge, orphans, guestGaps } = report;
   const noun = `${visiblePrefix(guestGaps)}guest`;
   const isOnePage = scan.unfinished === undefined && !scan.continued;
-  const [verdict, ...problems] = coverageNews(covered, noun, args.state);
+  const [verdict, ...problems] = coverageSentences(covered, noun, args.state);
   const templates = matching.length - guestsToCheck.length;
   return firstLines(
     [isOnePage ? verdict : `On this page: ${verdict}`, ...problems],

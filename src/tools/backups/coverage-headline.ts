@@ -5,7 +5,14 @@ import { counted } from '../../answer/units.ts';
 import { failedNewest } from '../../models/backups/backup-flaws.ts';
 import { bestCopyText } from '../../models/backups/best-copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { doubtsOn, issuesOf, othersText, overdueText, vanishedText, waitingText } from '../../models/backups/coverage-issues.ts';
+import {
+  doubtsOn,
+  listCoverageIssues,
+  othersText,
+  overdueText,
+  vanishedText,
+  waitingText,
+} from '../../models/backups/coverage-issues.ts';
 import { comingLossText, lossText } from '../../models/backups/left-out.ts';
 import type { CoverageState } from '../../models/backups/verdict.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
@@ -27,7 +34,7 @@ const STATE_WORDS: Readonly<Record<Exclude<CoverageState, 'template'>, string>> 
 };
 
 /** Returns the first lines about one guest, which answer "Can I restore it?". */
-export function guestLines(coverage: GuestCoverage, now: number) {
+export function restorabilityLines(coverage: GuestCoverage, now: number) {
   const copy = coverage.best && bestCopyText(coverage.best, now);
   const concerns = concernsOf(coverage).slice(0, 2).join(', and ');
   if (coverage.restorable === 'fresh' && coverage.isRecent && concerns === '')
@@ -38,7 +45,7 @@ export function guestLines(coverage: GuestCoverage, now: number) {
 function verdictText(coverage: GuestCoverage, concerns: string): string {
   const guest = labelInSentence(coverage.guest);
   const because = (reason: string | undefined): string => (reason ? `: ${reason}` : '');
-  const [issue] = issuesOf(coverage);
+  const [issue] = listCoverageIssues(coverage);
   if (coverage.state === 'template' && coverage.restorable === 'unseen')
     return `Can't tell whether template ${guest} has a backup`;
   if (coverage.state === 'template')
@@ -88,7 +95,7 @@ function concernsOf(coverage: GuestCoverage): readonly string[] {
  * @param covered the verdict on each guest, whatever its state
  * @param noun such as `visible guest`
  */
-export function coverageNews(
+export function coverageSentences(
   covered: readonly GuestCoverage[],
   noun: string,
   requestedState: CoverageState | undefined,

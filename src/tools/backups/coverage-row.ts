@@ -2,16 +2,24 @@
 
 import { bool, bytes, detail, duration, extra, int, list, type RowOf, text, time, whole } from '../../answer/spec.ts';
 import { verificationOf } from '../../models/backups/best-copy.ts';
-import { countOfCopies, SOURCE_ABOUT } from '../../models/backups/copy.ts';
+import { countOfCopies, SOURCE_DESCRIPTION } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { issuesOf } from '../../models/backups/coverage-issues.ts';
+import { listCoverageIssues } from '../../models/backups/coverage-issues.ts';
 import type { BackupHistory } from '../../models/backups/history/history.ts';
 import { COVERAGE_STATES } from '../../models/backups/verdict.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { retentionOf } from '../../pve/backups/retention.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { DAYS_ABOUT, DAYS_COPIES_ABOUT, DAYS_VERIFIED_ABOUT, daysCopiesOf, daysOf, daysVerifiedOf, reasonOf } from './by-day.ts';
+import {
+  backupProblemReason,
+  copyCountByDay,
+  DAYS_ABOUT,
+  DAYS_COPIES_ABOUT,
+  DAYS_VERIFIED_ABOUT,
+  statusByDay,
+  verificationByDay,
+} from './by-day.ts';
 import { safetyColumns, safetyRow } from './safety-answer.ts';
 
 export const guestColumns = {
@@ -46,7 +54,7 @@ export const guestColumns = {
   excluded: list('volumes excluded from its backups'),
   retention: extra(text()),
   issues: whole(list()),
-  source: detail(text(SOURCE_ABOUT)),
+  source: detail(text(SOURCE_DESCRIPTION)),
 };
 
 /**
@@ -68,10 +76,10 @@ export function guestRow(
     state: coverage.state,
     today,
     source: coverage.source,
-    days: history && daysOf(coverage, today, history, now),
-    days_verified: history && daysVerifiedOf(coverage, now),
-    days_copies: history && daysCopiesOf(coverage, now),
-    reason: history && reasonOf(coverage, today),
+    days: history && statusByDay(coverage, today, history, now),
+    days_verified: history && verificationByDay(coverage, now),
+    days_copies: history && copyCountByDay(coverage, now),
+    reason: history && backupProblemReason(coverage, today),
     last_backup: lastBackup?.time,
     max_age: coverage.allowed,
     backup_storage: lastBackup?.storage,
@@ -87,7 +95,7 @@ export function guestRow(
     job_titles: nonEmpty(targets.map(({ job }) => backupJobTitle(job))),
     excluded: nonEmpty(coverage.leftOut.volumes.map(({ key }) => key)),
     retention: [...retentionRules].join('; ') || undefined,
-    issues: nonEmpty(issuesOf(coverage)),
+    issues: nonEmpty(listCoverageIssues(coverage)),
     ...(coverage.safety && safetyRow(coverage.safety, lastBackup)),
     ...guest,
   };

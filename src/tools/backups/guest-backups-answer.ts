@@ -3,11 +3,11 @@
 import { bool, bytes, detail, int, type RowOf, text, time } from '../../answer/spec.ts';
 import { counted, formatAge, formatDuration, inSentence } from '../../answer/units.ts';
 import { bestCopyText, storageText } from '../../models/backups/best-copy.ts';
-import { SOURCE_ABOUT, sourceOf } from '../../models/backups/copy.ts';
+import { SOURCE_DESCRIPTION, sourceOf } from '../../models/backups/copy.ts';
 import { doubtsOn, otherNameText, otherOwnerText, othersText, vanishedText } from '../../models/backups/coverage-issues.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import { lossText } from '../../models/backups/left-out.ts';
-import { type GuestBackups, type StorageBackups, summarize } from '../../models/backups/read-guest-backups.ts';
+import { type GuestBackups, type StorageBackups, summariseStorageBackups } from '../../models/backups/read-guest-backups.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { describeSafety, NO_SECOND_COPY_NOTE, type safetyColumns, safetyRow } from './safety-answer.ts';
@@ -22,13 +22,15 @@ export const backupColumns = {
   newest_size: bytes(),
   verified: text('verification state of the newest backup'),
   verified_elsewhere: bool('that state was synced from another copy'),
-  source: detail(text(SOURCE_ABOUT)),
+  source: detail(text(SOURCE_DESCRIPTION)),
 };
 
 export function backupRows(backups: GuestBackups | undefined, nowMs: number): readonly RowOf<typeof backupColumns>[] | undefined {
   if (backups === undefined) return undefined;
   const mirrors = new Map(backups.safety?.mirrors.map(({ label, copies }) => [label, copies]));
-  const mirrored = [...mirrors].map(([storage, copies]) => summarize({ storage, node: undefined, copies }, nowMs / 1000));
+  const mirrored = [...mirrors].map(([storage, copies]) =>
+    summariseStorageBackups({ storage, node: undefined, copies }, nowMs / 1000),
+  );
   return [...backups.storages, ...mirrored]
     .filter((place) => place.count > 0)
     .map((place) => ({

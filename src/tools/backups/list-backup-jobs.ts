@@ -8,10 +8,10 @@ import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { isOftenAway, readAbsences } from '../../models/metrics/read-absences.ts';
 import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
-import { stopOf, stopText } from '../../models/storage/write-stop.ts';
+import { stopText, worstWriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, jobSelects, selectionGaps } from '../../pve/backups/job-coverage.ts';
-import { type BackupJob, backupJobTitle, readBackupJobs, selectionText, targetsOf } from '../../pve/backups/read-jobs.ts';
+import { type BackupJob, backupJobTitle, readBackupJobs, selectionText, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefinition } from '../../pve/storage/read-storage.ts';
@@ -167,7 +167,7 @@ function toRow(job: BackupJob, guests: readonly Guest[]) {
     options: nonEmpty(job.options ?? []),
     state: job.enabled ? 'enabled' : 'disabled',
     next_run: job.enabled ? job.nextRun : undefined,
-    storage: job.storage ?? job.directory ?? `default (${targetsOf(job).join(', ') || 'not known'})`,
+    storage: job.storage ?? job.directory ?? `default (${targetStoragesOf(job).join(', ') || 'not known'})`,
     selection: selectionText(job),
     guests: job.unknown === undefined ? guests.filter((guest) => jobSelects(job, guest) === true).length : undefined,
   };
@@ -176,7 +176,7 @@ function toRow(job: BackupJob, guests: readonly Guest[]) {
 /** Returns the job's retention, or else the one that it inherits from its storage. */
 function retentionOf(job: BackupJob, definitions: readonly StorageDefinition[]): string | undefined {
   if (job.retention !== undefined) return job.retention;
-  const targets = targetsOf(job);
+  const targets = targetStoragesOf(job);
   const rules = definitions.flatMap(({ storage, retention }) =>
     retention !== undefined && targets.includes(storage) ? [`${retention} (set on ${storage})`] : [],
   );
@@ -203,7 +203,7 @@ async function readMisconfiguredTargets(
   definitions: readonly StorageDefinition[],
 ): Promise<readonly string[]> {
   const messages = jobs.flatMap((job) =>
-    targetsOf(job).flatMap((name) => {
+    targetStoragesOf(job).flatMap((name) => {
       const fault = targetFaultOf(definitions.find(({ storage }) => storage === name));
       if (!job.enabled || fault === undefined || fault === 'disabled') return [];
       return `Job ${backupJobTitle(job)} will fail: ${name} ${TARGET_FAULTS[fault]}`;
@@ -223,7 +223,8 @@ async function readTargetOutages(
   const jobsWritingTo = (storage: Storage): readonly BackupJob[] => {
     const guests = inventory.guests.filter(({ node }) => storage.nodes.includes(node));
     return jobs.filter(
-      (job) => job.enabled && targetsOf(job).includes(storage.storage) && guests.some((guest) => jobSelects(job, guest) === true),
+      (job) =>
+        job.enabled && targetStoragesOf(job).includes(storage.storage) && guests.some((guest) => jobSelects(job, guest) === true),
     );
   };
   const targets = mergeStorages(inventory, definitions).filter((target) => jobsWritingTo(target).length > 0);
@@ -241,7 +242,7 @@ async function readTargetOutages(
     const where = target.shared ? target.storage : `${target.storage} on ${target.nodes[0]}`;
     if (isOftenAway(absences.data, target.storage, target.nodes)) return [`Storage ${where} is off now, as it often is`];
     if (target.state === 'inactive') return [`${jobNames} will fail: ${where} can't be reached`];
-    const stop = stopOf(target, stops.data);
+    const stop = worstWriteStop(target, stops.data);
     return stop === undefined ? [] : [`${jobNames} ${stop.extent === 'all' ? 'will' : 'may'} fail: ${where} ${stopText(stop)}`];
   });
   return withGaps(messages, space, stops, absences);

@@ -2,9 +2,9 @@
 
 import { counted } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
-import { type OrphanGroup, REUSED } from '../../models/backups/orphans.ts';
+import { type OrphanGroup, REUSED_VMID_TEXT } from '../../models/backups/orphans.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { ABSENCE_LABELS, type Absence, absenceOf } from '../../pve/inventory/resolve.ts';
+import { ABSENCE_LABELS, type Absence, readGuestAbsence } from '../../pve/inventory/resolve.ts';
 
 export interface LabelledOrphan extends OrphanGroup {
   /** Why the guest isn't listed. Undefined if the VMID now belongs to another guest. */
@@ -14,9 +14,13 @@ export interface LabelledOrphan extends OrphanGroup {
 /**
  * Labels orphaned backups with the reason, such as a deleted guest or a reused VMID. Drops backups that belong to hidden guests.
  */
-export async function labelled(call: Call, orphans: readonly OrphanGroup[], guestGaps: Gaps): Promise<readonly LabelledOrphan[]> {
+export async function labelOrphans(
+  call: Call,
+  orphans: readonly OrphanGroup[],
+  guestGaps: Gaps,
+): Promise<readonly LabelledOrphan[]> {
   const missingVmids = orphans.filter((orphan) => !orphan.numberReused).flatMap((orphan) => orphan.vmid ?? []);
-  const absence = await absenceOf(call, missingVmids, guestGaps);
+  const absence = await readGuestAbsence(call, missingVmids, guestGaps);
   return orphans
     .map((orphan): LabelledOrphan => ({ ...orphan, absence: orphan.numberReused ? undefined : absence(orphan.vmid) }))
     .filter(({ absence }) => absence !== 'hidden');
@@ -36,7 +40,7 @@ export function orphanRow(orphan: LabelledOrphan) {
     backups: orphan.count,
     newest: orphan.newest.time,
     protected: orphan.protectedCount === 0 ? undefined : orphan.protectedCount,
-    guest: orphan.absence === undefined ? REUSED : ABSENCE_LABELS[orphan.absence],
+    guest: orphan.absence === undefined ? REUSED_VMID_TEXT : ABSENCE_LABELS[orphan.absence],
     other_owner: orphan.newest.otherOwner,
   };
 }

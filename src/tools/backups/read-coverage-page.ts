@@ -4,17 +4,17 @@ import type { SortKey } from '../../answer/spec.ts';
 import { attemptReading, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { interleave } from '../../logs/incidents.ts';
 import { type BackupCopy, type CreationTimes, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
-import { backupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
+import { createBackupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
 import { coverageRank } from '../../models/backups/coverage-issues.ts';
-import { gapsAbout } from '../../models/backups/guest-gaps.ts';
+import { backupGapsForGuest } from '../../models/backups/guest-gaps.ts';
 import { type BackupHistory, mayHaveSaved } from '../../models/backups/history/history.ts';
 import type { Search } from '../../models/backups/history/log-search.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import { type ClusterBackups, readClusterBackups } from '../../models/backups/read-coverage.ts';
 import { readCreationTimes, undatedAmong } from '../../models/backups/read-creation-times.ts';
 import { readLeftOut, readRearrangedGuests } from '../../models/backups/read-left-out.ts';
-import { withLogs } from '../../models/backups/read-logged-backups.ts';
-import { readServers, SCAN, type ServerScan, unscanned } from '../../models/backups/scan-servers.ts';
+import { addLoggedBackups } from '../../models/backups/read-logged-backups.ts';
+import { listUnscannedGuests, SCAN_KEY_PREFIX, type ServerScan, scanBackupServers } from '../../models/backups/scan-servers.ts';
 import { readPageSnapshots, type SnapshotPart } from '../../models/backups/servers/read-page-snapshots.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, selectionGaps } from '../../pve/backups/job-coverage.ts';
@@ -26,7 +26,7 @@ import { wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { RUNS_SPAN } from './by-day.ts';
+import { BY_DAY_HISTORY_S } from './by-day.ts';
 
 /** Maximum number of backup logs to read for the day-by-day history. */
 const MAX_LOGS = 60;
@@ -65,13 +65,13 @@ export async function readCoveragePage(
 ): Promise<Reading<CoveragePage>> {
   const { guests, maxAge } = query;
   const options = { now: page.asked, maxAge };
-  const settings = await readSettingsAndLists(call, inventory, unscanned(guests, page.after));
+  const settings = await readSettingsAndLists(call, inventory, listUnscannedGuests(guests, page.after));
   const { jobs, definitions, listed, storages, leftOut } = settings;
 
   // Some backup servers can only be asked guest by guest, and that scan decides which guests this page covers.
-  const scan = await readServers(call, inventory, guests, listed.data, page.after, page.limit);
+  const scan = await scanBackupServers(call, inventory, guests, listed.data, page.after, page.limit);
   const pageGuests = guests.filter(({ vmid }) => scan.looksAt(vmid));
-  const withLoggedBackups = await withLogs(call, inventory, listed.data, scan.server, {
+  const withLoggedBackups = await addLoggedBackups(call, inventory, listed.data, scan.server, {
     guests: pageGuests,
     maxAge,
     also: query.byDay ? [recentRunsSearch(pageGuests)] : [],
@@ -93,7 +93,7 @@ export async function readCoveragePage(
     everywhere: { ...withLoggedBackups.data, listing: undefined },
     creationTimes: NO_CREATION_TIMES,
   };
-  const provisionalKeys = () => sortKeysByVmid(pageGuests.map(backupJudge(provisionalFacts, options)), scan);
+  const provisionalKeys = () => sortKeysByVmid(pageGuests.map(createBackupJudge(provisionalFacts, options)), scan);
   const { data: snapshots, ...snapshotGaps } = await readPageSnapshots(
     call,
     withLoggedBackups.data,
@@ -107,7 +107,7 @@ export async function readCoveragePage(
   const creationTimes = await readCreationTimes(call, inventory, pageGuests, allBackups, everywhere.listing);
   const undated = undatedAmong(pageGuests, creationTimes);
   const covered = pageGuests.map(
-    backupJudge({ ...commonFacts, everywhere, creationTimes: creationTimes.data, undated }, options),
+    createBackupJudge({ ...commonFacts, everywhere, creationTimes: creationTimes.data, undated }, options),
   );
   const data = {
     covered,
@@ -139,7 +139,7 @@ export async function readCoveragePage(
   const { listing } = everywhere;
   const [onlyGuest] = covered;
   if (onlyGuest !== undefined && guests.length === 1)
-    return withGaps(data, await gapsAbout(call, onlyGuest, listing, [...gaps, historyGaps]));
+    return withGaps(data, await backupGapsForGuest(call, onlyGuest, listing, [...gaps, historyGaps]));
   return withGaps(data, ...gaps, listing?.gaps ?? NO_GAPS, await hiddenDetails(call, allBackups), historyGaps);
 }
 
@@ -163,7 +163,7 @@ async function readSettingsAndLists(call: Call, inventory: Inventory, guests: re
  */
 function recentRunsSearch(guests: readonly Guest[]): Search {
   return ({ tasks, now }) => {
-    const runs = tasks.filter((task) => isMultiGuestBackup(task) && wasActiveAfter(task, now - RUNS_SPAN));
+    const runs = tasks.filter((task) => isMultiGuestBackup(task) && wasActiveAfter(task, now - BY_DAY_HISTORY_S));
     const relevant = runs.filter((task) => guests.some((guest) => mayHaveSaved(task, guest, now)));
     return interleave([...groupBy(relevant, ({ node }) => node).values()]).slice(0, MAX_LOGS);
   };
@@ -174,7 +174,9 @@ function sortKeysByVmid(covered: readonly GuestCoverage[], { byNumber }: ServerS
   return new Map(
     covered.map((coverage) => [
       coverage.guest.vmid,
-      byNumber ? [SCAN, coverage.guest.vmid] : [coverageRank(coverage), coverage.good[0]?.time ?? 0, coverage.guest.vmid],
+      byNumber
+        ? [SCAN_KEY_PREFIX, coverage.guest.vmid]
+        : [coverageRank(coverage), coverage.good[0]?.time ?? 0, coverage.guest.vmid],
     ]),
   );
 }

@@ -4,8 +4,8 @@ import { shortList } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { awaitsFirstRun } from '../../models/backups/history/first-run.ts';
 import { type BackupHistory, runsOn } from '../../models/backups/history/history.ts';
-import { type FailedRuns, failedRunsIn, lastRunsOf } from '../../models/backups/history/job-results.ts';
-import { lastRunOf } from '../../models/backups/history/logs-for-jobs.ts';
+import { type FailedRuns, findFailingJobs, lastRunsOf } from '../../models/backups/history/job-results.ts';
+import { searchLastJobRun } from '../../models/backups/history/logs-for-jobs.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
@@ -14,7 +14,7 @@ import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.
 import { hasSucceeded, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
-import { namesThat } from '../common/first-lines.ts';
+import { namesWithVerb } from '../common/first-lines.ts';
 
 interface LastResult {
   readonly last_run: number | undefined;
@@ -30,10 +30,10 @@ export interface JobResults {
 export async function readJobResults(call: Call, inventory: Inventory, jobs: readonly BackupJob[]): Promise<Reading<JobResults>> {
   const enabled = jobs.filter((job) => job.enabled);
   if (enabled.length === 0) return withGaps({ byJob: new Map(), failures: [] });
-  const lastRunSearches = enabled.flatMap((job) => nodesWithGuestsOf(job, inventory).map((node) => lastRunOf(job, node)));
+  const lastRunSearches = enabled.flatMap((job) => nodesWithGuestsOf(job, inventory).map((node) => searchLastJobRun(job, node)));
   const nodes = unique([...onlineNodes(inventory), ...enabled.flatMap((job) => nodesWithGuestsOf(job, inventory))]);
   const { data: history, ...gaps } = await readBackupHistory(call, inventory, { guests: [], nodes, also: lastRunSearches });
-  const failures = failedRunsIn(history);
+  const failures = findFailingJobs(history);
   const results = history.jobs.filter((job) => job.enabled).map((job) => [job.id, judgeJob(job, history, failures)] as const);
   return withGaps({ byJob: new Map(results), failures }, gaps);
 }
@@ -69,7 +69,7 @@ export function describeFailures(failures: readonly FailedRuns[]): string | fals
   const titles = unique(failures.map(({ job }) => backupJobTitle(job)));
   if (titles.length === 0) return false;
   const nodes = unique(failures.map(({ last }) => last.node)).toSorted();
-  return `${titles.length === 1 ? 'Job' : 'Jobs'} ${namesThat(titles, 'is', 'are')} failing on ${shortList(nodes)}`;
+  return `${titles.length === 1 ? 'Job' : 'Jobs'} ${namesWithVerb(titles, 'is', 'are')} failing on ${shortList(nodes)}`;
 }
 
 /** Names the jobs that aren't failing, but aren't known to work either. */

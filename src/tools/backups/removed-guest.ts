@@ -3,7 +3,7 @@
 import { sentences } from '../../answer/summary.ts';
 import { formatAge, inSentence } from '../../answer/units.ts';
 import { unreadSentence, unreadText } from '../../answer/unread-words.ts';
-import { hasNews } from '../../answer/weigh-gaps.ts';
+import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { bestCopyText } from '../../models/backups/best-copy.ts';
@@ -65,7 +65,7 @@ function describeBackup({ best, excluded, outOfReach, isByLogs }: RemovedGuest, 
   if (outOfReach !== undefined) return `${capitalise(bestCopyText(outOfReach, nowMs / 1000))}, which can't be reached now`;
   if (isByLogs)
     return "The logs that were read show no backup that is left, but this token can't list them all, so one may exist";
-  return `No usable backup of it was found${hasNews(gaps) ? ' in what could be read' : ''}`;
+  return `No usable backup of it was found${hasUnexpectedGaps(gaps) ? ' in what could be read' : ''}`;
 }
 
 function listCaveats({ best, removal, outOfReach, flaws, others }: RemovedGuest): readonly (string | undefined)[] {

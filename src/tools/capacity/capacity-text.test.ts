@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { linesOfRecorded } from '../../../test/support/recorded-lines.ts';
 import type { StorageForecast } from '../../models/metrics/forecast.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { capacityNews } from './capacity-text.ts';
+import { capacitySentences } from './capacity-text.ts';
 
 test('a storage that is full now goes ahead of one that will be in months, and an offline node ahead of both', () => {
   // Only these fields are read.
@@ -10,7 +10,7 @@ test('a storage that is full now goes ahead of one that will be in months, and a
     { storage: { storage: 'slow', shared: true, used: 10, total: 100 }, forecast: { fullIn: 80 * DAY, confidence: 'high' } },
     { storage: { storage: 'full', shared: true, used: 99, total: 100 }, forecast: { trend: 'flat' } },
   ] as StorageForecast[];
-  expect(capacityNews([], 'n1', forecasts, '').join()).toMatch(/n1.*unknown.*full is 99%.*slow is 10%/);
+  expect(capacitySentences([], 'n1', forecasts, '').join()).toMatch(/n1.*unknown.*full is 99%.*slow is 10%/);
 });
 
 test('enough memory is no comfort if Ceph would stop', async () => {

@@ -1,14 +1,14 @@
 /** The first lines and notes of check_capacity: which storage fills up, and what the loss of a node would do. */
 
 import { FORECAST_REACH, formatForecast, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
-import { type Forecast, type StorageForecast, soonest } from '../../models/metrics/forecast.ts';
+import { type Forecast, type StorageForecast, soonestFull } from '../../models/metrics/forecast.ts';
 import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
 import type { ThinPoolUse } from '../../models/metrics/read-thin-pool-use.ts';
 import { sizeChangeText } from '../../models/metrics/size-change.ts';
 import type { Failover, NodeOutlook } from '../../models/placement/capacity.ts';
 import { type Model, memoryNote } from '../../models/placement/model.ts';
 import { unknownRuleText } from '../../models/placement/rule-status.ts';
-import { stopOf, stopText, type WriteStop } from '../../models/storage/write-stop.ts';
+import { stopText, type WriteStop, worstWriteStop } from '../../models/storage/write-stop.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -51,7 +51,7 @@ function placeName(storage: Storage): string {
  *
  * @param visible "visible " if guests may be hidden from the token, otherwise empty
  */
-export function capacityNews(
+export function capacitySentences(
   nodes: readonly NodeOutlook[],
   onNode: string | undefined,
   forecasts: readonly StorageForecast[],
@@ -71,7 +71,7 @@ function lossStopsCluster({ quorum, ceph }: NodeOutlook): boolean {
 }
 
 /** Describes the one storage that was asked for. A local storage has a forecast for each node, and the worst come first. */
-export function storageNews(forecasts: readonly StorageForecast[]): readonly Sentence[] {
+export function storageSentences(forecasts: readonly StorageForecast[]): readonly Sentence[] {
   const worstFirst = unique([...urgentAmong(forecasts), ...fullestFirst(forecasts)]);
   return worstFirst.slice(0, MAX_NAMED).map((entry) => storageSentence(entry));
 }
@@ -113,7 +113,7 @@ function nodeLossSentences(nodes: readonly NodeOutlook[], onNode: string | undef
 /** The fullest storage if it is nearly full, and the one that will be full first if that is soon. */
 function urgentAmong(forecasts: readonly StorageForecast[]): readonly StorageForecast[] {
   const nearlyFull = fullestFirst(forecasts.filter((entry) => usedShare(entry) >= NEARLY_FULL)).slice(0, 1);
-  const firstToFill = soonest(forecasts);
+  const firstToFill = soonestFull(forecasts);
   if (
     firstToFill?.forecast?.fullIn === undefined ||
     firstToFill.forecast.confidence === 'low' ||
@@ -131,20 +131,20 @@ function fullestFirst(forecasts: readonly StorageForecast[]): readonly StorageFo
   return forecasts.toSorted((a, b) => usedShare(b) - usedShare(a));
 }
 
-export function stoppedClauses(storages: readonly Storage[], stops: readonly WriteStop[]): readonly string[] {
-  const stopped = storages.filter((storage) => stopOf(storage, stops)?.extent === 'all');
+export function writeFailureClauses(storages: readonly Storage[], stops: readonly WriteStop[]): readonly string[] {
+  const stopped = storages.filter((storage) => worstWriteStop(storage, stops)?.extent === 'all');
   return stopped.length === 0 ? [] : [`Writes fail on ${shortList(stopped.map(storageLabel))}`];
 }
 
-export function stoppedNotes(storages: readonly Storage[], stops: readonly WriteStop[]): readonly string[] {
+export function writeFailureNotes(storages: readonly Storage[], stops: readonly WriteStop[]): readonly string[] {
   return storages.flatMap((storage) => {
-    const stop = stopOf(storage, stops);
+    const stop = worstWriteStop(storage, stops);
     return stop === undefined ? [] : [`${placeName(storage)} ${stopText(stop)}.`];
   });
 }
 
 /** Lists thin pools that are running out of metadata space. Neither forecasts nor storage usage reveal this. */
-export function tightPools(pools: readonly ThinPoolUse[], warnAtPercent: number): readonly string[] {
+export function thinPoolMetadataSentences(pools: readonly ThinPoolUse[], warnAtPercent: number): readonly string[] {
   return pools.flatMap((pool) => {
     const share = shareOf(pool.metadataUsed, pool.metadataSize);
     return share === undefined || share * 100 < warnAtPercent

@@ -8,7 +8,7 @@ import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { forecastStorages, type StorageForecast } from '../../models/metrics/forecast.ts';
 import { readStorageHistories } from '../../models/metrics/read-storage-histories.ts';
 import { readThinPoolUse, type ThinPoolUse } from '../../models/metrics/read-thin-pool-use.ts';
-import { type NodeCapacity, type NodeOutlook, outlooksOf } from '../../models/placement/capacity.ts';
+import { listNodeOutlooks, type NodeCapacity, type NodeOutlook } from '../../models/placement/capacity.ts';
 import type { Model } from '../../models/placement/model.ts';
 import { readPlacement } from '../../models/placement/read-placement.ts';
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
@@ -25,15 +25,15 @@ import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { node, storage } from '../common/params.ts';
 import {
-  capacityNews,
+  capacitySentences,
   overviewNotes,
   shortHistoryText,
-  stoppedClauses,
-  stoppedNotes,
-  storageNews,
-  tightPools,
+  storageSentences,
+  thinPoolMetadataSentences,
+  writeFailureClauses,
+  writeFailureNotes,
 } from './capacity-text.ts';
-import { newGuestAnswer, newGuestOutput, parseWish } from './new-guest-answer.ts';
+import { newGuestAnswer, newGuestOutput, parseNewGuestSize } from './new-guest-answer.ts';
 import { rightSizing, sizingColumns } from './right-sizing-answer.ts';
 
 /** Maximum number of names to show when listing the guests that don't fit on any other node. */
@@ -119,7 +119,7 @@ export const checkCapacity = defineTool({
     ...newGuestOutput,
   },
   async run(args, call, page) {
-    const newGuest = parseWish(args);
+    const newGuest = parseNewGuestSize(args);
     if (newGuest !== undefined && args.deep === true)
       throw new ApiError('bad-argument', "deep=true sizes existing guests, so it can't be combined with memory= or disk=.");
     const inventory = await readInventory(call);
@@ -198,7 +198,7 @@ async function readOverview(
 
   const forecasts = forecastStorages(data.histories, free).filter(({ storage }) => wanted.includes(storage));
   const outlooks =
-    model === undefined ? [] : outlooksOf(model).filter((outlook) => onNode === undefined || outlook.node === onNode);
+    model === undefined ? [] : listNodeOutlooks(model).filter((outlook) => onNode === undefined || outlook.node === onNode);
   const storageRows = forecasts
     .filter((entry) => entry.storage.total !== undefined)
     .map((entry) => storageRow({ ...entry, storage: withLiveState(entry.storage, silent) }, stops.data));
@@ -226,9 +226,9 @@ function overviewAnswer(call: Call, inventory: Inventory, overview: Overview) {
   return {
     ...firstLines(
       [
-        ...stoppedClauses(storages, writeStops),
-        ...tightPools(thinPools, thresholdOf(call.session.health.thresholds, 'metadata-warning')),
-        ...(includesNodes ? capacityNews(outlooks, onNode, forecasts, visible) : storageNews(forecasts)),
+        ...writeFailureClauses(storages, writeStops),
+        ...thinPoolMetadataSentences(thinPools, thresholdOf(call.session.health.thresholds, 'metadata-warning')),
+        ...(includesNodes ? capacitySentences(outlooks, onNode, forecasts, visible) : storageSentences(forecasts)),
       ],
       totals?.mem_allocated !== undefined &&
         `Memory is ${wholePercent(totals.mem)} used, and ${wholePercent(totals.mem_allocated)} is assigned to ${visible}guests`,
@@ -242,7 +242,7 @@ function overviewAnswer(call: Call, inventory: Inventory, overview: Overview) {
       thin_pools: thinPools.length === 0 ? undefined : thinPools.map(thinRow),
     },
     gaps: mergeGaps(...overview.gaps, inactiveStorageGaps(storages), hasFailoverVerdicts ? ONLY_MEMORY : NO_GAPS),
-    notes: [...stoppedNotes(storages, writeStops), ...overviewNotes(model, outlooks, forecasts)],
+    notes: [...writeFailureNotes(storages, writeStops), ...overviewNotes(model, outlooks, forecasts)],
   };
 }
 

@@ -11,22 +11,22 @@ import { quorumWithout } from '../../models/placement/fencing.ts';
 import { type Model, memoryNote } from '../../models/placement/model.ts';
 import {
   type Candidate,
-  candidatesFor,
+  type NewGuestSize,
+  rankNodesForGuest,
+  rankStoragesForDisk,
   type Space,
-  spacesFor,
-  type Wish,
   worstFailover,
 } from '../../models/placement/new-guest.ts';
 import { readPlacement } from '../../models/placement/read-placement.ts';
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
 import { nodesWithoutMount, zfsPoolOf } from '../../models/storage/storage-health.ts';
-import { stopOf, type WriteStop } from '../../models/storage/write-stop.ts';
+import { type WriteStop, worstWriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { guestCoverage, type Inventory, nodeCoverage } from '../../pve/inventory/read-inventory.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { firstLines, type Sentence } from '../common/first-lines.ts';
-import { stoppedNotes } from './capacity-text.ts';
+import { writeFailureNotes } from './capacity-text.ts';
 
 const MAX_STORAGE_ROWS = 12;
 const ZFS_OVERHEAD = 'ZFS needs room for overhead too, a few per cent on a mirror and more on RAIDZ';
@@ -58,7 +58,10 @@ export const newGuestOutput = {
 };
 
 /** Returns undefined if neither is given. Throws `bad-argument` for a size without a unit, which could be MiB or GiB. */
-export function parseWish(given: { readonly memory?: string | undefined; readonly disk?: string | undefined }): Wish | undefined {
+export function parseNewGuestSize(given: {
+  readonly memory?: string | undefined;
+  readonly disk?: string | undefined;
+}): NewGuestSize | undefined {
   const memory = parseSize('memory', given.memory);
   const disk = parseSize('disk', given.disk);
   return memory === undefined && disk === undefined ? undefined : { memory, disk };
@@ -76,7 +79,7 @@ function parseSize(name: string, value: string | undefined): number | undefined 
 export async function newGuestAnswer(
   call: Call,
   inventory: Inventory,
-  guestSize: Wish,
+  guestSize: NewGuestSize,
   { wanted: storages, merged }: Record<'wanted' | 'merged', readonly Storage[]>,
   onNode?: string,
 ) {
@@ -89,7 +92,7 @@ export async function newGuestAnswer(
   });
   const { model } = data;
   const { free, silent } = data.live;
-  const withRoom = spacesFor(model, disk ?? 0, storages, free).flatMap(({ storage, fits, isTight }) =>
+  const withRoom = rankStoragesForDisk(model, disk ?? 0, storages, free).flatMap(({ storage, fits, isTight }) =>
     fits || isTight ? [storage] : [],
   );
   const stops = await readWriteStops(call, inventory, { storages: withRoom, silent, node: onNode });
@@ -97,9 +100,9 @@ export async function newGuestAnswer(
   const unmounted = withRoom.filter((storage) => nodesWithoutMount(storage, zfsPools, inventory.nodes).length > 0);
   const writable = writableBytes(free, withRoom, unmounted, stops.data);
 
-  const spaces = disk === undefined ? [] : spacesFor(model, disk, storages, writable);
+  const spaces = disk === undefined ? [] : rankStoragesForDisk(model, disk, storages, writable);
   const hosts = model.online.filter(({ node }) => onNode === undefined || node === onNode);
-  const candidates = candidatesFor(model, hosts, guestSize, spaces);
+  const candidates = rankNodesForGuest(model, hosts, guestSize, spaces);
   const storageRows = disk === undefined ? undefined : spaces.map((space) => spaceRow(space, disk));
   return {
     ...firstLines(verdictSentences(model, guestSize, candidates, spaces)),
@@ -110,7 +113,7 @@ export async function newGuestAnswer(
     inExport: { candidate_storages: storageRows },
     gaps: mergeGaps(gaps, stops),
     notes: [
-      ...stoppedNotes(withRoom, stops.data),
+      ...writeFailureNotes(withRoom, stops.data),
       ...unmounted.map(
         (storage) => `${storageLabel(storage)} seems not to be mounted: it shows the free space of the root file system.`,
       ),
@@ -130,7 +133,7 @@ function writableBytes(
   const writable = new Map(free);
   for (const storage of unmounted) writable.delete(storage);
   for (const storage of storages) {
-    const extent = stopOf(storage, stops)?.extent;
+    const extent = worstWriteStop(storage, stops)?.extent;
     if (extent === 'all') writable.set(storage, 0);
     else if (extent !== undefined) writable.delete(storage);
   }
@@ -179,7 +182,7 @@ function spaceRow(
 
 function verdictSentences(
   model: Model,
-  { memory, disk }: Wish,
+  { memory, disk }: NewGuestSize,
   candidates: readonly Candidate[],
   spaces: readonly Space[],
 ): readonly Sentence[] {

@@ -4,7 +4,7 @@ import { bytes, int, list, number, percent, type RowOf, text } from '../../answe
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
-import { type Sizing, sizingOf } from '../../models/placement/right-sizing.ts';
+import { judgeSizing, type Sizing } from '../../models/placement/right-sizing.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { readByGuest, remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
@@ -102,5 +102,5 @@ async function readSizing(call: Call, guest: Guest): Promise<{ readonly sizing: 
   const { node, vmid, type, maxCpu: cores, maxMem: memory } = guest;
   const points = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'week');
   const live = type === 'qemu' ? await readGuestStatus(call, guest) : undefined;
-  return { sizing: sizingOf({ type, cores, memory, live }, points), step: gridOf(points).step };
+  return { sizing: judgeSizing({ type, cores, memory, live }, points), step: gridOf(points).step };
 }

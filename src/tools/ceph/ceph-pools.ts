@@ -2,14 +2,14 @@
 
 import { counted, formatBytes, shortList, wholePercent } from '../../answer/units.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
-import { osdUsage, shortRule } from '../../health/ceph/ceph-parts.ts';
-import { copiesOf, poolRisks } from '../../models/placement/ceph-risks.ts';
-import { FULL, roomIn, tightestTakeover } from '../../models/storage/ceph-room.ts';
-import { mayHideUsers, readGuestsForCeph, storagesOnPools } from '../../models/storage/ceph-storages.ts';
+import { describeRuleShortage, osdUsage } from '../../health/ceph/ceph-parts.ts';
+import { describePoolCopies, poolRisks } from '../../models/placement/ceph-risks.ts';
+import { CEPH_FULL_RATIO, freeSpaceInPool, tightestTakeover } from '../../models/storage/ceph-room.ts';
+import { hasExternalMonitors, readGuestsForCeph, storagesOnPools } from '../../models/storage/ceph-storages.ts';
 import { guestsOnStorages, type StorageMap } from '../../models/storage-map/storage-map.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
-import { partsOf } from '../../pve/ceph-map/check-parts.ts';
+import { affectedCephParts } from '../../pve/ceph-map/check-parts.ts';
 import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 import { stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
 import { guestCoverage, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
@@ -37,7 +37,7 @@ export function readPoolUsers(call: Call, inventory: Inventory, map: CephMap): P
   return attemptReading(async () => {
     const { data: definitions, ...definitionGaps } = await readStorageDefinitions(call);
     const withProblems = (map.pools ?? []).filter((pool) => poolProblems(map, pool).length > 0);
-    const seesAll = definitionGaps.coverage === 'complete' && !mayHideUsers(definitions);
+    const seesAll = definitionGaps.coverage === 'complete' && !hasExternalMonitors(definitions);
     if (storagesOnPools(definitions, withProblems).length === 0)
       return withGaps({ definitions, configs: [], isWhole: seesAll }, definitionGaps);
     const [{ data: configs, ...gaps }, guestGaps] = await Promise.all([readGuestsForCeph(call, inventory), guestCoverage(call)]);
@@ -48,12 +48,13 @@ export function readPoolUsers(call: Call, inventory: Inventory, map: CephMap): P
 
 function poolProblems(map: CephMap, pool: CephPool): readonly string[] {
   const reported = map.status.checks.flatMap((check) => {
-    const [line] = partsOf(check, map.pools).parts.find(({ kind, name }) => kind === 'pool' && name === pool.name)?.lines ?? [];
+    const [line] =
+      affectedCephParts(check, map.pools).parts.find(({ kind, name }) => kind === 'pool' && name === pool.name)?.lines ?? [];
     if (line === undefined) return [];
     // A line about a single placement group is replaced by the check's code.
     return line.startsWith('pg ') ? check.check : line.replace(`pool '${pool.name}' is `, '');
   });
-  const rule = reported.some((code) => code.startsWith('PG_')) ? shortRule(map, pool) : undefined;
+  const rule = reported.some((code) => code.startsWith('PG_')) ? describeRuleShortage(map, pool) : undefined;
   return [...reported, ...(rule === undefined ? [] : [rule]), ...poolRisks([pool]).map(({ text }) => text)];
 }
 
@@ -73,7 +74,7 @@ export function poolRows(map: CephMap, users: PoolUsers | undefined) {
       pgs_optimal: pool.wantedGroups === pool.groups ? undefined : pool.wantedGroups,
       application: pool.applications,
       problem: problems.join('; ') || undefined,
-      free: isStopped ? 0 : roomIn(map, pool, FULL)?.bytes,
+      free: isStopped ? 0 : freeSpaceInPool(map, pool, CEPH_FULL_RATIO)?.bytes,
       storages: nonEmpty(storages),
       guests: problems.length === 0 ? undefined : shortList(vmids, MAX_NAMED_GUESTS) || noGuestsText,
     };
@@ -82,7 +83,7 @@ export function poolRows(map: CephMap, users: PoolUsers | undefined) {
 
 function copiesText(pool: CephPool): string | undefined {
   if (pool.size === undefined) return undefined;
-  return `${pool.type === 'erasure' ? copiesOf(pool) : pool.size}, min ${pool.minSize ?? '?'}`;
+  return `${pool.type === 'erasure' ? describePoolCopies(pool) : pool.size}, min ${pool.minSize ?? '?'}`;
 }
 
 export function osdsByNode(map: CephMap | undefined): readonly string[] | undefined {
@@ -120,9 +121,9 @@ export function roomNotes(map: CephMap | undefined): readonly string[] {
   const notes: string[] = [];
   const [fullest] = (map.osds ?? []).toSorted((a, b) => (b.usedShare ?? 0) - (a.usedShare ?? 0));
   if (fullest !== undefined && (fullest.usedShare ?? 0) >= MIN_USAGE_FOR_NOTE) {
-    const roomLeft = formatBytes(Math.max(0, FULL * (fullest.size ?? 0) - (fullest.used ?? 0)));
+    const roomLeft = formatBytes(Math.max(0, CEPH_FULL_RATIO * (fullest.size ?? 0) - (fullest.used ?? 0)));
     notes.push(
-      `The fullest OSD counts: osd.${fullest.id} is ${osdUsage(map, String(fullest.id))}. By default, its pools stop taking writes at ${wholePercent(FULL)}, after ${roomLeft} more on it.`,
+      `The fullest OSD counts: osd.${fullest.id} is ${osdUsage(map, String(fullest.id))}. By default, its pools stop taking writes at ${wholePercent(CEPH_FULL_RATIO)}, after ${roomLeft} more on it.`,
     );
   }
   const takeover = tightestTakeover(map);

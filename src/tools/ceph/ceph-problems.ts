@@ -5,10 +5,10 @@ import { counted, formatPercent, shortList } from '../../answer/units.ts';
 import { changeText } from '../../findings/advice.ts';
 import { cephNodeOf, flagAdvice, isHalting, onCephNode } from '../../health/ceph/ceph-advice.ts';
 import { adviceOn, type CodeAdvice, OSD_DOWN, OSD_OUT, urgencyOf } from '../../health/ceph/ceph-codes.ts';
-import { hasTooFewMonitors, poolRisks, WITHOUT_MANAGER } from '../../models/placement/ceph-risks.ts';
+import { hasTooFewMonitors, NO_MANAGER_NOTE, poolRisks } from '../../models/placement/ceph-risks.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
-import { partsOf } from '../../pve/ceph-map/check-parts.ts';
-import { type CephCheck, type CephStatus, isGrave } from '../../pve/ceph-map/parse-ceph.ts';
+import { affectedCephParts } from '../../pve/ceph-map/check-parts.ts';
+import { type CephCheck, type CephStatus, isSevereCephCheck } from '../../pve/ceph-map/parse-ceph.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -27,7 +27,7 @@ interface Problem extends CodeAdvice {
 }
 
 /** Lists the problems from Ceph's health checks, flags and OSDs, the most urgent first. */
-export function problemsOf(map: CephMap, flags: readonly string[] = []): readonly Problem[] {
+export function listCephProblems(map: CephMap, flags: readonly string[] = []): readonly Problem[] {
   const { status, osds = [] } = map;
   const flagProblem = (flag: string): Problem => ({ ...flagAdvice(flag, flags, status), key: flag, names: [flag] });
   // OSDMAP_FLAGS only says that flags are set, so the flags replace it if they are known.
@@ -39,16 +39,16 @@ export function problemsOf(map: CephMap, flags: readonly string[] = []): readonl
   const draining = osds.filter((osd) => osd.up !== false && osd.in === false);
   return [
     ...flags.filter(isHalting).map(flagProblem),
-    ...checks.filter(isGrave).map((check) => checkProblem(map, check)),
+    ...checks.filter(isSevereCephCheck).map((check) => checkProblem(map, check)),
     ...describeOsds(downAndOut).map((happened) => ({ ...OSD_DOWN, happened, key: 'OSD_DOWN', names: [] })),
-    ...checks.filter((check) => !isGrave(check)).map((check) => checkProblem(map, check)),
+    ...checks.filter((check) => !isSevereCephCheck(check)).map((check) => checkProblem(map, check)),
     ...flags.filter((flag) => !isHalting(flag)).map(flagProblem),
     ...describeOsds(draining).map((happened) => ({ ...OSD_OUT, happened, key: 'OSDs out', names: [] })),
   ];
 }
 
 function checkProblem(map: CephMap, check: CephCheck): Problem {
-  const { parts, isCut } = partsOf(check, map.pools);
+  const { parts, isCut } = affectedCephParts(check, map.pools);
   const names = isCut
     ? []
     : parts.map(({ kind, name }) => (kind === 'pool' || kind === 'fs' ? `${kind} ${name}` : `${kind}.${name}`));
@@ -80,7 +80,7 @@ export function cephHeadline(map: CephMap, problems: readonly Problem[], { nodes
 
 function usageSentences({ osds, osdsUp, used, total, managerAvailable, misplaced }: CephStatus): readonly string[] {
   const figures = osds === undefined ? [] : [`${osdsUp ?? '?'} of ${osds} OSDs are up`];
-  if (managerAvailable === false) return [...figures, WITHOUT_MANAGER];
+  if (managerAvailable === false) return [...figures, NO_MANAGER_NOTE];
   if (used !== undefined && total) figures.push(`${formatPercent(used / total)} of the space is used`);
   if (misplaced) figures.push(`${formatPercent(misplaced)} of the data has yet to move`);
   return figures;

@@ -15,10 +15,10 @@ import {
   unreadGaps,
   withGaps,
 } from '../../api/reading.ts';
-import { scrubbingNodes, skewedNodes, stepFor } from '../../health/ceph/ceph-health.ts';
-import { type CephInUse, whatWasLogged } from '../../health/ceph/ceph-parts.ts';
+import { cephDetailsCall, scrubbingNodes, skewedNodes } from '../../health/ceph/ceph-health.ts';
+import { type CephInUse, daemonLogCall } from '../../health/ceph/ceph-parts.ts';
 import { type PickedLine, pickedText, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
-import { keepSilence } from '../../models/storage/ceph-storages.ts';
+import { catchCephSilence } from '../../models/storage/ceph-storages.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
   type CephReading,
@@ -48,7 +48,7 @@ import { defineTool } from '../common/define-tool.ts';
 import { absentAnswer } from './absent-answer.ts';
 import { type DeadDaemon, readLastErrors } from './ceph-lines.ts';
 import { deadDaemons, osdsByNode, poolRows, readPoolUsers, roomNotes } from './ceph-pools.ts';
-import { adviceRows, cephHeadline, problemsOf } from './ceph-problems.ts';
+import { adviceRows, cephHeadline, listCephProblems } from './ceph-problems.ts';
 
 const SECTIONS = ['pools', 'versions', 'daemons', 'filesystems', 'rules', 'config', 'crush'] as const;
 type Section = (typeof SECTIONS)[number];
@@ -135,7 +135,7 @@ export const getCephStatus = defineTool({
     const wants = (section: Section): boolean => (args.sections ?? DEFAULT_SECTIONS).includes(section);
     const inventory = await readInventory(call);
     const [status, flags] = await Promise.all([
-      attempt({}, () => readCephStatus(call, onlineNodes(inventory)).catch(keepSilence)),
+      attempt({}, () => readCephStatus(call, onlineNodes(inventory)).catch(catchCephSilence)),
       optional(() => readCephFlags(call)),
     ]);
     if (status.data instanceof CephSilent) return monitorsDownAnswer(call, status.data, inventory);
@@ -223,7 +223,7 @@ function buildAnswer(
   { ceph, downDaemons, pools, journal, clockNotes, incidentalGaps }: Diagnosis,
   nowMs: number,
 ): Omit<Answer<typeof output>, 'gaps'> {
-  const problems = ceph === undefined ? [] : problemsOf(ceph, flags);
+  const problems = ceph === undefined ? [] : listCephProblems(ceph, flags);
   return {
     ...(ceph === undefined ? { headline: "Ceph's health couldn't be read." } : cephHeadline(ceph, problems, inventory)),
     sections: {
@@ -276,7 +276,7 @@ async function monitorsDownAnswer(call: Call, { message, monitors }: CephSilent,
       offlineGaps(inventory),
       unreadGaps(true, "Ceph's health, pools and OSDs can't be read without the monitors"),
     ),
-    next: [whatWasLogged({}, 'mon')],
+    next: [daemonLogCall({}, 'mon')],
   };
 }
 
@@ -298,7 +298,7 @@ function nextSteps(map: CephInUse, dead: readonly DeadDaemon[]): readonly Words[
   if (!hasDownOsds && unmutedChecks.length === 0 && dead.length === 0) return [];
   const specificSteps = [
     ...dead.map(({ kind, name, node }) => serviceStep(node, `ceph-${kind}@${name}`)),
-    ...unmutedChecks.flatMap((check) => stepFor(map, check) ?? []),
+    ...unmutedChecks.flatMap((check) => cephDetailsCall(map, check) ?? []),
   ];
   return [
     ...[...groupBy(specificSteps, String).values()].slice(0, MAX_STEPS).map(([step]) => step),

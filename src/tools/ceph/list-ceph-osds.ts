@@ -18,7 +18,7 @@ import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node } from '../common/params.ts';
 import { absentAnswer } from './absent-answer.ts';
-import { describeOsds, problemOf } from './osd-states.ts';
+import { describeOsds, osdProblem } from './osd-states.ts';
 
 export const listCephOsds = defineTool({
   name: 'list_ceph_osds',
@@ -130,7 +130,7 @@ async function readDetail(
 type OsdRow = ReturnType<typeof toRow>;
 
 function toRow(osd: CephOsd) {
-  const problem = problemOf(osd);
+  const problem = osdProblem(osd);
   return {
     ...osd,
     osd: `osd.${osd.id}`,

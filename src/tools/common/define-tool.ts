@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { mergeGuests, pageOfGuests } from '../../answer/merge-guests.ts';
 import type { OutputSpec } from '../../answer/spec.ts';
-import { brokenIn } from '../../api/outage.ts';
+import { outagesBehind } from '../../api/outage.ts';
 import { attempt, deniedAsHidden } from '../../api/reading.ts';
 import { type Call, clusterCallIn } from '../../pve/api/call.ts';
 import { allowsChanges } from '../../pve/api/privileges.ts';
@@ -89,7 +89,7 @@ async function runReachingNode(call: Call, node: string | undefined, run: () => 
   if (node === undefined || isOnline((await readInventory(call)).nodes, node)) return run();
   const outages = membershipOutages(await readInventoryAbout(call, node));
   const answer = await run();
-  return { ...answer, outages: [...outages, ...(answer.outages ?? brokenIn(answer.gaps.problems))] };
+  return { ...answer, outages: [...outages, ...(answer.outages ?? outagesBehind(answer.gaps.problems))] };
 }
 
 /**

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { asSentences, firstLines, firstToSay } from './first-lines.ts';
+import { asSentences, firstLines, firstNonEmpty } from './first-lines.ts';
 
 test.each([
   [156, 160],
   [157, 9],
 ])('a wording of %d characters is taken only if the line has at most 160', (chars, length) => {
-  expect(firstLines(['a', firstToSay([[], ['x'.repeat(chars), 'short']])]).headline).toHaveLength(length);
+  expect(firstLines(['a', firstNonEmpty([[], ['x'.repeat(chars), 'short']])]).headline).toHaveLength(length);
 });
 
 test('what matters most stays in the first line, even if no wording fits', () => {
-  expect(firstLines(['a', firstToSay([['x'.repeat(300), 'x'.repeat(200)], ['other']])]).headline).toHaveLength(204);
+  expect(firstLines(['a', firstNonEmpty([['x'.repeat(300), 'x'.repeat(200)], ['other']])]).headline).toHaveLength(204);
 });
 
 test('a quote keeps its own punctuation', () => {

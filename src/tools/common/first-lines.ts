@@ -56,7 +56,7 @@ export function firstLines(statements: readonly (Sentence | Clauses)[], ...detai
 }
 
 /** The first of the candidates that has something to say. */
-export function firstToSay(candidates: readonly Clauses[]): Clauses {
+export function firstNonEmpty(candidates: readonly Clauses[]): Clauses {
   return candidates.find(({ length }) => length > 0) ?? [];
 }
 
@@ -82,6 +82,6 @@ export function asSentences(clauses: readonly (string | undefined)[], headlineCl
 }
 
 /** A few names with the verb that fits them: `pve1 needs`, `pve1 and pve2 need`. */
-export function namesThat(names: readonly string[], singularVerb: string, pluralVerb: string): string {
+export function namesWithVerb(names: readonly string[], singularVerb: string, pluralVerb: string): string {
   return `${inSentence(names, 'and', 3)} ${names.length === 1 ? singularVerb : pluralVerb}`;
 }

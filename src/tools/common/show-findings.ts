@@ -6,7 +6,7 @@
 import { long, table, text } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted, shortList } from '../../answer/units.ts';
-import { hasNews } from '../../answer/weigh-gaps.ts';
+import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { type RankedFinding, shortId } from '../../findings/check.ts';
 import { evidenceByObject } from '../../findings/evidence.ts';
@@ -236,7 +236,7 @@ export function otherProblems({ findings, subject }: Findings, headlineFindings:
  */
 export function allClear({ findings }: Findings, gaps: Gaps, followsFlaw = false): string {
   const problems = findings.some(({ severity }) => severity !== 'info') ? 'problems of its own' : 'problems';
-  return `no ${followsFlaw ? 'other ' : ''}${problems} found${hasNews(gaps) ? ' in what could be read' : ''}`;
+  return `no ${followsFlaw ? 'other ' : ''}${problems} found${hasUnexpectedGaps(gaps) ? ' in what could be read' : ''}`;
 }
 
 /**

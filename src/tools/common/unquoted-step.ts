@@ -21,7 +21,7 @@ export function unquotedStep(node: string, groups: readonly LineGroup[]): readon
   const search = { node, service: group.program, from: group.first };
   if (group.cut === 'shortened') return [searchStep({ ...search, to: group.first + 1 }, 'shows the whole of its shortened line')];
   const lines = group.example === undefined ? "the lines that aren't quoted" : 'what is cut from its lines';
-  return [ownersStep(search, lines)];
+  return [journalctlStep(search, lines)];
 }
 
 /**
@@ -33,7 +33,7 @@ export function hasOwnName({ program }: Pick<LineGroup, 'program'>): boolean {
 }
 
 /** Suggests a `journalctl` command, and the equivalent `get_node_log` call for callers who have that tool. */
-export function ownersStep(
+export function journalctlStep(
   { node, service, grep, from, to }: Search & { readonly node: string; readonly from: number },
   shows: string,
 ): Phrase {

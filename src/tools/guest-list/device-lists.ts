@@ -13,19 +13,19 @@ import { type Guest, type Inventory, offlineGaps, storageCoverage } from '../../
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { type FieldRules, type Fields, resolveFields } from '../common/fields.ts';
-import { firstLines, namesThat, type Sentence } from '../common/first-lines.ts';
+import { firstLines, namesWithVerb, type Sentence } from '../common/first-lines.ts';
 import { nicColumns, nicRow } from '../guests/config-rows.ts';
 import type { DiskRow } from './disk-rows.ts';
 import {
   CONFIGURED_SIZES_NOTE,
   disksText,
   diskTable,
+  diskTotalsByStorage,
   moreOwnerColumns,
   optionOf,
   ownerCells,
   ownerColumns,
   readDiskRows,
-  totalsOf,
   totalsTable,
 } from './disk-rows.ts';
 import type { GuestFacts } from './guest-cells.ts';
@@ -33,7 +33,7 @@ import { addressesOf, NOT_SET, vlanOf } from './guest-cells.ts';
 import { GUEST_FIELDS, namingFields } from './guest-table.ts';
 import { withOwnerCells } from './owner-cells.ts';
 import { factsReader, unreportedGaps } from './read-columns.ts';
-import { type ListScan, MAX_ENTERED, MAX_GUESTS, readCount, scanGuests, withoutProgress } from './scan-guests.ts';
+import { type ListScan, MAX_GUESTS, MAX_LIVE_QUERIED_GUESTS, readCount, scanGuests, withoutProgress } from './scan-guests.ts';
 
 /** The table below redefines or reorders the columns that are taken out here. */
 const { name: _name, ip: _ip, ip6: _ip6, gateway, gateway6, ...cardColumns } = nicColumns;
@@ -135,7 +135,7 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
     essentialGaps: scan.gaps,
     sections: {
       disks: withOwners.section,
-      storages: isFirstPage ? totalsOf(disks, inventory) : undefined,
+      storages: isFirstPage ? diskTotalsByStorage(disks, inventory) : undefined,
     },
     gaps: mergeGaps(
       collectGaps(scan, selection),
@@ -193,7 +193,13 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
     inventory,
     asksGuests ? ['config', 'vnets', 'interfaces'] : ['config', 'vnets'],
   );
-  const scan = await scanGuests(call, inventory, guestsAfter(selection, page), asksGuests ? MAX_ENTERED : MAX_GUESTS, read);
+  const scan = await scanGuests(
+    call,
+    inventory,
+    guestsAfter(selection, page),
+    asksGuests ? MAX_LIVE_QUERIED_GUESTS : MAX_GUESTS,
+    read,
+  );
   const facts = [...scan.data.values()].filter((guestFacts) => guestFacts !== undefined);
   const rows = facts.flatMap((guestFacts) => nicRows(guestFacts, asksGuests));
   const showsFlag = rows.some(({ firewall }) => firewall) && (fields.names.length === 0 || fields.names.includes('firewall'));
@@ -207,7 +213,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
     output: { nics: fields.table },
     ...firstLines([
       ...foundSentences(counted(rows.length, 'network card'), configScan, selection, page),
-      unplugged.length > 0 && `${namesThat(unplugged, 'is', 'are')} disconnected`,
+      unplugged.length > 0 && `${namesWithVerb(unplugged, 'is', 'are')} disconnected`,
     ]),
     sections: { nics: withOwners.section },
     essentialGaps: scan.gaps,

@@ -96,7 +96,10 @@ export function optionOf(options: readonly string[], name: string): string | und
 }
 
 /** Sums the disks by storage, largest first. A local storage has a row for each node. */
-export function totalsOf(rows: readonly DiskRow[], { storages }: Inventory): readonly RowOf<typeof totalsTable.columns>[] {
+export function diskTotalsByStorage(
+  rows: readonly DiskRow[],
+  { storages }: Inventory,
+): readonly RowOf<typeof totalsTable.columns>[] {
   const sharedNames = new Set(storages.flatMap(({ storage, shared }) => (shared ? [storage] : [])));
   const nodeIfLocal = ({ storage = '', node }: DiskRow): string | undefined => (sharedNames.has(storage) ? undefined : node);
   const onStorages = rows.filter((row) => row.holdsData && row.storage !== undefined);

@@ -3,7 +3,7 @@
 import { bytes, type Cell, type Column, extra, list, text } from '../../answer/spec.ts';
 import { formatBytes, isoTime } from '../../answer/units.ts';
 import { propertiesOf, timeOf } from '../../api/lenient.ts';
-import { SOURCE_ABOUT } from '../../models/backups/copy.ts';
+import { SOURCE_DESCRIPTION } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import type { LastChange } from '../../models/guests/last-change.ts';
 import { isSetting } from '../../models/placement/obstacles/known-settings.ts';
@@ -117,7 +117,7 @@ const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
     needs: ['backups'],
     cell: ({ backups }) => backups?.state ?? UNKNOWN,
   },
-  backup_source: { column: text(SOURCE_ABOUT), needs: ['backups'], cell: ({ backups }) => backups?.source ?? UNKNOWN },
+  backup_source: { column: text(SOURCE_DESCRIPTION), needs: ['backups'], cell: ({ backups }) => backups?.source ?? UNKNOWN },
 };
 
 export const readColumns = Object.fromEntries(Object.entries(READ_COLUMNS).map(([name, { column }]) => [name, extra(column)]));

@@ -40,7 +40,7 @@ export function keyOf(sort: Sort, row: InventoryRow): SortKey {
 }
 
 /** Returns a function that sorts these guests, once for each order. */
-export function sorterOf(guests: readonly Listed[]): (sort: Sort) => readonly Listed[] {
+export function createGuestSorter(guests: readonly Listed[]): (sort: Sort) => readonly Listed[] {
   const cache = new Map<Sort, readonly Listed[]>();
   return (sort) => {
     const sorted = cache.get(sort) ?? inOrder(guests, ({ row }) => keyOf(sort, row));

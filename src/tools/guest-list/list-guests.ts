@@ -4,7 +4,7 @@ import { bytes, int, percent, type RowOf, type SortKey, table, text } from '../.
 import { counted, formatPercent, inSentence, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { byText } from '../../api/lenient.ts';
-import { brokenIn } from '../../api/outage.ts';
+import { outagesBehind } from '../../api/outage.ts';
 import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { hostMemoryNotes, listedMemoryNotes } from '../../models/guests/guest-memory.ts';
@@ -38,7 +38,7 @@ import { guestType, node, query, storage } from '../common/params.ts';
 import { passthroughAnswer, passthroughTable } from '../guests/passthrough.ts';
 import { listDisks, listNics, nicTable } from './device-lists.ts';
 import { diskTable, totalsTable } from './disk-rows.ts';
-import { keyOf, type Listed, leaderSentences, SORTS, type Sort, sorterOf } from './guest-order.ts';
+import { createGuestSorter, keyOf, type Listed, leaderSentences, SORTS, type Sort } from './guest-order.ts';
 import { COUNTERS_SINCE, GUEST_FIELDS, guestRows, guestTable, inventoryRow, isCounter } from './guest-table.ts';
 
 /** Accepted values for the `status` filter. A guest can be `locked` in addition to having any other status. */
@@ -146,7 +146,7 @@ function selectGuests({ inventory, args }: Scope): readonly Guest[] {
 /** Answers with a row for each guest. `derive(x, f)` is `f(x)`, cached for as long as `x` lives. */
 async function listGuestRows(call: Call, scope: Scope, sort: Sort, page: PageRequest): Promise<Answer> {
   const { inventory, coverage, membershipGaps, args } = scope;
-  const allSortedBy = derive(derive(inventory, listedGuests), sorterOf);
+  const allSortedBy = derive(derive(inventory, listedGuests), createGuestSorter);
   const isFiltered = Object.keys(args).some((key) => key !== 'sort');
   const matchesSortedBy = (order: Sort) => (isFiltered ? allSortedBy(order).filter(createFilter(args)) : allSortedBy(order));
   const matches = matchesSortedBy(sort);
@@ -170,7 +170,7 @@ async function listGuestRows(call: Call, scope: Scope, sort: Sort, page: PageReq
   return {
     ...tableAnswer,
     ...lines,
-    outages: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
+    outages: [...membershipOutages(inventory), ...outagesBehind(gaps.problems)],
     gaps,
     gapsInHeadline: noGuestsSentence === undefined ? undefined : { ...NO_GAPS, hidden: coverage.hidden },
     notes: [...(tableAnswer.notes ?? []), ...leftOutNotes(args, allSortedBy(sort), inventory), ...columnNotes(fields, guests)],

@@ -9,7 +9,7 @@ import { guestsPerCall } from '../../models/backups/scan-servers.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readFirewallOptions } from '../../pve/firewall/read-rules.ts';
 import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
-import { insideReader, isInsidePart } from '../../pve/guests/read-inside.ts';
+import { createInsideReader, isInsidePart } from '../../pve/guests/read-inside.ts';
 import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readVlansOfVnets } from '../../pve/sdn/read-address-sources.ts';
@@ -21,7 +21,7 @@ import { readCoveragePage } from '../backups/read-coverage-page.ts';
 import { firewallRow } from '../guests/guest-rows.ts';
 import { readLastChange } from '../guests/read-guest-last-change.ts';
 import { type GuestFacts, type Need, readColumnOf } from './guest-cells.ts';
-import { MAX_ENTERED, MAX_GUESTS, scanGuests, whyStopped, withoutProgress } from './scan-guests.ts';
+import { MAX_GUESTS, MAX_LIVE_QUERIED_GUESTS, scanGuests, whyStopped, withoutProgress } from './scan-guests.ts';
 
 /** Matches a bridge's conventional name, such as `vmbr0`, or no name. Any other name may be a VNet's. */
 const PLAIN_BRIDGE = /^(?:vmbr\d+)?$/;
@@ -53,7 +53,7 @@ export async function readColumnsPage(
   const readsBackups = needs.includes('backups') && hasBackupTools;
   const maxGuests = Math.min(
     limit ?? MAX_GUESTS,
-    needs.some(isInsidePart) ? MAX_ENTERED : MAX_GUESTS,
+    needs.some(isInsidePart) ? MAX_LIVE_QUERIED_GUESTS : MAX_GUESTS,
     readsBackups ? guestsPerCall((await readClusterBackups(quietCall, inventory)).data) : MAX_GUESTS,
   );
   const [scan, backups] = await Promise.all([
@@ -86,7 +86,7 @@ export async function readColumnsPage(
 
 /** Returns a function that reads the needed data about a guest. A read that fails doesn't affect the others. */
 export function factsReader(call: Call, inventory: Inventory, needs: readonly Need[]) {
-  const readInside = insideReader(call, needs.filter(isInsidePart));
+  const readInside = createInsideReader(call, needs.filter(isInsidePart));
   return async (guest: Guest): Promise<Reading<GuestFacts>> => {
     const where = { node: guest.node, vmid: guest.vmid };
     const config = needs.includes('config') ? await attempt(where, () => readGuestConfig(call, guest)) : NOT_ASKED;

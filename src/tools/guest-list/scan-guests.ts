@@ -14,7 +14,7 @@ export const MAX_GUESTS = 1_000;
  * The lower limit if running guests are queried themselves. Such a page has fewer rows, and no guest should be queried in
  * vain.
  */
-export const MAX_ENTERED = 300;
+export const MAX_LIVE_QUERIED_GUESTS = 300;
 /** Each batch ends with idle connections, so batches are large. */
 const GUESTS_PER_BATCH = 250;
 

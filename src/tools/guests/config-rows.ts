@@ -20,7 +20,7 @@ const SUMMARY_KEYS: ReadonlySet<string> = new Set(
 /** Identifiers and login settings: they explain no problem, and aren't worth comparing. */
 const UNINFORMATIVE_KEYS: ReadonlySet<string> = new Set(['smbios1', 'vmgenid', 'meta', 'parent', 'ciuser', 'cipassword']);
 
-export function isTelling(key: string): boolean {
+export function isInformativeKey(key: string): boolean {
   return !UNINFORMATIVE_KEYS.has(key);
 }
 

@@ -29,7 +29,16 @@ import { suggestCall, textFor } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guestTitle } from '../common/guest-text.ts';
 import { guest } from '../common/params.ts';
-import { describeDisks, diskRow, isTelling, nicColumns, nicRow, otherEntries, pendingRow, summaryRow } from './config-rows.ts';
+import {
+  describeDisks,
+  diskRow,
+  isInformativeKey,
+  nicColumns,
+  nicRow,
+  otherEntries,
+  pendingRow,
+  summaryRow,
+} from './config-rows.ts';
 import { MAX_NOTES_CHARS, shortNotes } from './short-notes.ts';
 
 export const getGuestConfig = defineTool({
@@ -124,7 +133,7 @@ interface Display {
 }
 
 function configSections(target: Guest, config: GuestConfig, { isMultiGuest, isSnapshot }: Display) {
-  const otherOptions = otherEntries(config).filter(([key]) => !isMultiGuest || isTelling(key));
+  const otherOptions = otherEntries(config).filter(([key]) => !isMultiGuest || isInformativeKey(key));
   return {
     // The config endpoint omits tags with unexpected characters, so take the tags from the inventory.
     config: summaryRow(config, target.node, isSnapshot ? [] : target.tags),

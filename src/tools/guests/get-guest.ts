@@ -16,7 +16,7 @@ import { conditionOf, guestHeadline } from './guest-headline.ts';
 import { guestNext } from './guest-next.ts';
 import { guestNotes, LEFT_OUT_OF_SEVERAL } from './guest-notes.ts';
 import { guestOutput } from './guest-output.ts';
-import { briefSections, guestSections, More, WHOLE_LISTS } from './guest-sections.ts';
+import { briefSections, GuestListLimiter, guestSections, WHOLE_LISTS } from './guest-sections.ts';
 import { shortenedForText } from './guest-text-sections.ts';
 import { migrationNotes, readMigration } from './migration-answer.ts';
 import { GUEST_SECTIONS, readGuestDetails, readLiveGuest } from './read-guest-details.ts';
@@ -82,7 +82,7 @@ async function readGuest(
 function briefAnswer({ review, migration, gaps }: GuestData, argumentNotes: readonly string[]): GuestAnswer {
   const { guest } = review;
   const { headline, subline, hasProblem } = guestHeadline(review, migration, gaps);
-  const limiter = new More(guest.vmid);
+  const limiter = new GuestListLimiter(guest.vmid);
   const sections = briefSections(review, limiter);
   const shortVerdict = hasProblem ? `${statusOf(guest)} with a problem` : statusOf(guest);
   return { headline, subline, shortVerdict, sections, gaps, notes: [...argumentNotes, LEFT_OUT_OF_SEVERAL, ...limiter.notes()] };
@@ -92,7 +92,7 @@ async function fullAnswer(call: Call, data: GuestData, argumentNotes: readonly s
   const { review, migration, gaps } = data;
   const { guest, inventory } = review;
   const { headline, subline, said: statedClauses } = guestHeadline(review, migration, gaps);
-  const limiter = new More(guest.vmid);
+  const limiter = new GuestListLimiter(guest.vmid);
   const sections = guestSections(call, review, migration, limiter);
   const settingsGaps = hiddenSettingsGaps(data);
   const failedBackupJobs = review.logged.flatMap(({ task, error }) => (error === undefined ? [task] : []));

@@ -26,7 +26,7 @@ export function guestEvents(review: GuestReview): readonly string[] {
   const { guest, details, logged, loads = [], nowMs } = review;
   const traffic = littleDiskTraffic(details);
   return [
-    loopText(review),
+    startLoopText(review),
     lastChangeText(review),
     ...moveEvents(review),
     traffic === undefined ? undefined : 'since its start or migration, it has used its disks less than a boot takes',
@@ -110,7 +110,7 @@ export function settingChangeText({ journal, nowMs }: GuestReview): string | und
   return `its settings were changed ${formatAge(time, nowMs)} by ${user}: ${shortenError(settings, SETTINGS_CHARS)}`;
 }
 
-export function loopText({ loop, nowMs }: GuestReview): string | undefined {
+export function startLoopText({ loop, nowMs }: GuestReview): string | undefined {
   if (loop === undefined) return undefined;
   const span = formatDuration(Math.max(0, nowMs / 1000 - loop.since));
   const stops = loop.stoppedBy === undefined ? '' : `, and ${loop.stoppedBy} stopped it in between`;

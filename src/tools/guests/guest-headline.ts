@@ -32,14 +32,14 @@ import {
   type Clauses,
   type FirstLines,
   firstLines,
-  firstToSay,
+  firstNonEmpty,
   toClauses,
   withQuote,
 } from '../common/first-lines.ts';
 import { guestAndState, guestTitle, onOfflineNode } from '../common/guest-text.ts';
 import { allClear, findingClauses, isNotable, otherProblems } from '../common/show-findings.ts';
 import { isOffline } from './get-guest-status.ts';
-import { endOfLastRun, lastChangeText, loopText, settingChangeText } from './guest-events.ts';
+import { endOfLastRun, lastChangeText, settingChangeText, startLoopText } from './guest-events.ts';
 import { recoveryClauses, strandedClauses } from './guest-moves-text.ts';
 import { hasWorkedSince, openFailureLines, openFailureTasks } from './open-failures.ts';
 import type { GuestReview } from './read-guest-review.ts';
@@ -80,7 +80,7 @@ function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
   // Without a problem, the headline says why the guest isn't running, that it has no backup, or that all is well.
   const whyNotRunning = guest.status === 'running' ? undefined : change;
   const fallbacks = lacksBackup ? [whyNotRunning, backups, verdict] : [whyNotRunning, verdict, backups];
-  const lead = problem ?? firstToSay(fallbacks.map(toClauses));
+  const lead = problem ?? firstNonEmpty(fallbacks.map(toClauses));
   const leadFindings = examination?.findings.filter((found) => describeFinding(found, review)[0] === problem?.[0]) ?? [];
 
   // The subline has the circumstances, the remaining findings and the closing remarks, without what the headline says.
@@ -155,7 +155,7 @@ function listProblemCandidates(review: GuestReview): readonly Clauses[] {
     writeStopClauses(review),
     describe(examination?.findings.find((found) => causesOfState.some((cause) => cause.finding === found.finding))),
     describe(guestFindings.find(isFault)),
-    toClauses(loopText(review)),
+    toClauses(startLoopText(review)),
     unexpectedStopClauses(review),
     ...taskClauses(review),
     describe(worstDependencyFault(review)),

@@ -5,15 +5,15 @@
 
 import { formatAge, inSentence } from '../../answer/units.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { FENCING_SPAN, fencingText } from '../../models/incidents/fencings.ts';
+import { fencingText, MAX_FENCING_SECONDS } from '../../models/incidents/fencings.ts';
 import { localDisksOf } from '../../models/placement/guest-dependencies.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { MISSING_DISK } from '../../pve/tasks/explanations.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
-import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
-import { canBeOfHa } from '../../pve/tasks/read-ha-tasks.ts';
+import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
+import { mayBeRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import type { Clauses } from '../common/first-lines.ts';
@@ -112,13 +112,18 @@ function replicaText({ recovered, details: { config, replication = [] }, invento
  */
 function relocationText({ guest, details: { tasks = [] }, nowMs }: GuestReview): string | undefined {
   const move = tasks.find((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
-  if (move === undefined || !isManaged(guest.haState) || !canBeOfHa(move) || !wasActiveAfter(move, nowMs / 1000 - RECENT))
+  if (
+    move === undefined ||
+    !isManaged(guest.haState) ||
+    !mayBeRunByHa(move) ||
+    !wasActiveAfter(move, nowMs / 1000 - RECENT_TASK_S)
+  )
     return undefined;
   const { start: movedAt = 0 } = move;
   const precedingStart = tasks
     .slice(tasks.indexOf(move) + 1)
     .find((task) => isTaskType(task, 'start') && task.node === move.node);
-  if (precedingStart?.state !== 'failed' || !wasActiveAfter(precedingStart, movedAt - FENCING_SPAN)) return undefined;
+  if (precedingStart?.state !== 'failed' || !wasActiveAfter(precedingStart, movedAt - MAX_FENCING_SECONDS)) return undefined;
   const reason = shortenError(precedingStart.status ?? 'no reason given', REASON_CHARS);
   return `it was moved off ${move.node} ${formatAge(movedAt, nowMs)}, after its start had failed there: ${reason}`;
 }

@@ -5,7 +5,7 @@ import { stoppedUnexpectedly } from '../../models/guests/last-change.ts';
 import { historyNext } from '../../models/metrics/read-recent-history.ts';
 import { BOOT_SECONDS, failedStartsSince } from '../../models/related-lines/node-lines.ts';
 import { sdnSteps } from '../../pve/inventory/steps.ts';
-import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
+import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { widened } from '../../util/time/period.ts';
 import { asClause, suggestCall, toolOf, type Words } from '../../util/words/phrase.ts';
@@ -15,7 +15,7 @@ import { unquotedStep } from '../common/unquoted-step.ts';
 import { timeArguments } from '../metrics/metrics-period.ts';
 import { isOffline, offlineNodeHint } from './get-guest-status.ts';
 import { worstFault } from './guest-headline.ts';
-import { tasksHere } from './read-guest-details.ts';
+import { tasksOnCurrentNode } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { isSerious } from './read-logged-problems.ts';
 
@@ -51,7 +51,7 @@ export function guestNext(review: GuestReview): readonly Words[] {
     ...historyStep(review),
     ...journalSteps,
     ...stepToAdvice(fault),
-    suggestCall('get_incident_timeline', `vmid=${guest.vmid} since=${RECENT / DAY}d shows who changed what.`),
+    suggestCall('get_incident_timeline', `vmid=${guest.vmid} since=${RECENT_TASK_S / DAY}d shows who changed what.`),
     ...(examination.symptoms.includes('unexplained')
       ? []
       : [suggestCall('check_health', `vmid=${guest.vmid} compares it with other guests.`)]),
@@ -96,7 +96,7 @@ function unexpectedStopStep({ guest, journal, lastChange, history, inventory }: 
   if (!stoppedUnexpectedly(lastChange) || journal?.end !== undefined) return [];
   const metricsEnd = history.find(({ observation }) => observation.kind === 'end')?.observation.from;
   const time = lastChange?.time ?? metricsEnd;
-  const days = time === undefined ? RECENT / DAY : Math.floor((inventory.readAt - time) / DAY) + 1;
+  const days = time === undefined ? RECENT_TASK_S / DAY : Math.floor((inventory.readAt - time) / DAY) + 1;
   // The node's timeline, because what took the guest down needn't name it.
   const node = lastChange?.earlierStart?.node ?? guest.node;
   return [suggestCall('get_incident_timeline', `node=${node} since=${days}d shows what happened when it went down.`)];
@@ -110,7 +110,7 @@ function oldBootStep({ guest, inventory, details, journal }: GuestReview): reado
   const uptime = inventory.nodes.find(({ node }) => node === guest.node)?.uptime ?? 0;
   if (journal === undefined || guest.status !== 'stopped' || uptime < DAY) return [];
   const boot = inventory.readAt - uptime;
-  const firstFailure = failedStartsSince(boot, tasksHere(guest, details))?.at(-1)?.start;
+  const firstFailure = failedStartsSince(boot, tasksOnCurrentNode(guest, details))?.at(-1)?.start;
   if (firstFailure === undefined || firstFailure - boot > HOUR) return [];
   const period = timeArguments(widened({ from: boot, to: firstFailure }, BOOT_SECONDS));
   return [

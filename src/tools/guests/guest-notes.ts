@@ -16,7 +16,7 @@ import { hookStatusMeaning } from '../tasks/hook-status.ts';
 import { guestEvents } from './guest-events.ts';
 import { hasBackupFinding } from './guest-headline.ts';
 import { shutdownNotes } from './guest-shutdown.ts';
-import { wants } from './read-guest-details.ts';
+import { wantsGuestSection } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { snapshotBlockers } from './snapshot-blockers.ts';
 
@@ -36,7 +36,7 @@ export function guestNotes(
     ...guestEvents(review),
     hookStatusMeaning(excerpt?.text ?? '', config),
     chronicText(journal?.chronic ?? []),
-    ...(wants(review, 'agent') ? describeHostMemory(guest, thresholds) : []),
+    ...(wantsGuestSection(review, 'agent') ? describeHostMemory(guest, thresholds) : []),
     ...(details.backups === undefined ? [] : ownershipClauses(details.backups)),
     snapshotText(review),
   ];

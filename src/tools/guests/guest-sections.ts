@@ -19,17 +19,17 @@ import {
   fileSystemRow,
   firewallRow,
   guestRow,
-  newestFirst,
   nicCells,
   optionEntries,
   pendingCells,
   replicationRows,
   shortRow,
   snapshotCells,
+  sortSnapshotsForDisplay,
   taskRow,
 } from './guest-rows.ts';
 import { migrationSections } from './migration-answer.ts';
-import { wants } from './read-guest-details.ts';
+import { wantsGuestSection } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
 /** Row limit for each section. A note says how many rows were omitted and which tool, if any, shows them. */
@@ -51,13 +51,13 @@ const MAX_ROWS = {
 /** The limits for each of several guests. */
 const BRIEF_ROWS = { journal: 2, filesystems: 3 };
 
-export type Lists = Pick<More, 'cut'>;
+export type Lists = Pick<GuestListLimiter, 'cut'>;
 
 /** Stands in for the limiter in an export, where nothing is cut. */
 export const WHOLE_LISTS: Lists = { cut: (rows) => rows && nonEmpty(rows) };
 
 /** Truncates lists and records what was omitted. */
-export class More {
+export class GuestListLimiter {
   readonly #vmid: number;
   readonly #cut: string[] = [];
 
@@ -96,12 +96,12 @@ export function guestSections(call: Call, review: GuestReview, migration: Migrat
   const { config, network, agent, pending } = details;
   const isDefault = sections === undefined;
   const options = lists.cut(config && isDefault ? optionEntries(config) : [], MAX_ROWS.options, 'options', 'get_guest_config');
-  const disks = wants(review, 'disks') ? diskRows(review) : undefined;
+  const disks = wantsGuestSection(review, 'disks') ? diskRows(review) : undefined;
   const nics = network?.nics.map((nic) => nicCells(nic, inherited));
-  const snapshots = newestFirst(details.snapshots?.snapshots)?.map(snapshotCells);
+  const snapshots = sortSnapshotsForDisplay(details.snapshots?.snapshots)?.map(snapshotCells);
   const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
   const replication = replicationRows(details, inventory.readAt, intervals);
-  const changes = wants(review, 'pending') ? pending?.changes.map(pendingCells) : undefined;
+  const changes = wantsGuestSection(review, 'pending') ? pending?.changes.map(pendingCells) : undefined;
   const shownTasks = isDefault ? review.open : review.allTasks?.slice(0, LATEST_TASKS);
   const tasks = shownTasks?.map((task) => taskRow(task, causes, guest.node));
   return {
@@ -116,7 +116,7 @@ export function guestSections(call: Call, review: GuestReview, migration: Migrat
     ),
     last_change: lastChangeRow(review),
     // The agent's data is shown in this record, so asking for the agent brings it.
-    guest: wants(review, 'agent') ? guestRow(guest, details, inherited) : undefined,
+    guest: wantsGuestSection(review, 'agent') ? guestRow(guest, details, inherited) : undefined,
     options: options && Object.fromEntries(options),
     disks: lists.cut(disks, MAX_ROWS.disks, 'disks', 'get_guest_config'),
     filesystems: fileSystemRows(review, lists, MAX_ROWS.filesystems),
@@ -128,7 +128,7 @@ export function guestSections(call: Call, review: GuestReview, migration: Migrat
     backups: lists.cut(backupRows(details.backups, call.now()), MAX_ROWS.backups, 'storages'),
     backup_safety: backupSafety(details.backups),
     replication: lists.cut(replication, MAX_ROWS.replication, 'replication jobs', 'list_replication'),
-    firewall: wants(review, 'firewall') ? firewallRow(details, inherited?.firewall) : undefined,
+    firewall: wantsGuestSection(review, 'firewall') ? firewallRow(details, inherited?.firewall) : undefined,
     pending: lists.cut(changes, MAX_ROWS.pending, 'pending changes', 'get_guest_config'),
     notable_tasks: isDefault ? lists.cut(tasks, MAX_ROWS.tasks, 'tasks', 'list_recent_tasks') : undefined,
     tasks: isDefault ? undefined : tasks && nonEmpty(tasks),

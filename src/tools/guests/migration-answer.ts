@@ -4,7 +4,7 @@ import { bytes, record, table, text, whole } from '../../answer/spec.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { judgeTargets } from '../../health/subject/judge-targets.ts';
 import { describeRecovery } from '../../models/placement/loss-text.ts';
-import { effectOf, isStopped, type Migration, migrationOf, type TargetNode } from '../../models/placement/migration.ts';
+import { effectOf, isStopped, judgeMigration, type Migration, type TargetNode } from '../../models/placement/migration.ts';
 import { memoryNote } from '../../models/placement/model.ts';
 import { readPlacement } from '../../models/placement/read-placement.ts';
 import { detailsOf } from '../../models/placement/verdict.ts';
@@ -37,12 +37,12 @@ export async function readMigration(call: Call, guest: Guest, inventory: Invento
   const guests = isVmTemplate ? inventory.guests.filter(({ node, type }) => node === guest.node && type === 'qemu') : [guest];
   const query = isOnline(inventory.nodes, guest.node) ? { guests, moving: [guest] } : {};
   const { data: model, ...gaps } = await readPlacement(call, inventory, query);
-  const possibleTargets = migrationOf(model, guest).targets.filter(
+  const possibleTargets = judgeMigration(model, guest).targets.filter(
     (target) => target.live !== 'no' || target.offline !== 'no' || target.recovery !== 'no',
   );
   const nodes = possibleTargets.map(({ host }) => host.node);
   const checkedModel = await judgeTargets(call, model, [guest], nodes);
-  return withGaps(migrationOf(checkedModel.data, guest), gaps, checkedModel, offlineGaps(inventory, new Set([guest.node])));
+  return withGaps(judgeMigration(checkedModel.data, guest), gaps, checkedModel, offlineGaps(inventory, new Set([guest.node])));
 }
 
 /** @param targets the targets to show */

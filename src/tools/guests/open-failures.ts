@@ -4,7 +4,7 @@
  */
 
 import type { LineGroup } from '../../logs/digest.ts';
-import { kindOf, wordsOf } from '../../logs/error-line.ts';
+import { classifyLogLine, plainWordsOf } from '../../logs/error-line.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { FAILURES, hasSucceeded, type Task, timeOfTask, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -18,7 +18,7 @@ const REPLICATION_ERROR = /^(\d+-\d+): got unexpected replication job error/;
 export function openFailureTasks({ open, causes, details, nowMs }: GuestReview): readonly Task[] {
   return open.filter((task) => {
     if (!wasActiveAfter(task, nowMs / 1000 - DAY)) return false;
-    if (task.state === 'warning') return FAILED_STEP.test(wordsOf(causes.get(task.upid) ?? ''));
+    if (task.state === 'warning') return FAILED_STEP.test(plainWordsOf(causes.get(task.upid) ?? ''));
     // A start that fails on a migration's target is that migration's failure.
     return FAILURES.includes(task.state) && migrationBehind(task, details.tasks ?? []) === undefined;
   });
@@ -45,7 +45,7 @@ function isAbout(vmid: number, { vmids, isOfTask, example = '' }: LineGroup): bo
 /** True for errors, and for warnings that name a known fault or are worded like an error. */
 function isFailure({ level, fault, example = '' }: LineGroup): boolean {
   if (level !== 'warning') return level === 'error';
-  return fault !== undefined || ['specific', 'vague'].includes(kindOf(example));
+  return fault !== undefined || ['specific', 'vague'].includes(classifyLogLine(example));
 }
 
 /** Whether the replication job or the kind of task that logged these lines has had a later, successful run. */

@@ -87,7 +87,10 @@ const SECTIONS_NEEDING_CONFIG: readonly GuestSection[] = [
 ];
 
 /** Whether the answer includes a section, by default or on request. */
-export function wants({ sections, skip = [] }: Pick<GuestQuestion, 'sections' | 'skip'>, section: GuestSection): boolean {
+export function wantsGuestSection(
+  { sections, skip = [] }: Pick<GuestQuestion, 'sections' | 'skip'>,
+  section: GuestSection,
+): boolean {
   if (skip.includes('storage-content') && section === 'backups') return false;
   if (skip.includes('agents') && (section === 'agent' || section === 'network')) return false;
   return sections === undefined || sections.includes(section);
@@ -126,7 +129,7 @@ export async function readGuestDetails(
   question: LiveGuest & Pick<GuestQuestion, 'sections' | 'isBrief' | 'skip'>,
 ): Promise<Reading<GuestDetails>> {
   const { guest, inventory, live, sections, isBrief } = question;
-  const isWanted = (section: GuestSection): boolean => wants(question, section);
+  const isWanted = (section: GuestSection): boolean => wantsGuestSection(question, section);
   const isRequested = (section: GuestSection): boolean => sections?.includes(section) ?? false;
   if (!isOnline(inventory.nodes, guest.node)) return readOfflineDetails(call, guest, inventory, question);
 
@@ -210,7 +213,7 @@ function selfReportGaps(gaps: Gaps, { type }: Guest, isNetworkRequested: boolean
  * Returns the guest's tasks on its current node. Whether a start failed on another node says little about the next one on
  * this node.
  */
-export function tasksHere({ node }: Guest, { tasks = [] }: Pick<GuestDetails, 'tasks'>): readonly Task[] {
+export function tasksOnCurrentNode({ node }: Guest, { tasks = [] }: Pick<GuestDetails, 'tasks'>): readonly Task[] {
   return tasks.filter((task) => task.node === node);
 }
 
@@ -229,9 +232,11 @@ async function readOfflineDetails(
   question: Pick<GuestQuestion, 'sections' | 'skip'>,
 ): Promise<Reading<GuestDetails>> {
   const thorough = question.sections?.includes('backups') ?? false;
-  const wantsJobs = wants(question, 'replication') || question.sections?.includes('migration') === true;
+  const wantsJobs = wantsGuestSection(question, 'replication') || question.sections?.includes('migration') === true;
   const { data, ...gaps } = await gather({
-    backups: wants(question, 'backups') ? readGuestBackups(call, guest, inventory, { limit: MAX_STORAGES, thorough }) : NOT_ASKED,
+    backups: wantsGuestSection(question, 'backups')
+      ? readGuestBackups(call, guest, inventory, { limit: MAX_STORAGES, thorough })
+      : NOT_ASKED,
     jobs: wantsJobs ? attempt({}, () => readReplicationJobs(call, inventory)) : NOT_ASKED,
   });
   const offlineJobs = data.jobs?.filter(({ vmid }) => vmid === guest.vmid);

@@ -3,7 +3,7 @@ import { type LastChange, lastChangeOf, type PowerFacts } from '../../models/gue
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readNodeStatus } from '../../pve/nodes/read-node-status.ts';
-import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
+import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
 import { readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { parseTasks, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 
@@ -55,7 +55,7 @@ async function resolveHaOrRoot(
 ): Promise<Reading<LastChange | undefined>> {
   if (change?.task === undefined || change.by?.kind !== 'HA or root') return withGaps(change);
   const { task } = change;
-  if (!wasActiveAfter(task, now - RECENT)) return withGaps(change);
+  if (!wasActiveAfter(task, now - RECENT_TASK_S)) return withGaps(change);
   const byHa = await readRunByHa(call, [task]);
   const wasRunByHa = byHa.data.get(task.upid);
   if (wasRunByHa === undefined) return withGaps(change, byHa);

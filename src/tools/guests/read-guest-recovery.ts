@@ -2,10 +2,10 @@
 
 import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Recovery } from '../../logs/cluster-log.ts';
-import { FENCING_SPAN, type Fencing } from '../../models/incidents/fencings.ts';
+import { type Fencing, MAX_FENCING_SECONDS } from '../../models/incidents/fencings.ts';
 import { readFencings } from '../../models/incidents/read-fencings.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { canBeOfHa } from '../../pve/tasks/read-ha-tasks.ts';
+import { mayBeRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -28,7 +28,7 @@ export async function readRecovery(call: Call, question: GuestQuestion): Promise
   const lastRecovery = recoveries.findLast(({ recovery }) => recovery.vmid === guest.vmid);
   if (lastRecovery === undefined) return withGaps(undefined, gaps);
   const { to: newNode, time } = lastRecovery.recovery;
-  const followsRecovery = ({ start = 0 }: Task): boolean => Math.floor(time) <= start && start - time < FENCING_SPAN;
+  const followsRecovery = ({ start = 0 }: Task): boolean => Math.floor(time) <= start && start - time < MAX_FENCING_SECONDS;
   const starts = tasks.filter((task) => isTaskType(task, 'start') && task.node === newNode && followsRecovery(task));
   return withGaps({ ...lastRecovery, start: starts.find(hasSucceeded) ?? starts[0] }, gaps);
 }
@@ -42,10 +42,10 @@ function findPossiblyFencedNodes(
   { guest, inventory: { nodes, readAt } }: GuestQuestion,
 ): readonly string[] {
   if (oldestTask?.start === undefined || guest.haState === undefined) return [];
-  if (!isTaskType(oldestTask, 'start') || !canBeOfHa(oldestTask)) return [];
+  if (!isTaskType(oldestTask, 'start') || !mayBeRunByHa(oldestTask)) return [];
   const taskAge = readAt - oldestTask.start;
   if (taskAge >= DAY) return [];
-  const mayHaveBootedSince = (uptime: number | undefined): boolean => (uptime ?? DAY) < taskAge + FENCING_SPAN;
+  const mayHaveBootedSince = (uptime: number | undefined): boolean => (uptime ?? DAY) < taskAge + MAX_FENCING_SECONDS;
   return nodes
     .filter(({ node, status, uptime }) => node !== oldestTask.node && (status === 'offline' || mayHaveBootedSince(uptime)))
     .map(({ node }) => node);

@@ -20,17 +20,17 @@ import { assumingFullView } from '../../pve/api/full-view.ts';
 import { HALTED } from '../../pve/inventory/guest-state.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
-import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
+import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
 import { timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Period } from '../../util/time/period.ts';
 import type { Load } from '../nodes/node-load.ts';
 import { readLoadsAround } from '../nodes/read-loads.ts';
-import { type StartLoop, startLoopIn } from '../tasks/repeats.ts';
+import { findStartLoop, type StartLoop } from '../tasks/repeats.ts';
 import { factsOfGuest } from './guest-facts.ts';
 import { type Figure, notableFigures } from './guest-figures.ts';
-import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';
+import { type GuestQuestion, tasksOnCurrentNode, wantsGuestSection } from './read-guest-details.ts';
 import { type Inherited, readInherited } from './read-guest-inherited.ts';
 import { readLastChange } from './read-guest-last-change.ts';
 import { type Recovered, readRecovery } from './read-guest-recovery.ts';
@@ -85,7 +85,7 @@ export async function readGuestReview(call: Call, questionReading: Reading<Guest
     inherited: background.inherited,
     figures,
     recovered: background.recovered,
-    loop: startLoopIn(tasks, loggedStarts, inventory.readAt, guest),
+    loop: findStartLoop(tasks, loggedStarts, inventory.readAt, guest),
     lastChange: withStopTime(background.lastChange, digest?.guestStops.get(guest.vmid)),
     history: (background.history ?? []).filter(({ observation }) => observation.from > since),
   };
@@ -108,7 +108,7 @@ function needsDiagnosis({ sections, guest }: GuestQuestion): boolean {
 /** Reads, in parallel, the guest's inherited settings and the sources of its recent past. */
 function readBackground(call: Call, question: GuestQuestion, figures: readonly Figure[]) {
   const { guest, inventory, details, isBrief } = question;
-  const isLongUp = guest.status === 'running' && (guest.uptime ?? 0) >= RECENT;
+  const isLongUp = guest.status === 'running' && (guest.uptime ?? 0) >= RECENT_TASK_S;
   const wantsLastChange = needsDiagnosis(question) && !(isBrief && isLongUp);
   const wantsHistory = needsDiagnosis(question) && !isBrief;
   const wantsJournal = needsDiagnosis(question) && isOnline(inventory.nodes, guest.node);
@@ -119,7 +119,12 @@ function readBackground(call: Call, question: GuestQuestion, figures: readonly F
   const limitedCall = withTimeout(call, LIMIT_MS.optionalPart);
   return gather({
     taskProblems: readTaskProblems(call, question),
-    inherited: readInherited(assumingFullView(call), guest, details, (section) => wants(question, section) && !isBrief),
+    inherited: readInherited(
+      assumingFullView(call),
+      guest,
+      details,
+      (section) => wantsGuestSection(question, section) && !isBrief,
+    ),
     lastChange: wantsLastChange ? readLastChange(call, guest, inventory, details.tasks) : NOT_ASKED,
     history: wantsHistory
       ? attemptPart(limitedCall, 'its history', readGuestHistory(call, inventory, guest, currentState))
@@ -179,7 +184,7 @@ async function readGuestJournal(
   const past = {
     guest,
     since,
-    tasks: tasksHere(guest, details),
+    tasks: tasksOnCurrentNode(guest, details),
     problemTimes: timesOfProblems(evidence),
     isUnasked: stoppedUnexpectedly(lastChange),
     isDueAtBoot: wentDownWithNode(lastChange) && startsByItself(details.config, guest),

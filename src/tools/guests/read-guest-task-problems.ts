@@ -8,12 +8,12 @@ import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { hasProblem, readEvidence } from '../../pve/tasks/read-causes.ts';
-import { openTasks, RECENT, recentTasks, taskToQuote, withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
+import { openTasks, RECENT_TASK_S, recentTasks, taskToQuote, withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
 import { FAILURES, newestTaskFirst, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { readBeforeTask } from '../tasks/read-before-task.ts';
-import { type FailedTask, metLock } from '../tasks/read-lock-holder.ts';
-import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';
+import { type FailedTask, isLockError } from '../tasks/read-lock-holder.ts';
+import { type GuestQuestion, tasksOnCurrentNode, wantsGuestSection } from './read-guest-details.ts';
 import { type Logged, NOTHING_LOGGED, readLoggedProblems } from './read-logged-problems.ts';
 
 /** Maximum number of task logs that are read for the causes of failures. */
@@ -45,17 +45,19 @@ export async function readTaskProblems(call: Call, question: GuestQuestion): Pro
   // A start that fails on a migration's target is that migration's failure.
   const isStandalone = (task: Task): boolean => migrationBehind(task, tasks) === undefined;
   const failed = withoutRefusedRequests(guest, open.filter(isStandalone)).filter(
-    (task) => FAILURES.includes(task.state) && !isTaskType(task, 'console') && wasActiveAfter(task, now - RECENT),
+    (task) => FAILURES.includes(task.state) && !isTaskType(task, 'console') && wasActiveAfter(task, now - RECENT_TASK_S),
   );
   const quotedTask = isBrief ? undefined : taskToQuote(withoutRefusedRequests(guest, tasks.filter(isStandalone)));
   const listsStorages = sections === undefined && !question.skip?.includes('storage-content');
   const checksNextStart = listsStorages && config !== undefined && guest.status === 'stopped';
-  const searchesLogs = wants(question, 'backups') || wants(question, 'tasks');
+  const searchesLogs = wantsGuestSection(question, 'backups') || wantsGuestSection(question, 'tasks');
   const { data, ...gaps } = await gather({
-    start: checksNextStart ? readStartFacts(call, guest, inventory, config, tasksHere(guest, details)) : NOT_ASKED,
+    start: checksNextStart ? readStartFacts(call, guest, inventory, config, tasksOnCurrentNode(guest, details)) : NOT_ASKED,
     evidence: readEvidence(call, inventory.guests, { explain: open.filter(hasProblem), max: MAX_LOGS, quote: quotedTask }),
     logged: searchesLogs ? readLoggedProblems(call, guest, inventory, details) : withGaps(NOTHING_LOGGED),
-    events: sections?.includes('tasks') ? readBackupEvents(call, inventory, { vmid: guest.vmid, from: now - RECENT }) : NOT_ASKED,
+    events: sections?.includes('tasks')
+      ? readBackupEvents(call, inventory, { vmid: guest.vmid, from: now - RECENT_TASK_S })
+      : NOT_ASKED,
     lockHolder: isBrief ? NOT_ASKED : readLockHolder(call, inventory, open),
   });
   const { start, evidence, logged, lockHolder, events } = data;
@@ -72,7 +74,7 @@ async function readLockHolder(
   open: readonly Task[],
 ): Promise<Reading<GuestTaskProblems['lockHolder']>> {
   const newestFailure = open.find(({ state }) => state === 'failed');
-  if (newestFailure?.start === undefined || !metLock(newestFailure.status)) return NOT_ASKED;
+  if (newestFailure?.start === undefined || !isLockError(newestFailure.status)) return NOT_ASKED;
   const failed = { ...newestFailure, start: newestFailure.start };
   const { data, ...gaps } = await readBeforeTask(call, inventory, failed);
   return withGaps(data.lockHolder && { task: data.lockHolder, failed }, gaps);

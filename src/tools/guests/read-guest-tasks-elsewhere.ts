@@ -7,7 +7,7 @@ import { eachNode } from '../../api/fan-out.ts';
 import { attempt, capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
-import { RECENT, readTasksOn } from '../../pve/tasks/read-guest-tasks.ts';
+import { RECENT_TASK_S, readTasksOn } from '../../pve/tasks/read-guest-tasks.ts';
 import {
   hasSucceeded,
   newestTaskFirst,
@@ -33,7 +33,7 @@ export async function withTasksElsewhere(
   { guest, inventory, own: localTasks }: { readonly guest: Guest; readonly inventory: Inventory; readonly own: readonly Task[] },
   isBrief: boolean,
 ): Promise<Reading<readonly Task[]>> {
-  const since = inventory.readAt - RECENT;
+  const since = inventory.readAt - RECENT_TASK_S;
   const hasStayedPut = hasStayedOnNode(guest, localTasks, since);
   // A request to HA is listed on any node, and a migration that failed leaves tasks on its target.
   const mayHaveRemoteTasks =
@@ -72,7 +72,7 @@ function findCutOff(guest: Guest, tasks: readonly Task[], since: number): number
  * it can't start.
  */
 function hasStayedOnNode({ uptime = 0, status, haState }: Guest, localTasks: readonly Task[], since: number): boolean {
-  if (status !== 'stopped') return uptime >= RECENT;
+  if (status !== 'stopped') return uptime >= RECENT_TASK_S;
   if (haState === 'error') return false;
   const [newestTask] = localTasks;
   return newestTask !== undefined && !wasActiveAfter(newestTask, since) && !isTaskType(newestTask, 'migrate', 'ha-migrate');

@@ -6,7 +6,7 @@
 import { formatDuration } from '../../answer/units.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { errorsThatStand, recentRunsOf } from '../../models/backups/history/history.ts';
+import { errorsStillRelevant, recentRunsOf } from '../../models/backups/history/history.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
@@ -45,7 +45,7 @@ export async function readLoggedProblems(
   if (guest.template || !isOnline(inventory.nodes, guest.node)) return withGaps(NOTHING_LOGGED);
   const now = call.now() / 1000;
   const worstSurvivedError = (task: Task, errors: readonly SurvivedError[] | undefined): readonly LoggedProblem[] =>
-    errorsThatStand({ task, errors }, guest, now)
+    errorsStillRelevant({ task, errors }, guest, now)
       .slice(0, 1)
       .map((error) => ({ task, error, why: describeError(error, QUOTED_CHARS) }));
   const copyTask = tasks.find(

@@ -2,7 +2,7 @@
 
 import { counted, formatAge, inSentence, wholePercent } from '../../answer/units.ts';
 import { describeMigration, isStopped, type Migration } from '../../models/placement/migration.ts';
-import { decisive, detailsOf } from '../../models/placement/verdict.ts';
+import { decisiveObstaclesFor, detailsOf } from '../../models/placement/verdict.ts';
 import { fullness } from '../../pve/guests/read-agent.ts';
 import { isFailing } from '../../pve/ha/replication-status.ts';
 import { actionName } from '../../pve/tasks/task-types.ts';
@@ -11,7 +11,7 @@ import { describeDisks } from './config-rows.ts';
 import { describeAddresses } from './get-guest-network.ts';
 import { firewallRow } from './guest-rows.ts';
 import { describeSnapshots } from './list-snapshots.ts';
-import { wants } from './read-guest-details.ts';
+import { wantsGuestSection } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
 const MAX_REFUSING_NODES = 2;
@@ -25,7 +25,7 @@ export function sectionSummaries(
   const { details, inherited, nowMs } = review;
   const { backups, snapshots, pending, network, config, agent } = details;
   const latestTask = details.tasks?.[0];
-  const firewall = wants(review, 'firewall') ? firewallRow(details, inherited?.firewall) : undefined;
+  const firewall = wantsGuestSection(review, 'firewall') ? firewallRow(details, inherited?.firewall) : undefined;
   const [fullest] = agent?.fileSystems ?? [];
   const fullestShare = fullest && fullness(fullest);
   const changes = pending?.changes.map(({ key }) => key) ?? [];
@@ -36,12 +36,12 @@ export function sectionSummaries(
     network && `it has ${describeAddresses(network)}`,
     backups && describeBackups(backups, nowMs),
     snapshots && `it has ${describeSnapshots(snapshots, nowMs)}`,
-    config && wants(review, 'disks') && `it has ${describeDisks(config)}`,
-    agent && wants(review, 'agent') && `its guest agent is ${agent.state}`,
+    config && wantsGuestSection(review, 'disks') && `it has ${describeDisks(config)}`,
+    agent && wantsGuestSection(review, 'agent') && `its guest agent is ${agent.state}`,
     fullestShare !== undefined && `its fullest file system is ${wholePercent(fullestShare)} full`,
     firewall && `its firewall is ${firewall.state}`,
     changes.length > 0 && `it has ${counted(changes.length, 'pending change')}: ${inSentence(changes, 'and', 4)}`,
-    pending && wants(review, 'pending') && changes.length === 0 && 'it has no pending changes',
+    pending && wantsGuestSection(review, 'pending') && changes.length === 0 && 'it has no pending changes',
     latestTask?.start !== undefined &&
       problemClauses.length === 0 &&
       `its latest task (${actionName(latestTask)}) began ${formatAge(latestTask.start, nowMs)}`,
@@ -52,7 +52,7 @@ export function sectionSummaries(
 function describeObstacles({ obstacles, targets, live, offline, ifNodeFails }: Migration): readonly string[] {
   if (targets.length === 0) return [];
   const mode = offline === 'no' || isStopped(ifNodeFails.guest) ? 'offline' : 'live';
-  const knownObstacles = decisive(obstacles, mode).filter((obstacle) => obstacle[mode] !== 'unknown');
+  const knownObstacles = decisiveObstaclesFor(obstacles, mode).filter((obstacle) => obstacle[mode] !== 'unknown');
   // If only HA blocks the move, the verdict from `describeMigration` already says so.
   const isInVerdict =
     offline === 'no' && live === 'no' && knownObstacles.every((obstacle) => obstacle.what === 'HA' && obstacle.offline === 'no');

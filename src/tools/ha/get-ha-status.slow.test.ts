@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { linesOf, openingOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
 import { resourceRule, reviewFrom } from '../../../test/support/small-cluster.ts';
-import { unmovedOf } from '../../models/placement/ha-review.ts';
+import { findUnmovedGuests } from '../../models/placement/ha-review.ts';
 
 describe('get_ha_status', () => {
   let h: Harness;
@@ -200,6 +200,6 @@ test.each([
   ['its node is at work', 'started', 'active', [resourceRule('negative', 'vm:100,vm:101,vm:102')], []],
 ])('whether a guest counts as unmoved if %s', (_, ha, lrm, rules, expected) => {
   const guests = { 100: { ha }, 101: { ha: 'started', node: 'n2' }, 102: { ha: 'started', node: 'n3' } };
-  const unmoved = unmovedOf(reviewFrom({ nodes: { n1: { lrm }, n2: {}, n3: {} }, guests, rules }));
+  const unmoved = findUnmovedGuests(reviewFrom({ nodes: { n1: { lrm }, n2: {}, n3: {} }, guests, rules }));
   expect(unmoved.map(({ guest, byRule }) => [guest.vmid, byRule !== undefined])).toEqual(expected);
 });

@@ -6,9 +6,9 @@ import type { RankedFinding } from '../../findings/check.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { judgeReplicas } from '../../health/subject/judge-targets.ts';
 import type { Fencing } from '../../models/incidents/fencings.ts';
-import { isRestless, movesText, readRecentMoves } from '../../models/placement/ha-moves.ts';
+import { migratesTooOften, movesText, readRecentMoves } from '../../models/placement/ha-moves.ts';
 import { type HaOutlook, haOutlookOf } from '../../models/placement/ha-outlook.ts';
-import { type HaReview, readHaReview, type Unmoved, unmovedOf } from '../../models/placement/ha-review.ts';
+import { findUnmovedGuests, type HaReview, readHaReview, type Unmoved } from '../../models/placement/ha-review.ts';
 import { type PickedLine, pickedText } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type HaOverview, type HaResource, type HaStatus, readHa } from '../../pve/ha/read-ha.ts';
@@ -195,7 +195,7 @@ async function diagnose(
     fault: examined && urgentFault(examined),
     journal: journal.data ?? [],
     fencings: fencings.data ?? [],
-    unmoved: review === undefined ? [] : unmovedOf(review),
+    unmoved: review === undefined ? [] : findUnmovedGuests(review),
     gaps: [causes, journal, fencings],
   };
 }
@@ -252,7 +252,7 @@ function problemClauses(
   // Skip the lines that led up to a fencing, because the fencing's own clause names them.
   const ledToFencing = (time: number) => fencings.some((fencing) => fencing.from - MINUTE <= time && time <= fencing.time);
   const otherLines = journal.filter(({ group }) => !ledToFencing(group.first));
-  const oftenMoved = resources.filter(({ vmid }) => isRestless(moves?.ofGuests.get(vmid)));
+  const oftenMoved = resources.filter(({ vmid }) => migratesTooOften(moves?.ofGuests.get(vmid)));
   return [
     ...faultClauses(overview.status, resources, managers, overview.rules),
     ...downServices.map(({ service, state }) => `service ${service} ${state}`),

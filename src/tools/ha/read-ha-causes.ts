@@ -21,7 +21,7 @@ import type { HaManager } from '../../pve/ha/read-ha.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { downCoreServices, HA_SERVICES, readServices, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import { readCrashes } from '../../pve/tasks/read-crashes.ts';
-import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
+import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
 import { readTasks } from '../../pve/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
@@ -71,7 +71,7 @@ export async function readRecentFencings(
   const isLongGone = (node: string): boolean =>
     managers
       .filter((manager) => manager.role === 'lrm' && manager.node === node)
-      .some(({ heartbeat }) => heartbeat !== undefined && inventory.readAt - heartbeat > RECENT);
+      .some(({ heartbeat }) => heartbeat !== undefined && inventory.readAt - heartbeat > RECENT_TASK_S);
   const crashes = await readCrashes(call, inventory, onlineNodes(inventory));
   const lostNodes = inventory.nodes.filter(
     ({ node, status }) => (status === 'offline' && !isLongGone(node)) || (crashes.data.get(node) ?? []).length > 0,

@@ -42,14 +42,14 @@ import { defineTool } from '../common/define-tool.ts';
 import { OPTIONAL_STEPS } from '../common/details-call.ts';
 import { node, vmid } from '../common/params.ts';
 import { checkServers } from './check-servers.ts';
+import type { NextPage } from './continuation.ts';
+import { checksForPage, lateSteps, pageAfterGuests } from './continuation.ts';
 import { examineGuest } from './examine-guest.ts';
 import { rowContext } from './finding-rows.ts';
 import { type HealthAnswer, healthAnswer, healthOutput } from './health-answer.ts';
-import { ageNote, journalGaps, unseenJournal, whyNoJournal } from './health-gaps.ts';
-import type { NextPage } from './read-on.ts';
-import { checksFrom, lateSteps, pageAfterGuests } from './read-on.ts';
+import { ageNote, journalGapRows, journalGaps, whyNoJournal } from './health-gaps.ts';
 import { datastoreSection } from './server-tables.ts';
-import { unseenRows } from './view-tables.ts';
+import { checkGapRows } from './view-tables.ts';
 
 /** The last answer, so that later pages can be served from it. A deep check can take thousands of requests. */
 const lastAnswers = createCallerCache<{ readonly id: string; readonly answer: HealthAnswer }>();
@@ -156,7 +156,7 @@ async function runHealthCheck(args: Args, call: Call, segment: Segment, picksCol
     unfinished: nextPage && { after: [nextPage.from], why: nextPage.why },
     inView: {
       ...datastoreSection(facts.serverDatastores.data, call.now() / 1000),
-      unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
+      unseen: [...checkGapRows(verdict), ...journalGapRows(examination)],
     },
     notes: [...scopeNotes(args, checks, from), ...ageNote(examination.remembered), ...unknownCheckNotes(verdict)],
     next: [
@@ -191,7 +191,7 @@ async function planPage(call: Call, args: Args, { from, end }: Segment): Promise
   const guests = guestsToScan({ base, node: host, vmid: args.vmid });
   const reachesLastGuest = end === undefined || end === OPEN_END || end >= (guests.at(-1)?.vmid ?? 0);
   const request: HealthRequest = {
-    checks: checksFrom(from, checks),
+    checks: checksForPage(from, checks),
     node: guest === undefined ? args.node : undefined,
     vmid: args.vmid,
     host,

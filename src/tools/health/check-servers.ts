@@ -7,7 +7,7 @@ import { NO_GAPS } from '../../api/reading.ts';
 import { entriesFor } from '../../findings/accepting.ts';
 import { checkContext, shortId } from '../../findings/check.ts';
 import { SEVERITIES } from '../../findings/severity.ts';
-import { withOnly } from '../../health/all-facts.ts';
+import { withOtherFactsAbsent } from '../../health/all-facts.ts';
 import { backupServerChecks, isPerGroupCheck, MORE_GROUPS } from '../../health/backups/server-checks.ts';
 import { readServerFacts } from '../../health/backups/server-facts.ts';
 import type { Check } from '../../health/engine/define-check.ts';
@@ -94,7 +94,13 @@ export async function examineServers(
   const { entries: acceptances, skipped, fault: acceptedFault } = await entriesFor(health, undefined);
   const checkSettings = checkContext(context.now(), health.thresholds);
   const focus = { node: undefined, vmid: undefined };
-  const verdict = judgeHealth(checks, withOnly(facts), { by: checkSettings, focus, guests: [], acceptances, skipped });
+  const verdict = judgeHealth(checks, withOtherFactsAbsent(facts), {
+    by: checkSettings,
+    focus,
+    guests: [],
+    acceptances,
+    skipped,
+  });
   return {
     verdict,
     outages: [],

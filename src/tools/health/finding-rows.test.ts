@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
 import { CLUSTER, type Finding, onNode, related } from '../../findings/finding.ts';
 import { groupsOf, problemGroups } from '../../findings/groups.ts';
-import { rowContext, rowEach, textRows } from './finding-rows.ts';
+import { rowContext, splitGroupsByObject, textRows } from './finding-rows.ts';
 
 const SHARED = 'x'.repeat(90);
 
 function rowsFor(faults: readonly string[], more: (fault: string) => Partial<Finding> = () => ({})): number {
   const findings = faults.map((fault) => ({ on: CLUSTER, fault, evidence: `${SHARED}: ${fault}`, ...more(fault) }));
-  return rowEach(groupsOf(verdictOn([finds('B02', 'backups', 'warning', ...findings)]).findings)).length;
+  return splitGroupsByObject(groupsOf(verdictOn([finds('B02', 'backups', 'warning', ...findings)]).findings)).length;
 }
 
 test('faults that share their words share an explained row, unless it would lose one of them, or its command', () => {

@@ -119,7 +119,7 @@ function statementOf(result: RankedFinding): string {
 const MAX_INDIVIDUAL_OBJECTS = 20;
 
 /** Gives objects a group each if their advice differs, or their evidence is long. */
-export function rowEach(groups: readonly FindingGroup[]): readonly FindingGroup[] {
+export function splitGroupsByObject(groups: readonly FindingGroup[]): readonly FindingGroup[] {
   return groups.flatMap((group) =>
     needsRowEach(group) ? group.members.map((member) => ({ ...group, members: [member] })) : [group],
   );

@@ -1,5 +1,5 @@
 import type { Answer } from '../../answer/answer.ts';
-import { outageSteps } from '../../answer/news-first.ts';
+import { outageSteps } from '../../answer/headline-gaps.ts';
 import { shortenedTo } from '../../answer/render.ts';
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
@@ -12,7 +12,7 @@ import { type FindingGroup, groupsOf, problemGroups } from '../../findings/group
 import { healthChecks } from '../../health/all-checks.ts';
 import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
-import { explainedBy, isReportedElsewhere, uncheckedRows } from '../../health/run/check-gaps.ts';
+import { isReportedElsewhere, uncheckedRows, withFallbackReason } from '../../health/run/check-gaps.ts';
 import { type Examination, examine } from '../../health/run/examine.ts';
 import { corosyncTable, readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -26,15 +26,15 @@ import { defineTool } from '../common/define-tool.ts';
 import { detailsCallFor, optionalSteps, worstCause } from '../common/details-call.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { noGuestsVisible } from '../common/guest-text.ts';
+import { lateSteps } from './continuation.ts';
 import { alarmCountsColumns, countsRecord } from './counts-record.ts';
 import { CELL_LIMITS, dataRows, findingColumns, type RowContext, rowContext, textRows } from './finding-rows.ts';
-import { countsOf, fewChecksRun, summarise, worstPriority } from './headline.ts';
-import { ageNote, healthGaps, journalGaps, ownGaps, unseenJournal } from './health-gaps.ts';
-import { EARLIER, earlierSections, guestTotals, readNextVmid } from './overview-earlier-keys.ts';
+import { describeFindingCounts, fewChecksRun, summarise, worstPriority } from './headline.ts';
+import { ageNote, healthGapFields, healthGaps, journalGapRows, journalGaps } from './health-gaps.ts';
+import { DEPRECATED_OVERVIEW, deprecatedSections, guestTotals, readNextVmid } from './overview-deprecated-keys.ts';
 import { clusterSummary, guestSummary, MAX_NODES, nodeRows } from './overview-sections.ts';
-import { lateSteps } from './read-on.ts';
 import { verdictColumns, verdictRecord } from './verdict-record.ts';
-import { unseenRows, viewSections, viewTables } from './view-tables.ts';
+import { checkGapRows, viewSections, viewTables } from './view-tables.ts';
 
 /** Maximum length of the text. The least urgent findings are left out to keep it. */
 const MAX_CHARS = 3_499;
@@ -60,14 +60,14 @@ const output = {
     root: percent('root file system usage'),
     running: int('guests'),
     if_node_fails: text('effect of a failure or reboot, based on votes, HA and memory; includes paused guests'),
-    ...EARLIER.nodes,
+    ...DEPRECATED_OVERVIEW.nodes,
   }),
   guests: record({
     off: list(),
     locked: list(),
     suspended: list(),
     busy: list('running tasks'),
-    ...EARLIER.guests,
+    ...DEPRECATED_OVERVIEW.guests,
   }),
   cluster: record({
     quorum: text(),
@@ -81,11 +81,11 @@ const output = {
     guests: extra(int()),
     running: extra(int()),
     templates: extra(int()),
-    ...EARLIER.cluster,
+    ...DEPRECATED_OVERVIEW.cluster,
   }),
   corosync: corosyncTable,
   ...viewTables,
-  ...EARLIER.sections,
+  ...DEPRECATED_OVERVIEW.sections,
 };
 type Overview = Answer<typeof output>;
 
@@ -136,7 +136,12 @@ function buildOverview(
   const cluster = clusterSummary(examination);
   const summary = summarise(examination, problems, { context });
   return {
-    ...firstLines([summary.lead], countsOf(problems, verdict), fewChecksRun(verdict), ...describeFigures(examination)),
+    ...firstLines(
+      [summary.lead],
+      describeFindingCounts(problems, verdict),
+      fewChecksRun(verdict),
+      ...describeFigures(examination),
+    ),
     priority: worstPriority(problems),
     sections: {
       verdict: verdictRecord(examination, summary, 'warning'),
@@ -146,15 +151,15 @@ function buildOverview(
       guests: totals && { ...guests, ...totals },
       cluster: cluster && { ...cluster, next_vmid: nextVmid.data },
       corosync: corosync.data,
-      ...earlierSections(examination),
+      ...deprecatedSections(examination),
     },
     inText: { guests },
     inView: {
       ...viewSections(problems, verdict.accepted, context),
-      unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
+      unseen: [...checkGapRows(verdict), ...journalGapRows(examination)],
       incomplete_checks: uncheckedRows(verdict.checkGaps.filter((gap) => gap.preventsCheck || !isReportedElsewhere(gap))),
     },
-    ...ownGaps(mergeGaps(selectOverviewGaps(examination), journalGaps(call, examination), nextVmid, corosync)),
+    ...healthGapFields(mergeGaps(selectOverviewGaps(examination), journalGaps(call, examination), nextVmid, corosync)),
     next: suggestNextCalls(examination, problems),
     notes: [
       ...nodeLimitNotes(call, inventory.nodes.length),
@@ -219,7 +224,7 @@ function selectOverviewGaps(examination: Examination): Gaps {
   const gaps = healthGaps({ ...examination, verdict: { ...verdict, checkGaps } });
   const hidden = gaps.hidden.filter((needs) => !isExpectedGap({ needs }));
   const { coverage } = healthGaps(examination);
-  return explainedBy('check_health says why some data was not checked', { ...gaps, hidden, coverage });
+  return withFallbackReason('check_health says why some data was not checked', { ...gaps, hidden, coverage });
 }
 
 function describeNodes({ inventory, facts }: Examination): string {

@@ -1,6 +1,6 @@
 /** The sentences that sum up a health check. check_health, the overview, the page and the report's message share them. */
 
-import { lagSentences, outageSentences } from '../../answer/news-first.ts';
+import { lagSentences, outageSentences } from '../../answer/headline-gaps.ts';
 import type { SortKey } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted, inSentence } from '../../answer/units.ts';
@@ -13,7 +13,7 @@ import { journalChecks } from '../../health/journal/checks.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { type CheckSelection, namesChecks } from '../../health/run/select-checks.ts';
 import { labelOf, type RowContext } from './finding-rows.ts';
-import { NODE_OFFLINE, newsOf, type Outcome } from './news-sentences.ts';
+import { NODE_OFFLINE, type Outcome, summariseUnexpectedGaps } from './gap-sentences.ts';
 
 const NO_QUORUM = 'PVE-Q01';
 const QUORUM_AT_RISK = 'PVE-Q03';
@@ -41,13 +41,13 @@ export interface Summary {
 type Problems = readonly FindingGroup<Problem>[];
 
 /** Whether every gap concerns the very thing that was asked for, because the call named its checks, or no check could run. */
-export function asksForGaps({ run }: HealthVerdict, question: CheckSelection): boolean {
+export function areGapsEssential({ run }: HealthVerdict, question: CheckSelection): boolean {
   return namesChecks(question) || run.length === 0;
 }
 
 export function summarise(outcome: Outcome, problems: Problems, question: Question): Summary {
   const { verdict, outages } = outcome;
-  const { sentence: gapSentence, isFailure = false } = newsOf(outcome, asksForGaps(verdict, question));
+  const { sentence: gapSentence, isFailure = false } = summariseUnexpectedGaps(outcome, areGapsEssential(verdict, question));
   const readFailure = isFailure && gapSentence;
   const caveats = sentences([...lagSentences(outages), !isFailure && gapSentence]);
   const outageTexts = outageSentences(outages);
@@ -114,7 +114,7 @@ function describeScope({ run }: HealthVerdict, question: Question): string {
 }
 
 /** `2 critical, 1 warning, 3 accepted`. Empty if there is nothing to count. */
-export function countsOf(groups: readonly FindingGroup[], { accepted }: HealthVerdict): string {
+export function describeFindingCounts(groups: readonly FindingGroup[], { accepted }: HealthVerdict): string {
   const [critical = 0, warnings = 0, info = 0] = SEVERITIES.map(
     (level) => groups.filter(({ severity }) => severity === level).length,
   );

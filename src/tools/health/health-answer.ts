@@ -1,7 +1,7 @@
 /** Turns a verdict into the answer of check_health. */
 
 import type { Answer } from '../../answer/answer.ts';
-import { outageSteps } from '../../answer/news-first.ts';
+import { outageSteps } from '../../answer/headline-gaps.ts';
 import { shortenedTo } from '../../answer/render.ts';
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { extra, list, type Paged, prose, record, type SortKey, table, text, whole } from '../../answer/spec.ts';
@@ -13,7 +13,7 @@ import { shortId } from '../../findings/check.ts';
 import { titleOf } from '../../findings/finding.ts';
 import { compareNames, type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
 import { rankOf } from '../../findings/severity.ts';
-import { explainedBy, isReportedElsewhere, uncheckedRows } from '../../health/run/check-gaps.ts';
+import { isReportedElsewhere, uncheckedRows, withFallbackReason } from '../../health/run/check-gaps.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { corosyncTable } from '../../health/run/read-corosync-addresses.ts';
 import { incompleteChecksOf, runResultsOf } from '../../health/run/run-results.ts';
@@ -31,15 +31,15 @@ import {
   type FindingRow,
   findingColumns,
   labelOf,
-  rowEach,
+  splitGroupsByObject,
   textRows,
 } from './finding-rows.ts';
-import { asksForGaps, countsOf, fewChecksRun, type Question, summarise, worstPriority } from './headline.ts';
-import { healthGaps, ownGaps } from './health-gaps.ts';
-import type { Outcome } from './news-sentences.ts';
+import type { Outcome } from './gap-sentences.ts';
+import { areGapsEssential, describeFindingCounts, fewChecksRun, type Question, summarise, worstPriority } from './headline.ts';
+import { healthGapFields, healthGaps } from './health-gaps.ts';
 import { datastoreTables } from './server-tables.ts';
 import { verdictColumns, verdictRecord } from './verdict-record.ts';
-import { unseenRows, viewSections, viewTables } from './view-tables.ts';
+import { checkGapRows, viewSections, viewTables } from './view-tables.ts';
 
 export const healthOutput = {
   verdict: record(verdictColumns),
@@ -114,9 +114,9 @@ export function healthAnswer(result: HealthResult, options: AnswerOptions): Heal
   const rows = isDetailed ? explainedRows(groups, context) : dataRows(groups, context);
   const incompleteChecks = verdict.checkGaps.filter((gap) => gap.preventsCheck || !isReportedElsewhere(gap));
   const summary = summarise(result, problems, options);
-  const hasEssentialGaps = asksForGaps(verdict, options);
+  const hasEssentialGaps = areGapsEssential(verdict, options);
   const gaps = mergeGaps(healthGaps(result, hasEssentialGaps), options.gaps ?? NO_GAPS);
-  const counts = `${options.isPart ? 'On this page: ' : ''}${countsOf(foldsIntoCauses ? problems : groups, verdict)}`;
+  const counts = `${options.isPart ? 'On this page: ' : ''}${describeFindingCounts(foldsIntoCauses ? problems : groups, verdict)}`;
   const hasCounts = groups.length + verdict.accepted.length > 0;
   const answer: HealthAnswer = {
     output: isDetailed ? detailedOutput : undefined,
@@ -133,20 +133,21 @@ export function healthAnswer(result: HealthResult, options: AnswerOptions): Heal
     },
     // The Hidden lines name what a missing privilege hides, so the text needn't repeat it.
     inText: {
-      ...(isDetailed && !picksColumns && { findings: paged(explainedRows(rowEach(groups), context, titleOf), options) }),
+      ...(isDetailed &&
+        !picksColumns && { findings: paged(explainedRows(splitGroupsByObject(groups), context, titleOf), options) }),
       incomplete_checks: hasEssentialGaps
         ? uncheckedRows(incompleteChecks.filter(({ needs }) => needs === undefined))
         : undefined,
     },
     inView: {
       ...viewSections(problems, verdict.accepted, context),
-      unseen: unseenRows(verdict),
+      unseen: checkGapRows(verdict),
       ...options.inView,
       // Reports and mails are made from the view's data, and hold no line of a journal.
       ongoing_errors: undefined,
     },
     reportData: () => runResultsOf(result, (on) => labelOf(on, context)),
-    ...ownGaps(explainedBy('incomplete_checks says why', gaps), hasEssentialGaps),
+    ...healthGapFields(withFallbackReason('incomplete_checks says why', gaps), hasEssentialGaps),
     notes: [
       ...options.notes,
       ...acceptedNotes(options.isPart ? [] : verdict.lapsed, result.acceptedFault, verdict.entries.skipped),

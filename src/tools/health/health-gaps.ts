@@ -10,21 +10,21 @@ import { type ExpectedGap, type Gaps, mergeGaps, NO_GAPS, unreadGaps } from '../
 import { RECENT_S } from '../../health/engine/define-fact.ts';
 import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import type { ReusedData } from '../../health/engine/read-facts.ts';
-import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../../health/run/check-gaps.ts';
-import { hiddenData, INVENTORY, missingData } from '../../health/run/data-names.ts';
+import { isReportedElsewhere, summariseCheckGaps, UNKNOWN_RULES } from '../../health/run/check-gaps.ts';
+import { hiddenDataText, INVENTORY, missingDataNames } from '../../health/run/data-names.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { namesOf, type Outcome } from './news-sentences.ts';
+import { nameMissingData, type Outcome } from './gap-sentences.ts';
 
 /** @param hasNamedChecks true if the call named its checks. A table then says what each of them lacked. */
 export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, hasNamedChecks = false): Gaps {
-  const reportedGaps = mergeGaps(gaps, gapsOf(checkGaps, hiddenData, gaps.hidden));
+  const reportedGaps = mergeGaps(gaps, summariseCheckGaps(checkGaps, hiddenDataText, gaps.hidden));
   if (hasNamedChecks) return reportedGaps;
   const unexplained = checkGaps.filter((gap) => isUnexpectedGap(gap) && !isReportedElsewhere(gap));
   const reasons = [...groupBy(unexplained, ({ why }) => String(why))].map(([why, group]) => {
-    const names = inSentence(namesOf(group), 'and', 3);
+    const names = inSentence(nameMissingData(group), 'and', 3);
     return unreadGaps(true, names === '' ? why : `${names}: ${why}`);
   });
   const expectedGaps = checkGaps.filter((gap) => !isUnexpectedGap(gap) && gap.skipped !== 'asked');
@@ -35,7 +35,7 @@ export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, hasNamedCh
  * Returns an answer's gap fields, set so that the renderer repeats nothing: a health check words its own outages and
  * unexpected gaps, and its expected gaps already name what is hidden.
  */
-export function ownGaps(
+export function healthGapFields(
   gaps: Gaps,
   hasNamedChecks = false,
 ): Pick<Answer, 'gaps' | 'gapsInHeadline' | 'essentialGaps' | 'incidentalGaps' | 'outages'> {
@@ -59,7 +59,7 @@ function describeExpectedGaps(expectedGaps: readonly CheckGap[]): readonly Expec
       .filter(({ reach }) => reach === undefined)
       .map(describeMissingData)
       .map(toExpectedGap),
-    ...missingData(deniedGaps).map((name) => ({ ...toExpectedGap(name), isOfToken: true })),
+    ...missingDataNames(deniedGaps).map((name) => ({ ...toExpectedGap(name), isOfToken: true })),
   ];
 }
 
@@ -74,7 +74,7 @@ function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[
 /** Names the missing data, and adds the reason only if nothing else says which part is missing. */
 function describeMissingData(gap: CheckGap): string {
   const { skipped, what = INVENTORY, why, isUnread, nodes, places } = gap;
-  if (places !== undefined) return missingData([gap])[0] ?? what;
+  if (places !== undefined) return missingDataNames([gap])[0] ?? what;
   const needsNoReason = nodes !== undefined || (skipped === 'unable' && what !== UNKNOWN_RULES);
   if (!needsNoReason) return `${what} (${why})`;
   return isUnread ? what : `${what} (partly)`;
@@ -92,7 +92,7 @@ export function journalGaps(call: Call, examination: Examination): Gaps {
 }
 
 /** Reports an unread journal in the view's table of what wasn't checked. */
-export function unseenJournal(examination: Examination) {
+export function journalGapRows(examination: Examination) {
   const why = whyNoJournal(examination);
   return why === undefined ? [] : [{ what: ['the journal'], why, by_design: true }];
 }

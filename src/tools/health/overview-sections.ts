@@ -3,8 +3,8 @@
 import { formatDuration, shareOf, sum } from '../../answer/units.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import { describeLoss } from '../../models/placement/loss-text.ts';
-import { modelOf } from '../../models/placement/model.ts';
-import { lossOf } from '../../models/placement/node-loss.ts';
+import { buildPlacementModel } from '../../models/placement/model.ts';
+import { predictNodeLoss } from '../../models/placement/node-loss.ts';
 import { labelled, labelOf } from '../../pve/inventory/guest-names.ts';
 import { guestCounts, isActive } from '../../pve/inventory/guest-state.ts';
 import type { ClusterStatus, QDevice, Quorum } from '../../pve/inventory/read-cluster-status.ts';
@@ -100,7 +100,7 @@ export function nodeRows({ base: { guests }, inventory, facts }: Examination) {
   const counts = guestCounts(inventory, guests);
   const placement = facts.placement.data?.model.facts;
   // The placement model was built before the guests' live states were read, so it is rebuilt with them.
-  const model = placement && modelOf({ ...placement, inventory });
+  const model = placement && buildPlacementModel({ ...placement, inventory });
   return [...inventory.nodes]
     .sort(
       (a, b) =>
@@ -116,7 +116,7 @@ export function nodeRows({ base: { guests }, inventory, facts }: Examination) {
       ha: n.haState,
       if_node_fails:
         model && n.status === 'online'
-          ? describeLoss(lossOf(model, n.node), hasStaleReports(n) ? undefined : facts.running.data)
+          ? describeLoss(predictNodeLoss(model, n.node), hasStaleReports(n) ? undefined : facts.running.data)
           : undefined,
     }));
 }

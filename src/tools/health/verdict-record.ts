@@ -3,8 +3,8 @@
 import { bool, extra, int, list, type RowOf, text } from '../../answer/spec.ts';
 import type { Severity } from '../../findings/severity.ts';
 import { hidesProblem } from '../../health/run/check-gaps.ts';
+import { nameMissingData, type Outcome } from './gap-sentences.ts';
 import type { Summary } from './headline.ts';
-import { namesOf, type Outcome } from './news-sentences.ts';
 
 export const verdictColumns = {
   says: extra(text()),
@@ -26,7 +26,7 @@ export function verdictRecord({ verdict, cluster }: Outcome, summary: Summary, m
     checks: verdict.total,
     run: verdict.run.length,
     complete: relevantGaps.length === 0,
-    not_looked_at: namesOf(relevantGaps.filter(({ isDown, skipped }) => isDown !== true && skipped !== 'asked')),
+    not_looked_at: nameMissingData(relevantGaps.filter(({ isDown, skipped }) => isDown !== true && skipped !== 'asked')),
     cluster,
   };
 }

@@ -7,7 +7,7 @@ import { healthChecks } from '../../health/all-checks.ts';
 import { serverFactGaps } from '../../health/backups/server-facts.ts';
 import type { CheckGap, FactGap } from '../../health/engine/missing-data.ts';
 import { rowContext } from './finding-rows.ts';
-import { unseenRows, viewSections } from './view-tables.ts';
+import { checkGapRows, viewSections } from './view-tables.ts';
 
 function gapsOf(factGap: Partial<FactGap>, whole = false): readonly CheckGap[] {
   return healthChecks
@@ -31,20 +31,20 @@ test.each<[Partial<FactGap>, boolean, readonly boolean[]]>([
   [{ isByDesign: true }, true, [false]],
   [{ kind: 'timeout', nodes: ['pve1'] }, false, []],
 ])('the gap %j of two checks (not run: %s) is by design: %j', (factGap, whole, rows) => {
-  expect(unseenRows({ checkGaps: gapsOf(factGap, whole) }).map(({ by_design }) => by_design)).toEqual(rows);
+  expect(checkGapRows({ checkGaps: gapsOf(factGap, whole) }).map(({ by_design }) => by_design)).toEqual(rows);
 });
 
 test('a privilege has one row for all its paths and data', () => {
   const checkGaps = ['a', 'b'].flatMap((what) =>
     gapsOf({ what, why: what, needs: { privilege: 'Sys.Audit', path: `/${what}` } }),
   );
-  expect(unseenRows({ checkGaps })).toMatchObject([{ what: ['a', 'b'], privilege: 'Sys.Audit', paths: ['/a', '/b'] }]);
+  expect(checkGapRows({ checkGaps })).toMatchObject([{ what: ['a', 'b'], privilege: 'Sys.Audit', paths: ['/a', '/b'] }]);
 });
 
 test("a privilege that a backup server's token lacks is news, and a limit of the program is not", () => {
   const hidden = [{ what: 'datastores', privilege: 'Datastore.Audit', path: '/datastore' }];
   const factGaps = [{ ...NO_GAPS, hidden }, capGaps(true, 'older entries', 'a limit')].flatMap(serverFactGaps);
-  const rows = unseenRows({ checkGaps: factGaps.flatMap((factGap) => gapsOf(factGap)) });
+  const rows = checkGapRows({ checkGaps: factGaps.flatMap((factGap) => gapsOf(factGap)) });
   expect(rows.map(({ by_design }) => by_design)).toEqual([false, true]);
 });
 

@@ -141,7 +141,7 @@ function toDetailRow({ check, finding, severity }: CheckFinding, context: RowCon
 }
 
 /** Lists the data that the checks lacked, one row per cause. Failed nodes are left out: the answer's problems name them. */
-export function unseenRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
+export function checkGapRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
   const isNodeProblem = ({ isDown, kind, needs, nodes, skipped }: CheckGap): boolean =>
     isDown === true || (kind !== undefined && nodes !== undefined && needs === undefined && skipped === undefined);
   const gaps = checkGaps.filter((gap) => hidesProblem(gap) && !isNodeProblem(gap));

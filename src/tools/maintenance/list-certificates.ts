@@ -1,6 +1,6 @@
 import { int, list, table, text, time } from '../../answer/spec.ts';
 import { counted, formatAge } from '../../answer/units.ts';
-import { few } from '../../answer/unread-words.ts';
+import { namesOrCount } from '../../answer/unread-words.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
@@ -55,7 +55,7 @@ export const listCertificates = defineTool({
     const rows = mergeIdentical(byNode).map((group) => toRow(group.certificate, group.nodes, now));
     return {
       ...(reads.results.length === 0
-        ? { headline: `The certificates of ${few(nodes, 'node')} could not be read.` }
+        ? { headline: `The certificates of ${namesOrCount(nodes, 'node')} could not be read.` }
         : firstLines([
             ...expirySentences(rows, now, warnDays),
             `Found ${counted(rows.length, 'certificate')} on ${counted(reads.results.length, 'node')}`,
@@ -108,7 +108,9 @@ interface Row {
 
 function expirySentences(rows: readonly Row[], now: number, warnDays: number): readonly Sentence[] {
   const dated = rows
-    .flatMap(({ file, nodes, expires }) => (expires === undefined ? [] : { name: `${file} on ${few(nodes, 'node')}`, expires }))
+    .flatMap(({ file, nodes, expires }) =>
+      expires === undefined ? [] : { name: `${file} on ${namesOrCount(nodes, 'node')}`, expires },
+    )
     .sort((a, b) => a.expires - b.expires);
   const expiryTexts = dated.map(
     ({ name, expires }) => `${name} ${expires < now ? 'expired' : 'expires'} ${formatAge(expires, now * 1000)}`,

@@ -6,7 +6,7 @@ import { describeBalloon, reportsOwnMemory } from '../../models/guests/guest-mem
 import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
 import { isAccountedFor } from '../../models/metrics/explain.ts';
 import { fillPoints, forecast } from '../../models/metrics/forecast.ts';
-import { gapsOf, type MetricsHole } from '../../models/metrics/gaps.ts';
+import { findMetricsHoles, type MetricsHole } from '../../models/metrics/gaps.ts';
 import { hasMixedMemoryViews } from '../../models/metrics/memory-views.ts';
 import { leadClauses, minuteOf } from '../../models/metrics/observation-text.ts';
 import { isGap, isStall, type Observation, observe } from '../../models/metrics/observe.ts';
@@ -32,7 +32,8 @@ import { type FirstLines, firstLines, type Sentence } from '../common/first-line
 import { guest, node, since, storage, until } from '../common/params.ts';
 import { digestSeries, type Grid, gridOf, type SeriesDigest } from './metrics-digest.ts';
 import {
-  type Asked,
+  type MetricsRange,
+  metricsPeriodArguments,
   monthsNotes,
   periodArguments,
   periodNotes,
@@ -40,18 +41,17 @@ import {
   pointsIn,
   type ResolvedRange,
   resolvePeriod,
-  sameArguments,
   timeArguments,
 } from './metrics-period.ts';
 import {
-  figuresOf,
   MAX_POINTS,
   OUTPUT,
   observationRows,
   outputWithSpikes,
   pointRows,
   resolutionText,
-  spanOf,
+  spanSection,
+  statisticsSections,
 } from './metrics-tables.ts';
 import { type ResolvedTarget, resolveMetricsTarget } from './metrics-target.ts';
 import { namedSeries, usualSeries } from './select-series.ts';
@@ -192,7 +192,7 @@ function summarise({ target, points, shownSeries }: TargetHistory, observations:
       target.kind === 'storage' ? withStorageGrowth(digest, points) : withoutSawtoothTrend(digest, observations),
     );
   const resized = target.kind === 'storage' ? lastSizeChange(points) : undefined;
-  return { grid, digests, resized, holes: gapsOf(points) };
+  return { grid, digests, resized, holes: findMetricsHoles(points) };
 }
 
 function metricsLines(
@@ -223,14 +223,16 @@ function buildSections(
 ) {
   const { args, shownSeries } = history;
   const { thresholds } = call.session.health;
-  const figures = figuresOf(digests, ({ warns }) => (warns === undefined ? undefined : thresholdOf(thresholds, warns) / 100));
+  const figures = statisticsSections(digests, ({ warns }) =>
+    warns === undefined ? undefined : thresholdOf(thresholds, warns) / 100,
+  );
   const points = pointRows(grid, shownSeries);
   return {
     output: args.points === true ? outputWithSpikes(grid, digests) : undefined,
     sections: {
       observations: observationRows(circumstances),
       journal: journal && onsetJournalText(journal, call.now()),
-      span: digests.length === 0 ? undefined : spanOf(history.points, grid, holes),
+      span: digests.length === 0 ? undefined : spanSection(history.points, grid, holes),
       ...(args.points === true ? { points } : figures),
     },
     inView: { ...figures, points },
@@ -270,7 +272,7 @@ function nextSteps(call: Call, { target, range }: TargetHistory, analysis: Analy
     steps.push(
       suggestCall(
         'get_metrics',
-        `node=${target.node} ${sameArguments(range)} shows whether its node was busy then, and with which guests.`,
+        `node=${target.node} ${metricsPeriodArguments(range)} shows whether its node was busy then, and with which guests.`,
       ),
     );
   if (target.kind === 'storage' && observations.length > 0)
@@ -289,7 +291,7 @@ function headlineObservations(observed: readonly Circumstances[]): readonly Circ
 /** Suggests the timeline, because many problems leave no mark in the history, or one that no task explains. */
 function journalSteps(
   target: MetricsTarget,
-  range: Asked,
+  range: MetricsRange,
   observed: readonly Circumstances[],
   onset: Period | undefined,
 ): readonly Words[] {
@@ -314,7 +316,7 @@ function journalSteps(
  * Whether a recent start may be why the history is empty. A long history has no point yet for what has run for less than one
  * of its intervals.
  */
-function isTooYoungFor({ timeframe, period }: Asked, target: MetricsTarget, inventory: Inventory): boolean {
+function isTooYoungFor({ timeframe, period }: MetricsRange, target: MetricsTarget, inventory: Inventory): boolean {
   return period === undefined && timeframe !== 'hour' && lastStartOf(target, inventory) !== undefined;
 }
 

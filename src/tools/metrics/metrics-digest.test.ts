@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Point, SeriesSpec } from '../../pve/metrics/read-metrics.ts';
-import { digestSeries, gridOf, thinned } from './metrics-digest.ts';
+import { digestSeries, downsample, gridOf } from './metrics-digest.ts';
 
 const CPU: SeriesSpec = { name: 'cpu', unit: 'share' };
 const point = (time: number, values: Record<string, number> = {}): Point => ({ time, values: new Map(Object.entries(values)) });
@@ -74,7 +74,7 @@ test('an absurd time span does not create a huge grid', () => {
 
 test('downsampling averages the values and leaves gaps empty', () => {
   const points = Array.from({ length: 120 }, (_u, i) => (i < 60 ? point(i * 60, { cpu: i % 2 }) : point(i * 60)));
-  const rows = thinned(gridOf(points), [CPU], 60);
+  const rows = downsample(gridOf(points), [CPU], 60);
   expect(rows).toHaveLength(60);
   expect(rows[0]).toEqual({
     time: 0,

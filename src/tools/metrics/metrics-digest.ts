@@ -96,7 +96,7 @@ export function digestSeries(grid: Grid, series: SeriesSpec): SeriesDigest | und
   return {
     ...statistics,
     max,
-    maxAt: standsOut ? startOf(grid, highs.indexOf(max)) : undefined,
+    maxAt: standsOut ? slotStartTime(grid, highs.indexOf(max)) : undefined,
     series,
     limit,
     // Load varies with the time of day, so a trend over less than two days is meaningless.
@@ -107,7 +107,7 @@ export function digestSeries(grid: Grid, series: SeriesSpec): SeriesDigest | und
 }
 
 /** When the interval of a point began, given the first slot that it fills. */
-export function startOf({ slots, step }: Grid, slot: number): number {
+export function slotStartTime({ slots, step }: Grid, slot: number): number {
   return slots[slot - 1]?.time ?? slots[slot]?.from ?? (slots[slot]?.time ?? 0) - step;
 }
 
@@ -126,7 +126,7 @@ function latestLimit(points: readonly Point[], name: string): number | undefined
  * Downsamples the grid to at most `maxPoints`. Each point has the time of its first slot, plus the average, minimum and
  * maximum of each series (e.g. `cpu`, `cpu_low` and `cpu_high`).
  */
-export function thinned(
+export function downsample(
   grid: Grid,
   series: readonly SeriesSpec[],
   maxPoints: number,

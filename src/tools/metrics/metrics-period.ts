@@ -23,13 +23,13 @@ interface PeriodArguments {
   readonly until?: string | undefined;
 }
 
-export interface Asked {
+export interface MetricsRange {
   readonly timeframe: Timeframe;
   /** Undefined if the whole history is wanted. */
   readonly period: Period | undefined;
 }
 
-export interface ResolvedRange extends Asked {
+export interface ResolvedRange extends MetricsRange {
   readonly clocks: Clocks;
   readonly notes?: readonly string[];
 }
@@ -95,7 +95,7 @@ export function pointsIn(points: readonly Point[], period: Period | undefined): 
 }
 
 /** Such as `over the past day`. Before 9.0 every timeframe has 70 points, so a "day" is 35 hours and a "year" is 16 months. */
-export function periodText({ timeframe, period }: Asked, points: readonly Point[]): string {
+export function periodText({ timeframe, period }: MetricsRange, points: readonly Point[]): string {
   if (period !== undefined) return `from ${minuteOf(period.from)} to ${minuteOf(period.to)}`;
   const span = (points.at(-1)?.time ?? 0) - (points[0]?.time ?? 0);
   const isAsNamed = span === 0 || Math.abs(span / TIMEFRAME_SECONDS[timeframe] - 1) <= 0.1;
@@ -103,14 +103,14 @@ export function periodText({ timeframe, period }: Asked, points: readonly Point[
 }
 
 /** The arguments that ask another tool for the same period. */
-export function periodArguments({ timeframe, period }: Asked): string {
+export function periodArguments({ timeframe, period }: MetricsRange): string {
   if (period !== undefined) return timeArguments(period);
   const length = TIMEFRAME_SECONDS[timeframe];
   return length > DAY ? `since=${length / DAY}d` : `since=${length / HOUR}h`;
 }
 
 /** The arguments that ask get_metrics for the same period. */
-export function sameArguments({ timeframe, period }: Asked): string {
+export function metricsPeriodArguments({ timeframe, period }: MetricsRange): string {
   return period === undefined ? `timeframe=${timeframe}` : timeArguments(period);
 }
 

@@ -23,7 +23,7 @@ import type { Circumstances } from '../../models/metrics/read-circumstances.ts';
 import { intervalsOf, type Point, type SeriesSpec, type Unit } from '../../pve/metrics/read-metrics.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { lengthOf } from '../../util/time/period.ts';
-import { type Grid, type SeriesDigest, startOf, thinned } from './metrics-digest.ts';
+import { downsample, type Grid, type SeriesDigest, slotStartTime } from './metrics-digest.ts';
 
 export const MAX_POINTS = 60;
 
@@ -140,7 +140,7 @@ export function observationRows(observed: readonly Circumstances[]) {
 
 const MAX_LISTED_GAPS = 5;
 
-export function spanOf(measured: readonly Point[], grid: Grid, gaps: readonly MetricsHole[]) {
+export function spanSection(measured: readonly Point[], grid: Grid, gaps: readonly MetricsHole[]) {
   const newest = gaps
     .slice(-MAX_LISTED_GAPS)
     .map((gap) =>
@@ -167,7 +167,7 @@ export function resolutionText({ resolutions }: Grid): string {
 /** Returns the share of a series' limit at which check_health warns. */
 type WarnAt = (series: SeriesSpec) => number | undefined;
 
-export function figuresOf(digests: readonly SeriesDigest[], warnAt: WarnAt) {
+export function statisticsSections(digests: readonly SeriesDigest[], warnAt: WarnAt) {
   return {
     percentages: rowsWithUnit(digests, 'share', warnAt),
     sizes: sizeRows(digests, warnAt),
@@ -199,8 +199,8 @@ function sizeRows(digests: readonly SeriesDigest[], warnAt: WarnAt) {
 
 /** A row's time is the start of what it covers, like that of an observation. */
 export function pointRows(grid: Grid, series: readonly SeriesSpec[]) {
-  const firstInterval = (grid.slots[0]?.time ?? 0) - startOf(grid, 0);
-  return thinned(grid, series, MAX_POINTS).map((point) => ({
+  const firstInterval = (grid.slots[0]?.time ?? 0) - slotStartTime(grid, 0);
+  return downsample(grid, series, MAX_POINTS).map((point) => ({
     time: point.time - firstInterval,
     ...Object.fromEntries(point.values),
   }));
@@ -211,7 +211,7 @@ const MIN_HIDDEN_SPIKE_SHARE = 1 / 3;
 
 /** The output, with a column of highest values beside each series whose averages would hide a spike. */
 export function outputWithSpikes(grid: Grid, digests: readonly SeriesDigest[]) {
-  const rows = thinned(
+  const rows = downsample(
     grid,
     digests.map(({ series }) => series),
     MAX_POINTS,

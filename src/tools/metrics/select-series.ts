@@ -2,7 +2,7 @@
 
 import { ApiError } from '../../api/errors.ts';
 import { closest } from '../../config/suggest.ts';
-import { matters } from '../../models/metrics/watched.ts';
+import { isSeriesWorthShowing } from '../../models/metrics/watched.ts';
 import { type MetricsTarget, type Point, SERIES, type SeriesSpec } from '../../pve/metrics/read-metrics.ts';
 import { resolveValue } from '../../toolkit/synonyms.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -15,7 +15,9 @@ function knownSeries(target: MetricsTarget): readonly SeriesSpec[] {
 
 /** The default series, and pressure and the ZFS cache if they matter in this period. */
 export function usualSeries(target: MetricsTarget, points: readonly Point[]): readonly SeriesSpec[] {
-  return knownSeries(target).filter(({ name, byDefault }) => byDefault === true || matters(points, target.kind, name));
+  return knownSeries(target).filter(
+    ({ name, byDefault }) => byDefault === true || isSeriesWorthShowing(points, target.kind, name),
+  );
 }
 
 /** The series that the caller named, in display order. Undefined if there are none. */

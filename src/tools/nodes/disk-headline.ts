@@ -8,7 +8,7 @@ import { failedAttributes, hasErrors, judgeDisk, oddCounters } from '../../healt
 import { deviceName, judgePool, stateInWords } from '../../health/disks/zfs-health.ts';
 import type { Disk } from '../../pve/nodes/read-disks.ts';
 import { missingDevices, type ThinPool } from '../../pve/nodes/read-lvm.ts';
-import { type NodeDisks, WORDS } from '../../pve/nodes/read-node-disks.ts';
+import { DISK_SECTION_LABELS, type NodeDisks } from '../../pve/nodes/read-node-disks.ts';
 import type { ZfsPool } from '../../pve/nodes/read-zfs.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
@@ -83,7 +83,7 @@ function nameCheckedKinds(hosts: readonly NodeDisks[], disks: readonly Disk[]): 
 
 function nameUnreadSections({ asked, disks, groups, thin, zfs, directories }: NodeDisks): readonly string[] {
   const read = { disks, lvm: groups, lvmthin: thin, zfs, directories };
-  return [...asked].flatMap((section) => (read[section] === undefined ? WORDS[section] : []));
+  return [...asked].flatMap((section) => (read[section] === undefined ? DISK_SECTION_LABELS[section] : []));
 }
 
 function smartCaveat(disks: readonly Disk[], hasSmart: boolean): string {

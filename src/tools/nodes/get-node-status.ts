@@ -25,9 +25,9 @@ import { nodeOutput } from './node-output.ts';
 import { clockText, statusRecord } from './node-records.ts';
 import { outagesBeside, readOfflineAnswer } from './offline-node.ts';
 import { readBootFindings } from './read-boot-findings.ts';
+import { type NodeDiagnosis, readNodeDiagnosis } from './read-node-diagnosis.ts';
 import { lastBootText, pastNotes, pastSections } from './read-node-past.ts';
 import { readNodeSections, SECTIONS, wantedSections } from './read-node-sections.ts';
-import { type NodeDiagnosis, readNodeState } from './read-node-state.ts';
 import { readReboot, rebootNotes, rebootSections } from './reboot-answer.ts';
 import { describeReboot } from './reboot-headline.ts';
 
@@ -78,7 +78,7 @@ async function readNode(call: Call, inventory: Inventory, host: Node, requested:
   ]);
   // A node that doesn't even report its status is asked for nothing more.
   const diagnosis =
-    details.status === undefined ? NOT_ASKED : await readNodeState(call, inventory, host, details.status, details.clock);
+    details.status === undefined ? NOT_ASKED : await readNodeDiagnosis(call, inventory, host, details.status, details.clock);
   const examination = diagnosis.data?.examination;
   const looksHealthy = examination !== undefined && !examination.isWrong;
   const readGaps = mergeGaps(guestVisibility, details.gaps, diagnosis, corosync, reboot);

@@ -44,7 +44,7 @@ import { type MappingEntry, readMappings } from '../../pve/nodes/read-mappings.t
 import { unique } from '../../util/collections/unique.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { firstLines, namesThat, type Sentence } from '../common/first-lines.ts';
+import { firstLines, namesWithVerb, type Sentence } from '../common/first-lines.ts';
 import { node, query } from '../common/params.ts';
 import { deviceName } from './device-names.ts';
 
@@ -356,7 +356,7 @@ function deviceUsersSentence(claims: Reading<Claims>, rows: readonly Pick<Guest,
   const { unread } = claims.data;
   const uncheckedRemark = unread === 0 ? '' : ` (${counted(unread, 'guest')} not checked)`;
   if (rows.length === 0) return `Found no ${visiblePrefix(claims)}guest that uses a device or host folder${uncheckedRemark}`;
-  const users = namesThat(unique(rows.map(labelInSentence)), 'uses', 'use');
+  const users = namesWithVerb(unique(rows.map(labelInSentence)), 'uses', 'use');
   return `${users} ${counted(rows.length, 'device or host folder', 'devices or host folders')}${uncheckedRemark}`;
 }
 

@@ -15,12 +15,12 @@ import { stateText } from '../../pve/inventory/node-state.ts';
 import type { Inventory, Node } from '../../pve/inventory/read-inventory.ts';
 import { downCoreServices, isNeeded, type Service, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
-import { asSentences, type Clauses, firstLines, firstToSay, toClauses } from '../common/first-lines.ts';
+import { asSentences, type Clauses, firstLines, firstNonEmpty, toClauses } from '../common/first-lines.ts';
 import { allClear, findingClauses, otherProblems } from '../common/show-findings.ts';
 import { loadText } from './node-load.ts';
 import { clockText } from './node-records.ts';
+import type { NodeDiagnosis } from './read-node-diagnosis.ts';
 import { pastClauses } from './read-node-past.ts';
-import type { NodeDiagnosis } from './read-node-state.ts';
 
 /** What get_node_status has read. Whatever is undefined wasn't asked for, or couldn't be read. */
 export interface NodeFacts {
@@ -46,7 +46,7 @@ export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], now
     state === undefined
       ? [clockClauses, toClauses(describeFailedServices(services)), toClauses(summaries[0])]
       : [...inOrderOfImportance(state, [toClauses(halted), clockClauses], nowMs), [allClear(state.examination, gaps)]];
-  const lead = firstToSay([offlineReason, toClauses(missingReports), ...candidates]);
+  const lead = firstNonEmpty([offlineReason, toClauses(missingReports), ...candidates]);
   const examination = state?.examination;
   const findingInHeadline = examination?.findings.find((finding) => findingClauses(finding, examination)[0] === lead[0]);
   return firstLines(

@@ -1,7 +1,7 @@
 /** Says what a node's used memory consists of. */
 
 import { formatBytes } from '../../answer/units.ts';
-import { sumOn } from '../../models/nodes/node-memory.ts';
+import { sumOverActiveGuests } from '../../models/nodes/node-memory.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 
 export interface MemoryFacts {
@@ -26,9 +26,10 @@ export interface MemoryUse {
 }
 
 export function memoryUse({ node, used, cache, hasZfs, guests, seesAllGuests }: MemoryFacts): MemoryUse {
-  const usedByGuests = sumOn(node, guests, ({ mem, memHost }) => memHost || mem);
+  const usedByGuests = sumOverActiveGuests(node, guests, ({ mem, memHost }) => memHost || mem);
   // Before 9.0 a VM reports what it uses inside, which is less than what it has taken from the host.
-  const isUnderstated = sumOn(node, guests, ({ type, mem, memHost }) => (type === 'qemu' && !memHost ? mem : 0)) > 0;
+  const isUnderstated =
+    sumOverActiveGuests(node, guests, ({ type, mem, memHost }) => (type === 'qemu' && !memHost ? mem : 0)) > 0;
   const rest = used - usedByGuests - (cache ?? 0);
   return {
     guests: usedByGuests,

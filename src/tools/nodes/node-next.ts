@@ -10,7 +10,7 @@ import { stepToAdvice, stepToDetails, worstFinding } from '../common/show-findin
 import { unquotedStep } from '../common/unquoted-step.ts';
 import { leadingFault, type NodeFacts } from './node-headline.ts';
 import { busiestOnCpu, isBusy } from './node-load.ts';
-import type { NodeDiagnosis } from './read-node-state.ts';
+import type { NodeDiagnosis } from './read-node-diagnosis.ts';
 
 const MAX_STEPS = 3;
 

@@ -1,5 +1,5 @@
 import { counted } from '../../answer/units.ts';
-import { brokenIn, type Outage } from '../../api/outage.ts';
+import { type Outage, outagesBehind } from '../../api/outage.ts';
 import { attempt, type Gaps, gather, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { lostSourceNotes } from '../../health/ha/replication-states.ts';
 import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
@@ -79,7 +79,7 @@ function describeMissingCopies(lostGuests: readonly LostGuest[], { problems, hid
 /** Returns the outages to announce before the headline, without this node's absence, which the headline reports itself. */
 export function outagesBeside({ nodes }: Inventory, name: string, gaps: Gaps): readonly Outage[] {
   const otherNodes = nodes.filter(({ node, lacksCorosync }) => node !== name || lacksCorosync);
-  return [...membershipOutages({ nodes: otherNodes }), ...brokenIn(gaps.problems)];
+  return [...membershipOutages({ nodes: otherNodes }), ...outagesBehind(gaps.problems)];
 }
 
 /** Above this many guests, the headline shows a count instead of listing them. */

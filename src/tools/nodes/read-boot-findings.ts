@@ -4,8 +4,8 @@ import { healthChecks } from '../../health/all-checks.ts';
 import type { GuestDetail } from '../../health/engine/guest-detail.ts';
 import type { CheckGap } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
-import { gapsOf, hidesProblem, isReportedElsewhere } from '../../health/run/check-gaps.ts';
-import { hiddenData, missingData } from '../../health/run/data-names.ts';
+import { hidesProblem, isReportedElsewhere, summariseCheckGaps } from '../../health/run/check-gaps.ts';
+import { hiddenDataText, missingDataNames } from '../../health/run/data-names.ts';
 import { examine } from '../../health/run/examine.ts';
 import type { BootChecks } from '../../models/placement/next-boot.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -39,9 +39,9 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
     verdicts.push(comparison.verdict);
   }
   const checkGaps = verdicts.flatMap((verdict) => verdict.checkGaps).filter(hidesProblem);
-  const gaps = gapsOf(checkGaps, hiddenData);
+  const gaps = summariseCheckGaps(checkGaps, hiddenDataText);
   const unreportedGaps = checkGaps.filter((gap) => !isReportedElsewhere(gap));
-  const unexplained = unreadGaps(unreportedGaps.length > 0, `not checked: ${inSentence(missingData(unreportedGaps))}`);
+  const unexplained = unreadGaps(unreportedGaps.length > 0, `not checked: ${inSentence(missingDataNames(unreportedGaps))}`);
   const findings = verdicts.flatMap((verdict) => [...verdict.findings, ...verdict.accepted]);
   const poolFaults = findings.filter(({ check }) => POOL_CHECKS.includes(check.id));
   return withGaps({ findings, poolFaults, isCutShort: checkGaps.some(cutsChecksShort) }, gaps, unexplained);

@@ -19,7 +19,7 @@ interface LoadSymptoms {
   readonly isCpuBusy: boolean;
 }
 
-export function activeOn({ node }: Node, { guests }: Inventory): readonly Guest[] {
+export function activeGuestsOn({ node }: Node, { guests }: Inventory): readonly Guest[] {
   return guests.filter((guest) => guest.node === node && isActive(guest));
 }
 
@@ -31,7 +31,7 @@ export async function readLoads(
   symptoms: LoadSymptoms,
 ): Promise<Reading<readonly Load[]>> {
   const { findings, ioDelay, waitsForDisks, isCpuBusy } = symptoms;
-  const guests = activeOn(node, inventory);
+  const guests = activeGuestsOn(node, inventory);
   const diskUse = waitsForDisks ? await readDiskUse(call, inventory, node.node) : NOT_ASKED;
   const loads = [
     ...(diskUse.data === undefined ? [] : [diskLoad(ioDelay, guests, diskUse.data)]),

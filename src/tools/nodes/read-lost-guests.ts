@@ -1,9 +1,9 @@
 import { attemptReading, capGaps, deniedAsHidden, mergeGaps, type Reading, unreadGaps } from '../../api/reading.ts';
-import { flawOf } from '../../models/backups/backup-flaws.ts';
+import { whyUnusable } from '../../models/backups/backup-flaws.ts';
 import { bestCopy } from '../../models/backups/best-copy.ts';
 import { type BackupCopy, copiesByGuest, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
 import { readClusterBackups, readServerBackups, usesLogs, withSnapshots } from '../../models/backups/read-coverage.ts';
-import { withLogs } from '../../models/backups/read-logged-backups.ts';
+import { addLoggedBackups } from '../../models/backups/read-logged-backups.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
 import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
@@ -44,7 +44,7 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
     readServerBackups(call, inventory, guests, clusterBackups.data.byGuest, MAX_SERVER_READS),
     withSnapshots(call, clusterBackups.data, guests),
   ]);
-  const backupsWithLogs = await withLogs(call, inventory, backupsWithSnapshots.data, serverBackups, { guests });
+  const backupsWithLogs = await addLoggedBackups(call, inventory, backupsWithSnapshots.data, serverBackups, { guests });
   const { backups, byGuest, places } = backupsWithLogs.data;
   const wasSkippedOnServer = ({ vmid }: Guest): boolean =>
     byGuest.length > 0 && (!serverBackups.asked.has(vmid) || serverBackups.failed.has(vmid));
@@ -56,7 +56,7 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
   const jobs = onlyThisNodeFailed ? replication.data?.jobs : undefined;
   const data = guests.map((guest) => ({
     guest,
-    backup: bestCopy(copiesOf(guest).own.filter((backup) => flawOf(backup, call.now() / 1000) === undefined)),
+    backup: bestCopy(copiesOf(guest).own.filter((backup) => whyUnusable(backup, call.now() / 1000) === undefined)),
     unasked: wasSkippedOnServer(guest) || dependsOnLostLogs(guest),
     disks: volumes.data?.of(guest.vmid),
     replication: jobs?.flatMap(({ job }) => (job.vmid === guest.vmid ? [job] : [])),

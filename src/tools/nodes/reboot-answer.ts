@@ -13,11 +13,11 @@ import { describeStall } from '../../models/placement/loss-text.ts';
 import { unseenServersNote } from '../../models/placement/lost-storages.ts';
 import { configuredGuests, memoryNote } from '../../models/placement/model.ts';
 import { type BootChecks, byCheckAndObject } from '../../models/placement/next-boot.ts';
-import { readPlacementOf } from '../../models/placement/read-placement.ts';
+import { readNodePlacement } from '../../models/placement/read-placement.ts';
 import { readMissingImages } from '../../models/placement/read-start-facts.ts';
-import { ACTIONS, guestsWithDisksOn, type Reboot, rebootOf, type ShutdownPolicy } from '../../models/placement/reboot.ts';
+import { ACTIONS, guestsWithDisksOn, planReboot, type Reboot, type ShutdownPolicy } from '../../models/placement/reboot.ts';
 import { detailsOf } from '../../models/placement/verdict.ts';
-import { stopOf } from '../../models/storage/write-stop.ts';
+import { worstWriteStop } from '../../models/storage/write-stop.ts';
 import { describeServer } from '../../models/storage-map/map-text.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
@@ -85,7 +85,7 @@ export async function readReboot(
   const guests = inventory.guests.filter((guest) => guest.node === node && !guest.template);
   const running = guests.filter(isActive);
   const { data, ...gaps } = await gather({
-    model: readPlacementOf(call, inventory, node, inventory.nodes.length > 1 ? running : []),
+    model: readNodePlacement(call, inventory, node, inventory.nodes.length > 1 ? running : []),
     guestVisibility: guestCoverage(call),
     options: attempt({}, () => readDatacenterOptions(call)),
     pending: fanOut(
@@ -114,9 +114,9 @@ export async function readReboot(
     stops: readWriteStops(call, inventory, { storages, node }),
     judged: judgeTargets(call, model, running, otherNodes),
   });
-  const writeStops = storages.flatMap((storage) => stopOf(storage, verdicts.stops) ?? []);
+  const writeStops = storages.flatMap((storage) => worstWriteStop(storage, verdicts.stops) ?? []);
   const report = {
-    ...rebootOf({
+    ...planReboot({
       model: verdicts.judged,
       node,
       policy,

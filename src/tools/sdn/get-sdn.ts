@@ -9,7 +9,7 @@ import { readSdn, SDN_SECTIONS, type Sdn, type SdnObject, type SdnSection, zoneN
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { firstLines, namesThat, type Sentence } from '../common/first-lines.ts';
+import { firstLines, namesWithVerb, type Sentence } from '../common/first-lines.ts';
 
 /** There can be many addresses, so they are read only on request. */
 const SECTIONS = [...SDN_SECTIONS, 'addresses'] as const;
@@ -248,7 +248,7 @@ function faultSentences(inventory: Inventory): readonly Sentence[] {
   );
   return [
     faulty.length > 0 && `SDN has errors in ${shortList(labels)}`,
-    outdatedNodes.length > 0 && `${namesThat(outdatedNodes, "hasn't", "haven't")} loaded the latest SDN configuration`,
+    outdatedNodes.length > 0 && `${namesWithVerb(outdatedNodes, "hasn't", "haven't")} loaded the latest SDN configuration`,
   ];
 }
 

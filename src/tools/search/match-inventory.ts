@@ -11,7 +11,16 @@ import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { isMacOf } from './address-book.ts';
-import { hasPart, hasValue, isKey, isListed, LISTED, type Setting, type SettingLine, valueNamed } from './match-settings.ts';
+import {
+  hasPart,
+  hasValue,
+  INVENTORY_SETTINGS,
+  isInventorySetting,
+  isKey,
+  type Setting,
+  type SettingLine,
+  valueNamed,
+} from './match-settings.ts';
 import { type Search, wordsOfOs } from './parse-search.ts';
 
 /** A search result, with the same shape whatever its source (inventory, configurations or addresses). */
@@ -72,7 +81,7 @@ export function searchInventory(inventory: Inventory, search: Search): readonly 
 /** Finds guests by a setting that the inventory has, such as `pool=prod`. */
 function guestsListedWith({ guests }: Inventory, setting: Setting): readonly SearchHit[] {
   return guests.flatMap((guest): SearchHit[] => {
-    const values = [LISTED.get(setting.name)?.(guest) ?? []].flat().filter((value) => hasValue(value, setting));
+    const values = [INVENTORY_SETTINGS.get(setting.name)?.(guest) ?? []].flat().filter((value) => hasValue(value, setting));
     return values.length === 0
       ? []
       : [{ ...foundGuest(guest), match: values.map((value) => `${setting.name} ${value}`), rank: 1 }];
@@ -168,7 +177,7 @@ export function searchConfig(config: GuestConfig, search: Search, reported?: OsI
     .map(({ key, value, isDefault }) => ({ key, text: `${key}: ${matchingPart(value, search)}${isDefault ? ' (not set)' : ''}` }))
     .sort((a, b) => byText(a.text, b.text));
   const { setting } = search;
-  const seeksUnset = setting?.value === 'not set' && !isListed(setting);
+  const seeksUnset = setting?.value === 'not set' && !isInventorySetting(setting);
   if (seeksUnset && valuesOf(config, { ...setting, value: '' }).length === 0) hits.push({ text: `${setting.name}: not set` });
   const isOsShown = reported?.name === undefined && hits.some(({ key }) => key === 'ostype');
   if (!isOsShown) hits.unshift(...osMatches(config, reported, search).map((text) => ({ text })));
@@ -187,7 +196,7 @@ interface ConfigHit {
  */
 function searchableLines(config: GuestConfig, { setting }: Pick<Search, 'setting'>): readonly SettingLine[] {
   const lines = [...[...config.values].map(([key, value]) => ({ key, value })), ...config.rawLines];
-  if (setting === undefined || isListed(setting)) return lines.filter(({ key }) => !SKIPPED.has(key));
+  if (setting === undefined || isInventorySetting(setting)) return lines.filter(({ key }) => !SKIPPED.has(key));
   // An empty value, as in `onboot=`, asks which guests have that line, so defaults don't count.
   if (setting.value === '') return lines;
   const defaults = [...defaultValues(config), ['cpus', summarizeConfig(config).cpus?.toString()] as const];

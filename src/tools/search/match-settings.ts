@@ -11,7 +11,7 @@ export interface Setting {
 }
 
 /** The settings that the inventory has, so that no configuration needs to be read for them. */
-export const LISTED = new Map<string, (guest: Guest) => string | readonly string[] | undefined>([
+export const INVENTORY_SETTINGS = new Map<string, (guest: Guest) => string | readonly string[] | undefined>([
   ['name', ({ name }) => name],
   ['vmid', ({ vmid }) => String(vmid)],
   ['node', ({ node }) => node],
@@ -22,8 +22,8 @@ export const LISTED = new Map<string, (guest: Guest) => string | readonly string
   ['lock', ({ lock }) => lock],
 ]);
 
-export function isListed({ name }: Setting): boolean {
-  return LISTED.has(name);
+export function isInventorySetting({ name }: Setting): boolean {
+  return INVENTORY_SETTINGS.has(name);
 }
 
 /** Maps other names for a setting, such as our own columns', to the name that is compared. */

@@ -5,7 +5,7 @@
 
 import { isIP } from 'node:net';
 import { macDigitsOf, parseAddressQuery } from './address-book.ts';
-import { isListed, parseSetting, type Setting } from './match-settings.ts';
+import { isInventorySetting, parseSetting, type Setting } from './match-settings.ts';
 
 /** The search text, and what kind of value it appears to be. */
 export interface Search {
@@ -38,7 +38,7 @@ export function parseSearch(query: string, seesSettings = true): Search {
   const ip = isIP(text) !== 0;
   const mac = macDigitsOf(text);
   const parsedSetting = address === undefined ? parseSetting(unquoted) : undefined;
-  const setting = parsedSetting !== undefined && (seesSettings || isListed(parsedSetting)) ? parsedSetting : undefined;
+  const setting = parsedSetting !== undefined && (seesSettings || isInventorySetting(parsedSetting)) ? parsedSetting : undefined;
   const os = extractOsName(text, setting);
   const volume = setting === undefined ? extractVolume(text) : undefined;
   return {

@@ -25,7 +25,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import type { PageRequest } from '../common/define-tool.ts';
-import { firstLines, namesThat } from '../common/first-lines.ts';
+import { firstLines, namesWithVerb } from '../common/first-lines.ts';
 import {
   type AddressEntry,
   type AddressQuery,
@@ -49,7 +49,7 @@ import {
   searchInventory,
   searchStorageDefinitions,
 } from './match-inventory.ts';
-import { isListed } from './match-settings.ts';
+import { isInventorySetting } from './match-settings.ts';
 import { parseSearch, type Search } from './parse-search.ts';
 import { searchNotes } from './search-notes.ts';
 
@@ -85,7 +85,7 @@ function planSearch(text: string, deep: boolean, seesSettings: boolean) {
     hostNames: address === undefined && !search.inConfigs && HOST_NAME.test(search.text),
     os: search.os !== undefined,
   };
-  const needsSettings = deep || (search.setting !== undefined && !isListed(search.setting));
+  const needsSettings = deep || (search.setting !== undefined && !isInventorySetting(search.setting));
   return {
     text,
     search,
@@ -119,7 +119,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
   const noun = `${isPastClusterStage ? 'further ' : ''}${visiblePrefix(mergeGaps(...data.visibility))}result`;
   return {
     ...firstLines(
-      [foundSentence(text, noun, rows), repeated.length > 0 && `${namesThat(repeated, 'is', 'are')} used more than once`],
+      [foundSentence(text, noun, rows), repeated.length > 0 && `${namesWithVerb(repeated, 'is', 'are')} used more than once`],
       scan && `Checked ${counted(scan.configs.length, 'guest configuration')}`,
       liveScan && `Queried ${counted(liveScan.answers.filter(({ asked }) => asked).length, 'running guest')}`,
     ),

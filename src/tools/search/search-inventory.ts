@@ -4,7 +4,7 @@ import { ApiError } from '../../api/errors.ts';
 import { TARGET_KINDS } from '../../models/placement/read-impact-facts.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { query } from '../common/params.ts';
-import { dependentsOf } from './dependents-of.ts';
+import { findDependents } from './dependents-of.ts';
 import { searchCluster } from './search-cluster.ts';
 
 export const searchInventoryTool = defineTool({
@@ -54,7 +54,7 @@ export const searchInventoryTool = defineTool({
       });
     }
     if (args.depends_on !== undefined) {
-      const { rows, ...answer } = await dependentsOf(call, args.depends_on, page);
+      const { rows, ...answer } = await findDependents(call, args.depends_on, page);
       return { ...answer, sections: { dependents: rows } };
     }
     const { rows, ...answer } = await searchCluster(call, args.query ?? '', args.deep === true, page);

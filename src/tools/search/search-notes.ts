@@ -8,7 +8,7 @@ import { unique } from '../../util/collections/unique.ts';
 import type { AddressQuery } from './address-book.ts';
 import type { LiveQuery, LiveScan } from './live-scan.ts';
 import { valuesOf } from './match-inventory.ts';
-import { isListed, type Setting } from './match-settings.ts';
+import { isInventorySetting, type Setting } from './match-settings.ts';
 import type { Search } from './parse-search.ts';
 
 interface Searched {
@@ -65,7 +65,7 @@ function comparedNote({ search, address, live, scan, asked, hasServers }: Search
 /** Explains an empty search for a setting. Lists the values that do occur, in case the query was only spelt differently. */
 function settingNote(setting: Setting, scan: ConfigScan | undefined): string {
   const { name } = setting;
-  if (scan === undefined || isListed(setting))
+  if (scan === undefined || isInventorySetting(setting))
     return `Compared with each guest's ${name}, as a whole; a * at the end finds a part.`;
   const allValues = scan.configs.flatMap(({ config }) => valuesOf(config, setting));
   const values = unique(allValues.map((value) => oneLine(value, VALUE_CHARS))).toSorted();

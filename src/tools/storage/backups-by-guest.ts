@@ -1,6 +1,6 @@
 import { bytes, int, list, type RowOf, text, time } from '../../answer/spec.ts';
 import { isoTime } from '../../answer/units.ts';
-import { flawOf } from '../../models/backups/backup-flaws.ts';
+import { whyUnusable } from '../../models/backups/backup-flaws.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -28,7 +28,7 @@ export function backupsByGuest(
   const rows = [...groupBy(volumes, ({ backup, guest }) => `${backup?.vmid}\n${guest}`).values()].map((group) => {
     const newestFirst = group.flatMap(({ backup }) => backup ?? []).sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
     const flaws = newestFirst.flatMap((backup) => {
-      const flaw = flawOf(backup, now);
+      const flaw = whyUnusable(backup, now);
       return flaw === undefined ? [] : [`${flaw} (${backup.storage}, ${isoTime(backup.time ?? 0)?.slice(0, 10)})`];
     });
     const finished = newestFirst.filter(({ unfinished }) => unfinished !== true);

@@ -13,9 +13,9 @@ import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import {
   CONFIGURED_SIZES_NOTE,
   disksText,
+  diskTotalsByStorage,
   ownerColumns,
   readDiskRows,
-  totalsOf,
   type totalsTable,
 } from '../guest-list/disk-rows.ts';
 import { MAX_GUESTS, readCount, scanGuests, withoutProgress } from '../guest-list/scan-guests.ts';
@@ -93,7 +93,7 @@ export async function readConfiguredDisks(
       configCount === 0
         ? undefined
         : `Going by ${counted(configCount, 'guest configuration')}, ${holder} ${disksText(disks)}${snapshots}.`,
-    sections: disks.length === 0 ? {} : { configured_totals: totalsOf(disks, inventory), configured_disks: disks },
+    sections: disks.length === 0 ? {} : { configured_totals: diskTotalsByStorage(disks, inventory), configured_disks: disks },
     gaps: mergeGaps(
       await guestCoverage(call),
       scan.gaps,

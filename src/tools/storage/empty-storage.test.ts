@@ -6,7 +6,7 @@ import { GIB } from '../../../test/support/health-facts.ts';
 import { linesOf } from '../../../test/support/read-answer.ts';
 import { parseInventory } from '../../pve/inventory/read-inventory.ts';
 import { mergeStorages, parseStorageDefinitions } from '../../pve/storage/read-storage.ts';
-import { mountDoubt } from './empty-storage.ts';
+import { unmountedWarning } from './empty-storage.ts';
 
 test.each([
   ['/mnt/big', 100, ['probably']],
@@ -19,7 +19,7 @@ test.each([
     { type: 'storage', node: 'a', storage: 's', plugintype: 'dir', status: 'available', disk: 10 * GIB, maxdisk: size * GIB },
   ]);
   const all = mergeStorages(inventory, parseStorageDefinitions([{ storage: 's', type: 'dir', path }]));
-  const doubts = all.flatMap((storage) => mountDoubt(storage, all, inventory.nodes)?.text ?? []);
+  const doubts = all.flatMap((storage) => unmountedWarning(storage, all, inventory.nodes)?.text ?? []);
   expect(doubts).toEqual(verdicts.map((verdict) => expect.stringContaining(verdict)));
 });
 

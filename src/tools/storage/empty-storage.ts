@@ -9,13 +9,17 @@ import { suggestCall, type Words } from '../../util/words/phrase.ts';
 /** The installer puts this directory on the root file system. */
 const DEFAULT_DIRECTORY = '/var/lib/vz';
 
-export interface MountDoubt {
+export interface UnmountedWarning {
   readonly text: string;
   readonly next: Words;
 }
 
 /** Returns the warning if the empty storage reports the same size and usage as its node's root file system. */
-export function mountDoubt(storage: Storage, allStorages: readonly Storage[], nodes: readonly Node[]): MountDoubt | undefined {
+export function unmountedWarning(
+  storage: Storage,
+  allStorages: readonly Storage[],
+  nodes: readonly Node[],
+): UnmountedWarning | undefined {
   const { storage: id, place: path = DEFAULT_DIRECTORY } = storage;
   const affectedNodes = nodesWithItOnRoot(storage, nodes);
   const [node] = affectedNodes;

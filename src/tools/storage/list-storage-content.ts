@@ -27,11 +27,11 @@ import {
   NO_CONFIGURED_DISKS,
   readConfiguredDisks,
 } from './configured-disks.ts';
-import { mountDoubt } from './empty-storage.ts';
+import { unmountedWarning } from './empty-storage.ts';
 import { readVolumes, readVolumesByStorage, type StorageVolumes } from './read-volumes.ts';
 import { countByName } from './storage-headline.ts';
 import { locateStorage, type StorageLocation, seesStorage } from './storage-location.ts';
-import { orphansClause, type PlacedVolume, volumeColumns, volumeTable } from './volume-table.ts';
+import { orphansClause, type PlacedVolume, readVolumeTable, volumeColumns } from './volume-table.ts';
 
 const kindColumns = {
   storage: text(),
@@ -144,7 +144,7 @@ async function listOneStorage(
 ): Promise<Listing> {
   const { storage, node } = location;
   const reading = await readVolumes(call, location, args, inventory);
-  const { gaps, orphans, ...volumes } = await volumeTable(call, reading.data, inventory, storage.shared ? undefined : node);
+  const { gaps, orphans, ...volumes } = await readVolumeTable(call, reading.data, inventory, storage.shared ? undefined : node);
   // An update of 9.2 ended the listing by guest for auditors, and the release's number doesn't show whether a node has it.
   const suggestsOneGuest = args.vmid === undefined && !atLeast(await call.release(), '9.2');
   const guestSteps = suggestsOneGuest ? stepToGuestBackups(storage, reading, inventory) : [];
@@ -152,7 +152,7 @@ async function listOneStorage(
   const isFiltered = args.content !== undefined || args.vmid !== undefined;
   const isEmpty = !isFiltered && reading.data.length === 0 && reading.problems.length === 0;
   const queriedNodes = inventory.nodes.filter((row) => row.node === node);
-  const warning = isEmpty ? mountDoubt(storage, allStorages, queriedNodes) : undefined;
+  const warning = isEmpty ? unmountedWarning(storage, allStorages, queriedNodes) : undefined;
   const where = storage.shared ? storage.storage : `${storage.storage} (${node})`;
   const [backupSummary] = backupsByGuestNote(reading.data);
   // Without sizes, a row for each of many backups says little more than their number.
@@ -217,7 +217,7 @@ async function listSeveralStorages(
     };
 
   const coverageSteps = stepsPastHiddenBackups(args, essentialGaps);
-  const { gaps: ownerGaps, orphans, ...table } = await volumeTable(call, volumes, inventory);
+  const { gaps: ownerGaps, orphans, ...table } = await readVolumeTable(call, volumes, inventory);
   const areAllBackupsHidden = volumes.length === 0 && coverageSteps.length > 0;
   if (args.canGroupBackups === true && args.content === 'backup' && !areAllBackupsHidden) {
     const rows = backupsByGuest(table.rows, call.now() / 1000);

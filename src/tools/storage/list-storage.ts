@@ -41,7 +41,7 @@ import {
 } from '../common/show-findings.ts';
 import { type OutageLines, readOutageLines } from './read-outage-lines.ts';
 import { countByName, isStorageOutage, storageHeadline } from './storage-headline.ts';
-import { copiesNotes } from './storage-on-ceph.ts';
+import { cephRedundancyNotes } from './storage-on-ceph.ts';
 
 const STATES = ['available', 'inactive', 'disabled', 'unknown'] as const;
 /** The states shown instead of `available` if all writes to a storage fail (`unwritable`), or some do (`impaired`). */
@@ -280,7 +280,7 @@ function stepToTimeline(outage: Dependency | undefined): readonly Words[] {
 function cephNotes({ cephMap, definitions, candidates }: StorageData): readonly string[] {
   if (cephMap === undefined) return [];
   const names = new Set(candidates.map(({ storage }) => storage));
-  return copiesNotes(
+  return cephRedundancyNotes(
     cephMap,
     definitions.data.filter(({ storage }) => names.has(storage)),
   );

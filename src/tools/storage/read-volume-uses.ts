@@ -1,5 +1,5 @@
 import { attemptReading, capGaps, type Reading, withGaps } from '../../api/reading.ts';
-import { type PlacedDisk, type VolumeUse, volumeJudge } from '../../models/placement/volume-use.ts';
+import { createVolumeJudge, type PlacedDisk, type VolumeUse } from '../../models/placement/volume-use.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
@@ -35,7 +35,7 @@ export async function readVolumeUses<V extends PlacedDisk>(
     mayHaveReplicas ? attemptReading(() => readReplication(call, inventory, undefined)) : withGaps({ jobs: [] }),
   ]);
   const findUses = (configs: typeof ownerScan.configs): ReadonlyMap<V, VolumeUse> => {
-    const useOf = volumeJudge({
+    const useOf = createVolumeJudge({
       guests: inventory.guests,
       seesAll: guestGaps.coverage === 'complete',
       disks: new Map(configs.map(({ guest, config }) => [guest.vmid, config.disks])),

@@ -2,7 +2,7 @@
 
 import { fanOut } from '../../api/fan-out.ts';
 import { capGaps, type Hidden, problemGaps, type Reading, type Where, withGaps } from '../../api/reading.ts';
-import { withCompletion } from '../../models/backups/mark-unfinished.ts';
+import { markUnfinishedSnapshots } from '../../models/backups/mark-unfinished.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
@@ -111,6 +111,6 @@ export async function readVolumes(
     type: vmid === undefined ? undefined : guests.find((guest) => guest.vmid === vmid)?.type,
   });
   const backups = listing.data.flatMap(({ backup }) => backup ?? []);
-  const markedBackups = new Map((await withCompletion(call, backups)).map((backup) => [backup.volid, backup]));
+  const markedBackups = new Map((await markUnfinishedSnapshots(call, backups)).map((backup) => [backup.volid, backup]));
   return { ...listing, data: listing.data.map((volume): Volume => ({ ...volume, backup: markedBackups.get(volume.volid) })) };
 }

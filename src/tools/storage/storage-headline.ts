@@ -9,7 +9,7 @@ import { STOPPED_STATES } from '../../models/storage/write-stop.ts';
 import { byFileSystem } from '../../pve/storage/file-systems.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import { asSentences, firstLines, firstToSay, toClauses } from '../common/first-lines.ts';
+import { asSentences, firstLines, firstNonEmpty, toClauses } from '../common/first-lines.ts';
 import { findingClauses, otherProblems, worstFinding } from '../common/show-findings.ts';
 
 interface StorageFacts {
@@ -47,7 +47,7 @@ export function storageHeadline(facts: StorageFacts) {
   const opening = outages[0] ?? countText(facts);
   const isFindingFirst = outages.length === 0 && worst !== undefined;
   const caveat = isConfirmed ? undefined : "some states couldn't be confirmed";
-  const lead = firstToSay([worstClauses, toClauses(caveat), toClauses(fullestText(facts))]);
+  const lead = firstNonEmpty([worstClauses, toClauses(caveat), toClauses(fullestText(facts))]);
   return firstLines(
     [!isFindingFirst && capitalise(opening), lead],
     asSentences([error?.group.example && `node ${error.node} logged: ${error.group.example}`, ...outages.slice(1), caveat], lead),

@@ -1,16 +1,16 @@
 /** What a list of storages says about those on Ceph. */
 
-import { copiesOf } from '../../models/placement/ceph-risks.ts';
-import { onOwnCeph } from '../../models/storage/ceph-storages.ts';
+import { describePoolCopies } from '../../models/placement/ceph-risks.ts';
+import { storagesOnOwnCeph } from '../../models/storage/ceph-storages.ts';
 import { type CephMap, dataPoolOf } from '../../pve/ceph-map/ceph-map.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
 /** Says how many copies of the data the cluster's own Ceph keeps for each of the storages. */
-export function copiesNotes(map: CephMap | undefined, definitions: readonly StorageDefinition[]): readonly string[] {
-  const copies = onOwnCeph(definitions).flatMap(({ storage, ceph }) => {
+export function cephRedundancyNotes(map: CephMap | undefined, definitions: readonly StorageDefinition[]): readonly string[] {
+  const copies = storagesOnOwnCeph(definitions).flatMap(({ storage, ceph }) => {
     const pool = map && dataPoolOf(map, ceph);
-    return pool?.size === undefined ? [] : [{ storage, text: copiesOf(pool) }];
+    return pool?.size === undefined ? [] : [{ storage, text: describePoolCopies(pool) }];
   });
   const texts = [...groupBy(copies, ({ text }) => text)].map(
     ([text, group]) => `${text} on ${group.map(({ storage }) => storage).join(', ')}`,

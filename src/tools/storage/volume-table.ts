@@ -4,12 +4,12 @@ import { bool, bytes, detail, int, list, type RowOf, type SortKey, text, time } 
 import { counted, formatBytes } from '../../answer/units.ts';
 import { gather, NO_GAPS } from '../../api/reading.ts';
 import { isCopyOf } from '../../models/backups/copy.ts';
-import { REUSED } from '../../models/backups/orphans.ts';
+import { REUSED_VMID_TEXT } from '../../models/backups/orphans.ts';
 import { readCreationTimes } from '../../models/backups/read-creation-times.ts';
 import { isOrphan, useText, type VolumeUse } from '../../models/placement/volume-use.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
-import { ABSENCE_LABELS, absenceOf } from '../../pve/inventory/resolve.ts';
+import { ABSENCE_LABELS, readGuestAbsence } from '../../pve/inventory/resolve.ts';
 import type { Volume } from '../../pve/storage/read-storage-content.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { readVolumeUses } from './read-volume-uses.ts';
@@ -34,10 +34,10 @@ export const volumeColumns = {
  *
  * @param localNode the node of the volumes, if they are all on one local storage
  */
-export async function volumeTable(call: Call, volumes: readonly PlacedVolume[], inventory: Inventory, localNode?: string) {
+export async function readVolumeTable(call: Call, volumes: readonly PlacedVolume[], inventory: Inventory, localNode?: string) {
   const guests = new Map(inventory.guests.map((guest) => [guest.vmid, guest]));
   const unlistedVmids = volumes.flatMap(({ vmid }) => (vmid === undefined || guests.has(vmid) ? [] : [vmid]));
-  const absence = await absenceOf(call, unlistedVmids, unlistedVmids.length === 0 ? NO_GAPS : await guestCoverage(call));
+  const absence = await readGuestAbsence(call, unlistedVmids, unlistedVmids.length === 0 ? NO_GAPS : await guestCoverage(call));
   const backups = volumes.flatMap(({ backup }) => backup ?? []);
   const owners = [...new Set(backups.flatMap(({ vmid }) => guests.get(vmid ?? 0) ?? []))];
   const disks = new Map(
@@ -57,7 +57,7 @@ export async function volumeTable(call: Call, volumes: readonly PlacedVolume[], 
     const guest = guests.get(vmid ?? 0);
     if (guest === undefined) return vmid === undefined ? undefined : ABSENCE_LABELS[absence(vmid)];
     // A backup can belong to an earlier guest that had the same VMID.
-    return backup === undefined || isCopyOf(backup, guest, data.creationTimes) ? guest.name : REUSED;
+    return backup === undefined || isCopyOf(backup, guest, data.creationTimes) ? guest.name : REUSED_VMID_TEXT;
   };
   return {
     gaps,

@@ -1,8 +1,8 @@
 /** Finds the recovery of a streak of failed backups: the later run that succeeded. */
 
 import { problemGaps, type Reading, withGaps } from '../../api/reading.ts';
-import { recoveryOf } from '../../models/backups/history/job-results.ts';
-import { repeatsOf } from '../../models/backups/history/logs-for-jobs.ts';
+import { findRecoveringRun } from '../../models/backups/history/job-results.ts';
+import { searchRecovery } from '../../models/backups/history/logs-for-jobs.ts';
 import type { BackupEvents } from '../../models/backups/history/read-guest-events.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -18,7 +18,7 @@ const MAX_STREAKS = 10;
  * Returns the multi-guest runs that end a guest's streak of failures. A run that failed only for other guests is returned as
  * `ok`.
  */
-export function successesFor(events: BackupEvents | undefined, tasks: readonly Task[]): readonly Task[] {
+export function successfulJobRuns(events: BackupEvents | undefined, tasks: readonly Task[]): readonly Task[] {
   if (events === undefined) return [];
   const runsThatSavedGuest = events.runs.filter(({ ok }) => ok).map(({ task }): Task => ({ ...task, state: 'ok' }));
   return [...runsThatSavedGuest, ...tasks.filter((task) => isMultiGuestBackup(task) && task.state === 'ok')];
@@ -41,11 +41,11 @@ export async function withBackupRecoveries(
   const { data, problems } = await readBackupHistory(
     call,
     inventory,
-    { guests: [], also: streaksToLookUp.map(repeatsOf) },
+    { guests: [], also: streaksToLookUp.map(searchRecovery) },
     nodes,
   );
   const updatedStreaks = streaks.map((streak) =>
-    streaksToLookUp.includes(streak) ? { ...streak, recovery: recoveryOf(data, streak) } : streak,
+    streaksToLookUp.includes(streak) ? { ...streak, recovery: findRecoveringRun(data, streak) } : streak,
   );
   return withGaps(updatedStreaks, problemGaps(problems));
 }

@@ -3,11 +3,11 @@
 import { attempt, attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import { examineOperations, type Operation } from '../../health/subject/examine-operations.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
-import { exactly } from '../../models/related-lines/guest-patterns.ts';
+import { wholeNamePattern } from '../../models/related-lines/guest-patterns.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
-import { escapedForPattern, type Involved, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
+import { escapedForPattern, findInvolved, type Involved, vmidsOfTask } from '../../pve/tasks/involved.ts';
 import { sharingLogOf } from '../../pve/tasks/read-causes.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
@@ -47,14 +47,14 @@ export async function examineListedTask(call: Call, inventory: Inventory, task: 
   const log = await attempt({ node: task.node }, () => readTaskLogForSearch(sharingLogOf(call, task), task.node, task.upid));
   const lines = log.data?.lines ?? [];
   const text = [task.status, ...lines.map((line) => line.text)].join('\n');
-  const involved = involvedIn(task.node, vmidsOfTask(task, backupOutcomes(lines)), text, inventory);
+  const involved = findInvolved(task.node, vmidsOfTask(task, backupOutcomes(lines)), text, inventory);
   const examined = await examineTask(call, inventory, task, involved, text);
   return withGaps(examined.data, log, examined);
 }
 
 /** Whether the log names the storage's server. A short host name can be any word, so only an address or a full name counts. */
 export function mentionsServer(log: string, { server = '' }: Pick<StorageDefinition, 'server'>): boolean {
-  return /[.:]/.test(server) && new RegExp(exactly(server)).test(log);
+  return /[.:]/.test(server) && new RegExp(wholeNamePattern(server)).test(log);
 }
 
 /** True if the log names something in the storage's directory, dataset or volume group, as the programs under a task do. */

@@ -5,7 +5,7 @@ import { isoTime } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, NOT_ASKED } from '../../api/reading.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
-import { type LogLine, numbered, shorterTails } from '../../logs/log-excerpt.ts';
+import { type LogLine, shorterTails, withLineNumbers } from '../../logs/log-excerpt.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import type { Dependency } from '../../models/needs/dependencies.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -14,15 +14,15 @@ import { type BackupFigures, backupFigures } from '../../pve/backups/backup-figu
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type Inventory, isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
-import { guestRows, type Involved, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
+import { findInvolved, guestRows, type Involved, vmidsOfTask } from '../../pve/tasks/involved.ts';
 import { isUnexplained } from '../../pve/tasks/read-causes.ts';
 import { isLogOfHa, type RequestOutcome, readRequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
 import { FAILURES, hasSucceeded, parseUpid, readTaskStatus, type Task, type TaskStatus } from '../../pve/tasks/read-tasks.ts';
 import {
   backupOutcomes,
-  causeIn,
+  describeTaskCause,
   explainFailure,
-  type FailureReading,
+  type FailureAnalysis,
   type GuestOutcome,
   leavesCauseOpen,
 } from '../../pve/tasks/task-failure.ts';
@@ -40,7 +40,7 @@ import { readBeforeTask } from './read-before-task.ts';
 import { lockHolderText } from './read-lock-holder.ts';
 import { readTaskConfig, startSettingsText } from './read-task-config.ts';
 import { readTaskJournal } from './read-task-journal.ts';
-import { IGNORES_RESULTS, taskHeadline } from './task-headline.ts';
+import { BULK_TYPES_IGNORING_RESULTS, taskHeadline } from './task-headline.ts';
 import { readTaskLogView, type TaskLogView, taskLogNotes } from './task-log-view.ts';
 import { outcomeSteps, subjectSteps } from './task-next.ts';
 
@@ -142,7 +142,7 @@ interface TaskDetails extends FoundTask {
   /** The guests, storages and target node that the task worked on. */
   readonly involved: Involved;
   /** Undefined unless the task failed or ended without a result. */
-  readonly failure: FailureReading | undefined;
+  readonly failure: FailureAnalysis | undefined;
   /** True if the task failed, and the caller isn't just searching its log. */
   readonly seeksCause: boolean;
 }
@@ -152,7 +152,7 @@ function analyseLog({ inventory, task, status }: FoundTask, log: TaskLogView): T
   const outcomes = backupOutcomes(allLines);
   const lineTexts = (log.fullLog ?? log.logPart)?.data?.lines.map((line) => line.text) ?? [];
   const logText = [status.exitStatus ?? '', ...lineTexts].join('\n');
-  const involved = involvedIn(task.node, vmidsOfTask(task, outcomes), logText, inventory);
+  const involved = findInvolved(task.node, vmidsOfTask(task, outcomes), logText, inventory);
   const hasFailed = FAILURES.includes(task.state);
   const failure = hasFailed ? explainFailure(allLines, task) : undefined;
   const seeksCause = hasFailed && log.search === undefined;
@@ -212,7 +212,7 @@ async function suggestNextSteps(call: Call, details: TaskDetails, diagnosis: Dia
     ...(seeksCause ? await readServerSideSteps(call, [task]) : []),
     // If the log says what went wrong, a fault nearby is likelier to be chance than the cause.
     ...(isCauseUnknown ? [...contextSteps, ...settingsSteps] : [...settingsSteps, ...contextSteps]),
-    ...(IGNORES_RESULTS.has(task.type)
+    ...(BULK_TYPES_IGNORING_RESULTS.has(task.type)
       ? [suggestCall('list_recent_tasks', `node=${node} since=${isoTime(start)} state=problem shows any guest that failed.`)]
       : []),
     ...optionalSteps(examined?.findings ?? [], examined?.dependencies),
@@ -231,7 +231,7 @@ function buildAnswer(call: Call, details: TaskDetails, diagnosis: Diagnosis, sho
     ...findings?.sections,
     start_settings: isTaskType(task, 'start') && call.guestSettings ? startSettingsText(diagnosis.config, involved) : undefined,
     journal: diagnosis.journal,
-    log_excerpt: log.excerpt && numbered(log.excerpt),
+    log_excerpt: log.excerpt && withLineNumbers(log.excerpt),
   };
 
   // The text doesn't repeat an error that its first lines quote.
@@ -246,7 +246,7 @@ function buildAnswer(call: Call, details: TaskDetails, diagnosis: Diagnosis, sho
     ...(log.search && { why: undefined, guests: undefined }),
   };
   const pageWith = (lines: readonly LogLine[]) => ({
-    sections: { ...sections, log: lines.length === 0 ? undefined : numbered(lines) },
+    sections: { ...sections, log: lines.length === 0 ? undefined : withLineNumbers(lines) },
     inText,
     notes: [
       ...(lockHolder === undefined ? [] : [`When it began, ${lockHolderText(lockHolder, task)}.`]),
@@ -266,7 +266,7 @@ function buildAnswer(call: Call, details: TaskDetails, diagnosis: Diagnosis, sho
 
 function describeEnding({ task, status, log, allLines, inventory: { guests } }: TaskDetails, { haOutcome }: Diagnosis) {
   const fullLog = log.fullLog?.data;
-  const cause = fullLog && isUnexplained(task) ? causeIn(fullLog, task, guests) : undefined;
+  const cause = fullLog && isUnexplained(task) ? describeTaskCause(fullLog, task, guests) : undefined;
   return taskHeadline({
     ...task,
     isOfHa: isLogOfHa(allLines),
@@ -338,7 +338,7 @@ function figureCells(figures: BackupFigures | undefined) {
 }
 
 function whySection(
-  { reason, stopsAt, explanations }: FailureReading,
+  { reason, stopsAt, explanations }: FailureAnalysis,
   { exitStatus }: TaskStatus,
   hookMeaning: string | undefined,
   missing: MissingTools | undefined,

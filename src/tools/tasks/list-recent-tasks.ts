@@ -12,7 +12,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { stepToAbsentNode } from '../../pve/inventory/outage.ts';
 import { withJournal } from '../../pve/inventory/steps.ts';
 import { hasProblem, isUnexplained, readCauses, readEvidence } from '../../pve/tasks/read-causes.ts';
-import { ALL_TASKS } from '../../pve/tasks/read-kept-since.ts';
+import { ALL_TASKS_LIMIT } from '../../pve/tasks/read-kept-since.ts';
 import {
   FAILURES,
   hadStartedBy,
@@ -24,7 +24,7 @@ import {
   taskVmid,
   wasActiveAfter,
 } from '../../pve/tasks/read-tasks.ts';
-import { joinable, joinByCause, type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
+import { joinableStreaks, joinByCause, type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { type MissingTools, phrase, suggestCall, textFor, type Words } from '../../util/words/phrase.ts';
@@ -32,9 +32,9 @@ import { shellWord } from '../../util/words/shell-word.ts';
 import { defineTool, type PageRequest } from '../common/define-tool.ts';
 import { node, since, until, vmid } from '../common/params.ts';
 import { dependencyColumns, faultRows, stepToDetails, urgentFault } from '../common/show-findings.ts';
-import { successesFor, withBackupRecoveries } from './backup-streaks.ts';
+import { successfulJobRuns, withBackupRecoveries } from './backup-streaks.ts';
 import { examineListedTask } from './examine-task.ts';
-import { lockHolderText, metLock, readLockHolder } from './read-lock-holder.ts';
+import { isLockError, lockHolderText, readLockHolder } from './read-lock-holder.ts';
 import { foldRoutine } from './routine.ts';
 import {
   asksForProblems,
@@ -108,7 +108,7 @@ export const listRecentTasks = defineTool({
         reading,
         ...grouping.gaps,
         ...diagnosis.gaps,
-        capGaps(reading.data.more, 'older tasks', `only the newest ${ALL_TASKS} tasks of each node were read`),
+        capGaps(reading.data.more, 'older tasks', `only the newest ${ALL_TASKS_LIMIT} tasks of each node were read`),
       ),
       notes: buildNotes(call, selection, diagnosis, page),
       next: await suggestNextSteps(call, selection, grouping, diagnosis, page),
@@ -132,12 +132,12 @@ interface Grouping {
 async function groupRuns(call: Call, selection: TaskSelection, page: PageRequest): Promise<Grouping> {
   const { args, inventory, period, reading, backupEvents, candidates, tasks, isOverview, isInPeriod } = selection;
   const isProblemSearch = asksForProblems(args.state);
-  const runs = [...candidates, ...successesFor(backupEvents.data, reading.data.tasks)].sort(newestTaskFirst);
+  const runs = [...candidates, ...successfulJobRuns(backupEvents.data, reading.data.tasks)].sort(newestTaskFirst);
   const allStreaks = isProblemSearch ? taskStreaks(runs, statesMeant(args.state) ?? []) : [];
   const periodStreaks = allStreaks.filter(({ last }) => isInPeriod(last));
   const { data: streaks, ...recoveryGaps } = await withBackupRecoveries(call, inventory, periodStreaks);
   // These logs are read for every page, so that all pages join the same rows.
-  const joinableRuns = joinable(streaks).map(({ last }) => last);
+  const joinableRuns = joinableStreaks(streaks).map(({ last }) => last);
   const causes = backupEvents.data
     ? withGaps(reasonsOfEvents(backupEvents.data), backupEvents)
     : await readCauses(call, joinableRuns, inventory.guests, MAX_LOGS);
@@ -204,7 +204,7 @@ function findStuckTasks(call: Call, { args, candidates }: TaskSelection, now: nu
 
 /** Names the task that held the lock on which this one failed. */
 async function readLockHolderClause(call: Call, task: Task, allTasks: readonly Task[]): Promise<Reading<string | undefined>> {
-  if (task.start === undefined || !metLock(task.status)) return NOT_ASKED;
+  if (task.start === undefined || !isLockError(task.status)) return NOT_ASKED;
   const failed = { ...task, start: task.start };
   const nodeTasks = allTasks.filter(({ node }) => node === task.node);
   const { data: lockHolder, ...gaps } = await readLockHolder(call, failed, nodeTasks);

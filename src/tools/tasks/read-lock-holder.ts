@@ -19,7 +19,7 @@ const LOCKED_BY_BACKUP = /is locked \(backup\)|CT is locked \(snapshot/;
 /** The lock that lets a node run only one backup at a time. */
 const BACKUP_LOCK = /\/vzdump\.lock\b/;
 
-export function metLock(status = ''): boolean {
+export function isLockError(status = ''): boolean {
   return GUEST_LOCK.test(status) || BACKUP_LOCK.test(status);
 }
 
@@ -39,7 +39,7 @@ export async function readLockHolder(call: Call, failed: FailedTask, tasks: read
   const log = await attempt({ node: failed.node }, () => readBackupLog(call, backup));
   const guestOutcome = log.data?.guests.find(({ vmid }) => vmid === taskVmid(failed));
   // A job that also failed on the lock didn't hold it.
-  return withGaps(guestOutcome === undefined || metLock(guestOutcome.why) ? undefined : backup, log);
+  return withGaps(guestOutcome === undefined || isLockError(guestOutcome.why) ? undefined : backup, log);
 }
 
 /** Returns the oldest task of the same guest that was running when the failed one began. */

@@ -3,7 +3,13 @@
 import { capGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { type LoggedGuest, linesAboutGuest } from '../../models/related-lines/guest-lines.ts';
-import { cameIn, echoes, failedStartsSince, linesAtTheTime, linesOfBoot } from '../../models/related-lines/node-lines.ts';
+import {
+  failedStartsSince,
+  linesAtTheTime,
+  linesOfBoot,
+  repeatsTaskStatus,
+  wasLoggedIn,
+} from '../../models/related-lines/node-lines.ts';
 import { pickedText, pickLines } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -62,7 +68,7 @@ export function linesOfTask(
 ): readonly LineGroup[] {
   const period = timeOfTask(task);
   const linesByGuest = guests.map((guest) => linesAboutGuest(digest, guest));
-  const guestLines = linesByGuest.flatMap(({ own }) => own).filter((group) => !group.isProvoked && cameIn(group, period));
+  const guestLines = linesByGuest.flatMap(({ own }) => own).filter((group) => !group.isProvoked && wasLoggedIn(group, period));
   const nodeLines = linesAtTheTime(linesByGuest[0]?.ofNode ?? [], [period]);
   const bootTime = isTaskType(task, 'start') ? digest.boots.findLast(({ time }) => time <= period.from)?.time : undefined;
   const guestTasks = nodeTasks.tasks.filter(({ id }) => id === task.id);
@@ -70,5 +76,5 @@ export function linesOfTask(
   const knownSince = nodeTasks.more ? reachesBackTo(nodeTasks.tasks) : 0;
   const failedStarts = bootTime === undefined || bootTime < knownSince ? undefined : failedStartsSince(bootTime, guestTasks);
   const bootLines = bootTime === undefined || failedStarts === undefined ? [] : linesOfBoot(digest, bootTime, failedStarts);
-  return [...guestLines, ...bootLines, ...nodeLines].filter((group) => !echoes(group, [task]));
+  return [...guestLines, ...bootLines, ...nodeLines].filter((group) => !repeatsTaskStatus(group, [task]));
 }

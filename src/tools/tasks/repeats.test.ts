@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { NOW, task } from '../../../test/support/health-facts.ts';
 import type { Task, TaskState } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { startLoopIn } from './repeats.ts';
+import { findStartLoop } from './repeats.ts';
 
 const times = (count: number, every: number, lastAgo = 60) =>
   Array.from({ length: count }, (_, at) => NOW - lastAgo - at * every);
@@ -31,16 +31,16 @@ test.each<[string, readonly Task[], readonly number[], readonly [number, boolean
   ['a few starts', starts('ok', times(4, 600)), [], undefined],
   ['a start every few hours', starts('ok', times(30, DAY / 6)), [], undefined],
 ])('the loop in %s', (_, tasks, logged, expected) => {
-  const loop = startLoopIn(tasks, logged, NOW, STOPPED);
+  const loop = findStartLoop(tasks, logged, NOW, STOPPED);
   expect(loop && [loop.starts.length, loop.hasFailed]).toEqual(expected);
 });
 
 test('a guest that runs has not failed to start, though a script keeps trying', () => {
-  expect(startLoopIn(starts('failed', times(9, 600)), [], NOW, { status: 'running' })).toBeUndefined();
+  expect(findStartLoop(starts('failed', times(9, 600)), [], NOW, { status: 'running' })).toBeUndefined();
 });
 
 test('a loop names the user who stops the guest each time', () => {
-  const stopperIn = (tasks) => startLoopIn(tasks, [], NOW, { status: 'running' })?.stoppedBy;
+  const stopperIn = (tasks) => findStartLoop(tasks, [], NOW, { status: 'running' })?.stoppedBy;
   const by = (user) => (one) => (one.type === 'qmstop' ? { ...one, user } : one);
   const loop = cycles(times(9, 600)).map(by('mon@pve!dog'));
   expect(stopperIn(loop)).toBe('mon@pve!dog');
@@ -59,5 +59,5 @@ test.each<[string, readonly Task[], 'running' | 'stopped', string | undefined]>(
   ['lie between failed starts', [...starts('failed', times(9, 600)), ...times(9, 600, 90).map(stopAt)], 'stopped', undefined],
   ['lie between its starts', [...starts('ok', times(9, 600)), ...times(8, 600, 90).map(stopAt)], 'running', 'ann@pve'],
 ])('who stopped a guest in a loop, if the stops %s', (_, tasks, status, user) => {
-  expect(startLoopIn(tasks, [], NOW, { status })).toMatchObject({ stoppedBy: user });
+  expect(findStartLoop(tasks, [], NOW, { status })).toMatchObject({ stoppedBy: user });
 });

@@ -5,7 +5,7 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { MAX_GUEST_TASKS } from '../../pve/tasks/read-guest-tasks.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { isVague } from '../../pve/tasks/task-failure.ts';
+import { hasVagueStatus } from '../../pve/tasks/task-failure.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
@@ -26,16 +26,16 @@ export type Repeats = readonly [Task, ...Task[]];
  * Groups the repeated runs of a task that ended alike. Failures with a vague status are left out: each may have a different
  * reason.
  */
-export function repeatsIn(tasks: readonly Task[]): readonly Repeats[] {
+export function findRepeatedTasks(tasks: readonly Task[]): readonly Repeats[] {
   const comparable = tasks.filter(
-    (task) => task.state === 'ok' || task.state === 'closed' || (task.state === 'failed' && !isVague(task)),
+    (task) => task.state === 'ok' || task.state === 'closed' || (task.state === 'failed' && !hasVagueStatus(task)),
   );
   const groups = groupBy(comparable, ({ node, type, id, user, status }) => [node, type, id, user, status].join(' '));
   return [...groups.values()].filter((runs) => runs.length >= MIN_REPEATS);
 }
 
 /** Returns the starts of each guest that was started unusually often, the guest with the most starts first. */
-export function restartsIn(tasks: readonly Task[]): readonly Repeats[] {
+export function findFrequentRestarts(tasks: readonly Task[]): readonly Repeats[] {
   const migrations = tasks.filter((task) => isTaskType(task, 'migrate'));
   // The reboot of a VM has a start task of its own, and that of a container doesn't.
   const isStarting = (task: Task): boolean => isTaskType(task, 'start') || task.type === 'vzreboot';
@@ -64,7 +64,7 @@ export interface StartLoop {
  * @param tasks the guest's, newest first
  * @param journalStarts the times of its starts in the journal. A container that reboots itself leaves no task
  */
-export function startLoopIn(
+export function findStartLoop(
   tasks: readonly Task[],
   journalStarts: readonly number[],
   now: number,
@@ -75,7 +75,7 @@ export function startLoopIn(
   const failedStarts = recent.filter(
     (task) => isTaskType(task, 'start') && task.state === 'failed' && (task.start ?? 0) > lastSuccessAt,
   );
-  const [taskStarts = []] = restartsIn(recent);
+  const [taskStarts = []] = findFrequentRestarts(recent);
   const successfulStarts = journalStarts.length > taskStarts.length ? journalStarts.map((start) => ({ start })) : taskStarts;
   // The start of a guest that is already running fails too.
   const hasFailed = status === 'stopped' && isStillRepeating(failedStarts, now);

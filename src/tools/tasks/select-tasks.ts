@@ -7,7 +7,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readPeriod } from '../../pve/inventory/read-zone.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
-import { ALL_TASKS } from '../../pve/tasks/read-kept-since.ts';
+import { ALL_TASKS_LIMIT } from '../../pve/tasks/read-kept-since.ts';
 import {
   FAILURES,
   readTasks,
@@ -66,7 +66,7 @@ export async function selectTasks(call: Call, args: TaskFilters, now: number): P
   // Without a period, the answer is about all that the nodes have kept.
   const completeSince = state === 'running' ? Number.POSITIVE_INFINITY : (from ?? 0);
   // A lower limit wouldn't be faster, because a node scans its whole list anyway.
-  const reading = await readTasks(call, inventory, { node, since, until: to, completeSince, perNode: ALL_TASKS });
+  const reading = await readTasks(call, inventory, { node, since, until: to, completeSince, perNode: ALL_TASKS_LIMIT });
   if (reading.data.answered === 0) throw noResponseError(reading, inventory);
 
   const wantsBackups = ['vzdump', 'imgdel', 'prunebackups'].some((type) => matchesType(type, args.type));

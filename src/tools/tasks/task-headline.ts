@@ -36,7 +36,7 @@ const ENDINGS: Readonly<Record<TaskState, string>> = {
 };
 
 /** The bulk actions that end with OK whatever became of the tasks that they started, and don't log it. */
-export const IGNORES_RESULTS: ReadonlySet<string> = new Set(['migrateall', 'stopall', 'suspendall']);
+export const BULK_TYPES_IGNORING_RESULTS: ReadonlySet<string> = new Set(['migrateall', 'stopall', 'suspendall']);
 
 /** A longer quote is shortened. The answer's sections have all of it. */
 const MAX_QUOTE_CHARS = 180;
@@ -81,7 +81,7 @@ function describeResult({ type, status, cause, errors, guests }: TaskFacts): { e
       quote: `${guestPrefix}${describeError(worst)}`,
     };
   }
-  if (state === 'ok' && IGNORES_RESULTS.has(type))
+  if (state === 'ok' && BULK_TYPES_IGNORING_RESULTS.has(type))
     return { ending: "finished, and each guest's own task has its result", quote: cause };
   const isStatusInformative = warnings === undefined && exitStatus !== '' && exitStatus !== 'OK';
   return { ending, quote: cause ?? (isStatusInformative ? exitStatus.replace(/^\d+$/, 'exit status $&') : undefined) };

@@ -7,7 +7,7 @@ import { hasProblem } from '../../pve/tasks/read-causes.ts';
 import { FAILURES, newestTaskFirst, type Task } from '../../pve/tasks/read-tasks.ts';
 import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import type { PageRequest } from '../common/define-tool.ts';
-import { asSentences, type FirstLines, firstLines, firstToSay, toClauses } from '../common/first-lines.ts';
+import { asSentences, type FirstLines, firstLines, firstNonEmpty, toClauses } from '../common/first-lines.ts';
 import { omitsJobRuns, type StateFilter, type TaskFilters, type TaskSelection, taskMatcher } from './select-tasks.ts';
 import { taskTitle } from './task-headline.ts';
 import { isKnownType } from './type-filter.ts';
@@ -55,7 +55,7 @@ export function taskListHeadline(selection: TaskSelection, facts: TaskListFacts,
   const reason = showsReason ? (facts.causeOf(featuredTask) ?? featuredTask.status) : undefined;
   const stuckClause = stuckTasks.length === 0 ? undefined : `${counted(stuckTasks.length, 'running task')} may be stuck`;
   const caveat = omitsJobRuns(args) ? 'runs for several guests are left out, unless they failed for this one' : undefined;
-  const lead = firstToSay([toClauses(latestClause), toClauses(stuckClause)]);
+  const lead = firstNonEmpty([toClauses(latestClause), toClauses(stuckClause)]);
   const details = [
     reason && `reason: ${shortenError(reason, MAX_REASON_CHARS)}`,
     featuredTask && recoveries.get(featuredTask) && 'a later run succeeded',

@@ -28,7 +28,7 @@ export function withTasksBefore(boot: TimelineEvent, tasks: readonly Task[]): Ti
 }
 
 /** Returns sentences about what the abrupt ends share: their time, an expired watchdog, or a preceding task. */
-export function commonToEnds(events: readonly TimelineEvent[], tasks: readonly Task[]): readonly string[] {
+export function describeAbruptEndPatterns(events: readonly TimelineEvent[], tasks: readonly Task[]): readonly string[] {
   const boots = events.filter(({ after }) => after === 'abrupt');
   return [...togetherClause(boots), ...watchdogClause(boots, events), ...taskClause(boots, tasks)];
 }

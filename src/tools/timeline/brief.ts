@@ -13,8 +13,8 @@ import { isStriking, type TimelineEvent } from '../../models/incidents/timeline.
 import { minuteOf } from '../../models/metrics/observation-text.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { devicesIn, guestsIn, incidentText, kindOf } from './incident-words.ts';
-import { output, paged, type Timeline } from './timeline-tables.ts';
+import { devicesIn, eventKindName, guestsIn, incidentText } from './incident-words.ts';
+import { output, pagedEvents, type Timeline } from './timeline-tables.ts';
 
 /** Keeps the text under 4,000 characters, including the line about redactions that is added later. */
 const TARGET_CHARS = 3_850;
@@ -39,7 +39,7 @@ interface Brief extends Pick<Timeline, 'inText' | 'notes'> {
  *
  * @param incidents most significant first
  */
-export function briefOf(
+export function shortenTimeline(
   answer: Timeline,
   events: readonly TimelineEvent[],
   incidents: readonly Incident[],
@@ -56,7 +56,7 @@ export function briefOf(
       events.filter((event) => !keptEvents.has(event)),
       incidents.filter((incident) => !keptEvents.has(mainEventOf(incident))),
     );
-    return { shown, inText: { events: paged(rows) }, notes: [...leftOut, ...(answer.notes ?? [])] };
+    return { shown, inText: { events: pagedEvents(rows) }, notes: [...leftOut, ...(answer.notes ?? [])] };
   }
 
   function countRowsThatFit(maxChars: number, maxRows: number, minRows: number): number {
@@ -105,7 +105,7 @@ function findErrorsNeedingRows(incidents: readonly Incident[]): readonly Timelin
 /** Whether a row makes the event's own row unnecessary, because it is about the same guest or the same problem. */
 function coversEvent(row: TimelineEvent, event: TimelineEvent): boolean {
   if (row.vmid !== undefined && row.vmid === event.vmid) return true;
-  if (kindOf(row) !== kindOf(event)) return false;
+  if (eventKindName(row) !== eventKindName(event)) return false;
   if (row.lines === undefined) return row.reason === event.reason;
   if (row.lines.example === event.lines?.example || SUMMARY_LINE.test(event.lines?.example ?? '')) return true;
   const isOneReport = Math.abs(row.time - event.time) <= REPORT_SECONDS;
@@ -149,7 +149,7 @@ function toRow(event: TimelineEvent, incident: Incident | undefined, shown: Read
   const what = withGuestName(incidentText(incident), event);
   const leftOut = events.filter((other) => other !== lead && !shown.has(other));
   const guests = guestsIn(leftOut).filter((vmid) => vmid !== event.vmid);
-  const kinds = unique(leftOut.flatMap((other) => kindOf(other) ?? [])).filter((kind) => kind !== kindOf(lead));
+  const kinds = unique(leftOut.flatMap((other) => eventKindName(other) ?? [])).filter((kind) => kind !== eventKindName(lead));
   const names = [...kinds, ...guests.map((vmid) => `guest ${vmid}`), ...devicesIn(leftOut)].filter(
     (name) => !what.includes(name),
   );

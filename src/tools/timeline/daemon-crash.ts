@@ -5,7 +5,7 @@ import type { Incident } from '../../models/incidents/incidents.ts';
 const SERVICE_NAME = /^(\S+)\.service:/;
 
 /** If the Ceph daemon that logged an incident's lead event crashed, returns the time of the crash and a title for it. */
-export function crashIn({ lead, events }: Incident): { readonly time: number; readonly title: string } | undefined {
+export function findCephDaemonCrash({ lead, events }: Incident): { readonly time: number; readonly title: string } | undefined {
   const program = lead.lines?.program;
   const nodeEvents = events.filter(({ node }) => node === lead.node);
   const crash = nodeEvents.find(({ lines }) => lines?.program === program && CEPH_CRASH.test(lines?.example ?? ''));

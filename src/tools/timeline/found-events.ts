@@ -4,7 +4,7 @@
  */
 
 import { counted, formatDuration, isoTime, sum } from '../../answer/units.ts';
-import { faultIn, type NamedFault } from '../../logs/faults.ts';
+import { type NamedFault, recogniseFault } from '../../logs/faults.ts';
 import { gradeOf } from '../../logs/line-grade.ts';
 import { changedValue, guestNamedIn, withoutStamps } from '../../logs/line-shape.ts';
 import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
@@ -69,7 +69,7 @@ function comparableText({ text }: FoundLine): string | undefined {
 }
 
 function faultOf({ family, text = '' }: FoundLine): NamedFault | undefined {
-  return family && faultIn(family, text);
+  return family && recogniseFault(family, text);
 }
 
 function groupKey({ boot, program, priority }: FoundLine, text: string | undefined): string {

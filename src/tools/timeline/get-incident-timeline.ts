@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { shortList } from '../../answer/units.ts';
-import { without } from '../../answer/weigh-gaps.ts';
+import { subtractGaps } from '../../answer/weigh-gaps.ts';
 import { ApiError } from '../../api/errors.ts';
 import { isExpectedGap } from '../../api/expected-gaps.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
@@ -26,12 +26,12 @@ import { grep, node, service, since, until, vmid } from '../common/params.ts';
 import { linesAroundStep, searchStep } from '../common/search-steps.ts';
 import { unquotedStep } from '../common/unquoted-step.ts';
 import { timeArguments } from '../metrics/metrics-period.ts';
-import { restartsIn } from '../tasks/repeats.ts';
-import { commonToEnds, withTasksBefore } from './abrupt-ends.ts';
+import { findFrequentRestarts } from '../tasks/repeats.ts';
+import { describeAbruptEndPatterns, withTasksBefore } from './abrupt-ends.ts';
 import { jobBackupEvents } from './backup-events.ts';
 import { guestBootEvents, nodeBootEvents } from './boot-events.ts';
-import { briefOf } from './brief.ts';
-import { haEvents, haNow } from './ha-events.ts';
+import { shortenTimeline } from './brief.ts';
+import { haEvents, listHaProblemStates } from './ha-events.ts';
 import { historyEvents, peakToCompare } from './history-events.ts';
 import { chronicLines, journalEvents } from './journal-events.ts';
 import { logEvents } from './log-events.ts';
@@ -40,7 +40,7 @@ import { readTimelineSources, type TimelineQuery, type TimelineSources } from '.
 import { searchAnswer } from './search-answer.ts';
 import { replicationEvents, taskEvents } from './task-events.ts';
 import { leadingIncidents, type OtherProblems, timelineLines } from './timeline-headline.ts';
-import { output, type Timeline, tablesOf } from './timeline-tables.ts';
+import { output, type Timeline, timelineTables } from './timeline-tables.ts';
 import { updateEvent } from './update-events.ts';
 import { whatWasRead } from './what-was-read.ts';
 
@@ -95,7 +95,7 @@ export const getIncidentTimeline = defineTool({
 
     const analysis = await analysePeriod(call, inventory, query);
     const { sources, gaps, events, incidents } = analysis;
-    const tables = tablesOf(events, incidents, args.severity ?? 'info', inventory.guests);
+    const tables = timelineTables(events, incidents, args.severity ?? 'info', inventory.guests);
     const serverSteps = await readServerSideSteps(call, tasksWithEvents(analysis));
     const notes = timelineNotes(sources, query);
     const { title, ...lines } = summarise(analysis);
@@ -115,7 +115,7 @@ export const getIncidentTimeline = defineTool({
     if (args.severity !== undefined || limit !== undefined) return answer;
 
     // Every page is shortened as the first one is, so that they show the same events.
-    const { shown, ...brief } = briefOf(firstPage, events, incidents, asked * 1000);
+    const { shown, ...brief } = shortenTimeline(firstPage, events, incidents, asked * 1000);
     return { ...answer, ...brief, next: suggestNextCalls(analysis, args, serverSteps, shown) };
   },
 });
@@ -158,13 +158,13 @@ function summarise({ query, sources, gaps, events, incidents, otherProblems }: A
   return timelineLines(events, query, {
     incidents,
     vmid: query.guest?.vmid,
-    gaps: without(gaps, { ...NO_GAPS, why: shortJournals.map((digest) => lateStartText(digest.node, digest.from)) }),
+    gaps: subtractGaps(gaps, { ...NO_GAPS, why: shortJournals.map((digest) => lateStartText(digest.node, digest.from)) }),
     journalStart: shortJournals.length === 0 ? undefined : Math.max(...shortJournals.map((digest) => digest.from)),
     hasJournal: digests.length > 0,
     lacksHistory: metrics.every(({ points }) => points.every(({ values }) => values.size === 0)),
     otherProblems,
-    restarts: restartsIn(tasks),
-    ofEnds: commonToEnds(events, tasks),
+    restarts: findFrequentRestarts(tasks),
+    ofEnds: describeAbruptEndPatterns(events, tasks),
   });
 }
 
@@ -286,7 +286,7 @@ function periodArguments({ since = DEFAULT_SPAN, until }: ScopeArgs): string {
 
 function timelineNotes(data: TimelineSources, query: TimelineQuery): readonly string[] {
   const { guest, node } = query;
-  const haStates = data.ha === undefined ? [] : haNow(data.ha, { vmid: guest?.vmid, node });
+  const haStates = data.ha === undefined ? [] : listHaProblemStates(data.ha, { vmid: guest?.vmid, node });
   return [
     ...journalNotes(data),
     ...(haStates.length > 0 ? [`HA's states now: ${shortList(haStates, MAX_HA_STATES)}.`] : []),

@@ -25,7 +25,7 @@ export function haEvents(status: HaStatus, nodes: readonly Node[], now: number):
 }
 
 /** Lists the HA resources that currently have a problem, optionally only of one guest or node. */
-export function haNow(
+export function listHaProblemStates(
   status: HaStatus,
   { vmid, node }: { vmid?: number | undefined; node?: string | undefined },
 ): readonly string[] {

@@ -5,7 +5,7 @@
 
 import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
 import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
-import { BOOT_TAKES, closeUpOf, hostAt, leadingTask, stops, tasksAt } from '../../models/metrics/explain.ts';
+import { BOOT_TO_METRICS_SECONDS, closeUpOf, hostAt, leadingTask, stopsTarget, tasksAt } from '../../models/metrics/explain.ts';
 import { circumstancesText, minuteOf, observationName, tasksThenText } from '../../models/metrics/observation-text.ts';
 import { type Observation, observe } from '../../models/metrics/observe.ts';
 import type { MetricsTarget, Point } from '../../pve/metrics/read-metrics.ts';
@@ -47,7 +47,7 @@ function toEvent(observation: Observation, history: History, span: Period, circu
   const { tasks, logged } = circumstances;
   const vmid = target.kind === 'guest' ? target.vmid : undefined;
   const isChange = 'series' in observation;
-  const candidateTasks = isChange ? tasks : tasks.filter((task) => stops(task, target));
+  const candidateTasks = isChange ? tasks : tasks.filter((task) => stopsTarget(task, target));
   const task = leadingTask({ observation, target, tasks: tasksAt(observation, target, candidateTasks) });
   const isExplainedStop = !isChange && (task !== undefined || matchesOutage(observation, vmid, circumstances));
 
@@ -114,7 +114,7 @@ export function peakToCompare(histories: readonly History[], span: Period, tasks
 }
 
 function endsAtBoot({ from, to, interval }: Observation, boot: number): boolean {
-  return boot >= from - interval && Math.abs(to - boot) <= interval + BOOT_TAKES;
+  return boot >= from - interval && Math.abs(to - boot) <= interval + BOOT_TO_METRICS_SECONDS;
 }
 
 function gradeOf(observation: Observation, target: MetricsTarget): Grade {

@@ -7,13 +7,13 @@ import type { LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { faultTypeOf, problemName } from '../../logs/faults.ts';
-import { UNIT } from '../../logs/fold-lines.ts';
+import { SYSTEMD_UNIT } from '../../logs/fold-lines.ts';
 import type { Incident } from '../../models/incidents/incidents.ts';
 import type { EventSource, TimelineEvent } from '../../models/incidents/timeline.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import { crashIn } from './daemon-crash.ts';
+import { findCephDaemonCrash } from './daemon-crash.ts';
 
 const CAUSE_CHARS = 150;
 
@@ -72,7 +72,7 @@ function titleFromLead(incident: Incident): string {
     return `${node} logged ${causeName(incident)}${guest === undefined ? '' : `, for ${guest}`}`;
   const outage = events.find((event) => event.vmid === vmid && event.outage !== undefined)?.outage;
   if (guest !== undefined && outage !== undefined) return `${capitalise(guest)} ${OUTAGE_VERBS[outage]}`;
-  const crash = crashIn(incident);
+  const crash = findCephDaemonCrash(incident);
   if (crash !== undefined) return crash.title;
   const problemWords = incident.grade === 'error' ? 'a problem with' : 'a warning about';
   if (lines !== undefined) return `${node} logged ${problemWords} ${guest ?? nameAffectedPart(incident, lines)}`;
@@ -83,7 +83,7 @@ function titleFromLead(incident: Incident): string {
 function nameAffectedPart({ lead }: Incident, { family, program, names, example = '' }: LineGroup): string {
   const [storage] = lead.storages ?? [];
   if (storage !== undefined) return `storage ${storage.storage}`;
-  if (family === 'systemd') return UNIT.exec(example)?.[0] ?? program;
+  if (family === 'systemd') return SYSTEMD_UNIT.exec(example)?.[0] ?? program;
   if (program !== 'ceph-osd') return program === 'kernel' ? (names[0] ?? 'the kernel') : program;
   // An OSD's line begins with its name (`osd.3`), or contains its directory (`/osd/ceph-3`).
   const osd = /(?:^osd\.|\/osd\/ceph-)(\d+)/.exec(example)?.[1];
@@ -103,7 +103,7 @@ function loggedBefore({ lines }: TimelineEvent): readonly string[] {
 }
 
 /** Tells an incident's events apart in a few words: by their fault, their program, or what their task did. */
-export function kindOf({ lines, name, source }: TimelineEvent): string | undefined {
+export function eventKindName({ lines, name, source }: TimelineEvent): string | undefined {
   return faultTypeOf(lines)?.name ?? lines?.program ?? name ?? SOURCE_NAMES[source];
 }
 
@@ -115,7 +115,7 @@ export function guestsIn(events: readonly TimelineEvent[]): readonly number[] {
 export function devicesIn(events: readonly TimelineEvent[]): readonly string[] {
   const nodeLines = events.flatMap(({ lines }) => (lines === undefined || lines.vmids.length > 0 ? [] : [lines]));
   const names = nodeLines.flatMap(({ names, alike, family, example = '' }) => {
-    const unit = family === 'systemd' ? UNIT.exec(example)?.[0] : undefined;
+    const unit = family === 'systemd' ? SYSTEMD_UNIT.exec(example)?.[0] : undefined;
     return unit === undefined ? [...names, ...alike] : [unit, ...alike];
   });
   // corosync's `host: 2` and `link: 0` mean nothing outside their lines.

@@ -7,7 +7,7 @@ import { incidentsIn, leadOf as leadAmong } from '../../models/incidents/inciden
 import { mergeEvents } from '../../models/incidents/timeline.ts';
 import { parseTasks } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { chronicLines, focused, journalEvents } from './journal-events.ts';
+import { chronicLines, journalEvents, narrowDigestToGuest } from './journal-events.ts';
 import { timelineLines } from './timeline-headline.ts';
 
 test('a routine line that several lives ended with stands once', () => {
@@ -35,7 +35,8 @@ const digestOn = (node: string, ...rows: Row[]) => ({
   from: 0,
   isWhole: true,
 });
-const ofGuest = (...rows: Row[]) => mergeEvents(ALWAYS, journalEvents(focused(digestOn('a', ...rows), FOCUS), ALWAYS));
+const ofGuest = (...rows: Row[]) =>
+  mergeEvents(ALWAYS, journalEvents(narrowDigestToGuest(digestOn('a', ...rows), FOCUS), ALWAYS));
 const REPORT: Row = [900, 'pve-ha-lrm[4]: unable to start service vm:140', 3];
 
 test("a guest's timeline has the lines about what it stands on", () => {
@@ -47,7 +48,7 @@ test("the node's error just before HA's report leads, and an earlier one is only
   const error = (ago: number): Row => [ago, 'kernel: widget: probe failed', 3];
   const seen = (ago: number) => [
     leadOf(ofGuest(error(ago), REPORT))?.source,
-    focused(digestOn('a', error(ago), REPORT), FOCUS).otherProblems.length,
+    narrowDigestToGuest(digestOn('a', error(ago), REPORT), FOCUS).otherProblems.length,
   ];
   expect([seen(920), seen(5_000)]).toEqual([
     ['kernel', 0],
@@ -141,7 +142,10 @@ test("a disk's bad sectors lead only if nothing has failed", () => {
 });
 
 test("the bad sectors of a disk that isn't known to be the guest's are only counted", () => {
-  expect(focused(digestOn('a', ...SECTORS), FOCUS)).toMatchObject({ news: [], otherProblems: [{ fault: 'bad-sectors' }] });
+  expect(narrowDigestToGuest(digestOn('a', ...SECTORS), FOCUS)).toMatchObject({
+    news: [],
+    otherProblems: [{ fault: 'bad-sectors' }],
+  });
 });
 
 test('a new line in harmless words is in the headline', () => {
@@ -151,23 +155,23 @@ test('a new line in harmless words is in the headline', () => {
 });
 
 test("a guest's timeline without trouble quotes the node's most telling line", () => {
-  const { otherProblems } = focused(digestOn('a', [900, 'kernel: widget: probe failed', 3]), FOCUS);
+  const { otherProblems } = narrowDigestToGuest(digestOn('a', [900, 'kernel: widget: probe failed', 3]), FOCUS);
   const context = { incidents: [], gaps: NO_GAPS, hasJournal: true, otherProblems: { node: 'a', lines: otherProblems } };
   expect(summaryOf(timelineLines([], { from: 0, to: HOUR }, context))).toContain('widget: probe failed');
 });
 
 test("a line about some VM's virtual CPU is in each VM's timeline, without being called its own", () => {
   const digest = digestOn('a', [900, 'kernel: x86/split lock detection: #AC: CPU 1/KVM/6044 took a split_lock trap']);
-  const newsOf = (type) => focused(digest, { ...FOCUS, guest: { ...FOCUS.guest, type } }).news;
+  const newsOf = (type) => narrowDigestToGuest(digest, { ...FOCUS, guest: { ...FOCUS.guest, type } }).news;
   expect([newsOf('qemu'), newsOf('lxc')]).toMatchObject([[{ vmids: [], level: 'info' }], []]);
 });
 
 test("the node's undelivered mail is no guest's matter", () => {
   const digest = digestOn('a', [900, 'postfix/smtp[7]: to=<it@example.com>, status=deferred (connection refused)']);
-  expect([digest.news.length, focused(digest, FOCUS).otherProblems]).toEqual([1, []]);
+  expect([digest.news.length, narrowDigestToGuest(digest, FOCUS).otherProblems]).toEqual([1, []]);
 });
 
 test("a virtual CPU that is named without its thread is in a VM's timeline too", () => {
   const digest = digestOn('a', [900, 'kernel: CPU 0/KVM: page allocation failure: order:0, mode:0x20', 4]);
-  expect(focused(digest, FOCUS).news).toMatchObject([{ program: 'kernel', level: 'error' }]);
+  expect(narrowDigestToGuest(digest, FOCUS).news).toMatchObject([{ program: 'kernel', level: 'error' }]);
 });

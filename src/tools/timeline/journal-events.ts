@@ -95,7 +95,10 @@ function isLogIn({ program, level, example = '' }: LineGroup): boolean {
  * Narrows a digest to one guest. Keeps all that get_guest would show, the node's faults that aren't another guest's, and the
  * guest's lines that are merely unusual.
  */
-export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot, wasThere }: GuestInFocus): FocusedDigest {
+export function narrowDigestToGuest(
+  digest: NodeDigest,
+  { guest, subject, tasks, isDueAtBoot, wasThere }: GuestInFocus,
+): FocusedDigest {
   const linesByRelation = linesAboutGuest(digest, subject);
   const failures = tasks.filter(({ state }) => FAILURES.includes(state)).map(timeOfTask);
   const errors = linesByRelation.own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));

@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { type HarnessOptions, openHarness } from '../../../test/support/harness.ts';
 import { askLive, type LiveVm, MISSED, now, quietFor, SILENT } from '../../../test/support/live-cluster.ts';
 import { rowsOf } from '../../api/lenient.ts';
-import { callWhole } from '../../server/serve-view.ts';
+import { callForViewData } from '../../server/serve-view.ts';
 import { HOUR } from '../../util/time/durations.ts';
 import { answerOf, record, rows, time } from '../../view/answers.ts';
 
@@ -26,7 +26,7 @@ describe('a guest that went down', () => {
 
   async function ask(scene: Scene, role: HarnessOptions['role'], tool: string, args: Record<string, unknown>) {
     const harness = await open(scene, role);
-    return answerOf((await callWhole(harness.runtime, { tool, args }, {})).reply) ?? {};
+    return answerOf((await callForViewData(harness.runtime, { tool, args }, {})).reply) ?? {};
   }
 
   async function deathsIn(scene: Scene, role: HarnessOptions['role'], args = {}) {

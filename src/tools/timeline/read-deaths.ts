@@ -5,8 +5,8 @@
 
 import { eachGuest } from '../../api/fan-out.ts';
 import { attemptReading, capGaps, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
-import { gradeOfDeath } from '../../health/guests/guest-intent.ts';
-import { endedUnasked } from '../../models/guests/last-change.ts';
+import { gradeUnexpectedStop } from '../../health/guests/guest-intent.ts';
+import { endedUnexpectedly } from '../../models/guests/last-change.ts';
 import { findUnfulfilledStart, readLastStarts } from '../../models/guests/read-last-starts.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -64,7 +64,7 @@ export async function readDeaths(
   ]);
   const ends = readings.flatMap(({ data }) => data ?? []);
   const { byItem: configs, gaps } = await eachGuest(call, unique(ends.map(({ guest }) => guest)), readGuestConfig);
-  const deaths = ends.map((end) => ({ ...end, grade: gradeOfDeath(end.guest, configs.get(end.guest)) }));
+  const deaths = ends.map((end) => ({ ...end, grade: gradeUnexpectedStop(end.guest, configs.get(end.guest)) }));
   return withGaps(deaths, ...readings, gaps);
 }
 
@@ -88,7 +88,9 @@ async function readLoggedDeaths(
   const knownSince = nodesAnswered === 0 ? to : Math.max(oldestRead, keptSince.get(node) ?? 0);
   const deaths = ends.filter(({ end, guest }) => {
     const tasks = nodeTasks.filter((task) => taskVmid(task) === guest.vmid);
-    return end.time > knownSince && endedUnasked(end, { guest, tasks, nodeTasks, now: inventory.readAt, boot: undefined }, to);
+    return (
+      end.time > knownSince && endedUnexpectedly(end, { guest, tasks, nodeTasks, now: inventory.readAt, boot: undefined }, to)
+    );
   });
   return withGaps(
     deaths.map(({ guest, end }) => ({ guest, node, time: end.time })),

@@ -30,7 +30,7 @@ import { readCrashes } from '../../pve/tasks/read-crashes.ts';
 import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { foldRoutine } from '../tasks/routine.ts';
 import type { History } from './history-events.ts';
-import { type FocusedDigest, focused } from './journal-events.ts';
+import { type FocusedDigest, narrowDigestToGuest } from './journal-events.ts';
 import { type Death, readDeaths, TASKS_PER_NODE } from './read-deaths.ts';
 import { readGuestInFocus } from './read-guest-in-focus.ts';
 import { type Hang, readHangs } from './read-hangs.ts';
@@ -131,7 +131,7 @@ export async function readTimelineSources(
   const deaths = await readDeaths(call, inventory, deathScope, guest === undefined ? digests : hostDigests);
   const focusedDigests = digests.map((digest) => {
     if (guest === undefined) return digest;
-    return focused(digest, {
+    return narrowDigestToGuest(digest, {
       guest,
       subject: identities.data?.get(digest.node) ?? { vmid: guest.vmid },
       tasks: tasks.filter(({ node }) => node === digest.node),

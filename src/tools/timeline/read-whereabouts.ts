@@ -9,7 +9,7 @@ import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { type NodeDigest, readDigests } from '../../pve/logs/read-digest.ts';
 import { migrationBehind, nodeAt, takeoversIn } from '../../pve/tasks/guest-moves.ts';
-import { canBeOfHa, readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
+import { mayBeRunByHa, readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { readClusterTasks, readTasks, type Task, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -127,7 +127,7 @@ export async function readTaskOrigins(
   tasks: readonly Task[],
   { node }: Scope,
 ): Promise<Reading<TaskOrigins>> {
-  const possibleHaTasks = tasks.filter(canBeOfHa);
+  const possibleHaTasks = tasks.filter(mayBeRunByHa);
   // A migration is listed on the node that the guest left.
   const mayHaveArrived =
     node !== undefined && inventory.nodes.length > 1 && possibleHaTasks.some((task) => isTaskType(task, 'start'));

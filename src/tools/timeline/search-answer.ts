@@ -4,7 +4,7 @@ import { inOrder } from '../../answer/page.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted, isoTime, shortList, sum } from '../../answer/units.ts';
 import { mergeGaps, withGaps } from '../../api/reading.ts';
-import { readingNotes } from '../../logs/grep.ts';
+import { grepNotes } from '../../logs/grep.ts';
 import { gradeOf } from '../../logs/line-grade.ts';
 import { guestNamedIn } from '../../logs/line-shape.ts';
 import { isTransient } from '../../logs/tone.ts';
@@ -18,13 +18,13 @@ import {
   hasWords,
   type LineSearch,
   parseWords,
-  wordsOf,
+  splitSearchWords,
 } from '../../pve/logs/find-lines.ts';
 import { readSharingTime } from '../../pve/logs/read-digest.ts';
 import { noServiceNotes } from '../../pve/logs/service-filter.ts';
 import type { Words } from '../../util/words/phrase.ts';
 import { linesAroundStep, searchArguments, searchStep } from '../common/search-steps.ts';
-import { hasOwnName, ownersStep } from '../common/unquoted-step.ts';
+import { hasOwnName, journalctlStep } from '../common/unquoted-step.ts';
 import { type FoundEvent, foundEvents } from './found-events.ts';
 import type { TimelineQuery } from './read-sources.ts';
 
@@ -111,7 +111,7 @@ function syntaxNotes(results: readonly NodeResult[], { grep }: LineSearch): read
   const hasService = results.some(({ otherPrograms }) => otherPrograms === undefined);
   if (!hasService) return noServiceNotes(results.flatMap(({ otherPrograms = [] }) => [...otherPrograms]));
   const matches = results.map(({ matched }) => matched);
-  return readingNotes(grep, matches);
+  return grepNotes(grep, matches);
 }
 
 function limitationNotes(
@@ -143,10 +143,10 @@ function contextStep(events: readonly FoundEvent[]): readonly Words[] {
 /** Suggests a journalctl command for the administrator, which also searches the text that isn't quoted here. */
 function noMatchStep([result]: readonly NodeResult[], { grep: [first], vmid, from, to }: LineSearch): readonly Words[] {
   // The command takes literal text, so a regular expression is reduced to one of its words.
-  const word = first?.pattern === undefined ? wordsOf(first?.text ?? '')[0] : first.pattern.word;
+  const word = first?.pattern === undefined ? splitSearchWords(first?.text ?? '')[0] : first.pattern.word;
   const grep = word || vmid?.toString();
   if (result === undefined || grep === undefined) return [];
-  return [ownersStep({ node: result.node, grep, from, to }, "any matches that aren't quoted")];
+  return [journalctlStep({ node: result.node, grep, from, to }, "any matches that aren't quoted")];
 }
 
 /** Suggests a journalctl command that shows the full text of a line that was cut. */
@@ -157,6 +157,9 @@ function withheldStep(events: readonly FoundEvent[], search: LineSearch): readon
   const event = withheld.find(({ severity }) => severity !== 'info') ?? (isAskedFor ? withheld[0] : undefined);
   if (event === undefined) return [];
   return [
-    ownersStep({ node: event.node, service: event.first.program, from: event.from, to: search.to }, "that program's whole lines"),
+    journalctlStep(
+      { node: event.node, service: event.first.program, from: event.from, to: search.to },
+      "that program's whole lines",
+    ),
   ];
 }

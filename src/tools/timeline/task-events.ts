@@ -12,7 +12,7 @@ import { streakOf } from '../../pve/tasks/streaks.ts';
 import { actionName, isTaskType } from '../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
-import { type Repeats, repeatsIn, timesText } from '../tasks/repeats.ts';
+import { findRepeatedTasks, type Repeats, timesText } from '../tasks/repeats.ts';
 import { foldRoutine, type Runs } from '../tasks/routine.ts';
 
 const TASK_GRADES: Readonly<Record<TaskState, Grade>> = {
@@ -137,7 +137,7 @@ function ranThroughout(task: Task, { from, to }: Period): boolean {
 
 /** Joins the single runs of a task that ran many times. */
 function foldRepeats(allRuns: readonly Runs[]): readonly FoldedRuns[] {
-  const groups = repeatsIn(allRuns.filter(({ isRoutine }) => !isRoutine).map(({ last }) => last));
+  const groups = findRepeatedTasks(allRuns.filter(({ isRoutine }) => !isRoutine).map(({ last }) => last));
   const byNewest = new Map(groups.map((repeats) => [repeats[0], repeats]));
   const folded = new Set(groups.flat());
   return allRuns.flatMap((runs) => {

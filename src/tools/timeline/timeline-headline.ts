@@ -20,7 +20,7 @@ import type { Period } from '../../util/time/period.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { LINE_CHARS, type Sentence } from '../common/first-lines.ts';
 import { type Repeats, timesText } from '../tasks/repeats.ts';
-import { crashIn } from './daemon-crash.ts';
+import { findCephDaemonCrash } from './daemon-crash.ts';
 import { incidentTitle, OUTAGE_VERBS } from './incident-words.ts';
 
 const QUOTE_CHARS = 110;
@@ -196,7 +196,7 @@ function describeIncident(incident: Incident, formatTime: FormatTime): readonly 
     ];
   }
   const title = incidentTitle({ ...incident, lead });
-  const crash = crashIn(incident);
+  const crash = findCephDaemonCrash(incident);
   // What a daemon logs when it starts again is not why it crashed.
   if (crash !== undefined && crash.time <= time) return [`${crash.title} at ${formatTime(crash.time)}`];
   if (lines !== undefined) return [`${title}${lines.isOld ? ' again' : ''} at ${formatTime(time)}${quote ? `: ${quote}` : ''}`];

@@ -4,7 +4,7 @@ import type { Answer } from '../../answer/answer.ts';
 import { bool, continued, detail, extra, int, list, prose, type RowOf, table, text, time, whole } from '../../answer/spec.ts';
 import { isoTime } from '../../answer/units.ts';
 import { type Incident, incidentByEvent, isSerious } from '../../models/incidents/incidents.ts';
-import { EVENT_SOURCES, GRADES, type Grade, type TimelineEvent, turnOf } from '../../models/incidents/timeline.ts';
+import { EVENT_SOURCES, GRADES, type Grade, orderWithinMoment, type TimelineEvent } from '../../models/incidents/timeline.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { startTicks } from '../../pve/tasks/read-tasks.ts';
@@ -54,7 +54,7 @@ export const output = {
 export type Timeline = Answer<typeof output>;
 
 /** Builds both tables. Incidents are numbered from the oldest, and each event carries the number of its incident. */
-export function tablesOf(
+export function timelineTables(
   events: readonly TimelineEvent[],
   incidents: readonly Incident[],
   minSeverity: Grade,
@@ -66,14 +66,17 @@ export function tablesOf(
   const incidentOf = incidentByEvent(events, incidents);
   const newestFirst = incidents.filter(isWanted).sort((a, b) => b.to - a.to);
   return {
-    events: paged(events.filter(isWanted).map((event) => ({ ...event, incident: ids.get(incidentOf.get(event)) }))),
+    events: pagedEvents(events.filter(isWanted).map((event) => ({ ...event, incident: ids.get(incidentOf.get(event)) }))),
     incidents: newestFirst.map((incident) => ({ id: ids.get(incident), ...toIncidentRow(incident, guests) })),
   };
 }
 
-export function paged(events: readonly TimelineEvent[]) {
+export function pagedEvents(events: readonly TimelineEvent[]) {
   const rows = events.map((event) => ({ ...event, severity: event.grade }));
-  return { rows, key: (row: TimelineEvent) => [row.time, turnOf(row), row.node ?? '', startTicks(row.upid), row.what] };
+  return {
+    rows,
+    key: (row: TimelineEvent) => [row.time, orderWithinMoment(row), row.node ?? '', startTicks(row.upid), row.what],
+  };
 }
 
 function toIncidentRow(incident: Incident, allGuests: readonly Guest[]): RowOf<typeof output.incidents.columns> {

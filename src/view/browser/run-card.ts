@@ -1,4 +1,4 @@
-import { clusterOf, type Failure, isFailed, NOT_DELIVERED, type Question, type Reply } from '../answers.ts';
+import { clusterNameInReply, type Failure, isFailed, NOT_DELIVERED, type Question, type Reply } from '../answers.ts';
 import { drawCard, type Result } from '../card.ts';
 import { link, type ViewContext } from '../parts.ts';
 import { type Child, h } from '../tree.ts';
@@ -24,7 +24,7 @@ export function runCard(tool: string | undefined): void {
     if ('lines' in outcome) void refresh();
   });
   const store = createStore(ask, (reply) => {
-    cluster ||= clusterOf(reply);
+    cluster ||= clusterNameInReply(reply);
     draw();
   });
 
@@ -35,7 +35,7 @@ export function runCard(tool: string | undefined): void {
 
   function showResult(latest: Result): void {
     result = latest;
-    if ('answer' in latest) cluster ||= clusterOf(latest);
+    if ('answer' in latest) cluster ||= clusterNameInReply(latest);
     draw();
   }
 

@@ -1,4 +1,4 @@
-import { clusterIn } from '../answers.ts';
+import { clusterNameInReplies } from '../answers.ts';
 import { h } from '../tree.ts';
 import { viewAt } from '../views.ts';
 import { main, onClick, paint, routeOf } from './screen.ts';
@@ -20,7 +20,7 @@ export function runPage(configured: string): void {
   function draw(): void {
     const view = viewAt(route(), about);
     const replies = store.repliesTo(view.questions);
-    cluster ||= clusterIn(replies);
+    cluster ||= clusterNameInReplies(replies);
     paint(h('p.m', notice), view.draw({ cluster, card: false, live: true }, replies));
     document.title = `${main.querySelector('h1')?.textContent ?? ''} ${cluster}`;
     if (cluster !== '') document.querySelector('nav b')?.replaceChildren(cluster);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { checkContext } from '../../../src/findings/check.ts';
 import { backupChecks } from '../../../src/health/backups/checks.ts';
 import type { BackupCopy } from '../../../src/models/backups/copy.ts';
-import { NO_SERVER } from '../../../src/models/backups/read-coverage.ts';
+import { NO_SERVER_BACKUPS } from '../../../src/models/backups/read-coverage.ts';
 import { listedCopies, type ServerListing } from '../../../src/models/backups/servers/listing.ts';
 import type { BackupJob } from '../../../src/pve/backups/read-jobs.ts';
 import type { Guest } from '../../../src/pve/inventory/read-inventory.ts';
@@ -46,7 +46,7 @@ function cluster(copies: readonly BackupCopy[] = [], more: Partial<NonNullable<G
     jobs: [job('nightly')],
     definitions: [definition('store')],
     backupDetails: true,
-    backups: { backups: copies, places, byGuest: [], server: NO_SERVER, creationTimes: new Map(), ...more },
+    backups: { backups: copies, places, byGuest: [], server: NO_SERVER_BACKUPS, creationTimes: new Map(), ...more },
   };
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { NO_SERVER } from '../../../src/models/backups/read-coverage.ts';
-import { daysOf } from '../../../src/tools/backups/by-day.ts';
-import { coverageNews, guestLines } from '../../../src/tools/backups/coverage-headline.ts';
+import { NO_SERVER_BACKUPS } from '../../../src/models/backups/read-coverage.ts';
+import { statusByDay } from '../../../src/tools/backups/by-day.ts';
+import { coverageSentences, restorabilityLines } from '../../../src/tools/backups/coverage-headline.ts';
 import { toText } from '../../../src/view/tree.ts';
 import { backup, D, type Given, guest, H, job, judge, NOW, place } from '../../support/backup-facts.ts';
 import { columns, drawnAt } from '../../support/drawn.ts';
@@ -12,7 +12,7 @@ const beside = (...others: ReturnType<typeof place>[]) => ({ everywhere: { backu
 describe.each<[string, Given]>([
   ['a shared storage failed', beside(place('far', 'unreachable'))],
   ["a storage of the guest's node failed", beside(place('usb', 'unreachable', 'pve1'))],
-  ['a backup server failed for it', { ...beside(), server: { ...NO_SERVER, failed: new Map([[100, ['pbs']]]) } }],
+  ['a backup server failed for it', { ...beside(), server: { ...NO_SERVER_BACKUPS, failed: new Map([[100, ['pbs']]]) } }],
   ['storages are hidden', { ...beside(), allStorages: false }],
   ['its node is offline', { ...beside(), nodes: [{ node: 'pve1', status: 'offline' }] }],
 ])('if %s', (_, unread) => {
@@ -23,17 +23,17 @@ describe.each<[string, Given]>([
   ])("a guest stays %s, and isn't said to have no backup on any day", (state, given) => {
     const coverage = judge({ ...unread, ...given });
     expect(coverage).toMatchObject({ state, restorable: 'unseen', isRecent: false });
-    expect(daysOf(coverage, coverage.restorable, listedSince(0), NOW)).toBe('?'.repeat(14));
+    expect(statusByDay(coverage, coverage.restorable, listedSince(0), NOW)).toBe('?'.repeat(14));
   });
 
   test('the first lines say what is known', () => {
     const jobless = judge({ ...unread, jobs: [job({ enabled: false })] });
-    expect(guestLines(jobless, NOW).headline).toMatch(/^Can't tell .* in no enabled backup job/);
-    expect(coverageNews([jobless], 'guest', undefined)[0]).toBe(
+    expect(restorabilityLines(jobless, NOW).headline).toMatch(/^Can't tell .* in no enabled backup job/);
+    expect(coverageSentences([jobless], 'guest', undefined)[0]).toBe(
       '100 is in no backup job, with no fresh backup seen. No fresh backup was found.',
     );
-    expect(guestLines(judge(unread), NOW).headline).toMatch(/^No usable backup .* was found in what could be read/);
-    expect(coverageNews([judge(unread)], 'guest', undefined)[0]).toBe(
+    expect(restorabilityLines(judge(unread), NOW).headline).toMatch(/^No usable backup .* was found in what could be read/);
+    expect(coverageSentences([judge(unread)], 'guest', undefined)[0]).toBe(
       'No usable backup was found for 100. No fresh backup was found.',
     );
   });
@@ -57,7 +57,7 @@ test.each([
   const everywhere = { backups: [backup(9 * D)], places: [place('nas'), place('far', state)] };
   const coverage = judge({ everywhere, jobs: [job(), job({ storage: 'far' })] });
   expect(coverage.state).toBe('stale');
-  expect(guestLines(coverage, NOW).headline).toMatch(wanted);
+  expect(restorabilityLines(coverage, NOW).headline).toMatch(wanted);
 });
 
 test.each([
@@ -70,5 +70,5 @@ test.each([
 
 test("logs that show only failed runs don't pass for a search of the storages", () => {
   const coverage = { ...judge(beside(place('far', 'unreachable'))), isByLogs: true };
-  expect(guestLines(coverage, NOW).headline).toMatch(/was found in what could be read/);
+  expect(restorabilityLines(coverage, NOW).headline).toMatch(/was found in what could be read/);
 });

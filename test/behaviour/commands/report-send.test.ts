@@ -3,8 +3,8 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { labelOf } from '../../../src/cli/report/message.ts';
-import { outboxIn, withOutbox } from '../../../src/cli/report/outbox.ts';
+import { messageLabel } from '../../../src/cli/report/message.ts';
+import { parseOutbox, withOutbox } from '../../../src/cli/report/outbox.ts';
 import { liftTimeLimits } from '../../support/lift-time-limits.ts';
 import { failRestore, homeFor } from '../../support/mornings.ts';
 import { runCliInProcess } from '../../support/run-cli.ts';
@@ -31,7 +31,7 @@ let firstPage: string;
 let pauses: readonly number[];
 let inPause: () => void;
 
-const saved = (text: string) => ({ ...labelOf('demo', 'critical'), text });
+const saved = (text: string) => ({ ...messageLabel('demo', 'critical'), text });
 const inHome = (name: string) => join(home.folder, name);
 const sending = () => ['--send', `"${process.execPath}" "${inHome('courier.cjs')}" ${KEY}`];
 const series = () => ['--out', home.page, '--previous', home.page];
@@ -173,9 +173,9 @@ test('--heartbeat breaks a silent week once, and names the worst that is open', 
   const silentFor = (days: number) =>
     writeFileSync(home.page, withOutbox(firstPage, { unsent: [], silentSince: Date.now() / 1000 - days * 86_400 }));
   silentFor(6);
-  const before = outboxIn(readFileSync(home.page, 'utf8'));
+  const before = parseOutbox(readFileSync(home.page, 'utf8'));
   await morning(['--heartbeat', '7d']);
-  expect([subjects(), outboxIn(readFileSync(home.page, 'utf8'))]).toEqual([[], before]);
+  expect([subjects(), parseOutbox(readFileSync(home.page, 'utf8'))]).toEqual([[], before]);
   silentFor(6.999);
   expect([await morning(['--heartbeat', '7d']), await morning(['--heartbeat', '7d'])]).toEqual([SILENCE, SILENCE]);
   expect(arrived()).toMatchObject([{ text: expect.stringMatching(/^demo: Heartbeat.*\n\nThe worst that is still open: /) }]);
@@ -191,7 +191,7 @@ test('of too many waiting messages, the page keeps the newest 20', async () => {
   const unsent = Array.from({ length: 25 }, (_, index) => saved(`${index}\n`));
   writeFileSync(home.page, withOutbox(firstPage, { unsent }));
   await report([...series(), '--send', 'exit 1']);
-  expect(outboxIn(readFileSync(home.page, 'utf8')).unsent).toEqual([
+  expect(parseOutbox(readFileSync(home.page, 'utf8')).unsent).toEqual([
     expect.objectContaining({ text: expect.stringContaining('dropped') }),
     ...unsent.slice(6),
   ]);

@@ -1,7 +1,7 @@
 /** Which messages a storage or a node causes when it goes away. */
 
 import { describe, expect, test } from 'vitest';
-import { recheckBeforeAlert } from '../../../src/report/compare/compare-findings.ts';
+import { needsRecheck } from '../../../src/report/compare/compare-findings.ts';
 import { ReportWorld } from '../../support/report-world.ts';
 
 /** Makes a first report, and then one after each step. Returns those that are sent, with the number of their step. */
@@ -64,7 +64,7 @@ describe.each(['backup', 'iso'])('an unused storage with the content %s', (conte
     await world.morning();
     world.archive.state = 'dead';
     const { isBadNews, comparison } = await world.morning();
-    expect([isBadNews, recheckBeforeAlert(comparison)]).toEqual([true, true]);
+    expect([isBadNews, needsRecheck(comparison)]).toEqual([true, true]);
   });
 
   test('gets none if it was away in the first report', async () => {

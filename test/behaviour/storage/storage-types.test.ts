@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { migrationOf } from '../../../src/models/placement/migration.ts';
+import { judgeMigration } from '../../../src/models/placement/migration.ts';
 import { parseStorageDefinitions } from '../../../src/pve/storage/read-storage.ts';
 import { modelFrom, type SmallGuest } from '../../support/small-cluster.ts';
 
@@ -17,7 +17,7 @@ test.each<[string, string, string, SmallGuest]>([
   ['images', 'saved memory', 'yes', SAVED_MEMORY],
 ])('a storage for %s allows %s: %s', (content, _, verdict, guest) => {
   const model = modelFrom({ storages: [{ storage: 'new', type: 'nfs', shared: 1, content }], guests: { 100: guest } });
-  expect(model.facts.inventory.guests.map((one) => migrationOf(model, one).offline)).toEqual([verdict]);
+  expect(model.facts.inventory.guests.map((one) => judgeMigration(model, one).offline)).toEqual([verdict]);
 });
 
 test('the inventory names each kind of content once', () => {

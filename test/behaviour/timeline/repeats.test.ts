@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { summaryOf } from '../../../src/answer/summary.ts';
 import { NO_GAPS } from '../../../src/api/reading.ts';
-import { restartsIn, timesText } from '../../../src/tools/tasks/repeats.ts';
+import { findFrequentRestarts, timesText } from '../../../src/tools/tasks/repeats.ts';
 import { taskEvents } from '../../../src/tools/timeline/task-events.ts';
 import { timelineLines } from '../../../src/tools/timeline/timeline-headline.ts';
 import { DAY, MINUTE } from '../../../src/util/time/durations.ts';
@@ -13,7 +13,7 @@ const every = (seconds: number) => [1, 2, 3, 4, 5, 6].map((turn) => turn * secon
 test('a guest that is started every few minutes is in the headline, and one that is started every night is not', () => {
   const span = { from: NOW - 7 * DAY, to: NOW };
   const tasks = [...startsOf('100', every(7 * MINUTE)), ...startsOf('101', every(DAY))];
-  const restarts = restartsIn(tasks);
+  const restarts = findFrequentRestarts(tasks);
   expect(restarts.map(([{ id }]) => id)).toEqual(['100']);
   expect(
     summaryOf(timelineLines(taskEvents(tasks, span), span, { incidents: [], gaps: NO_GAPS, hasJournal: true, restarts })),
@@ -28,5 +28,5 @@ test("a migration's start on its target is no restart", () => {
   const moves = every(7 * MINUTE).map((ago) =>
     task('qmigrate', { id: '100', node: 'n2', start: NOW - ago - 5, end: NOW - ago + 20 }),
   );
-  expect(restartsIn([...startsOf('100', every(7 * MINUTE)), ...moves])).toEqual([]);
+  expect(findFrequentRestarts([...startsOf('100', every(7 * MINUTE)), ...moves])).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import type { FactData } from '../../../src/health/all-facts.ts';
-import { type ClusterBackups, NO_SERVER } from '../../../src/models/backups/read-coverage.ts';
+import { type ClusterBackups, NO_SERVER_BACKUPS } from '../../../src/models/backups/read-coverage.ts';
 import { listedCopies } from '../../../src/models/backups/servers/listing.ts';
 import type { Backup } from '../../../src/pve/storage/read-backups.ts';
 import { DAY, definition, detail, details, GIB, guest, HOUR, job, NOW, node, storage } from '../../support/health-facts.ts';
@@ -26,7 +26,7 @@ const backups = (list: readonly Backup[], state: ClusterBackups['places'][number
   backups: list,
   places: [{ storage: 'store', node: undefined, state, needs: undefined }],
   byGuest: [],
-  server: NO_SERVER,
+  server: NO_SERVER_BACKUPS,
   creationTimes: new Map(),
 });
 const covered = { jobs: [job('nightly')], guests: [guest(100)], nodes: [node('n1')], definitions: [definition('store')] };

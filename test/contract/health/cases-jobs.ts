@@ -1,5 +1,5 @@
 import type { FailedRuns } from '../../../src/models/backups/history/job-results.ts';
-import { NO_SERVER } from '../../../src/models/backups/read-coverage.ts';
+import { NO_SERVER_BACKUPS } from '../../../src/models/backups/read-coverage.ts';
 import { backup } from '../../support/backup-facts.ts';
 import { DAY, definition, type GivenFacts, guest, job, NOW, node, task } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';
@@ -13,7 +13,7 @@ const saved = (ages: Readonly<Record<string, readonly number[]>>): GivenFacts =>
     backups: Object.entries(ages).flatMap(([storage, days]) => days.map((ago) => backup(0, { storage, time: NOW - ago * DAY }))),
     places: [],
     byGuest: [],
-    server: NO_SERVER,
+    server: NO_SERVER_BACKUPS,
     creationTimes: new Map(),
   },
 });

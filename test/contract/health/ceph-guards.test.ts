@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { cephChecks } from '../../../src/health/ceph/checks.ts';
-import { partsOf } from '../../../src/pve/ceph-map/check-parts.ts';
+import { affectedCephParts } from '../../../src/pve/ceph-map/check-parts.ts';
 import { parseCephPools } from '../../../src/pve/ceph-map/parse-ceph.ts';
 import { askCeph, type CephCluster, groupLines, TIMEOUT } from '../../support/ceph-cluster.ts';
 import { changesAfter } from '../../support/changes-after.ts';
@@ -23,7 +23,7 @@ describe('a list of PGs', () => {
     ['is shorter than its summary says', inactive('20 pgs down', 1, 10), true],
     ['has an unknown pool', inactive('8 pgs down', 9, 8), true],
   ])('%s', (_, check, isCut) => {
-    expect(partsOf(check, POOLS).isCut).toBe(isCut);
+    expect(affectedCephParts(check, POOLS).isCut).toBe(isCut);
   });
 
   test("that is cut off doesn't resolve a pool's finding", () => {

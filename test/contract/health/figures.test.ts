@@ -5,12 +5,12 @@ import { figuresOf } from '../../../src/findings/current-findings.ts';
 import { CLUSTER } from '../../../src/findings/finding.ts';
 import { runChecks } from '../../../src/findings/judge.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
-import { entryOf, FACT_NAMES } from '../../../src/health/all-facts.ts';
+import { FACT_NAMES, factDefinitionOf } from '../../../src/health/all-facts.ts';
 import { defineCheck } from '../../../src/health/engine/define-check.ts';
 import { factsOf, NOW } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
 
-const PLAIN_FACTS = new Set<string>(FACT_NAMES.filter((name) => entryOf(name).isFreeOfLogText));
+const PLAIN_FACTS = new Set<string>(FACT_NAMES.filter((name) => factDefinitionOf(name).isFreeOfLogText));
 const QUOTING_FIELDS = /^(?:status|errors?|reasons?|why|message|cause|lines?|text)$/;
 
 /** The sentences in fields that can hold another program's words, and in maps of texts. */

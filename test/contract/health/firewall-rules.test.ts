@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { walk } from '../../../src/models/firewall/chain.ts';
+import { walkChain } from '../../../src/models/firewall/chain.ts';
 import { type LevelRules, parseFirewallRules } from '../../../src/pve/firewall/read-rules.ts';
 import { NAMES, ranges } from '../../support/firewall-match.ts';
 import { detail, details, type GivenFacts, guest } from '../../support/health-facts.ts';
@@ -22,7 +22,7 @@ test.each<[object, string]>([
   [{ ...SSH, ...NEW, action: 'DROP' }, 'drop'],
 ])('SSH under the rule %j: %s', (row, expected) => {
   const policy = { key: 'policy_in', action: 'DROP' };
-  const { outcome } = walk(
+  const { outcome } = walkChain(
     { level: 'guest', rules: parseFirewallRules([row]), policy, direction: 'in', nic: undefined, names: NAMES },
     {
       packet: { family: 4, source: ranges('198.51.100.7'), dest: ranges('192.0.2.10'), proto: 'tcp', port: 22 },

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { healthChecks } from '../../../src/health/all-checks.ts';
-import { failoverOf } from '../../../src/models/placement/capacity.ts';
-import { lossOf } from '../../../src/models/placement/node-loss.ts';
+import { judgeFailover } from '../../../src/models/placement/capacity.ts';
+import { predictNodeLoss } from '../../../src/models/placement/node-loss.ts';
 import { parseHaRules } from '../../../src/pve/ha/read-ha.ts';
 import { type GivenFacts, ha, node } from '../../support/health-facts.ts';
 import { modelFrom, nodeRule, resourceRule, reviewFrom, type SmallCluster } from '../../support/small-cluster.ts';
@@ -35,12 +35,15 @@ test.each<[string, Rules, string[]]>([
   ['with a new key, but disabled', [nodeRule('vm:100', 'n1', { disable: 1, ...NEW })], ['n2,n3', 'n2,n3']],
   ['with the keys that the API adds', [nodeRule('vm:100', 'n2', { digest: 'a', order: 1, comment: 'b' })], ['n2', 'n2,n3']],
 ])('recovery under a rule %s', (_, rules, expected) => {
-  const { recoveries } = lossOf(modelFrom({ guests, rules }), 'n1');
+  const { recoveries } = predictNodeLoss(modelFrom({ guests, rules }), 'n1');
   expect(recoveries.map(({ verdict, options }) => (verdict === 'yes' ? options.join() : verdict))).toEqual(expected);
 });
 
 test("a positive node rule doesn't keep its guests together", () => {
-  const { moves } = lossOf(modelFrom({ guests, rules: [nodeRule('vm:100,vm:101', 'n1', { affinity: 'positive' })] }), 'n1');
+  const { moves } = predictNodeLoss(
+    modelFrom({ guests, rules: [nodeRule('vm:100,vm:101', 'n1', { affinity: 'positive' })] }),
+    'n1',
+  );
   expect([...moves.values()].map((move) => move.node)).toEqual(['n2', 'n3']);
 });
 
@@ -78,6 +81,6 @@ describe('a new key', () => {
       guests: { ...guests, 102: { ha: 'started', node: 'n2' } },
       rules: [nodeRule('vm:100', 'n1', NEW)],
     });
-    expect(['n1', 'n2'].map((name) => failoverOf(model, name).verdict)).toEqual(['unknown', 'fits']);
+    expect(['n1', 'n2'].map((name) => judgeFailover(model, name).verdict)).toEqual(['unknown', 'fits']);
   });
 });

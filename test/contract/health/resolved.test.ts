@@ -1,7 +1,7 @@
 /** "Resolved" needs a pass. Each check's firing case loses a fact, its objects or one value, and then is really repaired. */
 import { describe, expect, test } from 'vitest';
 import { healthChecks } from '../../../src/health/all-checks.ts';
-import { entryOf } from '../../../src/health/all-facts.ts';
+import { factDefinitionOf } from '../../../src/health/all-facts.ts';
 import { NO_PASS_EVIDENCE } from '../../../src/health/engine/pass-evidence.ts';
 import { changesAfter } from '../../support/changes-after.ts';
 import type { GivenFacts } from '../../support/health-facts.ts';
@@ -40,9 +40,9 @@ function emptied(fact: unknown): unknown {
 }
 
 test('every fact that a check needs has its readings', () => {
-  expect(healthChecks.flatMap(({ needs }) => needs).filter((fact) => entryOf(fact).passEvidence === NO_PASS_EVIDENCE)).toEqual(
-    [],
-  );
+  expect(
+    healthChecks.flatMap(({ needs }) => needs).filter((fact) => factDefinitionOf(fact).passEvidence === NO_PASS_EVIDENCE),
+  ).toEqual([]);
 });
 
 describe.each(healthChecks)('$id', (check) => {

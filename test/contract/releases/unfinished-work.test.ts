@@ -13,8 +13,8 @@ import { join } from 'node:path';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { readRequestFile } from '../../../src/api/workers/request-files.ts';
-import { outboxIn } from '../../../src/cli/report/outbox.ts';
-import { HeldBack } from '../../../src/pbs/api/worker-turn.ts';
+import { parseOutbox } from '../../../src/cli/report/outbox.ts';
+import { HeldBack } from '../../../src/pbs/api/worker-lock.ts';
 import { systemClock } from '../../../src/util/time/clock.ts';
 import { liftTimeLimits } from '../../support/lift-time-limits.ts';
 import { failRestore } from '../../support/mornings.ts';
@@ -67,7 +67,7 @@ test('its undelivered message is sent once and in full, and the upgrade is no ne
 });
 
 test('its undelivered message gets a loud priority, and the heartbeat keeps its date', () => {
-  expect(outboxIn(readFileSync(`${SAVED}/undelivered.html`, 'utf8'))).toMatchObject({
+  expect(parseOutbox(readFileSync(`${SAVED}/undelivered.html`, 'utf8'))).toMatchObject({
     unsent: [{ title: 'Proxmox: Delayed message', priority: 4 }],
     silentSince: 1_798_585_095,
   });

@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { formatBytes } from '../../../src/answer/units.ts';
-import { callWhole } from '../../../src/server/serve-view.ts';
-import { alarmsOf } from '../../../src/view/alarms.ts';
+import { callForViewData } from '../../../src/server/serve-view.ts';
+import { createAlarmLookup } from '../../../src/view/alarms.ts';
 import { answerOf, rows } from '../../../src/view/answers.ts';
-import { CAPACITY } from '../../../src/view/capacity-parts.ts';
+import { CAPACITY_QUESTIONS } from '../../../src/view/capacity-parts.ts';
 import { storagePart } from '../../../src/view/storage-part.ts';
 import { toText } from '../../../src/view/tree.ts';
 import { type OpenRecording, openRecording } from '../open-recording.ts';
@@ -40,7 +40,7 @@ test.for(ROLES)('%s', async (role, { onTestFinished }) => {
   }
   const verdict = ({ storage, state, free_bytes }: Row) => [storage, state ?? 'available', free_bytes ?? undefined];
 
-  const { reply } = await callWhole(recording.runtime, CAPACITY['Capacity'], {});
+  const { reply } = await callForViewData(recording.runtime, CAPACITY_QUESTIONS['Capacity'], {});
   const onPage = z
     .array(Row)
     .nonempty()
@@ -60,11 +60,11 @@ test.for(ROLES)('%s', async (role, { onTestFinished }) => {
 test("a Ceph pool at its quota leads the page's storages, and is unwritable for its guest", async ({ onTestFinished }) => {
   const recording = openRecording('barn');
   onTestFinished(recording.close);
-  const { reply } = await callWhole(recording.runtime, CAPACITY['Capacity'], {});
+  const { reply } = await callForViewData(recording.runtime, CAPACITY_QUESTIONS['Capacity'], {});
   const [archive, vmpool] = rows(answerOf(reply), 'storages');
   expect(archive).toMatchObject({ storage: 'archive', state: 'unwritable', free_bytes: 0 });
   expect(formatBytes(Number(vmpool?.['free_bytes']))).toBe('254.8 MiB');
-  const page = storagePart({ cluster: 'barn', card: false, live: false }, { Capacity: reply }, alarmsOf(undefined));
+  const page = storagePart({ cluster: 'barn', card: false, live: false }, { Capacity: reply }, createAlarmLookup(undefined));
   expect(toText(page)).toContain('archive is unwritable');
   expect((await recording.call('get_guest', { vmid: 110 })).text).toContain('Its storage, archive, is unwritable');
 });

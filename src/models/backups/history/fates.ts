@@ -6,7 +6,7 @@ import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import type { GuestRun, HistorySources } from './history.ts';
 
 /** Parses the id of a deletion or a prune, which is `101@nas` or just the storage. Returns undefined for other tasks. */
-export function deletedFrom(task: Task): { readonly vmid: number | undefined; readonly storage: string } | undefined {
+export function parseDeletionTarget(task: Task): { readonly vmid: number | undefined; readonly storage: string } | undefined {
   if (!isTaskType(task, 'delete-volume', 'prune')) return undefined;
   const [, vmid, storage = ''] = /^(?:(\d+)@)?(.*)/.exec(task.id ?? '') ?? [];
   return { vmid: vmidOf(vmid), storage };
@@ -35,7 +35,7 @@ export function withFates(runs: readonly GuestRun[], removals: readonly Task[], 
 }
 
 export function mayHaveRemoved(task: Task, run: GuestRun, sources: HistorySources): boolean {
-  const target = deletedFrom(task);
+  const target = parseDeletionTarget(task);
   if (target === undefined) return false;
   const { storage, vmid } = target;
   const isForOtherGuest = vmid !== undefined && vmid !== run.vmid;
@@ -86,7 +86,7 @@ function isVolumeOf({ part }: GuestRun, volume: string | undefined): boolean {
 function castsDoubt(volume: string | undefined, { part }: GuestRun): boolean {
   if (volume === undefined) return true;
   if (!volume.includes(':backup/')) return false;
-  const [deletedTime, backupTime] = [volume, part?.archive].map((name) => archiveNamed(name, 0)?.time);
+  const [deletedTime, backupTime] = [volume, part?.archive].map((name) => parseArchiveName(name, 0)?.time);
   return part?.archive === undefined || (deletedTime ?? 0) > (backupTime ?? 0);
 }
 
@@ -94,7 +94,7 @@ function castsDoubt(volume: string | undefined, { part }: GuestRun): boolean {
  * Parses the VMID and time in an archive's name: `vzdump-qemu-101-2026_11_29-02_00_00.vma` for a file, in its node's local
  * time, or `vm/101/2026-11-29T02:00:00Z` for a snapshot.
  */
-export function archiveNamed(
+export function parseArchiveName(
   name: string | undefined,
   utcOffset: number,
 ): { readonly vmid: number; readonly time: number } | undefined {

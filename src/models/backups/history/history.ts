@@ -77,7 +77,7 @@ type Fate = 'kept' | 'deleted' | 'pruned' | 'astray' | 'unsure';
  * Returns the errors of a task that still matter. Those about the guest's state, such as being left frozen, end when it
  * stops or restarts.
  */
-export function errorsThatStand(
+export function errorsStillRelevant(
   { task, errors = [] }: Pick<GuestRun, 'task' | 'errors'>,
   { status, uptime }: Guest,
   now: number,

@@ -3,7 +3,7 @@
 import { commaList } from '../../../api/lenient.ts';
 import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
-import { type BackupJob, targetOf } from '../../../pve/backups/read-jobs.ts';
+import { type BackupJob, targetStorageOn } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { retentionText } from '../../../pve/storage/read-storage.ts';
 import { newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
@@ -154,7 +154,7 @@ function candidateOf(job: BackupJob, logged: readonly BackupRun[], guests: reado
 function jobsByTask({ task, target }: Run, candidates: readonly Candidate[]): readonly BackupJob[] {
   if (task.user !== SCHEDULER_USER) return [];
   const possible = candidates.filter(({ job, known }) => {
-    if (target !== undefined && target !== (job.directory ?? targetOf(job, task.node))) return false;
+    if (target !== undefined && target !== (job.directory ?? targetStorageOn(job, task.node))) return false;
     return known.every((other) => !startedTogether(task, other));
   });
   const fitting = possible.filter((candidate) => fitsTaskId(candidate, task));

@@ -3,7 +3,7 @@
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { hasSucceeded, type Task, timeOfTask, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../../pve/tasks/task-types.ts';
-import { archiveNamed } from './fates.ts';
+import { parseArchiveName } from './fates.ts';
 import type { BackupHistory } from './history.ts';
 
 /** A VMID's restores, whatever their result. */
@@ -12,7 +12,7 @@ export function restoresOf({ tasksByGuest }: BackupHistory, vmid: number): reado
 }
 
 /** When a task created the guest, or 0 if none is listed. A later restore can bring back an earlier guest, so that gives 0 too. */
-export function existsSince({ tasksByGuest }: BackupHistory, vmid: number): number {
+export function guestExistsSince({ tasksByGuest }: BackupHistory, vmid: number): number {
   const last = tasksByGuest
     .get(vmid)
     ?.find((task) => isTaskType(task, 'restore') || (isTaskType(task, 'create') && hasSucceeded(task)));
@@ -23,7 +23,7 @@ export function existsSince({ tasksByGuest }: BackupHistory, vmid: number): numb
  * Returns the time from which the backups under a VMID belong to the guest that `removal` removed, or 0 if unknown. That is
  * its creation or, since a clone has no task under its VMID, the removal before it.
  */
-export function existedSince({ tasksByGuest }: BackupHistory, vmid: number, removal: Task | undefined): number {
+export function removedGuestExistedSince({ tasksByGuest }: BackupHistory, vmid: number, removal: Task | undefined): number {
   const changes =
     tasksByGuest
       .get(vmid)
@@ -72,7 +72,7 @@ function restoredTime(
   backupTimes: readonly number[],
 ): number | undefined {
   const utcOffset = history.runs.find(({ log }) => log?.guests.length)?.log?.utcOffset ?? 0;
-  const source = archiveNamed(history.records.get(upid)?.volume, utcOffset);
+  const source = parseArchiveName(history.records.get(upid)?.volume, utcOffset);
   if (source !== undefined && source.vmid !== guest.vmid) return undefined;
   const wasMadeByThisCluster = history.runs.some(
     ({ task }) => source && timeOfTask(task).from <= source.time && wasActiveAfter(task, source.time),

@@ -12,11 +12,11 @@ import { isOtherJobsRun, wasDue } from './due-jobs.ts';
 import type { BackupHistory, BackupRun } from './history.ts';
 
 /** How many runs are tried where a find is unlikely. */
-export const FEW = 3;
+export const SPOT_CHECK_RUNS = 3;
 /** Enough runs to show a schedule, or that a failure lasts. */
-export const SEVERAL = 8;
+export const PATTERN_RUNS = 8;
 /** How far back a lasting failure is followed, such as for a failing guest's last backup if no list shows it. */
-export const MANY = 60;
+export const DEEP_SEARCH_RUNS = 60;
 
 export interface HistoryQuery {
   /** The guests whose last backups are wanted. */
@@ -69,7 +69,7 @@ export function listPossibleRuns(job: BackupJob, runs: readonly BackupRun[]): re
 }
 
 /** Puts the tasks first that began when the job was due, and then those for which no job was. A job in vzdump.cron has no known times. */
-export function dueFirst(job: BackupJob, tasks: readonly Task[], { jobs }: BackupHistory): readonly Task[] {
+export function orderDueFirst(job: BackupJob, tasks: readonly Task[], { jobs }: BackupHistory): readonly Task[] {
   const unscheduled = tasks.filter((task) => !jobs.some((anyJob) => wasDue(anyJob, task)));
   return unique([...tasks.filter((task) => wasDue(job, task)), ...unscheduled, ...tasks]);
 }

@@ -18,25 +18,25 @@ import { MIN_AGE_WITHOUT_JOB } from '../former-schedule.ts';
 import { findDueJobs, groupByStart, isFrequent, wasDue } from './due-jobs.ts';
 import { awaitsFirstRun, isExcludedBy } from './first-run.ts';
 import { type BackupHistory, hostNodesOf, ownRunsOf } from './history.ts';
-import { existsSince } from './lineage.ts';
-import { endedBefore, endedSince, FEW, SEVERAL, type Search, tasksOf } from './log-search.ts';
-import { type GuestGroup, lastKept, laterDeletions } from './logs-for-guests.ts';
+import { guestExistsSince } from './lineage.ts';
+import { endedBefore, endedSince, PATTERN_RUNS, type Search, SPOT_CHECK_RUNS, tasksOf } from './log-search.ts';
+import { type GuestGroup, lastKeptBackupTime, searchDeletions } from './logs-for-guests.ts';
 
 /** The indexes in the list of runs, newest first, that are always sampled. */
 const SAMPLE_INDEXES = [0, 1, 2, 4, 8, 16, 32];
 /** Further positions to sample, as fractions of the list's length. */
 const SAMPLE_FRACTIONS = [0.5, 0.75, 1];
 /** How many recent runs, each at another time of day, are tried for a script's backups. */
-const MAX_SCRIPT_RUNS = 2 * SEVERAL;
+const MAX_SCRIPT_RUNS = 2 * PATTERN_RUNS;
 /** How many of the runs just before a guest's removal are tried one by one. */
-const MAX_RUNS_BEFORE_REMOVAL = 3 * SEVERAL;
+const MAX_RUNS_BEFORE_REMOVAL = 3 * PATTERN_RUNS;
 /** How many starts before a recent backup are read to learn its schedule. */
 const STARTS_FOR_SCHEDULE = 5;
 /** How many runs are followed up by bisection, of those that saved a guest and of those before its exclusion. */
 const MAX_BISECTIONS = 8;
 
 /** Searches for what a script has saved lately and, if backups can't be listed, for what a job used to save. */
-export function formerBackups({ query, guests, runs }: GuestGroup): Search {
+export function searchFormerBackups({ query, guests, runs }: GuestGroup): Search {
   return (history) => {
     const unsavedGuests = guests.filter(
       (guest) => !guest.template && !hasFreshBackup(guest, history) && !isInRunningJob(guest, history),
@@ -56,7 +56,7 @@ export function formerBackups({ query, guests, runs }: GuestGroup): Search {
       const vmids = similarGuests.map(({ vmid }) => vmid);
       return bisectForLastBackups(vmids, likelyRunsOf(similarGuests[0], multiGuestRuns, history), history);
     });
-    return [...singleGuestRuns.slice(0, SEVERAL), ...scriptRuns, ...formerJobRuns];
+    return [...singleGuestRuns.slice(0, PATTERN_RUNS), ...scriptRuns, ...formerJobRuns];
   };
 }
 
@@ -66,24 +66,24 @@ export function formerBackups({ query, guests, runs }: GuestGroup): Search {
  *
  * @param unreachableStorages a backup on one of these doesn't end the search
  */
-export function backupsOfRemoved(vmid: number, unreachableStorages: ReadonlySet<string | undefined>): Search {
+export function searchBackupsOfRemoved(vmid: number, unreachableStorages: ReadonlySet<string | undefined>): Search {
   return (history) => {
     const tasks = history.tasksByGuest.get(vmid) ?? [];
     if (tasks.length === 0)
-      return [...history.byNode.values()].flatMap((runs) => tasksOf(runs).filter(isMultiGuestBackup).slice(0, FEW));
+      return [...history.byNode.values()].flatMap((runs) => tasksOf(runs).filter(isMultiGuestBackup).slice(0, SPOT_CHECK_RUNS));
     const removedAt = tasks.find((task) => isTaskType(task, 'destroy') && hasSucceeded(task))?.start ?? history.now;
     const hostNodes = hostNodesOf(history, vmid, undefined);
     const runsBeforeRemoval = tasksOf(history.runs).filter(
       (task) => isMultiGuestBackup(task) && hostNodes.includes(task.node) && (task.start ?? 0) < removedAt,
     );
     const reachableResults = history.byGuest.get(vmid)?.filter(({ storage }) => !unreachableStorages.has(storage)) ?? [];
-    const since = Math.max(existsSince(history, vmid), lastKept(reachableResults));
+    const since = Math.max(guestExistsSince(history, vmid), lastKeptBackupTime(reachableResults));
     const runs = withoutFrequentRuns(endedSince(since, runsBeforeRemoval), history);
     const manualRuns = endedSince(since, tasks).filter((task) => isTaskType(task, 'backup') && hasSucceeded(task));
-    const deletions = laterDeletions(history, vmid)?.(history) ?? [];
+    const deletions = searchDeletions(history, vmid)?.(history) ?? [];
     return [
       ...deletions,
-      ...manualRuns.slice(0, SEVERAL),
+      ...manualRuns.slice(0, PATTERN_RUNS),
       ...runs.slice(0, MAX_RUNS_BEFORE_REMOVAL),
       ...bisectForLastBackups([vmid], runs, history),
     ];
@@ -91,7 +91,7 @@ export function backupsOfRemoved(vmid: number, unreachableStorages: ReadonlySet<
 }
 
 function hasFreshBackup(guest: Guest, history: BackupHistory): boolean {
-  return history.now - lastKept(ownRunsOf(history, guest)) <= MIN_AGE_WITHOUT_JOB;
+  return history.now - lastKeptBackupTime(ownRunsOf(history, guest)) <= MIN_AGE_WITHOUT_JOB;
 }
 
 /** Whether a job selects the guest, and has had its chance to back it up. */
@@ -178,5 +178,5 @@ function sampleRuns(runs: readonly Task[]): readonly Task[] {
   const starts = groupByStart(runs);
   const indexes = unique([...SAMPLE_INDEXES, ...SAMPLE_FRACTIONS.map((share) => Math.round(share * (starts.length - 1)))]);
   const tasks = indexes.toSorted((a, b) => a - b).flatMap((index) => starts[index] ?? []);
-  return tasks.slice(0, FEW * indexes.length);
+  return tasks.slice(0, SPOT_CHECK_RUNS * indexes.length);
 }

@@ -3,7 +3,7 @@
  * backups, because the logs are then the only evidence.
  */
 
-import { type BackupJob, targetOf } from '../../../pve/backups/read-jobs.ts';
+import { type BackupJob, targetStorageOn } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { hasSucceeded, newestTaskFirst, type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { latestPerTimeOfDay } from '../../../pve/tasks/streaks.ts';
@@ -16,19 +16,19 @@ import { findDueJobs, isOtherJobsRun, wasDue } from './due-jobs.ts';
 import { mayHaveRemoved } from './fates.ts';
 import { awaitsFirstRun } from './first-run.ts';
 import { type BackupHistory, type BackupRun, type GuestRun, hostNodesOf, mayHaveSaved, ownRunsOf, runsOn } from './history.ts';
-import { existsSince } from './lineage.ts';
+import { guestExistsSince } from './lineage.ts';
 
 import {
-  dueFirst,
+  DEEP_SEARCH_RUNS,
   endedBefore,
   endedSince,
-  FEW,
   type HistoryQuery,
   isReadRunOf,
   listPossibleRuns,
-  MANY,
-  SEVERAL,
+  orderDueFirst,
+  PATTERN_RUNS,
   type Search,
+  SPOT_CHECK_RUNS,
   tasksOf,
 } from './log-search.ts';
 
@@ -45,7 +45,7 @@ export interface GroupInJob extends GuestGroup {
   readonly job: BackupJob;
 }
 
-export function groupGuests(history: BackupHistory, query: HistoryQuery): readonly GuestGroup[] {
+export function groupGuestsByRuns(history: BackupHistory, query: HistoryQuery): readonly GuestGroup[] {
   return [...groupBy(query.guests, (guest) => listRunsOf(guest, history, query))].map(([runs, guests]) => ({
     query,
     guests,
@@ -57,7 +57,7 @@ export function groupGuests(history: BackupHistory, query: HistoryQuery): readon
 function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: HistoryQuery): readonly Task[] {
   const hostNodes = hostNodesOf(history, guest.vmid, guest.node);
   // The creation time is ignored if backups can be listed, because a search then ends after a log or two anyway.
-  const created = lacksList ? existsSince(history, guest.vmid) : 0;
+  const created = lacksList ? guestExistsSince(history, guest.vmid) : 0;
   const hasOwnRuns = history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'backup'));
   const isReused = history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'destroy'));
   const runs =
@@ -70,7 +70,7 @@ function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: History
   if (created === 0) return runs;
   const countSinceCreation = runs.findLastIndex((task) => wasActiveAfter(task, created)) + 1;
   // If its VMID was used before, a few earlier runs show that the backups under it are another guest's.
-  return takeNewest(runs, countSinceCreation + (isReused ? FEW : 0));
+  return takeNewest(runs, countSinceCreation + (isReused ? SPOT_CHECK_RUNS : 0));
 }
 
 /** Cached, so that equal slices are the same array: guests are grouped by its identity. */
@@ -81,7 +81,7 @@ function listMultiGuestRuns(runs: readonly BackupRun[]): readonly Task[] {
 }
 
 /** The time of the newest backup that can still exist, or 0. */
-export function lastKept(results: readonly GuestRun[]): number {
+export function lastKeptBackupTime(results: readonly GuestRun[]): number {
   return results.find(({ fate }) => fate === 'kept')?.time ?? 0;
 }
 
@@ -105,18 +105,18 @@ function findMissingBackups(group: GroupInJob, history: BackupHistory): readonly
   const { job, guests, query } = group;
   const since = dueSince(group, history);
   return guests.flatMap((guest) => {
-    const target = job.directory ?? targetOf(job, guest.node);
+    const target = job.directory ?? targetStorageOn(job, guest.node);
     const results = ownRunsOf(history, guest).filter(({ storage }) => target === undefined || storage === target);
-    const last = lastKept(results);
+    const last = lastKeptBackupTime(results);
     if (last >= since || awaitsFirstRun(history, job, guest)) return [];
     return { guest, last, isFailing: results.some(({ ok }) => !ok), restsOnLogs: query.unlisted?.has(target) === true };
   });
 }
 
 /** Searches for a job's last backup of each guest. The runs that other jobs account for aren't read. */
-export function lastBackupsBy(group: GroupInJob, initialHistory: BackupHistory): Search {
+export function searchLastJobBackups(group: GroupInJob, initialHistory: BackupHistory): Search {
   const { job } = group;
-  const likeliest = dueFirst(job, group.runs, initialHistory);
+  const likeliest = orderDueFirst(job, group.runs, initialHistory);
   const nodes = unique(group.runs.map(({ node }) => node));
   return (history) => {
     const missing = findMissingBackups(group, history);
@@ -140,11 +140,11 @@ function chooseRuns(missing: MissingBackup, runs: readonly Task[], group: GroupI
   const older = endedBefore(dueSince(group, history), runs);
   if (missing.restsOnLogs) {
     // Only a log can date its last backup. If it is failing, that is likeliest in a run that succeeded, and can lie far back.
-    const depth = missing.isFailing ? MANY : 2 * SEVERAL;
-    return [...recent, ...older.filter(hasSucceeded).slice(0, FEW), ...older.slice(0, depth)];
+    const depth = missing.isFailing ? DEEP_SEARCH_RUNS : 2 * PATTERN_RUNS;
+    return [...recent, ...older.filter(hasSucceeded).slice(0, SPOT_CHECK_RUNS), ...older.slice(0, depth)];
   }
   // The list has its backups, so the logs need only show why the job fails, and whether that lasts.
-  if (missing.isFailing) return [...recent, ...older.slice(0, FEW)];
+  if (missing.isFailing) return [...recent, ...older.slice(0, SPOT_CHECK_RUNS)];
   const nodes = unique(recent.map(({ node }) => node));
   const nodesWithReadRun = nodes.filter((node) =>
     runsOn(history, node).some((run) => run.log?.command && isReadRunOf(group.job, run)),
@@ -156,25 +156,25 @@ function chooseRuns(missing: MissingBackup, runs: readonly Task[], group: GroupI
  * Searches a job's runs on all nodes for the backups that are still missing, because HA moves the guests of a dead node
  * without a task there. A few more runs show which guests the job selected last, and that it isn't new.
  */
-export function backupsElsewhere(group: GroupInJob): Search {
+export function searchOtherNodes(group: GroupInJob): Search {
   const { job } = group;
   return (history) => {
     const missing = findMissingBackups(group, history);
     const [first] = missing;
     if (first === undefined) return [];
     const possibleRuns = endedSince(
-      existsSince(history, first.guest.vmid),
-      dueFirst(job, listPossibleRuns(job, history.runs), history),
+      guestExistsSince(history, first.guest.vmid),
+      orderDueFirst(job, listPossibleRuns(job, history.runs), history),
     );
     const recent = endedSince(dueSince(group, history), possibleRuns);
     const isJobKnown = history.runs.some((run) => run.log?.command && isReadRunOf(job, run));
-    const forSelection = isJobKnown ? [] : recent.filter((task) => wasDue(job, task)).slice(0, FEW);
+    const forSelection = isJobKnown ? [] : recent.filter((task) => wasDue(job, task)).slice(0, SPOT_CHECK_RUNS);
     if (!first.restsOnLogs) return forSelection;
     // For a moment after a move, a guest still shows its former uptime. Only a logged failure proves where it was.
     const beforeMove = recent.filter((task) =>
       missing.some(({ guest, isFailing }) => !isFailing || mayHaveSaved(task, guest, history.now)),
     );
-    return [...forSelection, ...beforeMove, ...endedBefore(dueSince(group, history), possibleRuns).slice(0, FEW)];
+    return [...forSelection, ...beforeMove, ...endedBefore(dueSince(group, history), possibleRuns).slice(0, SPOT_CHECK_RUNS)];
   };
 }
 
@@ -182,25 +182,25 @@ export function backupsElsewhere(group: GroupInJob): Search {
  * Searches for a few backups by hand or by a script, which can be newer than the jobs'. Without a list, they also show a
  * second copy.
  */
-export function backupsByHand({ query, guests, runs }: GuestGroup): Search {
+export function searchManualBackups({ query, guests, runs }: GuestGroup): Search {
   const singleGuestRuns = runs.filter((task) => task.id !== undefined && hasSucceeded(task));
   return (history) => {
-    const allSavedAt = Math.min(...guests.map((guest) => lastKept(ownRunsOf(history, guest))));
+    const allSavedAt = Math.min(...guests.map((guest) => lastKeptBackupTime(ownRunsOf(history, guest))));
     const weekAgo = history.now - UNKNOWN_SCHEDULE;
     const newerSince = Math.max(allSavedAt, weekAgo);
     const manualRuns = endedSince(query.lacksList ? Math.min(allSavedAt, weekAgo) : newerSince, singleGuestRuns);
-    const newest = endedSince(newerSince, runs.slice(0, FEW));
+    const newest = endedSince(newerSince, runs.slice(0, SPOT_CHECK_RUNS));
     // A list shows what a job made while the guest was still in it, so only the unscheduled runs can add anything.
     const scheduledRuns = findDueJobs(
       newest.filter(hasSucceeded),
       query.lacksList ? [] : history.jobs.filter(({ enabled }) => enabled),
     );
-    return [...newest.filter((task) => !scheduledRuns.has(task)), ...latestPerTimeOfDay(manualRuns).slice(0, FEW)];
+    return [...newest.filter((task) => !scheduledRuns.has(task)), ...latestPerTimeOfDay(manualRuns).slice(0, SPOT_CHECK_RUNS)];
   };
 }
 
 /** Searches the deletions that may have removed a guest's known backups. Returns undefined if the guest has had none. */
-export function laterDeletions({ tasksByGuest }: BackupHistory, vmid: number): Search | undefined {
+export function searchDeletions({ tasksByGuest }: BackupHistory, vmid: number): Search | undefined {
   const deletions = tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'delete-volume')) ?? [];
   if (deletions.length === 0) return undefined;
   return (history) => {

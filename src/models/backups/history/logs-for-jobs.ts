@@ -9,24 +9,34 @@ import { DAY } from '../../../util/time/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
 import { isOtherJobsRun } from './due-jobs.ts';
 import { type BackupHistory, type BackupRun, runsOn } from './history.ts';
-import { recoveryOf } from './job-results.ts';
+import { findRecoveringRun } from './job-results.ts';
 
-import { dueFirst, endedSince, FEW, isReadRunOf, listPossibleRuns, MANY, SEVERAL, type Search, tasksOf } from './log-search.ts';
+import {
+  DEEP_SEARCH_RUNS,
+  endedSince,
+  isReadRunOf,
+  listPossibleRuns,
+  orderDueFirst,
+  PATTERN_RUNS,
+  type Search,
+  SPOT_CHECK_RUNS,
+  tasksOf,
+} from './log-search.ts';
 
 /** Searches a node's last run, and several of those that failed in the last day. */
-export function latestRunsOn(node: string): Search {
+export function searchLatestRuns(node: string): Search {
   return (history) => {
     const ended = endedSince(history.now - UNKNOWN_SCHEDULE, tasksOf(finishedRunsOn(history, node)));
     const failed = endedSince(history.now - DAY, ended).filter(({ state }) => state === 'failed');
-    return [...ended.slice(0, 1), ...failed.slice(0, SEVERAL)];
+    return [...ended.slice(0, 1), ...failed.slice(0, PATTERN_RUNS)];
   };
 }
 
 /** Searches for a job's last run on a node, whatever its result, as far back as its schedule allows. */
-export function lastRunOf(job: BackupJob, node: string): Search {
+export function searchLastJobRun(job: BackupJob, node: string): Search {
   return (history) => {
     const recent = runsOn(history, node).filter(({ task }) => wasActiveAfter(task, history.now - allowedAge(job)));
-    return recent.some((run) => isReadRunOf(job, run)) ? [] : dueFirst(job, listPossibleRuns(job, recent), history);
+    return recent.some((run) => isReadRunOf(job, run)) ? [] : orderDueFirst(job, listPossibleRuns(job, recent), history);
   };
 }
 
@@ -35,7 +45,7 @@ export function lastRunOf(job: BackupJob, node: string): Search {
  *
  * @param vmid if given, a job that failed only on other guests isn't pursued
  */
-export function runsSinceLastSuccess(job: BackupJob, node: string, vmid: number | undefined): Search {
+export function searchJobFailures(job: BackupJob, node: string, vmid: number | undefined): Search {
   return (history) => {
     const runs = finishedRunsOn(history, node).filter((run) => !isOtherJobsRun(run, job));
     const jobRuns = runs.filter((run) => isReadRunOf(job, run));
@@ -48,17 +58,17 @@ export function runsSinceLastSuccess(job: BackupJob, node: string, vmid: number 
     if (failed.length === 0) return [];
     const guestsInScope = history.guests.filter((guest) => guest.node === node && (vmid === undefined || guest.vmid === vmid));
     const hasGuestsOnNode = guestsInScope.some((guest) => jobSelects(job, guest) !== false);
-    return [...endedSince(history.now - allowedAge(job), failed), ...(hasGuestsOnNode ? failed.slice(0, SEVERAL) : [])];
+    return [...endedSince(history.now - allowedAge(job), failed), ...(hasGuestsOnNode ? failed.slice(0, PATTERN_RUNS) : [])];
   };
 }
 
 /** Follows a failing job back, one period at a time, until several of its failures have been read. */
 function listRestOfStreak(job: BackupJob, runs: readonly BackupRun[]): readonly Task[] {
-  const failures = tasksOf(runs.filter((run) => isReadRunOf(job, run))).slice(0, SEVERAL);
+  const failures = tasksOf(runs.filter((run) => isReadRunOf(job, run))).slice(0, PATTERN_RUNS);
   const oldest = failures.at(-1)?.start ?? 0;
-  if (failures.length < SEVERAL) return endedSince(oldest - allowedAge(job), tasksOf(runs));
+  if (failures.length < PATTERN_RUNS) return endedSince(oldest - allowedAge(job), tasksOf(runs));
   // Further back, the task list gives the length of the streak, unless several jobs can be meant.
-  const ambiguousRuns = runs.slice(0, MANY).filter(({ jobs }) => jobs.length > 1 && jobs.includes(job));
+  const ambiguousRuns = runs.slice(0, DEEP_SEARCH_RUNS).filter(({ jobs }) => jobs.length > 1 && jobs.includes(job));
   return [...endedSince(oldest, tasksOf(runs)), ...tasksOf(ambiguousRuns)];
 }
 
@@ -72,16 +82,16 @@ function finishedRunsOn(history: BackupHistory, node: string): readonly BackupRu
 }
 
 /** Searches a failed run, and then the earliest and the latest successes on its node that may have made up for it. */
-export function repeatsOf(streak: Streak): Search {
+export function searchRecovery(streak: Streak): Search {
   const { last, recovery } = streak;
   return (history) => {
     if (!history.records.has(last.upid)) return [last];
-    if (history.records.has(recoveryOf(history, streak)?.upid ?? '')) return [];
+    if (history.records.has(findRecoveringRun(history, streak)?.upid ?? '')) return [];
     const laterSuccesses = endedSince(last.end ?? 0, tasksOf(runsOn(history, last.node))).filter(hasSucceeded);
     return [
-      ...laterSuccesses.slice(-FEW).reverse(),
+      ...laterSuccesses.slice(-SPOT_CHECK_RUNS).reverse(),
       ...(recovery === undefined ? [] : [recovery]),
-      ...laterSuccesses.slice(0, FEW),
+      ...laterSuccesses.slice(0, SPOT_CHECK_RUNS),
     ];
   };
 }

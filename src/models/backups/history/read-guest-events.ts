@@ -9,9 +9,9 @@ import { FAILURES, hasSucceeded, type Task, wasActiveAfter } from '../../../pve/
 import { isSameTimeOfDay } from '../../../pve/tasks/streaks.ts';
 import { isMultiGuestBackup } from '../../../pve/tasks/task-types.ts';
 import { unique } from '../../../util/collections/unique.ts';
-import { deletedFrom } from './fates.ts';
+import { parseDeletionTarget } from './fates.ts';
 import { type BackupHistory, type BackupRun, type GuestRun, hostNodesOf, lacksWholeLog, runsOn } from './history.ts';
-import { endedSince, FEW, type Search, tasksOf } from './log-search.ts';
+import { endedSince, type Search, SPOT_CHECK_RUNS, tasksOf } from './log-search.ts';
 import { readBackupHistory } from './read-history.ts';
 
 /** Maximum number of runs whose logs are searched for the guest. */
@@ -86,7 +86,7 @@ function listJobRuns(history: BackupHistory, { vmid, guest, wantsAll, isInScope 
 }
 
 function listDeletions({ tasksByGuest }: BackupHistory, { vmid, isInScope }: EventScope): readonly Task[] {
-  return tasksByGuest.get(vmid)?.filter((task) => deletedFrom(task) !== undefined && isInScope(task)) ?? [];
+  return tasksByGuest.get(vmid)?.filter((task) => parseDeletionTarget(task) !== undefined && isInScope(task)) ?? [];
 }
 
 /** Returns the failed runs that have no result for the guest, but may have been meant to save it. */
@@ -106,7 +106,7 @@ function listLaterSuccesses(history: BackupHistory, scope: EventScope): readonly
   const successes = endedSince(unclearRun.task.end ?? 0, tasksOf(runsOn(history, scope.guest.node)))
     .filter(isMultiGuestBackup)
     .filter(hasSucceeded);
-  return unique([...successes.filter((task) => isSameTimeOfDay(task, unclearRun.task)), ...successes]).slice(0, FEW);
+  return unique([...successes.filter((task) => isSameTimeOfDay(task, unclearRun.task)), ...successes]).slice(0, SPOT_CHECK_RUNS);
 }
 
 /**

@@ -21,15 +21,15 @@ import { MAX_BACKUP_LINES, readBackupLog, type TaskRecord } from '../../../pve/b
 import { readVisibleJobs } from '../../../pve/backups/read-jobs.ts';
 import { type Inventory, isOnline, onlineNodes } from '../../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions } from '../../../pve/storage/read-storage.ts';
-import { ALL_TASKS } from '../../../pve/tasks/read-kept-since.ts';
+import { ALL_TASKS_LIMIT } from '../../../pve/tasks/read-kept-since.ts';
 import { newestTaskFirst, readClusterTasks, readTasks, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { unique } from '../../../util/collections/unique.ts';
 import { LIMIT_MS } from '../../../util/time/limits.ts';
 import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
-import { historyBuilder } from './build-history.ts';
+import { createHistoryBuilder } from './build-history.ts';
 import type { BackupHistory, HistorySources } from './history.ts';
 import type { HistoryQuery, Search } from './log-search.ts';
-import { searchesFor } from './logs-to-read.ts';
+import { planSearchStages } from './logs-to-read.ts';
 
 /** Maximum number of logs per node. A script makes a run for each guest. */
 const MAX_LOGS = 150;
@@ -62,7 +62,11 @@ export async function readBackupHistory(
 /** Lists a node's tasks of all types, because the API filters by one type at a time, and a node reads its whole list anyway. */
 const listTasks = oncePerCall(
   async (call: Call, node: string, inventory: Inventory, ms: number) => {
-    const read = readTasks(call, inventory, { node, perNode: ALL_TASKS, completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE });
+    const read = readTasks(call, inventory, {
+      node,
+      perNode: ALL_TASKS_LIMIT,
+      completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE,
+    });
     const list = await attemptPart(withTimeoutUnlessReport(call, ms), 'the list of backup tasks', read, { node });
     // Without this privilege, the list has only the token's own tasks.
     const auditPrivilege =
@@ -117,9 +121,9 @@ async function runSearches(
   query: HistoryQuery,
 ): Promise<Reading<BackupHistory>> {
   const reader = createLogReader(call, inventory);
-  const buildHistory = historyBuilder(sources);
+  const buildHistory = createHistoryBuilder(sources);
   let history = buildHistory(reader.records);
-  const stages = searchesFor(history, query);
+  const stages = planSearchStages(history, query);
   let activeSearches: readonly Search[] = [];
   for (let round = 0; ; round += 1) {
     const logsPerSearch = 1 + Math.floor(round / ROUNDS_PER_STEP);

@@ -86,7 +86,7 @@ export function groupsOf(listing: ServerListing, guest: GuestId): readonly Serve
 /** The backups on the joined storages. */
 export function listedCopies(listing: ServerListing): readonly BackupCopy[] {
   return listing.joined.flatMap(({ storage, listed }) =>
-    [...listed.groups.values()].flatMap((group) => copiesIn(listing, group, storage, otherOwnerOf(listing, group))),
+    [...listed.groups.values()].flatMap((group) => groupToCopies(listing, group, storage, otherOwnerOf(listing, group))),
   );
 }
 
@@ -95,14 +95,14 @@ export function otherOwnerOf(listing: ServerListing, group: ServerGroup): string
   const visited = new Set<ServerGroup>();
   let current: ServerGroup | undefined = group;
   while (current !== undefined && !visited.has(current)) {
-    if (isWrittenBy(listing, current)) return undefined;
+    if (clusterWritesTo(listing, current)) return undefined;
     visited.add(current);
     current = listing.copiesOf(current).origin?.group;
   }
   return group.owner;
 }
 
-export function isWrittenBy({ joined }: ServerListing, group: ServerGroup): boolean {
+export function clusterWritesTo({ joined }: ServerListing, group: ServerGroup): boolean {
   return joined.some(({ listed, username }) => canWrite(username, group) && placeKey(listed) === placeKey(group));
 }
 
@@ -112,7 +112,7 @@ export function canWrite(username: string | undefined, { owner }: Group): boolea
 }
 
 /** Converts a group to copies, newest first. Proxmox VE's guests are the VMs and containers with a numeric id. */
-export function copiesIn(
+export function groupToCopies(
   listing: ServerListing,
   group: ServerGroup,
   storage: string,

@@ -6,7 +6,7 @@
 import { inSentence } from '../../../answer/units.ts';
 import { withTimeout } from '../../../api/call.ts';
 import { attemptReading, mergeGaps, NO_GAPS, type Reading, truncationGaps, unreadGaps, withGaps } from '../../../api/reading.ts';
-import { backupServersOf, labelled } from '../../../pbs/api/call.ts';
+import { backupServersOf, labelledWithServer } from '../../../pbs/api/call.ts';
 import { serversMatching } from '../../../pbs/api/read-identity.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';
 import { visibilityGaps, visibleGroupsAt } from '../../../pbs/datastores/read-datastores.ts';
@@ -16,7 +16,7 @@ import type { Call } from '../../../pve/api/call.ts';
 import { readStorageDefinitions, type ServerReference } from '../../../pve/storage/read-storage.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { knownGroupsOf } from '../../backup-server/copies.ts';
-import { type CopyRoute, type ServerPlace, type SyncSetup, sourceOf } from '../../backup-server/copy-routes.ts';
+import { type CopyRoute, type ServerPlace, type SyncSetup, syncSourceOf } from '../../backup-server/copy-routes.ts';
 import {
   isKnownAt,
   type ListedServer,
@@ -25,7 +25,7 @@ import {
   type ServerSetup,
 } from '../../backup-server/read-servers.ts';
 import { canWrite, type JoinedStorage, type ListedNamespace, listingWith, type ServerListing, siteAt } from './listing.ts';
-import { configured, placeKey, sourcesOf, targetsOf } from './mirrors.ts';
+import { listSyncSources, listSyncTargets, placeKey, toConfiguredPlace } from './mirrors.ts';
 
 /**
  * The part of a call's remaining time that the servers get; the cluster needs the rest if they fail. A server that is off is
@@ -71,7 +71,7 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
   const namespaces = new Map(readings.flatMap(({ data }) => data.map((listed) => [placeKey(listed), listed])));
 
   const joinReadings = matches.map((match) => joinStorage(match, namespaces, routes));
-  const syncTargetsLast = ({ listed }: JoinedStorage): number => (sourcesOf(listed, routes).length > 0 ? 1 : 0);
+  const syncTargetsLast = ({ listed }: JoinedStorage): number => (listSyncSources(listed, routes).length > 0 ? 1 : 0);
   const joined = joinReadings.flatMap(({ data }) => data ?? []).sort((a, b) => syncTargetsLast(a) - syncTargetsLast(b));
   const unjoinedStorages = storages.filter((candidate) => !joined.some(({ storage }) => storage === candidate.storage));
   const trustedMatches = matches.filter((match, index) => !match.needsProof || joinReadings[index]?.data !== undefined);
@@ -81,7 +81,7 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
     backupTargets: uniquePlaces(trustedMatches.map(({ place }) => place)).map((place) => ({
       place,
       listed: listedAt(place),
-      mirrors: targetsOf(place, routes).flatMap((target) => listedAt(target) ?? []),
+      mirrors: listSyncTargets(place, routes).flatMap((target) => listedAt(target) ?? []),
     })),
     unjoined: new Map(unjoinedStorages.map(({ storage, reference }) => [storage, siteOf(reference, trustedMatches)])),
     seesCopyJobs: showsAllCopyJobs,
@@ -98,9 +98,11 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
 
 /** Returns the storages' places, the places that these are synced to, and the other sources of those. */
 function listRelevantPlaces(matches: readonly Match[], routes: readonly CopyRoute[]): readonly ServerPlace[] {
-  const targets = matches.flatMap(({ place }) => targetsOf(place, routes));
+  const targets = matches.flatMap(({ place }) => listSyncTargets(place, routes));
   // The other sources of a target show which of its groups may be of other guests.
-  const sources = targets.flatMap((target) => sourcesOf(target, routes).flatMap((source) => configured(source) ?? []));
+  const sources = targets.flatMap((target) =>
+    listSyncSources(target, routes).flatMap((source) => toConfiguredPlace(source) ?? []),
+  );
   return uniquePlaces([...matches.map(({ place }) => place), ...targets, ...sources]);
 }
 
@@ -163,7 +165,7 @@ function joinStorage(
   const listed = namespaces.get(placeKey(place));
   if (listed === undefined) return withGaps(undefined);
   // A synced copy on a server with the same certificate has the same groups, but under the owner that its job gives them.
-  const syncOwners = routes.filter((route) => sourceOf(route, place) !== undefined).map(({ job }) => job.owner);
+  const syncOwners = routes.filter((route) => syncSourceOf(route, place) !== undefined).map(({ job }) => job.owner);
   if (needsProof && ![...listed.groups.values()].some((group) => canWrite(username, group) && !syncOwners.includes(group.owner)))
     return leaveUnjoined(`storage ${storage} may be on backup server ${place.server}, but its user has made no backups there`);
   return withGaps({ storage, username, listed });
@@ -200,5 +202,10 @@ function namespacesOn(server: ListedServer, places: readonly ServerPlace[]): Rea
   }));
   const hidden = serverPlaces.map((place) => visibilityGaps(rights, place));
   const missing = unreadGaps(unlisted.length > 0, `${inSentence(unlisted)} is missing or hidden`);
-  return withGaps(listed, labelled(mergeGaps(...hidden, missing), server.server), server.gaps.datastores, server.gaps.groups);
+  return withGaps(
+    listed,
+    labelledWithServer(mergeGaps(...hidden, missing), server.server),
+    server.gaps.datastores,
+    server.gaps.groups,
+  );
 }

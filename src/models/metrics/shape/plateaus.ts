@@ -43,7 +43,7 @@ const CEILING_TOLERANCE = 0.1;
 const MIN_DIP_SECONDS = 3 * MINUTE;
 
 /** Finds the end of an activity that was steady. */
-export function haltOf(samples: readonly Sample[], minActiveLevel: number): Plateau | undefined {
+export function findHalt(samples: readonly Sample[], minActiveLevel: number): Plateau | undefined {
   const whole = periodOf(samples);
   const steadyAt = whole.from + Math.max(STEADY_SECONDS, lengthOf(whole) * STEADY_SHARE);
   const usual = median(averagesOf(samples.filter(({ from }) => from < steadyAt)));
@@ -67,7 +67,7 @@ function findPauses(samples: readonly Sample[], usual: number): readonly (readon
 }
 
 /** Returns the plateau if the series has stayed at the ceiling since its last dip, in at least three samples out of four. */
-export function plateauAt(samples: readonly Sample[], ceiling: Ceiling): Plateau | undefined {
+export function findPlateauAtCeiling(samples: readonly Sample[], ceiling: Ceiling): Plateau | undefined {
   const isOffCeiling = ({ average }: Sample): boolean => Math.abs(average / ceiling.level - 1) > CEILING_TOLERANCE;
   const lastDip = runsOf(samples, isOffCeiling).findLast((run) => lengthOf(periodOf(run)) >= MIN_DIP_SECONDS) ?? [];
   const sinceDip = samples.filter(({ from }) => from >= periodOf(lastDip).to);

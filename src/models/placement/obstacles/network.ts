@@ -97,7 +97,7 @@ function bridgeDown(link: Link, onTarget: GuestOnTarget): string | undefined {
 const vlansByBridge = new WeakMap<NodeInterface, Map<number, boolean>>();
 
 /** Whether a bridge passes a VLAN. Only a VLAN-aware bridge filters, and VLAN 1 is its untagged one. */
-export function carries(bridge: NodeInterface | undefined, vlan: number): boolean {
+export function carriesVlan(bridge: NodeInterface | undefined, vlan: number): boolean {
   if (bridge?.vlanAware !== true || bridge.vids === undefined || vlan === 1) return true;
   const cache = vlansByBridge.get(bridge) ?? new Map<number, boolean>();
   if (!cache.has(vlan)) {
@@ -110,8 +110,8 @@ export function carries(bridge: NodeInterface | undefined, vlan: number): boolea
 function missingVlans(link: Link, onTarget: GuestOnTarget): string | undefined {
   const { here: sourceBridge } = link;
   const targetBridge = bridgeOn(link, onTarget);
-  if (targetBridge?.vids === sourceBridge?.vids || link.vlans.every((vlan) => carries(targetBridge, vlan))) return undefined;
-  const lostVlans = link.vlans.filter((vlan) => !carries(targetBridge, vlan) && carries(sourceBridge, vlan));
+  if (targetBridge?.vids === sourceBridge?.vids || link.vlans.every((vlan) => carriesVlan(targetBridge, vlan))) return undefined;
+  const lostVlans = link.vlans.filter((vlan) => !carriesVlan(targetBridge, vlan) && carriesVlan(sourceBridge, vlan));
   return lostVlans.length === 0
     ? undefined
     : `${link.bridge} on ${onTarget.host.node} doesn't carry VLAN ${shortList(lostVlans)}`;

@@ -8,7 +8,7 @@ import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { oneLine } from '../../../redact/plain-text.ts';
 import { snippetsOf } from '../../storage-map/storage-map.ts';
-import { cpusToStart, isNeeded } from '../guest-dependencies.ts';
+import { cpusToStart, isEssentialDisk } from '../guest-dependencies.ts';
 import type { Host, Model, StorageFacts } from '../model.ts';
 import { linksOf } from './links.ts';
 
@@ -85,7 +85,7 @@ export function parseGuest(model: Model, guest: Guest, config: GuestConfig) {
  * Returns a cache key of all that the tables of a target read when they judge a recovery. Guests of one node with the same
  * key meet the same obstacles. Undefined for a guest with replicas or devices, which no other guest shares.
  */
-export function needsKey({
+export function recoveryCacheKey({
   sharedStorages,
   localStorages,
   links,
@@ -105,7 +105,7 @@ export function isInUse({ isCurrent, kind }: Volume): boolean {
 
 /** The local disks whose data a start elsewhere needs. Linked clones are judged by themselves. */
 export function localDisks(needed: readonly Volume[]): readonly Volume[] {
-  return needed.filter((volume) => volume.isLocal && isNeeded(volume) && volume.cloneOf === undefined);
+  return needed.filter((volume) => volume.isLocal && isEssentialDisk(volume) && volume.cloneOf === undefined);
 }
 
 /** Returns a VM's CPU type, or `none` for a container. */

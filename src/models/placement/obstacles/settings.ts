@@ -7,7 +7,7 @@ import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { MappingEntry } from '../../../pve/nodes/read-mappings.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
 import { snippetsOf } from '../../storage-map/storage-map.ts';
-import { type Evidence, forEachOf, ifAny, type Rule, type RuleTest } from '../verdict.ts';
+import { describeIfAny, type Evidence, evidencePerItem, type Rule, type RuleTest } from '../verdict.ts';
 import { passesHostCpu } from './cpu.ts';
 import { unknownSettings } from './known-settings.ts';
 import { keysOf, type ParsedGuest } from './parsed-guest.ts';
@@ -21,7 +21,7 @@ function hasSetting(key: RegExp, reason: string, value = /^/): RuleTest<ParsedGu
   return ({ config }) => {
     const keys: string[] = [];
     for (const [name, text] of config.values) if (key.test(name) && value.test(text)) keys.push(name);
-    return ifAny(keys, () => `${keys.join(', ')}: ${reason}`);
+    return describeIfAny(keys, () => `${keys.join(', ')}: ${reason}`);
   };
 }
 
@@ -45,7 +45,7 @@ export const SETTING_RULES: readonly Rule<ParsedGuest>[] = [
   ],
   ['settings', 'unknown', 'unknown', 'unknown', hasSetting(/^numa\d+$/, "bound to this node's NUMA layout", /\bhostnodes=/)],
   ['settings', 'unknown', 'unknown', 'unknown', hasSetting(/^rng\d+$/, 'needs a hardware random generator', /\/dev\/hwrng/)],
-  ['settings', 'unknown', 'unknown', 'unknown', ({ config }) => ifAny(unknownSettings(config), unknownSettingsText)],
+  ['settings', 'unknown', 'unknown', 'unknown', ({ config }) => describeIfAny(unknownSettings(config), unknownSettingsText)],
   ['snippets', 'unknown', 'unknown', 'unknown', localSnippets],
   ['hugepages', 'yes', 'yes', 'yes', hasSetting(/^hugepages$/, 'the target needs enough free hugepages')],
   ['CPU type', 'yes', 'yes', 'yes', hostCpu],
@@ -66,7 +66,7 @@ function hostDevices({ config, devices }: ParsedGuest): Evidence | undefined {
     ...devices.filter(({ mapping }) => mapping === undefined),
     ...(config.values.has('ivshmem') ? [{ key: 'ivshmem' }] : []),
   ];
-  return forEachOf(unmappedDevices, (items) => `${keysOf(items)}: passed through without a mapping`);
+  return evidencePerItem(unmappedDevices, (items) => `${keysOf(items)}: passed through without a mapping`);
 }
 
 /**
@@ -75,7 +75,7 @@ function hostDevices({ config, devices }: ParsedGuest): Evidence | undefined {
  */
 function containerDevices({ config, devices }: ParsedGuest): Evidence | undefined {
   const nodeDevices = config.type === 'lxc' ? devices.filter(({ device }) => !ON_EVERY_NODE.test(device)) : [];
-  return forEachOf(nodeDevices, (items) => `${keysOf(items)}: a device of this node`);
+  return evidencePerItem(nodeDevices, (items) => `${keysOf(items)}: a device of this node`);
 }
 
 function rawMounts({ config, model }: ParsedGuest): string | undefined {
@@ -83,11 +83,11 @@ function rawMounts({ config, model }: ParsedGuest): string | undefined {
     .filter(({ key, value }) => key === 'lxc.mount.entry' && !ON_EVERY_NODE.test(value))
     .map(({ value }) => value.split(/\s/)[0] ?? '')
     .filter((source) => storageAt(`${source}/`, model.facts.storages ?? [])?.shared !== true);
-  return ifAny(sources, () => `lxc.mount.entry needs ${sources.join(', ')} on the target`);
+  return describeIfAny(sources, () => `lxc.mount.entry needs ${sources.join(', ')} on the target`);
 }
 
 /** The entries of a device's mapping, one or more for each node; none if the mapping is hidden or wasn't read. */
-export function entriesOf({ model }: ParsedGuest, { key, mapping }: ClaimedDevice): readonly MappingEntry[] {
+export function mappingEntriesOf({ model }: ParsedGuest, { key, mapping }: ClaimedDevice): readonly MappingEntry[] {
   const kind = mappingKind(key);
   return model.facts.mappings?.filter((entry) => entry.id === mapping && entry.kind === kind) ?? [];
 }
@@ -101,11 +101,11 @@ function mappingKind(key: string): MappingEntry['kind'] {
 function offlineMappings(parsed: ParsedGuest): string | undefined {
   const offlineOnlyDevices = parsed.devices.filter((device) => {
     if (device.mapping === undefined) return false;
-    const [entry] = entriesOf(parsed, device);
+    const [entry] = mappingEntriesOf(parsed, device);
     return !device.key.startsWith('hostpci') || (entry !== undefined && entry.liveMigration !== true);
   });
   const names = offlineOnlyDevices.map(({ key, mapping }) => `${key} (${mapping})`);
-  return ifAny(names, () => `${names.join(', ')}: passed through, so the guest can only migrate offline`);
+  return describeIfAny(names, () => `${names.join(', ')}: passed through, so the guest can only migrate offline`);
 }
 
 /** Builds a row's test that applies if the VM has a VNC clipboard, and migrating that live has this verdict. */
@@ -128,7 +128,7 @@ function canMigrateClipboard({ config, model }: ParsedGuest): 'yes' | 'no' | 'un
 function localSnippets(parsed: ParsedGuest): string | undefined {
   const local = snippetsOf(parsed.config).filter(({ storage }) => parsed.model.storages.get(storage)?.shared !== true);
   const keys = [...new Set(local.map(({ key }) => key))];
-  return ifAny(keys, () => `${keys.join(', ')}: not on shared storage, so the file must also exist on the target`);
+  return describeIfAny(keys, () => `${keys.join(', ')}: not on shared storage, so the file must also exist on the target`);
 }
 
 function hostCpu({ cpuType: type }: ParsedGuest): string | undefined {

@@ -5,11 +5,11 @@ import type { HaResource } from '../../../pve/ha/read-ha.ts';
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { QuorumOutcome } from '../fencing.ts';
-import { type HaConstraints, isWanted, preferredNodes } from '../ha-rules.ts';
+import { type HaConstraints, isRequestedToRun, preferredNodes } from '../ha-rules.ts';
 import type { Host, Model } from '../model.ts';
 import { unknownRuleText } from '../rule-status.ts';
 import type { Move } from '../spread.ts';
-import { EVACUATIONS, type Evidence, ifAny, type Rule } from '../verdict.ts';
+import { describeIfAny, EVACUATIONS, type Evidence, type Rule } from '../verdict.ts';
 
 export interface Situation {
   readonly model: Model;
@@ -113,7 +113,7 @@ function noMaster({ resource, model }: Situation): string | undefined {
 }
 
 function requestedOff({ resource }: Situation): string | undefined {
-  return resource && when(!isWanted(resource), `its requested state is ${resource.requested ?? resource.state}`);
+  return resource && when(!isRequestedToRun(resource), `its requested state is ${resource.requested ?? resource.state}`);
 }
 
 function unknownRule({ constraints }: Situation): string | undefined {
@@ -162,7 +162,10 @@ function otherPreferredNodes({ model, guest, constraints }: Situation): readonly
 }
 
 function keptApartText(partners: readonly (readonly [sid: string, rule: string])[]): string | undefined {
-  return ifAny(partners, () => `HA rule ${partners[0]?.[1]} keeps it apart from ${shortList(partners.map(([sid]) => sid))}`);
+  return describeIfAny(
+    partners,
+    () => `HA rule ${partners[0]?.[1]} keeps it apart from ${shortList(partners.map(([sid]) => sid))}`,
+  );
 }
 
 function hasNoOtherNode({ model, guest }: Situation): boolean {
@@ -213,7 +216,7 @@ function movesBack(situation: SituationOnTarget): string | undefined {
 
 function movesPartners({ constraints, resource }: SituationOnTarget): string | undefined {
   const partners = constraints?.together.filter((sid) => sid !== resource?.sid) ?? [];
-  return ifAny(partners, () => `HA would also move ${shortList(partners)}`);
+  return describeIfAny(partners, () => `HA would also move ${shortList(partners)}`);
 }
 
 function noMemoryForRecovery(situation: SituationOnTarget): string | undefined {

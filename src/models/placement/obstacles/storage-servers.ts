@@ -3,7 +3,7 @@
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import { describeServer } from '../../storage-map/map-text.ts';
 import type { ServedStorage } from '../../storage-map/storage-servers.ts';
-import { EVACUATIONS, ifAny, type Rule, type RuleTest } from '../verdict.ts';
+import { describeIfAny, EVACUATIONS, type Rule, type RuleTest } from '../verdict.ts';
 import type { ParsedGuest } from './parsed-guest.ts';
 
 interface GuestAndLosses {
@@ -34,6 +34,8 @@ function needsLostStorage(applies: (served: ServedStorage) => boolean): RuleTest
     const needed = lostStorages.filter(
       (served) => parsed.sharedStorages.includes(served.storage) && served.guest?.vmid !== parsed.guest.vmid && applies(served),
     );
-    return ifAny(needed, () => needed.map((served) => `storage ${served.storage} is ${describeServer(served)}`).join('; '));
+    return describeIfAny(needed, () =>
+      needed.map((served) => `storage ${served.storage} is ${describeServer(served)}`).join('; '),
+    );
   };
 }

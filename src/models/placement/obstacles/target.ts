@@ -4,13 +4,13 @@ import { formatBytes, formatDuration, totalSize } from '../../../answer/units.ts
 import { shortenError } from '../../../logs/error-line.ts';
 import { LASTING_FAILURES } from '../../../pve/ha/replication-status.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
-import { stopOf, stopText } from '../../storage/write-stop.ts';
+import { stopText, worstWriteStop } from '../../storage/write-stop.ts';
 import type { Replica } from '../model.ts';
-import { ifAny, type MoveVerdict, type Rule } from '../verdict.ts';
+import { describeIfAny, type MoveVerdict, type Rule } from '../verdict.ts';
 import { withZfsMargin } from '../zfs-margin.ts';
 import { copiedVolumes, type GuestOnTarget, isReplicable } from './parsed-guest.ts';
-import { entriesOf } from './settings.ts';
-import { transferOf } from './transfer.ts';
+import { mappingEntriesOf } from './settings.ts';
+import { judgeTransfer } from './transfer.ts';
 import { hasSnapshots } from './volumes.ts';
 
 // Columns: topic; whether live migration, offline migration and recovery work if the row applies; test; and the purposes
@@ -76,7 +76,7 @@ function missingForUnusedVolume(onTarget: GuestOnTarget): string | undefined {
 /** Applies if a volume would be copied to a storage whose writes fail to this extent. */
 function failingWrites({ parsed, host }: GuestOnTarget, wantedExtent: 'all' | 'some or maybe'): string | undefined {
   const stop = copiedVolumes(parsed)
-    .flatMap(({ storage = '' }) => stopOf({ storage, nodes: [host.node] }, parsed.model.facts.writeStops) ?? [])
+    .flatMap(({ storage = '' }) => worstWriteStop({ storage, nodes: [host.node] }, parsed.model.facts.writeStops) ?? [])
     .find(({ extent }) => (wantedExtent === 'all' ? extent === 'all' : extent !== 'all'));
   return stop && `storage ${stop.storage} on ${host.node} ${stopText(stop)}`;
 }
@@ -91,7 +91,7 @@ function transferWithVerdict(onTarget: GuestOnTarget, way: 'live' | 'offline', v
   const volumesWithoutStorage = copiedVolumes(onTarget.parsed).filter(
     ({ storage = '' }) => storageState(onTarget, storage) === 'missing',
   );
-  const transfer = volumesWithoutStorage.length === 0 ? undefined : transferOf(onTarget, volumesWithoutStorage, way);
+  const transfer = volumesWithoutStorage.length === 0 ? undefined : judgeTransfer(onTarget, volumesWithoutStorage, way);
   return transfer?.verdict === verdict ? transfer.detail : undefined;
 }
 
@@ -198,16 +198,16 @@ function staleReplica(onTarget: GuestOnTarget): string | undefined {
 
 function mappingsWhere({ parsed }: GuestOnTarget, applies: (nodes: readonly string[]) => boolean): readonly string[] {
   return parsed.devices.flatMap((device) =>
-    device.mapping !== undefined && applies(entriesOf(parsed, device).map(({ node }) => node)) ? [device.mapping] : [],
+    device.mapping !== undefined && applies(mappingEntriesOf(parsed, device).map(({ node }) => node)) ? [device.mapping] : [],
   );
 }
 
 function missingMappings(onTarget: GuestOnTarget): string | undefined {
   const mappings = mappingsWhere(onTarget, (nodes) => nodes.length > 0 && !nodes.includes(onTarget.host.node));
-  return ifAny(mappings, () => `mapping ${mappings.join(', ')} has no entry for ${onTarget.host.node}`);
+  return describeIfAny(mappings, () => `mapping ${mappings.join(', ')} has no entry for ${onTarget.host.node}`);
 }
 
 function unseenMappings(onTarget: GuestOnTarget): string | undefined {
   const mappings = mappingsWhere(onTarget, (nodes) => nodes.length === 0);
-  return ifAny(mappings, () => `can't see whether mapping ${mappings.join(', ')} has an entry for ${onTarget.host.node}`);
+  return describeIfAny(mappings, () => `can't see whether mapping ${mappings.join(', ')} has an entry for ${onTarget.host.node}`);
 }

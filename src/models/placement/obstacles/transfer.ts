@@ -5,8 +5,8 @@ import { atLeast } from '../../../api/release.ts';
 import type { StorageRow } from '../../../pve/inventory/read-inventory.ts';
 import { LUN_PLUGINS } from '../../../pve/inventory/storage-kinds.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
-import { stopOf } from '../../storage/write-stop.ts';
-import { type MoveVerdict, RANK } from '../verdict.ts';
+import { worstWriteStop } from '../../storage/write-stop.ts';
+import { MOVE_VERDICT_RANK, type MoveVerdict } from '../verdict.ts';
 import { type GuestOnTarget, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
 import { contentOf, hasSnapshots, isMirrored } from './volumes.ts';
 
@@ -44,13 +44,13 @@ export interface Transfer {
  *
  * @param volumes those whose storage the target lacks; at least one
  */
-export function transferOf({ parsed, host }: GuestOnTarget, volumes: readonly Volume[], way: 'live' | 'offline'): Transfer {
+export function judgeTransfer({ parsed, host }: GuestOnTarget, volumes: readonly Volume[], way: 'live' | 'offline'): Transfer {
   if (parsed.model.ha?.resources.has(parsed.guest.vmid) === true)
     return { verdict: 'no', detail: `${volumeNames(volumes)}: ${host.node} lacks that storage, and HA can't choose another` };
   const { stoppages, writeStops } = parsed.model.facts;
   const writable = [...host.storages.values()]
     .filter(({ storage }) => !stoppages?.has(storage))
-    .filter(({ storage }) => stopOf({ storage, nodes: [host.node] }, writeStops) === undefined);
+    .filter(({ storage }) => worstWriteStop({ storage, nodes: [host.node] }, writeStops) === undefined);
   const possibleStorages = new Set<string>();
   let unknownTransfer: Transfer | undefined;
   for (const storageVolumes of groupBy(volumes, ({ storage }) => storage).values()) {
@@ -77,7 +77,7 @@ function isOffered({ status, content, plugin }: StorageRow, neededContent: strin
 
 function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: ParsedGuest): MoveVerdict {
   const verdicts = volumes.map((volume) => receives(row, volume, parsed));
-  return verdicts.reduce((worst, verdict) => (RANK[verdict] > RANK[worst] ? verdict : worst), 'yes');
+  return verdicts.reduce((worst, verdict) => (MOVE_VERDICT_RANK[verdict] > MOVE_VERDICT_RANK[worst] ? verdict : worst), 'yes');
 }
 
 function receives({ plugin = 'unknown' }: StorageRow, volume: Volume, { model }: ParsedGuest): MoveVerdict {

@@ -4,9 +4,9 @@ import { counted, formatBytes, shortList, totalSize } from '../../../answer/unit
 import { volumeName } from '../../../pve/storage/read-guest-volumes.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
-import { isNeeded } from '../guest-dependencies.ts';
-import { type Evidence, forEachOf, ifAny, type Rule, type RuleTest } from '../verdict.ts';
-import { volumeKeys } from '../volume-use.ts';
+import { isEssentialDisk } from '../guest-dependencies.ts';
+import { describeIfAny, type Evidence, evidencePerItem, type Rule, type RuleTest } from '../verdict.ts';
+import { createVolumeKeyMaker } from '../volume-use.ts';
 import { copiedVolumes, isInUse, isReplicable, localDisks, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
 
 /** The types of local storage whose volumes Proxmox VE copies to another node. */
@@ -17,7 +17,7 @@ type VolumeTest = (volume: Volume, parsed: ParsedGuest) => boolean;
 /** Builds a row's test that names the volumes which pass all the conditions, followed by the reason. */
 function where(conditions: readonly VolumeTest[], reason: string): RuleTest<ParsedGuest> {
   return (parsed) =>
-    forEachOf(
+    evidencePerItem(
       parsed.volumes.filter((volume) => conditions.every((applies) => applies(volume, parsed))),
       (volumes) => `${volumeNames(volumes)}: ${reason}`,
     );
@@ -113,7 +113,7 @@ function lacksContent(volume: Volume, parsed: ParsedGuest): boolean {
 function localIsos({ needed }: ParsedGuest): string | undefined {
   const isos = needed.filter(({ kind, isLocal }) => kind === 'cdrom' && isLocal);
   const names = isos.map(({ key, volume }) => `${key}: ${volumeName(volume)}`);
-  return ifAny(names, () => `${names.join(', ')} (on local storage) must be ejected first`);
+  return describeIfAny(names, () => `${names.join(', ')} (on local storage) must be ejected first`);
 }
 
 /**
@@ -124,7 +124,7 @@ function mayHaveClones({ guest, volumes }: ParsedGuest): boolean {
   return (
     guest.template &&
     guest.type === 'qemu' &&
-    volumes.some((volume) => volume.isLocal && isNeeded(volume) && volume.on?.plugin !== 'lvmthin')
+    volumes.some((volume) => volume.isLocal && isEssentialDisk(volume) && volume.on?.plugin !== 'lvmthin')
   );
 }
 
@@ -139,7 +139,7 @@ function clonesOfTemplate(parsed: ParsedGuest): string | undefined {
   const clones = vmsOnSameNode(parsed).filter(({ config }) =>
     config?.disks.some(({ cloneOf, storage }) => cloneOf === parsed.guest.vmid && local.has(storage)),
   );
-  return ifAny(clones, () => `its local disks are the base of ${shortList(clones.map(({ vmid }) => vmid))}`);
+  return describeIfAny(clones, () => `its local disks are the base of ${shortList(clones.map(({ vmid }) => vmid))}`);
 }
 
 function unreadClones(parsed: ParsedGuest): string | undefined {
@@ -161,7 +161,7 @@ function isForeign({ isLocal, kind, volume }: Volume, { guest }: ParsedGuest): b
 function aliases({ volumes, model }: ParsedGuest): string | undefined {
   const local = volumes.filter(({ isLocal, kind }) => isLocal && kind !== 'cdrom');
   if (local.length < 2) return undefined;
-  const keyOf = volumeKeys(model.facts.storages ?? []);
+  const keyOf = createVolumeKeyMaker(model.facts.storages ?? []);
   const byPlace = groupBy(local, ({ volume }) => keyOf(volume));
   const duplicates = [...byPlace.values()].find((group) => new Set(group.map(({ storage }) => storage)).size > 1);
   return duplicates && `${volumeNames(duplicates)}: the same volume`;
@@ -190,7 +190,7 @@ function unreadSnapshots({ snapshots, config, volumes }: ParsedGuest): string | 
   if (config.type === 'lxc' && !volumes.some(({ isLocal }) => isLocal)) return undefined;
   if (snapshots === undefined) return 'could not be read, and their volumes can block the migration';
   const unread = snapshots.filter(({ disks }) => disks === undefined);
-  return ifAny(unread, () => `${unread.length} of ${counted(snapshots.length, 'snapshot')} not checked`);
+  return describeIfAny(unread, () => `${unread.length} of ${counted(snapshots.length, 'snapshot')} not checked`);
 }
 
 function isReplicationUnread({ model, volumes }: ParsedGuest): boolean {
@@ -205,12 +205,12 @@ function unreplicated(parsed: ParsedGuest): Evidence | undefined {
   const hasJob = parsed.replicas.length > 0 || isReplicationUnread(parsed);
   const unreplicatedDisks = localDisks(parsed.needed).filter((volume) => !hasJob || !isReplicable(volume));
   const state = parsed.replicas.length > 0 ? 'not replicated' : 'only on this node';
-  return forEachOf(unreplicatedDisks, (volumes) => `disks ${state}: ${volumeNames(volumes)}`);
+  return evidencePerItem(unreplicatedDisks, (volumes) => `disks ${state}: ${volumeNames(volumes)}`);
 }
 
 function toCopy(parsed: ParsedGuest): string | undefined {
   const { config, guest } = parsed;
-  return ifAny(copiedVolumes(parsed), (copied) => {
+  return describeIfAny(copiedVolumes(parsed), (copied) => {
     const size = totalSize(copied);
     const flag = config.type === 'qemu' && !guest.template ? ' (live migration needs --with-local-disks)' : '';
     return `${volumeNames(copied)}: ${size === 0 ? 'must be copied' : `${formatBytes(size)} to copy`}${flag}`;

@@ -28,7 +28,7 @@ export interface NextPage {
 }
 
 /** The checks that the page at this position runs. */
-export function checksFrom(from: number, requestedChecks: readonly Check[]): readonly Check[] {
+export function checksForPage(from: number, requestedChecks: readonly Check[]): readonly Check[] {
   if (from === 0) return requestedChecks;
   if (from >= DISK_PAGES) return requestedChecks.filter(({ needs }) => needs.includes('disks') || needs.includes('smart'));
   return requestedChecks.filter(from >= GROUP_PAGES ? isPerGroupCheck : isPerGuestCheck);
@@ -48,7 +48,7 @@ export function lateSteps(
   host?: string,
   nextPage?: NextPage,
 ): readonly Words[] {
-  const onNextPage = nextPage === undefined ? [] : checksFrom(nextPage.from, requestedChecks);
+  const onNextPage = nextPage === undefined ? [] : checksForPage(nextPage.from, requestedChecks);
   const lacksBackups = facts.backups.data?.server.stoppedAfter !== undefined;
   const lateGaps = verdict.checkGaps
     .filter(({ isLate, check }) => isLate === true && !onNextPage.some(({ id }) => id === check.id))

@@ -53,7 +53,7 @@ export interface Cause {
 }
 
 /** Failures come first, then missing privileges, then the other causes. */
-export function causesIn({ Rights: _, ...replies }: Replies): readonly Cause[] {
+export function collectGapCauses({ Rights: _, ...replies }: Replies): readonly Cause[] {
   const answers = answersIn(replies);
   const failed = [...groupBy(failedReplies(replies), ({ why }) => why)].map(([why, group]) => ({
     names: group.map(({ name }) => name),
@@ -66,7 +66,7 @@ export function causesIn({ Rights: _, ...replies }: Replies): readonly Cause[] {
 }
 
 /** Names the first few things that these causes hide, each cause's first before any second. */
-export function summaryOf(causes: readonly Cause[]): string {
+export function summariseGapCauses(causes: readonly Cause[]): string {
   const firstNames = causes.map(({ names, why }) => names[0] ?? why);
   const allNames = [...new Set([...firstNames, ...causes.flatMap(({ names }) => names)])];
   const shownNames =
@@ -76,8 +76,8 @@ export function summaryOf(causes: readonly Cause[]): string {
 }
 
 /** Returns one line, or undefined if all gaps are expected. */
-export function unseenSummary(replies: Replies): string | undefined {
-  return summaryOf(causesIn(replies).filter(({ isByDesign }) => isByDesign !== true)) || undefined;
+export function summariseUnexpectedGaps(replies: Replies): string | undefined {
+  return summariseGapCauses(collectGapCauses(replies).filter(({ isByDesign }) => isByDesign !== true)) || undefined;
 }
 
 /**
@@ -176,7 +176,7 @@ function otherCauses(answers: readonly Answer[]): readonly Cause[] {
   return [...groupBy([...fromChecks, ...fromOtherTools], ({ why }) => why).values()].map(([first]) => first);
 }
 
-export function unseenPlaces({ Rights: _, ...replies }: Replies): readonly Where[] {
+export function placesWithGaps({ Rights: _, ...replies }: Replies): readonly Where[] {
   // A removable datastore that is unplugged is not missed.
   const unreadableDatastores = answersIn(replies).flatMap((answer) =>
     rows(answer, 'datastores').filter(({ state }) => UNREADABLE_DATASTORE_STATES.has(state)),
@@ -185,8 +185,8 @@ export function unseenPlaces({ Rights: _, ...replies }: Replies): readonly Where
 }
 
 /** Names each place and answer that is missing, in words that stay the same for as long as it is. */
-export function unseenNames(replies: Replies): readonly string[] {
-  const places = unseenPlaces(replies);
+export function stableGapNames(replies: Replies): readonly string[] {
+  const places = placesWithGaps(replies);
   // A list that is cut short should name the nodes and servers, not what is on them.
   const hosts = places.filter(isHost);
   const others = [...namesOf(places), ...failedReplies(replies).map(({ name }) => name)];
@@ -213,7 +213,7 @@ function subjectOf(key: string): string {
 }
 
 /** Names the replies in which a read has failed, such as `backups`, unless the health check knows of the same problem. */
-export function unansweredIn({ Health: health, Rights: _, ...others }: Replies): readonly string[] {
+export function subjectsWithFailedReads({ Health: health, Rights: _, ...others }: Replies): readonly string[] {
   const keysOf = (problem: Row) => placesOf(problem).map((place) => `${problem['kind']} ${placeName(place)}`);
   const knownToHealthCheck = new Set(items(answerOf(health)?.['problems']).map(record).flatMap(keysOf));
   const isKnownToHealthCheck = (problem: Row): boolean =>

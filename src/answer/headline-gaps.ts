@@ -1,6 +1,6 @@
 /** Adds outages and unexpected gaps, such as a failed read, to an answer's headline. Its `Problem:` lines have the details. */
 
-import { brokenIn, nodesLostTo, type Outage } from '../api/outage.ts';
+import { nodesLostTo, type Outage, outagesBehind } from '../api/outage.ts';
 import type { Product } from '../api/product.ts';
 import { type Gaps, isNotApplicable, NO_GAPS, type ReadProblem } from '../api/reading.ts';
 import { unique } from '../util/collections/unique.ts';
@@ -11,8 +11,8 @@ import { coverageReason } from './gap-groups.ts';
 import { isPaged } from './sections.ts';
 import type { OutputSpec } from './spec.ts';
 import { sentences } from './summary.ts';
-import { few, hiddenSentences, OUT_OF_TIME, sortedNames, unreadSentence, unreadText } from './unread-words.ts';
-import { weighGaps, without } from './weigh-gaps.ts';
+import { hiddenSentences, namesOrCount, OUT_OF_TIME, sortedNames, unreadSentence, unreadText } from './unread-words.ts';
+import { subtractGaps, weighGaps } from './weigh-gaps.ts';
 
 const MAX_OUTAGES = 3;
 const NAMED_OUTAGES_IF_TOO_MANY = 2;
@@ -23,14 +23,14 @@ const MAX_REASON_CHARS = 100;
  *
  * @param isLate true if the call has no time left
  */
-export function newsFirst<O extends OutputSpec>(
+export function addGapsToHeadline<O extends OutputSpec>(
   answer: Answer<O>,
   product: Pick<Product, 'filtersBy'>,
   isLate = false,
 ): Answer<O> {
-  const unmentioned = without(weighGaps(answer).news, answer.gapsInHeadline ?? NO_GAPS);
-  const outages = answer.outages ?? brokenIn(unmentioned.problems);
-  const advice = outageSteps(answer.outages ?? brokenIn(answer.gaps.problems));
+  const unmentioned = subtractGaps(weighGaps(answer).news, answer.gapsInHeadline ?? NO_GAPS);
+  const outages = answer.outages ?? outagesBehind(unmentioned.problems);
+  const advice = outageSteps(answer.outages ?? outagesBehind(answer.gaps.problems));
   const gapSentences = new Set(describeGaps(unmentioned, outages, product));
   // Rows that are left for the next page aren't among the gaps, so running out of time is mentioned separately.
   const isUnfinished = Object.values(answer.sections).some((section) => isPaged(section) && section.unfinished !== undefined);
@@ -85,7 +85,7 @@ function failureSentences(problems: readonly ReadProblem[]): readonly string[] {
   const others = problems.filter(({ where: { node = '' } }) => !offline.includes(node));
   const isLate = others.every(({ kind }) => kind === 'timeout');
   return [
-    ...(offline.length === 0 ? [] : [`${few(offline, 'node')} ${offline.length === 1 ? 'is' : 'are'} offline`]),
+    ...(offline.length === 0 ? [] : [`${namesOrCount(offline, 'node')} ${offline.length === 1 ? 'is' : 'are'} offline`]),
     ...(others.length === 0 ? [] : [unreadSentence(unreadText(others), isLate ? 'timed out' : 'failed')]),
   ];
 }

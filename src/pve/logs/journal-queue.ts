@@ -23,7 +23,12 @@ function queueOf({ address }: Session, node: string): LimitFunction {
  * Runs `read` once the node's queue has a free slot. Returns undefined, without a request, if that takes more than
  * `maxWaitMs`.
  */
-export function readInTurn<T>(session: Session, node: string, maxWaitMs: number, read: () => Promise<T>): Promise<T | undefined> {
+export function readWhenSlotIsFree<T>(
+  session: Session,
+  node: string,
+  maxWaitMs: number,
+  read: () => Promise<T>,
+): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     let hasTimedOut = false;
     const cancelTimer = session.clock.after(maxWaitMs, () => {

@@ -20,7 +20,7 @@ import { readZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { containersAtLimit, isBusy, isShortOf, type Load } from './node-load.ts';
-import { activeOn, readLoads } from './read-loads.ts';
+import { activeGuestsOn, readLoads } from './read-loads.ts';
 import { hasCpuRisen, type NodePast, readNodePast } from './read-node-past.ts';
 
 export interface NodeDiagnosis {
@@ -38,7 +38,7 @@ export interface NodeDiagnosis {
 
 const MAX_RUNNING_TASKS = 20;
 
-export async function readNodeState(
+export async function readNodeDiagnosis(
   call: Call,
   inventory: Inventory,
   node: Node,
@@ -71,7 +71,10 @@ export async function readNodeState(
   const waitsForDisks = hasHighIoDelay || isShortOf('disks', findings);
   const symptoms = { findings, ioDelay, waitsForDisks, isCpuBusy: isBusy(node, hasCpuRisen(past)) };
   const resourceLoads = await readLoads(call, inventory, node, symptoms);
-  const loads = [...containersAtLimit(activeOn(node, inventory), thresholdOf(thresholds, 'guest-memory')), ...resourceLoads.data];
+  const loads = [
+    ...containersAtLimit(activeGuestsOn(node, inventory), thresholdOf(thresholds, 'guest-memory')),
+    ...resourceLoads.data,
+  ];
   const tasks =
     loads.length === 0
       ? NOT_ASKED

@@ -21,7 +21,7 @@ import { TransportError } from '../../api/transport-error.ts';
 import { unblock } from '../../cli/unblock.ts';
 import { openPendingRequests } from './pending-requests.ts';
 import { createWatch } from './silence.ts';
-import { createTurns, HeldBack } from './worker-turn.ts';
+import { createWorkerLock, HeldBack } from './worker-lock.ts';
 
 const ON_A_WORKER = /\/(?:namespace|groups|gc|datastore-usage|status)\b(?<!localhost\/status)/;
 /** For the calls that spend a part of their time on waiting for a reader to end. */
@@ -253,7 +253,7 @@ describe('on a healthy server', () => {
       setImmediate(() => [events.push('answered'), other.end('answered')]);
       return call.now();
     });
-    await createTurns({ ...call, now }, createWatch(call)).take(['nas1'], () => void events.push('sent'));
+    await createWorkerLock({ ...call, now }, createWatch(call)).take(['nas1'], () => void events.push('sent'));
     expect(events).toEqual(['answered', 'sent']);
   });
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { columns, drawnAt, visible } from '../../test/support/drawn.ts';
 import type { Answer } from './answers.ts';
-import { besideFindings } from './header.ts';
-import { verdict } from './overview.ts';
+import { collectGapCauses, stableGapNames, summariseUnexpectedGaps } from './gaps.ts';
+import { withoutHealthAnswer } from './header.ts';
+import { overviewHeadline } from './overview.ts';
 import { toText } from './tree.ts';
-import { causesIn, unseenNames, unseenSummary } from './unseen.ts';
 
 const guests = { what: 'guests', privilege: 'VM.Audit', paths: ['/vms'] };
 const sizes = { what: 'sizes', privilege: 'VM.Backup', paths: ['/vms'], allows_changes: true, by_design: true };
@@ -30,11 +30,11 @@ test.each([
   [{ coverage: 'unknown', coverage_why: 'more may be hidden' }, 'more may be hidden'],
   [{ coverage: 'partial', coverage_why: 'no guest agent', by_design: true }, undefined],
 ])('names what is news among the gaps of %j', (answer, line) => {
-  expect(unseenSummary(repliesOf(answer))).toBe(line);
+  expect(summariseUnexpectedGaps(repliesOf(answer))).toBe(line);
 });
 
 test("what can't be read of the token's own rights is no gap of the page", () => {
-  expect(causesIn({ Rights: { error: 'it broke' }, Guests: { error: 'it broke' } })).toEqual([
+  expect(collectGapCauses({ Rights: { error: 'it broke' }, Guests: { error: 'it broke' } })).toEqual([
     { names: ['guests'], why: 'it broke' },
   ]);
 });
@@ -47,7 +47,7 @@ test('each cause stands once, however many answers it affects', () => {
     { what: ['backups'], why: 'nas: no backups', kind: 'unreachable', storages: ['nas'] },
     { what: ['backup sizes'], privilege: 'VM.Backup', paths: ['/vms/100'], by_design: true },
   );
-  const causes = causesIn(repliesOf({ unseen, problems: [down] }, { problems: [onDown, down, away], hidden: [sizes] }));
+  const causes = collectGapCauses(repliesOf({ unseen, problems: [down] }, { problems: [onDown, down, away], hidden: [sizes] }));
   expect(causes.map(({ names }) => names)).toEqual([['node pve3'], ['storage nas', 'storage usb'], ['backup sizes']]);
 });
 
@@ -67,7 +67,7 @@ test.each([
 
 test('nodes and servers are named before what is on them', () => {
   const where = [{ vmid: 100 }, { node: 'pve10' }, { server: 'pbs', datastore: 'a' }, { node: 'pve2' }];
-  expect(unseenNames(repliesOf({ problems: [{ where }] }))).toEqual([
+  expect(stableGapNames(repliesOf({ problems: [{ where }] }))).toEqual([
     'node pve2',
     'node pve10',
     'datastore a on pbs',
@@ -81,17 +81,17 @@ test.each([
 ])('a problem on %s that the health check has weighed leaves its verdict first: %s', (node, isFirst) => {
   const on = (node: string) => [{ kind: 'timeout', where: [{ node }] }];
   const Health = { answer: { verdict: { says: 'All is well.', all_clear: true }, problems: on('pve1') } };
-  expect(verdict({ Health, Guests: { answer: { problems: on(node) } } }).startsWith('No problems found')).toBe(isFirst);
+  expect(overviewHeadline({ Health, Guests: { answer: { problems: on(node) } } }).startsWith('No problems found')).toBe(isFirst);
 });
 
 test('a view that takes its colours from the health check says so if that failed', () => {
-  expect(unseenSummary(besideFindings({ Health: { error: 'it broke' } }))).toBe('findings');
-  expect(unseenSummary(besideFindings({ Health: { answer: { hidden: [guests] } } }))).toBeUndefined();
+  expect(summariseUnexpectedGaps(withoutHealthAnswer({ Health: { error: 'it broke' } }))).toBe('findings');
+  expect(summariseUnexpectedGaps(withoutHealthAnswer({ Health: { answer: { hidden: [guests] } } }))).toBeUndefined();
 });
 
 test("the probe of the token's permissions is no part of the verdict", () => {
   const Health = { answer: { verdict: { all_clear: true, says: 'Fine.' } } };
   const slow = { answer: { problems: [{ kind: 'timeout', where: [{ node: 'pve1' }] }] } };
   for (const Rights of [slow, { error: 'late', kind: 'timeout' }])
-    expect([verdict({ Health, Rights }), unseenNames({ Health, Rights })]).toEqual(['Fine.', []]);
+    expect([overviewHeadline({ Health, Rights }), stableGapNames({ Health, Rights })]).toEqual(['Fine.', []]);
 });

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { type Gaps, mergeGaps, NO_GAPS, type ReadProblem, truncationGaps, unreadGaps } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
+import { addGapsToHeadline } from './headline-gaps.ts';
 import { mergeAnswers } from './merge-clusters.ts';
-import { newsFirst } from './news-first.ts';
 import { renderAnswer } from './render.ts';
 
 const options = { form: 'text', maxChars: 10_000, now: 0, redacted: 0, cursorFor: () => '' } as const;
 const answerWith = (gaps: Gaps, more: Partial<Answer> = {}) =>
-  newsFirst({ headline: 'Fine.', sections: {}, gaps, ...more }, { filtersBy: ['VM.Audit'] });
+  addGapsToHeadline({ headline: 'Fine.', sections: {}, gaps, ...more }, { filtersBy: ['VM.Audit'] });
 const linesOf = (answer: Answer) => renderAnswer({}, answer, options).text.split('\n');
 const hidden = (what: string, privilege: string, path = '/'): Gaps => ({
   problems: [],

@@ -13,7 +13,7 @@ import { clearingStep } from '../../api/workers/unblocking.ts';
 import { readDatastoreNames } from './listed-datastores.ts';
 import { openPendingRequests, type PendingRequest } from './pending-requests.ts';
 import { readIdentity } from './read-identity.ts';
-import { canCount, judgeReaders } from './reader-count.ts';
+import { canCountReaders, judgeReaders } from './reader-count.ts';
 import { readRights } from './rights.ts';
 import type { ServerCall } from './server-call.ts';
 import { mayStillRun, type Watch } from './silence.ts';
@@ -39,7 +39,7 @@ export class HeldBack extends ApiError {
   }
 }
 
-export interface Turns {
+export interface WorkerLock {
   /**
    * Runs `send` once no other request is pending, or throws `HeldBack`.
    *
@@ -51,7 +51,7 @@ export interface Turns {
   isInDoubt(store: string): Promise<boolean>;
 }
 
-export function createTurns(call: ServerCall, watch: Watch): Turns {
+export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
   const maxWaitMs = call.remaining() * WAIT_TIME_SHARE;
   const oneAtATime = pLimit(1);
   const firstSeenAt = new Map<string, number>();
@@ -69,7 +69,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
       (thrown: unknown) => ownRequest.end(outcomeOf(toApiError(thrown))),
     );
     // If the token can't count readers, only the response shows that the request has ended, so wait for it even at exit.
-    if (!stores.every((store) => canCount(rights, store))) call.session.closeAfter(ending);
+    if (!stores.every((store) => canCountReaders(rights, store))) call.session.closeAfter(ending);
     await withTimeout(call, maxWaitMs).wait(ending);
   }
 

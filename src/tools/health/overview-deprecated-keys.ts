@@ -18,7 +18,7 @@ const MAX_UNREACHABLE = 7;
 const MAX_FULLEST = 5;
 const MAX_TASKS = 10;
 
-export const EARLIER = {
+export const DEPRECATED_OVERVIEW = {
   nodes: { uptime: deprecated(duration()), ha: deprecated(text()) },
   guests: {
     total: deprecated(int()),
@@ -98,7 +98,7 @@ function findWriteStops({ inventory, facts, verdict }: Examination): readonly Wr
 }
 
 /** The unreachable and the fullest storages; the running and the failed tasks. */
-export function earlierSections(examination: Examination) {
+export function deprecatedSections(examination: Examination) {
   const { storages, running, ended } = examination.facts;
   const allStorages = storages.data ?? [];
   const storageRows = [...unreachableRows(allStorages), ...fullestRows(allStorages, examination)];

@@ -31,7 +31,7 @@ export interface Pass {
  *
  * @returns the problems of the guests that couldn't be read at all
  */
-export async function readInTurns(call: Call, nodeData: Pass, agentData: Pass): Promise<readonly ReadProblem[]> {
+export async function readInPasses(call: Call, nodeData: Pass, agentData: Pass): Promise<readonly ReadProblem[]> {
   const { backlog } = call;
   const guestsCall = backlog === undefined ? call : withTimeout(call, call.remaining() * GUESTS_TIME_SHARE);
   const firstPassCall = backlog === undefined ? call : withTimeout(call, guestsCall.remaining() * FIRST_PASS_TIME_SHARE);

@@ -1,13 +1,13 @@
 /** Words the unexpected gaps of a health check for its headline: the data that is normally there, but couldn't be read. */
 
 import { counted, inSentence } from '../../answer/units.ts';
-import { dataOn, few, hiddenSentences, placeName, unreadSentence } from '../../answer/unread-words.ts';
+import { dataOn, hiddenSentences, namesOrCount, placeName, unreadSentence } from '../../answer/unread-words.ts';
 import { nodesLostTo, type Outage } from '../../api/outage.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import { type CheckGap, hasFailed, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import { hidesProblem } from '../../health/run/check-gaps.ts';
-import { INVENTORY, missingData } from '../../health/run/data-names.ts';
+import { INVENTORY, missingDataNames } from '../../health/run/data-names.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
 import { pve } from '../../pve/api/product.ts';
@@ -36,7 +36,7 @@ interface GapSummary {
  * Returns one sentence for all unexpected gaps that no outage explains. The answer's `Problem` and `Hidden` lines have the
  * details.
  */
-export function newsOf({ verdict, outages, gaps }: Outcome, hasNamedChecks = false): GapSummary {
+export function summariseUnexpectedGaps({ verdict, outages, gaps }: Outcome, hasNamedChecks = false): GapSummary {
   if (outages.includes(NO_PRIVILEGES)) return {};
   const lostNodes = nodesLostTo(outages);
   const isCoveredByOutage = ({ broken, nodes }: CheckGap): boolean =>
@@ -85,22 +85,22 @@ function nameUnreadData(gaps: readonly CheckGap[]): string {
   const downNodeGaps = gaps.filter(({ isDown }) => isDown);
   const places = [
     ...(downNodeGaps.length === 0 ? [] : [nameNodes(downNodeGaps)]),
-    ...namesOf(gaps.filter(({ guests }) => guests !== undefined)),
+    ...nameMissingData(gaps.filter(({ guests }) => guests !== undefined)),
     ...gaps.flatMap(({ problem }) => placeName({ storage: problem?.where.storage }) ?? []),
   ];
   const otherGaps = gaps.filter(({ isDown, problem }) => !isDown && problem === undefined);
   if (places.length > 0 || otherGaps.some(({ nodes }) => nodes === undefined))
-    return listNames([...places, ...namesOf(otherGaps)]);
+    return listNames([...places, ...nameMissingData(otherGaps)]);
   return dataOn(listNames(otherGaps.flatMap(({ what }) => what ?? [])), nameNodes(otherGaps));
 }
 
 function nameNodes(gaps: readonly CheckGap[]): string {
-  return few(unique(gaps.flatMap(({ nodes = [] }) => nodes)).toSorted(), 'node');
+  return namesOrCount(unique(gaps.flatMap(({ nodes = [] }) => nodes)).toSorted(), 'node');
 }
 
 /** Names the kinds of missing data. Gaps that count guests are merged into one: `details of 12 guests`. */
-export function namesOf(gaps: readonly CheckGap[]): readonly string[] {
+export function nameMissingData(gaps: readonly CheckGap[]): readonly string[] {
   const guests = gaps.reduce((largest, { guests = 0 }) => Math.max(largest, guests), 0);
   const details = guests === 0 ? [] : [`details of ${counted(guests, 'guest')}`];
-  return [...details, ...missingData(gaps.filter(({ guests }) => guests === undefined))];
+  return [...details, ...missingDataNames(gaps.filter(({ guests }) => guests === undefined))];
 }
