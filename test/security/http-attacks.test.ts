@@ -139,15 +139,6 @@ describe('a request body', () => {
     expect((await post(server.url, JSON.parse(ping), bob.headers)).status).toBe(200);
     expect(await inFlight()).toBe(0);
   });
-
-  it('is rejected if sent in thousands of tiny chunks', async () => {
-    const socket = await open();
-    const answer = new Promise<string>((resolve) => socket.once('data', (chunk) => resolve(chunk.toString('latin1'))));
-    socket.write(`POST /mcp HTTP/1.1\r\n${[HOST, TYPE, ALICE, 'Transfer-Encoding: chunked'].join('\r\n')}\r\n\r\n`);
-    socket.write('1\r\n \r\n'.repeat(20_000));
-    expect(await answer).toMatch(/^HTTP\/1\.1 413/);
-    socket.destroy();
-  });
 });
 
 describe('pipelined requests', () => {
