@@ -1,3 +1,5 @@
+import type { SettingsOrigin } from '../config/settings.ts';
+
 /** The product's own words in errors about the connection. */
 export interface ConnectionHelp {
   /** What the product's environment variables start with: `PROXMOX` for `PROXMOX_URL`. */
@@ -13,4 +15,6 @@ export interface ConnectionHelp {
   readonly howToTrust: string;
   readonly howToRenew: string;
   readonly howToCompareFingerprint: string;
+  /** Where the settings come from. Each connection adds this to its product's words. */
+  readonly origin?: SettingsOrigin | undefined;
 }

@@ -49,6 +49,7 @@ export interface Connection {
   /** The configured URLs and pinned certificates, by which others that refer to the same server can be recognised. */
   readonly address: { readonly urls: readonly string[]; readonly fingerprints: readonly string[] };
   readonly stateFolder: ConnectionSettings['stateFolder'];
+  readonly origin: ConnectionSettings['origin'];
   readonly ledger: NodeLedger;
   readonly isUnhurried: boolean;
   /** What must not appear in a response, besides the token that it was read with. */
@@ -73,7 +74,8 @@ export function createConnection(
   const breaker = createBreaker(product, clock.now);
   const usualConnectMs = urls.length > 1 ? LIMIT_MS.connect.several : LIMIT_MS.connect.only;
   const connectMs = Math.min(timeoutMs, product.connectMs ?? usualConnectMs);
-  const sender = open({ tls, headers, connectMs: connectMs * stretch, help: product.help, clock });
+  const help = { ...product.help, origin: settings.origin };
+  const sender = open({ tls, headers, connectMs: connectMs * stretch, help, clock });
   const entryNodes = createEntryNodes(product, createUrlBackoff(urls, clock.now), sender, clock, timeoutMs, stretch);
   const ledger = createNodeLedger(settings, clock);
   const blockingRequests = createBlockingRequests(entryNodes, ledger, clock);
@@ -185,6 +187,7 @@ export function createConnection(
     name,
     address: { urls, fingerprints: tls.fingerprints },
     stateFolder,
+    origin: settings.origin,
     ledger,
     isUnhurried,
     secrets,

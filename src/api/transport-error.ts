@@ -1,6 +1,7 @@
 import { phrase, variable, type Words } from '../util/words/phrase.ts';
 import type { ConnectionHelp } from './connection-help.ts';
 import { ApiError } from './errors.ts';
+import { withSettingsAdvice } from './settings-advice.ts';
 
 /**
  * How a request failed.
@@ -102,7 +103,8 @@ export function clientCertificateHint({ prefix }: ConnectionHelp): string {
 }
 
 function tlsError(code: string, error: unknown, cause: unknown, help: ConnectionHelp): TransportError {
-  const { prefix, port, howToTrust, howToRenew } = help;
+  const { prefix, port, howToRenew } = help;
+  const howToTrust = withSettingsAdvice(help.howToTrust, help.origin);
   const refused = (message: string, hint: string): TransportError => new TransportError('tls', message, { hint, cause });
   if (CLIENT_CERTIFICATE_ALERT.test(`${code} ${String(error)}`)) {
     const message = 'it ended the TLS handshake, as servers do that want a valid client certificate';

@@ -24,3 +24,12 @@ it.each([
   expect(hint.includes('Local Network')).toBe(isNamed);
   expect(hint).toContain('firewall');
 });
+
+it.each([
+  ['https://pve1:8006', true],
+  ['https://pve1:443', false],
+  ['https://pve1:8443', false],
+])('no connection to %s suggests :443: %s', (url, isSuggested) => {
+  const { hint } = unreachableError(pve, [{ url: new URL(url), error: new TransportError('connect', 'connection refused') }]);
+  expect(String(hint).includes(':443')).toBe(isSuggested);
+});

@@ -32,9 +32,19 @@ export function unreachableError(
   if (failedIn('connect') === undefined)
     return new ApiError('tls', `None of the configured ${host}s can be trusted ${each}.`, { hint });
   const check = `Check ${prefix}_URL (https://host:${port}), the network and any firewall between this machine and the ${host}.`;
+  const portHint = suggestProxyPort(
+    failures.map(({ url }) => url),
+    port,
+  );
   const blocked = failures.find(({ error }) => error.hint !== undefined)?.error.hint;
   return new ApiError('unreachable', `None of the configured ${host}s can be reached ${each}.`, {
     isUnsent: true,
-    hint: hint ?? (blocked === undefined ? check : `${check} ${blocked}`),
+    hint: hint ?? [check, portHint, blocked].filter((sentence) => sentence !== undefined).join(' '),
   });
+}
+
+/** Suggests `:443` if a URL that failed has the product's own port, which is what a URL without a port gets. */
+export function suggestProxyPort(failedUrls: readonly URL[], productPort: number): string | undefined {
+  if (!failedUrls.some(({ port }) => Number(port) === productPort)) return undefined;
+  return `A URL without a port means port ${productPort}; for a reverse proxy, write :443.`;
 }

@@ -12,7 +12,7 @@ import { reportJson } from './check/report-json.ts';
 import { renderServerReport } from './check/server-report.ts';
 import { clusterVerdictOf, describeWritePrivileges, exitOf, serverVerdictOf, type Verdict } from './check/verdict.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { openSettings } from './open-settings.ts';
+import { openSettings, reportIgnoredFile } from './open-settings.ts';
 import { linePrinter } from './print-line.ts';
 import { wrapWords } from './terminal.ts';
 
@@ -35,6 +35,7 @@ const printLine = linePrinter('check');
 /** `mcp-proxmox check`: prints the report to standard output and progress to standard error. */
 export async function runCheck(flags: CheckFlags): Promise<ExitCode> {
   if (flags.demo !== undefined) printLine(`starting the demo cluster, with its token "${flags.demo}"; nothing in it is real`);
+  else reportIgnoredFile(flags, printLine);
   try {
     const { settings, close } = await openSettings(
       { envFile: flags.envFile, config: flags.config },

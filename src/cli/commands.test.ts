@@ -1,7 +1,9 @@
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { runCli, runCliInProcess } from '../../test/support/run-cli.ts';
 
 test('--help lists the commands, setup first', async () => {
@@ -52,4 +54,21 @@ test('tools lists those of the file that --settings names, which must exist', as
 test.each(['--windows', '--no-windows'])('client-config takes %s, but does not offer it', async (flag) => {
   expect((await runCliInProcess(['client-config', 'cursor', flag])).code).toBe(0);
   expect((await runCliInProcess(['client-config', '--help'])).stdout).not.toContain(`\n  ${flag}`);
+});
+
+test('check names the saved file that a variable keeps it from reading', async () => {
+  const HOME = mkdtempSync(join(tmpdir(), 'check-'));
+  const check = async () => (await runCli(['check'], { HOME, PROXMOX_URL: 'https://127.0.0.1:1' })).stderr;
+  expect(await check()).not.toContain('mcp-proxmox.env');
+  mkdirSync(join(HOME, '.config'));
+  writeFileSync(join(HOME, '.config/mcp-proxmox.env'), '');
+  expect(await check()).toMatch(/mcp-proxmox\.env.*PROXMOX_URL/);
+});
+
+test('view treats a port that is in use as a usage error', async () => {
+  const other = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void other.close());
+  await once(other, 'listening');
+  const { code, stderr } = await runCliInProcess(['view', '--demo', '--no-open', '--port', String(other.address().port)]);
+  expect([code, stderr]).toEqual([2, expect.stringContaining('--port')]);
 });

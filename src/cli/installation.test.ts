@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ANYWHERE } from '../util/words/own-command.ts';
-import { commandLine, type Installation, invocationOf, lastingNodePath } from './installation.ts';
+import { commandLine, type Installation, invocationOf, isVersionedPath, lastingNodePath } from './installation.ts';
 
 const onPath = (...names: string[]) => ({ runs: (name: string) => names.includes(name) });
 const CLONE: Installation = {
@@ -55,7 +55,10 @@ it.skipIf(process.platform === 'win32').each([
 });
 
 it.each([['--http'], ['--http=8765'], ['--http', '--demo']])('serve %s shows nothing of this machine', (...flags) => {
-  expect(invocationOf({ ...CLONE, platform: 'win32' }, ['serve', '--settings', '/etc/a.env', ...flags])).toEqual(ANYWHERE);
+  expect(invocationOf({ ...CLONE, platform: 'win32' }, ['serve', '--settings', '/etc/a.env', ...flags])).toEqual({
+    ...ANYWHERE,
+    isRemote: true,
+  });
 });
 
 it.each([
@@ -75,4 +78,12 @@ it.skipIf(process.platform === 'win32')("a link that lasts is preferred to Node'
   }
   expect(lastingNodePath(process.execPath, shell)).toBe(process.execPath);
   expect(lastingNodePath(process.execPath, [shell, lasting].join(delimiter))).toBe(join(lasting, basename(process.execPath)));
+});
+
+it.each([
+  ['/home/a/.nvm/versions/node/v22.1.0/bin/node', true],
+  ['/snap/node/10245/bin/node', true],
+  ['/opt/homebrew/bin/node', false],
+])('%s lasts only as long as its version: %s', (path, isVersioned) => {
+  expect(isVersionedPath(path)).toBe(isVersioned);
 });

@@ -47,7 +47,7 @@ export function invocationOf(installation: Installation, argv: readonly string[]
   const options = { settings: file, 'env-file': file, config: file };
   const { values } = parseArgs({ args: [...argv], options, strict: false });
   // Callers over HTTP are on other machines, and must not learn this one's paths.
-  if (values['http'] !== undefined) return ANYWHERE;
+  if (values['http'] !== undefined) return { ...ANYWHERE, isRemote: true };
   const files = Object.entries({ '--settings': values.settings ?? values['env-file'], '--config': values.config });
   const fileFlags = files.flatMap(([flag, path]) => (typeof path === 'string' ? [flag, pathWord(installation, path)] : []));
   return {
@@ -106,6 +106,11 @@ function ownScript(): string {
  */
 export function lastingNodePath(running: string, path: string): string {
   return linksOnPath(basename(running), path).find((link) => isSameFile(link, running)) ?? running;
+}
+
+/** Whether a path of Node.js lasts only as long as its version, like `~/.nvm/versions/node/v22.1.0/…` and `/snap/node/123/…`. */
+export function isVersionedPath(path: string): boolean {
+  return /\d+\.\d+\.\d+|\/snap\/node\/\d+\//.test(path);
 }
 
 export function linksOnPath(name: string, path: string): readonly string[] {

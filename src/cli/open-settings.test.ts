@@ -18,4 +18,5 @@ test.each([
   const { settings } = await openSettings({}, { role: undefined, fault: undefined }, () => undefined);
   const connections = [...settings.clusters.values(), ...settings.backupServers.values()];
   expect(connections.map(({ stateFolder }) => stateFolder)).toEqual([folder, folder]);
+  expect(connections.map(({ origin }) => origin)).toEqual(['environment', 'environment']);
 });

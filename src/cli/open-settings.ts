@@ -7,7 +7,7 @@ import { loadSettings } from '../config/load-settings.ts';
 import { BACKUP_SERVER, PROXMOX_VE } from '../config/products.ts';
 import { readFileFromDisk, readNamedFile, resolvePath } from '../config/read-file.ts';
 import type { Settings } from '../config/settings.ts';
-import { asksFor, isSet } from '../config/variables.ts';
+import { asksFor, BACKUP_SERVER_VARIABLES, CONNECTION_VARIABLES, isSet } from '../config/variables.ts';
 import { DEMO_ACCEPTED_FILE, USUAL_ACCEPTED_FILE, withAcceptedFindings } from './accepted-findings.ts';
 import { DEFAULT_ENV_FILE } from './clients/entry.ts';
 
@@ -45,7 +45,8 @@ export async function openSettings(
       throw new ConfigErrors([
         new ConfigError('--fault', { what: 'works only with the demo cluster', accepts: 'it with --demo' }),
       ]);
-    const settings = withStateFolder(await loadSettings({ ...options, flags: await withUsualFile(flags, printLine) }));
+    const loadOptions = { ...options, flags: await withUsualFile(flags, printLine), recordsOrigin: true };
+    const settings = withStateFolder(await loadSettings(loadOptions));
     return { settings: await withAcceptedFindings(settings, USUAL_ACCEPTED_FILE, printLine), close: async () => undefined };
   }
   const [{ startDemo }, { demoClusterSettings, demoServerSettings }] = await Promise.all([
@@ -85,14 +86,26 @@ function withStateFolder(settings: Settings): Settings {
 /** Falls back on the file that `setup` writes. Any part of another connection rules that out, so that two are never mixed. */
 export async function withUsualFile(flags: ConfigFlags, printLine: (line: string) => void): Promise<ConfigFlags> {
   const { env } = process;
-  const isInVariables = [PROXMOX_VE, BACKUP_SERVER].some((product) => asksFor(product, (name) => isSet(env[name])));
-  if (flags.envFile !== undefined || isInVariables) return flags;
+  if (flags.envFile !== undefined || isConnectionInEnvironment()) return flags;
   const envFile = resolvePath(DEFAULT_ENV_FILE, process.cwd());
   if (!existsSync(envFile)) return flags;
   const config = flags.config ?? (isSet(env['PROXMOX_CONFIG']) ? env['PROXMOX_CONFIG'] : undefined);
   if (config !== undefined && !(await leavesConnectionsOut(config))) return flags;
   printLine(`reading the settings from ${envFile}`);
   return { ...flags, envFile, config };
+}
+
+function isConnectionInEnvironment(): boolean {
+  return [PROXMOX_VE, BACKUP_SERVER].some((product) => asksFor(product, (name) => isSet(process.env[name])));
+}
+
+/** Says so if variables keep the file that `setup` wrote from being read. */
+export function reportIgnoredFile(flags: ConfigFlags, printLine: (line: string) => void): void {
+  if (flags.envFile !== undefined || !isConnectionInEnvironment()) return;
+  const file = resolvePath(DEFAULT_ENV_FILE, process.cwd());
+  if (!existsSync(file)) return;
+  const names = [...CONNECTION_VARIABLES, ...BACKUP_SERVER_VARIABLES].filter((name) => isSet(process.env[name]));
+  printLine(`ignoring ${file}, because the environment sets ${names.join(', ')}; to use that file, give it with --settings`);
 }
 
 /** A file that can't be read may be meant to define them; loading it then says what is wrong. */

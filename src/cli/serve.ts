@@ -35,6 +35,8 @@ export async function serve(flags: ServeFlags): Promise<ExitCode> {
       const log = await openLog(flags.auditLog, settings);
       process.stdin.once('end', () => void Promise.all([close(), log?.close()]));
       serveOverStdio(settings, printLine, log?.record);
+      if (process.stdin.isTTY)
+        printLine(`waiting for an MCP client; Ctrl+C stops it. For the commands, run: ${ownCommand('--help')}`);
       serving = true;
       return EXIT.ok;
     } finally {

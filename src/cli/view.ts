@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { ConfigError, ConfigErrors } from '../config/config-error.ts';
+import { codeOf } from '../config/read-file.ts';
 import { configuredSecrets } from '../config/secrets.ts';
 import type { Secret } from '../redact/secret.ts';
 import { createRuntime } from '../server/runtime.ts';
@@ -67,7 +68,7 @@ export async function runView(flags: ViewFlags): Promise<ExitCode> {
   const { settings, close } = await openOneCluster(flags, printLine);
   const runtime = createRuntime(settings);
   try {
-    const server = await serveView(runtime, port);
+    const server = await serveView(runtime, port).catch(explainUnusablePort);
     process.stdout.write(`${server.url}\n`);
     printLine('open this address on this machine; Ctrl+C stops the server');
     if (flags.open) openBrowser(server.once);
@@ -78,6 +79,13 @@ export async function runView(flags: ViewFlags): Promise<ExitCode> {
     await runtime.close();
     await close();
   }
+}
+
+function explainUnusablePort(thrown: unknown): never {
+  const code = codeOf(thrown);
+  if (code !== 'EADDRINUSE' && code !== 'EACCES') throw thrown;
+  const what = code === 'EADDRINUSE' ? 'is already in use' : "can't be opened by this user";
+  throw new ConfigErrors([new ConfigError('--port', { what, accepts: 'another port, or 0 for any free one' })]);
 }
 
 const OPENERS: Partial<Record<NodeJS.Platform, readonly [string, ...string[]]>> = {

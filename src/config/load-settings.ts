@@ -28,6 +28,8 @@ export interface LoadOptions {
   readonly clusters?: ReadonlyMap<string, ClusterSettings>;
   /** The backup servers that go with `clusters`. */
   readonly backupServers?: ReadonlyMap<string, ConnectionSettings>;
+  /** Whether to set each connection's `origin`. */
+  readonly recordsOrigin?: boolean;
 }
 
 type Connections = Pick<Settings, 'clusters' | 'backupServers'>;
@@ -79,8 +81,8 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
   const toolsets = usableToolsets(chosen, { clusters, backupServers }, problems);
   problems.throwIfAny();
   return {
-    clusters,
-    backupServers,
+    clusters: options.recordsOrigin ? withOrigin(clusters, file?.clusters, flags) : clusters,
+    backupServers: options.recordsOrigin ? withOrigin(backupServers, file?.backupServers, flags) : backupServers,
     toolsets,
     ...(small && { small }),
     ...(clusters.size === 0 && backupServers.size > 0 && { withoutCluster: true }),
@@ -91,6 +93,16 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
     acceptedFile: acceptedPath(sources, file?.clusters && file.path, flags),
     warnings: sources.warnings,
   };
+}
+
+function withOrigin<T extends ConnectionSettings>(
+  connections: ReadonlyMap<string, T>,
+  fromConfigFile: ReadonlyMap<string, T> | undefined,
+  { envFile }: ConfigFlags,
+): ReadonlyMap<string, T> {
+  const variablesOrigin = envFile === undefined ? 'environment' : 'settings file';
+  const origin = fromConfigFile === undefined ? variablesOrigin : 'configuration file';
+  return new Map([...connections].map(([name, connection]) => [name, { ...connection, origin }]));
 }
 
 function configPath(sources: Sources, flags: ConfigFlags): { name: string; path: RawSetting } | undefined {

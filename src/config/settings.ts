@@ -31,6 +31,9 @@ export interface ClientCertificate {
 /** Headers for a reverse proxy, by lower-case name. */
 export type ExtraHeaders = ReadonlyMap<string, Secret>;
 
+/** Where a connection is defined. */
+export type SettingsOrigin = 'settings file' | 'configuration file' | 'environment';
+
 /** How to reach a cluster or a backup server, and with which token. */
 export interface ConnectionSettings {
   /** Unique within its product, `[a-z0-9][a-z0-9-]{0,31}`. From the environment, a cluster is `default` and a backup server `pbs`. */
@@ -51,6 +54,8 @@ export interface ConnectionSettings {
   readonly isUnhurried?: boolean | undefined;
   /** Where this user's processes tell each other of requests to it. The demo has none. */
   readonly stateFolder?: string | undefined;
+  /** Errors about the token or the certificate point there. Unset for the demo, and while `setup` tests a connection. */
+  readonly origin?: SettingsOrigin | undefined;
 }
 
 export interface ClusterSettings extends ConnectionSettings {

@@ -37,6 +37,7 @@ interface Timing {
 export interface ConnectionReport {
   readonly name: string;
   readonly tokenId: string;
+  readonly origin?: ConnectionSettings['origin'];
   readonly targets: readonly TargetReport[];
   /** Why no URL could be used; if set, nothing else was read. */
   readonly failure: Failure | undefined;
@@ -53,12 +54,12 @@ export async function checkTargets(
   settings: ConnectionSettings,
   progress: (what: string) => void,
 ): Promise<{ readonly report: ConnectionReport; readonly working: readonly string[] }> {
-  const { name, tokenId, urls } = settings;
+  const { name, tokenId, origin, urls } = settings;
   progress(`connecting to ${urls.map((url) => new URL(url).host).join(', ')}`);
   const targets = await Promise.all(urls.map((url) => checkTarget(product, url, settings)));
   const working = targets.filter((t) => t.failure === undefined).map((t) => t.url);
   const failure = working.length === 0 ? worstFailure(targets) : undefined;
-  return { report: { name, tokenId, targets, failure, timings: [], problems: [] }, working };
+  return { report: { name, tokenId, origin, targets, failure, timings: [], problems: [] }, working };
 }
 
 export async function withSession<T>(

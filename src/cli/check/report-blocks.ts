@@ -1,7 +1,9 @@
 /** The parts that the reports on a cluster and on a backup server share. */
+
 import { formatDuration, formatTime } from '../../answer/units.ts';
 import type { ConnectionHelp } from '../../api/connection-help.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
+import { adviseOnSettings } from '../../api/settings-advice.ts';
 import { systemClock } from '../../util/time/clock.ts';
 import { EXIT } from '../exit-codes.ts';
 import type { TlsState } from '../inspect-tls.ts';
@@ -50,10 +52,13 @@ export function paragraph(text: string, { width }: ReportOptions): Block {
   return wrapWords(text, width - INDENT.length * 2);
 }
 
-export function connectionBlock({ targets }: ConnectionReport, words: ProductWords, options: ReportOptions): Block {
+export function connectionBlock({ targets, origin }: ConnectionReport, words: ProductWords, options: ReportOptions): Block {
   const lines = targets.flatMap((target) => targetLines(target, words.help, options));
   const needsTrust = targets.some(({ tls }) => tls.state === 'untrusted' || tls.state === 'unchecked');
-  return titled('Connection', needsTrust ? [...lines, ...words.trustAdvice] : lines, options);
+  if (needsTrust) lines.push(...words.trustAdvice);
+  // Not wrapped, so that its command can be copied.
+  if (origin !== undefined && targets.some(({ tls }) => tls.state === 'untrusted')) lines.push(adviseOnSettings(origin));
+  return titled('Connection', lines, options);
 }
 
 const FAILURE_LABELS: Readonly<Record<string, string>> = {

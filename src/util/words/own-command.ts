@@ -7,6 +7,8 @@ export interface Invocation {
   /** The flags that chose this run's settings, already quoted. */
   readonly settingsFlags: readonly string[];
   readonly platform: string;
+  /** True if the callers connect over HTTP, and so can't change this machine's settings. */
+  readonly isRemote?: boolean;
 }
 
 /** Reveals nothing about this machine. It is what remote callers, generated docs and tests see. */
@@ -32,4 +34,24 @@ export function clusterCommand(rest: string): string {
 /** Quotes a value for the user's own shell, if it needs that. */
 export function ownWord(word: string): string {
   return wordFor(invocation.platform, word);
+}
+
+/** Returns the command that runs `setup` on this run's settings file. */
+export function setupCommand(): string {
+  const file = flagValue('--settings');
+  return ownCommand(file === undefined ? 'setup' : `setup --settings ${file}`);
+}
+
+/** Returns the quoted path that `--config` gave, unless the callers are remote. */
+export function configFileWord(): string | undefined {
+  return flagValue('--config');
+}
+
+export function isServingRemotely(): boolean {
+  return invocation.isRemote === true;
+}
+
+function flagValue(flag: string): string | undefined {
+  const index = invocation.settingsFlags.indexOf(flag);
+  return index === -1 ? undefined : invocation.settingsFlags[index + 1];
 }
