@@ -36,7 +36,7 @@ export function mergeClientFile(client: ClientDefinition, snippet: ClientSnippet
 
 function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text: string): Merged {
   const { name, inputs } = snippet;
-  const read = format === 'toml' ? parseToml : parseJsonc;
+  const read = (contents: string): unknown => parseClientFile({ format }, contents);
   const before = recordOf(read(text));
   if (before === undefined) throw new TypeError('the file is not an object');
   const servers = recordOf(before[root]);
@@ -56,6 +56,11 @@ function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text:
   };
   if (!readsAs(read, merged, expected)) throw new TypeError('the file is written in a way that mcp-proxmox cannot edit safely');
   return { ok: true, text: merged, change: servers?.[name] === undefined ? 'added' : 'replaced' };
+}
+
+/** @throws SyntaxError */
+export function parseClientFile({ format }: Pick<ClientDefinition, 'format'>, text: string): unknown {
+  return format === 'toml' ? parseToml(text) : parseJsonc(text);
 }
 
 function readsAs(read: (text: string) => unknown, text: string, expected: Fields): boolean {

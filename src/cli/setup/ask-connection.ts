@@ -1,4 +1,5 @@
 import { formatTime } from '../../answer/units.ts';
+import { suggestProxyPort } from '../../api/unreachable-error.ts';
 import { parseBaseUrls } from '../../config/base-urls.ts';
 import { BACKUP_SERVER, PROXMOX_VE } from '../../config/products.ts';
 import { readFileFromDisk, readNamedFile } from '../../config/read-file.ts';
@@ -33,16 +34,29 @@ export interface Proposal {
 }
 
 /** An entry node and its certificate. */
-interface InspectedNode {
+export interface InspectedNode {
   readonly url: string;
   readonly tls: TlsState;
 }
 
+/** Removes every saved way of trusting a certificate, so that none is left beside a new one. */
+export const NO_TLS_ANSWERS = {
+  VERIFY_TLS: undefined,
+  CA_FILE: undefined,
+  TLS_FINGERPRINT: undefined,
+  TLS_SERVERNAME: undefined,
+};
+
 const SYSTEM_TRUST: TlsSettings = { verify: true, fingerprints: [] };
 
 /** Prompts for the URL, and asks again until a trusted connection can be made. Only TLS handshakes are sent. */
-export async function askConnection(ui: Dialog, asked: Subject, proposal?: Proposal): Promise<ConnectionAnswers> {
-  let initial = proposal?.url;
+export async function askConnection(
+  ui: Dialog,
+  asked: Subject,
+  proposal?: Proposal,
+  suggestedUrl = proposal?.url,
+): Promise<ConnectionAnswers> {
+  let initial = suggestedUrl;
   for (;;) {
     const typed = await ui.text({
       message: asked.whereQuestion,
@@ -53,7 +67,7 @@ export async function askConnection(ui: Dialog, asked: Subject, proposal?: Propo
     initial = typed;
     const subject = await subjectAt(ui, withScheme(typed), asked);
     const { value: urls = [] } = parseBaseUrls(withScheme(typed), subject.product);
-    const found = await trust(ui, subject, urls, proposal);
+    const found = await askHowToTrust(ui, subject, urls, proposal);
     if (found === 'url') continue;
     const tls = found === 'untested' ? pinOf(proposal) : found;
     return { subject, variables: { URL: urls.join(','), ...tls }, responds: found !== 'untested' };
@@ -68,7 +82,7 @@ async function subjectAt(ui: Dialog, address: string, asked: Subject): Promise<S
 }
 
 /** Works out the TLS settings for these URLs, unless the user wants to enter others or to go on without a connection. */
-async function trust(
+export async function askHowToTrust(
   ui: Dialog,
   subject: Subject,
   urls: readonly string[],
@@ -79,6 +93,11 @@ async function trust(
     const failed = seen.filter(({ tls }) => tls.state === 'failed');
     for (const { url, tls } of failed) ui.error(`${url}: ${tls.why ?? 'no answer'}`);
     if (failed.length > 0) {
+      const portHint = suggestProxyPort(
+        failed.map(({ url }) => new URL(url)),
+        subject.product.port,
+      );
+      if (portHint !== undefined) ui.info(portHint);
       const next = await askAfterFailure(ui, subject, proposal);
       if (next === 'again') continue;
       return next;
@@ -138,11 +157,11 @@ function pinOf(proposal: Proposal | undefined): TlsAnswers {
   return proposal?.fingerprint === undefined ? {} : { TLS_FINGERPRINT: proposal.fingerprint };
 }
 
-function inspectNodes(urls: readonly string[], tls: TlsSettings): Promise<readonly InspectedNode[]> {
+export function inspectNodes(urls: readonly string[], tls: TlsSettings): Promise<readonly InspectedNode[]> {
   return Promise.all(urls.map(async (url) => ({ url, tls: await inspectTls(url, tls) })));
 }
 
-function certificateLines(leaf: Leaf, now: number): readonly string[] {
+export function certificateLines(leaf: Leaf, now: number): readonly string[] {
   return [
     `subject      ${leaf.subject}`,
     `issued by    ${leaf.issuer}`,
@@ -157,14 +176,17 @@ function certificateLines(leaf: Leaf, now: number): readonly string[] {
  * certificate.
  */
 async function pin(ui: Dialog, subject: Subject, seen: readonly InspectedNode[]): Promise<TlsAnswers | undefined> {
-  ui.show(`Compare the SHA-256 fingerprint with the one that the ${subject.host} shows:`, subject.fingerprintPlaces);
-  const same = await ui.confirm('Is it the same? If not, someone may be intercepting the connection.', false);
-  if (!same) {
-    ui.warn('The certificate was not pinned.');
-    return undefined;
-  }
+  if (!(await confirmFingerprint(ui, subject))) return undefined;
   const pins = new Set(seen.flatMap(({ tls }) => tls.leaf?.fingerprint ?? []));
   return { TLS_FINGERPRINT: [...pins].join(',') };
+}
+
+/** Asks the user to compare the fingerprint with the server's own. Only an explicit yes counts. */
+export async function confirmFingerprint(ui: Dialog, subject: Subject): Promise<boolean> {
+  ui.show(`Compare the SHA-256 fingerprint with the one that the ${subject.host} shows:`, subject.fingerprintPlaces);
+  const isSame = await ui.confirm('Is it the same? If not, someone may be intercepting the connection.', false);
+  if (!isSame) ui.warn('The certificate was not pinned.');
+  return isSame;
 }
 
 async function certificateAuthority(ui: Dialog, subject: Subject, urls: readonly string[]): Promise<TlsAnswers | undefined> {

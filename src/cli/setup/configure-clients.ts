@@ -8,11 +8,15 @@ import { linksOnPath, ownLaunch } from '../installation.ts';
 import type { Dialog } from './dialog.ts';
 
 /**
- * Configures MCP clients one at a time. Pressing Enter picks the first that is installed, and adds the entry to its file.
+ * Configures MCP clients one at a time. With `isPreselected`, Enter picks the first that is installed, and adds the entry to its file.
  *
  * @returns what the user has yet to do for each client, or undefined if none was chosen
  */
-export async function configureClients(ui: Dialog, envFile: string): Promise<readonly string[] | undefined> {
+export async function configureClients(
+  ui: Dialog,
+  envFile: string,
+  { isPreselected = true } = {},
+): Promise<readonly string[] | undefined> {
   const host = hostEnvironment();
   const installed = CLIENTS.filter((client) => isInstalled(client, host));
   const choices = CLIENTS.map((client) => ({
@@ -21,7 +25,8 @@ export async function configureClients(ui: Dialog, envFile: string): Promise<rea
     ...(installed.includes(client) && { hint: 'found on this machine' }),
   }));
   const left = new Map<ClientDefinition, string>();
-  let id = await ui.choose('Configure a client?', [...choices, { value: 'none', label: 'Not now' }], installed[0]?.id ?? 'none');
+  const preselected = isPreselected ? installed[0] : undefined;
+  let id = await ui.choose('Configure a client?', [...choices, { value: 'none', label: 'Not now' }], preselected?.id ?? 'none');
   for (let client = clientOf(id); client !== undefined; client = clientOf(id)) {
     const forAllFolders = { ...client, ...client.userScope };
     const step = await configure(ui, forAllFolders, forAllFolders.file(host), envFile);

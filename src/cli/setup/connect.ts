@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { ConfigErrors } from '../../config/config-error.ts';
 import { loadSettings } from '../../config/load-settings.ts';
+import type { Settings } from '../../config/settings.ts';
 import { parseTokenId, parseTokenSecret } from '../../config/token.ts';
 import type { Environment } from '../../config/variables.ts';
 import { logGrantLines } from '../../models/access/token-grants.ts';
@@ -8,7 +9,7 @@ import { Secret } from '../../redact/secret.ts';
 import { EXIT } from '../exit-codes.ts';
 import { askConnection, type ConnectionAnswers, type Proposal } from './ask-connection.ts';
 import { type Dialog, SKIP, Skipped } from './dialog.ts';
-import { hasUrls, keptIn, type SettingsFile } from './settings-file.ts';
+import { hasUrls, keptIn, type SettingsFile, withAnswers } from './settings-file.ts';
 import type { Subject } from './subjects.ts';
 import { askAboutSystemLog, tellIfNotAsChosen } from './system-log.ts';
 import { SYSTEM_LOG_WEB_STEPS } from './token-steps.ts';
@@ -20,7 +21,7 @@ interface ConnectOptions {
   readonly proposal?: Proposal;
 }
 
-interface Connected {
+export interface Connected {
   readonly subject: Subject;
   readonly variables: Environment;
   /** Undefined if the user went on without a test. */
@@ -39,7 +40,7 @@ export async function connect(ui: Dialog, asked: Subject, options: ConnectOption
     const { subject } = connection;
     const variables = variablesOf(subject, connection, token);
     if (!connection.responds) return { subject, variables, checked: undefined };
-    const checked = await test(ui, subject, variables, options);
+    const checked = await testAnswers(ui, subject, variables, options.saved);
     if (checked.readsSystemLog !== undefined) tellIfNotAsChosen(ui, token.id, token.wantsSystemLog, checked.readsSystemLog);
     if (checked.exit === EXIT.ok) {
       const but = token.wantsSystemLog && checked.readsSystemLog === false ? 'Apart from the system log, the' : 'The';
@@ -59,11 +60,21 @@ export async function connect(ui: Dialog, asked: Subject, options: ConnectOption
   }
 }
 
-async function test(ui: Dialog, { product }: Subject, variables: Environment, { saved }: ConnectOptions): Promise<Checked> {
+/** Turns the user's answers into settings. @throws ConfigErrors */
+export function loadAnswers({ product }: Subject, variables: Environment, saved: SettingsFile | undefined): Promise<Settings> {
   // A proxy's credentials are sent only to the address for which they were saved.
   const proxy = saved !== undefined && hasUrls(saved, product, variables) ? keptIn(saved, product) : {};
+  return loadSettings({ env: { ...proxy, ...variables }, ...(saved && { cwd: dirname(saved.path) }) });
+}
+
+export async function testAnswers(
+  ui: Dialog,
+  subject: Subject,
+  variables: Environment,
+  saved: SettingsFile | undefined,
+): Promise<Checked> {
   try {
-    return await verify(ui, await loadSettings({ env: { ...proxy, ...variables }, ...(saved && { cwd: dirname(saved.path) }) }));
+    return await verify(ui, await loadAnswers(subject, variables, saved));
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
     return { exit: EXIT.usage, reasons: [thrown.message] };
@@ -98,8 +109,7 @@ function askNext(ui: Dialog, { host, isOptional, orElse }: Subject, checked: Che
 }
 
 function variablesOf({ product }: Subject, { variables }: ConnectionAnswers, token: TokenAnswers): Environment {
-  const values = { ...variables, TOKEN_ID: token.id, TOKEN_SECRET: token.secret.reveal() };
-  return Object.fromEntries(Object.entries(values).map(([name, value]) => [`${product.prefix}_${name}`, value]));
+  return withAnswers({}, product, { ...variables, TOKEN_ID: token.id, TOKEN_SECRET: token.secret.reveal() });
 }
 
 export interface TokenAnswers {

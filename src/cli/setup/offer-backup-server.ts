@@ -15,11 +15,16 @@ import { SERVER } from './subjects.ts';
 import { writeSettings } from './write-settings.ts';
 
 /** If the cluster backs up to a Proxmox Backup Server, offers to add that to the settings file. */
-export async function offerBackupServer(ui: Dialog, storages: readonly StorageDefinition[], file: string): Promise<void> {
+export async function offerBackupServer(
+  ui: Dialog,
+  storages: readonly StorageDefinition[],
+  file: string,
+  { isPreselected = true } = {},
+): Promise<void> {
   const proposals = proposalsFrom(storages);
   if (proposals.length === 0) return;
   const saved = await readSettingsFile(file);
-  const proposal = await chooseServer(ui, proposals, isSet(saved.env['PBS_URL']));
+  const proposal = await chooseServer(ui, proposals, isSet(saved.env['PBS_URL']), isPreselected);
   if (proposal === undefined) return;
   try {
     const { variables, checked } = await connect(ui, SERVER, { saved, proposal });
@@ -34,7 +39,12 @@ export async function offerBackupServer(ui: Dialog, storages: readonly StorageDe
   }
 }
 
-async function chooseServer(ui: Dialog, proposals: readonly Proposal[], hasOne: boolean): Promise<Proposal | undefined> {
+async function chooseServer(
+  ui: Dialog,
+  proposals: readonly Proposal[],
+  hasOne: boolean,
+  isPreselected: boolean,
+): Promise<Proposal | undefined> {
   const chosen = await ui.choose(
     'The cluster uses a Proxmox Backup Server, which knows whether backups are verified and copied. Connect it?',
     [
@@ -44,7 +54,7 @@ async function chooseServer(ui: Dialog, proposals: readonly Proposal[], hasOne: 
       })),
       { value: 'none', label: hasOne ? 'Keep the backup server that is saved' : 'Not now' },
     ],
-    hasOne ? 'none' : '0',
+    isPreselected && !hasOne ? '0' : 'none',
   );
   return chosen === 'none' ? undefined : proposals[Number(chosen)];
 }

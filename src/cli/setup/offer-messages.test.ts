@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { Cancelled } from './dialog.ts';
-import { offerMessages } from './offer-messages.ts';
+import { offerMessages, wantsDailyReport } from './offer-messages.ts';
 
 const ADDRESS = 'http://127.0.0.1:2586/lab';
 const RECORD = 'fs.writeFileSync("ran", process.argv.slice(1).join(" "))';
@@ -21,7 +21,7 @@ function dialogue(answers: unknown[], more = {}) {
   const ui = { info: vi.fn(), success: vi.fn(), error: vi.fn(), show: vi.fn(), text: answer, warn: vi.fn(), confirm };
   const job = { command: process.execPath, args: ['-e', RECORD, 'report'], folder, addressFile, hasCurl: true, ...more };
   const files = () => Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
-  return { ui, addressFile, files, run: () => offerMessages(ui, job) };
+  return { ui, addressFile, files, run: async () => (await wantsDailyReport(ui, job)) && offerMessages(ui, job) };
 }
 
 test.each([
@@ -35,8 +35,8 @@ test.each([
   expect([await run(), files()]).toEqual(['ran' in expected, expected]);
 });
 
-test.each([[[false]], [[]]])('after the answers %j, the lines to save by hand are shown', async (answers) => {
-  const { run, ui, addressFile } = dialogue(answers);
+test('if the user wants messages but gives no address, the lines to save by hand are shown', async () => {
+  const { run, ui, addressFile } = dialogue([true]);
   await run();
   expect(ui.show.mock.calls).toEqual([
     [expect.stringContaining(addressFile), [expect.stringMatching(/^url = .*-[\da-f]{16}$/), 'location', 'max-redirs = 0']],
@@ -66,9 +66,8 @@ test.each([
 
 test('an address that is saved during the questions is left alone', async () => {
   const { run, files, addressFile, ui } = dialogue([true, ADDRESS, true]);
-  const running = run();
-  writeFileSync(addressFile, 'mine');
-  await running;
+  ui.info.mockImplementation(() => writeFileSync(addressFile, 'mine'));
+  await run();
   expect([files(), ui.error.mock.calls.length]).toEqual([{ address: 'mine' }, 1]);
 });
 

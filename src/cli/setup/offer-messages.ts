@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { backupAndWrite, readIfExists } from '../clients/backup-and-write.ts';
 import { UnusableFile } from '../replace-file.ts';
-import { Cancelled, type Dialog, Skipped } from './dialog.ts';
+import { Cancelled, type Dialog } from './dialog.ts';
 import { parseNtfyAddress } from './ntfy-address.ts';
 import { ownerOnly } from './protect-file.ts';
 import { HOUR, type ReportJob } from './schedule.ts';
@@ -13,6 +13,16 @@ import { HOUR, type ReportJob } from './schedule.ts';
 const PUBLIC_SERVER = 'https://ntfy.sh';
 /** By default, curl takes a redirect to HTTPS or to a login page for a delivery. */
 const FAIL_ON_REDIRECT = ['location', 'max-redirs = 0'];
+
+/** Asks whether the user wants the daily report, unless its address is saved already. Ctrl-C counts as no. */
+export async function wantsDailyReport(ui: Dialog, { addressFile }: ReportJob): Promise<boolean> {
+  if (existsSync(addressFile)) return true;
+  const question = `Do you want a daily check at ${HOUR}:00, with a message on your phone if something has changed? It uses the ntfy app.`;
+  return ui.confirm(question, false).catch((thrown: unknown) => {
+    if (!(thrown instanceof Cancelled)) throw thrown;
+    return false;
+  });
+}
 
 /**
  * The rest of the setup is done by now, so neither a failure nor Ctrl-C here counts against it.
@@ -29,7 +39,7 @@ export async function offerMessages(ui: Dialog, job: ReportJob): Promise<boolean
     if (hasCurl && (await ui.confirm('Send a test message now?', false))) return sendTest(ui, job);
   } catch (thrown) {
     if (thrown instanceof UnusableFile) ui.error(`${thrown.message}.`);
-    else if (!(thrown instanceof Cancelled || thrown instanceof Skipped)) throw thrown;
+    else if (!(thrown instanceof Cancelled)) throw thrown;
   }
   if (!existsSync(addressFile))
     ui.show(`To get messages later, save this as ${addressFile}, keep it private, and subscribe to its topic:`, [
@@ -40,9 +50,6 @@ export async function offerMessages(ui: Dialog, job: ReportJob): Promise<boolean
 }
 
 async function offerToSaveAddress(ui: Dialog, file: string, topic: string): Promise<void> {
-  const question = `Do you want a daily check at ${HOUR}:00, with a message on your phone if something has changed? It uses the ntfy app.`;
-  const isWanted = await ui.confirm(question, false);
-  if (!isWanted) throw new Skipped();
   const suggested = `${PUBLIC_SERVER}/${topic}`;
   ui.info(`Messages name your nodes and guests, and anyone who knows the address can read them. It will be saved in ${file}.`);
   const typed = await ui.text({

@@ -49,3 +49,19 @@ export function hasUrls({ env }: SettingsFile, product: ProductSettings, answers
     parseBaseUrls(variables[`${product.prefix}_URL`] ?? '', product).value?.map((url) => new URL(url).host) ?? [];
   return hostsIn(answers).every((host) => hostsIn(env).includes(host));
 }
+
+/** Returns the product's saved address, token and TLS settings. */
+export function savedAnswers({ env }: SettingsFile, product: ProductSettings): Environment {
+  const names = variablesOf(product).filter((name) => !NOT_ASKED.test(name) && name !== 'PROXMOX_CONFIG');
+  return Object.fromEntries(Object.entries(env).filter(([name]) => names.includes(name)));
+}
+
+/** Applies answers, which are named without the product's prefix, to its variables. An undefined answer removes its variable. */
+export function withAnswers(variables: Environment, { prefix }: ProductSettings, answers: Environment): Environment {
+  const result = { ...variables };
+  for (const [name, value] of Object.entries(answers)) {
+    if (value === undefined) delete result[`${prefix}_${name}`];
+    else result[`${prefix}_${name}`] = value;
+  }
+  return result;
+}

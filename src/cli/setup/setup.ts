@@ -2,17 +2,14 @@ import { resolvePath } from '../../config/read-file.ts';
 import { ownCommand, ownWord } from '../../util/words/own-command.ts';
 import { DEFAULT_ENV_FILE } from '../clients/entry.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
-import { UnusableFile } from '../replace-file.ts';
+import { commandLine, isVersionedPath, ownLaunch } from '../installation.ts';
 import { configureClients } from './configure-clients.ts';
-import { connect } from './connect.ts';
 import { Cancelled, type Dialog, terminalDialog } from './dialog.ts';
-import { offerBackupServer } from './offer-backup-server.ts';
-import { offerMessages } from './offer-messages.ts';
+import { offerMessages, wantsDailyReport } from './offer-messages.ts';
+import { type ConfiguredClient, renewClients } from './renew-clients.ts';
 import { reportJob, scheduleSteps, testLine, thisMachine } from './schedule.ts';
-import { readSettingsFile } from './settings-file.ts';
+import { type SavedSetup, setUpConnections } from './set-up-connections.ts';
 import { CLUSTER } from './subjects.ts';
-import { isWorking } from './verify.ts';
-import { askAndWriteSettings } from './write-settings.ts';
 
 /**
  * `mcp-proxmox setup`: an interactive wizard that takes the user from a URL to a configured client. It shows every change and asks
@@ -36,39 +33,59 @@ export async function runSetup(settingsFile: string = DEFAULT_ENV_FILE): Promise
   }
 }
 
-async function runWizard(ui: Dialog, suggestedFile: string): Promise<ExitCode> {
+export async function runWizard(ui: Dialog, suggestedFile: string): Promise<ExitCode> {
   ui.intro('mcp-proxmox setup: you see every change before it is written, and nothing on the cluster is changed');
-  // Which file to write is asked later. If the suggested one can't be read, that is reported there, should the user choose it.
-  const saved = await readSettingsFile(suggestedFile).catch((thrown: unknown) => {
-    if (!(thrown instanceof UnusableFile)) throw thrown;
-    return undefined;
-  });
-  const { subject, variables, checked } = await connect(ui, CLUSTER, { saved });
-  // The cluster is saved first, so that nothing that happens with the backup server can lose it.
-  const file = await askAndWriteSettings(ui, suggestedFile, subject.product, variables, checked);
-  if (file === undefined) {
+  const setup = await setUpConnections(ui, suggestedFile);
+  if (setup === undefined) {
     ui.outro('Nothing was written.');
     return EXIT.ok;
   }
-  await offerBackupServer(ui, checked?.storages ?? [], file);
-  const left = await configureClients(ui, file);
-  if (subject === CLUSTER)
+  const { file, subject } = setup;
+  const isNew = setup.change === 'new';
+  const clients = await renewClients(ui, file);
+  const newClientSteps = await configureClients(ui, file, { isPreselected: isNew && clients.length === 0 });
+  if (isNew && subject === CLUSTER)
     ui.info(
       'Health checks can wake sleeping disks: they read SMART values and list what is on storages, and the overview lists storages too. ' +
         `To switch that off, add PROXMOX_HEALTH_SKIP=smart,storage-content to ${file}`,
     );
-  // Other commands find the usual file by themselves.
-  const flag = file === DEFAULT_ENV_FILE ? '' : ` --settings ${ownWord(resolvePath(file, process.cwd()))}`;
-  const check = ownCommand(`check${flag}`);
-  ui.show('To see the cluster in your browser, or to test the connection and the token:', [ownCommand(`view${flag}`), check]);
-  const steps = [
-    ...(isWorking(checked) ? [] : [`The connection doesn't work yet. Test it with: ${check}`]),
-    ...(left ?? [`No client is configured yet. Add one with: ${ownCommand(`client-config CLIENT --write${flag}`)}`]),
-  ];
-  ui.show('Left to do:', steps);
+  if (isVersionedPath(ownLaunch().command))
+    ui.warn(
+      'The path of Node.js contains its version. After an upgrade, run setup again, or clients and the daily report will stop working.',
+    );
+  const commands = [commandFor('view', file), commandFor('check', file)];
+  ui.show('To see the cluster in your browser, or to test the connection and the token:', commands);
+  const steps = listRemainingSteps(setup, clients, newClientSteps);
+  if (steps.length > 0) ui.show('Left to do:', steps);
   await scheduleReport(ui, resolvePath(file, process.cwd()));
   ui.outro(`Then ask your assistant: ${subject === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);
   return EXIT.ok;
+}
+
+/** Builds a command that uses this settings file. Commands find the usual file by themselves. */
+function commandFor(command: string, file: string): string {
+  const flag = file === DEFAULT_ENV_FILE ? '' : ` --settings ${ownWord(resolvePath(file, process.cwd()))}`;
+  return ownCommand(`${command}${flag}`);
+}
+
+function listRemainingSteps(
+  setup: SavedSetup,
+  clients: readonly ConfiguredClient[],
+  newClientSteps: readonly string[] = [],
+): readonly string[] {
+  const steps: string[] = [];
+  const launch = commandLine(ownLaunch(), []);
+  if (setup.needsTest) steps.push(`Not every connection is known to work. Test them with: ${commandFor('check', setup.file)}`);
+  for (const { title, file, paths } of clients) {
+    if (paths === 'unfixed') steps.push(`${title}: make sure that its entry in ${file} runs ${launch}`);
+    else if (paths === 'renewed' || setup.change !== 'none') steps.push(`${title}: quit it and start it again.`);
+  }
+  if (clients.some(({ paths }) => paths === 'renewed'))
+    steps.push(`If you have scheduled the daily report, it must now run ${launch}`);
+  if (clients.length === 0 && setup.change === 'updated') steps.push('Restart any client or service that uses these settings.');
+  if (clients.length + newClientSteps.length === 0)
+    steps.push(`No client is configured yet. Add one with: ${commandFor('client-config CLIENT --write', setup.file)}`);
+  return [...new Set(steps), ...newClientSteps];
 }
 
 /** @param settingsFile its full path */
@@ -79,6 +96,10 @@ async function scheduleReport(ui: Dialog, settingsFile: string): Promise<void> {
     return;
   }
   const job = reportJob(machine);
+  if (!(await wantsDailyReport(ui, job))) {
+    ui.info('For a daily report later, run setup again. For mail or Gotify, see docs/report.md.');
+    return;
+  }
   const isTested = await offerMessages(ui, job);
   for (const { title, lines } of scheduleSteps(machine, job)) ui.show(title, lines);
   if (!isTested) ui.show('To send a test message (for mail or Gotify, see docs/report.md):', [testLine(machine, job)]);

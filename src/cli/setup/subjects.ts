@@ -42,7 +42,7 @@ export const SERVER: Subject = {
 };
 
 /** A backup server that is the whole set-up. */
-const SERVER_ALONE: Subject = { ...SERVER, isOptional: false };
+export const SERVER_ALONE: Subject = { ...SERVER, isOptional: false };
 
 export const CLUSTER: Subject = {
   product: PROXMOX_VE,

@@ -29,7 +29,7 @@ export function verify(ui: Dialog, settings: Settings): Promise<Checked> {
 }
 
 async function verifyCluster(ui: Dialog, settings: Settings): Promise<Checked> {
-  const cluster = firstOf(settings.clusters);
+  const cluster = onlyConnection(settings);
   const report = await checkCluster(cluster, { writeProbe: false, progress: ui.info });
   const verdict = clusterVerdictOf(report);
   if (verdict.exit !== EXIT.ok) show(renderClusterReport(report, optionsForStdout()), settings);
@@ -43,15 +43,15 @@ async function verifyCluster(ui: Dialog, settings: Settings): Promise<Checked> {
 }
 
 async function verifyServer(ui: Dialog, settings: Settings): Promise<Checked> {
-  const server = firstOf(settings.backupServers);
+  const server = onlyConnection(settings);
   const report = await checkServer(server, ui.info);
   const verdict = serverVerdictOf(report);
   if (verdict.exit !== EXIT.ok) show(renderServerReport(report, optionsForStdout()), settings);
   return { ...verdict, isRefused: report.failure?.kind === 'unauthenticated' };
 }
 
-function firstOf(connections: ReadonlyMap<string, ConnectionSettings>): ConnectionSettings {
-  const [first] = connections.values();
+export function onlyConnection({ clusters, backupServers }: Settings): ConnectionSettings {
+  const [first] = [...clusters.values(), ...backupServers.values()];
   if (first === undefined) throw new Error('settings without a connection');
   return first;
 }

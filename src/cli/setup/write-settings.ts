@@ -1,5 +1,5 @@
 import type { ProductSettings } from '../../config/products.ts';
-import type { Environment } from '../../config/variables.ts';
+import { type Environment, isSet } from '../../config/variables.ts';
 import { backupAndWrite } from '../clients/backup-and-write.ts';
 import { absolute } from '../configure-client.ts';
 import { UnusableFile } from '../replace-file.ts';
@@ -55,8 +55,11 @@ export async function writeSettings(
 ): Promise<boolean> {
   const file = await readSettingsFile(typed);
   const { path, text: before } = file;
-  const wanted = changesFor(product, variables);
-  const after = setVariables(before ?? HEAD, wanted);
+  const wanted = { ...changesFor(product, variables) };
+  // Beside a saved cluster, a configuration file defines no clusters of its own, so it can stay.
+  if (isSet(file.env['PROXMOX_URL'])) delete wanted['PROXMOX_CONFIG'];
+  const changes = Object.entries(wanted).filter(([name, value]) => value !== file.env[name]);
+  const after = setVariables(before ?? HEAD, Object.fromEntries(changes));
   if (after === before) {
     // The content is unchanged, but the file's permissions may still be too open.
     await ownerOnly(path);

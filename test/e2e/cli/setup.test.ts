@@ -99,6 +99,13 @@ async function setUpBackupServer(t: TerminalSession): Promise<void> {
   await t.expect('on your phone');
 }
 
+/** Asks for the daily report, but saves no address for it. */
+async function takeDailyReport(t: TerminalSession): Promise<void> {
+  t.type('y');
+  await t.expect('Where should messages go?');
+  t.type(CTRL_C);
+}
+
 const Launched = z.object({ mcpServers: z.object({ proxmox: z.object({ command: z.string(), args: z.array(z.string()) }) }) });
 
 const END_OF_INPUT = '\u0004';
@@ -158,7 +165,7 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     await t.expect('Left to do:');
     await t.expect('Restart Gemini CLI');
     await t.expect('on your phone');
-    t.type(ENTER);
+    await takeDailyReport(t);
     await t.expect(`report --settings ${join(home, ENV_FILE)} --out ${join(home, 'mcp-proxmox.html')}`);
     expect(await t.ended).toBe(0);
 
@@ -204,7 +211,7 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
   it('saves to the file that --settings names', async () => {
     const t = start('--settings', 'lab.env');
     await setUpBackupServer(t);
-    t.type(ENTER);
+    await takeDailyReport(t);
     await t.expect(`report --settings ${join(home, 'lab.env')}`);
     expect([await t.ended, readdirSync(home)]).toEqual([0, ['lab.env']]);
   });
@@ -358,4 +365,10 @@ it('without a terminal, suggests an alternative and exits with 2', async () => {
   expect(stdout).toBe('');
   expect(stderr).toContain('needs a terminal');
   expect(stderr).toContain('client-config');
+});
+
+it.runIf(hasTerminal)('the server says what it waits for, if it is started in a terminal', async () => {
+  session = openTerminal([process.execPath, `${DIST}mcp-proxmox.mjs`, '--demo'], { HOME: home, PATH }, home);
+  await session.expect('--help');
+  expect(session.text()).toContain('MCP client');
 });

@@ -1,0 +1,118 @@
+/** Finds the entries of a client's file that start this program with a given settings file, and renews the paths in them. */
+
+import { existsSync, realpathSync } from 'node:fs';
+import { isAbsolute } from 'node:path';
+import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { isRaw } from '../../api/lenient.ts';
+import { resolvePath } from '../../config/read-file.ts';
+import type { Launch } from '../installation.ts';
+import type { ClientDefinition } from './clients.ts';
+import { DEFAULT_ENV_FILE } from './entry.ts';
+import { parseClientFile } from './merge.ts';
+
+/** The keys that lead to a value, such as `['mcpServers', 'proxmox', 'args', '0']`. */
+type KeyPath = readonly string[];
+
+export interface OwnEntry extends Launch {
+  readonly keys: KeyPath;
+}
+
+export interface PathChange {
+  readonly keys: KeyPath;
+  readonly from: string;
+  readonly to: string;
+}
+
+const NODE = /(?:^|[\\/])node(?:js)?[\d-]*(?:\.exe)?$/i;
+const SCRIPT = /(?:^|[\\/])mcp-proxmox\.mjs$/;
+const INSTALLED_COMMAND = /(?:^|[\\/])mcp-proxmox(?:\.cmd|\.mjs)?$/;
+const CONNECTION_VARIABLE = /^(?:PROXMOX|PBS)_(?:URL|TOKEN_|CONFIG)/;
+
+/**
+ * Lists the entries that use this settings file, whatever their names. Those that go through another program, such as ssh or
+ * docker, are left out, because their paths belong to another machine.
+ *
+ * @throws SyntaxError if the file can't be parsed
+ */
+export function findOwnEntries(client: ClientDefinition, text: string, settingsFile: string): readonly OwnEntry[] {
+  const document = parseClientFile(client, text);
+  // `claude mcp add` keeps a list of servers for each project.
+  const projectLists = keysAt(document, ['projects']).map((project) => ['projects', project, client.root]);
+  const entryKeys = [[client.root], ...projectLists].flatMap((list) => keysAt(document, list).map((name) => [...list, name]));
+  return entryKeys.flatMap((keys) => {
+    const entry = valueAt(document, keys);
+    if (!isRaw(entry)) return [];
+    const launch = { command: String(entry['command']), args: asStrings(entry['args']) };
+    if (!startsThisProgram(launch)) return [];
+    const file = findSettingsFile(launch.args, [...keysAt(entry, ['env']), ...asStrings(entry['env_vars'])]);
+    return file !== undefined && realPath(file) === realPath(settingsFile) ? [{ keys, ...launch }] : [];
+  });
+}
+
+function startsThisProgram({ command, args }: Launch): boolean {
+  return INSTALLED_COMMAND.test(command) || (NODE.test(command) && args.some((arg) => SCRIPT.test(arg)));
+}
+
+/** Returns the settings file that the program reads when started with these arguments and variables, if any. */
+function findSettingsFile(args: readonly string[], variableNames: readonly string[]): string | undefined {
+  const options = { settings: { type: 'string' }, 'env-file': { type: 'string' } } as const;
+  const { values } = parseArgs({ args: [...args], options, strict: false });
+  const file = values.settings ?? values['env-file'];
+  if (typeof file === 'string') return file;
+  if (values['demo'] !== undefined || values['config'] !== undefined) return undefined;
+  return variableNames.some((name) => CONNECTION_VARIABLE.test(name)) ? undefined : DEFAULT_ENV_FILE;
+}
+
+function realPath(path: string): string {
+  const fullPath = resolvePath(path, process.cwd());
+  return existsSync(fullPath) ? realpathSync(fullPath) : fullPath;
+}
+
+/** Lists an entry's paths of Node.js and the program that differ from today's. What isn't a full path, such as `node`, stays. */
+export function listPathChanges({ keys, command, args }: OwnEntry, launch: Launch): readonly PathChange[] {
+  if (!NODE.test(command)) return [];
+  const scriptIndex = args.findIndex((arg) => SCRIPT.test(arg));
+  const paths = [
+    { keys: [...keys, 'command'], from: command, to: launch.command },
+    { keys: [...keys, 'args', String(scriptIndex)], from: args[scriptIndex] ?? '', to: launch.args[0] ?? '' },
+  ];
+  return paths.filter(({ from, to }) => isAbsolute(from) && from !== to);
+}
+
+/**
+ * Replaces one path in the text of a client's file, keeping its comments and layout. Other entries can hold the same path, so
+ * each occurrence is tried until the file parses as intended.
+ *
+ * @throws SyntaxError if the file can't be parsed, or if no occurrence fits
+ */
+export function replacePath(client: ClientDefinition, text: string, { keys, from, to }: PathChange): string {
+  const intended = withValueAt(parseClientFile(client, text), keys, to);
+  const quoted = JSON.stringify(from);
+  const spellings = [quoted, quoted.replaceAll('/', '\\/'), ...(client.format === 'toml' ? [`'${from}'`] : [])];
+  for (const spelling of spellings) {
+    for (let start = text.indexOf(spelling); start !== -1; start = text.indexOf(spelling, start + 1)) {
+      const edited = text.slice(0, start) + JSON.stringify(to) + text.slice(start + spelling.length);
+      if (isDeepStrictEqual(parseClientFile(client, edited), intended)) return edited;
+    }
+  }
+  throw new SyntaxError('it is written in a way that mcp-proxmox cannot edit safely');
+}
+
+function asStrings(value: unknown): readonly string[] {
+  return Array.isArray(value) ? value.map(String) : [];
+}
+
+function keysAt(document: unknown, keys: KeyPath): readonly string[] {
+  const value = valueAt(document, keys);
+  return isRaw(value) ? Object.keys(value) : [];
+}
+
+function valueAt(document: unknown, keys: KeyPath): unknown {
+  return keys.reduce((parent, key) => (isRaw(parent) ? parent[key] : undefined), document);
+}
+
+function withValueAt(parent: unknown, [key, ...deeperKeys]: KeyPath, value: string): unknown {
+  if (key === undefined) return value;
+  if (Array.isArray(parent)) return parent.map((item, index) => (String(index) === key ? value : item));
+  return isRaw(parent) ? { ...parent, [key]: withValueAt(parent[key], deeperKeys, value) } : parent;
+}

@@ -1,0 +1,119 @@
+/** Tests the connection that an earlier setup saved, and asks only for what no longer works. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { parseBaseUrls } from '../../config/base-urls.ts';
+import { ConfigErrors } from '../../config/config-error.ts';
+import { parseFingerprints } from '../../config/tls-values.ts';
+import { parseTokenId, parseTokenSecret } from '../../config/token.ts';
+import type { Environment } from '../../config/variables.ts';
+import { EXIT } from '../exit-codes.ts';
+import { askConnection, NO_TLS_ANSWERS } from './ask-connection.ts';
+import { askToken, type Connected, loadAnswers, testAnswers } from './connect.ts';
+import type { Dialog } from './dialog.ts';
+import { renewTrust } from './renew-trust.ts';
+import { type SettingsFile, savedAnswers, withAnswers } from './settings-file.ts';
+import type { Subject } from './subjects.ts';
+import { type Checked, onlyConnection } from './verify.ts';
+
+type Step = 'test' | 'secret' | 'token' | 'address' | 'keep';
+
+const CHANGES = [
+  { value: 'secret', label: 'Enter a new secret', hint: 'for the same token ID' },
+  { value: 'token', label: 'Enter another token', hint: 'shows how to create one' },
+  { value: 'address', label: 'Change the URL, or how its certificate is trusted' },
+] as const;
+
+/** Names a connection by its URLs and token ID. Returns undefined unless both are valid, since anything else could be a secret. */
+export function describeConnection({ product }: Subject, variables: Environment): string | undefined {
+  const urls = parseBaseUrls(variables[`${product.prefix}_URL`] ?? '', product).value;
+  const tokenId = parseTokenId(variables[`${product.prefix}_TOKEN_ID`] ?? '', product).value;
+  if (urls === undefined || tokenId === undefined) return undefined;
+  return `${urls.join(', ')} as ${tokenId}`;
+}
+
+/** Offers the saved connection. Returns undefined if the user wants another instead. Pressing Enter throughout changes nothing. */
+export async function reconnect(ui: Dialog, subject: Subject, saved: SettingsFile): Promise<Connected | undefined> {
+  let variables = savedAnswers(saved, subject.product);
+  const choice = await ui.choose(`Use the saved connection to ${describeConnection(subject, variables)}?`, [
+    { value: 'test', label: 'Yes', hint: 'tests it, and asks only for what no longer works' },
+    ...CHANGES,
+    { value: 'new', label: 'No, set up another' },
+  ]);
+  if (choice === 'new') return undefined;
+
+  let step: Step = choice;
+  for (;;) {
+    const variablesBefore = variables;
+    if (step === 'secret') variables = await replaceSecret(ui, subject, variables);
+    if (step === 'token') variables = await replaceToken(ui, subject, variables);
+    if (step === 'address') variables = await replaceAddress(ui, subject, variables);
+    const hasKeptSecret = step === 'secret' && variables === variablesBefore;
+
+    const trustedVariables = await confirmCertificates(ui, subject, variables, saved);
+    if (trustedVariables === undefined) return { subject, variables, checked: undefined };
+    variables = trustedVariables;
+
+    const checked = await testAnswers(ui, subject, variables, saved);
+    if (checked.exit === EXIT.ok) {
+      ui.success('The connection works.');
+      return { subject, variables, checked };
+    }
+    step = await askNextStep(ui, checked, hasKeptSecret);
+    if (step === 'keep') return { subject, variables, checked };
+  }
+}
+
+function askNextStep(ui: Dialog, checked: Checked, hasKeptSecret: boolean): Promise<Step> {
+  ui.warn(checked.reasons.join('; '));
+  const needsSecret = checked.isRefused === true && !hasKeptSecret;
+  return ui.choose<Step>(
+    'The check found problems. What next?',
+    [{ value: 'keep', label: 'Continue with these settings' }, { value: 'test', label: 'Check again' }, ...CHANGES],
+    needsSecret ? 'secret' : 'keep',
+  );
+}
+
+/** Returns the variables with any changed certificate trusted, or undefined if the user doesn't trust it. Sends no token. */
+async function confirmCertificates(
+  ui: Dialog,
+  subject: Subject,
+  variables: Environment,
+  saved: SettingsFile,
+): Promise<Environment | undefined> {
+  try {
+    const connection = onlyConnection(await loadAnswers(subject, variables, saved));
+    const changes = await renewTrust(ui, subject, connection);
+    return changes && withAnswers(variables, subject.product, changes);
+  } catch (thrown) {
+    // The test that follows reports invalid settings, and sends nothing with them.
+    if (thrown instanceof ConfigErrors) return variables;
+    throw thrown;
+  }
+}
+
+async function replaceSecret(ui: Dialog, { product }: Subject, variables: Environment): Promise<Environment> {
+  const question = "The token's secret (nothing appears while you paste it; Enter alone keeps the old one)";
+  const secret = await ui.secret(question, (text) => (text === '' ? undefined : parseTokenSecret(text).fault?.what));
+  if (secret === '') return variables;
+  return withAnswers(variables, product, { TOKEN_SECRET: secret, TOKEN_SECRET_FILE: undefined });
+}
+
+async function replaceToken(ui: Dialog, subject: Subject, variables: Environment): Promise<Environment> {
+  const { product } = subject;
+  const { id, secret } = await askToken(ui, subject, variables[`${product.prefix}_TOKEN_ID`]);
+  return withAnswers(variables, product, { TOKEN_ID: id, TOKEN_SECRET: secret.reveal(), TOKEN_SECRET_FILE: undefined });
+}
+
+/** Asks for the URL and its certificate. If either has changed, the token is kept only after an explicit yes. */
+async function replaceAddress(ui: Dialog, subject: Subject, variables: Environment): Promise<Environment> {
+  const { product } = subject;
+  const oldPins = parseFingerprints(variables[`${product.prefix}_TLS_FINGERPRINT`]?.split(',') ?? []).value ?? [];
+  if (oldPins.length > 0) ui.show('Pinned so far:', oldPins);
+  // The token belongs to this product, so the new address must too.
+  const sameProduct = { ...subject, orElse: undefined };
+  const { variables: address } = await askConnection(ui, sameProduct, undefined, variables[`${product.prefix}_URL`]);
+  const newVariables = withAnswers(variables, product, { ...NO_TLS_ANSWERS, ...address });
+  if (isDeepStrictEqual(newVariables, variables)) return variables;
+  const keepsToken = await ui.confirm(`Send the saved token's secret to ${address.URL}?`, false);
+  return keepsToken ? newVariables : replaceToken(ui, subject, newVariables);
+}

@@ -1,0 +1,78 @@
+/** Brings the clients that are configured already up to date, after Node.js was upgraded or the clone was moved. */
+
+import { existsSync } from 'node:fs';
+import { isAbsolute } from 'node:path';
+import { decodeText, encodingOf } from '../../config/decode-text.ts';
+import { cleanText } from '../../redact/plain-text.ts';
+import { backupAndWrite, readIfExists } from '../clients/backup-and-write.ts';
+import { CLIENTS, type ClientDefinition } from '../clients/clients.ts';
+import { hostEnvironment } from '../clients/host.ts';
+import { findOwnEntries, listPathChanges, type PathChange, replacePath } from '../clients/own-entries.ts';
+import { ownLaunch } from '../installation.ts';
+import { UnusableFile } from '../replace-file.ts';
+import type { Dialog } from './dialog.ts';
+
+export interface ConfiguredClient {
+  readonly title: string;
+  readonly file: string;
+  /** `unfixed`: the paths are out of date or couldn't be checked, and the user has to see to them. */
+  readonly paths: 'current' | 'renewed' | 'unfixed';
+}
+
+/** Finds the clients that use this settings file, and offers to renew their paths of Node.js and the program. */
+export async function renewClients(ui: Dialog, settingsFile: string): Promise<readonly ConfiguredClient[]> {
+  const host = hostEnvironment();
+  const configuredClients: ConfiguredClient[] = [];
+  for (const client of CLIENTS) {
+    const files = [client.userScope?.file(host), client.file(host)].filter((file) => file !== undefined);
+    for (const file of files.filter(host.exists)) {
+      const paths = await renewFile(ui, client, file, settingsFile).catch((thrown: unknown) => reportFailure(ui, file, thrown));
+      if (paths !== undefined) configuredClients.push({ title: client.title, file, paths });
+    }
+  }
+  return configuredClients;
+}
+
+function reportFailure(ui: Dialog, file: string, thrown: unknown): 'unfixed' {
+  if (thrown instanceof UnusableFile) ui.error(`${thrown.message}.`);
+  else if (thrown instanceof SyntaxError || thrown instanceof RangeError) ui.error(`${file} was not changed: ${thrown.message}.`);
+  else throw thrown;
+  return 'unfixed';
+}
+
+/** Returns undefined if none of the file's entries uses the settings file. */
+async function renewFile(
+  ui: Dialog,
+  client: ClientDefinition,
+  file: string,
+  settingsFile: string,
+): Promise<ConfiguredClient['paths'] | undefined> {
+  const text = decodeText((await readIfExists(file)) ?? Buffer.alloc(0));
+  if (!text.includes('mcp-proxmox')) return undefined;
+  const entries = findOwnEntries(client, text, settingsFile);
+  if (entries.length === 0) return undefined;
+
+  const changes = entries.flatMap((entry) => listPathChanges(entry, ownLaunch()));
+  if (changes.length > 0) return offerChanges(ui, client, file, changes);
+  // A command that npm installed disappears with its version of Node.js.
+  if (entries.some(({ command }) => isAbsolute(command) && !existsSync(command))) return 'unfixed';
+  ui.success(`${client.title} is configured already, in ${file}.`);
+  return 'current';
+}
+
+async function offerChanges(
+  ui: Dialog,
+  client: ClientDefinition,
+  file: string,
+  changes: readonly PathChange[],
+): Promise<ConfiguredClient['paths']> {
+  const lines = new Set(changes.map(({ from, to }) => `${cleanText(from)} -> ${to}`));
+  ui.show(`${client.title}: these paths in ${file} have changed:`, [...lines]);
+  if (!(await ui.confirm('Update them? Everything else in the file stays.'))) return 'unfixed';
+  // The file is read again, because a running client may have saved its own state there while the user was deciding.
+  const bytes = (await readIfExists(file)) ?? Buffer.alloc(0);
+  if (encodingOf(bytes) !== 'utf-8') throw new UnusableFile(file, 'was not changed; save it as UTF-8');
+  const newText = changes.reduce((text, change) => replacePath(client, text, change), bytes.toString());
+  ui.success(`Written. Backup: ${await backupAndWrite(file, newText)}`);
+  return 'renewed';
+}

@@ -1,0 +1,57 @@
+/** Notices that a saved connection's certificate has changed, and asks whether to trust the new one. */
+
+import type { ConnectionSettings } from '../../config/settings.ts';
+import type { Environment } from '../../config/variables.ts';
+import { systemClock } from '../../util/time/clock.ts';
+import {
+  askHowToTrust,
+  certificateLines,
+  confirmFingerprint,
+  type InspectedNode,
+  inspectNodes,
+  NO_TLS_ANSWERS,
+} from './ask-connection.ts';
+import type { Dialog } from './dialog.ts';
+import type { Subject } from './subjects.ts';
+
+/**
+ * Returns the variables to change, without the product's prefix, or undefined if a certificate remains untrusted. Only TLS
+ * handshakes are sent.
+ */
+export async function renewTrust(ui: Dialog, subject: Subject, connection: ConnectionSettings): Promise<Environment | undefined> {
+  const nodes = await inspectNodes(connection.urls, connection.tls);
+  const untrustedNodes = nodes.filter(({ tls }) => tls.state === 'untrusted');
+  if (untrustedNodes.length === 0) return {};
+
+  const savedPins = connection.tls.fingerprints;
+  const currentPins = [...new Set(nodes.flatMap(({ tls }) => tls.leaf?.fingerprint ?? []))];
+  const unusedPins = savedPins.filter((pin) => !currentPins.includes(pin));
+  for (const node of untrustedNodes) showCertificate(ui, node, unusedPins);
+  if (untrustedNodes.some(({ tls }) => tls.why !== 'pin')) return chooseOtherTrust(ui, subject, connection.urls);
+  if (!(await confirmFingerprint(ui, subject))) return undefined;
+
+  // An unused pin may belong to a node that is off, or to another node behind the same address.
+  const newPins = currentPins.filter((pin) => !savedPins.includes(pin));
+  const isEveryNodeSeen = nodes.every(({ tls }) => tls.state !== 'failed') && unusedPins.length <= newPins.length;
+  if (isEveryNodeSeen) return { TLS_FINGERPRINT: currentPins.join(',') };
+  ui.info(
+    'The old fingerprints stay pinned, because other nodes may use them. Remove any that you no longer need from the file.',
+  );
+  return { TLS_FINGERPRINT: [...savedPins, ...newPins].join(',') };
+}
+
+function showCertificate(ui: Dialog, { url, tls }: InspectedNode, oldPins: readonly string[]): void {
+  const problem = tls.why === 'pin' ? 'has changed' : `is no longer trusted (${tls.why})`;
+  ui.show(`The certificate of ${new URL(url).host} ${problem}:`, [
+    ...(tls.leaf === undefined ? [] : certificateLines(tls.leaf, systemClock.now())),
+    ...oldPins.map((pin) => `old SHA-256  ${pin}`),
+  ]);
+}
+
+/** Offers a pin or another CA for a certificate that the saved CA, or this machine, no longer vouches for. */
+async function chooseOtherTrust(ui: Dialog, subject: Subject, urls: readonly string[]): Promise<Environment | undefined> {
+  if (!(await ui.confirm('Trust it in another way? If it has only expired, answer no and renew it.', false))) return undefined;
+  const answers = await askHowToTrust(ui, subject, urls, undefined);
+  if (answers === 'url' || answers === 'untested') return undefined;
+  return { ...NO_TLS_ANSWERS, ...answers };
+}

@@ -1,0 +1,87 @@
+/** The first half of setup: connects the cluster and its backup server, and saves their settings. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { isSet } from '../../config/variables.ts';
+import { absolute } from '../configure-client.ts';
+import { UnusableFile } from '../replace-file.ts';
+import { type Connected, connect } from './connect.ts';
+import { type Dialog, Skipped } from './dialog.ts';
+import { offerBackupServer } from './offer-backup-server.ts';
+import { describeConnection, reconnect } from './reconnect.ts';
+import { readSettingsFile, type SettingsFile, savedAnswers } from './settings-file.ts';
+import { CLUSTER, SERVER, SERVER_ALONE, type Subject } from './subjects.ts';
+import { isWorking } from './verify.ts';
+import { askAndWriteSettings, writeSettings } from './write-settings.ts';
+
+export interface SavedSetup {
+  /** The settings file, as a client's entry names it. */
+  readonly file: string;
+  readonly subject: Subject;
+  readonly change: 'new' | 'updated' | 'none';
+  /** True unless the connections were seen to work as they are saved. */
+  readonly needsTest: boolean;
+}
+
+/** Returns undefined if the user declined to save a new connection. */
+export async function setUpConnections(ui: Dialog, file: string): Promise<SavedSetup | undefined> {
+  // A file that can't be read is reported later, should the user choose to save the settings there.
+  const saved = await readSettingsFile(file).catch((thrown: unknown) => {
+    if (!(thrown instanceof UnusableFile)) throw thrown;
+    return undefined;
+  });
+  const revisited = saved && (await revisit(ui, absolute(file), saved));
+  return revisited ?? setUpNew(ui, file, saved);
+}
+
+async function setUpNew(ui: Dialog, suggestedFile: string, saved: SettingsFile | undefined): Promise<SavedSetup | undefined> {
+  const { subject, variables, checked } = await connect(ui, CLUSTER, { saved });
+  // The cluster is saved first, so that nothing that happens with the backup server can lose it.
+  const file = await askAndWriteSettings(ui, suggestedFile, subject.product, variables, checked);
+  if (file === undefined) return undefined;
+  await offerBackupServer(ui, checked?.storages ?? [], file);
+  return { file, subject, change: 'new', needsTest: !isWorking(checked) };
+}
+
+/** Goes through the saved connections. Returns undefined if there are none, or if the user wants another. */
+async function revisit(ui: Dialog, file: string, saved: SettingsFile): Promise<SavedSetup | undefined> {
+  const isSaved = (subject: Subject): boolean => describeConnection(subject, saved.env) !== undefined;
+  const subject = [CLUSTER, SERVER_ALONE].find(isSaved);
+  if (subject === undefined) return offerConfigFile(ui, file, saved);
+  const connected = await reconnect(ui, subject, saved);
+  if (connected === undefined) return undefined;
+  const works = await saveChanges(ui, saved, connected);
+
+  let serverWorks = true;
+  if (subject === CLUSTER && isSaved(SERVER)) serverWorks = await revisitBackupServer(ui, saved);
+  else await offerBackupServer(ui, connected.checked?.storages ?? [], file, { isPreselected: false });
+
+  const { text } = await readSettingsFile(file);
+  return { file, subject, change: text === saved.text ? 'none' : 'updated', needsTest: !works || !serverWorks };
+}
+
+/** Offers to keep the connections of a configuration file, which setup neither tests nor edits. */
+async function offerConfigFile(ui: Dialog, file: string, saved: SettingsFile): Promise<SavedSetup | undefined> {
+  if (!isSet(saved.env['PROXMOX_CONFIG'])) return undefined;
+  const isKept = await ui.confirm('Keep the connections in the file that PROXMOX_CONFIG names? To change them, edit that file.');
+  return isKept ? { file, subject: CLUSTER, change: 'none', needsTest: true } : undefined;
+}
+
+/** Returns whether the backup server was seen to work. */
+async function revisitBackupServer(ui: Dialog, saved: SettingsFile): Promise<boolean> {
+  ui.info('Next is the backup server.');
+  try {
+    const connected = (await reconnect(ui, SERVER, saved)) ?? (await connect(ui, SERVER, { saved }));
+    return await saveChanges(ui, saved, connected);
+  } catch (thrown) {
+    if (!(thrown instanceof Skipped)) throw thrown;
+    ui.info("The backup server's settings stay as they are.");
+    return false;
+  }
+}
+
+/** Offers to write a connection if it has changed. Returns whether the file now holds one that works. */
+async function saveChanges(ui: Dialog, saved: SettingsFile, { subject, variables, checked }: Connected): Promise<boolean> {
+  const isUnchanged = isDeepStrictEqual(variables, savedAnswers(saved, subject.product));
+  const isSaved = isUnchanged || (await writeSettings(ui, saved.path, subject.product, variables));
+  return isSaved && isWorking(checked);
+}

@@ -1,0 +1,151 @@
+/** Setup on a second visit. */
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { startBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
+import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
+import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
+import { ownLaunch } from '../installation.ts';
+import { Cancelled } from './dialog.ts';
+import { runWizard } from './setup.ts';
+
+liftTimeLimits();
+
+const demo = await startDemoCluster({ authDelayMs: 0 });
+const server = await startBackupServer(demo);
+afterAll(() => Promise.all([demo.close(), server.close()]));
+
+const FILE = '.config/mcp-proxmox.env';
+const [OLD_PIN, OTHER_PIN] = ['AA', 'BB'].map((byte) => Array(32).fill(byte).join(':'));
+const OLD_SECRET = '11111111-1111-4111-8111-111111111111';
+const CLOSED_URL = 'https://127.0.0.1:1';
+const token = demo.token('auditor');
+const cluster = ({ url = demo.url, secret = token.secret, pin = demo.fingerprint } = {}) =>
+  `# mine\nPROXMOX_URL=${url}\nexport PROXMOX_TOKEN_ID="${token.id}"\nPROXMOX_TOKEN_SECRET=${secret}\nPROXMOX_TLS_FINGERPRINT=${pin}\nPROXMOX_CONFIG=limits.json\n`;
+const backupServer = (pin = server.fingerprint) =>
+  `PBS_URL=${server.url}\nPBS_TOKEN_ID=${server.token('auditor').id}\nPBS_TOKEN_SECRET_FILE=secret\nPBS_TLS_FINGERPRINT=${pin}\n`;
+
+let home: string;
+const read = (name: string) => readFileSync(join(home, name), 'utf8');
+function save(name: string, text: string) {
+  mkdirSync(dirname(join(home, name)), { recursive: true });
+  writeFileSync(join(home, name), text, { mode: 0o600 });
+}
+
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'setup-'));
+  for (const name of ['HOME', 'USERPROFILE', 'APPDATA', 'LOCALAPPDATA', 'XDG_CONFIG_HOME', 'PATH']) vi.stubEnv(name, home);
+  for (const name of ['CLAUDE_CONFIG_DIR', 'CODEX_HOME', 'GEMINI_CLI_HOME', 'LMSTUDIO_HOME']) vi.stubEnv(name, undefined);
+  vi.spyOn(process, 'cwd').mockReturnValue(home);
+  vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  save('.config/secret', server.token('auditor').secret);
+});
+afterEach(() => {
+  vi.unstubAllEnvs();
+  vi.restoreAllMocks();
+});
+
+/** Runs setup on these settings. Presses Enter, except at the questions that begin with a key of `answers`. */
+async function visit(settings: string, answers = {}) {
+  save(FILE, settings);
+  const requestsBefore = demo.requests.length;
+  let questions = 0;
+  const answer = async (message: string, preselected: unknown) => {
+    if (++questions > 30) expect.unreachable(`setup keeps asking: ${message}`);
+    const given = Object.entries(answers).find(([start]) => message.startsWith(start))?.[1] ?? preselected;
+    return typeof given === 'function' ? given() : given;
+  };
+  const [print, show] = [vi.fn(), vi.fn()];
+  const ui = {
+    ...{ intro: print, outro: print, info: print, success: print, warn: print, error: print, show },
+    text: ({ message, initial }) => answer(message, initial),
+    secret: (message) => answer(message, ''),
+    confirm: (message, yes = true) => answer(message, yes),
+    choose: (message, choices, first) => answer(message, first ?? choices[0].value),
+  };
+  await runWizard(ui, `~/${FILE}`).catch((thrown) => expect(thrown).toBeInstanceOf(Cancelled));
+  const steps = show.mock.calls.find(([title]) => title === 'Left to do:')?.[1] ?? [];
+  return { settings: read(FILE), requests: demo.requests.length - requestsBefore, shown: show.mock.calls.join(), steps };
+}
+
+test.each([
+  ['works', cluster().replaceAll('\n', '\r\n'), false],
+  ['has a backup server', cluster() + backupServer(), false],
+  ['is a backup server alone', backupServer(), false],
+  ['is down', cluster({ url: CLOSED_URL }), true],
+  ['refuses the token', cluster({ secret: OLD_SECRET }), true],
+  ["has changed its backup server's certificate", cluster() + backupServer(OLD_PIN), true],
+  ['has lost its CA file', `${cluster()}PROXMOX_CA_FILE=gone.pem\n`, true],
+  ['is in a configuration file', 'PROXMOX_CONFIG=clusters.json\n', true],
+])('Enter keeps a connection that %s, and adds no client or report', async (_, saved, needsTest) => {
+  save('.cursor/mcp.json', '{}');
+  const { settings, steps, shown } = await visit(saved);
+  expect([settings, read('.cursor/mcp.json'), steps.some((step) => step.endsWith(' check'))]).toEqual([saved, '{}', needsTest]);
+  expect(shown).not.toMatch(/--remind|ntfy/);
+});
+
+test.each([OLD_PIN, ''])('a changed certificate gets no request without a yes (pinned: %j)', async (pin) => {
+  const result = await visit(cluster({ pin }));
+  expect(result).toMatchObject({ settings: cluster({ pin }), requests: 0 });
+  expect(result.shown).toMatch(new RegExp(`${demo.fingerprint}.*${pin}`));
+});
+
+test.each([
+  [cluster({ pin: OLD_PIN }) + backupServer(OLD_PIN), cluster() + backupServer()],
+  [cluster({ pin: '' }), cluster()],
+  [cluster({ pin: `${OLD_PIN},${OTHER_PIN}` }), cluster({ pin: `${OLD_PIN},${OTHER_PIN},${demo.fingerprint}` })],
+  [OLD_PIN, `${OLD_PIN},${demo.fingerprint}`].map((pin) => cluster({ url: `${demo.url},${CLOSED_URL}`, pin })),
+])('a yes changes only the pin, and keeps those of nodes that were not seen (%#)', async (saved, settings) => {
+  expect(await visit(saved, { 'Trust it': true, 'Is it the same?': true })).toMatchObject({ settings });
+});
+
+test('a replaced token needs only its secret', async () => {
+  expect(await visit(cluster({ secret: OLD_SECRET }), { "The token's secret": token.secret })).toMatchObject({
+    settings: cluster(),
+  });
+});
+
+test('the saved secret goes to a new address only after a yes', async () => {
+  const saved = cluster({ url: CLOSED_URL });
+  const move = { 'Use the saved': 'address', 'Where is': demo.url, 'Is it the same?': true };
+  expect(await visit(saved, { ...move, 'API token ID': () => Promise.reject(new Cancelled()) })).toMatchObject({
+    settings: saved,
+    requests: 0,
+  });
+  expect(await visit(saved, { ...move, 'Send the saved': true })).toMatchObject({ settings: cluster() });
+});
+
+const OLD = { node: '"/old/bin/node"', script: '"/old/dist/mcp-proxmox.mjs"' };
+const CURRENT = { node: JSON.stringify(ownLaunch().command), script: JSON.stringify(ownLaunch().args[0]) };
+const clientFiles = ({ node, script }) => ({
+  '.cursor/mcp.json': `\uFEFF{ // ${OLD.node}\r\n"mcpServers": {
+    "files": { "command": ${OLD.node}, "args": ["files.js"] },
+    "work": { "command": ${OLD.node}, "args": [${OLD.script}, "--settings", "~/work.env"] },
+    "demo": { "command": ${OLD.node}, "args": [${OLD.script}, "--demo"] },
+    "own": { "command": ${OLD.node}, "args": [${OLD.script}], "env": { "PROXMOX_URL": "x" } },
+    "remote": { "command": "/usr/bin/ssh", "args": ["host", "node", ${OLD.script}] },
+    "lab": { "command": ${node}, "args": ["--no-warnings", ${script}, "--settings=~/${FILE}", "--toolsets", "all"], "disabled": true, },
+  } }`,
+  '.codex/config.toml': `[mcp_servers.proxmox]\ncommand = ${node} # mine\nargs = [${script}, '--env-file', '${join(home, FILE)}']\n`,
+  '.claude.json': `{"projects":{"/a":{"mcpServers":{"pve":{"command":"node","args":[${script}]}}}}}`,
+  '.gemini/settings.json': `{ broken ${OLD.script}`,
+});
+
+test.each([
+  [undefined, CURRENT],
+  [false, OLD],
+])('only the paths in entries that use this file are renewed (answer: %s)', async (answer, paths) => {
+  for (const [name, text] of Object.entries(clientFiles(OLD))) save(name, text);
+  const { steps } = await visit('PROXMOX_CONFIG=clusters.json\n', { 'Update them?': answer });
+  for (const [name, text] of Object.entries(clientFiles(paths))) expect(read(name)).toBe(text);
+  expect(steps.slice(1, 5).map((step) => step.split(':')[0])).toEqual(['Claude Code', 'Cursor', 'Codex', 'Gemini CLI']);
+  expect(steps.join()).not.toContain('client-config');
+});
+
+test('what a client saves during the question is kept', async () => {
+  const withState = (paths) => `model = "new"\n${clientFiles(paths)['.codex/config.toml']}`;
+  save('.codex/config.toml', clientFiles(OLD)['.codex/config.toml']);
+  await visit('PROXMOX_CONFIG=clusters.json\n', { 'Update them?': () => save('.codex/config.toml', withState(OLD)) ?? true });
+  expect(read('.codex/config.toml')).toBe(withState(CURRENT));
+});
