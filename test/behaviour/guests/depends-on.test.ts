@@ -259,6 +259,11 @@ describe('a failed task', () => {
     expect((await ask({ guests: { 100: onTank } }, changes, 'get_task', { upid })).faults).toEqual(['PVE-D03']);
   });
 
+  test('gives the severity of what is wrong under it', async () => {
+    const { findings } = await ask({ guests: { 100: onTank } }, { ...responses, ...degraded('n1') }, 'get_task', { upid });
+    expect(findings).toContainEqual(expect.objectContaining({ id: 'PVE-D03', severity: 'critical' }));
+  });
+
   test('leads with its own error, whatever else is wrong, and has that error once before its log', async () => {
     const { text } = await ask({ guests: { 100: onTank } }, { ...responses, ...degraded('n1') }, 'get_task', { upid }, 'text');
     const [beforeLog = ''] = text.split('## log');
