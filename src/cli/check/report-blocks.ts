@@ -81,7 +81,10 @@ function targetLines(target: TargetReport, help: ConnectionHelp, options: Report
 function failureLines({ failure, tls }: TargetReport, options: ReportOptions): Block {
   // The lines on an untrusted certificate give the reason and the advice.
   if (failure === undefined || tls.state === 'untrusted') return [];
-  const { message, hint } = failure;
+  const { kind, message, hint } = failure;
+  // This hint holds a command, which must stay on one line to be copied.
+  if (kind === 'unauthenticated' && hint !== undefined)
+    return [...paragraph(message, options), ...hint.split(/(?<=\.) (?=[A-Z])/)];
   return [...paragraph(message, options), ...(hint === undefined ? [] : paragraph(hint, options))];
 }
 

@@ -4,7 +4,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { isRaw } from '../../api/lenient.ts';
-import { resolvePath } from '../../config/read-file.ts';
+import { homeFolder, resolvePath } from '../../config/read-file.ts';
 import type { Launch } from '../installation.ts';
 import type { ClientDefinition } from './clients.ts';
 import { DEFAULT_ENV_FILE } from './entry.ts';
@@ -63,8 +63,19 @@ function findSettingsFile(args: readonly string[], variableNames: readonly strin
   return variableNames.some((name) => CONNECTION_VARIABLE.test(name)) ? undefined : DEFAULT_ENV_FILE;
 }
 
+/** Expands the clients' variables for the home folder, at the start of a path. */
+function expandHome(path: string): string {
+  return path.replace(/^\$\{(?:userHome|(?:env:)?(?:HOME|USERPROFILE))\}/, () => homeFolder());
+}
+
+/** Whether an entry runs a command that npm installed, and that has since gone with its version of Node.js. */
+export function hasLostCommand({ command }: OwnEntry): boolean {
+  const path = expandHome(command);
+  return !NODE.test(path) && isAbsolute(path) && !existsSync(path);
+}
+
 function realPath(path: string): string {
-  const fullPath = resolvePath(path, process.cwd());
+  const fullPath = resolvePath(expandHome(path), process.cwd());
   return existsSync(fullPath) ? realpathSync(fullPath) : fullPath;
 }
 
@@ -76,7 +87,7 @@ export function listPathChanges({ keys, command, args }: OwnEntry, launch: Launc
     { keys: [...keys, 'command'], from: command, to: launch.command },
     { keys: [...keys, 'args', String(scriptIndex)], from: args[scriptIndex] ?? '', to: launch.args[0] ?? '' },
   ];
-  return paths.filter(({ from, to }) => isAbsolute(from) && from !== to);
+  return paths.filter(({ from, to }) => isAbsolute(expandHome(from)) && expandHome(from) !== to);
 }
 
 /**

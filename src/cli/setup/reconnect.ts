@@ -5,12 +5,12 @@ import { parseBaseUrls } from '../../config/base-urls.ts';
 import { ConfigErrors } from '../../config/config-error.ts';
 import { parseFingerprints } from '../../config/tls-values.ts';
 import { parseTokenId, parseTokenSecret } from '../../config/token.ts';
-import type { Environment } from '../../config/variables.ts';
+import { type Environment, isSet } from '../../config/variables.ts';
 import { EXIT } from '../exit-codes.ts';
 import { askConnection, NO_TLS_ANSWERS } from './ask-connection.ts';
 import { askToken, type Connected, loadAnswers, testAnswers } from './connect.ts';
 import type { Dialog } from './dialog.ts';
-import { renewTrust } from './renew-trust.ts';
+import { renewTrust, type TrustOutcome } from './renew-trust.ts';
 import { type SettingsFile, savedAnswers, withAnswers } from './settings-file.ts';
 import type { Subject } from './subjects.ts';
 import { type Checked, onlyConnection } from './verify.ts';
@@ -49,9 +49,18 @@ export async function reconnect(ui: Dialog, subject: Subject, saved: SettingsFil
     if (step === 'address') variables = await replaceAddress(ui, subject, variables);
     const hasKeptSecret = step === 'secret' && variables === variablesBefore;
 
-    const trustedVariables = await confirmCertificates(ui, subject, variables, saved);
-    if (trustedVariables === undefined) return { subject, variables, checked: undefined };
-    variables = trustedVariables;
+    const trust = await confirmCertificates(ui, subject, variables, saved);
+    if (trust === 'untrusted') return { subject, variables, checked: undefined };
+    if (trust === 'other address') {
+      step = 'address';
+      continue;
+    }
+    if (trust !== 'trusted') {
+      // The certificates are checked again, because a saved CA can still reject one that was just pinned.
+      variables = withAnswers(variables, subject.product, trust);
+      step = 'test';
+      continue;
+    }
 
     const checked = await testAnswers(ui, subject, variables, saved);
     if (checked.exit === EXIT.ok) {
@@ -73,25 +82,26 @@ function askNextStep(ui: Dialog, checked: Checked, hasKeptSecret: boolean): Prom
   );
 }
 
-/** Returns the variables with any changed certificate trusted, or undefined if the user doesn't trust it. Sends no token. */
 async function confirmCertificates(
   ui: Dialog,
   subject: Subject,
   variables: Environment,
   saved: SettingsFile,
-): Promise<Environment | undefined> {
+): Promise<TrustOutcome> {
   try {
     const connection = onlyConnection(await loadAnswers(subject, variables, saved));
-    const changes = await renewTrust(ui, subject, connection);
-    return changes && withAnswers(variables, subject.product, changes);
+    return await renewTrust(ui, subject, connection);
   } catch (thrown) {
     // The test that follows reports invalid settings, and sends nothing with them.
-    if (thrown instanceof ConfigErrors) return variables;
+    if (thrown instanceof ConfigErrors) return 'trusted';
     throw thrown;
   }
 }
 
 async function replaceSecret(ui: Dialog, { product }: Subject, variables: Environment): Promise<Environment> {
+  const fileVariable = `${product.prefix}_TOKEN_SECRET_FILE`;
+  if (isSet(variables[fileVariable]))
+    ui.info(`To keep using the file that ${fileVariable} names, put the new secret there, and then press Enter here.`);
   const question = "The token's secret (nothing appears while you paste it; Enter alone keeps the old one)";
   const secret = await ui.secret(question, (text) => (text === '' ? undefined : parseTokenSecret(text).fault?.what));
   if (secret === '') return variables;
@@ -111,8 +121,10 @@ async function replaceAddress(ui: Dialog, subject: Subject, variables: Environme
   if (oldPins.length > 0) ui.show('Pinned so far:', oldPins);
   // The token belongs to this product, so the new address must too.
   const sameProduct = { ...subject, orElse: undefined };
-  const { variables: address } = await askConnection(ui, sameProduct, undefined, variables[`${product.prefix}_URL`]);
-  const newVariables = withAnswers(variables, product, { ...NO_TLS_ANSWERS, ...address });
+  const { variables: address, responds } = await askConnection(ui, sameProduct, undefined, variables[`${product.prefix}_URL`]);
+  // A server that is off can't show its certificate, so the saved pin or CA stays.
+  const dropped = responds ? NO_TLS_ANSWERS : { VERIFY_TLS: undefined };
+  const newVariables = withAnswers(variables, product, { ...dropped, ...address });
   if (isDeepStrictEqual(newVariables, variables)) return variables;
   const keepsToken = await ui.confirm(`Send the saved token's secret to ${address.URL}?`, false);
   return keepsToken ? newVariables : replaceToken(ui, subject, newVariables);

@@ -1,13 +1,9 @@
-/** Brings the clients that are configured already up to date, after Node.js was upgraded or the clone was moved. */
-
-import { existsSync } from 'node:fs';
-import { isAbsolute } from 'node:path';
 import { decodeText, encodingOf } from '../../config/decode-text.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { backupAndWrite, readIfExists } from '../clients/backup-and-write.ts';
 import { CLIENTS, type ClientDefinition } from '../clients/clients.ts';
 import { hostEnvironment } from '../clients/host.ts';
-import { findOwnEntries, listPathChanges, type PathChange, replacePath } from '../clients/own-entries.ts';
+import { findOwnEntries, hasLostCommand, listPathChanges, type PathChange, replacePath } from '../clients/own-entries.ts';
 import { ownLaunch } from '../installation.ts';
 import { UnusableFile } from '../replace-file.ts';
 import type { Dialog } from './dialog.ts';
@@ -53,11 +49,10 @@ async function renewFile(
   if (entries.length === 0) return undefined;
 
   const changes = entries.flatMap((entry) => listPathChanges(entry, ownLaunch()));
-  if (changes.length > 0) return offerChanges(ui, client, file, changes);
-  // A command that npm installed disappears with its version of Node.js.
-  if (entries.some(({ command }) => isAbsolute(command) && !existsSync(command))) return 'unfixed';
-  ui.success(`${client.title} is configured already, in ${file}.`);
-  return 'current';
+  const paths = changes.length > 0 ? await offerChanges(ui, client, file, changes) : 'current';
+  if (entries.some(hasLostCommand)) return 'unfixed';
+  if (paths === 'current') ui.success(`${client.title} is configured already, in ${file}.`);
+  return paths;
 }
 
 async function offerChanges(

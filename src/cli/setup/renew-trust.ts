@@ -14,25 +14,26 @@ import {
 import type { Dialog } from './dialog.ts';
 import type { Subject } from './subjects.ts';
 
-/**
- * Returns the variables to change, without the product's prefix, or undefined if a certificate remains untrusted. Only TLS
- * handshakes are sent.
- */
-export async function renewTrust(ui: Dialog, subject: Subject, connection: ConnectionSettings): Promise<Environment | undefined> {
+/** An object holds the variables that the user has agreed to change, named without the product's prefix. */
+export type TrustOutcome = 'trusted' | 'untrusted' | 'other address' | Environment;
+
+/** Checks each node's certificate against the settings, and asks about any that doesn't fit. Only TLS handshakes are sent. */
+export async function renewTrust(ui: Dialog, subject: Subject, connection: ConnectionSettings): Promise<TrustOutcome> {
   const nodes = await inspectNodes(connection.urls, connection.tls);
   const untrustedNodes = nodes.filter(({ tls }) => tls.state === 'untrusted');
-  if (untrustedNodes.length === 0) return {};
+  if (untrustedNodes.length === 0) return 'trusted';
 
   const savedPins = connection.tls.fingerprints;
   const currentPins = [...new Set(nodes.flatMap(({ tls }) => tls.leaf?.fingerprint ?? []))];
   const unusedPins = savedPins.filter((pin) => !currentPins.includes(pin));
   for (const node of untrustedNodes) showCertificate(ui, node, unusedPins);
-  if (untrustedNodes.some(({ tls }) => tls.why !== 'pin')) return chooseOtherTrust(ui, subject, connection.urls);
-  if (!(await confirmFingerprint(ui, subject))) return undefined;
+  const respondingUrls = nodes.filter(({ tls }) => tls.state !== 'failed').map(({ url }) => url);
+  if (untrustedNodes.some(({ tls }) => tls.why !== 'pin')) return chooseOtherTrust(ui, subject, respondingUrls);
+  if (!(await confirmFingerprint(ui, subject))) return 'untrusted';
 
   // An unused pin may belong to a node that is off, or to another node behind the same address.
   const newPins = currentPins.filter((pin) => !savedPins.includes(pin));
-  const isEveryNodeSeen = nodes.every(({ tls }) => tls.state !== 'failed') && unusedPins.length <= newPins.length;
+  const isEveryNodeSeen = respondingUrls.length === nodes.length && unusedPins.length <= newPins.length;
   if (isEveryNodeSeen) return { TLS_FINGERPRINT: currentPins.join(',') };
   ui.info(
     'The old fingerprints stay pinned, because other nodes may use them. Remove any that you no longer need from the file.',
@@ -49,9 +50,10 @@ function showCertificate(ui: Dialog, { url, tls }: InspectedNode, oldPins: reado
 }
 
 /** Offers a pin or another CA for a certificate that the saved CA, or this machine, no longer vouches for. */
-async function chooseOtherTrust(ui: Dialog, subject: Subject, urls: readonly string[]): Promise<Environment | undefined> {
-  if (!(await ui.confirm('Trust it in another way? If it has only expired, answer no and renew it.', false))) return undefined;
+async function chooseOtherTrust(ui: Dialog, subject: Subject, urls: readonly string[]): Promise<TrustOutcome> {
+  if (!(await ui.confirm('Trust it in another way? If it has only expired, answer no and renew it.', false))) return 'untrusted';
   const answers = await askHowToTrust(ui, subject, urls, undefined);
-  if (answers === 'url' || answers === 'untested') return undefined;
+  if (answers === 'url') return 'other address';
+  if (answers === 'untested') return 'untrusted';
   return { ...NO_TLS_ANSWERS, ...answers };
 }

@@ -1,6 +1,8 @@
 /** The first half of setup: connects the cluster and its backup server, and saves their settings. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { ConfigErrors } from '../../config/config-error.ts';
+import { loadSettings } from '../../config/load-settings.ts';
 import { isSet } from '../../config/variables.ts';
 import { absolute } from '../configure-client.ts';
 import { UnusableFile } from '../replace-file.ts';
@@ -24,9 +26,9 @@ export interface SavedSetup {
 
 /** Returns undefined if the user declined to save a new connection. */
 export async function setUpConnections(ui: Dialog, file: string): Promise<SavedSetup | undefined> {
-  // A file that can't be read is reported later, should the user choose to save the settings there.
   const saved = await readSettingsFile(file).catch((thrown: unknown) => {
     if (!(thrown instanceof UnusableFile)) throw thrown;
+    ui.error(`${thrown.message}. To keep a connection that is saved there, press Ctrl+C, correct the file, and run setup again.`);
     return undefined;
   });
   const revisited = saved && (await revisit(ui, absolute(file), saved));
@@ -84,4 +86,15 @@ async function saveChanges(ui: Dialog, saved: SettingsFile, { subject, variables
   const isUnchanged = isDeepStrictEqual(variables, savedAnswers(saved, subject.product));
   const isSaved = isUnchanged || (await writeSettings(ui, saved.path, subject.product, variables));
   return isSaved && isWorking(checked);
+}
+
+/** Loads the whole settings file as the server will, and returns its errors and warnings. The test of a connection covers only that. */
+export async function listFileProblems(file: string): Promise<readonly string[]> {
+  try {
+    const { warnings } = await loadSettings({ env: {}, flags: { envFile: file } });
+    return warnings;
+  } catch (thrown) {
+    if (!(thrown instanceof ConfigErrors)) throw thrown;
+    return [`Correct ${file}, or the server won't start. ${thrown.message}`];
+  }
 }

@@ -20,7 +20,8 @@ export async function readSettingsFile(typed: string): Promise<SettingsFile> {
   const bytes = await readIfExists(path);
   const text = bytes === undefined ? undefined : decodeText(bytes);
   const parsed = parseEnvironmentFile(text ?? '');
-  if (parsed.fault !== undefined) throw new UnusableFile(path, 'exists and is not a settings file; it was left as it is');
+  if (parsed.fault !== undefined)
+    throw new UnusableFile(path, `exists and is not a settings file (${parsed.fault.what}); it was left as it is`);
   return { path, text, env: parsed.value.env };
 }
 

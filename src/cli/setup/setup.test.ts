@@ -1,7 +1,9 @@
 /** Setup on a second visit. */
+
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { startBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -66,7 +68,13 @@ async function visit(settings: string, answers = {}) {
   };
   await runWizard(ui, `~/${FILE}`).catch((thrown) => expect(thrown).toBeInstanceOf(Cancelled));
   const steps = show.mock.calls.find(([title]) => title === 'Left to do:')?.[1] ?? [];
-  return { settings: read(FILE), requests: demo.requests.length - requestsBefore, shown: show.mock.calls.join(), steps };
+  return {
+    settings: read(FILE),
+    requests: demo.requests.length - requestsBefore,
+    shown: show.mock.calls.join(),
+    printed: print.mock.calls.join(),
+    steps,
+  };
 }
 
 test.each([
@@ -123,6 +131,8 @@ const clientFiles = ({ node, script }) => ({
     "files": { "command": ${OLD.node}, "args": ["files.js"] },
     "work": { "command": ${OLD.node}, "args": [${OLD.script}, "--settings", "~/work.env"] },
     "demo": { "command": ${OLD.node}, "args": [${OLD.script}, "--demo"] },
+    "team": { "command": ${OLD.node}, "args": [${OLD.script}, "--config", "team.json"] },
+    "home": { "command": ${node}, "args": [${script}, "--settings", "\${userHome}/${FILE}"] },
     "own": { "command": ${OLD.node}, "args": [${OLD.script}], "env": { "PROXMOX_URL": "x" } },
     "remote": { "command": "/usr/bin/ssh", "args": ["host", "node", ${OLD.script}] },
     "lab": { "command": ${node}, "args": ["--no-warnings", ${script}, "--settings=~/${FILE}", "--toolsets", "all"], "disabled": true, },
@@ -148,4 +158,60 @@ test('what a client saves during the question is kept', async () => {
   save('.codex/config.toml', clientFiles(OLD)['.codex/config.toml']);
   await visit('PROXMOX_CONFIG=clusters.json\n', { 'Update them?': () => save('.codex/config.toml', withState(OLD)) ?? true });
   expect(read('.codex/config.toml')).toBe(withState(CURRENT));
+});
+
+test('a file in UTF-16 is left alone, and a command that has gone is reported', async () => {
+  const bytes = Buffer.from(clientFiles(OLD)['.cursor/mcp.json'], 'utf16le');
+  save('.cursor/mcp.json', bytes);
+  save('.claude.json', '{"mcpServers":{"a":{"command":"/gone/bin/mcp-proxmox"}}}');
+  const { steps, printed } = await visit('PROXMOX_CONFIG=clusters.json\n');
+  expect(readFileSync(join(home, '.cursor/mcp.json'))).toEqual(bytes);
+  expect(printed).toContain('UTF-8');
+  expect(steps.join()).toMatch(/\.claude\.json.*mcp\.json/);
+});
+
+test('a setting that keeps the server from starting is left to do, though the connection works', async () => {
+  expect((await visit(cluster())).steps.join()).toContain('PROXMOX_CONFIG');
+  save('.config/limits.json', '{}');
+  expect((await visit(cluster())).steps.join()).not.toContain('PROXMOX_CONFIG');
+});
+
+test("a line that can't be parsed is named before any question", async () => {
+  const { printed } = await visit(`${cluster()}PROXMOX_TOOLSETS all\n`, { 'Where is': () => Promise.reject(new Cancelled()) });
+  expect(printed).toContain('line 7');
+});
+
+test("a repair that isn't written still needs a test", async () => {
+  const { steps } = await visit(cluster({ pin: OLD_PIN }), { 'Is it the same?': true, 'Write it?': false });
+  expect(steps[0]).toMatch(/ check$/);
+});
+
+test('a new secret replaces its file', async () => {
+  const saved = cluster().replace(/TOKEN_SECRET=.*/, 'TOKEN_SECRET_FILE=secret');
+  const { settings } = await visit(saved, { "The token's secret": token.secret });
+  expect(settings.match(/TOKEN_SECRET.*/g)).toEqual([`TOKEN_SECRET=${token.secret}`]);
+});
+
+test("a new address doesn't inherit VERIFY_TLS=false", async () => {
+  const move = { 'Use the saved': 'address', 'Where is': demo.url, 'Is it the same?': true, 'Send the saved': true };
+  expect(await visit(`${cluster({ url: CLOSED_URL, pin: '' })}PROXMOX_VERIFY_TLS=false\n`, move)).toMatchObject({
+    settings: cluster(),
+  });
+});
+
+test('a pin replaces a CA that no longer fits, even while a node is off', async () => {
+  save('.config/ca.pem', rootCertificates[0]);
+  const url = `${demo.url},${CLOSED_URL}`;
+  const saved = `${cluster({ url, pin: OLD_PIN })}PROXMOX_CA_FILE=ca.pem\n`;
+  expect(await visit(saved, { 'Trust it': true, 'Is it the same?': true })).toMatchObject({ settings: cluster({ url }) });
+});
+
+test('a backup server that is off keeps its pin', async () => {
+  const settings = cluster() + backupServer().replace(server.url, CLOSED_URL);
+  const answers = {
+    [`Use the saved connection to ${CLOSED_URL} `]: 'address',
+    'No connection': 'untested',
+    'Send the saved': true,
+  };
+  expect(await visit(settings, answers)).toMatchObject({ settings });
 });

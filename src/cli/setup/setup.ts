@@ -8,7 +8,7 @@ import { Cancelled, type Dialog, terminalDialog } from './dialog.ts';
 import { offerMessages, wantsDailyReport } from './offer-messages.ts';
 import { type ConfiguredClient, renewClients } from './renew-clients.ts';
 import { reportJob, scheduleSteps, testLine, thisMachine } from './schedule.ts';
-import { type SavedSetup, setUpConnections } from './set-up-connections.ts';
+import { listFileProblems, type SavedSetup, setUpConnections } from './set-up-connections.ts';
 import { CLUSTER } from './subjects.ts';
 
 /**
@@ -53,9 +53,11 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
     ui.warn(
       'The path of Node.js contains its version. After an upgrade, run setup again, or clients and the daily report will stop working.',
     );
+  if (!isNew) ui.info(`If you have scheduled the daily report, make sure that it runs ${commandLine(ownLaunch(), ['report'])}`);
+  if (setup.change === 'updated') ui.info('A running client or service uses the new settings only after a restart.');
   const commands = [commandFor('view', file), commandFor('check', file)];
   ui.show('To see the cluster in your browser, or to test the connection and the token:', commands);
-  const steps = listRemainingSteps(setup, clients, newClientSteps);
+  const steps = [...listRemainingSteps(setup, clients, newClientSteps), ...(await listFileProblems(file))];
   if (steps.length > 0) ui.show('Left to do:', steps);
   await scheduleReport(ui, resolvePath(file, process.cwd()));
   ui.outro(`Then ask your assistant: ${subject === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);
@@ -80,9 +82,6 @@ function listRemainingSteps(
     if (paths === 'unfixed') steps.push(`${title}: make sure that its entry in ${file} runs ${launch}`);
     else if (paths === 'renewed' || setup.change !== 'none') steps.push(`${title}: quit it and start it again.`);
   }
-  if (clients.some(({ paths }) => paths === 'renewed'))
-    steps.push(`If you have scheduled the daily report, it must now run ${launch}`);
-  if (clients.length === 0 && setup.change === 'updated') steps.push('Restart any client or service that uses these settings.');
   if (clients.length + newClientSteps.length === 0)
     steps.push(`No client is configured yet. Add one with: ${commandFor('client-config CLIENT --write', setup.file)}`);
   return [...new Set(steps), ...newClientSteps];

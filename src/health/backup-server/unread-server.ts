@@ -23,9 +23,17 @@ export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>>
   judge: ({ unread, awaited }) => unread.map((server) => findingOn(server, awaited?.(server))),
 };
 
+const HOW_TO_UPDATE = `update the settings as ${clusterCommand('check')} advises, and then restart your AI client`;
+
+/** Advice for a server that is up, but no longer fits the settings. */
+const REMARKS: Partial<Record<UnreadServer['kind'], string>> = {
+  tls: `its certificate isn't trusted, so compare its fingerprint with the one on the server's dashboard; ${HOW_TO_UPDATE}`,
+  unauthenticated: `check that its token still exists and hasn't expired; ${HOW_TO_UPDATE}`,
+};
+
 function findingOn({ server, kind, reason }: UnreadServer, awaited: ExpectedBackups = { storages: [], overdue: [] }): Finding {
   const evidence = asClause(reason).toString();
-  const finding = { on: { name: server, object: '', server }, evidence, figures: kind };
+  const finding = { on: { name: server, object: '', server }, evidence, figures: kind, remark: REMARKS[kind] };
   if (kind === 'unauthenticated') return { ...finding, severity: 'critical' };
   if (kind === 'forbidden') return { ...finding, severity: 'warning' };
   const causedBy = sameFault(...awaited.storages.map((storage) => ({ check: 'PVE-S01' as const, storage })));
