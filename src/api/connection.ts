@@ -69,6 +69,7 @@ export interface Connection {
   /** The configured URLs and pinned certificates, by which others that refer to the same server can be recognised. */
   readonly address: { readonly urls: readonly string[]; readonly fingerprints: readonly string[] };
   readonly stateFolder: ConnectionSettings['stateFolder'];
+  readonly origin: ConnectionSettings['origin'];
   /** Records the requests that may be blocking a node's API workers. */
   readonly ledger: NodeLedger;
   /** True in a scheduled report, which waits longer than a chat. */
@@ -95,7 +96,8 @@ export function createConnection(
   const breaker = createBreaker(product, clock.now);
   const usualConnectMs = urls.length > 1 ? LIMIT_MS.connect.several : LIMIT_MS.connect.only;
   const connectMs = Math.min(timeoutMs, product.connectMs ?? usualConnectMs);
-  const sender = openSender({ tls, headers, connectMs: connectMs * timeoutFactor, help: product.help, clock });
+  const help = { ...product.help, origin: settings.origin };
+  const sender = openSender({ tls, headers, connectMs: connectMs * timeoutFactor, help, clock });
   const entryNodes = createEntryNodes(product, createUrlBackoff(urls, clock.now), sender, clock, timeoutMs, timeoutFactor);
   const ledger = createNodeLedger(settings, clock);
   const blockingRequests = createBlockingRequests(entryNodes, ledger, clock);
@@ -223,6 +225,7 @@ export function createConnection(
     name,
     address: { urls, fingerprints: tls.fingerprints },
     stateFolder,
+    origin: settings.origin,
     ledger,
     isForReport,
     secrets,

@@ -42,7 +42,7 @@ export const SERVER: SetupTarget = {
 };
 
 /** A backup server that is the whole set-up. */
-const SERVER_ALONE: SetupTarget = { ...SERVER, isOptional: false };
+export const SERVER_ALONE: SetupTarget = { ...SERVER, isOptional: false };
 
 export const CLUSTER: SetupTarget = {
   product: PROXMOX_VE,
