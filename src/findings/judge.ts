@@ -34,7 +34,7 @@ export interface JudgeOptions {
   /** Limits the findings to some objects. The others can still be causes. */
   readonly isInFocus?: (result: CheckFinding) => boolean;
   /** The guests, nodes and storages that entries can refer to. */
-  readonly around?: ClusterObjects;
+  readonly clusterObjects?: ClusterObjects;
   /** The guests that are off. */
   readonly idle?: ReadonlySet<number>;
 }
@@ -50,7 +50,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
     skipped = [],
     allChecks = checks,
     isInFocus = () => true,
-    around: objects = NO_OBJECTS,
+    clusterObjects: objects = NO_OBJECTS,
     idle: stoppedGuests = new Set(),
   }: JudgeOptions,
   causeChecks: readonly C[] = [],
