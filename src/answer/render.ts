@@ -45,7 +45,7 @@ function renderPage<O extends OutputSpec>(output: O, page: Answer<O>, options: R
   const sections = resolveSections(output, shown, options);
   if (options.form === 'text') return { text: renderText(sections, answer, options) };
   // An expected gap without a `why` doesn't show in `coverage_why`, so it becomes a note.
-  const unlisted = (answer.gaps.limits ?? []).filter(({ why }) => why === undefined).flatMap(({ what }) => what ?? []);
+  const unlisted = (answer.gaps.expectedGaps ?? []).filter(({ why }) => why === undefined).flatMap(({ what }) => what ?? []);
   const notes = unlisted.length === 0 ? answer.notes : [...(answer.notes ?? []), `${LABELS.standing}: ${unlisted.join(', ')}.`];
   return renderStructured(sections, { ...answer, notes }, options);
 }

@@ -21,7 +21,7 @@ interface Weighed {
 }
 
 export function weighGaps({ gaps, essentialGaps = NO_GAPS, incidentalGaps = NO_GAPS, subject }: AnswerGaps): Weighed {
-  const { why = [], limits = [] } = gaps;
+  const { why = [], expectedGaps: limits = [] } = gaps;
   const isEssential = createHiddenTest(essentialGaps);
   const expectedHidden = gaps.hidden.filter((needs) => isExpectedGap({ needs, isAsked: isEssential(needs) }));
   const expectedReasons = why.filter((clause) =>
@@ -32,7 +32,7 @@ export function weighGaps({ gaps, essentialGaps = NO_GAPS, incidentalGaps = NO_G
   // Expected gaps that don't matter to the question aren't mentioned at all.
   const isIncidental = createHiddenTest(incidentalGaps);
   const relevantHidden = expectedHidden.filter((needs) => !isIncidental(needs));
-  const relevantLimits = expectedLimits.filter(({ what }) => !incidentalGaps.limits?.some((other) => other.what === what));
+  const relevantLimits = expectedLimits.filter(({ what }) => !incidentalGaps.expectedGaps?.some((other) => other.what === what));
   return {
     news: subtractGaps(gaps, { ...NO_GAPS, hidden: expectedHidden, why: expectedReasons }),
     standing: notCheckedLine([...relevantLimits, ...toExpectedGaps(relevantHidden, subject?.id)]),
@@ -46,7 +46,10 @@ export function hasUnexpectedGaps(gaps: Gaps): boolean {
 
 /** Drops the failed reads whose data was obtained in another way. */
 export function withoutFallbackGaps(gaps: Gaps): Gaps {
-  return { ...subtractGaps(gaps, problemGaps(gaps.problems.filter(({ hasFallback }) => hasFallback))), limits: gaps.limits };
+  return {
+    ...subtractGaps(gaps, problemGaps(gaps.problems.filter(({ hasFallback }) => hasFallback))),
+    expectedGaps: gaps.expectedGaps,
+  };
 }
 
 /** The gaps that aren't among `others`. */

@@ -86,7 +86,7 @@ export interface Gaps {
   /** The places that `why` is about. Set only if that is known for every clause. */
   readonly whyAt?: readonly Where[] | undefined;
   /** The expected gaps. An answer lists them in its last line, apart from the failures. */
-  readonly limits?: readonly ExpectedGap[] | undefined;
+  readonly expectedGaps?: readonly ExpectedGap[] | undefined;
   /** True if one reason in `why` is that the call's time ran out. */
   readonly isLate?: true | undefined;
 }
@@ -156,14 +156,14 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
       hidden.set(JSON.stringify([item.what, item.privilege, item.or, item.and, item.path, item.cluster]), item);
   }
   const why = clauses.size === 0 ? undefined : [...clauses];
-  const limits = new Map(gaps.flatMap(({ limits = [] }) => limits.map((limit) => [JSON.stringify(limit), limit])));
+  const limits = new Map(gaps.flatMap(({ expectedGaps: limits = [] }) => limits.map((limit) => [JSON.stringify(limit), limit])));
   return {
     problems: [...problems.values()],
     coverage,
     hidden: [...hidden.values()],
     why,
     ...placesOfWhy(gaps),
-    ...(limits.size > 0 && { limits: [...limits.values()] }),
+    ...(limits.size > 0 && { expectedGaps: [...limits.values()] }),
     ...(gaps.some(({ isLate }) => isLate) && { isLate: true }),
   };
 }
@@ -176,15 +176,15 @@ function placesOfWhy(gaps: readonly Gaps[]): Pick<Gaps, 'whyAt'> {
 }
 
 /** Whether a clause of `why` describes an expected gap. */
-export function isLimit({ limits = [] }: Gaps, clause: string): boolean {
+export function isLimit({ expectedGaps: limits = [] }: Gaps, clause: string): boolean {
   return limits.some(({ why }) => why === clause);
 }
 
 /** Prefixes each reason with the name of the cluster or server that it is about. */
-export function clausesAbout(place: string, { why, limits }: Gaps): Pick<Gaps, 'why' | 'limits'> {
+export function clausesAbout(place: string, { why, expectedGaps: limits }: Gaps): Pick<Gaps, 'why' | 'expectedGaps'> {
   return {
     why: why?.map((clause) => `${place}: ${clause}`),
-    limits: limits?.map((limit) => ({ ...limit, why: limit.why && `${place}: ${limit.why}` })),
+    expectedGaps: limits?.map((limit) => ({ ...limit, why: limit.why && `${place}: ${limit.why}` })),
   };
 }
 
@@ -277,7 +277,7 @@ export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | u
  * @param what names the part that is missing: `older tasks`
  */
 export function truncationGaps(isTruncated: boolean, why: string, what: string): Gaps {
-  return isTruncated ? { ...unreadGaps(true, why), limits: [{ what, why }] } : NO_GAPS;
+  return isTruncated ? { ...unreadGaps(true, why), expectedGaps: [{ what, why }] } : NO_GAPS;
 }
 
 /** Like {@link truncationGaps}, but the "Not checked:" line also shows `why`. Use it if the reason holds figures or advice. */
@@ -321,8 +321,8 @@ export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
     else hidden.push({ ...problem.needs, what: what ?? problem.hides ?? genericLabel(problem) });
   }
   // Copy the fields individually, because the argument may be a `Reading`, whose `data` must be left out.
-  const { coverage, why, whyAt, limits, isLate } = gaps;
-  return { problems, hidden, coverage, why, whyAt, limits, isLate };
+  const { coverage, why, whyAt, expectedGaps: limits, isLate } = gaps;
+  return { problems, hidden, coverage, why, whyAt, expectedGaps: limits, isLate };
 }
 
 /** Applies {@link deniedAsHidden} to a read that is still under way. */

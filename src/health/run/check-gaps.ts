@@ -171,7 +171,7 @@ function groupByPrivileges(
  */
 export function withFallbackReason(clause: string, gaps: Gaps): Gaps {
   const isExplained = gaps.coverage === 'complete' || gaps.problems.length + gaps.hidden.length > 0 || gaps.why !== undefined;
-  return isExplained ? gaps : { ...gaps, why: [clause], limits: [...(gaps.limits ?? []), { why: clause }] };
+  return isExplained ? gaps : { ...gaps, why: [clause], expectedGaps: [...(gaps.expectedGaps ?? []), { why: clause }] };
 }
 
 /** Whether the answer's outages, problems or missing privileges already give the reason. */

@@ -38,7 +38,7 @@ import {
 import { sharedChunkNotes } from './shared-chunks.ts';
 
 /** Updates and SMART data are never read, because on a backup server those requests can change its state or wake its disks. */
-const NEVER_READ: Gaps = { ...NO_GAPS, limits: [{ what: "the server's updates and SMART data" }] };
+const NEVER_READ: Gaps = { ...NO_GAPS, expectedGaps: [{ what: "the server's updates and SMART data" }] };
 
 const MAX_NEXT_STEPS = 2;
 

@@ -42,7 +42,7 @@ const MAX_NAMED_GUESTS = 6;
 /** The expected gap of the failover verdicts, which don't consider local disks and devices. */
 const ONLY_MEMORY: Gaps = {
   ...NO_GAPS,
-  limits: [{ what: 'disks and devices that tie a guest to its node (search_inventory depends_on=node:NAME)' }],
+  expectedGaps: [{ what: 'disks and devices that tie a guest to its node (search_inventory depends_on=node:NAME)' }],
 };
 
 const nodeColumns = {

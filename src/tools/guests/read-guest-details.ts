@@ -202,7 +202,7 @@ export async function readGuestDetails(
 
 /** Returns the gaps in what a guest reports about itself. That it can't be asked for its addresses matters only if they were requested. */
 function selfReportGaps(gaps: Gaps, { type }: Guest, isNetworkRequested: boolean): Gaps {
-  const isExpected = gaps.limits !== undefined;
+  const isExpected = gaps.expectedGaps !== undefined;
   return deniedAsHidden(
     isExpected && !isNetworkRequested ? NO_GAPS : gaps,
     type === 'lxc' ? undefined : 'what the guest agent reports',

@@ -28,13 +28,16 @@ export async function readSkippedOnGuest(
   const seesDisks = guest.status === 'running' ? await attempt({}, () => call.rights.has('VM.Config.Disk', '/vms')) : NOT_ASKED;
   const names = inSentence([...nameSkippedFacts(GUEST_FACT_LABELS, examination), ...(seesDisks.data ? ['missing disks'] : [])]);
   const step = onlyWith('check_health', ` (see check_health vmid=${isOneOfSeveral ? '' : guest.vmid})`);
-  return mergeGaps(seesDisks, names === '' ? NO_GAPS : { ...NO_GAPS, limits: [{ what: names + textFor(call.missing, step) }] });
+  return mergeGaps(
+    seesDisks,
+    names === '' ? NO_GAPS : { ...NO_GAPS, expectedGaps: [{ what: names + textFor(call.missing, step) }] },
+  );
 }
 
 /** Returns an expected gap for the node's data that was skipped because the guest shows no symptom. `step` is appended. */
 export function skippedOnNode(examination: SubjectExamination | undefined, step = ''): Gaps {
   const names = inSentence(nameSkippedFacts(NODE_FACT_LABELS, examination));
-  return names === '' ? NO_GAPS : { ...NO_GAPS, limits: [{ what: `the node's ${names}${step}` }] };
+  return names === '' ? NO_GAPS : { ...NO_GAPS, expectedGaps: [{ what: `the node's ${names}${step}` }] };
 }
 
 function nameSkippedFacts(labels: FactLabels, examination: SubjectExamination | undefined): readonly string[] {

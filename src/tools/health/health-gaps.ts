@@ -28,7 +28,7 @@ export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, hasNamedCh
     return unreadGaps(true, names === '' ? why : `${names}: ${why}`);
   });
   const expectedGaps = checkGaps.filter((gap) => !isUnexpectedGap(gap) && gap.skipped !== 'asked');
-  return mergeGaps(reportedGaps, ...reasons, { ...NO_GAPS, limits: describeExpectedGaps(expectedGaps) });
+  return mergeGaps(reportedGaps, ...reasons, { ...NO_GAPS, expectedGaps: describeExpectedGaps(expectedGaps) });
 }
 
 /**
@@ -88,7 +88,7 @@ export function whyNoJournal({ facts }: Examination): string | undefined {
 /** Reports an unread journal as an expected gap, so that the answer doesn't read as if the journal had been searched. */
 export function journalGaps(call: Call, examination: Examination): Gaps {
   if (whyNoJournal(examination) === undefined) return NO_GAPS;
-  return { ...NO_GAPS, limits: [{ what: 'the journal', isOfToken: call.journal === 'allowed' }] };
+  return { ...NO_GAPS, expectedGaps: [{ what: 'the journal', isOfToken: call.journal === 'allowed' }] };
 }
 
 /** Reports an unread journal in the view's table of what wasn't checked. */

@@ -34,7 +34,7 @@ import { describeReboot } from './reboot-headline.ts';
 type NodeRecord = NonNullable<SectionsOf<typeof nodeOutput>['status']>;
 
 /** To be quick, the checks leave these out while a node looks healthy. */
-const SKIPPED_WHEN_HEALTHY: Gaps = { ...NO_GAPS, limits: [{ what: 'its disks, updates and firewall' }] };
+const SKIPPED_WHEN_HEALTHY: Gaps = { ...NO_GAPS, expectedGaps: [{ what: 'its disks, updates and firewall' }] };
 
 export const getNodeStatus = defineTool({
   name: 'get_node_status',

@@ -69,5 +69,5 @@ async function readOnNode(
   const details = { guest: guestOnNode, config, live: live.data, network: network.data, needs: dependencies.data.list };
   const loggedGuest = await readLoggedGuest(call, digest, details);
   // A guest without an agent reports no addresses, which is no gap in a timeline.
-  return withGaps(loggedGuest.data, network.limits !== undefined ? NO_GAPS : network, live, dependencies, loggedGuest);
+  return withGaps(loggedGuest.data, network.expectedGaps !== undefined ? NO_GAPS : network, live, dependencies, loggedGuest);
 }
