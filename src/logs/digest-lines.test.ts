@@ -4,7 +4,7 @@ import { DAY, HOUR } from '../util/time/durations.ts';
 import { groupText, summaryLines } from './digest-lines.ts';
 
 const digest = (...rows: readonly Row[]) => digestOfRows([...ordinaryDays(), ...rows]);
-const examples = (...rows: readonly Row[]) => digest(...rows).news.map(({ example }) => example);
+const examples = (...rows: readonly Row[]) => digest(...rows).unusual.map(({ example }) => example);
 const ofKernel = (...texts: readonly string[]) => texts.map((text): Row => [500, `kernel: ${text}`]);
 const BOOT: Row = [400, 'kernel: Linux version 6.14.0'];
 
@@ -19,7 +19,7 @@ test.each([
 
 test('a percentage that moves is given as it last was', () => {
   const filling = (step: number) => repeated(3, 900, 200, (n) => `dmeventd[5]: WARNING: pool is ${80 + step * n}.5% full`);
-  const [moved, steady] = [7, 0].map((step) => digest(...filling(step)).news[0]);
+  const [moved, steady] = [7, 0].map((step) => digest(...filling(step)).unusual[0]);
   expect([moved?.lastValue, steady?.lastValue]).toEqual(['94.5%', undefined]);
   expect(moved && groupText(moved)).toContain('94.5%');
 });
@@ -50,26 +50,26 @@ describe('the report of a fault', () => {
   );
 
   test('stands once in a summary, though it is a last line too', () => {
-    const { news, boots } = digest(...ofKernel('Oops: 0002', 'Call Trace:'), BOOT);
+    const { unusual: news, boots } = digest(...ofKernel('Oops: 0002', 'Call Trace:'), BOOT);
     expect(summaryLines(news, boots, 0).filter((line) => line.includes('Oops'))).toHaveLength(1);
   });
 });
 
 test("a device without a driver's name is indented too, but is no detail", () => {
-  expect(digest(...ofKernel(' connection7:0: ping failed')).news).toMatchObject([{ level: 'error' }]);
+  expect(digest(...ofKernel(' connection7:0: ping failed')).unusual).toMatchObject([{ level: 'error' }]);
 });
 
 test("a disk's bad sectors are shown however long it has had them", () => {
   const line = () => 'smartd[5]: Device: /dev/sdd [SAT], 16 Currently unreadable (pending) sectors';
   expect(digest(...repeated(100, 4 * DAY + HOUR, HOUR, line))).toMatchObject({
-    news: [{ fault: 'bad-sectors', level: 'warning' }],
+    unusual: [{ fault: 'bad-sectors', level: 'warning' }],
     chronic: [],
   });
   expect(digest([500, line().replace('16', 'No more')]).faults).toEqual([]);
 });
 
 test("a service's own output has the priority info, whatever it says", () => {
-  expect(digest([500, 'myapp[7]: setup failed', 6]).news).toMatchObject([{ level: 'warning', example: undefined }]);
+  expect(digest([500, 'myapp[7]: setup failed', 6]).unusual).toMatchObject([{ level: 'warning', example: undefined }]);
 });
 
 test.each([
@@ -88,7 +88,7 @@ describe('a node that leaves the cluster', () => {
     [ago, 'corosync[3]: A new membership (1.2a) was formed. Members left: 4'],
     [ago - 9, "pve-ha-crm[4]: node 'd': state changed from 'online' => 'unknown'"],
   ];
-  const trouble = (...rows: Row[]) => digest(...rows).news.flatMap(({ level, program }) => (level === 'info' ? [] : program));
+  const trouble = (...rows: Row[]) => digest(...rows).unusual.flatMap(({ level, program }) => (level === 'info' ? [] : program));
   const programsWithProblems = (...rows: Row[]) => [...new Set(trouble(...rows))];
 
   test('is no trouble if it was shut down just then', () => {
@@ -126,17 +126,17 @@ test.each([
   ['kernel: zd16: detected capacity change from 4096 to 0', 'info'],
   ['kernel: controller lockup detected', 'warning'],
 ])('a single "%s" has the level %s', (line, level) => {
-  expect(digest([500, line]).news).toMatchObject([{ level }]);
+  expect(digest([500, line]).unusual).toMatchObject([{ level }]);
 });
 
 describe("a new line whose words don't tell", () => {
   const line: Row = [9000, 'kernel: widget0: gone fishing'];
   const crowd = (ago: number) =>
     ['chronyd', 'lxcfs', 'pmxcfs', 'kernel'].map((program): Row => [ago, `${program}: says hello to ${program}`]);
-  const unexplained = (...rows: Row[]) => digest(...rows).news.filter(({ isUnexplained }) => isUnexplained);
+  const unexplained = (...rows: Row[]) => digest(...rows).unusual.filter(({ isUnexplained }) => isUnexplained);
 
   test('ranks next to the trouble if it came alone', () => {
-    const { news } = digest(line, ...crowd(600), [590, 'pvestatd[5]: update failed']);
+    const { unusual: news } = digest(line, ...crowd(600), [590, 'pvestatd[5]: update failed']);
     expect(news.slice(0, 2)).toMatchObject([{ level: 'error' }, { example: 'widget0: gone fishing', isUnexplained: true }]);
   });
 

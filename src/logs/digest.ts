@@ -117,14 +117,14 @@ export interface SettingChange {
 
 export interface Digest extends LoggedStates {
   /** What stands out, most important first: a cause comes before its effects. Show as many as there is room for. */
-  readonly news: readonly LineGroup[];
+  readonly unusual: readonly LineGroup[];
   /** Everyday complaints that report no failure, or aren't quoted, most frequent first. Show them together on one line. */
   readonly chronic: readonly LineGroup[];
   /**
    * Returns `news` and `chronic` for one subject. Filters before similar lines are merged, so that a line about something
    * else can't replace them.
    */
-  linesAbout(isAbout: (group: LineGroup) => boolean): Pick<Digest, 'news' | 'chronic'>;
+  linesAbout(isAbout: (group: LineGroup) => boolean): Pick<Digest, 'unusual' | 'chronic'>;
   /** When each guest last stopped in the period, for whatever reason. */
   readonly guestStops: ReadonlyMap<number, number>;
   /** Every end of a guest's process in the period, oldest first for each guest. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays } from '../../test/support/digest.ts';
 import { withoutCopies } from './fold-lines.ts';
 
-const news = (...rows) => digestOfRows([...ordinaryDays(), ...rows]).news;
+const news = (...rows) => digestOfRows([...ordinaryDays(), ...rows]).unusual;
 const absent = (port) => `error: vmbr0: bridge port ${port} does not exist`;
 
 test('what two programs say word for word at once stands once', () => {

@@ -5,11 +5,11 @@ import type { Digest } from './digest.ts';
 import { groupText, problemLinesIn } from './digest-lines.ts';
 
 const digest = (...rows: readonly Row[]): Digest => digestOfRows([...ordinaryDays(), ...rows]);
-const examples = ({ news }: Digest) => news.map(({ example }) => example);
+const examples = ({ unusual: news }: Digest) => news.map(({ example }) => example);
 
 describe('what is news', () => {
   test('ordinary days are not, nor is what people and timers do for the first time', () => {
-    const { news, chronic } = digest(
+    const { unusual: news, chronic } = digest(
       [900, 'sshd[40]: Accepted publickey for anna from 192.0.2.9 port 50022 ssh2'],
       [800, 'systemd[1]: Starting fstrim.service - Discard unused blocks...'],
       [700, 'kernel: vmbr0: port 5(tap140i0) entered disabled state'],
@@ -18,44 +18,44 @@ describe('what is news', () => {
   });
 
   test('a line that suddenly repeats stands once, whatever its words', () => {
-    const { news } = digest(...repeated(40, 3_000, 10, (n) => `kernel: widget 3: phase ${n} renegotiated`));
+    const { unusual: news } = digest(...repeated(40, 3_000, 10, (n) => `kernel: widget 3: phase ${n} renegotiated`));
     expect(news).toMatchObject([{ example: 'widget 3: phase 0 renegotiated', count: 40, category: 'new', level: 'warning' }]);
     expect(news.map(({ first, last }) => last - first)).toEqual([390]);
   });
 
   test('a container that starts again and again is news, but not a few starts of many', () => {
     const start = (vmid: number) => `systemd[1]: Started pve-container@${vmid}.service - PVE LXC Container: ${vmid}.`;
-    expect(digest(...repeated(40, 3_000, 60, () => start(140))).news).toMatchObject([
+    expect(digest(...repeated(40, 3_000, 60, () => start(140))).unusual).toMatchObject([
       { vmids: [140], count: 40, level: 'warning' },
     ]);
-    expect(digest(...repeated(40, 3_000, 60, (n) => start(140 + (n % 10)))).news).toEqual([]);
+    expect(digest(...repeated(40, 3_000, 60, (n) => start(140 + (n % 10)))).unusual).toEqual([]);
   });
 
   test('nor is a container that a job starts many times on every day', () => {
     const start = () => 'systemd[1]: Started PVE LXC Container: 140.';
     const onDay = (day: number) => repeated(20, day * DAY + 3_000, 120, start);
-    expect(digest(...[0, 1, 2, 3].flatMap(onDay))).toMatchObject({ news: [], chronic: [] });
-    expect(digest(...onDay(0)).news).toMatchObject([{ vmids: [140], level: 'warning' }]);
+    expect(digest(...[0, 1, 2, 3].flatMap(onDay))).toMatchObject({ unusual: [], chronic: [] });
+    expect(digest(...onDay(0)).unusual).toMatchObject([{ vmids: [140], level: 'warning' }]);
   });
 
   test("a nightly backup that restarts many containers doesn't hide the loop of one", () => {
     const start = (vmid: number) => `systemd[1]: Started PVE LXC Container: ${vmid}.`;
     const nightly = [0, 1, 2, 3].flatMap((day) => repeated(12, day * DAY + 9 * HOUR, 120, (n) => start(200 + n)));
-    expect(digest(...nightly, ...repeated(40, 3_000, 60, () => start(140))).news).toMatchObject([{ vmids: [140], count: 40 }]);
+    expect(digest(...nightly, ...repeated(40, 3_000, 60, () => start(140))).unusual).toMatchObject([{ vmids: [140], count: 40 }]);
   });
 
   test("a container's starts are no warning if they are spread over the day, or if another program tells of them", () => {
     const start = 'Started PVE LXC Container: 140.';
-    expect(digest(...repeated(11, 12 * HOUR, HOUR, () => `systemd[1]: ${start}`)).news).toMatchObject([{ level: 'info' }]);
-    expect(problemLinesIn(digest(...repeated(40, 3_000, 60, () => `widget[7]: ${start}`)).news)).toEqual([]);
+    expect(digest(...repeated(11, 12 * HOUR, HOUR, () => `systemd[1]: ${start}`)).unusual).toMatchObject([{ level: 'info' }]);
+    expect(problemLinesIn(digest(...repeated(40, 3_000, 60, () => `widget[7]: ${start}`)).unusual)).toEqual([]);
   });
 
   test('a single new line is shown, but not as trouble', () => {
-    expect(digest([60, 'kernel: widget 3: phase 1 renegotiated']).news).toMatchObject([{ level: 'info' }]);
+    expect(digest([60, 'kernel: widget 3: phase 1 renegotiated']).unusual).toMatchObject([{ level: 'info' }]);
   });
 
   test('nor is a new line that comes at leisure', () => {
-    expect(digest(...repeated(20, 20 * HOUR, HOUR, () => 'kernel: widget 3: calibrated')).news).toMatchObject([
+    expect(digest(...repeated(20, 20 * HOUR, HOUR, () => 'kernel: widget 3: calibrated')).unusual).toMatchObject([
       { level: 'info' },
     ]);
   });
@@ -63,39 +63,39 @@ describe('what is news', () => {
   test('an error of every day stays a row, behind what is new', () => {
     const absent = (storage: string) => `pvestatd[9]: storage '${storage}' is not online`;
     const daily = repeated(5, 4 * DAY + HOUR, DAY, () => absent('nas1'));
-    expect(digest(...daily)).toMatchObject({ news: [{ count: 1, level: 'error', category: 'chronic' }], chronic: [] });
-    expect(digest(...daily, ...repeated(50, 9 * HOUR, 10, () => absent('nas1'))).news).toMatchObject([{ category: 'burst' }]);
-    expect(digest(...daily, [500, absent('nas2')]).news).toMatchObject([
+    expect(digest(...daily)).toMatchObject({ unusual: [{ count: 1, level: 'error', category: 'chronic' }], chronic: [] });
+    expect(digest(...daily, ...repeated(50, 9 * HOUR, 10, () => absent('nas1'))).unusual).toMatchObject([{ category: 'burst' }]);
+    expect(digest(...daily, [500, absent('nas2')]).unusual).toMatchObject([
       { category: 'new', names: ["storage 'nas2'"] },
       { category: 'chronic' },
     ]);
   });
 
   test('trouble that began shortly before the period is still news', () => {
-    const { news } = digest(...repeated(160, DAY + 2 * HOUR, 10 * MINUTE, () => 'pvestatd[9]: mount error: refused'));
+    const { unusual: news } = digest(...repeated(160, DAY + 2 * HOUR, 10 * MINUTE, () => 'pvestatd[9]: mount error: refused'));
     expect(news).toMatchObject([{ category: 'new' }]);
   });
 
   test('a fault is shown however long it has lasted, behind what is new', () => {
     const old = repeated(100, 4 * DAY + HOUR, HOUR, () => 'kernel: I/O error, dev sdc2, sector 8 op 0x0:(READ)');
-    const { news, faults } = digest(...old, [500, 'pvestatd[9]: mount error: refused']);
+    const { unusual: news, faults } = digest(...old, [500, 'pvestatd[9]: mount error: refused']);
     expect(news.map(({ category }) => category)).toEqual(['new', 'fault']);
     expect(faults).toMatchObject([{ kind: 'disk', device: 'sdc' }]);
   });
 
   test('a line is counted only from the start of the period', () => {
-    expect(digest(...repeated(4, DAY + 15, 10, () => 'kernel: widget: read failed')).news).toMatchObject([{ count: 2 }]);
+    expect(digest(...repeated(4, DAY + 15, 10, () => 'kernel: widget: read failed')).unusual).toMatchObject([{ count: 2 }]);
   });
 
   test("lines that differ in their paths aren't counted as repeats of one", () => {
     const textOf = (...paths: string[]) =>
-      digest(...paths.map((path): Row => [500, `kernel: cannot read ${path}`])).news.map(groupText);
+      digest(...paths.map((path): Row => [500, `kernel: cannot read ${path}`])).unusual.map(groupText);
     expect(textOf('/srv/a', '/srv/a')).toEqual([expect.stringContaining('(2 times)')]);
     expect(textOf('/srv/a', '/srv/b')).toEqual([expect.stringContaining('(2 similar lines)')]);
   });
 
   test('a flood is a burst, however harmless', () => {
-    expect(digest(...repeated(1_000, 900, 0.5, () => 'kernel: perf: interrupt took 9 ns')).news).toMatchObject([
+    expect(digest(...repeated(1_000, 900, 0.5, () => 'kernel: perf: interrupt took 9 ns')).unusual).toMatchObject([
       { category: 'burst' },
     ]);
   });
@@ -103,17 +103,17 @@ describe('what is news', () => {
   test('one mistyped password is no trouble, and many are', () => {
     const logins = (count: number) =>
       repeated(count, 900, 5, () => 'pvedaemon[7]: authentication failure; rhost=192.0.2.4 user=x');
-    expect([1, 30].map((count) => problemLinesIn(digest(...logins(count)).news).length)).toEqual([0, 1]);
+    expect([1, 30].map((count) => problemLinesIn(digest(...logins(count)).unusual).length)).toEqual([0, 1]);
   });
 
   test('an error that runs through a short journal is not called ordinary', () => {
     const outage = digestOfRows(repeated(60, 10 * HOUR, 10 * MINUTE, () => "pvestatd[9]: storage 'nas' is not online"));
-    expect(outage).toMatchObject({ news: [{ level: 'error', count: 60 }], chronic: [] });
+    expect(outage).toMatchObject({ unusual: [{ level: 'error', count: 60 }], chronic: [] });
   });
 
   test('without earlier days nothing is called new, and the counts say so', () => {
     const alone = digestOfRows([[500, 'pvestatd[9]: mount error: refused']]);
-    expect(alone).toMatchObject({ news: [{ category: 'rare' }], hasBaseline: false, linesRead: 1 });
+    expect(alone).toMatchObject({ unusual: [{ category: 'rare' }], hasBaseline: false, linesRead: 1 });
   });
 });
 
@@ -121,7 +121,7 @@ describe('planned work', () => {
   const refused = (ago: number): Row => [ago, 'pvestatd[9]: status update error: Connection refused'];
   const started: Row = [890, 'systemd[1]: Started pve-cluster.service - Cluster file system.'];
   const restart: Row[] = [[900, 'systemd[1]: Stopping pve-cluster.service - Cluster file system...'], started];
-  const levels = (...rows: Row[]) => digest(...rows).news.map(({ level }) => level);
+  const levels = (...rows: Row[]) => digest(...rows).unusual.map(({ level }) => level);
 
   test('complaints during a restart are no trouble, unless they go on or nobody asked for it', () => {
     expect(levels(...restart, refused(895))).toEqual(['info']);
@@ -131,7 +131,7 @@ describe('planned work', () => {
 
   test('the reason why a restarted service failed stays ahead of the failure', () => {
     const failed: Row = [887, "systemd[1]: pve-cluster.service: Failed with result 'exit-code'."];
-    expect(digest(...restart, [888, 'pmxcfs[4]: unable to open the database'], failed).news).toMatchObject([
+    expect(digest(...restart, [888, 'pmxcfs[4]: unable to open the database'], failed).unusual).toMatchObject([
       { program: 'pmxcfs', level: 'error' },
       { program: 'systemd' },
     ]);
@@ -159,12 +159,12 @@ test.each([
   ['kernel: widget: recovery not successful', 'warning'],
   ['myapp[7]: write failed', 'warning'],
 ])('a new line "%s" has the level %s', (line, level) => {
-  expect(digest([500, line]).news).toMatchObject([{ level }]);
+  expect(digest([500, line]).unusual).toMatchObject([{ level }]);
 });
 
 test("a few mild lines of a program that isn't quoted are left out, unless it calls them warnings", () => {
-  expect(digest([500, 'myapp[7]: client disconnected', 6]).news).toEqual([]);
-  expect(digest([500, 'myapp[7]: client disconnected', 4]).news).toMatchObject([{ level: 'info', priority: 4 }]);
+  expect(digest([500, 'myapp[7]: client disconnected', 6]).unusual).toEqual([]);
+  expect(digest([500, 'myapp[7]: client disconnected', 4]).unusual).toMatchObject([{ level: 'info', priority: 4 }]);
 });
 
 describe('folding and order', () => {
@@ -180,7 +180,7 @@ describe('folding and order', () => {
 
   test("a kernel's report doesn't swallow another guest's trouble", () => {
     const report = ['a: read failed', 'b: read failed', 'tap140i0: packet dropped', 'c: read failed'];
-    expect(digest(...report.map((text): Row => [500, `kernel: ${text}`])).news.flatMap(({ vmids }) => vmids)).toEqual([140]);
+    expect(digest(...report.map((text): Row => [500, `kernel: ${text}`])).unusual.flatMap(({ vmids }) => vmids)).toEqual([140]);
   });
 
   test('a report keeps its outcome', () => {
@@ -199,9 +199,9 @@ describe('folding and order', () => {
     names.map((name, at) => [900 - 60 * at, `kernel: I/O error, dev ${name}, sector 8`]);
 
   test('two disks stay apart, and many stand as one', () => {
-    expect(digest(...disks('sda', 'sdb')).news.map(({ names }) => names)).toEqual([['sda'], ['sdb']]);
+    expect(digest(...disks('sda', 'sdb')).unusual.map(({ names }) => names)).toEqual([['sda'], ['sdb']]);
     const many = digest(...disks('sda', 'sdb', 'sdc', 'sdd', 'sde'));
-    expect(many.news).toMatchObject([{ count: 5, alike: ['sdb', 'sdc', 'sdd', 'sde'] }]);
+    expect(many.unusual).toMatchObject([{ count: 5, alike: ['sdb', 'sdc', 'sdd', 'sde'] }]);
     expect(many.faults).toHaveLength(5);
   });
 
@@ -209,7 +209,7 @@ describe('folding and order', () => {
     const trace = ['Call Trace:', ' <TASK>', ' wait_for_it+0x10/0x20', ' report_error+0x1/0x2'].map(
       (line): Row => [500, `kernel: ${line}`],
     );
-    const { news } = digest([500, 'kernel: INFO: task sync:44 blocked for more than 120 seconds.'], ...trace);
+    const { unusual: news } = digest([500, 'kernel: INFO: task sync:44 blocked for more than 120 seconds.'], ...trace);
     expect(news).toMatchObject([{ fault: 'hang', related: 4 }]);
   });
 
@@ -249,7 +249,7 @@ describe('guests', () => {
     const refused = (type: string) =>
       `kernel: audit: type=1400 apparmor="DENIED" profile="lxc-141_</var/lib/lxc>" fstype="${type}"`;
     const found = digest(...repeated(50, 4 * DAY + HOUR, 7_000, () => refused('proc')), [500, refused('nfs')]);
-    expect(found.news).toMatchObject([{ level: 'warning', count: 1, vmids: [141] }]);
+    expect(found.unusual).toMatchObject([{ level: 'warning', count: 1, vmids: [141] }]);
   });
 });
 
@@ -268,7 +268,7 @@ describe('boots', () => {
   ];
 
   test('a clean reboot is no news', () => {
-    expect(digest(...shutdown(2_000), ...boot(1_900))).toMatchObject({ news: [], boots: [{ after: 'clean', lastLines: [] }] });
+    expect(digest(...shutdown(2_000), ...boot(1_900))).toMatchObject({ unusual: [], boots: [{ after: 'clean', lastLines: [] }] });
   });
 
   test("what a healthy boot's daemons complain of is no news", () => {
@@ -278,12 +278,12 @@ describe('boots', () => {
       'pvescheduler[8]: jobs: cfs-lock error: no quorum!',
       'pmxcfs[4]: [dcdb] crit: cpg_join failed: 2',
     ];
-    expect(digest(...boot(1_900, ...complaints), [1_890, 'lvm[5]: VG data is complete', 4]).news).toEqual([]);
+    expect(digest(...boot(1_900, ...complaints), [1_890, 'lvm[5]: VG data is complete', 4]).unusual).toEqual([]);
   });
 
   describe('without an earlier boot to compare with', () => {
     const daemons: Row = [1_880, 'pvedaemon[7]: starting server'];
-    const levels = (...rows: Row[]) => digest(...boot(1_900), daemons, ...rows).news.map(({ level }) => level);
+    const levels = (...rows: Row[]) => digest(...boot(1_900), daemons, ...rows).unusual.map(({ level }) => level);
 
     test('a thing that the kernel keeps complaining of is shown, and a disk is trouble', () => {
       const resets = (every: number) => repeated(3, 1_897, every, () => 'kernel: ata7: reset failed');
@@ -301,7 +301,7 @@ describe('boots', () => {
       const complaints = ['corosync[3]: invalid setting', 'myapp[4]: invalid setting'].map((line): Row => [1_890, line]);
       const failed = (service: string): Row => [1_889, `systemd[1]: ${service}.service: Failed with result 'exit-code'.`];
       const programs = (service: string) =>
-        digest(...boot(1_900), ...complaints, failed(service)).news.map(({ program }) => program);
+        digest(...boot(1_900), ...complaints, failed(service)).unusual.map(({ program }) => program);
       expect([programs('corosync'), programs('myapp')]).toEqual([
         ['corosync', 'systemd'],
         ['systemd', 'myapp'],
@@ -351,23 +351,28 @@ describe('boots', () => {
       [1_994, "systemd[1]: job.service: State 'stop-sigterm' timed out. Killing."],
     ];
     const found = digest(...shutdown(2_000), ...late, ...boot(1_900, 'kernel: I/O error, dev sdb, sector 8'));
-    expect(found.news.map(({ names }) => names)).toEqual([['sda'], ['sdb'], []]);
+    expect(found.unusual.map(({ names }) => names)).toEqual([['sda'], ['sdb'], []]);
   });
 
   test('a boot that differs much from the previous one is not compared with it', () => {
     const others = [...'ghijk'].map((letter) => `kernel: gizmo ${letter}: firmware is missing`);
-    expect(digest(...boot(2 * DAY + 900), ...boot(1_900, ...others)).news).toEqual([]);
+    expect(digest(...boot(2 * DAY + 900), ...boot(1_900, ...others)).unusual).toEqual([]);
   });
 
   test('a failed unit is news in a boot, and old if the previous boot had it too', () => {
     const failed = 'systemd[1]: Failed to mount srv.mount - /srv.';
-    expect(digest(...boot(1_900, failed)).news).toHaveLength(1);
-    expect(digest(...boot(2 * DAY + 900, failed), ...boot(1_900, failed)).news).toMatchObject([{ level: 'error', isOld: true }]);
+    expect(digest(...boot(1_900, failed)).unusual).toHaveLength(1);
+    expect(digest(...boot(2 * DAY + 900, failed), ...boot(1_900, failed)).unusual).toMatchObject([
+      { level: 'error', isOld: true },
+    ]);
   });
 
   test('a unit that fails at two boots of one day is still news', () => {
     const failed = 'systemd[1]: Failed to mount srv.mount - /srv.';
-    expect(digest(...boot(DAY + 900, failed), ...boot(DAY - 900, failed))).toMatchObject({ news: [{ count: 1 }], chronic: [] });
+    expect(digest(...boot(DAY + 900, failed), ...boot(DAY - 900, failed))).toMatchObject({
+      unusual: [{ count: 1 }],
+      chronic: [],
+    });
   });
 
   test("any complaint is news if the previous boot didn't have it", () => {

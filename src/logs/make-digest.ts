@@ -48,7 +48,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
   });
   const periodBuckets = buckets.filter(inPeriod);
   const linesAbout = createLinePicker({
-    news,
+    unusual: news,
     chronic,
     revealed: findProvokedComplaints(periodBuckets, [...news, ...chronic], scope),
   });
@@ -137,7 +137,7 @@ function createLinePicker({
   revealed,
 }: Record<'news' | 'chronic' | 'revealed', readonly Candidate[]>): Digest['linesAbout'] {
   return (isAbout) => ({
-    news: [
+    unusual: [
       ...rankLineGroups(foldReports(foldSiblings(withoutCopies(news.filter(({ group }) => isAbout(group)))))),
       ...foldSiblings(revealed.filter(({ group }) => isAbout(group))).map(({ group }) => group),
     ],

@@ -16,14 +16,14 @@ test.each([
   [[0, 1, 2, 3], { isDaily: true, isOnset: true }],
   [[0, 1, 2, 3, 4, 5, 6, 7], { isDaily: true, isOnset: false }],
 ])('a service that failed %j days ago stays an error, and says since when', (days, history) => {
-  const { news, chronic } = digest(...onDays(days));
+  const { unusual: news, chronic } = digest(...onDays(days));
   const since = (news[0]?.first ?? 0) - Math.max(...days) * DAY;
   expect([news.length, news[0]?.level, chronic]).toEqual([1, 'error', []]);
   expect(news[0]?.history).toEqual(history && { ...history, since });
 });
 
 test('the row of a daily failure has its first day', () => {
-  expect(digest(...onDays([0, 1, 2, 3])).news.map(groupText)).toEqual([expect.stringContaining('daily since 2027-01-12')]);
+  expect(digest(...onDays([0, 1, 2, 3])).unusual.map(groupText)).toEqual([expect.stringContaining('daily since 2027-01-12')]);
 });
 
 test.each([
@@ -31,10 +31,10 @@ test.each([
   ['a program that is not quoted', 'myapp[7]: write failed', 3],
   ['one mistyped password', 'pvedaemon[7]: authentication failure; rhost=192.0.2.4 user=x', 3],
 ])('%s becomes ordinary if every day has it', (_, line, priority) => {
-  expect(digest(...onDays([0, 1, 2, 3, 4, 5], line, priority))).toMatchObject({ news: [], chronic: [{ count: 1 }] });
+  expect(digest(...onDays([0, 1, 2, 3, 4, 5], line, priority))).toMatchObject({ unusual: [], chronic: [{ count: 1 }] });
 });
 
 test('retransmissions that go on all week stay a warning', () => {
   const lines = repeated(7 * 24, 7 * DAY, HOUR, (n) => `corosync[7]:   [TOTEM ] Retransmit List: ${4_000 + n}`);
-  expect(digest(...lines).news).toMatchObject([{ level: 'warning', history: { isDaily: true } }]);
+  expect(digest(...lines).unusual).toMatchObject([{ level: 'warning', history: { isDaily: true } }]);
 });

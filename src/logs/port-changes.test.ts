@@ -10,7 +10,7 @@ const BOOT: Row = [3_010, 'kernel: Linux version 6.14.0'];
 const LATER: Row = [5, 'systemd[1]: Starting fstrim.service - Discard unused blocks...'];
 
 function slowLinksIn(rows: readonly Row[]) {
-  return problemLinesIn(digestOfRows([...ordinaryDays(), ...rows, LATER]).news).filter(({ example }) =>
+  return problemLinesIn(digestOfRows([...ordinaryDays(), ...rows, LATER]).unusual).filter(({ example }) =>
     example?.includes('is Up'),
   );
 }

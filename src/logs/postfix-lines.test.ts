@@ -6,7 +6,7 @@ const RELAY = 'smtp.example.com[192.0.2.4]';
 const DELIVERY = `4F2A1C0123: to=<it@example.com>, orig_to=<root>, relay=${RELAY}:587, delay=2, delays=0/0/2/0, dsn=4.7.9`;
 
 const newsOf = (message: string, priority: number) =>
-  digestOfRows([...ordinaryDays(), [500, `postfix/smtp[5]: ${message}`, priority]]).news;
+  digestOfRows([...ordinaryDays(), [500, `postfix/smtp[5]: ${message}`, priority]]).unusual;
 
 test.each([
   "smtp_sasl_passwd_lookup: host `smtp.example.com' user `anna' pass `marmalade'",

@@ -189,7 +189,7 @@ test.each([
     `<root@pam> update VM 140: -memory 512 -net0 bridge=vmbr9 -args …`,
   ],
 ])('"%s" keeps its reason', (line, example) => {
-  expect(digestWith(`${line.includes(' cmd ') ? 'networking' : 'pvedaemon'}[5]: ${line}`).news).toMatchObject([{ example }]);
+  expect(digestWith(`${line.includes(' cmd ') ? 'networking' : 'pvedaemon'}[5]: ${line}`).unusual).toMatchObject([{ example }]);
 });
 
 test('the documented list of programs is the one in the code', () => {

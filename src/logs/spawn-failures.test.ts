@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays } from '../../test/support/digest.ts';
 
 const newsOf = (...lines: readonly string[]) =>
-  digestOfRows([...ordinaryDays(), ...lines.map((line, at) => [500 - 10 * at, line, 3] as const)]).news;
+  digestOfRows([...ordinaryDays(), ...lines.map((line, at) => [500 - 10 * at, line, 3] as const)]).unusual;
 
 test.each([
   'job.service: Failed at step EXEC spawning /opt/job: Permission denied',

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row } from '../../test/support/digest.ts';
 import { problemLinesIn } from './digest-lines.ts';
 
-const NOW = digestOfRows([[0, 'kernel: widget failed']]).news[0]?.first ?? 0;
+const NOW = digestOfRows([[0, 'kernel: widget failed']]).unusual[0]?.first ?? 0;
 const hex = (value: number): string => value.toString(16).toUpperCase().padStart(8, '0');
 const upid = (pid: number, ago: number, subject: string, node = 'n1'): string =>
   `UPID:${node}:${hex(pid)}:00000001:${hex(NOW - ago)}:${subject}:root@pam:`;
@@ -18,7 +18,9 @@ const fails = (pid: number, ago: number, program = 'pvedaemon'): Row => [ago, `$
 
 /** For each complaint, its guests and whether it is a task's. */
 function owners(...rows: readonly Row[]) {
-  const { news } = digestOfRows([...ordinaryDays(), ...rows]).linesAbout(({ example }) => example === 'widget is locked');
+  const { unusual: news } = digestOfRows([...ordinaryDays(), ...rows]).linesAbout(
+    ({ example }) => example === 'widget is locked',
+  );
   return problemLinesIn(news)
     .toSorted((a, b) => a.first - b.first)
     .map(({ vmids, isOfTask }) => [...vmids, isOfTask]);
@@ -77,6 +79,6 @@ test('the lines of a backup job belong to the guest whose turn it is', () => {
 test("a worker's complaint about a file that all guests share is not its guest's", () => {
   const complaint = "file /etc/pve/storage.cfg line 11 (section 'nas') - unable to parse value of 'prune': unknown property type";
   const digest = digestOfRows([...ordinaryDays(), begins(500, 900, 'vzdump:140'), [899, `pvedaemon[500]: ${complaint}`, 4]]);
-  const { news } = digest.linesAbout(({ example = '' }) => example.includes('storage.cfg'));
+  const { unusual: news } = digest.linesAbout(({ example = '' }) => example.includes('storage.cfg'));
   expect(news).toMatchObject([{ vmids: [], isOfTask: false }]);
 });

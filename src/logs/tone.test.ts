@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../test/support/digest.ts';
 
-const levels = (...rows) => digestOfRows([...ordinaryDays(), ...rows]).news.map(({ level }) => level);
+const levels = (...rows) => digestOfRows([...ordinaryDays(), ...rows]).unusual.map(({ level }) => level);
 
 test.each([
   ['kernel: fwpr140p0 (unregistering): left promiscuous mode', 6, []],
@@ -46,7 +46,7 @@ test('what a daemon says as it starts is no trouble for its priority alone', () 
 });
 
 test('the counters of a memory dump belong to its report', () => {
-  const { news } = digestOfRows([
+  const { unusual: news } = digestOfRows([
     [500, 'kernel: active_anon:1 inactive_anon:2 isolated_anon:3 dirty:0', 4],
     [500, 'kernel: Out of memory: Killed process 77 (x)', 3],
   ]);

@@ -103,10 +103,10 @@ async function readLines(
   digest: NodeDigest,
   { target, tasks }: Circumstances,
 ): Promise<Reading<Pick<OnsetJournal, 'lines' | 'chronic'>>> {
-  if (target.kind !== 'guest') return withGaps({ lines: digest.news, chronic: problemLinesIn(digest.chronic) });
+  if (target.kind !== 'guest') return withGaps({ lines: digest.unusual, chronic: problemLinesIn(digest.chronic) });
   const { node, vmid } = target;
   const guest = inventory.guests.find((candidate) => candidate.vmid === vmid);
-  const needsConfig = guest !== undefined && digest.news.some(namesStorage);
+  const needsConfig = guest !== undefined && digest.unusual.some(namesStorage);
   const configReading = needsConfig
     ? await attempt({ node, vmid }, () => readGuestConfig(call, guest, { current: true }))
     : NOT_ASKED;

@@ -93,7 +93,7 @@ test.each([
   'usb 2-4: usbfs: process 88 (kvm) did not claim interface 0 before use',
   'libceph: osd3 (1)192.0.2.3:6801 socket closed (con state OPEN)',
 ])('a healthy device logs: %s', (line) => {
-  expect(problemLinesIn(digestOfRows([...ordinaryDays(), [500, `kernel: ${line}`, 4]]).news)).toEqual([]);
+  expect(problemLinesIn(digestOfRows([...ordinaryDays(), [500, `kernel: ${line}`, 4]]).unusual)).toEqual([]);
 });
 
 test("another guest's trouble on the same storage is neither this one's nor its node's", () => {
@@ -120,7 +120,7 @@ describe("QEMU's lines", () => {
   const said = (pid: number, ago = 500): Row => [ago, `QEMU[${pid}]: kvm: Guest says index 9 is available`];
 
   test("are trouble in any words, and a VM's by its process since its start", () => {
-    const since = (digestOfRows([said(88)]).news[0]?.first ?? 0) - 100;
+    const since = (digestOfRows([said(88)]).unusual[0]?.first ?? 0) - 100;
     const process = { pid: 88, since };
     expect(own({ process }, said(77, 550), said(88))).toMatchObject([{ count: 1, vmids: [140] }]);
     expect(own({ process }, said(88, 700))).toEqual([]);
@@ -174,7 +174,7 @@ test("a failure of every day stays among a guest's lines, and what is only a war
 });
 
 test("another guest's task keeps its error, even if that names this guest's volume", () => {
-  const now = digestOfRows([[0, 'kernel: widget failed']]).news[0]?.first ?? 0;
+  const now = digestOfRows([[0, 'kernel: widget failed']]).unusual[0]?.first ?? 0;
   const upid = `UPID:n1:000001F4:00000002:${(now - 600).toString(16).toUpperCase()}:qmstart:141:root@pam:`;
   const error: Row = [599, 'pvedaemon[500]: volume nas:vm-777-disk-0 is missing', 3];
   const guest = vm({ scsi0: 'nas:vm-777-disk-0' });

@@ -38,15 +38,15 @@ export type GuestLines = Readonly<ReturnType<typeof linesAboutGuest>>;
 export function linesAboutGuest(digest: Digest, guest: LoggedGuest) {
   const relationOf = createClassifier(guest, { ...guest, usbPorts: digest.usbPorts });
   const linesThatAre = (relation: Relation) => digest.linesAbout((group) => relationOf(group) === relation);
-  const { news, chronic } = linesThatAre('own');
+  const { unusual: news, chronic } = linesThatAre('own');
   const guestLines = news.map((group) => (isOfProcess(group, guest) ? { ...group, vmids: [guest.vmid] } : group));
   return {
     /** The unusual lines about the guest itself, its storages and the devices that it was given, problems first. */
     own: [...new Set([...problemLinesIn(guestLines), ...guestLines])],
     /** The unusual lines about the pools, disks and links under those. */
-    below: linesThatAre('below').news,
+    below: linesThatAre('below').unusual,
     /** The node's other unusual lines, without those of other guests, of tasks and of requests. */
-    ofNode: linesThatAre('node').news,
+    ofNode: linesThatAre('node').unusual,
     /** The frequent complaints about the guest itself that ordinary days have too. */
     chronic: problemLinesIn(chronic).filter(({ count, example = '' }) => count >= MIN_CHRONIC_LINES && !isTransient(example)),
   };

@@ -82,7 +82,7 @@ export function linesOfBoot(digest: Digest, boot: number, starts: readonly Task[
     group.vmids.length === 0 && group.first >= boot && group.first - boot <= BOOT_SECONDS && !repeatsTaskStatus(group, starts);
   const named = digest.linesAbout((group) => isOfBoot(group) && isNamed(group));
   const others = digest.linesAbout((group) => isOfBoot(group) && !isNamed(group));
-  return problemLinesIn([...named.news, ...others.news]);
+  return problemLinesIn([...named.unusual, ...others.unusual]);
 }
 
 /** Splits the names of the systemd units in a line into words: `mnt-nas.mount` gives `mnt` and `nas`. */

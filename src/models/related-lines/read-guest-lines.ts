@@ -82,7 +82,7 @@ export async function readLoggedGuest(call: Call, digest: Digest, facts: GuestFa
 /** Whether the guest uses a resource mapping, and the kernel has logged a problem that names no guest. */
 function needsMappings(digest: Digest, { config }: GuestFacts): boolean {
   const usesMapping = config !== undefined && claimedDevices(config).some(({ mapping }) => mapping !== undefined);
-  const problems = problemLinesIn([...digest.news, ...digest.chronic]);
+  const problems = problemLinesIn([...digest.unusual, ...digest.chronic]);
   return usesMapping && problems.some(({ program, vmids }) => program === 'kernel' && vmids.length === 0);
 }
 
@@ -90,7 +90,7 @@ function needsMappings(digest: Digest, { config }: GuestFacts): boolean {
 function needsDiskList(digest: Digest, { config, needs }: GuestFacts): boolean {
   const passedThrough = config === undefined ? [] : hostPaths(config).map(({ device }) => device);
   const hasDiskById = [...passedThrough, ...needs.flatMap(({ devices = [] }) => devices)].some(isNamedById);
-  return hasDiskById && problemLinesIn(digest.news).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
+  return hasDiskById && problemLinesIn(digest.unusual).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
 }
 
 /** Reads the names of the guest's bridges, of the interfaces that it depends on, and of its storages' servers. */

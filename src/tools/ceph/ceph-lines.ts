@@ -33,7 +33,7 @@ export async function readLastErrors(call: Call, daemons: readonly DeadDaemon[])
 }
 
 export function lastErrorsOf(digest: Digest, daemon: Pick<DeadDaemon, 'kind' | 'name'>): readonly LineGroup[] {
-  const { news, chronic } = digest.linesAbout((group) => isErrorOf(group, daemon));
+  const { unusual: news, chronic } = digest.linesAbout((group) => isErrorOf(group, daemon));
   return [...news, ...chronic].sort((a, b) => a.last - b.last).slice(-LINES_PER_DAEMON);
 }
 

@@ -3,7 +3,7 @@ import { digestOfRows, ordinaryDays, type Row } from '../../../test/support/dige
 import { stepFor } from '../../util/words/phrase.ts';
 import { unquotedStep } from './unquoted-step.ts';
 
-const stepsOf = (...rows: Row[]) => unquotedStep('pve1', digestOfRows([...ordinaryDays(), ...rows]).news);
+const stepsOf = (...rows: Row[]) => unquotedStep('pve1', digestOfRows([...ordinaryDays(), ...rows]).unusual);
 
 test("a program in trouble that isn't quoted gets a step, with or without get_node_log", () => {
   const [step = ''] = stepsOf([600, 'kernel: widget: read failed'], [500, 'myapp[7]: write failed']);

@@ -5,7 +5,7 @@ import { reasonClause } from './read-ha-causes.ts';
 
 test("HA's reason is a new error, and not its report of the effect", () => {
   const clauses = (...rows: Row[]) => {
-    const { news, chronic } = digestOfRows([...ordinaryDays(), ...rows]);
+    const { unusual: news, chronic } = digestOfRows([...ordinaryDays(), ...rows]);
     return reasonClause(
       [...chronic, ...news].map((group) => ({ node: 'a', group })),
       [],

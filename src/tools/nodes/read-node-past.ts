@@ -44,7 +44,7 @@ export async function readNodePast(call: Call, inventory: Inventory, node: strin
   // If the node has left the cluster, corosync's own lines go first, newest on top. They would otherwise be buried by the
   // complaints of every service that needs corosync.
   const corosyncRecency = (group: LineGroup): number => (isOutOfCluster && isAbout(group, COROSYNC) ? group.last : 0);
-  const lines = problemLinesIn(digest?.news ?? []).toSorted((a, b) => corosyncRecency(b) - corosyncRecency(a));
+  const lines = problemLinesIn(digest?.unusual ?? []).toSorted((a, b) => corosyncRecency(b) - corosyncRecency(a));
   const journal = digest && { lines, boots: digest.boots, isWhole: digest.isWhole };
   return withGaps({ history: data.history, journal }, gaps);
 }

@@ -65,7 +65,7 @@ test('nodes are named together only if they went down together', () => {
 
 test('the watchdog is named only if it expired on that node, at that time', () => {
   const clauses = (line: string, node: string, later: number) => {
-    const [lines] = digestOfRows([[900, `watchdog-mux[2]: client watchdog ${line}`]]).news;
+    const [lines] = digestOfRows([[900, `watchdog-mux[2]: client watchdog ${line}`]]).unusual;
     if (lines === undefined) throw new Error('The line is no news.');
     const logged = { time: lines.first, source: 'journal', grade: 'error', node, vmid: undefined, what: '', lines } as const;
     return describeAbruptEndPatterns([logged, end(lines.first + later)], []).length;

@@ -9,7 +9,7 @@ test.each([
   ['systemd[1]', "certbot.service: Failed with result 'exit-code'.", 4],
   ['kernel', 'ata3: hard resetting link', 6],
 ])('a search grades %s: %s as the digest does', (who, text, priority) => {
-  const [lines] = digestOfRows([[900, `${who}: ${text}`, priority]]).news;
+  const [lines] = digestOfRows([[900, `${who}: ${text}`, priority]]).unusual;
   // The grade rests on these fields alone.
   const found = { program: lines?.program, family: lines?.family, priority, text } as FoundLine;
   expect(gradeOf(found)).toBe(lines?.level);

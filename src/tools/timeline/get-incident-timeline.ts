@@ -270,7 +270,7 @@ function taskStep(incident: Incident | undefined): readonly Words[] {
 /** Suggests how to read the full text of a line that is shown cut or unquoted. */
 function wholeLinesStep(shown: readonly TimelineEvent[], { digests }: TimelineSources): readonly Words[] {
   const isShown = (group: LineGroup): boolean => shown.some(({ lines }) => lines === group);
-  return digests.flatMap(({ node, news }) => unquotedStep(node, news.filter(isShown))).slice(0, 1);
+  return digests.flatMap(({ node, unusual: news }) => unquotedStep(node, news.filter(isShown))).slice(0, 1);
 }
 
 function peakStep({ metrics, tasks = [] }: TimelineSources, query: TimelineQuery): readonly Words[] {
@@ -299,7 +299,9 @@ function timelineNotes(data: TimelineSources, query: TimelineQuery): readonly st
 
 function journalNotes({ digests }: TimelineSources): readonly string[] {
   const chronic = chronicText(chronicLines(digests.flatMap((digest) => (digest.hasBaseline ? digest.chronic : []))));
-  const nodesWithoutBaseline = digests.filter(({ news, hasBaseline }) => news.length > 0 && !hasBaseline).map(({ node }) => node);
+  const nodesWithoutBaseline = digests
+    .filter(({ unusual: news, hasBaseline }) => news.length > 0 && !hasBaseline)
+    .map(({ node }) => node);
   return [
     ...(nodesWithoutBaseline.length === 0
       ? []

@@ -129,7 +129,7 @@ test("a crash's first line leads the last lines of the same second", () => {
     [800, 'kernel: Linux version 6.14.0'],
   );
   const firsts = journalEvents(digest, ALWAYS).filter(({ place }) => place === 0);
-  expect(firsts.map(({ lines }) => lines)).toEqual([digest.news[0]]);
+  expect(firsts.map(({ lines }) => lines)).toEqual([digest.unusual[0]]);
 });
 
 const SECTORS = repeated(6, 9_500, 1_800, () => 'smartd[5]: Device: /dev/sdq [SAT], 8 Currently unreadable (pending) sectors');
@@ -143,7 +143,7 @@ test("a disk's bad sectors lead only if nothing has failed", () => {
 
 test("the bad sectors of a disk that isn't known to be the guest's are only counted", () => {
   expect(narrowDigestToGuest(digestOn('a', ...SECTORS), FOCUS)).toMatchObject({
-    news: [],
+    unusual: [],
     otherProblems: [{ fault: 'bad-sectors' }],
   });
 });
@@ -162,16 +162,16 @@ test("a guest's timeline without trouble quotes the node's most telling line", (
 
 test("a line about some VM's virtual CPU is in each VM's timeline, without being called its own", () => {
   const digest = digestOn('a', [900, 'kernel: x86/split lock detection: #AC: CPU 1/KVM/6044 took a split_lock trap']);
-  const newsOf = (type) => narrowDigestToGuest(digest, { ...FOCUS, guest: { ...FOCUS.guest, type } }).news;
+  const newsOf = (type) => narrowDigestToGuest(digest, { ...FOCUS, guest: { ...FOCUS.guest, type } }).unusual;
   expect([newsOf('qemu'), newsOf('lxc')]).toMatchObject([[{ vmids: [], level: 'info' }], []]);
 });
 
 test("the node's undelivered mail is no guest's matter", () => {
   const digest = digestOn('a', [900, 'postfix/smtp[7]: to=<it@example.com>, status=deferred (connection refused)']);
-  expect([digest.news.length, narrowDigestToGuest(digest, FOCUS).otherProblems]).toEqual([1, []]);
+  expect([digest.unusual.length, narrowDigestToGuest(digest, FOCUS).otherProblems]).toEqual([1, []]);
 });
 
 test("a virtual CPU that is named without its thread is in a VM's timeline too", () => {
   const digest = digestOn('a', [900, 'kernel: CPU 0/KVM: page allocation failure: order:0, mode:0x20', 4]);
-  expect(narrowDigestToGuest(digest, FOCUS).news).toMatchObject([{ program: 'kernel', level: 'error' }]);
+  expect(narrowDigestToGuest(digest, FOCUS).unusual).toMatchObject([{ program: 'kernel', level: 'error' }]);
 });

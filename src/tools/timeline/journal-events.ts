@@ -63,7 +63,7 @@ export function journalEvents(digest: FocusedDigest, span: Period): readonly Tim
     place,
     isRoutine: isLogIn(lines) || (lines.isProvoked && complaintsIn([lines]).length === 0),
   });
-  const unusualGroups = digest.news.filter(({ level }, place) => level !== 'info' || place < MAX_GROUPS);
+  const unusualGroups = digest.unusual.filter(({ level }, place) => level !== 'info' || place < MAX_GROUPS);
   // A long-standing problem already has a row at the time when it began.
   const isAmongUnusual = (lastLine: LineGroup): boolean =>
     unusualGroups.some(
@@ -129,7 +129,7 @@ export function narrowDigestToGuest(
   const otherProblems = problemLinesIn(linesByRelation.ofNode).filter(
     (group) => !keptGroups.has(keyOf(group)) && group.family !== 'mail' && concernsGuestsStay(group),
   );
-  return { ...digest, vmid: guest.vmid, boots, news, chronic: linesByRelation.chronic, otherProblems };
+  return { ...digest, vmid: guest.vmid, boots, unusual: news, chronic: linesByRelation.chronic, otherProblems };
 }
 
 /** Returns the problems that may have crashed the node. They concern all its guests, although they name none. */

@@ -46,7 +46,7 @@ export async function readGuestInFocus(
 }
 
 function problemsWithoutGuest(digest: NodeDigest): readonly LineGroup[] {
-  return problemLinesIn(digest.linesAbout(({ vmids }) => vmids.length === 0).news);
+  return problemLinesIn(digest.linesAbout(({ vmids }) => vmids.length === 0).unusual);
 }
 
 async function readOnNode(

@@ -38,7 +38,7 @@ test('a fencing leads the text and the page', () => {
 
 test("lines that aren't quoted count as no errors only if their priority says so", () => {
   function headlineOf(priority: number | undefined): string {
-    const [lines] = digestOfRows(repeated(200, 900, 1, () => 'shipper[9]: failed to send')).news;
+    const [lines] = digestOfRows(repeated(200, 900, 1, () => 'shipper[9]: failed to send')).unusual;
     const events: TimelineEvent[] = [{ ...ROUTINE, source: 'journal', grade: 'warning', lines: lines && { ...lines, priority } }];
     return timelineLines(events, SPAN, { incidents: incidentsIn(events), gaps: NO_GAPS, hasJournal: true }).headline;
   }

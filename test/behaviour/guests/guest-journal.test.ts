@@ -8,7 +8,7 @@ import { linesOfTask } from '../../../src/tools/tasks/read-task-journal.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../support/digest.ts';
 
-const NOW = digestOfRows([[0, 'kernel: widget failed']]).news[0]?.first ?? 0;
+const NOW = digestOfRows([[0, 'kernel: widget failed']]).unusual[0]?.first ?? 0;
 const digest = (rows: readonly Row[]) => digestOfRows([...ordinaryDays(), ...rows]);
 const SOUND: GuestPast = {
   guest: { vmid: 140, type: 'qemu', status: 'stopped' },
@@ -179,12 +179,13 @@ test("a fault that a request reveals is shown, but doesn't date the guest's trou
 });
 
 test("a worker's line is no symptom of its own, as its task may have succeeded", () => {
-  const line = { ...digestOfRows([[0, 'kernel: widget failed']]).news[0], level: 'error' };
+  const line = { ...digestOfRows([[0, 'kernel: widget failed']]).unusual[0], level: 'error' };
   expect([false, true].map((isOfTask) => isSymptom({ ...line, isOfTask }))).toEqual([true, false]);
 });
 
 test('a daily error is a symptom, and a daily warning is not', () => {
-  const daily = (line: string) => digestOfRows([0, 1, 2, 3, 4].map((day): Row => [day * 86_400 + 900, line])).news.map(isSymptom);
+  const daily = (line: string) =>
+    digestOfRows([0, 1, 2, 3, 4].map((day): Row => [day * 86_400 + 900, line])).unusual.map(isSymptom);
   expect([daily('kernel: tap140i0: read failed'), daily('kernel: tap140i0: dropped a packet')]).toEqual([[true], [false]]);
 });
 

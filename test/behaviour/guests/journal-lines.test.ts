@@ -50,7 +50,7 @@ describe('a port that leaves its bridge', () => {
 test('unusual trouble with USB, disks and file systems bears on a local storage, and other trouble does not', () => {
   const lines = ['usb 4-2: USB disconnect, device number 7', 'ata5: hard resetting link', 'igc eno2: NIC Link is Down'];
   expect(
-    lines.map((line) => digest([900, `kernel: ${line}`]).news.some((group) => isAbout(group, { hardware: 'disk' }))),
+    lines.map((line) => digest([900, `kernel: ${line}`]).unusual.some((group) => isAbout(group, { hardware: 'disk' }))),
   ).toEqual([true, true, false]);
 });
 

@@ -6,7 +6,7 @@ import { digestOfRows, ordinaryDays } from '../../support/digest.ts';
 import { journalEntry } from '../../support/journal-entry.ts';
 
 const filler = (chars: number): string => 'and so on '.repeat(chars / 10);
-const quoteOf = (message: string) => digestOfRows([...ordinaryDays(), [500, `pvestatd[5]: ${message}`, 3]]).news[0]?.example;
+const quoteOf = (message: string) => digestOfRows([...ordinaryDays(), [500, `pvestatd[5]: ${message}`, 3]]).unusual[0]?.example;
 
 test.each([2_000, 9_000])('a line of %i characters keeps both its ends', (chars) => {
   expect(quoteOf(`sync failed: ${filler(chars)}the disk is full`)).toMatch(/^sync failed: .* the disk is full$/);
@@ -66,5 +66,5 @@ test.each([
   [`sync failed: ${filler(5_000)}`, 'shortened'],
   [`sync failed: ${filler(10_000)}`, 'withheld'],
 ])('the group of %j says how it is cut', (message, cut) => {
-  expect(digestOfRows([...ordinaryDays(), [500, `pvestatd[5]: ${message}`, 3]]).news.map((group) => group.cut)).toEqual([cut]);
+  expect(digestOfRows([...ordinaryDays(), [500, `pvestatd[5]: ${message}`, 3]]).unusual.map((group) => group.cut)).toEqual([cut]);
 });
