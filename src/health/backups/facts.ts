@@ -288,6 +288,6 @@ async function readWorkingJobs({ call, base: { inventory }, once }: ReadContext)
   if (affectedJobs.length === 0) return withGaps(new Set());
   const nodes = onlineNodes(inventory);
   const lastRuns = affectedJobs.flatMap((job) => nodes.map((node) => searchLastJobRun(job, node)));
-  const history = await readBackupHistory(call, inventory, { guests: [], nodes, also: lastRuns });
+  const history = await readBackupHistory(call, inventory, { guests: [], nodes, extraSearches: lastRuns });
   return withGaps(findWorkingJobIds(history.data), history);
 }

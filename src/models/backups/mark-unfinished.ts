@@ -47,7 +47,12 @@ export async function markUnfinishedSnapshots(
         trace(history).flatMap(tasksWorthReading),
   );
   const nodes = groups.flatMap(([{ vmid }]) => guests.get(vmid)?.node ?? onlineNodes(inventory));
-  const { data: history } = await readBackupHistory(call, inventory, { guests: [], also: searches, followsMoves: true }, nodes);
+  const { data: history } = await readBackupHistory(
+    call,
+    inventory,
+    { guests: [], extraSearches: searches, followsMoves: true },
+    nodes,
+  );
   const completions = new Map(
     tracers.flatMap((trace) => trace(history)).map(({ snapshot, completion }) => [snapshot, completion]),
   );

@@ -149,5 +149,5 @@ async function readHistoryWithRestores(
   const restored = guests.filter(({ vmid }) => restoresOf(history.data, vmid).length > 0);
   if (restored.length === 0) return history;
   const restores = restored.flatMap(({ vmid }) => restoresOf(history.data, vmid));
-  return readBackupHistory(call, inventory, { guests: restored, also: [() => restores] }, nodes);
+  return readBackupHistory(call, inventory, { guests: restored, extraSearches: [() => restores] }, nodes);
 }

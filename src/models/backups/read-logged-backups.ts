@@ -19,7 +19,7 @@ import type { HistoryQuery } from './history/log-search.ts';
 import { readBackupHistory } from './history/read-history.ts';
 import { type ClusterBackups, findUnlistedPlace, type LocationReading, type ServerBackups, usesLogs } from './read-coverage.ts';
 
-export interface LogQuery extends Pick<HistoryQuery, 'guests' | 'maxAge' | 'also' | 'isAboutCluster'> {
+export interface LogQuery extends Pick<HistoryQuery, 'guests' | 'maxAge' | 'extraSearches' | 'isAboutCluster'> {
   /** Guests that no longer exist. They may have been on any node. */
   readonly removed?: readonly GuestId[];
   /** Keeps the storages that none of the guests' jobs uses out of the first line. */

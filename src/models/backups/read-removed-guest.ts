@@ -66,7 +66,7 @@ export async function readRemovedGuest(
   const withLoggedBackups = await addLoggedBackups(call, inventory, withServerSnapshots.data, server, {
     guests: [],
     removed: ofEitherType,
-    also: [searchBackupsOfRemoved(vmid, unreachableStorages)],
+    extraSearches: [searchBackupsOfRemoved(vmid, unreachableStorages)],
   });
   const { history, backups, places, listing } = withLoggedBackups.data;
 

@@ -74,7 +74,7 @@ export async function readCoveragePage(
   const withLoggedBackups = await addLoggedBackups(call, inventory, listed.data, scan.server, {
     guests: pageGuests,
     maxAge,
-    also: query.byDay ? [recentRunsSearch(pageGuests)] : [],
+    extraSearches: query.byDay ? [recentRunsSearch(pageGuests)] : [],
   });
   const { history, historyGaps } = withLoggedBackups.data;
   const rearranged = await readRearrangedGuests(call, inventory, pageGuests, history, leftOut.data);

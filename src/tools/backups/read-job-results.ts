@@ -32,7 +32,11 @@ export async function readJobResults(call: Call, inventory: Inventory, jobs: rea
   if (enabled.length === 0) return withGaps({ byJob: new Map(), failures: [] });
   const lastRunSearches = enabled.flatMap((job) => nodesWithGuestsOf(job, inventory).map((node) => searchLastJobRun(job, node)));
   const nodes = unique([...onlineNodes(inventory), ...enabled.flatMap((job) => nodesWithGuestsOf(job, inventory))]);
-  const { data: history, ...gaps } = await readBackupHistory(call, inventory, { guests: [], nodes, also: lastRunSearches });
+  const { data: history, ...gaps } = await readBackupHistory(call, inventory, {
+    guests: [],
+    nodes,
+    extraSearches: lastRunSearches,
+  });
   const failures = findFailingJobs(history);
   const results = history.jobs.filter((job) => job.enabled).map((job) => [job.id, judgeJob(job, history, failures)] as const);
   return withGaps({ byJob: new Map(results), failures }, gaps);

@@ -41,7 +41,7 @@ export async function withBackupRecoveries(
   const { data, problems } = await readBackupHistory(
     call,
     inventory,
-    { guests: [], also: streaksToLookUp.map(searchRecovery) },
+    { guests: [], extraSearches: streaksToLookUp.map(searchRecovery) },
     nodes,
   );
   const updatedStreaks = streaks.map((streak) =>

@@ -36,7 +36,7 @@ export interface HistoryQuery {
   /** In seconds. Overrides the limit derived from the schedules. */
   readonly maxAge?: number | undefined;
   /** Further searches, within the same budget. */
-  readonly also?: readonly Search[] | undefined;
+  readonly extraSearches?: readonly Search[] | undefined;
 }
 
 /**

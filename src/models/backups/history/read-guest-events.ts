@@ -59,7 +59,7 @@ export async function readBackupEvents(call: Call, inventory: Inventory, query: 
     (soFar) => listDeletions(soFar, scope).slice(0, MAX_RUNS),
     (soFar) => listLaterSuccesses(soFar, scope),
   ];
-  const { data: history, ...gaps } = await readBackupHistory(call, inventory, { guests: [], also: searches }, nodes);
+  const { data: history, ...gaps } = await readBackupHistory(call, inventory, { guests: [], extraSearches: searches }, nodes);
 
   const jobRuns = listJobRuns(history, scope);
   const isSavingGuest = ({ state, upid }: Task): boolean =>
