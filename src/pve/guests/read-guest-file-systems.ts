@@ -41,7 +41,7 @@ export async function readGuestFileSystems(
   const runningVms = active.filter((g) => g.type === 'qemu' && g.status === 'running');
   const agentAccess = runningVms.length === 0 ? undefined : await agentPrivilege(call);
   const queriedVms = agentAccess?.held === false ? [] : runningVms;
-  const scan = await readByGuest(call, queriedVms, (guest) => tryReadFileSystems(call, guest), { most: MAX_QUERIED_VMS });
+  const scan = await readByGuest(call, queriedVms, (guest) => tryReadFileSystems(call, guest), { maxGuests: MAX_QUERIED_VMS });
   const vmidsWith = (why: string): readonly number[] =>
     scan.results.flatMap(({ guest, data }) => (data === why ? guest.vmid : []));
   const haltedVms = active.filter((g) => g.type === 'qemu' && g.status !== 'running').map((g) => g.vmid);

@@ -72,7 +72,7 @@ describe('reading guest by guest', () => {
         stubCall(() => []),
         guests(5),
         read,
-        { most: 3 },
+        { maxGuests: 3 },
       ),
     ).toMatchObject({ stoppedAfter: 102 });
     expect(
@@ -81,7 +81,7 @@ describe('reading guest by guest', () => {
           stubCall(() => []),
           guests(3),
           read,
-          { most: 3 },
+          { maxGuests: 3 },
         )
       ).stoppedAfter,
     ).toBeUndefined();

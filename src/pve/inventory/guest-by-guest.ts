@@ -53,7 +53,7 @@ export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readon
 
 interface ScanOptions {
   /** Maximum number of guests per page. */
-  readonly most?: number;
+  readonly maxGuests?: number;
   /** Number of guests to read between deadline checks; use fewer if each needs several requests. */
   readonly chunk?: number;
   /** Reads the guests in the order given, instead of by vmid. */
@@ -68,7 +68,7 @@ export async function readByGuest<G extends Guest, T>(
   call: Call,
   guests: readonly G[],
   read: (guest: G) => Promise<T>,
-  { most: maxGuests = guests.length, chunk: batchSize = 64, keepsOrder = false }: ScanOptions = {},
+  { maxGuests: maxGuests = guests.length, chunk: batchSize = 64, keepsOrder = false }: ScanOptions = {},
 ): Promise<GuestScan<G, T>> {
   const wanted = (keepsOrder ? guests : guests.toSorted((a, b) => a.vmid - b.vmid)).slice(0, maxGuests);
   const results: { guest: G; data: T }[] = [];

@@ -47,7 +47,7 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
   const remaining = remainingGuests(activeGuests, page.after, SIZING) ?? [];
   const isLaterPage = page.after !== undefined;
   const [scan, guestGaps] = await Promise.all([
-    readByGuest(call, remaining, (guest) => readSizing(call, guest), { most: MAX_GUESTS_PER_PAGE }),
+    readByGuest(call, remaining, (guest) => readSizing(call, guest), { maxGuests: MAX_GUESTS_PER_PAGE }),
     guestCoverage(call),
   ]);
   const assessed = scan.results.map(({ guest, data }) => ({ guest, ...data }));

@@ -95,7 +95,7 @@ async function listAllSnapshots(
     (g) => !g.template && (node === undefined || g.node === node) && (type === undefined || g.type === type),
   );
   if (node !== undefined) requireOnlineNode(inventory, node);
-  const scan = await readByGuest(call, guests, (guest) => readSnapshots(call, guest), { most: MAX_GUESTS });
+  const scan = await readByGuest(call, guests, (guest) => readSnapshots(call, guest), { maxGuests: MAX_GUESTS });
   const snapshots = scan.results.flatMap(({ guest: { vmid, name, node }, data }) =>
     data.snapshots.map((snapshot) => ({ ...snapshot, vmid, guest: name, node })),
   );
