@@ -176,7 +176,7 @@ function underUnknownRules(
 function maintenanceClause({ model: { ha } }: HaReview, vmid = 0): readonly string[] {
   const resource = ha?.resources.get(vmid);
   const rule = constraintsOf(ha, vmid)?.nodeRule;
-  const nodes = [...(ha?.resting ?? [])].filter(
+  const nodes = [...(ha?.inMaintenance ?? [])].filter(
     (node) => node !== resource?.node && (rule?.strict !== true || rule.priorities.has(node)),
   );
   return nodes.length === 0 ? [] : [maintenanceText(nodes)];

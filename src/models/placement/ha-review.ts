@@ -145,7 +145,7 @@ export interface Unmoved {
 /** HA marks a guest as migrating as soon as it has a node for it, so one that is still "started" has none, or has failed to move. */
 export function findUnmovedGuests({ model: { ha }, recoveries }: HaReview): readonly Unmoved[] {
   return recoveries.flatMap(({ guest, obstacles }) => {
-    if (ha?.resting.has(guest.node) !== true || ha.resources.get(guest.vmid)?.state !== 'started') return [];
+    if (ha?.inMaintenance.has(guest.node) !== true || ha.resources.get(guest.vmid)?.state !== 'started') return [];
     return [{ guest, byRule: obstacles.find(({ what, recovery }) => what === 'HA rule' && recovery === 'no')?.detail }];
   });
 }

@@ -50,7 +50,7 @@ export interface HaModel {
   /** The nodes that HA sends guests to: online, and not in maintenance. */
   readonly usable: readonly string[];
   /** The nodes in maintenance. */
-  readonly resting: ReadonlySet<string>;
+  readonly inMaintenance: ReadonlySet<string>;
   /** Nodes whose LRM has stopped. HA still sends guests there, but nothing starts them. */
   readonly deadManagers: ReadonlySet<string>;
   readonly hasMaster: boolean;
@@ -87,7 +87,7 @@ export function compileHa(ha: HaOverview | undefined, { nodes, readAt, clockAhea
     usable: nodes.flatMap((entry) =>
       entry.status === 'online' && entry.haState !== 'fence' && !nodesInMaintenance.has(entry.node) ? [entry.node] : [],
     ),
-    resting: nodesInMaintenance,
+    inMaintenance: nodesInMaintenance,
     deadManagers: new Set(silentManagers.flatMap(({ role, node }) => (role === 'lrm' ? [node] : []))),
     hasMaster: status.managers.some((manager) => manager.role === 'master' && !silentManagers.includes(manager)),
   };

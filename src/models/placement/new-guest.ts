@@ -111,7 +111,7 @@ function candidateOf(model: Model, host: Host, { memory = 0, disk }: NewGuestSiz
   const requirements = [
     ['memory', memory === 0 || hasMemory],
     ['disk space', disk === undefined || hasDiskSpace(host, space)],
-    ['in maintenance', !model.ha?.resting.has(host.node)],
+    ['in maintenance', !model.ha?.inMaintenance.has(host.node)],
   ] as const;
   const lacks = requirements.filter(([, isMet]) => isMet === false).map(([what]) => what);
   const fits = overallFit(requirements.map(([, isMet]) => isMet));

@@ -101,7 +101,7 @@ const STARTS_AT_BOOT: Plan = { action: 'starts at boot', to: undefined, obstacle
 export function planReboot(facts: RebootFacts): Reboot {
   const { model, node } = facts;
   // A node in maintenance waits for its guests to leave, whatever the policy.
-  const policy = model.ha?.resting.has(node) === true ? 'migrate' : facts.policy;
+  const policy = model.ha?.inMaintenance.has(node) === true ? 'migrate' : facts.policy;
   const cluster = clusterWithout(model, node);
   const steps = planSteps(cluster, policy, facts);
   const lostStorages = storagesStillLost(cluster, steps.filter(isMovedLiveByHa));

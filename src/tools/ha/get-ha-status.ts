@@ -259,7 +259,7 @@ function problemClauses(
     ...(examined === undefined || downServices.length > 0 ? [] : findingClauses(fault, examined).slice(-1)),
     ...latestFencing,
     ...reasonClause(otherLines, failingGuests, nowMs),
-    ...maintenanceClause(review?.model.ha?.resting, resources),
+    ...maintenanceClause(review?.model.ha?.inMaintenance, resources),
     ...unmovedClauses(unmoved),
     ...(oftenMoved.length === 0 ? [] : [`the last day saw repeated migrations of ${listResources(oftenMoved)}`]),
   ];

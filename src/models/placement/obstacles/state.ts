@@ -138,7 +138,7 @@ function isDisarmed({ model, resource }: Situation): boolean {
 }
 
 function inMaintenance({ model, host }: SituationOnTarget): string | undefined {
-  return model.ha?.resting.has(host.node) === true ? `${host.node} is in maintenance` : undefined;
+  return model.ha?.inMaintenance.has(host.node) === true ? `${host.node} is in maintenance` : undefined;
 }
 
 function deadManager({ model, host: { node } }: SituationOnTarget): Evidence | undefined {
@@ -204,7 +204,7 @@ function notChosen(situation: SituationOnTarget): string | undefined {
 
 function movesBack(situation: SituationOnTarget): string | undefined {
   const { model, resource, constraints, host } = situation;
-  if (model.ha === undefined || resource === undefined || isOutsideRule(situation) || model.ha.resting.has(host.node))
+  if (model.ha === undefined || resource === undefined || isOutsideRule(situation) || model.ha.inMaintenance.has(host.node))
     return undefined;
   const preferred = preferredNodes(constraints?.nodeRule, model.ha.usable);
   const failsBack = constraints?.nodeRule?.failback ?? resource.failback;
