@@ -98,7 +98,7 @@ export function busyGuestsOf(
 function relativeSize(change: Change): number {
   if (change.kind === 'climb' || change.kind === 'plateau') return 1;
   const rise = change.kind === 'step' ? change.after - change.before : change.top - change.usual;
-  return rise / change.series.least;
+  return rise / change.series.minChange;
 }
 
 /** When the node's level was high, and the period from which a guest's usual level is taken. */

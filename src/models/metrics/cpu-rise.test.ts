@@ -7,6 +7,6 @@ test.each([
   ['cpu', 0.4, 0.7, false],
   ['memused', 0.1, 0.4, false],
 ])('%s from %d to %d is a rise of CPU use: %s', (name, before, after, expected) => {
-  const series = { name, least: 0 };
+  const series = { name, minChange: 0 };
   expect(isCpuRise({ kind: 'step', from: 0, to: 1, before, after, series, isSevere: false, isLessCache: false })).toBe(expected);
 });

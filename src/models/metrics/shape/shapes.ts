@@ -15,7 +15,7 @@ export type Shape = Peak | Step | Rhythm | Climb;
 /** What matters in a series. */
 export interface Scale {
   /** The smallest change worth reporting. */
-  readonly least: number;
+  readonly minChange: number;
   /** The level from which people notice it. Absent if no level is bad in itself. */
   readonly noticeable?: number;
   /** Set if it measures how full something is. Only such a series climbs. */
@@ -34,7 +34,7 @@ function samplesOutside(periods: readonly Period[], samples: readonly Sample[]):
 }
 
 export function shapesOf(samples: readonly Sample[], scale: Scale): readonly Shape[] {
-  const { least: minChange } = scale;
+  const { minChange: minChange } = scale;
   // In a measure of load, a smaller change counts too if it lasts for days or comes like clockwork.
   const isLoad = scale.noticeable !== undefined && !scale.fills;
   const minFaintChange = isLoad ? minChange / 3 : minChange;
@@ -63,7 +63,7 @@ export function shapesOf(samples: readonly Sample[], scale: Scale): readonly Sha
 
 /** Returns the clear steps or, if there are none, a faint rise that has lasted. */
 function findSteps(samples: readonly Sample[], scale: Scale, minFaintChange: number): readonly Step[] {
-  const clearSteps = stepsOf(samples, scale.least);
+  const clearSteps = stepsOf(samples, scale.minChange);
   const steps = clearSteps.length > 0 ? clearSteps : lastingRiseOf(samples, minFaintChange);
   return scale.fills ? steps.map((step) => withRamp(step, samples)) : steps;
 }
