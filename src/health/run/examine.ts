@@ -50,7 +50,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
   const budget = await chooseBudget(call, { ...scope, deep }, [...checks, ...causeChecks]);
   const factNames = await chooseFacts(call, checks, causeChecks);
 
-  const [accepted, { base: currentBase, facts, scan, remembered }] = await Promise.all([
+  const [accepted, { base: currentBase, facts, scan, reused: remembered }] = await Promise.all([
     readAcceptedEntries(call, base.inventory),
     readHealthFacts(deep ? { ...call, readsAll: true } : call, factNames, {
       ...scope,
@@ -79,7 +79,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
   const tokenOutages = (await lacksPrivileges(call, base)) ? [NO_PRIVILEGES] : [];
   const outages = [...tokenOutages, ...findOutages({ inventory, facts, gaps }, request)];
   const cluster = facts.membership.data?.name;
-  return { base: currentBase, inventory, facts, scan, remembered, verdict, gaps, outages, acceptedFault, cluster };
+  return { base: currentBase, inventory, facts, scan, reused: remembered, verdict, gaps, outages, acceptedFault, cluster };
 }
 
 /** Returns the facts to read, in the order of their checks' severity. Nothing is read for a check that needs an absent fact. */

@@ -158,7 +158,7 @@ async function runHealthCheck(args: Args, call: Call, segment: Segment, picksCol
       ...datastoreSection(facts.serverDatastores.data, call.now() / 1000),
       unseen: [...checkGapRows(verdict), ...journalGapRows(examination)],
     },
-    notes: [...scopeNotes(args, checks, from), ...ageNote(examination.remembered), ...unknownCheckNotes(verdict)],
+    notes: [...scopeNotes(args, checks, from), ...ageNote(examination.reused), ...unknownCheckNotes(verdict)],
     next: [
       ...lateSteps(examination, checks, plan.request.host, nextPage),
       ...(hitRequestBudget ? [deepAdvice(checks, plan.guestCount)] : []),

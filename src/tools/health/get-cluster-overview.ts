@@ -163,7 +163,7 @@ function buildOverview(
     next: suggestNextCalls(examination, problems),
     notes: [
       ...nodeLimitNotes(call, inventory.nodes.length),
-      ...ageNote(examination.remembered),
+      ...ageNote(examination.reused),
       ...acceptedNotes([], examination.acceptedFault, verdict.entries.skipped),
     ],
   };
