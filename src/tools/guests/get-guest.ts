@@ -91,7 +91,7 @@ function briefAnswer({ review, migration, gaps }: GuestData, argumentNotes: read
 async function fullAnswer(call: Call, data: GuestData, argumentNotes: readonly string[]): Promise<GuestAnswer> {
   const { review, migration, gaps } = data;
   const { guest, inventory } = review;
-  const { headline, subline, said: statedClauses } = guestHeadline(review, migration, gaps);
+  const { headline, subline, clausesInHeadline: statedClauses } = guestHeadline(review, migration, gaps);
   const limiter = new GuestListLimiter(guest.vmid);
   const sections = guestSections(call, review, migration, limiter);
   const settingsGaps = hiddenSettingsGaps(data);

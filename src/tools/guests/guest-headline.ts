@@ -55,7 +55,7 @@ const DOWN_DESPITE_START = 'PVE-G37';
 
 interface GuestLines extends FirstLines {
   /** The full wording of each statement in the two lines, so that notes and sections don't repeat it. */
-  readonly said: readonly string[];
+  readonly clausesInHeadline: readonly string[];
   readonly hasProblem?: boolean;
 }
 
@@ -63,7 +63,10 @@ export function guestHeadline(review: GuestReview, migration: Migration | undefi
   if (review.sections === undefined) return defaultLines(review, gaps);
   const problemClauses = [strandedClauses(review), ...taskClauses(review)].flatMap((clauses) => clauses.slice(0, 1));
   const summaries = sectionSummaries(review, migration, problemClauses);
-  return { ...firstLines([openingSentence(review), toClauses(summaries[0])], asSentences(summaries.slice(1))), said: summaries };
+  return {
+    ...firstLines([openingSentence(review), toClauses(summaries[0])], asSentences(summaries.slice(1))),
+    clausesInHeadline: summaries,
+  };
 }
 
 /** Words the lines of a call without `sections=`. */
@@ -101,7 +104,7 @@ function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
       remainingFindings,
       asSentences(closing, lead),
     ),
-    said: [lead[0], ...circumstances, ...closing].flatMap(toClauses),
+    clausesInHeadline: [lead[0], ...circumstances, ...closing].flatMap(toClauses),
     hasProblem,
   };
 }
