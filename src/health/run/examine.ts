@@ -39,7 +39,7 @@ export interface Examination extends FactReading {
   /** The name that the cluster gives itself. */
   readonly cluster: string | undefined;
   /** The error in the file of accepted findings, if it has one. */
-  readonly acceptedFault: string | undefined;
+  readonly acceptedFileError: string | undefined;
 }
 
 export async function examine(call: Call, base: HealthBase, request: HealthRequest): Promise<Examination> {
@@ -73,13 +73,24 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
     unsure: accepted.unsure,
     skipped: accepted.skipped,
   });
-  const { verdict, acceptedFault } = hideForeignEntries(call, { verdict: fullVerdict, acceptedFault: accepted.fault });
+  const { verdict, acceptedFileError } = hideForeignEntries(call, { verdict: fullVerdict, acceptedFileError: accepted.fault });
 
   const gaps = mergeGaps(base.guests, base.storages, staleInventoryGaps(inventory));
   const tokenOutages = (await lacksPrivileges(call, base)) ? [NO_PRIVILEGES] : [];
   const outages = [...tokenOutages, ...findOutages({ inventory, facts, gaps }, request)];
   const cluster = facts.membership.data?.name;
-  return { base: currentBase, inventory, facts, scan, reused: remembered, verdict, gaps, outages, acceptedFault, cluster };
+  return {
+    base: currentBase,
+    inventory,
+    facts,
+    scan,
+    reused: remembered,
+    verdict,
+    gaps,
+    outages,
+    acceptedFileError,
+    cluster,
+  };
 }
 
 /** Returns the facts to read, in the order of their checks' severity. Nothing is read for a check that needs an absent fact. */

@@ -60,7 +60,7 @@ function configuredAs({ session }: Call): ConfiguredCluster {
 interface Outcome {
   readonly verdict: HealthVerdict;
   /** The error in the file of accepted findings, if it has one. */
-  readonly acceptedFault: string | undefined;
+  readonly acceptedFileError: string | undefined;
 }
 
 const HIDDEN_REASON = 'hidden, because the entry may also concern another cluster';
@@ -73,7 +73,7 @@ const HIDDEN_FAULT = "the server's log says why";
 export function hideForeignEntries({ session, lacksClusters }: Call, outcome: Outcome): Outcome {
   const { isSupplied: isCallersToken, name, health } = session;
   if (!isCallersToken && !lacksClusters) return outcome;
-  const { verdict, acceptedFault } = outcome;
+  const { verdict, acceptedFileError } = outcome;
   const isOnlyCluster = !lacksClusters && (health.hosts?.size ?? 1) === 1;
   const isOfThisCluster = ({ cluster }: Pick<Acceptance, 'cluster'>): boolean => isOnlyCluster || cluster === name;
   const canBeShown = (entry: Pick<Acceptance, 'cluster'>): boolean => !isCallersToken && isOfThisCluster(entry);
@@ -94,6 +94,6 @@ export function hideForeignEntries({ session, lacksClusters }: Call, outcome: Ou
         skipped: skipped.filter(canBeShown),
       },
     },
-    acceptedFault: acceptedFault && HIDDEN_FAULT,
+    acceptedFileError: acceptedFileError && HIDDEN_FAULT,
   };
 }

@@ -91,7 +91,7 @@ export async function examineServers(
   if (firstServer === undefined) throw new Error('the call has no backup server');
   const facts = await readServerFacts(servers, from);
   const { health } = firstServer.session;
-  const { entries: acceptances, skipped, fault: acceptedFault } = await entriesFor(health, undefined);
+  const { entries: acceptances, skipped, fault: acceptedFileError } = await entriesFor(health, undefined);
   const checkSettings = checkContext(context.now(), health.thresholds);
   const focus = { node: undefined, vmid: undefined };
   const verdict = judgeHealth(checks, withOtherFactsAbsent(facts), {
@@ -106,7 +106,7 @@ export async function examineServers(
     outages: [],
     cluster: undefined,
     gaps: NO_GAPS,
-    acceptedFault,
+    acceptedFileError,
     stoppedAt: facts.nextGroupPage.data,
     reports: facts.serverDatastores.data ?? [],
   };

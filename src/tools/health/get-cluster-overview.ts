@@ -164,7 +164,7 @@ function buildOverview(
     notes: [
       ...nodeLimitNotes(call, inventory.nodes.length),
       ...ageNote(examination.reused),
-      ...acceptedNotes([], examination.acceptedFault, verdict.entries.skipped),
+      ...acceptedNotes([], examination.acceptedFileError, verdict.entries.skipped),
     ],
   };
 }

@@ -80,7 +80,7 @@ const detailedOutput = {
 
 export interface HealthResult extends Outcome {
   /** What is wrong with the file of accepted findings, if anything. */
-  readonly acceptedFault: string | undefined;
+  readonly acceptedFileError: string | undefined;
 }
 
 interface AnswerOptions extends Question {
@@ -150,7 +150,7 @@ export function healthAnswer(result: HealthResult, options: AnswerOptions): Heal
     ...healthGapFields(withFallbackReason('incomplete_checks says why', gaps), hasEssentialGaps),
     notes: [
       ...options.notes,
-      ...acceptedNotes(options.isPart ? [] : verdict.lapsed, result.acceptedFault, verdict.entries.skipped),
+      ...acceptedNotes(options.isPart ? [] : verdict.lapsed, result.acceptedFileError, verdict.entries.skipped),
     ],
     next: [
       ...outageSteps(result.outages),
