@@ -48,7 +48,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
   });
   const periodBuckets = buckets.filter(inPeriod);
   const linesAbout = createLinePicker({
-    unusual: news,
+    news,
     chronic,
     revealed: findProvokedComplaints(periodBuckets, [...news, ...chronic], scope),
   });

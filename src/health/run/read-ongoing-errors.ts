@@ -28,7 +28,7 @@ export async function readOngoingErrors(
   const isWanted = (group: LineGroup): boolean =>
     group.isOngoingError === true && !hasOwnCheck(group) && (vmid === undefined || group.vmids.includes(vmid));
   const errors = digests.flatMap(({ node, linesAbout }) => {
-    const { unusual: unusual, chronic } = linesAbout(isWanted);
+    const { unusual, chronic } = linesAbout(isWanted);
     return [...unusual, ...chronic].map((group, place) => ({ node, group, place }));
   });
   // Every node's first error comes before any node's second.

@@ -68,7 +68,7 @@ export async function readByGuest<G extends Guest, T>(
   call: Call,
   guests: readonly G[],
   read: (guest: G) => Promise<T>,
-  { maxGuests: maxGuests = guests.length, chunk: batchSize = 64, keepsOrder = false }: ScanOptions = {},
+  { maxGuests = guests.length, chunk: batchSize = 64, keepsOrder = false }: ScanOptions = {},
 ): Promise<GuestScan<G, T>> {
   const wanted = (keepsOrder ? guests : guests.toSorted((a, b) => a.vmid - b.vmid)).slice(0, maxGuests);
   const results: { guest: G; data: T }[] = [];

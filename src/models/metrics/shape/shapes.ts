@@ -34,7 +34,7 @@ function samplesOutside(periods: readonly Period[], samples: readonly Sample[]):
 }
 
 export function shapesOf(samples: readonly Sample[], scale: Scale): readonly Shape[] {
-  const { minChange: minChange } = scale;
+  const { minChange } = scale;
   // In a measure of load, a smaller change counts too if it lasts for days or comes like clockwork.
   const isLoad = scale.noticeable !== undefined && !scale.fills;
   const minFaintChange = isLoad ? minChange / 3 : minChange;
