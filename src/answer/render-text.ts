@@ -197,8 +197,8 @@ type OutsideSections = AnswerGaps & Pick<Answer, 'headline' | 'subline' | 'notes
 
 function problemsBlock(gaps: Gaps, limits: Limits): Block {
   const groups = groupProblems(gaps.problems);
-  const many = manyClusters(gaps.problems);
-  const lines = groups.map((group) => problemLine(group, limits.footer, many));
+  const hasSeveralClusters = manyClusters(gaps.problems);
+  const lines = groups.map((group) => problemLine(group, limits.footer, hasSeveralClusters));
   const more = (shown: number) => {
     const rest = groups.slice(shown);
     const count = rest.reduce((sum, group) => sum + group.places.length, 0);

@@ -13,21 +13,21 @@ import { shortList } from './units.ts';
 
 export type AnswerGaps = Pick<Answer, 'gaps' | 'essentialGaps' | 'incidentalGaps' | 'subject'>;
 
-interface Weighed {
+interface WeighedGaps {
   /** The unexpected gaps. */
   readonly news: Gaps;
   /** The `Not checked` line, with its label, if there is one. */
   readonly standing: string | undefined;
 }
 
-export function weighGaps({ gaps, essentialGaps = NO_GAPS, incidentalGaps = NO_GAPS, subject }: AnswerGaps): Weighed {
-  const { why = [], expectedGaps: limits = [] } = gaps;
+export function weighGaps({ gaps, essentialGaps = NO_GAPS, incidentalGaps = NO_GAPS, subject }: AnswerGaps): WeighedGaps {
+  const { why = [], expectedGaps = [] } = gaps;
   const isEssential = createHiddenTest(essentialGaps);
   const expectedHidden = gaps.hidden.filter((needs) => isExpectedGap({ needs, isAsked: isEssential(needs) }));
   const expectedReasons = why.filter((clause) =>
     isExpectedGap({ isLimit: isLimit(gaps, clause), isAsked: essentialGaps.why?.includes(clause) }),
   );
-  const expectedLimits = limits.filter((limit) => limit.why === undefined || expectedReasons.includes(limit.why));
+  const expectedLimits = expectedGaps.filter((limit) => limit.why === undefined || expectedReasons.includes(limit.why));
 
   // Expected gaps that don't matter to the question aren't mentioned at all.
   const isIncidental = createHiddenTest(incidentalGaps);
@@ -35,7 +35,7 @@ export function weighGaps({ gaps, essentialGaps = NO_GAPS, incidentalGaps = NO_G
   const relevantLimits = expectedLimits.filter(({ what }) => !incidentalGaps.expectedGaps?.some((other) => other.what === what));
   return {
     news: subtractGaps(gaps, { ...NO_GAPS, hidden: expectedHidden, why: expectedReasons }),
-    standing: notCheckedLine([...relevantLimits, ...toExpectedGaps(relevantHidden, subject?.id)]),
+    standing: buildNotCheckedLine([...relevantLimits, ...toExpectedGaps(relevantHidden, subject?.id)]),
   };
 }
 
@@ -106,10 +106,10 @@ function toExpectedGaps(hidden: readonly Hidden[], subjectId: string | undefined
 }
 
 /** Builds the `Not checked:` line. It names no privilege, because that would read as advice to grant it. */
-function notCheckedLine(limits: readonly ExpectedGap[]): string | undefined {
+function buildNotCheckedLine(expectedGaps: readonly ExpectedGap[]): string | undefined {
   const listNames = (gaps: readonly ExpectedGap[]): string => unique(gaps.flatMap(({ what }) => what ?? [])).join('; ');
-  const byLimits = listNames(limits.filter(({ isOfToken }) => !isOfToken));
-  const byToken = listNames(limits.filter(({ isOfToken }) => isOfToken));
+  const byLimits = listNames(expectedGaps.filter(({ isOfToken }) => !isOfToken));
+  const byToken = listNames(expectedGaps.filter(({ isOfToken }) => isOfToken));
   if (byToken === '') return byLimits === '' ? undefined : `${LABELS.standing}: ${byLimits}.`;
   if (byLimits === '') return `${LABELS.standing} (hidden from this token): ${byToken}.`;
   return `${LABELS.standing}: ${byLimits}. Hidden from this token: ${byToken}.`;

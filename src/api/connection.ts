@@ -159,14 +159,14 @@ export function createConnection(
   async function sendAndTrackFailures(request: SessionRequest & ApiRequest, ask: EntryNodes['ask']): Promise<HostResponse> {
     const { route } = request;
     // The API delays each refusal, so a timeout proves nothing unless the token is known to be good.
-    const isGoodToken = request.unverifiedCaller === undefined;
+    const isVerifiedToken = request.unverifiedCaller === undefined;
     const started = clock.elapsed();
     const waited = (): number => clock.elapsed() - started;
     const { blame, response } = await ask(request).catch((thrown: unknown) => {
       // The tool call ended before the response arrived. After a long wait, assume that the queried component (such as a storage)
       // is hanging. A dead node would have been detected earlier.
       breaker.releaseProbe(route);
-      if (isGoodToken && waited() >= presumedHangMs) breaker.trip(route, 'part');
+      if (isVerifiedToken && waited() >= presumedHangMs) breaker.trip(route, 'part');
       throw thrown;
     });
     if (!(response instanceof Error)) lastResponseAt = clock.elapsed();
@@ -177,8 +177,8 @@ export function createConnection(
       limits.warm(queueKeyOf(route));
     } else {
       breaker.releaseProbe(route);
-      if (isGoodToken) tripBreakerIfSlow(request, { blame, response, result, started });
-      if (isGoodToken && blame !== 'entry') limits.cold(queueKeyOf(route));
+      if (isVerifiedToken) tripBreakerIfSlow(request, { blame, response, result, started });
+      if (isVerifiedToken && blame !== 'entry') limits.cold(queueKeyOf(route));
     }
     if (result instanceof ApiError) throw result;
     return result;
@@ -216,8 +216,8 @@ export function createConnection(
   }
 
   function noResponseError({ label, outage }: Dependency, cause: TransportError): ApiError {
-    const wait = `It won't be tried again for ${SILENCE_MS / 1000} s. ${product.help.prefix}_TIMEOUT sets the timeout for each request.`;
-    return new ApiError('timeout', phrase`${label}: ${cause.words}.`, { hint: outage?.next ?? wait, broken: outage, cause });
+    const retryHint = `It won't be tried again for ${SILENCE_MS / 1000} s. ${product.help.prefix}_TIMEOUT sets the timeout for each request.`;
+    return new ApiError('timeout', phrase`${label}: ${cause.words}.`, { hint: outage?.next ?? retryHint, broken: outage, cause });
   }
 
   return {

@@ -176,15 +176,15 @@ function placesOfWhy(gaps: readonly Gaps[]): Pick<Gaps, 'whyAt'> {
 }
 
 /** Whether a clause of `why` describes an expected gap. */
-export function isLimit({ expectedGaps: limits = [] }: Gaps, clause: string): boolean {
-  return limits.some(({ why }) => why === clause);
+export function isLimit({ expectedGaps = [] }: Gaps, clause: string): boolean {
+  return expectedGaps.some(({ why }) => why === clause);
 }
 
 /** Prefixes each reason with the name of the cluster or server that it is about. */
-export function clausesAbout(place: string, { why, expectedGaps: limits }: Gaps): Pick<Gaps, 'why' | 'expectedGaps'> {
+export function clausesAbout(place: string, { why, expectedGaps }: Gaps): Pick<Gaps, 'why' | 'expectedGaps'> {
   return {
     why: why?.map((clause) => `${place}: ${clause}`),
-    expectedGaps: limits?.map((limit) => ({ ...limit, why: limit.why && `${place}: ${limit.why}` })),
+    expectedGaps: expectedGaps?.map((gap) => ({ ...gap, why: gap.why && `${place}: ${gap.why}` })),
   };
 }
 
@@ -321,8 +321,8 @@ export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
     else hidden.push({ ...problem.needs, what: what ?? problem.hides ?? genericLabel(problem) });
   }
   // Copy the fields individually, because the argument may be a `Reading`, whose `data` must be left out.
-  const { coverage, why, whyAt, expectedGaps: limits, isLate } = gaps;
-  return { problems, hidden, coverage, why, whyAt, expectedGaps: limits, isLate };
+  const { coverage, why, whyAt, expectedGaps, isLate } = gaps;
+  return { problems, hidden, coverage, why, whyAt, expectedGaps, isLate };
 }
 
 /** Applies {@link deniedAsHidden} to a read that is still under way. */

@@ -16,8 +16,8 @@ function leafFingerprint(socket: TLSSocket): string | undefined {
  * default CAs, a custom CA or a pinned certificate, unless the cluster's settings disable verification.
  */
 export function tlsOptions(tls: TlsSettings): AgentOptions {
-  const pinned = tls.fingerprints.length > 0;
-  const checksChain = tls.verify && (!pinned || tls.caPem !== undefined);
+  const isPinned = tls.fingerprints.length > 0;
+  const checksChain = tls.verify && (!isPinned || tls.caPem !== undefined);
   return {
     rejectUnauthorized: checksChain,
     // Created once, because loading the certificates for each connection would take longer than the rest of the handshake.
@@ -25,7 +25,7 @@ export function tlsOptions(tls: TlsSettings): AgentOptions {
     secureContext: createSecureContext({ ...certificatesOf(tls), ...(checksChain ? {} : { ca: [] }) }),
     ...(tls.servername === undefined ? {} : { servername: tls.servername }),
     // Disable session resumption, because a resumed session has no certificate to check against the pins.
-    ...(pinned ? { maxCachedSessions: 0 } : {}),
+    ...(isPinned ? { maxCachedSessions: 0 } : {}),
   };
 }
 
@@ -40,17 +40,22 @@ export function certificatesOf({ caPem, clientCertificate }: TlsSettings): Secur
 /** Returns an error if pinning is enabled and the certificate doesn't match a pinned fingerprint. */
 export function pinError({ fingerprints }: TlsSettings, socket: TLSSocket, help: ConnectionHelp): TransportError | undefined {
   if (fingerprints.length === 0) return undefined;
-  const seen = leafFingerprint(socket);
-  if (seen !== undefined && fingerprints.includes(seen)) return undefined;
-  return new TransportError('tls', `its certificate does not match ${help.prefix}_TLS_FINGERPRINT (it has ${seen ?? 'none'})`, {
-    hint: withSettingsAdvice(`${help.howToCompareFingerprint} Trust it only if the two match.`, help.origin),
-  });
+  const fingerprint = leafFingerprint(socket);
+  if (fingerprint !== undefined && fingerprints.includes(fingerprint)) return undefined;
+  return new TransportError(
+    'tls',
+    `its certificate does not match ${help.prefix}_TLS_FINGERPRINT (it has ${fingerprint ?? 'none'})`,
+    {
+      hint: withSettingsAdvice(`${help.howToCompareFingerprint} Trust it only if the two match.`, help.origin),
+    },
+  );
 }
 
-const expiries = new WeakMap<TLSSocket, number | undefined>();
+const expiryBySocket = new WeakMap<TLSSocket, number | undefined>();
 
 /** When the peer's certificate expires, in epoch milliseconds. Decoded once for each connection. */
 export function certificateExpiry(socket: TLSSocket): number | undefined {
-  if (!expiries.has(socket)) expiries.set(socket, Date.parse(socket.getPeerCertificate()?.valid_to ?? '') || undefined);
-  return expiries.get(socket);
+  if (!expiryBySocket.has(socket))
+    expiryBySocket.set(socket, Date.parse(socket.getPeerCertificate()?.valid_to ?? '') || undefined);
+  return expiryBySocket.get(socket);
 }

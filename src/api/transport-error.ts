@@ -44,7 +44,7 @@ export function timeoutError(phase: 'connect' | 'timeout', ms: number): Transpor
 }
 
 /** Connection failure messages, keyed by system error code. */
-const CONNECT_CODES: Readonly<Record<string, string>> = {
+const CONNECT_MESSAGES: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused',
   ENOTFOUND: "the host name can't be resolved",
   EAI_AGAIN: "the host name can't be resolved",
@@ -52,17 +52,17 @@ const CONNECT_CODES: Readonly<Record<string, string>> = {
   ENETUNREACH: 'no route to the host',
   EHOSTDOWN: 'no route to the host',
 };
-const LOST_CODES = new Set(['ECONNRESET', 'EPIPE', 'ECONNABORTED']);
+const LOST_CONNECTION_CODES = new Set(['ECONNRESET', 'EPIPE', 'ECONNABORTED']);
 
 /** Converts a failed request's error into one that explains the cause. */
 export function transportError(thrown: unknown, help: ConnectionHelp): ApiError | TransportError {
   if (thrown instanceof ApiError || thrown instanceof TransportError) return thrown;
   const cause = firstError(thrown);
   const code = errorCode(cause);
-  const unconnected = CONNECT_CODES[code];
-  if (unconnected !== undefined)
-    return new TransportError('connect', unconnected, { hint: localNetworkHint(cause), cause: thrown });
-  if (LOST_CODES.has(code)) return new TransportError('lost', 'the connection was lost', { cause: thrown });
+  const connectMessage = CONNECT_MESSAGES[code];
+  if (connectMessage !== undefined)
+    return new TransportError('connect', connectMessage, { hint: localNetworkHint(cause), cause: thrown });
+  if (LOST_CONNECTION_CODES.has(code)) return new TransportError('lost', 'the connection was lost', { cause: thrown });
   if (isTlsCode(code)) return tlsError(code, cause, thrown, help);
   return new TransportError('lost', cause instanceof Error ? cause.message : String(cause), { cause: thrown });
 }
@@ -105,27 +105,27 @@ export function clientCertificateHint({ prefix }: ConnectionHelp): string {
 function tlsError(code: string, error: unknown, cause: unknown, help: ConnectionHelp): TransportError {
   const { prefix, port, howToRenew } = help;
   const howToTrust = withSettingsAdvice(help.howToTrust, help.origin);
-  const refused = (message: string, hint: string): TransportError => new TransportError('tls', message, { hint, cause });
+  const tlsFailure = (message: string, hint: string): TransportError => new TransportError('tls', message, { hint, cause });
   if (CLIENT_CERTIFICATE_ALERT.test(`${code} ${String(error)}`)) {
     const message = 'it ended the TLS handshake, as servers do that want a valid client certificate';
     return new TransportError('proxy', message, { hint: clientCertificateHint(help), cause });
   }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
-    return refused(
+    return tlsFailure(
       `its certificate does not match the host name in ${prefix}_URL`,
       `Use the name in the certificate, or set ${prefix}_TLS_SERVERNAME to it. ${howToTrust}`,
     );
   }
   if (code === 'EPROTO' || code === 'ERR_SSL_WRONG_VERSION_NUMBER') {
-    return refused(
+    return tlsFailure(
       'it does not speak TLS at this address and port',
       `Check host and port in ${prefix}_URL: the API listens with TLS on port ${port}.`,
     );
   }
-  if (code === 'CERT_HAS_EXPIRED') return refused('its certificate has expired', howToRenew);
+  if (code === 'CERT_HAS_EXPIRED') return tlsFailure('its certificate has expired', howToRenew);
   if (/SELF_SIGNED|UNABLE_TO|ISSUER|SIGNATURE/.test(code))
-    return refused('its certificate is signed by a CA that this machine does not know', howToTrust);
+    return tlsFailure('its certificate is signed by a CA that this machine does not know', howToTrust);
   // Avoid OpenSSL's messages, which contain its source file paths.
   const why = error instanceof Error && !/openssl|:/i.test(error.message) ? error.message : code;
-  return refused(`TLS failed: ${why}`, howToTrust);
+  return tlsFailure(`TLS failed: ${why}`, howToTrust);
 }

@@ -89,9 +89,9 @@ function matchByHost(
   configured: ConfiguredCluster,
   marks: ClusterMarks,
 ): ClusterMatch {
-  const identityMatch = entries.flatMap(({ clusterIdentity }) => matchByIdentity(clusterIdentity, marks.identity) ?? []);
-  if (identityMatch.includes('other')) return 'other';
-  if (identityMatch.includes('own')) return 'own';
+  const identityMatches = entries.flatMap(({ clusterIdentity }) => matchByIdentity(clusterIdentity, marks.identity) ?? []);
+  if (identityMatches.includes('other')) return 'other';
+  if (identityMatches.includes('own')) return 'own';
   const guests = [...guestsNamedIn(entries)].map(([vmid, recorded]) => ({ meant: recorded, present: marks.guests.get(vmid) }));
   const differingGuests = guests.filter(({ meant: recorded, present }) => isOtherGuest(recorded, present));
   const matchingGuests = guests.filter(

@@ -50,7 +50,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
     skipped = [],
     allChecks = checks,
     isInFocus = () => true,
-    clusterObjects: objects = NO_OBJECTS,
+    clusterObjects = NO_OBJECTS,
     idle: stoppedGuests = new Set(),
   }: JudgeOptions,
   causeChecks: readonly C[] = [],
@@ -60,13 +60,13 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
   const checksRun = outcomes.flatMap(({ check, findings }) => (findings === undefined ? [] : [check]));
   const idsRun = new Set(checksRun.map(({ id }) => id));
   const causeFindings = causeChecks.flatMap((check) => toCheckFindings(runCheck(check, facts, context)));
-  const applied = applyEntries([...allFindings, ...causeFindings], acceptances, objects, context.now);
+  const applied = applyEntries([...allFindings, ...causeFindings], acceptances, clusterObjects, context.now);
   const isReported = (result: CheckFinding): boolean => idsRun.has(result.check.id) && isInFocus(result);
   const open = applied.open.filter(isReported);
   const causesOf = linksAmong(allFindings);
   const priorityOf = prioritiesAmong(open, stoppedGuests);
   // An unsure entry is worth reporting only if it would have accepted an open finding.
-  const { covered } = applyEntries(open, unsureEntries, objects, context.now);
+  const { covered } = applyEntries(open, unsureEntries, clusterObjects, context.now);
   const wouldAccept = unsureEntries.filter((entry) => covered.get(entry)?.length !== 0);
   return {
     findings: open.map((result) => {

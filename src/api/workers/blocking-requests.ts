@@ -17,9 +17,9 @@ import { isLost, type NodeLedger } from './node-ledger.ts';
 import type { Outcome, OwnRequest } from './request-files.ts';
 
 /** A proxy that fails sooner than this hasn't passed the request on. */
-const REFUSED_MS = 1_000;
+const PROXY_REFUSAL_MS = 1_000;
 /** A proxy that fails later than this has stopped waiting. Its words may not say so, because reverse proxies replace them. */
-const GIVEN_UP_MS = 4_500;
+const PROXY_GIVE_UP_MS = 4_500;
 /** An error that comes this late is a proxy's, even if a reverse proxy has turned its status into 500. */
 const PROXY_LIMIT_MS = 30_000;
 
@@ -131,6 +131,6 @@ function outcomeOf(received: Result['received'], waitedMs: number): Outcome {
 }
 
 function outcomeOfProxyError(waitedMs: number): Outcome {
-  if (waitedMs < REFUSED_MS) return 'answered';
-  return waitedMs < GIVEN_UP_MS ? 'left' : 'failed';
+  if (waitedMs < PROXY_REFUSAL_MS) return 'answered';
+  return waitedMs < PROXY_GIVE_UP_MS ? 'left' : 'failed';
 }

@@ -37,7 +37,7 @@ function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
     factDefinitionOf('nodeStatus'),
     ...factsUsedBy(healthChecks.filter(({ severity }) => severity === 'critical')),
   ]);
-  return factsUsedBy(healthChecks).filter((entry) => entry.requestsPerNode !== undefined && !vital.has(entry));
+  return factsUsedBy(healthChecks).filter((fact) => fact.requestsPerNode !== undefined && !vital.has(fact));
 }
 
 function costOf(facts: readonly FactDefinition<unknown>[]): number {

@@ -249,7 +249,7 @@ export function completeOnly<T>(source: FactDefinition<T>): FactDefinition<T> {
 
 /** Online nodes within the call's scope. */
 export function nodesInScope({ base, node }: Pick<HealthScope, 'base' | 'node'>): readonly string[] {
-  return onlineNodes(base.inventory).filter((n) => node === undefined || n === node);
+  return onlineNodes(base.inventory).filter((name) => node === undefined || name === node);
 }
 
 /** Reads from each of the nodes, and reports a gap for those that are offline, fail or answer too late. */
