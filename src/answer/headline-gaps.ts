@@ -28,7 +28,7 @@ export function addGapsToHeadline<O extends OutputSpec>(
   product: Pick<Product, 'filtersBy'>,
   isLate = false,
 ): Answer<O> {
-  const unmentioned = subtractGaps(weighGaps(answer).news, answer.gapsInHeadline ?? NO_GAPS);
+  const unmentioned = subtractGaps(weighGaps(answer).unexpectedGaps, answer.gapsInHeadline ?? NO_GAPS);
   const outages = answer.outages ?? outagesBehind(unmentioned.problems);
   const advice = outageSteps(answer.outages ?? outagesBehind(answer.gaps.problems));
   const gapSentences = new Set(describeGaps(unmentioned, outages, product));

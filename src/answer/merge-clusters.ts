@@ -128,7 +128,9 @@ function mergeOpening(answered: readonly Success[], failed: readonly Failure[]):
   if (fullOpening !== undefined) return { ...fullOpening, headline: sentences([fullOpening.headline, failures]) };
 
   const notes = linePerCluster(worstFirst, summaryOf);
-  const partial = answered.filter(({ answer }) => answer.outages?.length || weighGaps(answer).news.coverage !== 'complete');
+  const partial = answered.filter(
+    ({ answer }) => answer.outages?.length || weighGaps(answer).unexpectedGaps.coverage !== 'complete',
+  );
   const missing = partial.length > 0 && `Some data of ${clusterNames(partial)} is missing`;
   const [worst, ...others] = withProblems;
   if (worst === undefined) return { headline: sentences([`${lead}, each summed up in a note`, failures, missing]), notes };

@@ -43,7 +43,7 @@ export function renderTables(
   const sections = resolveSections(output, exported, { fields, after, before });
   const paged = pagedTable(sections);
   const progress = paged === undefined ? undefined : progressOf(paged.page, paged.page.rows.length);
-  const { news: gaps, standing: notCheckedLine } = weighGaps(answer);
+  const { unexpectedGaps: gaps, notCheckedLine } = weighGaps(answer);
   const why = coverageReason(gaps);
   return {
     headline: oneLine(summaryOf(answer), MAX_LINE_CHARS),

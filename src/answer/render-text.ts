@@ -255,7 +255,7 @@ export function renderText(sections: readonly Section[], answer: OutsideSections
   const isIncomplete = answer.gaps.coverage !== 'complete';
   const paged = pagedTable(sections);
   const unfinished = paged?.page.unfinished;
-  const { news: unexpectedGaps, standing: notCheckedLine } = weighGaps(answer);
+  const { unexpectedGaps, notCheckedLine } = weighGaps(answer);
   const why = coverageReason(unexpectedGaps);
 
   const bodies = sections.map((section) =>

@@ -63,7 +63,7 @@ export function renderViewData<O extends OutputSpec>(
   const why = coverageReason(answer.gaps);
   // `essentialGaps` is ignored: the view combines many answers, so what one of them was asked for means nothing to its
   // reader.
-  const { news: unexpectedGaps } = weighGaps({ gaps: answer.gaps });
+  const { unexpectedGaps } = weighGaps({ gaps: answer.gaps });
   const isByDesign = why !== undefined && coverageReason(unexpectedGaps) === undefined && progress?.after === undefined;
   const unexpectedlyMissing = new Set(groupHidden(unexpectedGaps.hidden).map(({ privilege }) => privilege));
   return {

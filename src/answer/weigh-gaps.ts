@@ -14,10 +14,9 @@ import { shortList } from './units.ts';
 export type AnswerGaps = Pick<Answer, 'gaps' | 'essentialGaps' | 'incidentalGaps' | 'subject'>;
 
 interface WeighedGaps {
-  /** The unexpected gaps. */
-  readonly news: Gaps;
-  /** The `Not checked` line, with its label, if there is one. */
-  readonly standing: string | undefined;
+  readonly unexpectedGaps: Gaps;
+  /** The `Not checked:` line, with its label; undefined if no expected gap is worth mentioning. */
+  readonly notCheckedLine: string | undefined;
 }
 
 export function weighGaps({ gaps, essentialGaps = NO_GAPS, incidentalGaps = NO_GAPS, subject }: AnswerGaps): WeighedGaps {
@@ -34,14 +33,14 @@ export function weighGaps({ gaps, essentialGaps = NO_GAPS, incidentalGaps = NO_G
   const relevantHidden = expectedHidden.filter((needs) => !isIncidental(needs));
   const relevantLimits = expectedLimits.filter(({ what }) => !incidentalGaps.expectedGaps?.some((other) => other.what === what));
   return {
-    news: subtractGaps(gaps, { ...NO_GAPS, hidden: expectedHidden, why: expectedReasons }),
-    standing: buildNotCheckedLine([...relevantLimits, ...toExpectedGaps(relevantHidden, subject?.id)]),
+    unexpectedGaps: subtractGaps(gaps, { ...NO_GAPS, hidden: expectedHidden, why: expectedReasons }),
+    notCheckedLine: buildNotCheckedLine([...relevantLimits, ...toExpectedGaps(relevantHidden, subject?.id)]),
   };
 }
 
 export function hasUnexpectedGaps(gaps: Gaps): boolean {
-  const { news } = weighGaps({ gaps: deniedAsHidden(withoutFallbackGaps(gaps)) });
-  return news.coverage !== 'complete' || countOf(news) > 0;
+  const { unexpectedGaps } = weighGaps({ gaps: deniedAsHidden(withoutFallbackGaps(gaps)) });
+  return unexpectedGaps.coverage !== 'complete' || countOf(unexpectedGaps) > 0;
 }
 
 /** Drops the failed reads whose data was obtained in another way. */

@@ -156,14 +156,14 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
       hidden.set(JSON.stringify([item.what, item.privilege, item.or, item.and, item.path, item.cluster]), item);
   }
   const why = clauses.size === 0 ? undefined : [...clauses];
-  const limits = new Map(gaps.flatMap(({ expectedGaps: limits = [] }) => limits.map((limit) => [JSON.stringify(limit), limit])));
+  const expectedGaps = new Map(gaps.flatMap((gap) => gap.expectedGaps ?? []).map((gap) => [JSON.stringify(gap), gap]));
   return {
     problems: [...problems.values()],
     coverage,
     hidden: [...hidden.values()],
     why,
     ...placesOfWhy(gaps),
-    ...(limits.size > 0 && { expectedGaps: [...limits.values()] }),
+    ...(expectedGaps.size > 0 && { expectedGaps: [...expectedGaps.values()] }),
     ...(gaps.some(({ isLate }) => isLate) && { isLate: true }),
   };
 }

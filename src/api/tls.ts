@@ -7,8 +7,7 @@ import { TransportError } from './transport-error.ts';
 
 /** Returns the SHA-256 fingerprint of the peer's leaf certificate (`AA:BB:...`). The rest of the chain is ignored. */
 function leafFingerprint(socket: TLSSocket): string | undefined {
-  const certificate = socket.getPeerCertificate();
-  return certificate.fingerprint256 === undefined || certificate.fingerprint256 === '' ? undefined : certificate.fingerprint256;
+  return socket.getPeerCertificate().fingerprint256 || undefined;
 }
 
 /**

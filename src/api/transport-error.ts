@@ -123,8 +123,8 @@ function tlsError(code: string, error: unknown, cause: unknown, help: Connection
     );
   }
   if (code === 'CERT_HAS_EXPIRED') return tlsFailure('its certificate has expired', howToRenew);
-  if (/SELF_SIGNED|UNABLE_TO|ISSUER|SIGNATURE/.test(code))
-    return tlsFailure('its certificate is signed by a CA that this machine does not know', howToTrust);
+  const hasUnknownIssuer = /SELF_SIGNED|UNABLE_TO|ISSUER|SIGNATURE/.test(code);
+  if (hasUnknownIssuer) return tlsFailure('its certificate is signed by a CA that this machine does not know', howToTrust);
   // Avoid OpenSSL's messages, which contain its source file paths.
   const why = error instanceof Error && !/openssl|:/i.test(error.message) ? error.message : code;
   return tlsFailure(`TLS failed: ${why}`, howToTrust);

@@ -1,46 +1,58 @@
 import { capitalise } from '../util/words/capitalise.ts';
+import type { ConnectionHelp } from './connection-help.ts';
 import { ApiError } from './errors.ts';
 import type { Product } from './product.ts';
 import type { Phase, TransportError } from './transport-error.ts';
 
-/** Builds the error for when the API responded at none of the configured URLs. */
-export function unreachableError(
-  { name, help }: Product,
-  failures: readonly { readonly url: URL; readonly error: TransportError }[],
-): ApiError {
-  const { prefix, port, host, whole, service } = help;
-  const each = `(${failures.map(({ url, error }) => `${url.host}: ${error.message}`).join('; ')})`;
-  const failedIn = (phase: Phase) => failures.find(({ error }) => error.phase === phase);
-  const proxy = failedIn('proxy');
-  if (proxy !== undefined)
-    return new ApiError('unreachable', `The response came from a proxy or another server, not from ${name} ${each}.`, {
-      hint: proxy.error.hint,
+interface UrlFailure {
+  readonly url: URL;
+  readonly error: TransportError;
+}
+
+/**
+ * Builds the error for when the API responded at none of the configured URLs. The message lists each URL's failure. If these
+ * differ, the first of the cases below that applies decides the verdict and the hint.
+ */
+export function unreachableError({ name, help }: Product, failures: readonly UrlFailure[]): ApiError {
+  const details = `(${failures.map(({ url, error }) => `${url.host}: ${error.message}`).join('; ')})`;
+  const findFailure = (phase: Phase) => failures.find(({ error }) => error.phase === phase);
+
+  const proxyFailure = findFailure('proxy');
+  if (proxyFailure !== undefined)
+    return new ApiError('unreachable', `The response came from a proxy or another server, not from ${name} ${details}.`, {
+      hint: proxyFailure.error.hint,
     });
-  const lost = failedIn('lost');
-  if (lost !== undefined || failedIn('timeout') !== undefined) {
-    // A TLS port closes the connection when it receives plain HTTP.
-    const hint =
-      lost?.url.protocol === 'http:'
-        ? `Use https:// in ${prefix}_URL, unless a proxy serves plain HTTP on this port.`
-        : `Try again in a minute: the ${host}'s API service (${service}) may be restarting. Otherwise check its log, and any proxy in between.`;
-    return new ApiError('unreachable', `${capitalise(whole)} was reached, but did not respond ${each}.`, {
-      hint,
-      cause: (lost ?? failedIn('timeout'))?.error,
+
+  const responseFailure = findFailure('lost') ?? findFailure('timeout');
+  if (responseFailure !== undefined)
+    return new ApiError('unreachable', `${capitalise(help.whole)} was reached, but did not respond ${details}.`, {
+      hint: noResponseHint(responseFailure, help),
+      cause: responseFailure.error,
     });
-  }
-  const hint = failedIn('tls')?.error.hint;
-  if (failedIn('connect') === undefined)
-    return new ApiError('tls', `None of the configured ${host}s can be trusted ${each}.`, { hint });
-  const check = `Check ${prefix}_URL (https://host:${port}), the network and any firewall between this machine and the ${host}.`;
-  const portHint = suggestProxyPort(
-    failures.map(({ url }) => url),
-    port,
-  );
-  const blocked = failures.find(({ error }) => error.hint !== undefined)?.error.hint;
-  return new ApiError('unreachable', `None of the configured ${host}s can be reached ${each}.`, {
+
+  const tlsHint = findFailure('tls')?.error.hint;
+  const hasOnlyTlsFailures = findFailure('connect') === undefined;
+  if (hasOnlyTlsFailures)
+    return new ApiError('tls', `None of the configured ${help.host}s can be trusted ${details}.`, { hint: tlsHint });
+
+  return new ApiError('unreachable', `None of the configured ${help.host}s can be reached ${details}.`, {
     isUnsent: true,
-    hint: hint ?? [check, portHint, blocked].filter((sentence) => sentence !== undefined).join(' '),
+    hint: tlsHint ?? noConnectionHint(failures, help),
   });
+}
+
+function noResponseHint({ url, error }: UrlFailure, { prefix, host, service }: ConnectionHelp): string {
+  // A TLS port closes the connection when it receives plain HTTP.
+  if (error.phase === 'lost' && url.protocol === 'http:')
+    return `Use https:// in ${prefix}_URL, unless a proxy serves plain HTTP on this port.`;
+  return `Try again in a minute: the ${host}'s API service (${service}) may be restarting. Otherwise check its log, and any proxy in between.`;
+}
+
+function noConnectionHint(failures: readonly UrlFailure[], { prefix, port, host }: ConnectionHelp): string {
+  const generalHint = `Check ${prefix}_URL (https://host:${port}), the network and any firewall between this machine and the ${host}.`;
+  const urls = failures.map(({ url }) => url);
+  const specificHint = failures.find(({ error }) => error.hint !== undefined)?.error.hint;
+  return [generalHint, suggestProxyPort(urls, port), specificHint].filter((sentence) => sentence !== undefined).join(' ');
 }
 
 /** Suggests `:443` if a URL that failed has the product's own port, which is what a URL without a port gets. */

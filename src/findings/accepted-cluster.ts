@@ -92,10 +92,10 @@ function matchByHost(
   const identityMatches = entries.flatMap(({ clusterIdentity }) => matchByIdentity(clusterIdentity, marks.identity) ?? []);
   if (identityMatches.includes('other')) return 'other';
   if (identityMatches.includes('own')) return 'own';
-  const guests = [...guestsNamedIn(entries)].map(([vmid, recorded]) => ({ meant: recorded, present: marks.guests.get(vmid) }));
-  const differingGuests = guests.filter(({ meant: recorded, present }) => isOtherGuest(recorded, present));
+  const guests = [...guestsNamedIn(entries)].map(([vmid, recorded]) => ({ recorded, present: marks.guests.get(vmid) }));
+  const differingGuests = guests.filter(({ recorded, present }) => isOtherGuest(recorded, present));
   const matchingGuests = guests.filter(
-    ({ meant: recorded, present }) => present?.name !== undefined && !isOtherGuest(recorded, present),
+    ({ recorded, present }) => present?.name !== undefined && !isOtherGuest(recorded, present),
   );
   if (differingGuests.length > matchingGuests.length) return 'other';
   if (isAliasOfThisMachine(host, configured)) return 'own';
@@ -104,10 +104,10 @@ function matchByHost(
   if (isAddressOfNode(host, marks) && !lacksAllGuests) return 'own';
   // Most guests must match, because one that was moved or restored to another cluster keeps its name and creation time.
   if (matchingGuests.length <= guests.length / 2) return 'unsure';
-  if (
-    matchingGuests.some(({ meant: recorded, present }) => recorded.created !== undefined && recorded.created === present?.created)
-  )
-    return 'own';
+  const hasSameCreationTime = matchingGuests.some(
+    ({ recorded, present }) => recorded.created !== undefined && recorded.created === present?.created,
+  );
+  if (hasSameCreationTime) return 'own';
   return matchingGuests.length >= MIN_SAME_GUESTS && differingGuests.length === 0 ? 'own' : 'unsure';
 }
 

@@ -130,8 +130,8 @@ function createMatcher(
   const keyOf = (id: string, name: string, fault: string | undefined): string => JSON.stringify([id, name, fault]);
   const keyed = findings.flatMap((result) =>
     currentAndFormerNames(result.finding.on).flatMap((name) => [
-      { key: keyOf(result.check.id, name, undefined), found: result },
-      ...currentAndFormerFaults(result).map((fault) => ({ key: keyOf(result.check.id, name, fault), found: result })),
+      { key: keyOf(result.check.id, name, undefined), result },
+      ...currentAndFormerFaults(result).map((fault) => ({ key: keyOf(result.check.id, name, fault), result })),
     ]),
   );
   const byKey = groupBy(keyed, ({ key }) => key);
@@ -141,7 +141,7 @@ function createMatcher(
   const findByName = ({ id, on, exact, fault }: EntryTarget): readonly CheckFinding[] => {
     const ofCode = byCode.get(`${id} ${codeOf({ fault })}`);
     if (exact === true && ofCode !== undefined) return ofCode;
-    if (exact === true && on !== undefined) return byKey.get(keyOf(id, on, fault))?.map(({ found: result }) => result) ?? [];
+    if (exact === true && on !== undefined) return byKey.get(keyOf(id, on, fault))?.map(({ result }) => result) ?? [];
     const hasFault = (result: CheckFinding): boolean =>
       fault === undefined || [...currentAndFormerFaults(result), faultOfAnyGuest(result)].includes(fault);
     const checkFindings = byCheck.get(id) ?? [];

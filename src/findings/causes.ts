@@ -26,11 +26,11 @@ export function explains({ isOnlyRelated, isSameFault }: Cause): boolean {
 export function linksAmong(all: readonly CheckFinding[]): Lookup {
   const byCheck = groupBy(all, ({ check }) => check.id);
   const guestEntries = all.flatMap((result) =>
-    vmidsOf(result.finding.on).map((vmid) => ({ key: `${result.check.id} ${vmid}`, found: result })),
+    vmidsOf(result.finding.on).map((vmid) => ({ key: `${result.check.id} ${vmid}`, result })),
   );
   const byGuest = groupBy(guestEntries, ({ key }) => key);
   const candidates = ({ check, vmid }: Cause): readonly CheckFinding[] =>
-    (vmid === undefined ? byCheck.get(check) : byGuest.get(`${check} ${vmid}`)?.map(({ found: result }) => result)) ?? [];
+    (vmid === undefined ? byCheck.get(check) : byGuest.get(`${check} ${vmid}`)?.map(({ result }) => result)) ?? [];
   return ({ finding: effect }) =>
     (effect.causedBy ?? []).flatMap((cause) =>
       candidates(cause).filter(({ finding }) => finding !== effect && matchesPointer(finding, cause)),

@@ -61,8 +61,8 @@ export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = M
     return { ...signs, isStalled: false };
   // The cluster lists the uptime of pvestatd's last report, so its difference from the live uptime is that report's age.
   const reportedAt = status.at - 1000 * (uptime - listedUptime);
-  const expectedDelayS =
-    UNREACHABLE_S * rows.filter(({ shared, status }) => boolOf(shared) === true && status !== 'available').length;
+  const unreachableShares = rows.filter((row) => boolOf(row['shared']) === true && row['status'] !== 'available');
+  const expectedDelayS = UNREACHABLE_S * unreachableShares.length;
   return { ...signs, reportedAt, isStalled: isOverdue((resources.at - reportedAt) / 1000 - expectedDelayS) };
 }
 

@@ -107,10 +107,10 @@ export function createRights(get: Get, identity: string): Rights {
   ): Promise<Gaps> {
     const { privilege, under, what } = question;
     const propagates = (await at(under)).get(privilege);
-    if (propagates === undefined && (await readPermissions()).size === 0)
-      return hiddenGaps([{ what, privilege, path: under, isTotal: true }]);
-    // Undefined means not held. If the privilege is held but doesn't propagate, objects can only inherit it from the root.
-    if (propagates === undefined) return hiddenGaps([{ what, privilege, path: under }]);
+    const isHeld = propagates !== undefined;
+    if (!isHeld && (await readPermissions()).size === 0) return hiddenGaps([{ what, privilege, path: under, isTotal: true }]);
+    if (!isHeld) return hiddenGaps([{ what, privilege, path: under }]);
+    // If the privilege doesn't propagate, the objects can only inherit it from the root.
     const reachesObjects = propagates || (await readPermissions()).get('/')?.get(privilege) === true;
     if (!reachesObjects) return hiddenGaps([{ what, privilege, path: under }]);
     return checkRevocations(question, propagates, lists);

@@ -45,8 +45,8 @@ function partsOf(words: Words): readonly Part[] {
 
 /** Like a template literal, but the interpolated phrases keep their tags. */
 export function phrase(strings: TemplateStringsArray, ...values: readonly (Words | number)[]): Phrase {
-  const all = strings.flatMap((text, index) => [text, values[index] ?? '']);
-  return new Phrase(all.flatMap((value) => (value === '' ? [] : partsOf(typeof value === 'number' ? String(value) : value))));
+  const pieces = strings.flatMap((text, index) => [text, values[index] ?? '']).filter((piece) => piece !== '');
+  return new Phrase(pieces.flatMap((piece) => partsOf(typeof piece === 'number' ? String(piece) : piece)));
 }
 
 export function joinWords(list: readonly Words[], separator: string): Phrase {
