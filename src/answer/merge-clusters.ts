@@ -333,7 +333,7 @@ function orNone(key: SortKey): SortKey | undefined {
   return key.length === 0 ? undefined : key;
 }
 
-/** The lengths up to which `foldKey` leaves a string as it is. */
+/** Lengths at which a string is certain to be short enough for `foldKey` to leave it as it is. */
 const UNFOLDED_CHARS = { ascii: 40, other: 14 };
 
 /**

@@ -56,7 +56,7 @@ export function unreadText(problems: readonly ReadProblem[]): string {
 }
 
 /**
- * Whether to name the place itself as unread. For a node, guest or server, that takes more than one failed read: it is
+ * Whether to call the whole place unread. Any failure does for a storage or datastore; a node, guest or server must be
  * unreachable.
  */
 function affectsWholePlace({ where, kind }: ReadProblem): boolean {

@@ -64,7 +64,10 @@ function dependenciesOf(product: Product, route: Route): readonly Dependency[] {
   return dependencies;
 }
 
-/** The target of such a request is left to the limiter, which knows when it has ended. A probe would block another worker. */
+/**
+ * Whether the server never times the request out. The breaker leaves its target to workers/limiter.ts, which knows when the
+ * request has ended. A probe would block another API worker.
+ */
 function canHangForever({ blocking }: Route): boolean {
   return blocking !== undefined && !blocking.isBounded;
 }

@@ -35,7 +35,7 @@ export function oncePerCall<C extends Pick<Call<Endpoints>, 'memoised'>, T, A ex
   };
 }
 
-/** Shared by the tool calls that make up one attempt of a report. Any other call has its own. */
+/** The cached responses of one tool call. In a scheduled report, all tool calls of one attempt share them. */
 interface SharedCache {
   readonly small: LRUCache<string, ApiResponse>;
   readonly large: LRUCache<string, ApiResponse>;
@@ -64,7 +64,7 @@ const cachesFor = oncePerCall(({ backlog, session }: CacheUser) => {
  * Returns a `get` that reuses the call's responses. It never repeats a request that has failed, because one that hung would
  * block another of the node's API workers. Requests that are still in flight are shared by the session.
  *
- * @param isLive whether an endpoint shows what is running now. A long call, such as a report, reads those again.
+ * @param isLive whether an endpoint shows what is running now. Such a response expires after an ordinary call's time limit.
  */
 export function sharingResponses<E extends Endpoints>(
   call: Call<E>,
@@ -103,7 +103,7 @@ export function sharingResponses<E extends Endpoints>(
     const cached = find();
     if (cached !== undefined) return cached;
     const response = await call.get(path, params, query, { store: { find, keep }, ...options }).catch(recordAndRethrow);
-    // A `cachePolicy` accepts an old response from the session's cache, which the call's other readers might not.
+    // With a `cachePolicy`, the session may return an old response. Don't pass that on to readers that expect fresh data.
     const suitsAllReaders = options.cachePolicy === undefined || response.at >= askedAt;
     if (suitsAllReaders) keep(response);
     return response;

@@ -1,13 +1,14 @@
 import type { SettingsOrigin } from '../config/settings.ts';
 
-/** The product's own words in errors about the connection. */
+/** The wording that differs between Proxmox VE and Backup Server in connection errors. The examples are Proxmox VE's. */
 export interface ConnectionHelp {
   /** What the product's environment variables start with: `PROXMOX` for `PROXMOX_URL`. */
   readonly prefix: string;
+  /** The API's default port: 8006. */
   readonly port: number;
-  /** One machine that serves the API: `node`. */
+  /** The noun for one machine that serves the API: `node`. */
   readonly host: string;
-  /** All that the configured URLs lead to: `the cluster`. */
+  /** What to call the whole installation in a sentence: `the cluster`. */
   readonly whole: string;
   /** The service that listens on the port: `pveproxy`. */
   readonly service: string;
@@ -15,6 +16,6 @@ export interface ConnectionHelp {
   readonly howToTrust: string;
   readonly howToRenew: string;
   readonly howToCompareFingerprint: string;
-  /** Where the settings come from. Each connection adds this to its product's words. */
+  /** Where the connection was configured, so that a hint can say how to correct it. Set by `createConnection`. */
   readonly origin?: SettingsOrigin | undefined;
 }

@@ -54,7 +54,7 @@ interface FailedRequest {
   readonly response: HostResponse | TransportError | ApiError;
   /** What the caller gets: see `interpretResponse`. */
   readonly result: HostResponse | ApiError;
-  /** As `clock.elapsed()`. */
+  /** When the request was sent, according to `clock.elapsed()`. */
   readonly started: number;
 }
 
@@ -74,7 +74,7 @@ export interface Connection {
   readonly ledger: NodeLedger;
   /** True in a scheduled report, which waits longer than a chat. */
   readonly isForReport: boolean;
-  /** What must not appear in a response, besides the token that it was read with. */
+  /** The secrets in the settings, to be redacted from responses. Each session adds its own token's. */
   readonly secrets: KnownSecrets;
   readonly clock: Clock;
   send(request: SessionRequest): Promise<HostResponse>;
@@ -113,6 +113,7 @@ export function createConnection(
       : limits.runUnverified(request.unverifiedCaller, () => sendInSlot(request));
   }
 
+  /** Takes one of the node's slots if the request can block an API worker, and then queues the request. */
   async function sendInSlot(request: SessionRequest): Promise<HostResponse> {
     const route = product.routeOf(request.path, request.params, request.query);
     const { blocking } = route;
@@ -138,6 +139,7 @@ export function createConnection(
     return { overdueMs, waitMs: Math.min(usualMs * (route.timeouts ?? 1), overdueMs) };
   }
 
+  /** Waits in the queue, consults the circuit breaker, and then sends the request with `ask`. */
   function sendQueued(request: SessionRequest, route: Route, ask: EntryNodes['ask']): Promise<HostResponse> {
     return limits.run(queueKeyOf(route), async () => {
       if (request.signal.aborted) throw cancelledError();
@@ -184,7 +186,10 @@ export function createConnection(
     return result;
   }
 
-  /** Fast failures don't trip the breaker, because repeating them costs little. Nor does a refused token: the others still work. */
+  /**
+   * Trips the circuit breaker after a slow failure. A fast one costs little to repeat, and a refused token says nothing
+   * about the other tokens.
+   */
   function tripBreakerIfSlow(request: SessionRequest & ApiRequest, { blame, response, result, started }: FailedRequest): void {
     const isTokenRefused = blame === 'entry' && !(response instanceof Error) && response.status === 401;
     // A request gives up early on a node that a recent check found silent, but that node hangs all the same.

@@ -2,8 +2,8 @@ import { LRUCache } from 'lru-cache';
 import pLimit, { type LimitFunction } from 'p-limit';
 
 /**
- * Maximum concurrent requests to one node. A node's API has only a few single-threaded workers, so more concurrent requests
- * would just queue up and slow down other users.
+ * Maximum concurrent requests to one node. Its API has only a few single-threaded workers, so more would just queue up and
+ * slow down other users.
  */
 const MAX_PER_NODE = 3;
 const MAX_PER_CLUSTER = 8;

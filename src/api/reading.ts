@@ -38,7 +38,7 @@ export interface ReadProblem {
   readonly broken?: Outage | undefined;
   /** True if the cluster lists the node as offline. */
   readonly isOffline?: boolean;
-  /** True if it wasn't asked for because something else on its node hangs. */
+  /** True if the request was held back, because something else on its node hangs. */
   readonly isNodeBlocked?: boolean;
   /** Names the kinds of data that weren't read. */
   readonly about?: readonly string[] | undefined;
@@ -52,7 +52,7 @@ export interface Hidden extends Requirement {
   readonly what: string;
   /** Set if the token has no permissions at all, so that not even a part of the data is visible. */
   readonly isTotal?: true;
-  /** Set before an answer is rendered, if the path is one guest's. */
+  /** The guest, if `path` is one guest's ACL path. Set just before the answer is rendered. */
   readonly vmid?: string | undefined;
   /** Set in multi-cluster answers. */
   readonly cluster?: string | undefined;
@@ -168,7 +168,7 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
   };
 }
 
-/** Merges the `whyAt` fields, unless a reason comes without its place. */
+/** Merges the `whyAt` fields. Returns none if any of the gaps has a `why` without a `whyAt`. */
 function placesOfWhy(gaps: readonly Gaps[]): Pick<Gaps, 'whyAt'> {
   const explained = gaps.filter(({ why = [] }) => why.length > 0);
   const isKnown = explained.length > 0 && explained.every(({ whyAt }) => whyAt !== undefined);

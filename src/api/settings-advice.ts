@@ -13,7 +13,7 @@ export function withSettingsAdvice(hint: string, origin: SettingsOrigin | undefi
   return origin === undefined ? hint : `${hint} ${adviseOnSettings(origin)}`;
 }
 
-/** Adds that advice to the error for a refused token. */
+/** Returns the error for a refused token, with {@link withSettingsAdvice} applied to its hint. */
 export function adviseOnRefusal(
   { kind, words, hint = '', status, reason }: ApiError,
   origin: SettingsOrigin | undefined,

@@ -1,3 +1,5 @@
+/** Decides whether to trust a server's certificate: by its certificate authority (CA), by a pinned fingerprint, or both. */
+
 import type { AgentOptions } from 'node:https';
 import { createSecureContext, type SecureContextOptions, type TLSSocket } from 'node:tls';
 import type { TlsSettings } from '../config/settings.ts';
@@ -16,11 +18,12 @@ function leafFingerprint(socket: TLSSocket): string | undefined {
  */
 export function tlsOptions(tls: TlsSettings): AgentOptions {
   const isPinned = tls.fingerprints.length > 0;
+  // A pin replaces the check of the certificate's chain, unless a CA is configured too. `pinError` checks the pin.
   const checksChain = tls.verify && (!isPinned || tls.caPem !== undefined);
   return {
     rejectUnauthorized: checksChain,
     // Created once, because loading the certificates for each connection would take longer than the rest of the handshake.
-    // An empty list saves loading the system's CAs, where they wouldn't be used.
+    // If the chain isn't checked, `ca: []` saves loading the system's CAs.
     secureContext: createSecureContext({ ...certificatesOf(tls), ...(checksChain ? {} : { ca: [] }) }),
     ...(tls.servername === undefined ? {} : { servername: tls.servername }),
     // Disable session resumption, because a resumed session has no certificate to check against the pins.
@@ -28,7 +31,7 @@ export function tlsOptions(tls: TlsSettings): AgentOptions {
   };
 }
 
-/** The certificates that we trust and present. */
+/** Returns the custom CA to trust and the client certificate to present, as far as they are configured. */
 export function certificatesOf({ caPem, clientCertificate }: TlsSettings): SecureContextOptions {
   return {
     ...(caPem === undefined ? {} : { ca: caPem }),
@@ -52,7 +55,7 @@ export function pinError({ fingerprints }: TlsSettings, socket: TLSSocket, help:
 
 const expiryBySocket = new WeakMap<TLSSocket, number | undefined>();
 
-/** When the peer's certificate expires, in epoch milliseconds. Decoded once for each connection. */
+/** Returns when the server's certificate expires, in epoch milliseconds, if known. Decoded once for each connection. */
 export function certificateExpiry(socket: TLSSocket): number | undefined {
   if (!expiryBySocket.has(socket))
     expiryBySocket.set(socket, Date.parse(socket.getPeerCertificate()?.valid_to ?? '') || undefined);

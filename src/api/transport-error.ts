@@ -1,3 +1,5 @@
+/** Turns Node.js's socket and TLS errors into messages that say what failed and how to fix it. */
+
 import { phrase, variable, type Words } from '../util/words/phrase.ts';
 import type { ConnectionHelp } from './connection-help.ts';
 import { ApiError } from './errors.ts';
@@ -14,13 +16,13 @@ import { withSettingsAdvice } from './settings-advice.ts';
 export type Phase = 'connect' | 'tls' | 'proxy' | 'lost' | 'timeout';
 
 /**
- * A transport-level failure, with no complete HTTP response. The message is shown after the server's name: `pve1: connection
- * refused`.
+ * A failure to get a complete response from the API itself. The message is worded to follow the server's name: `pve1:
+ * connection refused`.
  */
 export class TransportError extends Error {
   override readonly name = 'TransportError';
   readonly phase: Phase;
-  /** `message`, with its parts. */
+  /** `message`, with its numbers marked, so that similar messages can be merged. */
   readonly words: Words;
   /** A suggested fix, if known. */
   readonly hint: string | undefined;
@@ -67,7 +69,10 @@ export function transportError(thrown: unknown, help: ConnectionHelp): ApiError 
   return new TransportError('lost', cause instanceof Error ? cause.message : String(cause), { cause: thrown });
 }
 
-/** macOS reports a denied Local Network permission as a missing route, and often without asking the user. */
+/**
+ * Returns a hint if macOS may have blocked the connection. macOS reports a denied Local Network permission as a missing
+ * route, and often without asking the user.
+ */
 export function localNetworkHint(error: unknown): string | undefined {
   if (process.platform !== 'darwin' || errorCode(firstError(error)) !== 'EHOSTUNREACH') return undefined;
   return (
@@ -76,7 +81,7 @@ export function localNetworkHint(error: unknown): string | undefined {
   );
 }
 
-/** Node.js tries each address of a host name; the first error is enough. */
+/** Unwraps an `AggregateError`. Node.js tries each address of a host name; the first error is enough. */
 function firstError(thrown: unknown): unknown {
   return thrown instanceof AggregateError && thrown.errors.length > 0 ? thrown.errors[0] : thrown;
 }
@@ -102,6 +107,7 @@ export function clientCertificateHint({ prefix }: ConnectionHelp): string {
   return `${prefix}_CLIENT_CERT_FILE and ${prefix}_CLIENT_KEY_FILE set the client certificate for a proxy.`;
 }
 
+/** Explains a failed TLS handshake. `cause` is what was thrown, and `error` is the same after {@link firstError}. */
 function tlsError(code: string, error: unknown, cause: unknown, help: ConnectionHelp): TransportError {
   const { prefix, port, howToRenew } = help;
   const howToTrust = withSettingsAdvice(help.howToTrust, help.origin);

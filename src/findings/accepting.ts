@@ -128,6 +128,7 @@ function createMatcher(
 ): (entry: EntryTarget) => readonly CheckFinding[] {
   const byCheck = groupBy(findings, ({ check }) => check.id);
   const keyOf = (id: string, name: string, fault: string | undefined): string => JSON.stringify([id, name, fault]);
+  // Index each finding under all its names, both with each of its faults and without a fault.
   const keyed = findings.flatMap((result) =>
     currentAndFormerNames(result.finding.on).flatMap((name) => [
       { key: keyOf(result.check.id, name, undefined), result },
@@ -182,7 +183,10 @@ export function namedBy<F extends CheckFinding>(
   return findings.filter(({ finding }) => guestNamesOf(finding.on, objects).includes(on));
 }
 
-/** Returns the names by which an entry can match the object. `nodes` is left out: one node's entry mustn't accept several. */
+/**
+ * Returns the names by which an entry can match the object. `nodes` is left out, because an entry for one node mustn't
+ * accept a finding that covers several.
+ */
 export function directNamesOf(on: FindingTarget): readonly string[] {
   return [...currentAndFormerNames(on), on.object, on.node, on.storage, on.vmid?.toString()].filter((name) => name !== undefined);
 }

@@ -90,9 +90,12 @@ export interface CheckInfo extends Advice {
    * - `with its code`: it waits until no open finding's fault begins with the same word, such as `OSD_NEARFULL`
    */
   readonly resolves?: 'silently' | 'with its last fault' | 'with its code';
-  /** The check that takes over when the forecast or the risk comes true. A report treats the two findings as one. */
+  /** The check that reports the problem once this one's forecast comes true. A report treats the two findings as one. */
   readonly forecasts?: CheckId;
-  /** The check that takes over when the problem has lasted, or more data is visible. A report doesn't take that for a repair. */
+  /**
+   * The check that reports the problem instead once it has lasted, or more data is visible. A report doesn't take that
+   * handover for a repair.
+   */
   readonly agesInto?: CheckId;
   /**
    * What a finding means for its node's next boot:

@@ -31,7 +31,10 @@ export interface FindingTarget {
   readonly device?: string | undefined;
   /** The backup server that the object is on. */
   readonly server?: string | undefined;
-  /** The backup server's namespace that holds the object, e.g. `pbs main/office`. If that is empty, it may only be unmounted. */
+  /**
+   * The backup server's namespace that holds the object, e.g. `pbs main/office`. If that namespace shows no backups at all,
+   * its disk may only be unmounted.
+   */
   readonly within?: string | undefined;
   /** The names that earlier releases saved for the object in reports and acceptances, e.g. `vzdump on pve1`. */
   readonly formerNames?: readonly string[] | undefined;
@@ -128,8 +131,8 @@ export interface Advice {
   /** A tool call that shows more, made with `suggestCall`. */
   readonly next?: Words | undefined;
   /**
-   * What to do, in one sentence. Reports mail it, so it quotes nothing. A check's remark must suit every finding without its
-   * own.
+   * What to do, in one sentence. Reports mail it, so it must quote no log or error. A check's remark is the default, and
+   * must be true for every finding that has none.
    */
   readonly remark?: Words | undefined;
 }

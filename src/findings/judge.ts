@@ -23,6 +23,7 @@ export interface Judgement<C> {
 }
 
 export interface JudgeOptions {
+  /** The time and the thresholds, which every check gets. */
   readonly by: CheckContext;
   readonly acceptances: readonly Acceptance[];
   /** Entries that don't apply, but may have been written for this cluster at an earlier address. */

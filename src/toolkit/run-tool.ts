@@ -100,7 +100,8 @@ export async function runTool(
     };
   });
   // Wait for requests to nodes where another request already hangs. A client can kill this process once it has its answer,
-  // and an abandoned request would use up the node's last slot (see src/api/workers/limiter.ts).
+  // and an abandoned request would use up the node's last slot (see src/api/workers/limiter.ts). The loop also picks up
+  // requests that are added while it waits.
   for (const request of context.inSecondSlot) await Promise.allSettled([request]);
   return { ...outcome, errorKind: outcome.errorKind ?? totalFailure()?.kind };
 }

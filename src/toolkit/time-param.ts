@@ -58,7 +58,10 @@ function parseMoment(name: string, text: string, { now, zone = UTC }: Clocks): M
   });
 }
 
-/** Returns the time that `until` stands for. It includes a part of a day such as `morning`, or a day that `since` names too. */
+/**
+ * Returns the end of the period. A part of a day counts in full, so `until=morning` means noon. So does a whole day if
+ * `since` names the same one; any other day means its start.
+ */
 function endOfPeriod(until: Moment, since: Moment | undefined): number {
   const isSameDayTwice = until.form === 'day' && since?.form === 'day' && until.day === since.day;
   if (isSameDayTwice || until.form === 'part of a day') return until.end ?? until.at;

@@ -126,8 +126,8 @@ export function createLimiter(ledger: NodeLedger, clock: Clock): Limiter {
       queues.set(node, queue);
       const hasSimilarWaiter = queue.waiters.some(({ blocking }) => blocking.isBounded === claim.blocking.isBounded);
       queue.waiters.push({ ...claim, admit, refuse });
-      // Deferred, so that requests which arrive together are sorted together. Behind a similar waiter, the next poll will
-      // do.
+      // Deferred, so that requests which arrive together are sorted together. If a similar request is already waiting, the
+      // queue is due to advance anyway.
       if (!hasSimilarWaiter) queueMicrotask(() => advance(node));
     });
 }

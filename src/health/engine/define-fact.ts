@@ -95,7 +95,7 @@ export interface ReadContext extends HealthScope {
   callFor(fact: FactDefinition<unknown>): Call;
 }
 
-/** What every fact has to declare. */
+/** When a fact is read, and how it shows that an object is healthy. Every fact must declare both. */
 export interface FactUse<T> {
   /** When an answer about one guest, node, task or storage reads the fact. `check_health` ignores this. */
   readonly when: WhenToRead;
@@ -103,7 +103,7 @@ export interface FactUse<T> {
   readonly passEvidence: PassEvidence<NoInfer<T>>;
 }
 
-/** For data that checks get only through other facts. */
+/** The options of a fact that no check uses directly, and that only feeds other facts. */
 export const SOURCE_ONLY: FactUse<unknown> = { when: 'never', passEvidence: NO_PASS_EVIDENCE };
 
 export interface FactDefinition<T> extends FactUse<T> {
@@ -115,7 +115,10 @@ export interface FactDefinition<T> extends FactUse<T> {
   readonly requestsPerGuest?: number | undefined;
   /** The facts that this one depends on. They are also read. */
   readonly dependsOn?: readonly FactDefinition<unknown>[] | undefined;
-  /** Set if the read queries disks, lists a storage (both can wake sleeping disks) or enters guests. A setting switches such reads off. */
+  /**
+   * What the read can disturb, so that a setting can switch it off. Querying `disks` or listing `storages` can wake sleeping
+   * disks, and `guests` means that it queries their agents.
+   */
   readonly disturbs?: 'disks' | 'storages' | 'guests' | undefined;
   /** How long responses from nodes are reused, in seconds. For data that is costly to read and slow to change. */
   readonly cacheSeconds?: number | undefined;
@@ -156,7 +159,7 @@ export function clusterFact<T>(
   };
 }
 
-/** Data that is missing because the token lacks a privilege. */
+/** Builds the gap for data that the token lacks a privilege for. */
 export function denied(needs: Requirement, nodes?: readonly string[]): FactGap {
   return { why: `needs ${requirementText(needs)}`, needs, nodes };
 }

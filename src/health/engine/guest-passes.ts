@@ -20,6 +20,7 @@ const GUESTS_TIME_SHARE = 0.9;
 /** The share of the guests' time that the first pass can take, so that some is always left for the agents. */
 const FIRST_PASS_TIME_SHARE = 0.7;
 
+/** One round of reads: the guests that it covers, and what to read for each. */
 export interface Pass {
   readonly guests: readonly Guest[];
   read(guest: Guest): Promise<void>;

@@ -37,6 +37,7 @@ export function forAllObjects<T>(valuesOf: (data: T) => Values): PassEvidence<T>
   return { objects: (data) => [{ name: EVERY_OBJECT, ...valuesOf(data) }] };
 }
 
+/** For a fact with one set of values for each node. A node that didn't answer doesn't pass. */
 export function perNode<T>(valuesOf: (data: T) => Values): PassEvidence<ReadonlyMap<string, T>> {
   return { mustList: 'node', objects: (nodes) => [...nodes].map(([name, data]) => ({ name, ...valuesOf(data) })) };
 }
@@ -49,6 +50,7 @@ export function perPart<T>(valuesOf: (part: T, node: string) => ObjectValues): P
   };
 }
 
+/** For a fact with one set of values for each guest. A guest that wasn't read doesn't pass. */
 export function perGuest<T>(valuesOf: (detail: T) => Values): PassEvidence<ReadonlyMap<number, T>> {
   const valuesOrMissing = (detail: T | undefined): Values => (detail === undefined ? { state: undefined } : valuesOf(detail));
   return {

@@ -115,7 +115,7 @@ function sparedFactGaps(details: Details): readonly FactGap[] {
 }
 
 export interface GuestScan {
-  /** Number of guests of which anything was read. */
+  /** The number of guests for which any data was read. */
   readonly read: number;
   /** All that was read. */
   readonly details: Details;
@@ -224,6 +224,7 @@ type GuestReader = ReturnType<typeof createGuestReader>;
 /** Collects the data of guests as it arrives. A failed read affects only that part of that guest. */
 function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
   const details = new Map<number, GuestDetail>();
+  // For each fact, the vmids whose read has ended, whether or not it succeeded.
   const done = new Map(facts.map((fact) => [fact, new Set<number>()]));
   const problems = new Map<FactDefinition<unknown>, ReadProblem[]>(facts.map((fact) => [fact, []]));
   const readers = new Map(

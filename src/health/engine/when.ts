@@ -36,7 +36,9 @@ export interface SubjectOutline extends Dependencies {
   /** True if the subject's node is checked too. */
   readonly withNode: boolean;
   readonly isClustered: boolean;
+  /** The network bridges that the subject uses. */
   readonly bridges: readonly string[];
+  /** True if one of the guest's network cards has a VLAN tag or trunk. */
   readonly hasVlan?: boolean | undefined;
 }
 
@@ -58,6 +60,7 @@ export function onlyIf(applies: boolean, when: When = 'at once'): When {
   return applies ? when : 'never';
 }
 
+/** The rule for facts that are read at once, but only if the subject's node is checked too. */
 export function ifWithNode({ withNode }: SubjectOutline): When {
   return onlyIf(withNode);
 }

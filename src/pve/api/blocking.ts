@@ -36,6 +36,7 @@ export function resourcesOf({ path, query = {} }: GateRequest): readonly Resourc
   return blocks.on.filter((resource) => resource !== 'disk' || query['skipsmart'] === undefined);
 }
 
+/** Tells the limiter what the request can hang on, and how to rank it. Undefined if it can't hang. */
 export function blockingOf(request: GateRequest): Blocking | undefined {
   const { blocks } = endpointSpec(request.path);
   if (blocks === 'nothing') return undefined;

@@ -48,7 +48,7 @@ export class WouldHang extends ApiError {
 export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['check'] {
   /** When this token last retried a lost request. The response may have proved nothing, such as a refusal. */
   const retriedAt = new Map<string, number>();
-  /** The latest `noteWhatHangs` of each node. The second slot isn't given out before it has ended. */
+  /** The latest run of `noteWhatHangs` for each node. Requests that can hang for ever wait until it has ended. */
   const lossReviews = new Map<string, Promise<unknown>>();
   /** When a large listing last got each node's second slot. */
   const listedAt = new Map<string, number>();
@@ -100,8 +100,8 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     if (resourcesOf(request).includes('ceph')) return removeEnded(review).then(() => undefined);
     const due = await reviewLost(await excusingStoppedStatd(request, review));
     if (due === undefined || now() - (retriedAt.get(due.name) ?? 0) <= MAX_SIGN_AGE_MS) return undefined;
-    // A retry after a timeout waits until it matters: for a request with the same cause, or before a large listing, which
-    // could take the slot that the retry needs every day.
+    // The retry of a timed-out request is put off until it matters: when a request with the same cause comes, or a large
+    // listing. A listing that times out every day would otherwise always take the slot that the retry needs.
     if (due.status !== 'timed out' || isLargeListing(request, review)) return due;
     return (await hasSameCause(request, review, due)) ? due : undefined;
   }
@@ -140,7 +140,11 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     return checkAfterRetry(request, blocking, review, postpone);
   }
 
-  /** @param postpone waits for the session's other reads, and then checks afresh; undefined if the request has waited already */
+  /**
+   * The second half of `check`: decides about the request itself, once any due retry is over.
+   *
+   * @param postpone waits for the session's other reads, and then checks afresh; undefined if the request has waited already
+   */
   async function checkAfterRetry(
     request: GateRequest,
     blocking: Blocking,
@@ -166,7 +170,10 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
   return check;
 }
 
-/** While the network or pvedaemon is down, a request would be lost too, and the node's last slot with it. */
+/**
+ * Throws if the node's API daemon doesn't answer a ping. While the network or pvedaemon is down, a request would be lost
+ * too, and the node's last slot with it.
+ */
 async function throwIfDaemonSilent({ read, node }: Review, maxAgeMs: number): Promise<void> {
   const silence = await pingDaemon(read, node, maxAgeMs);
   if (silence !== undefined) throw silence;
@@ -203,7 +210,8 @@ async function throwIfHeldBack(request: GateRequest, review: Review, lost: reado
   if (first === undefined) return;
   if (lost.length >= SLOTS || (await hasSameCause(request, review, first))) throw lostError(review, lost);
   if (first.status !== 'too slow' || !isLargeListing(request, review)) return;
-  // Only a backup server's listing frees its slot with time. Losing two others would keep the node's disks unread for good.
+  // One slow listing is lost already, and this one may follow. Risk that only if either lists a backup server, whose slot
+  // expires by itself. Otherwise both slots would be gone, and the node's disks would stay unread for good.
   const expires = await Promise.all([first.request, request].map((listing) => isPbsListing(review.read, listing)));
   if (!expires.includes(true)) throw lostError(review, lost, 'last slot');
 }

@@ -60,8 +60,8 @@ function statusOf(attempts: readonly RecordedRequest[], resources: readonly Reso
 }
 
 /**
- * Whether hangs fill all of the node's slots, so that even bounded requests are refused. An interrupted one has most likely
- * ended.
+ * Whether hung requests fill all of the node's slots, so that even bounded requests are refused. Interrupted requests don't
+ * count, because they have most likely ended.
  */
 export function isShutOut(lost: readonly HeldRequest[]): boolean {
   return lost.filter(({ status }) => status !== 'interrupted').length >= SLOTS;

@@ -5,7 +5,7 @@ export const LIMIT_MS = {
   call: 20_000,
   /** The `check` command, for which no model is waiting. */
   check: 90_000,
-  /** An export. No client is waiting for an export, and totals are whole only if one call reads all guests. */
+  /** An export. No client is waiting, and its totals are complete only if one call reads all guests. */
   export: 180_000,
   /** A scheduled report. What it doesn't reach by then, the next one reads first. */
   report: 5 * 60_000,
@@ -68,7 +68,7 @@ export const LIMIT_MS = {
   connectToBackupServer: 3_000,
   /** Without a response by then, the entry node and the target node are asked whether they still respond. */
   beforeNodeCheck: 3_000,
-  /** That check. It allows for the 3 s that a node takes to reject a token. */
+  /** The answer to whether a node still responds. It allows for the 3 s that a node takes to reject a token. */
   nodeCheck: 4_000,
   /** Without a response by then, a backup server is asked whether it still responds at all. */
   beforePing: 2_000,

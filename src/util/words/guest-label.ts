@@ -1,6 +1,8 @@
+/** Matches an optional prefix such as `VM `, `qemu/` or `#`. */
 const KIND = '(?:(?:vm|vmid|ct|qemu|lxc|guest|container)[ /:-]?)?#?';
 const NAME = '(?<name>[^ (),]+)';
 const ID = '(?<vmid>\\d{3,9})';
+/** Match `VM 502`, `502 erp-db` and `erp-db (VM 502)`, in that order. */
 const FORMS = [`^\\(?${KIND}${ID}\\)?$`, `^${KIND}${ID} \\(?${NAME}\\)?$`, `^${NAME} \\(${KIND}${ID}\\)$`].map(
   (form) => new RegExp(form, 'i'),
 );

@@ -53,7 +53,7 @@ export function joinWords(list: readonly Words[], separator: string): Phrase {
   return new Phrase(list.flatMap((words, index) => [...(index === 0 ? [] : partsOf(separator)), ...partsOf(words)]));
 }
 
-/** Words that are left out for a caller who lacks one of the tools. */
+/** Tags words so that they are left out for a caller who lacks any of the tools. */
 export function onlyWith(tools: string | readonly string[], words: Words): Phrase {
   return new Phrase(partsOf(words).map((part) => ({ ...part, tools: [...(part.tools ?? []), tools].flat() })));
 }
@@ -85,6 +85,7 @@ export function toolOf(words: Words): string | undefined {
   return partsOf(words).flatMap(({ tools = [] }) => tools)[0];
 }
 
+/** Tags a name or number that can differ between otherwise equal messages. */
 export function variable(kind: Variable, value: string | number): Phrase {
   return new Phrase([{ text: String(value), variable: kind }]);
 }
