@@ -26,18 +26,22 @@ describe('fitted', () => {
   /** Builds a part with equal-length lines and a 5-character truncation notice. */
   const part = (lines: number, length: number, other: Partial<Part> = {}): Part => ({
     weight: 1,
-    around: 0,
+    fixedChars: 0,
     sizes: Array.from({ length: lines }, () => length),
     units: lines,
-    least: 0,
-    more: () => 5,
+    minUnits: 0,
+    noticeChars: () => 5,
     ...other,
   });
   /** Builds dummy text as long as the rendered answer would be. `frame` is the length of the fixed text around the parts. */
   const compose = (parts: readonly Part[], frame: (shown: readonly number[]) => number) => (shown: readonly number[]) => {
     const sizes = parts.map((each, index) => {
       const count = shown[index] ?? 0;
-      return each.around + each.sizes.slice(0, count).reduce((a, b) => a + b, 0) + (count < each.units ? each.more(count) : 0);
+      return (
+        each.fixedChars +
+        each.sizes.slice(0, count).reduce((a, b) => a + b, 0) +
+        (count < each.units ? each.noticeChars(count) : 0)
+      );
     });
     return { text: 'x'.repeat(frame(shown) + sizes.reduce((a, b) => a + b, 0)), shown };
   };
@@ -47,7 +51,7 @@ describe('fitted', () => {
     ['only whole units, leaving room for the note about the missing ones', 109, [part(10, 10)], 10, [9]],
     ['all of a small part beside a huge one', 100, [part(2, 10), part(50, 10)], 0, [2, 7]],
     ['more of the part with the higher weight', 100, [part(50, 10, { weight: 2 }), part(50, 10)], 0, [6, 3]],
-    ['the minimum, however little room there is', 30, [part(5, 40, { least: 1 }), part(5, 10)], 0, [1, 0]],
+    ['the minimum, however little room there is', 30, [part(5, 40, { minUnits: 1 }), part(5, 10)], 0, [1, 0]],
     ['the units that were built, and counts the others as missing', 1000, [part(10, 10, { units: 99 })], 0, [10]],
   ])('shows %s', (_, room, parts, frame, shown) => {
     expect(
@@ -60,7 +64,7 @@ describe('fitted', () => {
   });
 
   it('allows for the surrounding text, which grows when parts are truncated', () => {
-    const parts = [part(100, 10), part(100, 7, { weight: 3, around: 20 })];
+    const parts = [part(100, 10), part(100, 7, { weight: 3, fixedChars: 20 })];
     for (let room = 150; room < 2000; room += 37) {
       const draft = fitToBudget(
         parts,

@@ -8,15 +8,15 @@ export interface Part {
   /** This part's relative share of the available space if not everything fits. */
   readonly weight: number;
   /** Size of the fixed text around the rows or lines, such as a title or brackets. */
-  readonly around: number;
+  readonly fixedChars: number;
   /** The length of each row, line or entry. The list can stop at the last item that could possibly fit. */
   readonly sizes: readonly number[];
   /** The total number of rows, lines or entries. */
   readonly units: number;
   /** Minimum number of rows, lines or entries to show. */
-  readonly least: number;
+  readonly minUnits: number;
   /** Returns the length of the truncation notice if only `shown` items are included. The notice is longest when `shown` is 0. */
-  more(shown: number): number;
+  noticeChars(shown: number): number;
 }
 
 /** Builds rows, lines or entries until their total size exceeds `room`, so that a huge table is never rendered in full. */
@@ -67,26 +67,26 @@ export function fitToBudget<T extends { readonly text: string }>(
 function unitsWithin(room: number, parts: readonly Part[]): readonly number[] {
   const claims = parts.map((part) => {
     const full = sizeOf(part, part.sizes.length);
-    return { min: Math.min(full, sizeOf(part, Math.min(part.least, part.sizes.length))), full, weight: part.weight };
+    return { min: Math.min(full, sizeOf(part, Math.min(part.minUnits, part.sizes.length))), full, weight: part.weight };
   });
   const grants = allocate(room, claims);
   return parts.map((part, index) => unitsThatFit(part, grants[index] ?? 0));
 }
 
 function unitsThatFit(part: Part, room: number): number {
-  const { sizes, units, least } = part;
+  const { sizes, units, minUnits } = part;
   if (sizes.length === units && sizeOf(part, units) <= room) return units;
-  let size = part.around + part.more(0);
+  let size = part.fixedChars + part.noticeChars(0);
   const firstTooLong = sizes.findIndex((unitSize) => {
     size += unitSize;
     return size > room;
   });
-  return Math.max(firstTooLong < 0 ? sizes.length : firstTooLong, Math.min(least, sizes.length));
+  return Math.max(firstTooLong < 0 ? sizes.length : firstTooLong, Math.min(minUnits, sizes.length));
 }
 
 function sizeOf(part: Part, shown: number): number {
   const units = part.sizes.slice(0, shown).reduce((sum, size) => sum + size, 0);
-  return part.around + units + (shown < part.units ? part.more(shown) : 0);
+  return part.fixedChars + units + (shown < part.units ? part.noticeChars(shown) : 0);
 }
 
 /** The space that one part of an answer needs, in characters. */

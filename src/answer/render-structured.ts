@@ -104,11 +104,11 @@ function block(
   weight: number,
   sizes: readonly number[],
   value: (shown: number) => unknown,
-  { units = sizes.length, least = 0 }: { readonly units?: number; readonly least?: number } = {},
+  { units = sizes.length, minUnits = 0 }: { readonly units?: number; readonly minUnits?: number } = {},
 ): Block {
-  // `around` is the length of the key and brackets (`"key":[],`). `more` is the space to reserve in the answer's `shown` field in
+  // `fixedChars` is the length of the key and brackets (`"key":[],`). `noticeChars` is the space to reserve in the answer's `shown` field in
   // case the block is truncated.
-  return { key, weight, around: key.length + 6, sizes, units, least, more: () => key.length + 30, value };
+  return { key, weight, fixedChars: key.length + 6, sizes, units, minUnits, noticeChars: () => key.length + 30, value };
 }
 
 function listBlock<T>(
@@ -117,11 +117,11 @@ function listBlock<T>(
   items: readonly T[],
   total: number,
   build: (item: T) => unknown,
-  least = 0,
+  minUnits = 0,
 ): Block {
   const size = (value: unknown): number => jsonSize(value) + 1;
   const values = buildUpTo(total, items, build, size);
-  return block(key, weight, values.map(size), (count) => values.slice(0, count), { units: items.length, least });
+  return block(key, weight, values.map(size), (count) => values.slice(0, count), { units: items.length, minUnits });
 }
 
 function pairBlock(key: string, pairs: readonly Pair[]): Block {

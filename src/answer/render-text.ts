@@ -61,7 +61,7 @@ interface ListParts {
   /** Total number of lines, including any that are omitted. */
   readonly units?: number;
   /** Number of lines that are always shown. */
-  readonly least?: number;
+  readonly minUnits?: number;
   /** Returns the truncation notice that follows the first `shown` lines. */
   readonly more?: (shown: number) => string;
   /** Wraps the lines in a header and footer, whose combined length is `wrapping`. */
@@ -75,14 +75,14 @@ function lineSize(line: string): number {
 }
 
 function block(parts: ListParts): Block {
-  const { weight, head = [], lines, units = lines.length, least = 0, more, wrap = (all) => all, wrapping = 0 } = parts;
+  const { weight, head = [], lines, units = lines.length, minUnits = 0, more, wrap = (all) => all, wrapping = 0 } = parts;
   return {
     weight,
-    around: head.reduce((sum, line) => sum + lineSize(line), wrapping),
+    fixedChars: head.reduce((sum, line) => sum + lineSize(line), wrapping),
     sizes: lines.map(lineSize),
     units,
-    least,
-    more: (shown) => (more === undefined ? 0 : lineSize(more(shown))),
+    minUnits,
+    noticeChars: (shown) => (more === undefined ? 0 : lineSize(more(shown))),
     lines: (shown) => [...head, ...wrap(lines.slice(0, shown)), ...(more === undefined || shown === units ? [] : [more(shown)])],
   };
 }
@@ -121,7 +121,7 @@ function tableBlock(section: TableSection, title: readonly string[], limits: Lim
   const parts = { head: [...title, ...header], lines, units: rows.length };
   // A paged table needs no truncation notice, because the headline has the row counts. It always shows at least one row, so that
   // paging advances.
-  if (page !== undefined) return block({ ...parts, weight: WEIGHT.pagedTable, least: 1 });
+  if (page !== undefined) return block({ ...parts, weight: WEIGHT.pagedTable, minUnits: 1 });
   return block({ ...parts, weight: WEIGHT.section, more: truncationLine(rows.length) });
 }
 
@@ -268,7 +268,7 @@ export function renderText(sections: readonly Section[], answer: OutsideSections
   const next = labelledBlock(LABELS.next, answer.next?.map(String) ?? [], limits);
   // The `Not checked:` line lists all expected gaps, so it gets twice the usual length.
   const lastLine = notCheckedLine === undefined ? [] : [oneLine(notCheckedLine, 2 * limits.footer)];
-  const notChecked = block({ weight: WEIGHT.notes, lines: lastLine, more: () => `${LABELS.standing}: 1 more, not shown` });
+  const notChecked = block({ weight: WEIGHT.notes, lines: lastLine, more: () => `${LABELS.notChecked}: 1 more, not shown` });
   const blocks = [...bodies, problems, hidden, notes, next, notChecked];
 
   const unfinishedLine = unfinished === undefined ? [] : [`${LABELS.note}: ${unfinishedNotice(unfinished.why, limits.footer)}`];

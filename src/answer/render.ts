@@ -46,6 +46,6 @@ function renderPage<O extends OutputSpec>(output: O, page: Answer<O>, options: R
   if (options.form === 'text') return { text: renderText(sections, answer, options) };
   // An expected gap without a `why` doesn't show in `coverage_why`, so it becomes a note.
   const unlisted = (answer.gaps.expectedGaps ?? []).filter(({ why }) => why === undefined).flatMap(({ what }) => what ?? []);
-  const notes = unlisted.length === 0 ? answer.notes : [...(answer.notes ?? []), `${LABELS.standing}: ${unlisted.join(', ')}.`];
+  const notes = unlisted.length === 0 ? answer.notes : [...(answer.notes ?? []), `${LABELS.notChecked}: ${unlisted.join(', ')}.`];
   return renderStructured(sections, { ...answer, notes }, options);
 }

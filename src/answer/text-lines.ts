@@ -10,14 +10,14 @@ export const LABELS = {
   redacted: 'Redacted',
   note: 'Note',
   next: 'Next',
-  standing: 'Not checked',
+  notChecked: 'Not checked',
 } as const;
 
 /** The beginnings of the lines that this program writes itself, as patterns. */
 const OWN_BEGINNINGS = [
   '##', // a section's title
   `(?:${Object.values(LABELS).join('|')}|Needs)[\\s*_]{0,8}[:：]`, // Next:
-  `(?:${LABELS.problem}|${LABELS.standing}|Error) \\(`, // Error (timeout)
+  `(?:${LABELS.problem}|${LABELS.notChecked}|Error) \\(`, // Error (timeout)
   '\\.\\.\\. \\d', // ... 5 of 9 shown
   '\\(empty\\)',
   '</?upstream-text', // the delimiter around text from the cluster
@@ -46,7 +46,7 @@ export function withoutCursor(text: string): string {
 
 /** Whether the line is one of those that follow the sections. */
 export function isLabelledLine(line: string): boolean {
-  const hasQualifier = [LABELS.problem, LABELS.standing].some((label) => line.startsWith(`${label} (`));
+  const hasQualifier = [LABELS.problem, LABELS.notChecked].some((label) => line.startsWith(`${label} (`));
   return hasQualifier || Object.values(LABELS).some((label) => line.startsWith(`${label}:`));
 }
 

@@ -109,7 +109,7 @@ function buildNotCheckedLine(expectedGaps: readonly ExpectedGap[]): string | und
   const listNames = (gaps: readonly ExpectedGap[]): string => unique(gaps.flatMap(({ what }) => what ?? [])).join('; ');
   const byLimits = listNames(expectedGaps.filter(({ isOfToken }) => !isOfToken));
   const byToken = listNames(expectedGaps.filter(({ isOfToken }) => isOfToken));
-  if (byToken === '') return byLimits === '' ? undefined : `${LABELS.standing}: ${byLimits}.`;
-  if (byLimits === '') return `${LABELS.standing} (hidden from this token): ${byToken}.`;
-  return `${LABELS.standing}: ${byLimits}. Hidden from this token: ${byToken}.`;
+  if (byToken === '') return byLimits === '' ? undefined : `${LABELS.notChecked}: ${byLimits}.`;
+  if (byLimits === '') return `${LABELS.notChecked} (hidden from this token): ${byToken}.`;
+  return `${LABELS.notChecked}: ${byLimits}. Hidden from this token: ${byToken}.`;
 }

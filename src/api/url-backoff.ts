@@ -7,21 +7,21 @@ export interface UrlBackoff {
   /** Indices to try, best first. Includes every URL, so that a request fails only if all entry nodes fail. */
   order(): readonly number[];
   /** True if this URL failed recently and is still in its back-off period. */
-  isResting(index: number): boolean;
+  isBackingOff(index: number): boolean;
   url(index: number): string;
   failed(index: number): void;
   worked(index: number): void;
 }
 
 export function createUrlBackoff(urls: readonly string[], now: () => number): UrlBackoff {
-  const backoffs = urls.map(() => ({ restUntil: 0, restMs: INITIAL_BACKOFF_MS }));
-  const isResting = (index: number): boolean => (backoffs[index]?.restUntil ?? 0) > now();
+  const backoffs = urls.map(() => ({ endsAt: 0, nextDelayMs: INITIAL_BACKOFF_MS }));
+  const isBackingOff = (index: number): boolean => (backoffs[index]?.endsAt ?? 0) > now();
   return {
     order() {
       const indices = urls.map((_, i) => i);
-      return [...indices.filter((i) => !isResting(i)), ...indices.filter(isResting)];
+      return [...indices.filter((i) => !isBackingOff(i)), ...indices.filter(isBackingOff)];
     },
-    isResting,
+    isBackingOff,
     url(index) {
       const url = urls[index];
       if (url === undefined) throw new Error(`no base URL ${index}`);
@@ -32,15 +32,15 @@ export function createUrlBackoff(urls: readonly string[], now: () => number): Ur
       if (backoff === undefined) return;
       const time = now();
       // When a node dies, many requests fail together; they count as one failure.
-      if (backoff.restUntil > time) return;
-      backoff.restUntil = time + backoff.restMs;
-      backoff.restMs = Math.min(backoff.restMs * 2, MAX_BACKOFF_MS);
+      if (backoff.endsAt > time) return;
+      backoff.endsAt = time + backoff.nextDelayMs;
+      backoff.nextDelayMs = Math.min(backoff.nextDelayMs * 2, MAX_BACKOFF_MS);
     },
     worked(index) {
       const backoff = backoffs[index];
       if (backoff !== undefined) {
-        backoff.restUntil = 0;
-        backoff.restMs = INITIAL_BACKOFF_MS;
+        backoff.endsAt = 0;
+        backoff.nextDelayMs = INITIAL_BACKOFF_MS;
       }
     },
   };
