@@ -278,8 +278,8 @@ function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number
  */
 function stillMatters({ kind, copy }: Flaw, copies: readonly BackupCopy[], now: number): boolean {
   if (kind === 'verification' || kind === 'shrunk') return true;
-  const newestSound = copies.find((other) => other.storage === copy.storage && whyUnusable(other, now) === undefined);
-  return (newestSound?.time ?? 0) <= (copy.time ?? 0);
+  const newestUsable = copies.find((other) => other.storage === copy.storage && whyUnusable(other, now) === undefined);
+  return (newestUsable?.time ?? 0) <= (copy.time ?? 0);
 }
 
 /** What may keep a guest's jobs from backing it up, the likeliest first. Only an overdue job explains a missing backup. */

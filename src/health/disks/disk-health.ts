@@ -101,7 +101,7 @@ export function measuredSigns({ smart }: Disk): readonly string[] {
 }
 
 /** Counters that prove no failure, but can explain a symptom. `from` is the lowest count worth showing. */
-const ODD_COUNTERS: readonly { readonly named: RegExp; readonly from: number }[] = [
+const SYMPTOM_COUNTERS: readonly { readonly named: RegExp; readonly from: number }[] = [
   { named: /^(?:Command_Timeout|Spin_Retry_Count|Calibration_Retry_Count|End-to-End_Error|Runtime_Bad_Block)$/i, from: 1 },
   { named: /^(?:Program|Erase)_Fail_(?:Cnt|Count)|^Reallocated_Event_Count$|^SATA_(?:Phy_Error|Downshift|Interfac)/i, from: 1 },
   { named: /^(?:Warning|Critical) +Comp\. Temperature Time$|^Thermal Temp\. \d Transition Count$/i, from: 1 },
@@ -116,7 +116,7 @@ const ODD_COUNTERS: readonly { readonly named: RegExp; readonly from: number }[]
  */
 export function oddCounters(disk: Disk): readonly string[] {
   const highCounters = [...rawValuesOf(disk.smart)]
-    .filter(([name, raw]) => ODD_COUNTERS.some(({ named, from }) => named.test(name) && parseCount(raw) >= from))
+    .filter(([name, raw]) => SYMPTOM_COUNTERS.some(({ named, from }) => named.test(name) && parseCount(raw) >= from))
     .map(([name, raw]) => `${name.replace(/ +/g, ' ')} ${raw}`);
   const packed = packedCounters(disk.smart).map(
     ({ name, raw = '' }) => `${name} 0x${parseCount(raw).toString(16)} (not a count)`,

@@ -16,25 +16,28 @@ export interface Wear {
 /** The percentages of life left that an attribute can stand for: none if it says nothing, two if it can be read both ways. */
 type Meanings = readonly number[];
 
-type Figures = Readonly<ReturnType<typeof figuresOf>>;
+type AttributeValues = Readonly<ReturnType<typeof parseValues>>;
 
 /**
  * How to interpret each wear attribute. By id and smartctl's name, as in `177 Wear_Leveling_Count`. The first row that
  * matches decides.
  */
-const WEAR_ATTRIBUTES: readonly (readonly [RegExp, (figures: Figures) => Meanings])[] = [
-  [/^230 (?:Media_Wearout_Indicator|Perc_Write\/Erase_Count)$/, usedInRawBytes],
-  [/^202 Percent_Lifetime_Remain$|(?:Life|Lifetime)_Used%?$/, usedInRaw],
-  [/ Wear_Leveling_Count$/, leftInValue],
-  [/ Media_Wearout_Indicator$/, leftInValueOrMirrored],
+const WEAR_ATTRIBUTES: readonly (readonly [RegExp, (values: AttributeValues) => Meanings])[] = [
+  [/^230 (?:Media_Wearout_Indicator|Perc_Write\/Erase_Count)$/, fromEncodedLifeUsed],
+  [/^202 Percent_Lifetime_Remain$|(?:Life|Lifetime)_Used%?$/, fromRawLifeUsed],
+  [/ Wear_Leveling_Count$/, fromNormalised],
+  [/ Media_Wearout_Indicator$/, fromNormalisedOrMirrored],
   // With a threshold, the value counts, and the raw value may hold flags.
-  [/ SSD_Life_Left$/, (figures) => (figures.hasThreshold ? leftInValue(figures) : leftInEither(figures))],
-  [/(?:Life|Lifetime)_(?:Left|Remain)|Remaining_Life/, leftInEither],
-  [/^(?:202|231) Unknown_SSD_Attribute$/, leftIfUnmistakable],
+  [/ SSD_Life_Left$/, (values) => (values.hasThreshold ? fromNormalised(values) : fromNormalisedOrRaw(values))],
+  [/(?:Life|Lifetime)_(?:Left|Remain)|Remaining_Life/, fromNormalisedOrRaw],
+  [/^(?:202|231) Unknown_SSD_Attribute$/, fromUnnamedAttribute],
 ];
 
 /** The attributes whose raw value says how often the flash has been erased, the more exact first. */
-const ERASE_COUNTS = [/^(?:Max)?(?:Avg|Ave|Average)_?(?:Block-|Write\/|Program\/)?(?:Erase|PE)_C/, /^Wear_Leveling_Count$/];
+const ERASE_COUNTER_NAMES = [
+  /^(?:Max)?(?:Avg|Ave|Average)_?(?:Block-|Write\/|Program\/)?(?:Erase|PE)_C/,
+  /^Wear_Leveling_Count$/,
+];
 
 /** Hardly any flash is rated for fewer erase cycles. On all flash but SLC, this many use up more than 1% of its life. */
 const FEWEST_RATED_CYCLES = 500;
@@ -47,7 +50,7 @@ export function weighWear({ type, smart, lifeLeft }: Disk): Wear {
   if (smart === undefined) return { lifeLeft: type === 'ssd' ? undefined : lifeLeft, undecided: [] };
   const wearAttributes = smart.attributes.flatMap((attribute) => {
     const meaningsOf = WEAR_ATTRIBUTES.find(([pattern]) => pattern.test(`${attribute.id} ${attribute.name}`))?.[1];
-    return meaningsOf === undefined ? [] : [{ attribute, meanings: meaningsOf(figuresOf(attribute)) }];
+    return meaningsOf === undefined ? [] : [{ attribute, meanings: meaningsOf(parseValues(attribute)) }];
   });
   // NVMe and SAS disks report one standard figure.
   if (wearAttributes.length === 0) return { lifeLeft: lifeLeft ?? smart.lifeLeft, undecided: [] };
@@ -59,11 +62,11 @@ export function weighWear({ type, smart, lifeLeft }: Disk): Wear {
 
 /** For example, `wear unknown: SSD_Life_Left 5 (raw 95)`. Undefined if there is no doubt to show. */
 export function undecidedWearText({ undecided }: Wear): string | undefined {
-  const figures = undecided.map(({ name, value, raw }) => `${name} ${value ?? '?'} (raw ${raw ?? '?'})`);
-  return figures.length === 0 ? undefined : `wear unknown: ${figures.join(' and ')}`;
+  const attributeTexts = undecided.map(({ name, value, raw }) => `${name} ${value ?? '?'} (raw ${raw ?? '?'})`);
+  return attributeTexts.length === 0 ? undefined : `wear unknown: ${attributeTexts.join(' and ')}`;
 }
 
-function figuresOf({ value, raw = '', threshold }: SmartAttribute) {
+function parseValues({ value, raw = '', threshold }: SmartAttribute) {
   return {
     /** The normalised value. */
     value: Number(value),
@@ -79,7 +82,7 @@ function figuresOf({ value, raw = '', threshold }: SmartAttribute) {
  * Takes the normalised value as the life left. An attribute that the firmware doesn't use often stays at 0, so that value
  * can also mean a new drive.
  */
-function leftInValue({ value, hasThreshold }: Figures): Meanings {
+function fromNormalised({ value, hasThreshold }: AttributeValues): Meanings {
   if (value === 0 && !hasThreshold) return [0, 100];
   return value <= 100 ? [value] : [];
 }
@@ -88,29 +91,29 @@ function leftInValue({ value, hasThreshold }: Figures): Meanings {
  * Like `leftInValue`, unless the normalised and raw values add up to 100. One is then the life used and the other the life
  * left, and which is which depends on the firmware.
  */
-function leftInValueOrMirrored(figures: Figures): Meanings {
+function fromNormalisedOrMirrored(figures: AttributeValues): Meanings {
   const { value, raw, hasThreshold } = figures;
   const isMirrored = !hasThreshold && raw > 0 && value < 100 && Math.abs(value + raw - 100) <= 2;
-  return isMirrored ? [value, Math.min(raw, 100)] : leftInValue(figures);
+  return isMirrored ? [value, Math.min(raw, 100)] : fromNormalised(figures);
 }
 
 /**
  * Takes the life left from the normalised or the raw value. Many controllers keep the value at 100 or 0, and count down in
  * the raw value. There, 0 and 1 may be a new drive's life used.
  */
-function leftInEither(figures: Figures): Meanings {
+function fromNormalisedOrRaw(figures: AttributeValues): Meanings {
   const { value, raw } = figures;
   if (value === 100 && raw <= 1) return [raw, 100];
   if (value === 100 && raw <= 100) return [raw];
-  return value === 0 && raw > 1 && raw <= 100 ? [0, raw] : leftInValueOrMirrored(figures);
+  return value === 0 && raw > 1 && raw <= 100 ? [0, raw] : fromNormalisedOrMirrored(figures);
 }
 
 /**
  * Interprets attributes 202 and 231 if smartctl has no name for them. They usually hold the life left, but without a name to
  * confirm that, only a value with a threshold can raise an alarm.
  */
-function leftIfUnmistakable(figures: Figures): Meanings {
-  if (figures.hasThreshold) return leftInValue(figures);
+function fromUnnamedAttribute(figures: AttributeValues): Meanings {
+  if (figures.hasThreshold) return fromNormalised(figures);
   return figures.value >= figures.raw && figures.raw > 50 && figures.value <= 100 ? [figures.raw] : [];
 }
 
@@ -118,18 +121,18 @@ function leftIfUnmistakable(figures: Figures): Meanings {
  * Interprets an attribute whose raw value is the life used. The raw value goes on past 100, while the normalised one stops
  * or wraps around.
  */
-function usedInRaw(figures: Figures): Meanings {
+function fromRawLifeUsed(figures: AttributeValues): Meanings {
   const { value, raw } = figures;
   const hasPassedTheEnd = raw >= 100 && (value <= 1 || (value + raw) % 256 === 100);
   if (hasPassedTheEnd) return [0];
-  return value === 100 && raw < 100 ? [100 - raw] : leftInValue(figures);
+  return value === 100 && raw < 100 ? [100 - raw] : fromNormalised(figures);
 }
 
 /**
  * Interprets a raw value that encodes the life used. That is the upper byte of a word, in hexadecimal (`0x050000000000` is
  * 5%) or as three words (`0 0 1280`); as one number, it is in hundredths of a percent (`500`).
  */
-function usedInRawBytes({ raw, rawText }: Figures): Meanings {
+function fromEncodedLifeUsed({ raw, rawText }: AttributeValues): Meanings {
   const hex = /^0x([\da-f]{2})[\da-f]{10}$/i.exec(rawText)?.[1];
   const word = /^\d+ \d+ (\d+)$/.exec(rawText)?.[1];
   const usedPercentages = [Number(`0x${hex}`), Number(word) / 256, raw < 2 ** 16 ? raw / 100 : NaN];
@@ -137,7 +140,7 @@ function usedInRawBytes({ raw, rawText }: Figures): Meanings {
 }
 
 function eraseCycles(attributes: readonly SmartAttribute[]): number | undefined {
-  const [counter] = ERASE_COUNTS.flatMap((pattern) => attributes.filter(({ name }) => pattern.test(name)));
+  const [counter] = ERASE_COUNTER_NAMES.flatMap((pattern) => attributes.filter(({ name }) => pattern.test(name)));
   const cycles = Number.parseInt(counter?.raw ?? '', 10);
   // A larger number is several counts in one.
   return cycles < 2 ** 24 ? cycles : undefined;

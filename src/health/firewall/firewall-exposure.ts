@@ -173,10 +173,10 @@ function nodeExposureFindings(
 /** Returns one fault for each service and interface. `same` holds its openings, because several rules can open the same port. */
 function groupIntoFaults(openings: readonly Opening[]) {
   const ifaceText = ({ rule: { iface } }: Opening): string => (iface === undefined ? '' : ` on ${iface}`);
-  return [...groupBy(openings, (opening) => opening.what + ifaceText(opening))].map(([fault, same]) => {
-    const [first] = same;
+  return [...groupBy(openings, (opening) => opening.what + ifaceText(opening))].map(([fault, faultOpenings]) => {
+    const [first] = faultOpenings;
     const { macro = first.what, source } = first.rule;
     const ipSetText = source?.startsWith('+') ? ` through ${source}` : '';
-    return { fault, same, evidence: `${macro}${ifaceText(first)}${ipSetText} from anywhere` };
+    return { fault, same: faultOpenings, evidence: `${macro}${ifaceText(first)}${ipSetText} from anywhere` };
   });
 }

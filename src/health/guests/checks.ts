@@ -254,8 +254,8 @@ function explainIoError(
   map: FactData['storageMap'] | undefined,
 ): Pick<Finding, 'evidence' | 'causedBy'> {
   const disks = detail?.config?.disks.filter(({ kind }) => kind === 'disk') ?? [];
-  const footings = map === undefined ? [] : disks.map((disk) => findBackingStore(map, node, disk));
-  const places = [...new Set(footings.map(footingText))].filter(Boolean);
+  const backingStores = map === undefined ? [] : disks.map((disk) => findBackingStore(map, node, disk));
+  const places = [...new Set(backingStores.map(backingStoreText))].filter(Boolean);
   const onStorages = (check: CheckId): Cause[] => disks.flatMap(({ storage }) => (storage ? [{ check, storage, node }] : []));
   const thinPools = (map?.definitions ?? [])
     .filter(({ storage, thinpool }) => thinpool !== undefined && disks.some((disk) => disk.storage === storage))
@@ -274,7 +274,7 @@ function explainIoError(
 }
 
 /** Describes what a disk is on, e.g. `local-lvm (volume group pve on /dev/sda3)`. */
-function footingText({ storage, pool, devices }: BackingStore): string {
+function backingStoreText({ storage, pool, devices }: BackingStore): string {
   if (pool === undefined) return storage ?? devices.join();
   const base = devices.length === 1 ? `${pool.kind} ${pool.name} on ${devices.join()}` : `${pool.kind} ${pool.name}`;
   return storage === undefined ? base : `${storage} (${base})`;

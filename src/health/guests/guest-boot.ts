@@ -46,12 +46,12 @@ export const startAtBootCheck = defineCheck({
       if (guest.status !== 'running' || startsByItself(config, guest)) return undefined;
       const { uptime = 0, node } = guest;
       const evidence = `onboot is off, though it has run for ${formatDuration(uptime)}`;
-      const tenure = classifyUptime(guest, nodes);
-      if (tenure === 'permanent') return evidence;
+      const uptimeClass = classifyUptime(guest, nodes);
+      if (uptimeClass === 'permanent') return evidence;
 
       const onSameNode = byNode.get(node) ?? [];
       const comparable = onSameNode.length > 1 ? onSameNode : running;
-      if (tenure === 'with its node' && !isDesktop(config) && othersStartAtBoot(comparable))
+      if (uptimeClass === 'with its node' && !isDesktop(config) && othersStartAtBoot(comparable))
         return `${evidence}, nearly as long as ${node}, and most other guests start at boot`;
       return { evidence: 'onboot is off', severity: 'info' };
     });

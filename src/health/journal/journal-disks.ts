@@ -182,8 +182,10 @@ function targetOf(node: string, { device, faults }: DeviceErrors): FindingTarget
 
 /** The state of the array or file system that the device is, holds or was a member of. */
 function findRelatedState({ device, faults }: DeviceErrors, states: readonly StateFinding[]): StateFinding | undefined {
-  const containers = faults.flatMap(({ array, label }) => array ?? label ?? []);
-  const namedState = states.find((state) => containers.includes(state.device) || withoutPartition(state.device) === device);
+  const arraysAndFileSystems = faults.flatMap(({ array, label }) => array ?? label ?? []);
+  const namedState = states.find(
+    (state) => arraysAndFileSystems.includes(state.device) || withoutPartition(state.device) === device,
+  );
   // A member that an array leaves out at its start is logged without the array's name.
   const leftOut = faults.find(({ kind, array }) => kind === 'raid-member' && array === undefined);
   return (

@@ -50,7 +50,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
   const budget = await chooseBudget(call, { ...scope, deep }, [...checks, ...causeChecks]);
   const factNames = await chooseFacts(call, checks, causeChecks);
 
-  const [accepted, { base: currentBase, facts, scan, reused: remembered }] = await Promise.all([
+  const [accepted, { base: currentBase, facts, scan, reused }] = await Promise.all([
     readAcceptedEntries(call, base.inventory),
     readHealthFacts(deep ? { ...call, readsAll: true } : call, factNames, {
       ...scope,
@@ -84,7 +84,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
     inventory,
     facts,
     scan,
-    reused: remembered,
+    reused,
     verdict,
     gaps,
     outages,

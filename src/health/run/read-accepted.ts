@@ -64,7 +64,7 @@ interface Outcome {
 }
 
 const HIDDEN_REASON = 'hidden, because the entry may also concern another cluster';
-const HIDDEN_FAULT = "the server's log says why";
+const HIDDEN_FILE_ERROR = "the server's log says why";
 
 /**
  * Leaves out what isn't the caller's to see. An entry that doesn't name the caller's cluster may concern another, and any entry can
@@ -94,6 +94,6 @@ export function hideForeignEntries({ session, lacksClusters }: Call, outcome: Ou
         skipped: skipped.filter(canBeShown),
       },
     },
-    acceptedFileError: acceptedFileError && HIDDEN_FAULT,
+    acceptedFileError: acceptedFileError && HIDDEN_FILE_ERROR,
   };
 }

@@ -35,17 +35,17 @@ export const sameDisksCheck = defineCheck({
       const [target] = targets;
       if (config === undefined || target === undefined) return [];
       const diskStorages = listBackedUpDisks(config).map(({ storage }) => storage);
-      const sharedStorage = diskStorages.find((storage) =>
+      const guestStorage = diskStorages.find((storage) =>
         targets.every((jobTarget) => sharesDisk(map, node, jobTarget, storage)),
       );
-      if (sharedStorage === undefined) return [];
+      if (guestStorage === undefined) return [];
       const recentCopies = coverage.get(vmid)?.good.filter((copy) => isRecent(copy, guest, jobs, context.now)) ?? [];
-      const hasOtherCopy = recentCopies.some(({ storage }) => !sharesDisk(map, node, storage, sharedStorage));
+      const hasOtherCopy = recentCopies.some(({ storage }) => !sharesDisk(map, node, storage, guestStorage));
       return [
         {
           on: { ...onStorage(target), vmids: [vmid] },
           fault: String(vmid),
-          evidence: `no job saves these guests away from the disks of ${sharedStorage}: ${vmid}`,
+          evidence: `no job saves these guests away from the disks of ${guestStorage}: ${vmid}`,
           severity: hasOtherCopy || usageOf(guest, config) === 'off' ? 'info' : 'warning',
         },
       ];

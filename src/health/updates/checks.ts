@@ -99,10 +99,15 @@ export const updateChecks: readonly Check[] = [
       [...subscriptions].flatMap(([node, { status, message }]): Finding[] => {
         if (!['expired', 'invalid', 'suspended'].includes(status)) return [];
         const sources = repositories?.get(node)?.repositories;
-        const usesOtherRepository = sources !== undefined && enterpriseSources(sources).length === 0;
+        const hasNoEnterpriseSource = sources !== undefined && enterpriseSources(sources).length === 0;
         const evidence = message === undefined ? status : `${status}: ${message}`;
         return [
-          { on: onNode(node), happened: `Subscription ${status}`, evidence, severity: usesOtherRepository ? 'info' : 'warning' },
+          {
+            on: onNode(node),
+            happened: `Subscription ${status}`,
+            evidence,
+            severity: hasNoEnterpriseSource ? 'info' : 'warning',
+          },
         ];
       }),
   }),
