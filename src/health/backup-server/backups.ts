@@ -169,7 +169,7 @@ function unfinishedFindings(verdict: GroupVerdict, context: ServerCheckContext):
       reason: failedTask?.status,
       causedBy: [
         ...causedBySpace(group.datastore, [failedTask?.status]),
-        { check: 'PBS-D01', on: group.datastore, fault: 'emptied' },
+        { check: 'PBS-D01', on: group.datastore, fault: 'emptied' }, // The datastore has lost backups
       ],
     },
   ];

@@ -56,6 +56,7 @@ export const damageChecks: readonly ServerCheck[] = [
             place: worstFirst[0]?.group,
             evidence: `says OK, but ${shortList(names, 3)} failed`,
             severity: isPast ? 'info' : 'warning',
+            // The damaged backups themselves.
             causedBy: related(...names.map((on) => ({ check: 'PBS-V01', on }) as const)),
           },
         ];

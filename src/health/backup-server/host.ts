@@ -58,6 +58,7 @@ export const hostChecks: readonly ServerCheck[] = [
           on: '',
           evidence: `${Math.round(percent)}% of ${formatBytes(total)}`,
           severity: isCritical ? 'critical' : 'warning',
+          // A datastore on the root file system is filling up.
           causedBy: datastoresOnRoot.map(({ datastore }) => ({ check: 'PBS-D03', on: datastore })),
         },
       ];

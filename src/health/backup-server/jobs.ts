@@ -230,7 +230,7 @@ function filteredOutFindings(report: ServerReport): readonly ServerFinding[] {
       members.map(({ name }) => name),
       8,
     )}`,
-    causedBy: related({ check: 'PBS-S02', on: jobName(members[0].job) }),
+    causedBy: related({ check: 'PBS-S02', on: jobName(members[0].job) }), // The job can't start
     next: suggestCall('list_backup_snapshots', 'state=uncopied'),
   }));
 }

@@ -128,7 +128,7 @@ export const backupJobChecks: readonly Check[] = [
             on: onJob(job, guests),
             evidence: nodeExists ? `${node} is ${status}` : `${node} does not exist`,
             severity: missesNoGuest ? 'info' : 'warning',
-            causedBy: [{ check: 'PVE-Q02', node }],
+            causedBy: [{ check: 'PVE-Q02', node }], // Node offline
           },
         ];
       }),
@@ -145,11 +145,14 @@ export const backupJobChecks: readonly Check[] = [
     needs: ['jobs', 'allGuests'],
     unknown: ({ jobs }) => jobs.filter(({ enabled, unknown }) => enabled && unknown !== undefined).map((job) => onJob(job)),
     judge: ({ jobs, allGuests }) =>
-      jobs.flatMap((job) =>
-        job.enabled && allGuests.every((guest) => jobSelects(job, guest) === false)
-          ? [{ on: onJob(job), evidence: `it selects ${selectionText(job)}`, causedBy: causedByJob(job, 'PVE-B05', 'PVE-B07') }]
-          : [],
-      ),
+      jobs
+        .filter((job) => job.enabled && allGuests.every((guest) => jobSelects(job, guest) === false))
+        .map((job) => ({
+          on: onJob(job),
+          evidence: `it selects ${selectionText(job)}`,
+          // The job's guests don't exist, or its node isn't online.
+          causedBy: causedByJob(job, 'PVE-B05', 'PVE-B07'),
+        })),
   }),
   failingJobCheck,
 ];

@@ -7,7 +7,9 @@ import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { servesBackups } from '../../models/backups/exclusion-reasons.ts';
 import { findNearMiss, nearMissText } from '../../models/backups/near-miss.ts';
 import { jobCoverage, undecidedJob, unknownJobText } from '../../pve/backups/job-coverage.ts';
+import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { targetStoragesOf } from '../../pve/backups/read-jobs.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
@@ -40,38 +42,12 @@ export const withoutJobChecks: readonly Check[] = [
       const targetNames = new Set(jobs.filter((job) => job.enabled).flatMap(targetStoragesOf));
       const targets = definitions.filter(({ storage }) => targetNames.has(storage));
       return jobCoverage(jobs, guests).uncovered.map((guest) => {
-        const backups = coverage.get(guest.vmid);
-        const { runs = [], dump } = backups ?? {};
         const config = details?.get(guest.vmid)?.config;
-        const isOff = usageOf(guest, config) === 'off';
-        // The jobs could only back up a guest that serves their storages to itself.
         const servesTargets =
           config !== undefined &&
           targets.length > 0 &&
           targets.every((target) => servesBackups(guest, config, [target], facts.guestAddresses));
-        // A near miss is why a job that almost selects the guest doesn't, such as an exclusion.
-        const nearMiss = findNearMiss(jobs, guest, backups?.good[0]);
-        // An exclusion that has stopped a guest's backups may have been meant for one night, or for an earlier guest.
-        const wasBackedUp = (backups?.copies[0] ?? backups?.others[0] ?? runs.find(({ ok }) => ok)) !== undefined;
-        const isExcludedOnPurpose = nearMiss?.why === 'excluded' && !wasBackedUp;
-        const mayHaveUnreadBackups = !backups?.isAllRead && !backups?.isByLogs;
-        const reasons = [
-          isOff && 'switched off',
-          servesTargets && "it serves the jobs' storage",
-          nearMiss && nearMissText(nearMiss, guest),
-          dump === undefined
-            ? backups && lastBackupText(backups)
-            : `saved outside the storages ${formatDuration(context.now - dump.time)} ago`,
-          isExcludedOnPurpose && mayHaveUnreadBackups && 'not every storage was read, so it may have had backups',
-        ];
-        return {
-          on: onGuest(guest),
-          evidence: reasons.filter(Boolean).join('; ') || 'not selected by any enabled job',
-          severity: isOff || servesTargets || isExcludedOnPurpose || backups?.isRecent ? 'info' : 'warning',
-          remark: servesTargets
-            ? 'a job could only back it up to itself, so give it one that writes to another storage'
-            : undefined,
-        };
+        return unselectedGuestFinding({ guest, config, backups: coverage.get(guest.vmid), servesTargets }, jobs, context.now);
       });
     },
   }),
@@ -110,6 +86,47 @@ export const withoutJobChecks: readonly Check[] = [
   }),
 ];
 
+/** A guest that no enabled job selects. */
+interface UnselectedGuest {
+  readonly guest: Guest;
+  readonly config: GuestConfig | undefined;
+  /** Undefined if the backups couldn't be judged. */
+  readonly backups: GuestCoverage | undefined;
+  /** True if the guest is itself the server of every storage that the jobs write to. */
+  readonly servesTargets: boolean;
+}
+
+function unselectedGuestFinding(unselected: UnselectedGuest, jobs: readonly BackupJob[], now: number): Finding {
+  const { guest, config, backups, servesTargets } = unselected;
+  const isOff = usageOf(guest, config) === 'off';
+  // A near miss is a job that would select the guest but for one setting, such as an exclusion.
+  const nearMiss = findNearMiss(jobs, guest, backups?.good[0]);
+  // An exclusion that has stopped a guest's backups may have been meant for one night, or for an earlier guest.
+  const isExcludedOnPurpose = nearMiss?.why === 'excluded' && !wasEverBackedUp(backups);
+  const isExcused = isOff || servesTargets || isExcludedOnPurpose || backups?.isRecent === true;
+
+  const mayHaveUnreadBackups = !backups?.isAllRead && !backups?.isByLogs;
+  const clauses = [
+    isOff && 'switched off',
+    servesTargets && "it serves the jobs' storage",
+    nearMiss && nearMissText(nearMiss, guest),
+    backups && lastBackupText(backups, now),
+    isExcludedOnPurpose && mayHaveUnreadBackups && 'not every storage was read, so it may have had backups',
+  ];
+  return {
+    on: onGuest(guest),
+    evidence: clauses.filter(Boolean).join('; ') || 'not selected by any enabled job',
+    severity: isExcused ? 'info' : 'warning',
+    remark: servesTargets ? 'a job could only back it up to itself, so give it one that writes to another storage' : undefined,
+  };
+}
+
+/** Whether a backup or a successful run is known. The backups of earlier guests with this VMID (`others`) count too. */
+function wasEverBackedUp(backups: GuestCoverage | undefined): boolean {
+  if (backups === undefined) return false;
+  return backups.copies.length > 0 || backups.others.length > 0 || backups.runs.some(({ ok }) => ok);
+}
+
 /**
  * Returns one finding for all guests, unless something else saves some of them. Each guest in use that it misses is then a
  * fault of its own, graded like one that no job selects.
@@ -137,7 +154,9 @@ function findingsWithoutAnyJob(
   }));
 }
 
-function lastBackupText({ good, age, allowed, isRecent, others, isAllRead, isByLogs, runs }: GuestCoverage): string {
+function lastBackupText(backups: GuestCoverage, now: number): string {
+  const { dump, good, age, allowed, isRecent, others, isAllRead, isByLogs, runs } = backups;
+  if (dump !== undefined) return `saved outside the storages ${formatDuration(now - dump.time)} ago`;
   const overdue = isRecent || allowed === undefined ? '' : `, should be under ${formatDuration(allowed)} by its earlier schedule`;
   if (good.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old${overdue}`;
   if (isByLogs && runs.some(({ ok }) => ok)) return 'none of its logged backups is known to be left on an available storage';

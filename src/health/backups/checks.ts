@@ -231,7 +231,7 @@ function firstRunOverrides(coverage: GuestCoverage): Partial<Finding> {
   const last = age === undefined ? 'no backup was found' : `its last backup is ${formatDuration(age)} old`;
   return {
     severity: 'warning',
-    formerCheck: 'PVE-B01',
+    formerCheck: 'PVE-B01', // Guest not in any backup job
     happened: "Guest waiting for its backup job's first run",
     headline: "Guest <label> has no recent backup until its job's next run",
     evidence: `${waitingText(coverage)}; ${last}`,

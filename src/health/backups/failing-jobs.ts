@@ -25,9 +25,9 @@ const CRITICAL_STREAK = 3;
 
 /** The checks that find the cause of a guest's failure, by what its log says. */
 const CAUSES: readonly { readonly says: RegExp; readonly check: CheckId }[] = [
-  { says: /\bis locked\b/, check: 'PVE-G01' },
-  { says: /\bowner check failed\b/, check: 'PBS-J04' },
-  { says: /\bvolume '.*' does not exist/, check: 'PVE-G30' },
+  { says: /\bis locked\b/, check: 'PVE-G01' }, // Stale lock
+  { says: /\bowner check failed\b/, check: 'PBS-J04' }, // Backups have another owner
+  { says: /\bvolume '.*' does not exist/, check: 'PVE-G30' }, // VM can't start
 ];
 
 interface JobFacts {

@@ -43,12 +43,8 @@ export function coverageByVmid(
 ): ReadonlyMap<number, GuestCoverage> {
   const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
   if (!backups || !jobs || !guests || !nodes || !definitions) return new Map();
-  return new Map(
-    coverageOfGuests({ backups, jobs, guests, nodes, definitions, allStorages }, context).map((guestCoverage) => [
-      guestCoverage.guest.vmid,
-      guestCoverage,
-    ]),
-  );
+  const coverages = coverageOfGuests({ backups, jobs, guests, nodes, definitions, allStorages }, context);
+  return new Map(coverages.map((coverage) => [coverage.guest.vmid, coverage]));
 }
 
 /**

@@ -38,14 +38,14 @@ import { movesBetweenObjects } from './moving-checks.ts';
 
 /** Ceph's own checks that only restate a finding of ours, or follow from it. */
 const EXPLAINED_BY: Readonly<Record<string, CheckId>> = {
-  OSD_DOWN: 'PVE-E02',
+  OSD_DOWN: 'PVE-E02', // OSDs down
   OSD_HOST_DOWN: 'PVE-E02',
   PG_DEGRADED: 'PVE-E02',
-  MON_DOWN: 'PVE-E05',
-  MGR_DOWN: 'PVE-E06',
-  POOL_NO_REDUNDANCY: 'PVE-E09',
-  MON_CLOCK_SKEW: 'PVE-N11',
-  OSDMAP_FLAGS: 'PVE-E03',
+  MON_DOWN: 'PVE-E05', // Monitors out of quorum
+  MGR_DOWN: 'PVE-E06', // Manager missing
+  POOL_NO_REDUNDANCY: 'PVE-E09', // Pool with too few copies
+  MON_CLOCK_SKEW: 'PVE-N11', // Clocks out of sync
+  OSDMAP_FLAGS: 'PVE-E03', // Flags set
 };
 /** Ceph's own checks for OSDs and pools that are full or nearly so. */
 const FULLNESS_CODE = /^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)?FULL$/;
@@ -217,26 +217,40 @@ function describePart(map: CephInUse, { check, summary, details }: CephCheck, pa
   return [withStates, ruleAtFault(map, part)].filter(Boolean).join('; ');
 }
 
-/**
- * Points to the findings that explain one of Ceph's checks. With a `part`, two findings are linked only through a part that
- * they share.
- */
-function causesOf(map: CephInUse, { check }: CephCheck, part?: CheckedPart): readonly Cause[] | undefined {
-  const cause = EXPLAINED_BY[check];
-  if (check === 'OSD_SCRUB_ERRORS') return related({ check: 'PVE-E01', fault: 'PG_DAMAGED' } as const);
-  if (part === undefined) return cause && [{ check: cause }];
-  // Ceph minds a far smaller skew than PVE-N11 can see, so a missing time service (N10) counts as a cause too.
-  if (cause === 'PVE-N11') return [{ check: 'PVE-N10', node: part.name }, { check: cause }];
-  if (check === 'PG_DEGRADED') {
-    const pool = map.pools?.find(({ name }) => name === part.name);
-    const downOsds = pool && osdsUnder(map, pool)?.filter(({ up }) => up === false);
-    const osds = downOsds?.map(({ id }): Cause => ({ check: 'PVE-E02', fault: `osd.${id}` })) ?? [{ check: 'PVE-E02' }];
-    return [...related({ check: 'PVE-E01', name: cephPartName(part), fault: 'PG_AVAILABILITY' } as const), ...osds];
-  }
-  if (part.kind === 'fs') return related({ check: 'PVE-E01', name: cephPartName(part), fault: 'MDS_ALL_DOWN' } as const);
-  if (cause !== undefined) return [{ check: cause, name: cephPartName(part) }];
-  const lacksSpace = part.kind === 'pool' && FULLNESS_CODE.test(check) && !isAboutQuota(part);
-  return lacksSpace ? cephFullnessCauses(map, part.name, 'osd') : undefined;
+/** Points to the findings that explain what one of Ceph's checks says about a part or, without one, about Ceph as a whole. */
+function causesOf(map: CephInUse, { check: code }: CephCheck, part?: CheckedPart): readonly Cause[] | undefined {
+  // Scrub errors and damaged PGs are one problem.
+  if (code === 'OSD_SCRUB_ERRORS') return related({ check: 'PVE-E01', fault: 'PG_DAMAGED' } as const);
+  if (part !== undefined) return causesForPart(map, code, part);
+  const explainingCheck = EXPLAINED_BY[code];
+  return explainingCheck === undefined ? undefined : [{ check: explainingCheck }];
+}
+
+/** Points to findings about the same part or what it depends on, so that problems in different parts aren't linked. */
+function causesForPart(map: CephInUse, code: string, part: CheckedPart): readonly Cause[] | undefined {
+  // Ceph minds a far smaller skew than our check of the clocks (N11) can see, so a missing time service (N10) counts too.
+  if (code === 'MON_CLOCK_SKEW') return [{ check: 'PVE-N10', node: part.name }, { check: 'PVE-N11' }];
+  if (code === 'PG_DEGRADED') return [...relatedCodeOn(part, 'PG_AVAILABILITY'), ...downOsdCauses(map, part.name)];
+  if (part.kind === 'fs') return relatedCodeOn(part, 'MDS_ALL_DOWN');
+
+  const explainingCheck = EXPLAINED_BY[code];
+  if (explainingCheck !== undefined) return [{ check: explainingCheck, name: cephPartName(part) }];
+
+  const isPoolShortOfSpace = part.kind === 'pool' && FULLNESS_CODE.test(code) && !isAboutQuota(part);
+  return isPoolShortOfSpace ? cephFullnessCauses(map, part.name, 'osd') : undefined;
+}
+
+/** Points to the finding for another of Ceph's codes on the same part, as another side of the same problem. */
+function relatedCodeOn(part: CephPart, code: string): readonly Cause[] {
+  return related<Cause>({ check: 'PVE-E01', name: cephPartName(part), fault: code });
+}
+
+/** Points to the findings that a pool's OSDs are down. If its OSDs aren't known, any OSD counts. */
+function downOsdCauses(map: CephInUse, poolName: string): readonly Cause[] {
+  const pool = map.pools?.find(({ name }) => name === poolName);
+  const osds = pool && osdsUnder(map, pool);
+  if (osds === undefined) return [{ check: 'PVE-E02' }];
+  return osds.filter(({ up }) => up === false).map(({ id }) => ({ check: 'PVE-E02', fault: `osd.${id}` }));
 }
 
 /** Points to Ceph's own reports that a pool or its OSDs, depending on `kind`, are full. Without a pool, all are meant. */

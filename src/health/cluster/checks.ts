@@ -77,6 +77,7 @@ export const clusterChecks: readonly Check[] = [
             lastedSeconds,
             command: responds === true ? 'ssh <node> systemctl status corosync pve-cluster' : undefined,
             severity: isEmpty ? severityOfVote(node, quorum) : 'critical',
+            // If the node that we ask sees no other node, this belongs to its lost quorum (Q01).
             causedBy: isCutOff ? related({ check: 'PVE-Q01' }) : stoppedCorosyncCauses(node),
           };
         }),

@@ -72,7 +72,7 @@ export const diskChecks: readonly Check[] = [
         const load = storageMap && loadOnDisk(storageMap, node, disk);
         return {
           on,
-          causedBy: related({ check: 'PVE-D01', name: on.name }),
+          causedBy: related({ check: 'PVE-D01', name: on.name }), // Disk failing
           share: lifeLeft === undefined ? undefined : 1 - lifeLeft,
           of: withLoad({ on, evidence: `its rated life used, ${modelOf(disk)}` }, load).evidence,
           remark: withBootAdvice(load, REPLACE),

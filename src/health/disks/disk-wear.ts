@@ -16,7 +16,14 @@ export interface Wear {
 /** The percentages of life left that an attribute can stand for: none if it says nothing, two if it can be read both ways. */
 type Meanings = readonly number[];
 
-type AttributeValues = Readonly<ReturnType<typeof parseValues>>;
+interface AttributeValues {
+  readonly normalised: number;
+  /** NaN unless the raw value is one decimal number. */
+  readonly raw: number;
+  readonly rawText: string;
+  /** Whether the drive has a failure threshold for the attribute. That proves that the normalised value counts down. */
+  readonly hasThreshold: boolean;
+}
 
 /**
  * How to interpret each wear attribute. By id and smartctl's name, as in `177 Wear_Leveling_Count`. The first row that
@@ -66,66 +73,62 @@ export function undecidedWearText({ undecided }: Wear): string | undefined {
   return attributeTexts.length === 0 ? undefined : `wear unknown: ${attributeTexts.join(' and ')}`;
 }
 
-function parseValues({ value, raw = '', threshold }: SmartAttribute) {
+function parseValues({ value, raw = '', threshold }: SmartAttribute): AttributeValues {
   return {
-    /** The normalised value. */
-    value: Number(value),
-    /** NaN unless it is one decimal number. */
+    normalised: Number(value),
     raw: /^\d+$/.test(raw) ? Number(raw) : NaN,
     rawText: raw,
-    /** Only a value that counts down can have a threshold. */
     hasThreshold: Number(threshold) > 0,
   };
 }
 
-/**
- * Takes the normalised value as the life left. An attribute that the firmware doesn't use often stays at 0, so that value
- * can also mean a new drive.
- */
-function fromNormalised({ value, hasThreshold }: AttributeValues): Meanings {
-  if (value === 0 && !hasThreshold) return [0, 100];
-  return value <= 100 ? [value] : [];
+/** Takes the normalised value as the life left. */
+function fromNormalised({ normalised, hasThreshold }: AttributeValues): Meanings {
+  // Worn out, or new: an attribute that the firmware doesn't use often stays at 0.
+  if (normalised === 0 && !hasThreshold) return [0, 100];
+  return normalised <= 100 ? [normalised] : [];
 }
 
 /**
- * Like `leftInValue`, unless the normalised and raw values add up to 100. One is then the life used and the other the life
- * left, and which is which depends on the firmware.
+ * Takes the normalised value, unless the raw value mirrors it: the two add up to about 100, as 5 and 95 do. Either can then be
+ * the life left, and the other the life used, depending on the firmware.
  */
-function fromNormalisedOrMirrored(figures: AttributeValues): Meanings {
-  const { value, raw, hasThreshold } = figures;
-  const isMirrored = !hasThreshold && raw > 0 && value < 100 && Math.abs(value + raw - 100) <= 2;
-  return isMirrored ? [value, Math.min(raw, 100)] : fromNormalised(figures);
+function fromNormalisedOrMirrored(values: AttributeValues): Meanings {
+  const { normalised, raw, hasThreshold } = values;
+  const addsUpTo100 = Math.abs(normalised + raw - 100) <= 2;
+  const isMirrored = !hasThreshold && raw > 0 && normalised < 100 && addsUpTo100;
+  return isMirrored ? [normalised, Math.min(raw, 100)] : fromNormalised(values);
 }
 
-/**
- * Takes the life left from the normalised or the raw value. Many controllers keep the value at 100 or 0, and count down in
- * the raw value. There, 0 and 1 may be a new drive's life used.
- */
-function fromNormalisedOrRaw(figures: AttributeValues): Meanings {
-  const { value, raw } = figures;
-  if (value === 100 && raw <= 1) return [raw, 100];
-  if (value === 100 && raw <= 100) return [raw];
-  return value === 0 && raw > 1 && raw <= 100 ? [0, raw] : fromNormalisedOrMirrored(figures);
+/** Also considers the raw value, because many controllers count down there, and keep the normalised value at 100 or 0. */
+function fromNormalisedOrRaw(values: AttributeValues): Meanings {
+  const { normalised, raw } = values;
+  // A raw 0 or 1 can be a worn drive's life left, or a new drive's life used.
+  if (normalised === 100 && raw <= 1) return [raw, 100];
+  if (normalised === 100 && raw <= 100) return [raw];
+  if (normalised === 0 && raw > 1 && raw <= 100) return [0, raw];
+  return fromNormalisedOrMirrored(values);
 }
 
 /**
  * Interprets attributes 202 and 231 if smartctl has no name for them. They usually hold the life left, but without a name to
  * confirm that, only a value with a threshold can raise an alarm.
  */
-function fromUnnamedAttribute(figures: AttributeValues): Meanings {
-  if (figures.hasThreshold) return fromNormalised(figures);
-  return figures.value >= figures.raw && figures.raw > 50 && figures.value <= 100 ? [figures.raw] : [];
+function fromUnnamedAttribute(values: AttributeValues): Meanings {
+  const { normalised, raw, hasThreshold } = values;
+  if (hasThreshold) return fromNormalised(values);
+  const bothLookHealthy = raw > 50 && raw <= normalised && normalised <= 100;
+  return bothLookHealthy ? [raw] : [];
 }
 
-/**
- * Interprets an attribute whose raw value is the life used. The raw value goes on past 100, while the normalised one stops
- * or wraps around.
- */
-function fromRawLifeUsed(figures: AttributeValues): Meanings {
-  const { value, raw } = figures;
-  const hasPassedTheEnd = raw >= 100 && (value <= 1 || (value + raw) % 256 === 100);
-  if (hasPassedTheEnd) return [0];
-  return value === 100 && raw < 100 ? [100 - raw] : fromNormalised(figures);
+/** Interprets an attribute whose raw value is the percentage of life used. */
+function fromRawLifeUsed(values: AttributeValues): Meanings {
+  const { normalised, raw } = values;
+  // The raw value goes on past 100. The normalised one then stops, or wraps around as a byte: it is 251 at 105% used.
+  const hasStoppedOrWrapped = normalised <= 1 || (normalised + raw) % 256 === 100;
+  if (raw >= 100 && hasStoppedOrWrapped) return [0];
+  if (normalised === 100 && raw < 100) return [100 - raw];
+  return fromNormalised(values);
 }
 
 /**

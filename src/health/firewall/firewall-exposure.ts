@@ -78,10 +78,10 @@ export const exposureChecks: readonly Check[] = [
         // SSH is made to face the internet, and on a private network the guest is no more open than without a firewall.
         const isAlarming = ({ ports, undoesLimit }: Opening): boolean =>
           undoesLimit || (mayBePublic(reach) && ports.some((port) => port !== SSH_PORT));
-        return groupIntoFaults(openings).map(({ same, ...fault }) => ({
+        return groupIntoFaults(openings).map(({ faultOpenings, ...fault }) => ({
           ...fault,
-          happened: `Guest exposes ${same[0].what} to any source`,
-          isChoice: !same.some(isAlarming),
+          happened: `Guest exposes ${faultOpenings[0].what} to any source`,
+          isChoice: !faultOpenings.some(isAlarming),
         }));
       }),
   }),
@@ -160,11 +160,10 @@ function nodeExposureFindings(
     return reaches(opening).some(mayBePublic) || opening.undoesLimit || limitsManagement;
   };
   const node = on.node ?? nodes[0]?.[0];
-  return groupIntoFaults(openings).map(({ same, ...fault }): Finding => {
-    const next =
-      node &&
-      suggestCall('explain_firewall_path', `node=${node} source=any port=${same[0].ports[0]} names the rule that decides`);
-    if (same.some(isAlarming)) return { on, ...fault, severity: 'warning', command, next };
+  return groupIntoFaults(openings).map(({ faultOpenings, ...fault }): Finding => {
+    const [port] = faultOpenings[0].ports;
+    const next = node && suggestCall('explain_firewall_path', `node=${node} source=any port=${port} names the rule that decides`);
+    if (faultOpenings.some(isAlarming)) return { on, ...fault, severity: 'warning', command, next };
     // Under the policy ACCEPT (PVE-F07), these ports are the least of what is open.
     return { on, ...fault, severity: 'info', command, next, causedBy: related({ check: 'PVE-F07' }) };
   });
@@ -177,6 +176,6 @@ function groupIntoFaults(openings: readonly Opening[]) {
     const [first] = faultOpenings;
     const { macro = first.what, source } = first.rule;
     const ipSetText = source?.startsWith('+') ? ` through ${source}` : '';
-    return { fault, same: faultOpenings, evidence: `${macro}${ifaceText(first)}${ipSetText} from anywhere` };
+    return { fault, faultOpenings, evidence: `${macro}${ifaceText(first)}${ipSetText} from anywhere` };
   });
 }

@@ -268,7 +268,7 @@ function explainIoError(
       ...BROKEN_DISK_CHECKS.map((check) => ({ check, vmid })),
       ...onStorages('PVE-S03'),
       ...thinPools,
-      { check: 'PVE-D06', vmid },
+      { check: 'PVE-D06', vmid }, // A disk with SMART errors
     ],
   };
 }

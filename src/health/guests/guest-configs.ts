@@ -91,7 +91,7 @@ export const guestConfigChecks: readonly Check[] = [
         if (isBackupLock(guest) && !hasLeftOverLock(guest, running)) return undefined;
         return unfinished.map((finding) => ({
           ...finding,
-          causedBy: related({ check: 'PVE-G01', vmid }),
+          causedBy: related({ check: 'PVE-G01', vmid }), // Stale lock
           change: deleteSnapshotAdvice(guest, finding.fault),
         }));
       }),

@@ -118,18 +118,15 @@ export const guestStartChecks: readonly Check[] = [
         const missingDisks = config.disks.filter(
           (disk) => isEssentialDisk(disk) && !isIsoImage(disk) && volumes.has(disk.volume, guest) === false,
         );
-        return ofKind(startObstacles({ guest, config, lost: missingDisks }), 'volume').flatMap(
-          ({ key, text, disk }): GuestFault[] => {
-            const storage = disk?.storage;
-            if (storage === undefined) return [];
-            const command = `${overSsh(guest.node, 'pvesm', 'list', storage)}; ssh <node> <qm> config <vmid>`;
-            const severity = usageOf(guest, config) === 'off' ? 'warning' : 'critical';
-            return [
-              // PVE-S09: the storage's own disk seems not to be mounted.
-              { fault: key, evidence: text, severity, command, causedBy: [{ check: 'PVE-S09', storage, node: guest.node }] },
-            ];
-          },
-        );
+        const obstacles = ofKind(startObstacles({ guest, config, lost: missingDisks }), 'volume');
+        return obstacles.flatMap(({ key, text, disk }): GuestFault[] => {
+          const storage = disk?.storage;
+          if (storage === undefined) return [];
+          const command = `${overSsh(guest.node, 'pvesm', 'list', storage)}; ssh <node> <qm> config <vmid>`;
+          const severity = usageOf(guest, config) === 'off' ? 'warning' : 'critical';
+          const storageNotMounted = { check: 'PVE-S09', storage, node: guest.node } as const;
+          return [{ fault: key, evidence: text, severity, command, causedBy: [storageNotMounted] }];
+        });
       }),
   }),
   defineCheck({

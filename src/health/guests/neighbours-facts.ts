@@ -21,9 +21,9 @@ const MIN_SHARE_OF_NODE_UPTIME = 0.8;
 export function classifyUptime({ node, uptime = 0 }: Guest, nodes: readonly Node[]): 'permanent' | 'with its node' | 'brief' {
   if (uptime >= PERMANENT_UPTIME_S) return 'permanent';
   const nodeUptime = nodes.find((candidate) => candidate.node === node)?.uptime;
-  return nodeUptime !== undefined && uptime >= Math.max(MIN_SERVICE_UPTIME_S, nodeUptime * MIN_SHARE_OF_NODE_UPTIME)
-    ? 'with its node'
-    : 'brief';
+  if (nodeUptime === undefined) return 'brief';
+  const minUptime = Math.max(MIN_SERVICE_UPTIME_S, nodeUptime * MIN_SHARE_OF_NODE_UPTIME);
+  return uptime >= minUptime ? 'with its node' : 'brief';
 }
 
 /** Running guests that `details` lacks. It costs nothing unless the guest in focus has run nearly as long as its node. */

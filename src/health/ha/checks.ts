@@ -29,6 +29,11 @@ import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
 const NO_QUORUM: Cause = { check: 'PVE-Q01' };
+const ANY_NODE_OFFLINE: Cause = { check: 'PVE-Q02' };
+const EVEN_VOTES: Cause = { check: 'PVE-Q05' };
+const DEAD_LRM: Cause = { check: 'PVE-H04' };
+const NO_MASTER: Cause = { check: 'PVE-H05' };
+
 const RELAX_RULE = 'bring the nodes that it needs back, or relax the rule under Datacenter > HA';
 /** Uses pvesh, because `ha-manager rules config` shows neither the nodes nor the conflicts. */
 const SHOW_RULES = 'pvesh get /cluster/ha/rules --output-format yaml';
@@ -156,7 +161,7 @@ export const haChecks: readonly Check[] = [
         evidence: status.armedText ?? status.armed,
       };
       // Fencing is on standby while no master works; only an administrator disarms it.
-      return [status.armed === 'standby' ? { ...finding, causedBy: [{ check: 'PVE-H05' }] } : { ...finding, change: ARM }];
+      return [status.armed === 'standby' ? { ...finding, causedBy: [NO_MASTER] } : { ...finding, change: ARM }];
     },
   }),
   defineCheck({
@@ -237,7 +242,7 @@ export const haChecks: readonly Check[] = [
         .map((resource) => ({
           on: onResource(resource),
           evidence: `stopped on ${resource.node}, and ${frozen.includes(resource) ? "its start waits for that node's LRM" : 'no task is starting it'}`,
-          causedBy: [NO_QUORUM, { check: 'PVE-H04', node: resource.node }, { check: 'PVE-H05' }],
+          causedBy: [NO_QUORUM, { ...DEAD_LRM, node: resource.node }, NO_MASTER],
         }));
     },
   }),
@@ -271,9 +276,7 @@ export const haChecks: readonly Check[] = [
       if (managed === 0 || votes === undefined || votes.expected === 0 || votes.expected >= 3) return [];
       const evidence = `${counted(votes.expected, 'vote')}, ${counted(managed, 'HA resource')}`;
       // On a single node, HA can only be meant to restart guests, and it does.
-      return [
-        { on: CLUSTER, evidence, severity: nodes.length > 1 ? 'warning' : 'info', causedBy: related({ check: 'PVE-Q05' }) },
-      ];
+      return [{ on: CLUSTER, evidence, severity: nodes.length > 1 ? 'warning' : 'info', causedBy: related(EVEN_VOTES) }];
     },
   }),
 ];
@@ -366,7 +369,7 @@ function unmetRuleFindings(
       {
         on,
         evidence: `${managed.length} resources need separate nodes, but only ${online.length} ${online.length === 1 ? 'is' : 'are'} online`,
-        causedBy: managed.length <= allNodes.length ? [{ check: 'PVE-Q02' }] : undefined,
+        causedBy: managed.length <= allNodes.length ? [ANY_NODE_OFFLINE] : undefined,
       },
     ];
   if (rule.type !== 'node-affinity') return [];

@@ -142,7 +142,7 @@ export const replicationChecks: readonly Check[] = [
             fault: node,
             happened: `Replication ${node === source ? 'source' : 'target'} node not online`,
             evidence: `from ${source ?? '?'} to ${target ?? '?'}: ${node} is not online`,
-            causedBy: [{ check: 'PVE-Q02', node }],
+            causedBy: [{ check: 'PVE-Q02', node }], // Node offline
             ...lostSourceAdvice(entry.job, nodes),
           }),
         );

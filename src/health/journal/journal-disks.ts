@@ -188,9 +188,8 @@ function findRelatedState({ device, faults }: DeviceErrors, states: readonly Sta
   );
   // A member that an array leaves out at its start is logged without the array's name.
   const leftOut = faults.find(({ kind, array }) => kind === 'raid-member' && array === undefined);
-  return (
-    namedState ?? states.find(({ layer, state }) => layer === 'array' && leftOut !== undefined && beganTogether(leftOut, state))
-  );
+  if (namedState !== undefined || leftOut === undefined) return namedState;
+  return states.find(({ layer, state }) => layer === 'array' && beganTogether(leftOut, state));
 }
 
 /**

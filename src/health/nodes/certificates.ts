@@ -6,16 +6,16 @@ import { type Certificate, isBuiltIn } from '../../pve/maintenance/read-certific
 import { DAY } from '../../util/time/durations.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
-/**
- * With less than a margin of its life left, a certificate's renewal has failed. A node renews its built-in certificate two
- * weeks before it expires, in a job that runs once a day.
- */
+// Each margin is a remaining lifetime. A certificate with less left should have been renewed by now.
+
+/** A node renews its built-in certificate two weeks before it expires, in a job that runs once a day. */
 const BUILT_IN_RENEWAL_MARGIN_S = 13 * DAY;
 /** The same job renews a 90-day certificate from ACME 30 days before it expires. From 9.2.25 on, it goes by the lifetime. */
 const ACME_RENEWAL_MARGIN_S = 28 * DAY;
 const ACME_RENEWAL_MARGIN_SHARE = 28 / 90;
-/** Other programs renew a short-lived certificate with a third of its life left. With this share left, that has failed. */
+/** Other programs renew a short-lived certificate with a third of its life left. */
 const OTHER_RENEWAL_MARGIN_SHARE = 1 / 4;
+
 /** Minimum number of bits for an RSA key to count as strong. */
 const STRONG_BITS = 2048;
 
@@ -126,11 +126,8 @@ function expiryFindings(node: string, certificate: Certificate, context: CheckCo
   const { file, notAfter } = certificate;
   if (notAfter === undefined) return [];
   const secondsLeft = notAfter - context.now;
-  if (
-    secondsLeft > context.threshold('certificate-warning') * DAY ||
-    (isBuiltIn(certificate) && secondsLeft > BUILT_IN_RENEWAL_MARGIN_S)
-  )
-    return [];
+  if (secondsLeft > context.threshold('certificate-warning') * DAY) return [];
+  if (isBuiltIn(certificate) && secondsLeft > BUILT_IN_RENEWAL_MARGIN_S) return [];
   const evidence = `${file} ${expiryText(notAfter, context)}`;
   const expired = `${certificate.use === 'web' ? 'Web interface and API' : 'Built-in node'} certificate has expired`;
   return [

@@ -1,4 +1,5 @@
 import { formatBytes } from '../../answer/units.ts';
+import type { Cause } from '../../findings/finding.ts';
 import { type Finding, onNode, related } from '../../findings/finding.ts';
 import { isLikelyCache, memoryClaimedOn, nodeMemory, sumOverActiveGuests } from '../../models/nodes/node-memory.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
@@ -69,7 +70,7 @@ export const nodeMemoryChecks: readonly Check[] = [
         const memory = nodeMemory(figure, zfsCaches);
         if (memory !== undefined && memory.used / memory.total < BALLOONING_SHARE)
           return [{ on, evidence: `${evidence}; ${formatBytes(memory.free)} are still free`, severity: 'info' }];
-        return [{ on, evidence, causedBy: related({ check: 'PVE-N01', node }) }];
+        return [{ on, evidence, causedBy: related(lowMemoryCause(node)) }];
       }),
   }),
   defineCheck({
@@ -94,10 +95,14 @@ export const nodeMemoryChecks: readonly Check[] = [
           memory !== undefined && ((memory.used + used) / memory.total) * 100 < context.threshold('memory-warning');
         const free = memory === undefined ? '' : `; ${formatBytes(memory.free)} of memory free`;
         const finding = { on: onNode(node), evidence: `${shareText(used, total)}${free}` };
-        return [fitsBack ? { ...finding, severity: 'info' } : { ...finding, causedBy: [{ check: 'PVE-N01', node }] }];
+        return [fitsBack ? { ...finding, severity: 'info' } : { ...finding, causedBy: [lowMemoryCause(node)] }];
       }),
   }),
 ];
+
+function lowMemoryCause(node: string): Cause {
+  return { check: 'PVE-N01', node };
+}
 
 function shareText(used: number, total: number): string {
   return `${Math.round((used / total) * 100)}% of ${formatBytes(total)}`;

@@ -82,6 +82,7 @@ export const nodeServiceChecks: readonly Check[] = [
           {
             on: onNode(node),
             evidence: `${installed.service}: ${installed.state}`,
+            // PVE-N08 reports a service that has failed.
             causedBy: serviceVerdict(installed) === 'failed' ? [{ check: 'PVE-N08', node, fault: installed.service }] : undefined,
             change: {
               steps: [overSsh(node, 'systemctl', 'enable', '--now', installed.service)],

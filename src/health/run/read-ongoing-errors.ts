@@ -29,10 +29,10 @@ export async function readOngoingErrors(
     group.isOngoingError === true && !hasOwnCheck(group) && (vmid === undefined || group.vmids.includes(vmid));
   const errors = digests.flatMap(({ node, linesAbout }) => {
     const { unusual, chronic } = linesAbout(isWanted);
-    return [...unusual, ...chronic].map((group, place) => ({ node, group, place }));
+    return [...unusual, ...chronic].map((group, rank) => ({ node, group, rank }));
   });
   // Every node's first error comes before any node's second.
-  const interleaved = errors.toSorted((a, b) => a.place - b.place);
+  const interleaved = errors.toSorted((a, b) => a.rank - b.rank);
   const texts = [...groupBy(interleaved, ({ group }) => `${group.program} ${group.example}`).values()].map(
     (sameError) => `${shortList(unique(sameError.map(({ node }) => node)))}: ${groupText(sameError[0].group)}`,
   );

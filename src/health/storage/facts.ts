@@ -50,8 +50,8 @@ const fillings = clusterFact('storage forecasts', 4, readForecasts, {
   isFreeOfLogText: true,
   when: ofStorage,
   passEvidence: perStorage((outlooks: readonly StorageForecast[], { storage, nodes }) => {
-    const trend = outlooks.find((outlook) => outlook.storage.storage === storage && outlook.storage.nodes[0] === nodes[0])
-      ?.forecast?.trend;
+    const outlook = outlooks.find((other) => other.storage.storage === storage && other.storage.nodes[0] === nodes[0]);
+    const trend = outlook?.forecast?.trend;
     return { state: trend !== 'short-history' && trend };
   }),
 });

@@ -39,32 +39,31 @@ const INFRASTRUCTURE_AREAS: ReadonlySet<Area> = new Set(['cluster', 'nodes', 'st
 /** The checks that say what would happen if a node failed, not what is wrong now. */
 const FAILOVER_CHECKS: ReadonlySet<CheckInfo> = new Set(healthChecks.filter(({ needs }) => needs.includes('placement')));
 
-/** The checks whose findings need no further cause: a guest's full file systems (G03, G28) and wrong settings. */
+/** The checks whose findings need no further cause: a guest's full file systems and wrong settings. */
 const SELF_EVIDENT_CHECKS: ReadonlySet<string> = new Set<CheckId>([
-  'PVE-G03',
-  'PVE-G28',
-  'PVE-G21',
-  'PVE-G27',
-  'PVE-G36',
-  'PVE-G39',
+  'PVE-G03', // Container's root file system filling up
+  'PVE-G28', // VM's file system filling up
+  'PVE-G21', // Bridge not VLAN-aware
+  'PVE-G27', // Unsafe cache mode
+  'PVE-G36', // Bridge doesn't start at boot
+  'PVE-G39', // VLAN not allowed on the bridge
 ]);
 
-/** No quorum, or a node, storage, volume or network that is gone or hangs. */
 const OUTAGE_CHECKS: ReadonlySet<string> = new Set<CheckId>([
-  'PVE-Q01',
-  'PVE-Q02',
-  'PVE-N16',
-  'PVE-N19',
-  'PVE-E12',
-  'PVE-S01',
-  'PVE-S02',
-  'PVE-S09',
-  'PVE-S20',
-  'PVE-D09',
-  'PVE-D13',
-  'PVE-W03',
-  'PVE-W04',
-  'PVE-W06',
+  'PVE-Q01', // No quorum
+  'PVE-Q02', // Node offline
+  'PVE-N16', // No hardware virtualisation
+  'PVE-N19', // Part of a node doesn't answer
+  'PVE-E12', // Ceph doesn't answer
+  'PVE-S01', // Storage not reachable
+  'PVE-S02', // Shared storage unreachable from some nodes
+  'PVE-S09', // Storage's disk not mounted
+  'PVE-S20', // Storage doesn't answer
+  'PVE-D09', // ZFS pool has data errors
+  'PVE-D13', // Volume group has lost a disk
+  'PVE-W03', // SDN zone error
+  'PVE-W04', // Network interface down
+  'PVE-W06', // Bridge port down or missing
 ]);
 
 /** The checks whose findings can concern the subject or what it rests on. */

@@ -21,13 +21,10 @@ export interface JudgedDependency extends Dependency {
 export function withWriteStops(dependencies: Dependencies, findings: readonly CheckFinding[]): readonly JudgedDependency[] {
   const stops = writeStopsOf(dependencies, findings);
   return dependencies.list.map((dependency) => {
-    const writeStop =
-      dependency.kind === 'storage'
-        ? worstWriteStop({ storage: dependency.name, nodes: [dependency.node ?? ''] }, stops)
-        : undefined;
-    return writeStop === undefined
-      ? dependency
-      : { ...dependency, writeStop, figures: STOPPED_STATES[writeStop.extent] ?? dependency.figures };
+    if (dependency.kind !== 'storage') return dependency;
+    const writeStop = worstWriteStop({ storage: dependency.name, nodes: [dependency.node ?? ''] }, stops);
+    if (writeStop === undefined) return dependency;
+    return { ...dependency, writeStop, figures: STOPPED_STATES[writeStop.extent] ?? dependency.figures };
   });
 }
 

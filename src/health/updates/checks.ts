@@ -15,6 +15,9 @@ const MIN_NEGLECTED_UPDATES = 50;
  */
 const DEBIAN_SECURITY = / [a-z]+-security\b|\/\/security\.debian\.org\b/;
 
+/** Matches any of Proxmox VE's own repositories. The test repository is `pve-test` or `pvetest`. */
+const PVE_REPOSITORY = /\bpve(?:-enterprise|-no-subscription|-test|test)\b/;
+
 /** Updates, subscriptions and package sources. */
 export const updateChecks: readonly Check[] = [
   defineCheck({
@@ -167,14 +170,11 @@ export const updateChecks: readonly Check[] = [
     remark: "add the enterprise or the no-subscription repository under the node's Updates > Repositories",
     needs: ['repositories'],
     judge: ({ repositories }) =>
-      [...repositories].flatMap(([node, apt]) =>
-        apt.repositories.length > 0 &&
-        !onlyEnabled(apt.repositories).some((repository) =>
-          /\bpve(?:-enterprise|-no-subscription|-test|test)\b/.test(repository.source),
-        )
-          ? [{ on: onNode(node), evidence: `not among its ${counted(onlyEnabled(apt.repositories).length, 'enabled source')}` }]
-          : [],
-      ),
+      [...repositories].flatMap(([node, apt]) => {
+        const enabled = onlyEnabled(apt.repositories);
+        if (apt.repositories.length === 0 || enabled.some(({ source }) => PVE_REPOSITORY.test(source))) return [];
+        return [{ on: onNode(node), evidence: `not among its ${counted(enabled.length, 'enabled source')}` }];
+      }),
   }),
   defineCheck({
     id: 'PVE-U09',
@@ -204,9 +204,9 @@ export const updateChecks: readonly Check[] = [
       [...repositories].flatMap(([node, apt]) => {
         const sources = onlyEnabled(apt.repositories).map((repository) => repository.source);
         // A private mirror can merge the security updates into any suite.
-        return sources.some((source) => /\.debian\.org\//.test(source)) && !sources.some((source) => DEBIAN_SECURITY.test(source))
-          ? [{ on: onNode(node), evidence: `not among its ${counted(sources.length, 'enabled source')}` }]
-          : [];
+        const usesDebianServers = sources.some((source) => /\.debian\.org\//.test(source));
+        if (!usesDebianServers || sources.some((source) => DEBIAN_SECURITY.test(source))) return [];
+        return [{ on: onNode(node), evidence: `not among its ${counted(sources.length, 'enabled source')}` }];
       }),
   }),
 ];

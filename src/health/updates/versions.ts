@@ -2,6 +2,7 @@ import { formatDuration, shortList } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
 import { CLUSTER, type Finding, onNode, onObject } from '../../findings/finding.ts';
 import { type Drift, findDrift } from '../../pve/maintenance/read-updates.ts';
+import type { NodeVersions } from '../../pve/nodes/read-node-versions.ts';
 import { kernelPending } from '../../pve/nodes/read-node-versions.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
@@ -101,26 +102,15 @@ export const versionChecks: readonly Check[] = [
     what: 'Nodes running different kernels',
     why: 'live migration and drivers may behave differently',
     needs: ['versions', 'everyNode'],
-    unknown: ({ versions }) =>
-      [...versions.values()].every(
-        (nodeVersions) => kernelPending(nodeVersions.runningKernel, nodeVersions.newestKernel) === false,
-      )
-        ? []
-        : [CLUSTER],
+    unknown: ({ versions }) => ([...versions.values()].every(runsNewestKernel) ? [] : [CLUSTER]),
     judge: ({ versions }) => {
       // Nodes that need a reboot into a newer kernel are reported by a separate check.
-      const onNewestKernel = [...versions].filter(
-        ([, nodeVersions]) => kernelPending(nodeVersions.runningKernel, nodeVersions.newestKernel) === false,
-      );
-      const kernels = new Set(onNewestKernel.map(([, nodeVersions]) => nodeVersions.runningKernel));
-      return kernels.size < 2
-        ? []
-        : [
-            {
-              on: CLUSTER,
-              evidence: shortList(onNewestKernel.map(([node, nodeVersions]) => `${node} ${nodeVersions.runningKernel}`)),
-            },
-          ];
+      const onNewestKernel = [...versions].filter(([, nodeVersions]) => runsNewestKernel(nodeVersions));
+      const kernels = new Set(onNewestKernel.map(([, { runningKernel }]) => runningKernel));
+      if (kernels.size < 2) return [];
+      return [
+        { on: CLUSTER, evidence: shortList(onNewestKernel.map(([node, { runningKernel }]) => `${node} ${runningKernel}`)) },
+      ];
     },
   }),
   defineCheck({
@@ -149,8 +139,13 @@ export const versionChecks: readonly Check[] = [
   }),
 ];
 
+/** Whether a node is known to have no newer kernel waiting for a reboot. */
+function runsNewestKernel({ runningKernel, newestKernel }: NodeVersions): boolean {
+  return kernelPending(runningKernel, newestKernel) === false;
+}
+
 /** Returns the packages whose versions differ between nodes. */
-function driftOf(versions: ReadonlyMap<string, Parameters<typeof findDrift>[0][number]['versions']>): readonly Drift[] {
+function driftOf(versions: ReadonlyMap<string, NodeVersions>): readonly Drift[] {
   return findDrift([...versions].map(([node, nodeVersions]) => ({ node, versions: nodeVersions })));
 }
 
