@@ -248,7 +248,7 @@ function findingPerGrantee(
   }));
 }
 
-/** The faults that replacing a token fixes together, in the order in which they head their row. */
+/** The rules, with their checks, whose faults are all fixed by replacing the token. An earlier one leads their shared row. */
 const TOKEN_FAULTS: ReadonlyMap<string, CheckId> = new Map([
   ['root-token', 'PVE-A02'],
   ['token-not-separated', 'PVE-A03'],

@@ -241,7 +241,10 @@ function unverifiedFindings(report: ServerReport, context: ServerCheckContext): 
   });
 }
 
-/** Whether a snapshot was never verified on this datastore. New ones don't count: a datastore can verify them without a job. */
+/**
+ * Whether a snapshot was never verified on this datastore. New ones don't count: a datastore can verify them on arrival,
+ * which takes a while.
+ */
 function hasUnverifiedSnapshot({ verified }: GroupVerdict, { now }: ServerCheckContext): boolean {
   return [...verified].some(([{ time }, mark]) => (mark === 'never' || mark === 'elsewhere') && now - time > USUAL_BACKUP_S);
 }

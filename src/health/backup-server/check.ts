@@ -19,7 +19,7 @@ export interface ServerCause extends Pick<Cause, 'check' | 'fault' | 'isOnlyRela
 export interface ServerFinding extends Omit<Finding, 'on' | 'causedBy'> {
   /** Names the object on its server: `main`, `main/office vm/100` or `verify job daily`. Empty for the host. */
   readonly on: string;
-  /** What to show people instead, if that may hold a made-up id. */
+  /** A display name, if `on` may hold a generated id. */
   readonly title?: string | undefined;
   /** The findings on the same server that explain this one, the likeliest first. */
   readonly causedBy?: readonly ServerCause[] | undefined;
@@ -41,6 +41,7 @@ export interface ExpectedBackups {
 export interface ServerFacts {
   readonly reports: readonly ServerReport[];
   readonly unread: readonly UnreadServer[];
+  // Returns what a cluster expects from a server that couldn't be read.
   awaited?(server: UnreadServer): ExpectedBackups;
   /** Why a group needs no more backups, if a cluster knows that. */
   retired(group: ServerGroup): 'gone' | 'template' | undefined;

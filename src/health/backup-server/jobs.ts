@@ -160,7 +160,10 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, context: Ser
   }));
 }
 
-/** The group whose unfinished or damaged snapshot a job's log complains of. */
+/**
+ * Returns the group whose snapshot a job's log complains of, with the check that reports it as unfinished (B01) or damaged
+ * (V01).
+ */
 function groupCauseOf({ job, reasons }: JobVerdict, { groups }: ServerReport) {
   if (job.kind !== 'verify' && job.kind !== 'gc') return undefined;
   const mentionedGroups = groups.filter(
@@ -194,9 +197,9 @@ function cannotStartFindings(job: Job, { datastores }: ServerReport, context: Se
 
 /** Whether a copy is out of date although its sync job reports no error. */
 function isLeftBehind({ state, isFiltered, isOverdue, obstacle, route: { job } }: SyncedCopy): boolean {
-  // A filter is a choice. That a group's backups are no longer encrypted, after the job has copied some, is not.
+  // What a filter skips is deliberate, unless the job copies only encrypted backups and this group's have stopped being so.
   if (isFiltered) return obstacle === 'unencrypted' && state === 'behind' && isScheduled(job);
-  // A job that is started by hand promises no first copy, but one that it has made is taken for a backup.
+  // A job without a schedule needn't have made a copy. If it has made one, people rely on it, so it must be current.
   if (!isScheduled(job)) return state === 'behind' && (isOverdue || job.last === undefined);
   return isOverdue && ['ok', 'running'].includes(outcomeOf(job.last?.status));
 }

@@ -172,7 +172,7 @@ export const backupChecks: readonly Check[] = [
     unknown: (facts, context) =>
       coverageOfGuests(facts, context).flatMap((coverage) => {
         const { targets = [] } = coverage;
-        // A guest leaves this check when its other jobs stop too.
+        // A guest whose other jobs have stopped too is no longer reported here, but that is no repair.
         const stopped = lacksBackup(coverage) && targets.length > 1 ? targets : [];
         return [...stopped.map(({ storage }) => onStorage(storage)), ...unresolvedLeftJobs(coverage, facts.jobs)];
       }),
@@ -273,8 +273,8 @@ function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number
 }
 
 /**
- * Whether a flaw still needs action. An interrupted or empty backup doesn't, once a later one on the same storage is sound.
- * Damage does.
+ * Whether a flaw still needs action. A failed verification or a shrunken backup always does. Any other flaw is over once the
+ * same storage has a later usable backup.
  */
 function stillMatters({ kind, copy }: Flaw, copies: readonly BackupCopy[], now: number): boolean {
   if (kind === 'verification' || kind === 'shrunk') return true;

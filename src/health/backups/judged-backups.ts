@@ -90,7 +90,7 @@ export function unprovenGuests(facts: CoverageFacts, context: CheckContext): rea
   const withoutFinding = coverageOfGuests(facts, context).filter(
     (coverage) => !lacksBackup(coverage) && coverage.state !== 'template',
   );
-  // Without a job, a much older backup counts as recent.
+  // For a guest without a job, `isRecent` allows a much older backup, so only one from the last day counts here.
   const isSaved = ({ state, isRecent, age = 0 }: GuestCoverage): boolean => isRecent && (state !== 'no-job' || age < DAY);
   return withoutFinding.filter((coverage) => !isSaved(coverage)).map(({ guest }) => onGuest(guest));
 }

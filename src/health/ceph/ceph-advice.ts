@@ -9,8 +9,8 @@ import type { CodeAdvice } from './ceph-codes.ts';
 import type { CephFacts } from './facts.ts';
 
 /**
- * Returns an online node on which to run `ceph`. `ceph` finds its configuration only on the nodes where Ceph was set up.
- * Those with a monitor are among them.
+ * Returns an online node with a monitor, on which to run commands: `ceph` finds its configuration only where Ceph was set
+ * up.
  */
 export function cephNodeOf(
   ceph: Pick<CephFacts, 'status'> | 'absent' | undefined,

@@ -50,8 +50,8 @@ const EXPLAINED_BY: Readonly<Record<string, CheckId>> = {
 /** Ceph's own checks for OSDs and pools that are full or nearly so. */
 const FULLNESS_CODE = /^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)?FULL$/;
 /**
- * Matches the name that a detail adds to its fault, such as `osd.3` or `pool 'rbd'`. Saved reports and accepted findings
- * have it.
+ * Matches the part that a line of details names, such as `osd.3` or `pool 'rbd'`. The name becomes part of the finding's
+ * fault, by which saved reports and accepted findings identify it.
  */
 const PART_NAME = /^(?:osd|mon|mgr|mds|client)\.[\w-]+|\bpool '[^']+'/;
 
@@ -70,7 +70,8 @@ interface NamedParts {
 
 export function cephCheckFindings(map: CephInUse, check: CephCheck): readonly Finding[] {
   const { parts, isCut } = affectedCephParts(check, map.pools);
-  // In a list of PGs that is cut short, those that Ceph happens to name say nothing about the other pools.
+  // If Ceph has cut a list of placement groups (PGs) short, any pool may be affected, so its pools get no findings of their
+  // own.
   const reportedParts = isCut ? parts.filter(({ lines }) => PART_NAME.test(lines[0] ?? '')) : parts;
   const namedParts = { parts, reportedParts, isCut };
   const next = cephDetailsCall(map, check);
@@ -197,7 +198,10 @@ function ruleAtFault(map: CephInUse, { name, lines }: CheckedPart): string | und
   return lines.some((line) => /undersized|incomplete|unknown|down/.test(line)) ? describeRuleShortage(map, pool) : undefined;
 }
 
-/** Returns a finding's fault: the code, and the name in the line if that counts, e.g. `OSD_NEARFULL osd.1`. */
+/**
+ * Returns a finding's fault: the code and the part that the line names, e.g. `OSD_NEARFULL osd.1`. A code in `EXPLAINED_BY`
+ * stands alone.
+ */
 function faultOf({ check }: CephCheck, line = ''): string {
   const name = EXPLAINED_BY[check] === undefined ? PART_NAME.exec(line)?.[0] : undefined;
   return name === undefined ? check : `${check} ${name.replaceAll("'", '')}`;

@@ -238,6 +238,7 @@ export const cephChecks: readonly Check[] = [
       const names = outOsds.length === 0 ? '' : `: ${shortList(outOsds.map(({ name }) => `osd.${name}`))}`;
       const evidence = `${osds - osdsIn} of ${counted(osds, 'OSD')} out${names}`;
       const blockingFlags = (ceph.flags ?? []).filter((flag) => holdsUpRecovery(flag, ceph.status));
+      // PVE-E03 reports each flag that is set.
       const causedBy = related(...blockingFlags.map((fault): Cause => ({ check: 'PVE-E03', fault })));
       return [withAffectedStorages(ceph, outOsds, { on: CEPH, evidence, causedBy })];
     },
@@ -334,6 +335,7 @@ function checkSeverity(check: CephCheck, flags: readonly string[]): Severity {
   return isHarmless ? 'info' : 'warning';
 }
 
+/** Points to PVE-E03's findings about the most severe of the flags that are set. */
 function worstFlagCauses(flags: readonly string[]): readonly Cause[] {
   return flags.filter((flag) => flagSeverity([flag]) === flagSeverity(flags)).map((fault) => ({ check: 'PVE-E03', fault }));
 }
@@ -348,8 +350,8 @@ function onPool(pool: string): FindingTarget {
 }
 
 /**
- * Returns the OSDs that are down, from Ceph's health and from its list of OSDs. Ceph's health has lines such as `osd.3
- * (root=default,host=pve2) is down`, but only until the OSD is marked out.
+ * Returns the OSDs that are down, from Ceph's health and from its list of OSDs. The health names an OSD only until it is
+ * marked out, in a line such as `osd.3 (root=default,host=pve2) is down`.
  */
 function downOsds({ status, osds = [] }: CephInUse) {
   const check = status.checks.find(({ check }) => check === 'OSD_DOWN');
@@ -370,7 +372,7 @@ interface CephCheckDefinition
   extends Omit<CheckInfo, 'area' | 'stake' | 'about' | 'thresholds'>,
     Partial<Pick<CheckInfo, 'stake'>> {
   readonly command: string;
-  /** True if its findings are about pools or daemons, which takes Ceph's map. */
+  /** True if the findings are about pools or daemons, so that the facts about those must be read too. */
   readonly hasParts?: true;
   /** Whether some parts are at fault that the check can't name. No part passes then. */
   lacksNames?(ceph: CephInUse): boolean;

@@ -99,6 +99,7 @@ export const clusterChecks: readonly Check[] = [
       const { votes, nodes } = quorum;
       if (votes === undefined || quorate === false || !isLastVote(votes) || decidingNode(quorum) !== undefined) return [];
       const missingVoters = nodes.filter(({ node, votes }) => votes > 0 && !members.some((m) => m.node === node && m.online));
+      // An offline node, or a disconnected QDevice.
       const causedBy: readonly Cause[] = [
         ...missingVoters.map(({ node }): Cause => ({ check: 'PVE-Q02', node })),
         { check: 'PVE-Q04' },
@@ -291,6 +292,7 @@ function describeLostQuorum(status: ClusterStatus): Pick<Finding, 'evidence' | '
   const { members, lacksCorosync } = status;
   const online = `${members.filter((m) => m.online).length} of ${members.length} nodes online`;
   const node = isolatedNode(status);
+  // Unless the node that we ask is cut off, the offline nodes (Q02) are the cause.
   if (node === undefined) return { evidence: online, causedBy: [{ check: 'PVE-Q02' }] };
   if (!lacksCorosync) return { evidence: `${online}; ${node} sees no other node, so it may be the one that is cut off` };
   return {
@@ -299,6 +301,7 @@ function describeLostQuorum(status: ClusterStatus): Pick<Finding, 'evidence' | '
   };
 }
 
+/** Points to the findings that corosync has failed (N08) or is stopped (N09). */
 function stoppedCorosyncCauses(node: string): readonly Cause[] {
   return [
     { check: 'PVE-N08', node, fault: 'corosync' },
@@ -333,8 +336,8 @@ function votesText({ present, expected, needed }: Votes): string {
 }
 
 /**
- * Returns how long ago HA last heard from a node. Each node's LRM checks in every few seconds, even if it has no guests to
- * manage.
+ * Returns how long ago HA last heard from a node. Each node's local resource manager (LRM) checks in every few seconds, even
+ * if it has no guests to manage.
  */
 function secondsSinceHeartbeat(node: string, status: HaStatus, context: CheckContext): number | undefined {
   const manager = status.managers.find((m) => m.role === 'lrm' && m.node === node);

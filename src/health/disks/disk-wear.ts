@@ -1,6 +1,10 @@
 /**
- * How much of an SSD's rated life is left. Makers disagree on what a SATA attribute's normalised and raw values mean, and smartctl
- * gives its default names to the attributes of drives that it doesn't know. So all of them are weighed, and none is taken on trust.
+ * Works out how much of an SSD's rated life is left. Each SMART attribute of a SATA drive has a normalised value and a raw
+ * value. Makers disagree on what those mean, and smartctl gives its default names to the attributes of drives that it
+ * doesn't know. So no attribute is taken on trust, and `weighWear` goes through three steps:
+ * 1. List the percentages that each wear attribute could mean (`WEAR_ATTRIBUTES`).
+ * 2. Drop those that the drive's erase count rules out (`plausibleMeanings`).
+ * 3. Accept a result only if the attributes agree (`agreedLifeLeft`).
  */
 
 import type { Disk } from '../../pve/nodes/read-disks.ts';
@@ -9,11 +13,14 @@ import type { SmartAttribute } from '../../pve/nodes/read-smart.ts';
 export interface Wear {
   /** From 0 to 1; undefined if unknown. */
   readonly lifeLeft: number | undefined;
-  /** The wear attributes, if the drive has some and they don't settle it. */
+  /** The drive's wear attributes if they give no clear result; otherwise empty. */
   readonly undecided: readonly SmartAttribute[];
 }
 
-/** The percentages of life left that an attribute can stand for: none if it says nothing, two if it can be read both ways. */
+/**
+ * The percentages of life left that an attribute could mean: `[95]` if it is clear, `[5, 95]` if it can be read both ways,
+ * and `[]` if it says nothing.
+ */
 type Meanings = readonly number[];
 
 interface AttributeValues {
@@ -26,21 +33,24 @@ interface AttributeValues {
 }
 
 /**
- * How to interpret each wear attribute. By id and smartctl's name, as in `177 Wear_Leveling_Count`. The first row that
- * matches decides.
+ * How to interpret each wear attribute. The patterns match its id and name, as in `177 Wear_Leveling_Count`. The first match
+ * decides.
  */
 const WEAR_ATTRIBUTES: readonly (readonly [RegExp, (values: AttributeValues) => Meanings])[] = [
   [/^230 (?:Media_Wearout_Indicator|Perc_Write\/Erase_Count)$/, fromEncodedLifeUsed],
   [/^202 Percent_Lifetime_Remain$|(?:Life|Lifetime)_Used%?$/, fromRawLifeUsed],
   [/ Wear_Leveling_Count$/, fromNormalised],
   [/ Media_Wearout_Indicator$/, fromNormalisedOrMirrored],
-  // With a threshold, the value counts, and the raw value may hold flags.
+  // With a threshold, the normalised value is the life left, and the raw value may hold flags.
   [/ SSD_Life_Left$/, (values) => (values.hasThreshold ? fromNormalised(values) : fromNormalisedOrRaw(values))],
   [/(?:Life|Lifetime)_(?:Left|Remain)|Remaining_Life/, fromNormalisedOrRaw],
   [/^(?:202|231) Unknown_SSD_Attribute$/, fromUnnamedAttribute],
 ];
 
-/** The attributes whose raw value says how often the flash has been erased, the more exact first. */
+/**
+ * Matches the attributes whose raw value says how often the flash has been erased, such as `Ave_Block-Erase_Count`. The more
+ * exact come first.
+ */
 const ERASE_COUNTER_NAMES = [
   /^(?:Max)?(?:Avg|Ave|Average)_?(?:Block-|Write\/|Program\/)?(?:Erase|PE)_C/,
   /^Wear_Leveling_Count$/,
@@ -132,12 +142,15 @@ function fromRawLifeUsed(values: AttributeValues): Meanings {
 }
 
 /**
- * Interprets a raw value that encodes the life used. That is the upper byte of a word, in hexadecimal (`0x050000000000` is
- * 5%) or as three words (`0 0 1280`); as one number, it is in hundredths of a percent (`500`).
+ * Interprets a raw value that encodes the life used in one of three forms. Each of these means 5%:
+ * - `0x050000000000`: the first byte
+ * - `0 0 1280`: the upper byte of the last 16-bit word
+ * - `500`: hundredths of a percent
  */
 function fromEncodedLifeUsed({ raw, rawText }: AttributeValues): Meanings {
   const hex = /^0x([\da-f]{2})[\da-f]{10}$/i.exec(rawText)?.[1];
   const word = /^\d+ \d+ (\d+)$/.exec(rawText)?.[1];
+  // The forms that don't apply give NaN.
   const usedPercentages = [Number(`0x${hex}`), Number(word) / 256, raw < 2 ** 16 ? raw / 100 : NaN];
   return usedPercentages.filter(Number.isFinite).map((used) => Math.max(0, 100 - Math.floor(used)));
 }
@@ -153,8 +166,9 @@ function eraseCycles(attributes: readonly SmartAttribute[]): number | undefined 
 function plausibleMeanings(meanings: Meanings, cycles: number | undefined): Meanings {
   if (cycles === undefined) return meanings;
   if (cycles >= FEWEST_RATED_CYCLES) return meanings.filter((left) => left < 100);
-  // Not every such counter counts cycles, so a low one only chooses between two meanings.
+  // Not every such counter counts cycles, so a low count only chooses between two meanings, and never overrules a clear one.
   if (meanings.length === 1) return meanings;
+  // What would be left of the weakest flash after this many cycles.
   const leastLifeLeft = 100 - (100 * cycles) / FEWEST_RATED_CYCLES;
   return meanings.filter((left) => left >= Math.min(50, leastLifeLeft));
 }

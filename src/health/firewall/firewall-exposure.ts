@@ -169,7 +169,7 @@ function nodeExposureFindings(
   });
 }
 
-/** Returns one fault for each service and interface. `same` holds its openings, because several rules can open the same port. */
+/** Returns one fault for each service and interface, with its openings: several rules can open the same port. */
 function groupIntoFaults(openings: readonly Opening[]) {
   const ifaceText = ({ rule: { iface } }: Opening): string => (iface === undefined ? '' : ` on ${iface}`);
   return [...groupBy(openings, (opening) => opening.what + ifaceText(opening))].map(([fault, faultOpenings]) => {

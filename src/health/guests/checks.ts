@@ -223,7 +223,7 @@ const RESUME_AFTER_ERROR: Change = {
   risk: 'First make room on its storage, or bring it back. Otherwise the VM stops again, or writes to a failing disk',
 };
 
-/** Says how to restart a crashed VM. QEMU refuses to resume a VM that has crashed. */
+/** Says how to restart a crashed VM, which QEMU refuses to resume. */
 function resetAdvice({ haState }: Guest): Pick<Finding, 'change' | 'remark'> {
   const remark = "it can't be resumed and needs a reset; the node's journal may say why it crashed";
   // For an HA guest, both commands only leave a request, and the second would cancel the first.

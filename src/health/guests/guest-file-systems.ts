@@ -47,6 +47,7 @@ export const guestFileSystemChecks: readonly Check[] = [
         const limitingStorage = storages.find((storage) => isLimitedBy(guest, storage));
         const evidence = [verdict.evidence, ...whenFull(containerOutlooks?.get(guest.vmid), context)].join(', ');
         if (limitingStorage === undefined) return [{ on, ...verdict, evidence, change: GROW_ROOT }];
+        // PVE-S03 reports that the storage is full.
         const causedBy = [{ check: 'PVE-S03', storage: limitingStorage.storage, node: guest.node }] as const;
         return [
           {

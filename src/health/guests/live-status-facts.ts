@@ -38,8 +38,8 @@ export const liveStatusFacts = {
 } as const satisfies Facts;
 
 /**
- * Whether even a current cache isn't enough. It is for containers and stopped VMs, but it can't show that a running VM is
- * alive.
+ * Whether a guest's node must be asked even if pvestatd's cache is current. The cache is enough for containers and stopped
+ * VMs, but can't show that a running VM is alive.
  */
 function needsLiveStatus(guest: Guest): boolean {
   return guest.status === 'unknown' || (guest.type === 'qemu' && isActive(guest));

@@ -1,4 +1,7 @@
-/** When a call is about one guest, PVE-G23 needs some of its neighbours too, to see whether starting at boot is usual. */
+/**
+ * To judge one guest that doesn't start at boot, PVE-G23 needs some of its neighbours too: they show whether starting at
+ * boot is usual.
+ */
 
 import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';

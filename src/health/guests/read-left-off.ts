@@ -12,8 +12,8 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { HOUR } from '../../util/time/durations.ts';
 
 /**
- * How long after a boot such guests are reported. Long enough for a daily report to see it. A guest that stays off for
- * longer is probably meant to.
+ * Such guests are reported for this long after a boot, so that a daily report sees them. A guest that stays off for longer
+ * is probably meant to.
  */
 const RECENT_BOOT_S = 36 * HOUR;
 const MAX_TASKS = 500;

@@ -37,7 +37,7 @@ export const BEING_REBUILT: StateAdvice = {
  */
 export const LVM_RAID_ADVICE: StateAdvice = { command: SEE_VOLUMES, stopsWrites: undefined };
 
-/** The advice for each lasting state of a device. `is` is the state's word in the evidence, as in `degraded for 2h`. */
+/** The advice for each lasting state of a device. `is` is the state's word in the evidence, as in `degraded for 12 min`. */
 export const ADVICE_BY_STATE: Readonly<Record<StateKind, StateAdvice & { readonly is: string }>> = {
   'raid-degraded': {
     is: 'degraded',

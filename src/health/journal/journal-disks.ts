@@ -1,4 +1,7 @@
-/** Judges the errors of disks and file systems in a journal. A USB stick that is pulled logs the same lines as a disk that dies. */
+/**
+ * Turns the errors of disks and file systems in a journal into findings of PVE-N18. The difficulty is that a USB stick that
+ * is pulled logs the same lines as a disk that dies.
+ */
 
 import { formatDuration, inSentence } from '../../answer/units.ts';
 import { type Cause, type Finding, type FindingTarget, onNode, onPart, related } from '../../findings/finding.ts';
@@ -166,6 +169,7 @@ function judgeOtherDevice(
 function poolCauses(node: string, { device = '' }: DeviceErrors): readonly Cause[] {
   if (device.startsWith('dm-')) return related<Cause>({ check: 'PVE-D13', node });
   const { name } = onPart(node, device);
+  // The ZFS pool is unhealthy, has a faulty device, or has data errors.
   return related<Cause>({ check: 'PVE-D03', name }, { check: 'PVE-D10', name }, { check: 'PVE-D09', name });
 }
 

@@ -77,7 +77,7 @@ export function stateFindings(node: string, logged: LoggedFaults, map: StorageMa
     const { device, state } = faulty;
     const finding = baseFinding(node, faulty, now);
     const storages = storagesThatMayBeOn(device, directories);
-    // btrfs goes on without the member that it is called after.
+    // The kernel names a btrfs file system after one member, and it keeps working even if that one is gone.
     if (state.kind === 'missing-member')
       return withPossibleStorages(addEvidence(finding, membersText(device, logged.faults)), storages);
     const disk = withoutPartition(device);
@@ -86,11 +86,12 @@ export function stateFindings(node: string, logged: LoggedFaults, map: StorageMa
     if (listedDisk?.type === 'usb' && wasUnmountedPromptly(faulty)) return undefined;
     const isGone = REAL_DISK.test(disk) && logged.disks !== undefined && listedDisk === undefined;
     if (!isGone) return state.kind === 'unreadable' ? undefined : withPossibleStorages(finding, storages);
-    // A node that has lost its system disk doesn't answer.
+    // The missing disk can't be the system disk, or the node wouldn't answer.
     const onOwnDisks = directories.filter(({ isOnSystemDisk }) => !isOnSystemDisk);
     const lostStorages = storagesThatMayBeOn(device, onOwnDisks);
     if (!disk.startsWith('nvme') && !wasInUse(faulty, lostStorages)) return undefined;
-    // It stays one fault when its first lines grow too old to be read, and only failed reads go on.
+    // The fault stays `read-only`, so that the finding keeps its identity once the journal shows only the later failed
+    // reads.
     return withPossibleStorages(
       addEvidence({ ...finding, ...DISK_GONE, fault: 'read-only' }, `the node no longer lists /dev/${disk}`),
       lostStorages,

@@ -126,6 +126,7 @@ async function readFigures(context: ReadContext): Promise<Fact<readonly Node[]>>
       return reports ? denied(needs, [node]) : { why: `${node} reports no data`, nodes: [node] };
     });
   const measured = inScope.filter((node) => node.hasMetrics);
+  // `reportedAgo` is set only on a node whose figures are stale.
   const isStale = measured.some((node) => node.reportedAgo !== undefined);
   const statuses = isStale ? (await context.once(nodeStatus.read)).data : undefined;
   const data = measured.flatMap((node) =>

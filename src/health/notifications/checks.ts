@@ -293,7 +293,7 @@ function unknownFallbacks(matcher: NotificationMatcher, notifications: Notificat
   );
 }
 
-/** The findings about the enabled matchers that have no working target. */
+/** Points to the findings about the enabled matchers whose targets are all disabled (M01) or missing (M02). */
 function strandedMatcherCauses(notifications: Notifications): readonly Cause[] {
   const working = workingMatchers(notifications);
   return notifications.matchers

@@ -90,8 +90,8 @@ function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly 
 }
 
 /**
- * Returns a gap for each failover check and each node that is down. While a node is down, where HA could start a guest is
- * judged without it, also for the guests of the other nodes.
+ * Returns a gap for each node that is down and each check of HA's set-up (the failover checks that aren't transient). Those
+ * judge where HA could start a guest without that node, also for the guests of the other nodes.
  */
 function failoverGaps(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const failoverChecks = checks.filter(({ needs, isTransient }) => needs.includes('placement') && isTransient !== true);

@@ -35,6 +35,7 @@ export async function readClusterMatch(
 ): Promise<(entry: Acceptance) => ClusterMatch> {
   const thisCluster = configuredAs(call);
   if (!entries.some((entry) => needsMarks(entry, thisCluster))) return createClusterMatcher(entries, thisCluster, NO_MARKS);
+  // These entries name no configured cluster and record no identity, so the guests that they name are compared too.
   const unproven = entries.filter((entry) => isStray(entry, thisCluster) && entry.clusterIdentity === undefined);
   return createClusterMatcher(entries, thisCluster, await readClusterMarks(call, inventory, guestsNamedIn(unproven)));
 }

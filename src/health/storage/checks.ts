@@ -29,7 +29,10 @@ import { usageOf } from '../guests/guest-intent.ts';
 import { outlookOf } from './storage-space.ts';
 import { type StorageUsers, usersOf } from './storage-users.ts';
 
-/** The checks that say why a guest is down. */
+/**
+ * The checks that say why a guest is down: it stopped despite a start, is paused or crashed, can't start, or is in HA's
+ * error state.
+ */
 const GUEST_DOWN_CHECKS: readonly CheckId[] = ['PVE-G37', 'PVE-G02', 'PVE-G30', 'PVE-H01'];
 
 const MAX_GUESTS_NAMED = 8;

@@ -82,7 +82,10 @@ export const storageFacts = {
     when: 'never',
     passEvidence: STORAGE_STATE,
   }),
-  /** How often the backup storages and removable disks that are inactive now were so before. It costs nothing while none is. */
+  /**
+   * For each backup storage or removable disk that is unavailable now, whether it often is. It costs nothing while there is
+   * none.
+   */
   absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
     dependsOn: [definitions, jobs],
     cacheSeconds: FORECAST_CACHE_S,

@@ -35,6 +35,7 @@ export const sameDisksCheck = defineCheck({
       const [target] = targets;
       if (config === undefined || target === undefined) return [];
       const diskStorages = listBackedUpDisks(config).map(({ storage }) => storage);
+      // One of the guest's storages that is on the same disks as all its backup targets.
       const guestStorage = diskStorages.find((storage) =>
         targets.every((jobTarget) => sharesDisk(map, node, jobTarget, storage)),
       );

@@ -55,6 +55,7 @@ export const updateChecks: readonly Check[] = [
       [...updates].flatMap(([node, list]): Finding[] => {
         if (list.length === 0) return [];
         const evidence = counted(list.length, 'package');
+        // PVE-U01 reports Debian's fixes among them.
         return [{ on: onNode(node), evidence, change: upgradeAdvice(node), causedBy: related({ check: 'PVE-U01', node }) }];
       }),
   }),
@@ -152,6 +153,7 @@ export const updateChecks: readonly Check[] = [
         const enterprise = enterpriseSources(apt.repositories);
         if (status === undefined || status === 'active' || status === 'unknown') return [];
         const subscription = status === 'notfound' ? 'no subscription' : `subscription ${status}`;
+        // The node has a subscription, but it isn't valid.
         const causedBy: readonly Cause[] = [{ check: 'PVE-U05', node }];
         return [...new Set(enterprise)].map((source) => ({
           on: onNode(node),

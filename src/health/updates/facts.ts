@@ -9,8 +9,8 @@ import { NO_PASS_EVIDENCE, NODE_SETTINGS, perNode } from '../engine/pass-evidenc
 import { ofSafeguards } from '../engine/when.ts';
 
 /**
- * How long a node can go without maintenance. Updates and new kernels arrive every week. Within a monthly round of
- * maintenance, waiting for it is routine.
+ * How long a node can go without maintenance. Updates and new kernels arrive every week, and it is routine for them to wait
+ * for a monthly round.
  */
 export const MAINTENANCE_INTERVAL = 45 * DAY;
 /** A few of Debian's updates are waiting on most days. From this many, they have piled up. */
@@ -18,7 +18,7 @@ export const MIN_UPDATE_BACKLOG = 10;
 
 const updates = nodeFact('available updates', readUpdates, {
   isFreeOfLogText: true,
-  // Never read for one subject, because it needs a privilege that can write.
+  // Left out when one subject is screened for faults, because the read needs a privilege that can write.
   when: 'never',
   passEvidence: NODE_SETTINGS,
 });
