@@ -248,7 +248,7 @@ function findingPerGrantee(
   }));
 }
 
-/** The rules, with their checks, whose faults are all fixed by replacing the token. An earlier one leads their shared row. */
+/** The rules, with their checks, whose faults are all fixed by replacing the token. */
 const TOKEN_FAULTS: ReadonlyMap<string, CheckId> = new Map([
   ['root-token', 'PVE-A02'],
   ['token-not-separated', 'PVE-A03'],

@@ -41,7 +41,7 @@ export interface ExpectedBackups {
 export interface ServerFacts {
   readonly reports: readonly ServerReport[];
   readonly unread: readonly UnreadServer[];
-  // Returns what a cluster expects from a server that couldn't be read.
+  /** Returns what a cluster expects from a server that couldn't be read. */
   awaited?(server: UnreadServer): ExpectedBackups;
   /** Why a group needs no more backups, if a cluster knows that. */
   retired(group: ServerGroup): 'gone' | 'template' | undefined;

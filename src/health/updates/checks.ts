@@ -153,7 +153,7 @@ export const updateChecks: readonly Check[] = [
         const enterprise = enterpriseSources(apt.repositories);
         if (status === undefined || status === 'active' || status === 'unknown') return [];
         const subscription = status === 'notfound' ? 'no subscription' : `subscription ${status}`;
-        // The node has a subscription, but it isn't valid.
+        // PVE-U05 reports a subscription that isn't valid.
         const causedBy: readonly Cause[] = [{ check: 'PVE-U05', node }];
         return [...new Set(enterprise)].map((source) => ({
           on: onNode(node),
