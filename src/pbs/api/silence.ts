@@ -52,10 +52,10 @@ export function createWatch(call: UnguardedCall): Watch {
   const smallStores = new Set<string>();
   let ping: Promise<unknown> | undefined;
 
-  async function over(part: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse> {
+  async function track(target: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse> {
     const cancelPing = call.session.clock.after(LIMIT_MS.beforePing, sendPing, { inBackground: true });
     try {
-      const answer = await (part === undefined ? response : waitFor({ part, since: call.now(), response }));
+      const answer = await (target === undefined ? response : waitFor({ part: target, since: call.now(), response }));
       answeredAt.set(SERVER, call.now());
       return answer;
     } catch (thrown) {
@@ -94,18 +94,18 @@ export function createWatch(call: UnguardedCall): Watch {
    * Whether a request has waited long enough for its part to count as silent. Any other answer from the part restarts the
    * wait, because it is then only busy. A large datastore that has answered once is never overdue.
    */
-  function isOverdue({ part, since }: Wait): boolean {
-    const waitedMs = call.now() - Math.max(since, answeredAt.get(part) ?? since);
-    if (part === SERVER) return waitedMs >= LIMIT_MS.backupServerSilence.server;
-    if (!answeredAt.has(part)) return waitedMs >= LIMIT_MS.backupServerSilence.unopened;
-    return smallStores.has(part) && waitedMs >= LIMIT_MS.backupServerSilence.small;
+  function isOverdue({ part: target, since }: Wait): boolean {
+    const waitedMs = call.now() - Math.max(since, answeredAt.get(target) ?? since);
+    if (target === SERVER) return waitedMs >= LIMIT_MS.backupServerSilence.server;
+    if (!answeredAt.has(target)) return waitedMs >= LIMIT_MS.backupServerSilence.unopened;
+    return smallStores.has(target) && waitedMs >= LIMIT_MS.backupServerSilence.small;
   }
 
-  function noteSilence(part: string, error: ApiError): void {
-    if (silenceErrors.has(part)) return;
-    silenceErrors.set(part, error);
-    const ms = Math.min(PAUSE_MS.longest, Math.max(PAUSE_MS.first, 2 * (pauses.get(part)?.ms ?? 0)));
-    pauses.set(part, { ms, until: call.now() + ms });
+  function noteSilence(target: string, error: ApiError): void {
+    if (silenceErrors.has(target)) return;
+    silenceErrors.set(target, error);
+    const ms = Math.min(PAUSE_MS.longest, Math.max(PAUSE_MS.first, 2 * (pauses.get(target)?.ms ?? 0)));
+    pauses.set(target, { ms, until: call.now() + ms });
   }
 
   /** Checks that the server still responds. Skipped if it has answered nothing yet, which already shows that it is off. */
@@ -117,16 +117,16 @@ export function createWatch(call: UnguardedCall): Watch {
     });
   }
 
-  function isSilent(part: string): boolean {
-    return silenceErrors.has(part) || [...callWaits].some((wait) => wait.part === part && isOverdue(wait));
+  function isSilent(target: string): boolean {
+    return silenceErrors.has(target) || [...callWaits].some((wait) => wait.part === target && isOverdue(wait));
   }
 
   return {
-    over,
+    over: track,
     isSilent,
     isSmall: (store) => smallStores.has(store),
     awaitSpinUp(maxMs) {
-      const unansweredWaits = [...callWaits].filter(({ part }) => !answeredAt.has(part));
+      const unansweredWaits = [...callWaits].filter(({ part: target }) => !answeredAt.has(target));
       const msLeft = ({ since }: Wait): number => Math.min(maxMs, since + LIMIT_MS.spinUp - call.now());
       return Promise.allSettled(unansweredWaits.map((wait) => withTimeout(call, msLeft(wait)).wait(wait.response)));
     },
@@ -147,7 +147,7 @@ export function createWatch(call: UnguardedCall): Watch {
     noteSmall: (store) => smallStores.add(store),
     noteListed: (store) => pauses.delete(store),
     noteStuck: (store, error) => silenceErrors.set(store, error),
-    countWaiting: (store) => [...processWaits].filter(({ part }) => part === store).length,
+    countWaiting: (store) => [...processWaits].filter(({ part: target }) => target === store).length,
   };
 }
 

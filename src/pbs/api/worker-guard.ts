@@ -68,7 +68,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
     const { opens } = endpointIn<BackupServerEndpoint>(endpoints, path);
     if (opens === 'no-datastore') return watch.over(undefined, unguarded.get(...request));
     if (opens === 'all-on-a-worker') return sendWithLock(request, undefined, await readEveryDatastore(call));
-    const store = storeIn(params, query);
+    const store = requiredStoreName(params, query);
     const namespace = textOf(query['ns']) ?? '';
     if (opens === 'off-the-workers') {
       const isUnfiltered = query['backup-type'] === undefined && query['backup-id'] === undefined;
@@ -128,7 +128,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   return call;
 }
 
-function storeIn(params: Params, query: Query): string {
+function requiredStoreName(params: Params, query: Query): string {
   const store = params['store'] ?? query['store'];
   if (typeof store !== 'string') throw new Error('a request that opens a datastore must name it');
   return store;

@@ -60,17 +60,17 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
 
   async function take(stores: readonly string[], send: () => Promise<unknown> | undefined): Promise<void> {
     const rights = await readRights(call);
-    const ownRequest = await acquire(stores);
+    const ownRecord = await acquire(stores);
     const request = send();
-    if (request === undefined) return ownRequest.end('answered');
-    firstSeenAt.set(ownRequest.name, call.now());
-    const ending = request.then(
-      () => ownRequest.end('answered'),
-      (thrown: unknown) => ownRequest.end(outcomeOf(toApiError(thrown))),
+    if (request === undefined) return ownRecord.end('answered');
+    firstSeenAt.set(ownRecord.name, call.now());
+    const outcomeRecorded = request.then(
+      () => ownRecord.end('answered'),
+      (thrown: unknown) => ownRecord.end(outcomeOf(toApiError(thrown))),
     );
     // If the token can't count readers, only the response shows that the request has ended, so wait for it even at exit.
-    if (!stores.every((store) => canCountReaders(rights, store))) call.session.closeAfter(ending);
-    await withTimeout(call, maxWaitMs).wait(ending);
+    if (!stores.every((store) => canCountReaders(rights, store))) call.session.closeAfter(outcomeRecorded);
+    await withTimeout(call, maxWaitMs).wait(outcomeRecorded);
   }
 
   /** Waits until no request is pending, and then records ours. Ending that record releases the lock. */
@@ -84,9 +84,9 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
       const earlier = listPending();
       if (earlier.length === 0) {
         // Each process records its request before it checks again, so of two that come at once, at least one sees the other.
-        const ownRequest = pending.add({ stores }, call.now());
-        if (listPending().every(({ name }) => name === ownRequest.name)) return ownRequest;
-        ownRequest.end('answered');
+        const ownRecord = pending.add({ stores }, call.now());
+        if (listPending().every(({ name }) => name === ownRecord.name)) return ownRecord;
+        ownRecord.end('answered');
       }
       throwIfWaitedTooLong(earlier);
       await call.session.clock.sleep(POLL_MS * Math.random());
@@ -115,14 +115,14 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
       const [pending, visibleStores] = await Promise.all([openPending(call), readDatastoreNames(call)]);
       const stores = request.stores.length > 0 ? request.stores : visibleStores;
       const msUntilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
-      const readers = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(msUntilOverdue(), maxWaitMs))));
+      const verdicts = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(msUntilOverdue(), maxWaitMs))));
       // A probe can't replace the count of readers, because only a worker opens a group's notes, where the request may hang.
-      if (readers.every((verdict) => verdict === 'explained')) {
+      if (verdicts.every((verdict) => verdict === 'explained')) {
         pending.remove(request);
         endedNames.add(request.name);
         return;
       }
-      const busyStores = stores.filter((_, index) => readers[index] === 'unexplained');
+      const busyStores = stores.filter((_, index) => verdicts[index] === 'unexplained');
       const nameableStores = stores.filter((store) => visibleStores.includes(store));
       const error = new HeldBack(blockText(nameableStores, clearingStep(pending, [request])), { busy: busyStores });
       if (msUntilOverdue() <= 0) for (const store of busyStores) watch.noteStuck(store, error);
@@ -134,10 +134,10 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
   /** Throws if any datastore has unexplained readers. Without a state folder, nothing else shows other processes' requests. */
   const throwIfUnexplained = oncePerCall(async (_: ServerCall): Promise<void> => {
     const stores = await readDatastoreNames(call);
-    const readers = await Promise.all(
+    const verdicts = await Promise.all(
       stores.map((store) => judgeReaders(call, store, maxWaitMs, () => watch.countWaiting(store))),
     );
-    const busyStores = stores.filter((_, index) => readers[index] === 'unexplained');
+    const busyStores = stores.filter((_, index) => verdicts[index] === 'unexplained');
     if (busyStores.length === 0) return;
     throw new HeldBack(
       `a request for ${describeStores(busyStores)} may hang, and ${RISK_TEXT}. Check its disks. If they are only busy, make ${shownPath(call.session.stateFolder)} a folder that only this user can write to`,
@@ -147,9 +147,9 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
   const isInDoubt = oncePerCall(async (_: ServerCall, store: string): Promise<boolean> => {
     await throwIfBlocked();
     const pending = await openPending(call);
-    const countOwn = (): number =>
+    const countOwnRequests = (): number =>
       watch.countWaiting(store) + pending.list().filter(({ stores }) => stores.includes(store)).length;
-    return (await judgeReaders(call, store, 0, countOwn)) === 'unexplained';
+    return (await judgeReaders(call, store, 0, countOwnRequests)) === 'unexplained';
   }, String);
 
   return { take: (stores, send) => oneAtATime(take, stores, send), isInDoubt: (store) => isInDoubt(call, store) };

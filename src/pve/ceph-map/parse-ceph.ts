@@ -117,9 +117,9 @@ export function isSevereCephCheck({ check, severity }: CephCheck): boolean {
  * Makes up a health check for metadata servers that are laggy or have crashed. With no standby, a dead metadata server keeps
  * its rank, and none of Ceph's checks reports it. `MDS_LAGGY` is our own code.
  */
-function laggyChecks(quorumNames: readonly string[]): readonly CephCheck[] {
-  if (quorumNames.length === 0) return [];
-  const daemons = quorumNames.map((name) => `mds.${name}`).join(', ');
+function laggyChecks(mdsNames: readonly string[]): readonly CephCheck[] {
+  if (mdsNames.length === 0) return [];
+  const daemons = mdsNames.map((name) => `mds.${name}`).join(', ');
   const summary = lineOf(`the MDS map marks ${daemons} as laggy or crashed, and no standby has taken over`);
   return [{ check: 'MDS_LAGGY', severity: 'HEALTH_WARN', summary, details: [], muted: false }];
 }

@@ -124,7 +124,7 @@ export async function readInventory(call: Call): Promise<Inventory> {
   // Parsing is the slowest step when there are thousands of guests, so parse each response once and share the result between calls.
   const response = await call.get('/cluster/resources', {});
   const corrections = correctionsOf(call);
-  const parsed = corrections.size === 0 ? derive(response, parseResponse) : parseResponse(response, corrections);
+  const parsed = corrections.size === 0 ? derive(response, inventoryFromResponse) : inventoryFromResponse(response, corrections);
   const inventory = markStaleNodes(call.session, parsed);
   // Every token can see the nodes, so a list with no nodes must be incomplete.
   if (inventory.nodes.length === 0) {
@@ -143,7 +143,7 @@ export const correctionsOf = oncePerCall((_: Call) => new Map<string, Partial<No
 /** The inventory as it was last read, if that was recent. It may be out of date. */
 export function lastInventory(session: Session): Inventory | undefined {
   const response = session.last('/cluster/resources');
-  return response !== undefined && Array.isArray(response.data) ? derive(response, parseResponse) : undefined;
+  return response !== undefined && Array.isArray(response.data) ? derive(response, inventoryFromResponse) : undefined;
 }
 
 /** The last uptime seen for each node, by session. */
@@ -179,7 +179,7 @@ export function markStaleNodes(
   return { ...inventory, nodes };
 }
 
-function parseResponse({ data, at, clockOffset = 0 }: ApiResponse, corrections?: Corrections): Inventory {
+function inventoryFromResponse({ data, at, clockOffset = 0 }: ApiResponse, corrections?: Corrections): Inventory {
   return parseInventory(data, { at: at / 1000, ahead: clockOffset / 1000 }, corrections);
 }
 

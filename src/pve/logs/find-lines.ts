@@ -89,7 +89,7 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
   const match = createMatcher(search);
   const hits: Hit<FoundLine>[] = [];
   const programs = new Set<string>();
-  let hasService = search.service === undefined;
+  let hasSeenService = search.service === undefined;
   const kinds = new Set<string | undefined>();
   const deadline = call.now() + maxMs;
   const unquoted = new Set<string>();
@@ -100,9 +100,9 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
   const maxLines = hasWords(search) || search.service !== undefined ? MAX_LINES_READ : MAX_MATCHES;
   const reach = await readJournal(call, { node, since: search.from, until, maxLines, maxMs, skipsFloods: true }, (entries) => {
     for (const line of entries.map(toSearchable)) {
-      if (!hasService) programs.add(line.program);
+      if (!hasSeenService) programs.add(line.program);
       if (!isOfService(line)) continue;
-      hasService = true;
+      hasSeenService = true;
       if (line.family === undefined) unquoted.add(line.program);
       const hit = match(line);
       if (hit === undefined || !search.keeps(line.shown())) continue;
@@ -114,7 +114,7 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
     return hits.length >= MAX_MATCHES || kinds.size >= MAX_KINDS || call.now() >= deadline ? 'enough' : undefined;
   });
   const { data: extent, ...gaps } = extentOf(node, reach, search);
-  const otherPrograms = hasService ? undefined : programs;
+  const otherPrograms = hasSeenService ? undefined : programs;
   return withGaps({ ...extent, ...preferLiteralHits(hits), linesRead: reach.lines, unquoted, otherPrograms }, gaps);
 }
 
@@ -127,11 +127,11 @@ function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searc
   // A literal match can rule out reading the search as a regular expression, so it counts only in lines that `keeps`
   // accepts.
   function literalFilter(text: string): LineFilter<Searchable> {
-    const hasAll = havingWords(text);
+    const hasAll = filterForWords(text);
     return (line) => hasAll(line) && keeps(line.shown());
   }
   const match = createGrepMatcher(grep, literalFilter, matchesPattern);
-  const hasVmid = havingWords(String(vmid ?? ''));
+  const hasVmid = filterForWords(String(vmid ?? ''));
   const words = grep.flatMap(({ text }) => splitSearchWords(text));
   const isProgramRequested = ({ program }: Searchable): boolean =>
     service !== undefined || words.some((word) => program.toLowerCase().startsWith(word));
@@ -151,13 +151,13 @@ function matchesPattern(line: Searchable, pattern: Pattern): boolean {
   return hasPattern(line, pattern, [`${line.program}: `, ...withPid], shownText);
 }
 
-function havingWords(text: string): LineFilter<Searchable> {
-  const filters = splitSearchWords(text).map(havingWord);
+function filterForWords(text: string): LineFilter<Searchable> {
+  const filters = splitSearchWords(text).map(filterForWord);
   return (line) => filters.every((has) => has(line));
 }
 
 /** Returns a filter for one word. A number matches only as a whole, so that a guest's id isn't found in every larger figure. */
-function havingWord(word: string): LineFilter<Searchable> {
+function filterForWord(word: string): LineFilter<Searchable> {
   const mentionsPid = /\w\[|\[\d/.test(word);
   const contains = containing(word, shownText, mentionsPid ? programPrefix : ({ program }) => `${program}: `);
   if (!/^\d+$/.test(word)) return contains;

@@ -267,11 +267,11 @@ class BackwardRead {
   /** Sizes the next page to reach `since`. If the needed lines exceed the budget, the page ends where the reserve begins. */
   #nextPageLines(page: Page): number {
     if (this.#periodStart.suspectedStep !== undefined) return Math.min(this.#maxPageLines, this.#linesLeft);
-    const expected = Math.ceil(this.#linesBackTo(this.#query.since, page) * PAGE_MARGIN);
+    const estimatedLines = Math.ceil(this.#linesBackTo(this.#query.since, page) * PAGE_MARGIN);
     const beforeReserve = this.#linesLeft - this.#reservedLines;
-    const fits = this.#linesBackTo(this.#neededSince, page) <= this.#linesLeft;
-    const allowed = fits || beforeReserve <= 0 ? this.#linesLeft : beforeReserve;
-    return Math.min(Math.max(expected, MIN_PAGE_LINES), this.#maxPageLines, allowed);
+    const isWithinBudget = this.#linesBackTo(this.#neededSince, page) <= this.#linesLeft;
+    const affordableLines = isWithinBudget || beforeReserve <= 0 ? this.#linesLeft : beforeReserve;
+    return Math.min(Math.max(estimatedLines, MIN_PAGE_LINES), this.#maxPageLines, affordableLines);
   }
 
   #setReserve(): void {
@@ -282,12 +282,12 @@ class BackwardRead {
 
   /** Whether to skip now: only the reserve of time or of lines is left, and at this page's rate it is too small. */
   #isFlooded(page: Page): boolean {
-    const needed = this.#linesBackTo(this.#neededSince, page);
+    const linesNeeded = this.#linesBackTo(this.#neededSince, page);
     const msLeft = this.#msLeft();
     if (this.#reservedLines < MIN_PAGE_LINES || msLeft <= 0) return false;
     const progress = { lines: this.#budgetAtReserve.lines - this.#linesLeft, msUsed: this.#budgetAtReserve.ms - msLeft, msLeft };
-    if (needed > MAX_PAGE_LINES && runsOutOfTime(needed, progress)) return true;
-    return this.#linesLeft <= this.#reservedLines && needed > this.#linesLeft;
+    if (linesNeeded > MAX_PAGE_LINES && runsOutOfTime(linesNeeded, progress)) return true;
+    return this.#linesLeft <= this.#reservedLines && linesNeeded > this.#linesLeft;
   }
 
   /** Moves the read to the flood's start, and hands over the flood's severe and kernel lines if they are few enough. */

@@ -41,10 +41,10 @@ export function haRequestBehind(task: Task, tasks: readonly Task[]): Task | unde
     .filter(({ id, start = 0 }) => id === task.id && since <= start && start <= (task.start ?? 0))
     .sort(newestTaskFirst);
   // Earlier work has used up the requests before it. A failed migration counts too: HA retries only a failed start or stop.
-  const lastCompleted = earlierTasks.find(
+  const previousWork = earlierTasks.find(
     (other) => isTaskType(other, ...workTypes) && (hasSucceeded(other) || isTaskType(other, 'migrate')),
   );
-  const tasksSince = earlierTasks.filter(({ start = 0, state }) => start > (lastCompleted?.start ?? 0) && state !== 'failed');
+  const tasksSince = earlierTasks.filter(({ start = 0, state }) => start > (previousWork?.start ?? 0) && state !== 'failed');
   const request = tasksSince.find((other) => isTaskType(other, requestType));
   if (request !== undefined || !isTaskType(task, 'start')) return request;
   // A guest that can't migrate live is started afterwards, so that start belongs to the migration's request.
