@@ -104,7 +104,8 @@ export function createWatch(call: UnguardedCall): Watch {
   function noteSilence(target: string, error: ApiError): void {
     if (silenceErrors.has(target)) return;
     silenceErrors.set(target, error);
-    const ms = Math.min(PAUSE_MS.longest, Math.max(PAUSE_MS.first, 2 * (pauses.get(target)?.ms ?? 0)));
+    const previousPauseMs = pauses.get(target)?.ms ?? 0;
+    const ms = Math.min(PAUSE_MS.longest, Math.max(PAUSE_MS.first, 2 * previousPauseMs));
     pauses.set(target, { ms, until: call.now() + ms });
   }
 
@@ -135,12 +136,11 @@ export function createWatch(call: UnguardedCall): Watch {
       return isSilent(SERVER);
     },
     throwIfSilent(store) {
-      const msLeft = (pauses.get(store)?.until ?? 0) - call.now();
-      if (msLeft > 0 && !silenceErrors.has(store))
-        silenceErrors.set(
-          store,
-          new ApiError('timeout', `It did not respond earlier; next retry in ${formatDuration(msLeft / 1000)}.`),
-        );
+      const pauseMsLeft = (pauses.get(store)?.until ?? 0) - call.now();
+      if (pauseMsLeft > 0 && !silenceErrors.has(store)) {
+        const message = `It did not respond earlier; next retry in ${formatDuration(pauseMsLeft / 1000)}.`;
+        silenceErrors.set(store, new ApiError('timeout', message));
+      }
       const error = silenceErrors.get(store);
       if (error !== undefined) throw error;
     },

@@ -74,6 +74,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
       const isUnfiltered = query['backup-type'] === undefined && query['backup-id'] === undefined;
       return isUnfiltered ? listAllSnapshots(call, store, namespace) : watch.over(store, unguarded.get(...request));
     }
+    // The request opens one datastore on a worker.
     const groupsNamespace = path === GROUPS ? namespace : undefined;
     if (path === NAMESPACES || path === GROUPS) await withStepTimeout(probeListing(store, groupsNamespace));
     const response = await sendWithLock(request, store, [store]);

@@ -86,6 +86,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
         // Each process records its request before it checks again, so of two that come at once, at least one sees the other.
         const ownRecord = pending.add({ stores }, call.now());
         if (listPending().every(({ name }) => name === ownRecord.name)) return ownRecord;
+        // Another request was recorded at the same time, so withdraw ours and retry after a random pause.
         ownRecord.end('answered');
       }
       throwIfWaitedTooLong(earlier);

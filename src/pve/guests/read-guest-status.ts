@@ -38,9 +38,10 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0) {
     qmpStatus: type === 'qemu' ? textOf(row['qmpstatus']) : undefined,
     /** When the response arrived, in seconds since the epoch. */
     readAt,
-    /** When the balloon driver last reported, by the node's clock. */
-    // Ignore a report without memory figures. Without its service, Windows' driver sends one such report per boot, and no
-    // more.
+    /**
+     * When the balloon driver last reported, by the node's clock. Undefined if the report has no memory figures: without its
+     * service, Windows' driver sends just one empty report per boot, so its silence afterwards means nothing.
+     */
     reportedAt: memSeen && positive(balloon['last_update']),
     /** Seconds since the guest last accessed any of its disks. */
     disksIdle: idleTimeOf(rawOf(row['blockstat'])),

@@ -18,7 +18,7 @@ import type { Period } from '../../util/time/period.ts';
 import type { Call } from '../api/call.ts';
 import { containing, hasPattern, type LineFilter, programPrefix } from './line-filters.ts';
 import { type Extent, extentOf } from './read-digest.ts';
-import { readJournal } from './read-journal.ts';
+import { type JournalQuery, readJournal } from './read-journal.ts';
 import { createServiceFilter } from './service-filter.ts';
 
 const MAX_LINES_READ = 300_000;
@@ -93,12 +93,7 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
   const kinds = new Set<string | undefined>();
   const deadline = call.now() + maxMs;
   const unquoted = new Set<string>();
-  // The period includes its last second.
-  const until = search.to < call.now() / 1000 - 1 ? Math.floor(search.to) + 1 : undefined;
-  // Without a filter, every line matches. Pass the lower limit then: the reader skips a flood only if it sees its lines
-  // running out.
-  const maxLines = hasWords(search) || search.service !== undefined ? MAX_LINES_READ : MAX_MATCHES;
-  const reach = await readJournal(call, { node, since: search.from, until, maxLines, maxMs, skipsFloods: true }, (entries) => {
+  const reach = await readJournal(call, buildJournalQuery(call, node, search, maxMs), (entries) => {
     for (const line of entries.map(toSearchable)) {
       if (!hasSeenService) programs.add(line.program);
       if (!isOfService(line)) continue;
@@ -109,13 +104,24 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
       hits.push({ ...hit, line: line.shown() });
       kinds.add(line.shown().kind);
     }
-    // Check the deadline here too. The reader would finish its page, and a page of long lines can use up the other nodes'
-    // time.
-    return hits.length >= MAX_MATCHES || kinds.size >= MAX_KINDS || call.now() >= deadline ? 'enough' : undefined;
+    const isFull = hits.length >= MAX_MATCHES || kinds.size >= MAX_KINDS;
+    // `readJournal` applies `maxMs` only between pages, and quoting one page of long lines can use up the other nodes' time.
+    return isFull || call.now() >= deadline ? 'enough' : undefined;
   });
   const { data: extent, ...gaps } = extentOf(node, reach, search);
   const otherPrograms = hasSeenService ? undefined : programs;
   return withGaps({ ...extent, ...preferLiteralHits(hits), linesRead: reach.lines, unquoted, otherPrograms }, gaps);
+}
+
+function buildJournalQuery(call: Call, node: string, search: LineSearch, maxMs: number): JournalQuery {
+  const endsInPast = search.to < call.now() / 1000 - 1;
+  // The period includes its last second, whereas `until` is exclusive.
+  const until = endsInPast ? Math.floor(search.to) + 1 : undefined;
+  const isFiltered = hasWords(search) || search.service !== undefined;
+  // Without a filter every line matches, so the search ends after `MAX_MATCHES` lines. `readJournal` must know that limit,
+  // because it skips a flood of lines only when its budget is running out.
+  const maxLines = isFiltered ? MAX_LINES_READ : MAX_MATCHES;
+  return { node, since: search.from, until, maxLines, maxMs, skipsFloods: true };
 }
 
 /** Whether the search needs a line to contain some word or vmid, instead of matching every line. */
@@ -147,8 +153,9 @@ function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searc
  * bracket, as in `sshd\[12`.
  */
 function matchesPattern(line: Searchable, pattern: Pattern): boolean {
-  const withPid = /\w\\\[/.test(pattern.source) ? [programPrefix(line)] : [];
-  return hasPattern(line, pattern, [`${line.program}: `, ...withPid], shownText);
+  const mentionsPid = /\w\\\[/.test(pattern.source);
+  const prefixes = mentionsPid ? [`${line.program}: `, programPrefix(line)] : [`${line.program}: `];
+  return hasPattern(line, pattern, prefixes, shownText);
 }
 
 function filterForWords(text: string): LineFilter<Searchable> {

@@ -174,10 +174,7 @@ class BackwardRead {
       // early.
       if (page.oldest === undefined || page.oldest.text === this.#oldest?.text)
         return this.#isBeforePeriod() ? 'period' : 'journal-start';
-      this.#oldest = page.oldest;
-      this.#boot = page.entries.at(-1)?.boot ?? this.#boot;
-      this.#linesLeft -= page.entries.length;
-      this.#limitToFairShare(page);
+      this.#advancePast(page);
       const inPeriod = this.#periodStart.admit(page.entries);
       const isFlooded = this.#isFlooded(page);
       const prefetchedPage = !isFlooded && this.#shouldPrefetch(page.oldest) ? this.#requestOlder(page) : undefined;
@@ -187,6 +184,14 @@ class BackwardRead {
       if (stop !== undefined) return stop;
       nextPage = prefetchedPage ?? this.#requestOlder(page);
     }
+  }
+
+  /** Moves the position to the page's oldest entry, and charges the page to the budget. */
+  #advancePast(page: Page): void {
+    this.#oldest = page.oldest;
+    this.#boot = page.entries.at(-1)?.boot ?? this.#boot;
+    this.#linesLeft -= page.entries.length;
+    this.#limitToFairShare(page);
   }
 
   /** Whether to request the next page while the consumer is still busy with this one. */
@@ -301,7 +306,12 @@ class BackwardRead {
       this.#reservedLines = 0;
       return;
     }
-    const from = Math.max(start.time, since);
+    await this.#jumpToFloodStart(start, end, { priority, hasKernel });
+  }
+
+  /** Records a flood as skipped, and hands over only those of its lines that pass the filters. */
+  async #jumpToFloodStart(start: Cursor, end: Cursor, { priority, hasKernel }: FloodFilters): Promise<void> {
+    const from = Math.max(start.time, this.#neededSince);
     const severeEntries = priority === undefined ? undefined : await this.#readFiltered({ priority }, from, end);
     const kernelEntries = hasKernel ? await this.#readFiltered({ kernel: true }, from, end) : undefined;
     const filteredEntries = mergeFiltered(severeEntries ?? [], kernelEntries);
@@ -311,7 +321,7 @@ class BackwardRead {
       from,
       to: end.time,
       lines,
-      priority: severeEntries && priority,
+      priority: severeEntries === undefined ? undefined : priority,
       hasKernel: kernelEntries !== undefined,
     });
     this.#oldest = start;

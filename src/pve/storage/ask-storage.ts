@@ -2,6 +2,7 @@
  * Chooses the node through which a shared storage is listed. A request to a storage that hangs blocks one of the node's few
  * API workers, so it must not be repeated on node after node.
  */
+
 import type { ReadOptions } from '../../api/call.ts';
 import { toApiError } from '../../api/errors.ts';
 import { rawOf } from '../../api/lenient.ts';
@@ -10,8 +11,8 @@ import type { RecordedRequest } from '../../api/workers/request-files.ts';
 import type { Call } from '../api/call.ts';
 import type { QueryOf } from '../api/endpoints.ts';
 import { WouldHang } from '../api/hang-gate.ts';
-import { type HeldRequest, overdueRequestsOn } from '../api/lost-requests.ts';
-import { isOnline, readInventory } from '../inventory/read-inventory.ts';
+import { overdueRequestsOn } from '../api/lost-requests.ts';
+import { isOnline, readInventory, type StorageRow } from '../inventory/read-inventory.ts';
 
 const CONTENT_PATH = '/nodes/{node}/storage/{storage}/content';
 /** A node counts as busy once a request has taken this many milliseconds. */
@@ -31,51 +32,76 @@ export async function askStorage<T>(
   where: Where,
   ask: (where: Where, options?: ReadOptions) => Promise<T>,
 ): Promise<T> {
-  const { session } = call;
   const { node, storage } = where;
   const { nodes, storages } = await readInventory(call);
   const sharedRows = storages.filter((row) => row.storage === storage && row.shared && isOnline(nodes, row.node));
   const otherNodes = sharedRows.filter((row) => row.node !== node && row.status !== 'inactive').map((row) => row.node);
+  const choice: NodeChoice = { call, where, storages, sharedRows, otherNodes };
 
-  const findWaitingNode = (): string | undefined =>
-    nodesWaitingFor(call, storage).find((name) => sharedRows.some((row) => row.node === name));
-  // Stay with a node that still has a request for this storage: only its hang gate can tell whether that request has ended.
-  const nodeAlreadyWaiting = findWaitingNode();
-  if (nodeAlreadyWaiting !== undefined || otherNodes.length === 0) return ask({ storage, node: nodeAlreadyWaiting ?? node });
-
-  function mayHangOnStorage(held: HeldRequest): boolean {
-    // A request that touches all storages, or a container, can hang on any storage.
-    if (held.resources.includes('storages') || held.resources.includes('container')) return true;
-    // A storage of the same type may be on the same server.
-    return storages.some((row) => row.storage === storageOf(held) && row.plugin === sharedRows[0]?.plugin);
-  }
-  const isBusy = (name: string): boolean => overdueRequestsOn(session, name, BUSY_MS).some(({ status }) => status === 'pending');
-  const isStorageSuspect = (): boolean => overdueRequestsOn(session, node, BUSY_MS).some(mayHangOnStorage);
-  const isStorageOverdue = (): boolean => findWaitingNode() !== undefined;
-  const findFreeNode = (): string | undefined =>
-    otherNodes.find((name) => overdueRequestsOn(session, name, BUSY_MS).length === 0);
-
-  /** Whether to stop queuing for the first node, and use another. */
-  function shouldSwitchNode(): boolean {
-    return isBusy(node) && !isStorageSuspect() && !isStorageOverdue() && findFreeNode() !== undefined;
-  }
-
-  /** Whether the request failed because of the node rather than the storage. */
-  function isFaultOfNode(thrown: unknown): boolean {
-    const { broken: outage, isUnsent } = toApiError(thrown);
-    if (outage !== undefined) return true;
-    // `sign` says why the request was held back. An earlier lost request can be either's fault.
-    if (thrown instanceof WouldHang && thrown.sign !== 'lost request') return thrown.sign !== 'storage';
-    return isUnsent && !isStorageSuspect();
-  }
+  // Stay with a node that has an overdue request for this storage. Only there can hang-gate.ts tell whether it has ended.
+  const waitingNode = findWaitingNode(choice);
+  if (waitingNode !== undefined) return ask({ storage, node: waitingNode });
+  if (otherNodes.length === 0) return ask({ storage, node });
 
   try {
-    return await ask(where, { leavesQueue: shouldSwitchNode });
+    // A request that leaves the node's queue fails unsent, and is retried below.
+    return await ask(where, { leavesQueue: () => shouldSwitchNode(choice) });
   } catch (thrown) {
-    const fallbackNode = isFaultOfNode(thrown) && !isStorageOverdue() ? (findFreeNode() ?? otherNodes[0]) : undefined;
+    if (!isFaultOfNode(thrown, choice) || findWaitingNode(choice) !== undefined) throw thrown;
+    const fallbackNode = findFreeNode(choice) ?? otherNodes[0];
     if (fallbackNode === undefined) throw thrown;
     return ask({ storage, node: fallbackNode });
   }
+}
+
+/** What the choice of a node depends on, except for the overdue requests, which change while we wait. */
+interface NodeChoice {
+  readonly call: Call;
+  /** The storage, and the node to try first. */
+  readonly where: Where;
+  /** The inventory's rows for all storages. */
+  readonly storages: readonly StorageRow[];
+  /** This storage's row for each online node; empty unless it is shared. */
+  readonly sharedRows: readonly StorageRow[];
+  /** The nodes to fall back on. */
+  readonly otherNodes: readonly string[];
+}
+
+/** Returns a node that shares the storage, and has an overdue request for it. */
+function findWaitingNode({ call, where, sharedRows }: NodeChoice): string | undefined {
+  return nodesWaitingFor(call, where.storage).find((node) => sharedRows.some((row) => row.node === node));
+}
+
+/** Returns a fallback node that has no overdue request at all. */
+function findFreeNode({ call, otherNodes }: NodeChoice): string | undefined {
+  return otherNodes.find((node) => overdueRequestsOn(call.session, node, BUSY_MS).length === 0);
+}
+
+/** Whether to stop queuing for the first node, because it is busy with something unrelated and another node is free. */
+function shouldSwitchNode(choice: NodeChoice): boolean {
+  const { call, where } = choice;
+  const isBusy = overdueRequestsOn(call.session, where.node, BUSY_MS).some(({ status }) => status === 'pending');
+  if (!isBusy || isStorageSuspect(choice)) return false;
+  return findWaitingNode(choice) === undefined && findFreeNode(choice) !== undefined;
+}
+
+/** Whether an overdue request on the first node may hang on this storage, or on its server. */
+function isStorageSuspect({ call, where, storages, sharedRows }: NodeChoice): boolean {
+  return overdueRequestsOn(call.session, where.node, BUSY_MS).some((request) => {
+    // A request that touches all storages, or a container, can hang on any storage.
+    if (request.resources.includes('storages') || request.resources.includes('container')) return true;
+    // A storage of the same type may be on the same server.
+    return storages.some((row) => row.storage === storageOf(request) && row.plugin === sharedRows[0]?.plugin);
+  });
+}
+
+/** Whether the request failed because of the node rather than the storage. */
+function isFaultOfNode(thrown: unknown, choice: NodeChoice): boolean {
+  const { broken: outage, isUnsent } = toApiError(thrown);
+  if (outage !== undefined) return true;
+  // `sign` says why the request was held back. Only `lost request` leaves open whether the storage is at fault.
+  if (thrown instanceof WouldHang && thrown.sign !== 'lost request') return thrown.sign !== 'storage';
+  return isUnsent && !isStorageSuspect(choice);
 }
 
 /** The nodes on which a request for the storage is lost or overdue. */

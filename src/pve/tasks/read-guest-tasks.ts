@@ -7,7 +7,7 @@ import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inven
 import { explainsLock, hasLeftOverLock } from './left-over-lock.ts';
 import { hasProblem, readEvidence } from './read-causes.ts';
 import { droppedTaskGaps, readKeptSince } from './read-kept-since.ts';
-import { newestTaskFirst, parseTasks, type Task, taskVmid, wasActiveAfter, withLiveStates } from './read-tasks.ts';
+import { hasSucceeded, newestTaskFirst, parseTasks, type Task, taskVmid, wasActiveAfter, withLiveStates } from './read-tasks.ts';
 import { isHaRequest, isTaskType, stopsGuest } from './task-types.ts';
 
 /** Enough to get past the consoles and backups of a few weeks. */
@@ -91,9 +91,7 @@ export function isRunningOrHasProblem({ state }: Task): boolean {
 /** Returns running tasks, plus tasks that ended with a problem and haven't been followed by a successful task of the same type. */
 export function openTasks(tasks: readonly Task[]): readonly Task[] {
   const hasLaterSuccess = ({ type, start = 0 }: Task): boolean =>
-    tasks.some(
-      (other) => other.type === type && (other.state === 'ok' || other.state === 'warning') && (other.start ?? 0) > start,
-    );
+    tasks.some((other) => other.type === type && hasSucceeded(other) && (other.start ?? 0) > start);
   return tasks.filter((task) => isRunningOrHasProblem(task) && (task.state === 'running' || !hasLaterSuccess(task)));
 }
 
