@@ -1,7 +1,8 @@
 /**
  * Tests whether a datastore responds, before a request that would block one of the server's few worker threads if it hung. A
- * probe is a request that waits for the file system on a separate thread, so most hangs cost no worker at all. A cache can
- * answer for known names, and a single file can hang, so the best probe opens everything that the real request will open.
+ * probe is a request that waits for the file system on a separate thread, so most hangs cost no worker at all. A file
+ * system's cache can answer for known names, and a single file can hang, so the best probe opens everything that the real
+ * request will open.
  */
 import { randomBytes } from 'node:crypto';
 import { oncePerCall } from '../../api/call-cache.ts';

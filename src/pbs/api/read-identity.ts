@@ -35,7 +35,7 @@ export function configuredIdentity({ session }: ServerCall): Identity {
 export const readIdentity = oncePerCall(async (call: ServerCall): Promise<Identity> => {
   const configured = configuredIdentity(call);
   if (!(await readRights(call)).has('Sys.Audit', '/system/status')) return configured;
-  // A failure is ignored: fewer references match without this fingerprint, and the others count as not checked.
+  // A failure is ignored. Fewer references may match without this fingerprint, and those that don't count as not checked.
   const status = await attempt({}, () => call.get('/nodes/localhost/status', {}));
   const reported = textOf(rawOf(rawOf(status.data?.data)['info'])['fingerprint'])?.toUpperCase();
   return { ...configured, fingerprints: [...configured.fingerprints, ...(reported === undefined ? [] : [reported])] };

@@ -1,6 +1,6 @@
 /**
  * Watches a call's requests to notice when a datastore, or the whole backup server, is silent: it has stopped responding. If
- * a request is slow, a ping shows which of the two is at fault. A "part" is either of them.
+ * a request is slow, a ping shows which of the two is at fault. A "target" is a datastore's name, or `SERVER`.
  */
 import { formatDuration } from '../../answer/units.ts';
 import { isOutOfTime, withTimeout } from '../../api/call.ts';
@@ -25,18 +25,21 @@ interface Wait {
   readonly response: Promise<ApiResponse>;
 }
 
+/** The state that outlives a call: how long each silent target is left alone, and all outstanding requests of this process. */
 const sharedStateOf = perServer(() => ({
   pauses: new Map<string, { readonly ms: number; readonly until: number }>(),
   waits: new Set<Wait>(),
 }));
 
+/** Adds the methods that worker-guard.ts, its probes and its lock use. */
 export interface Watch extends Silence {
   /** Watches a request: returns its response, and notes if none comes. `store` is the datastore that it opens, if any. */
   over(store: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse>;
   /** Throws if the datastore was silent in this call, or shortly before. */
   throwIfSilent(store: string): void;
+  /** Notes that a datastore has so few snapshots that even cold disks list them within seconds. */
   noteSmall(store: string): void;
-  /** Notes that a datastore has been listed on a worker. Its next pause is a short one again. */
+  /** Notes that a datastore's groups have been listed, which resets the doubling of its pause. */
   noteListed(store: string): void;
   /** Notes that the server is stuck in an earlier request for the datastore. */
   noteStuck(store: string, error: ApiError): void;
@@ -46,7 +49,9 @@ export interface Watch extends Silence {
 
 export function createWatch(call: UnguardedCall): Watch {
   const { pauses, waits: processWaits } = sharedStateOf(call);
+  // The targets that this call has found silent, each with the error that showed it.
   const silenceErrors = new Map<string, ApiError>();
+  // When each target last responded in this call. Any response counts for `SERVER` too.
   const answeredAt = new Map<string, number>();
   const callWaits = new Set<Wait>();
   const smallStores = new Set<string>();
@@ -66,6 +71,7 @@ export function createWatch(call: UnguardedCall): Watch {
     }
   }
 
+  /** Awaits a response, and records whether its target answered or was silent. */
   async function waitFor(wait: Wait): Promise<ApiResponse> {
     for (const set of [processWaits, callWaits]) set.add(wait);
     try {
@@ -81,9 +87,10 @@ export function createWatch(call: UnguardedCall): Watch {
     }
   }
 
-  /** Whether a request's failure shows that its part is silent. */
+  /** Whether a request's failure shows that its target is silent. */
   function showsSilence(wait: Wait, error: ApiError): boolean {
     if (!mayStillRun(error)) return false;
+    // If the call's own deadline ended the request, the wait may have been too short to show anything.
     if (isOutOfTime(call)) return isOverdue(wait);
     // A connection that fails says something about the server, and nothing about a datastore.
     const isConnectionFailure = error.kind !== 'timeout' && error.status === undefined;
@@ -91,8 +98,8 @@ export function createWatch(call: UnguardedCall): Watch {
   }
 
   /**
-   * Whether a request has waited long enough for its part to count as silent. Any other answer from the part restarts the
-   * wait, because it is then only busy. A large datastore that has answered once is never overdue.
+   * Whether a request has waited long enough for its target to count as silent. Any other answer from the target restarts
+   * the wait, because it is then only busy. A large datastore that has answered once is never overdue.
    */
   function isOverdue({ part: target, since }: Wait): boolean {
     const waitedMs = call.now() - Math.max(since, answeredAt.get(target) ?? since);
@@ -153,8 +160,8 @@ export function createWatch(call: UnguardedCall): Watch {
 
 /**
  * Whether the server may still be working on the request, or never got it. A status above 500 comes from a proxy, which may
- * have given up waiting. "Unable to acquire lock" refers to the configuration's lock, which another request may hold while
- * it hangs.
+ * have given up waiting. "Unable to acquire lock" means that the server gave up on its configuration's lock, as it does when
+ * another request hangs while holding it.
  */
 export function mayStillRun({ kind, status = 0, reason = '' }: ApiError): boolean {
   return kind === 'timeout' || kind === 'unreachable' || status > 500 || reason.includes('Unable to acquire lock');

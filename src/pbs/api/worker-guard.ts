@@ -27,12 +27,13 @@ import { createWorkerLock, HeldBack } from './worker-lock.ts';
 
 const NAMESPACES = '/admin/datastore/{store}/namespace';
 const GROUPS = '/admin/datastore/{store}/groups';
-/** The part of a call's time that one step can take, so that the rest of the answer is still read. */
+/** The share of a call's time that one step (probing, or the request itself) can take, so that the rest is still read. */
 const STEP_TIME_SHARE = 0.55;
 
 type Path = keyof typeof endpoints;
 type Request<P extends Path = Path> = readonly [path: P, params: PathParams<P>, query?: Query | undefined];
 
+/** Returns the same call with a `get` that applies the probes and the lock. */
 export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   const { clock } = unguarded.session;
   const watch = createWatch(unguarded);
@@ -83,8 +84,9 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   }
 
   /**
-   * Probes before a listing of namespaces, or of the groups in `groupsNamespace`. A small datastore is probed in full. A
-   * large one gets only a look-up, unless it has unexplained readers, which may be requests that hang.
+   * Probes before a listing of namespaces, or of the groups in `groupsNamespace`. A small datastore is probed in full, and a
+   * large one gets only a look-up. But if a large one has readers that no task explains, which may be requests that hang, a
+   * listing of groups is refused, and a listing of namespaces is probed in full.
    */
   async function probeListing(store: string, groupsNamespace: string | undefined): Promise<void> {
     await probes.lookUp(store);
@@ -103,8 +105,8 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   async function sendWithLock(request: Request, store: string | undefined, stores: readonly string[]): Promise<ApiResponse> {
     const [path, params, query = {}] = request;
     await withStepTimeout(Promise.all(stores.map(probes.lookUp)));
-    // Read the release now. The session would otherwise do so with the request, and a failure would be blamed on the
-    // datastore.
+    // If the endpoint needs a minimum release, read the server's now. The session would otherwise do so as part of the
+    // request, and a failure would be blamed on the datastore.
     if (endpointIn<BackupServerEndpoint>(endpoints, path).since !== undefined) await call.release();
     let response: Promise<ApiResponse> | undefined;
     await workerLock.take(stores, () => {
@@ -117,6 +119,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
       const detachedRequester = withoutCall(call.now() + LIMIT_MS.listenToBackupServer);
       return watch.over(store, call.session.get(path, params, query, detachedRequester));
     });
+    // If `response` is unset, a probe had expired and nothing was sent.
     return response ?? sendWithLock(request, store, stores);
   }
 

@@ -1,7 +1,10 @@
 /**
  * A lock, shared between processes through files, on the requests that can block one of a backup server's worker threads.
- * While one such request is pending, no process sends another. A request that is under way is waited for. A request that has
- * been abandoned or has failed keeps the lock until the server's count of readers shows that it has ended.
+ * While one such request is pending, no process sends another. A request that is under way is waited for.
+ *
+ * A request that has been abandoned or has failed may still run on the server, so it keeps the lock until it is known to
+ * have ended. The server's count of a datastore's readers shows that (reader-count.ts): a reader that no running task
+ * accounts for is "unexplained", and may be that request.
  */
 import pLimit from 'p-limit';
 import { inSentence } from '../../answer/units.ts';
@@ -27,7 +30,7 @@ const RISK_TEXT = "another could stop the server's backups";
 
 /** The error for a request that wasn't sent. It doesn't mean that anything is wrong with the request's own datastore. */
 export class HeldBack extends ApiError {
-  /** False if an earlier request is merely under way. */
+  /** True if an earlier request may hang; false if it is merely under way. */
   readonly isBlocked: boolean;
   /** The datastores that the server is known to be still working on. */
   readonly busy: readonly string[];
@@ -41,7 +44,8 @@ export class HeldBack extends ApiError {
 
 export interface WorkerLock {
   /**
-   * Runs `send` once no other request is pending, or throws `HeldBack`.
+   * Runs `send` once no other request is pending, or throws `HeldBack`. Returns when the request ends or has taken too long;
+   * in the second case, the request keeps the lock.
    *
    * @param stores the datastores that the request opens
    * @param send returns a promise that settles when the request itself ends, or undefined if it has sent nothing
@@ -54,7 +58,9 @@ export interface WorkerLock {
 export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
   const maxWaitMs = call.remaining() * WAIT_TIME_SHARE;
   const oneAtATime = pLimit(1);
+  // When this call first saw each pending request, by the name of its record.
   const firstSeenAt = new Map<string, number>();
+  // The names of the records whose requests this call has found to be over.
   const endedNames = new Set<string>();
   const openPending = oncePerCall(async (_: ServerCall) => openPendingRequests(call, (await readIdentity(call)).fingerprints));
 
@@ -73,7 +79,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
     await withTimeout(call, maxWaitMs).wait(outcomeRecorded);
   }
 
-  /** Waits until no request is pending, and then records ours. Ending that record releases the lock. */
+  /** Waits until no request is pending, and then records ours. Ending that record as `answered` releases the lock. */
   async function acquire(stores: readonly string[]): Promise<OwnRequest> {
     const pending = await openPending(call);
     const listPending = (): readonly PendingRequest[] => pending.list().filter(({ name }) => !endedNames.has(name));
@@ -114,6 +120,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
   const throwUnlessEnded = oncePerCall(
     async (_: ServerCall, request: PendingRequest): Promise<void> => {
       const [pending, visibleStores] = await Promise.all([openPending(call), readDatastoreNames(call)]);
+      // A damaged record names no datastore, so all are checked.
       const stores = request.stores.length > 0 ? request.stores : visibleStores;
       const msUntilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
       const verdicts = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(msUntilOverdue(), maxWaitMs))));
@@ -157,8 +164,10 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
 }
 
 /**
- * Returns how to record a request that ended with an error. It is cancelled, and so `left` running, only when the program
- * ends.
+ * Returns how to record a request that ended with an error:
+ * - `left`: we stopped listening. A request is cancelled only when the program ends
+ * - `failed`: it may still run on the server
+ * - `answered`: it is over or was never sent, which releases the lock
  */
 function outcomeOf(error: ApiError): Outcome {
   if (error.kind === 'cancelled') return 'left';

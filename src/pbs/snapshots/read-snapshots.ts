@@ -135,8 +135,9 @@ function withMissingChunks(snapshots: readonly Snapshot[], chunks: readonly Miss
 }
 
 /**
- * Returns the snapshot that needs a missing chunk. If that has been removed, which fixes nothing, returns the next later
- * one, or else the newest.
+ * Returns the snapshot that needs a missing chunk. Removing that snapshot fixes nothing, so the next later one then takes
+ * its place, or else the newest. Returns undefined if garbage collection has shown that the later one doesn't need the
+ * chunk.
  */
 function snapshotNeeding({ time, foundAt }: MissingChunk, newestFirst: readonly Snapshot[]): Snapshot | undefined {
   const finished = newestFirst.filter((snapshot) => snapshot.finished);

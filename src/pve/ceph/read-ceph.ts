@@ -69,8 +69,8 @@ export async function readCephStatus(call: Call, online: readonly string[]): Pro
 
 /**
  * After a timeout, returns a node that can reach Ceph's monitors, or throws. One timeout may be a slow moment or the fault
- * of one node, so the entry node is tried last. A node lists the monitors even if they have no quorum, but then without
- * their state.
+ * of one node, so the entry node, which receives our requests, is tried last. A node lists the monitors even if they have no
+ * quorum, but then without their state.
  *
  * Source: GET /cluster/status, /nodes/{node}/ceph/mon.
  */

@@ -159,8 +159,8 @@ function resultOf(data: unknown): Readonly<Record<string, unknown>> {
 }
 
 /**
- * Returns the list in an agent's response, or throws if the agent refused the command. A command that the agent refuses
- * comes back with status 200, and with the error as its result.
+ * Returns the list in an agent's response, or throws if the agent refused the command. A refusal comes with status 200, and
+ * with the error as its result.
  */
 function resultList(data: unknown, what: string): ReturnType<typeof listOf> {
   const refusal = agentText(rawOf(resultOf(data)['error'])['desc']);

@@ -5,8 +5,8 @@ export const REPLICATION_STATUSES = ['failing', 'unknown', 'late', 'never ran', 
 export type ReplicationStatus = (typeof REPLICATION_STATUSES)[number];
 
 /**
- * From this many failures in a row, a failure counts as lasting. Proxmox VE retries within minutes, so fewer failures in a
- * row may only mean that the target was restarting.
+ * A failure counts as lasting once it has happened this many times in a row. Proxmox VE retries within minutes, so fewer may
+ * only mean that the target was restarting.
  */
 export const LASTING_FAILURES = 3;
 

@@ -84,7 +84,8 @@ export async function readByGuest<G extends Guest, T>(
     const batchCall: Call = { ...call, progress: (done) => call.progress(from + done, wanted.length) };
     const outcome = await fanOut(batchCall, batch, ({ node, vmid }) => ({ node, vmid }), read);
     const [firstUnread] = outcome.left;
-    // If time ran out, the page ends before the first unread guest. If no guest precedes that one, it is skipped.
+    // If time ran out, the page ends before the first unread guest. If that is the page's first guest, it is skipped
+    // instead.
     const lastCovered =
       firstUnread === undefined ? batch.at(-1) : (batch[batch.indexOf(firstUnread) - 1] ?? previousGuest ?? firstUnread);
     const coveredCount = lastCovered === undefined ? 0 : batch.indexOf(lastCovered) + 1;

@@ -51,8 +51,8 @@ function describeFailedProbe({ kind, reason = '', message }: ReadProblem): Words
 }
 
 /**
- * A cheaper `discountStaleMembers` for plain lists: runs it only if a node with guests is neither reporting nor offline.
- * After corosync stops, that symptom takes up to five minutes to appear.
+ * A cheaper `discountStaleMembers` for tools that only list things: runs it only if a node with guests is neither reporting
+ * nor offline. After corosync stops, that symptom takes up to five minutes to appear.
  */
 export async function discountSilentMembers(call: Call): Promise<Gaps> {
   const { nodes, guests } = await readInventory(call);

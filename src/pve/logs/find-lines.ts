@@ -1,6 +1,6 @@
 /**
- * Searches a node's journal. As in a digest of the journal, only the safe parts of known programs' lines are quoted. Text
- * that isn't quoted never decides a match, or a search could reveal it.
+ * Searches a node's journal for words or regular expressions. Only the safe parts of known programs' lines are "quoted",
+ * which means that an answer may show them. Other text never decides a match, or repeated searches could reveal it.
  */
 
 import { lineOf } from '../../answer/shown-text.ts';
@@ -29,6 +29,7 @@ const MAX_KINDS = 5_000;
 const MAX_LINE_CHARS = 1_000;
 
 export interface LineSearch extends Period {
+  /** The search text, split into its alternatives: `a|b` has two. */
   readonly grep: Grep;
   /** A line must contain this number too. Lines without it needn't be redacted. */
   readonly vmid: number | undefined;
@@ -54,14 +55,16 @@ export interface FoundLines extends Extent {
   readonly linesRead: number;
   /** The programs that were searched, but aren't quoted. */
   readonly unquoted: ReadonlySet<string>;
+  /** Which alternatives of the search matched as literal text, and which as regular expressions. */
   readonly matched: Matched;
   /** If the service logged nothing, the programs that did. */
   readonly otherPrograms: ReadonlySet<string> | undefined;
 }
 
 /**
- * The wildcards, quotes and escapes that a search for words handles without a regular expression. `10.*` and `timed*out`
- * aren't among them: as words, they wouldn't find `101` or `timeout`.
+ * Matches the wildcards, quotes and escapes that `splitSearchWords` handles, so that they don't make a search a regular
+ * expression. It doesn't match the wildcard in `10.*` or `timed*out`: split into words, these wouldn't find `101` or
+ * `timeout`.
  */
 const WORD_SEARCH_SYNTAX = /(?<!\d)\.\*|(?<!\S)\*|\*$|^\.$|"|\\[^\w<>|]/g;
 
@@ -83,7 +86,11 @@ export function splitSearchWords(text: string): readonly string[] {
   );
 }
 
-/** Source: GET /nodes/{node}/journal (Sys.Syslog on the node). */
+/**
+ * Reads a node's journal backwards through the period, for up to `maxMs`, and returns the lines that match.
+ *
+ * Source: GET /nodes/{node}/journal (Sys.Syslog on the node).
+ */
 export async function findLines(call: Call, node: string, search: LineSearch, maxMs: number): Promise<Reading<FoundLines>> {
   const isOfService = search.service === undefined ? () => true : await createServiceFilter(search.service, shownText);
   const match = createMatcher(search);
@@ -129,9 +136,10 @@ export function hasWords({ grep, vmid }: LineSearch): boolean {
   return vmid !== undefined || grep.every(({ text }) => splitSearchWords(text).length > 0);
 }
 
+/** Returns a function that tests a line against the search's text and vmid. */
 function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searchable) => Hit<Searchable> | undefined {
-  // A literal match can rule out reading the search as a regular expression, so it counts only in lines that `keeps`
-  // accepts.
+  // Once the text is found literally, its matches as a regular expression can be dropped. A line that `keeps` rejects must
+  // not cause that.
   function literalFilter(text: string): LineFilter<Searchable> {
     const hasAll = filterForWords(text);
     return (line) => hasAll(line) && keeps(line.shown());
@@ -165,6 +173,7 @@ function filterForWords(text: string): LineFilter<Searchable> {
 
 /** Returns a filter for one word. A number matches only as a whole, so that a guest's id isn't found in every larger figure. */
 function filterForWord(word: string): LineFilter<Searchable> {
+  // The PID is searched only for a word such as `sshd[` or `[912]`.
   const mentionsPid = /\w\[|\[\d/.test(word);
   const contains = containing(word, shownText, mentionsPid ? programPrefix : ({ program }) => `${program}: `);
   if (!/^\d+$/.test(word)) return contains;
@@ -179,11 +188,13 @@ function shownText(line: Searchable): string {
 /** An entry whose message is quoted on demand, because that is costly. */
 interface Searchable extends JournalEntry {
   readonly family: ProgramFamily | undefined;
+  /** Returns the line as an answer may show it. */
   shown(): FoundLine;
 }
 
 function toSearchable(entry: JournalEntry): Searchable {
   const { time, pid, priority, boot, message } = entry;
+  // A failure to spawn a service is systemd's message, although its child process logs it.
   const family = isChildOfSystemd(entry.program) && isSpawnFailure(message.abridged) ? 'systemd' : familyOf(entry);
   const program = programNameOf(entry);
   let cached: FoundLine | undefined;

@@ -29,7 +29,7 @@ export type Filter = { readonly kernel: true } | { readonly priority: number };
 export interface Page {
   /** Newest first. */
   readonly entries: readonly JournalEntry[];
-  /** The cursor of the oldest entry. Undefined if the page is empty. */
+  /** The cursor of the oldest entry. Undefined if the page has no entries. */
   readonly oldest: Cursor | undefined;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Reads nodes' journals into digests: summaries of what stands out in a period, compared with the days before it. Every
- * answer but that of `get_node_log` gets its journals here, where the settings and the token's privileges are checked.
+ * Reads nodes' journals into digests: summaries of what stands out in a period, compared with the days before it. The
+ * settings and the token's privileges are checked here, so every answer that quotes a journal, except that of
+ * `get_node_log`, must read it through this file.
  */
 
 import { counted, isoTime } from '../../answer/units.ts';

@@ -1,7 +1,9 @@
 /**
  * The only reader of a node's journal. It pages backwards within a budget of lines and time, hands the entries to a
- * consumer, and keeps none. A flood, which is a stretch with more lines than the budget allows, can be skipped to reach what
- * came before it.
+ * consumer, and keeps none.
+ *
+ * A flood is a stretch with more lines than the budget allows. With `skipsFloods`, part of the budget is held in reserve.
+ * Once a flood has used up the rest, the read jumps to the flood's start, and spends the reserve on what came before it.
  *
  * Each request runs a short-lived process on the node; unlike /syslog, it doesn't block one of pvedaemon's workers.
  */
@@ -50,8 +52,8 @@ export interface JournalQuery {
   /** Exclusive. By default, the journal's end. */
   readonly until?: number | undefined;
   /**
-   * The start of the part that the caller needs, whose pages are prefetched. Entries between `since` and this time are
-   * optional: no flood is skipped to reach them.
+   * The start of the part that the caller needs; by default, `since`. Older entries are optional: no flood is skipped to
+   * reach them. If this is set, the needed part's pages are prefetched.
    */
   readonly neededSince?: number | undefined;
   readonly maxLines: number;
@@ -90,7 +92,7 @@ export interface JournalReach {
   readonly gaps: Gaps;
 }
 
-/** Takes a page of entries, newest first. Can return `enough` to end the read. */
+/** Takes a portion of the entries, newest first. Can return `enough` to end the read. */
 export type JournalConsumer = (entries: readonly JournalEntry[]) => unknown;
 
 /** Hands over the entries of a period, newest page first. Throws only if nothing could be read. Needs Sys.Syslog on the node. */
@@ -102,11 +104,16 @@ export async function readJournal(call: Call, query: JournalQuery, consume: Jour
 
 type Stop = JournalReach['stop'];
 
+/** One read in progress: its position in the journal, and what is left of its budget. */
 class BackwardRead {
   readonly #call: Call;
   readonly #source: JournalSource;
   readonly #query: JournalQuery;
   readonly #neededSince: number;
+  /**
+   * Picks the entries that belong to the period. Its `suspectedStep` is set while older entries may be misdated because the
+   * node's clock jumped, and the read then goes on past `since`.
+   */
   readonly #periodStart: PeriodStart;
   readonly #consume: JournalConsumer;
   readonly #msLeft: () => number;
@@ -138,6 +145,7 @@ class BackwardRead {
     this.#linesLeft = query.maxLines;
   }
 
+  /** Reads the period. If time runs out or a later request fails, reports how far the read got. */
   async run(): Promise<JournalReach> {
     try {
       const read = this.#readPeriod();
@@ -164,6 +172,7 @@ class BackwardRead {
     return { lines: this.#handedOver, reached, stop, skipped: [...this.#skipped], gaps };
   }
 
+  /** The main loop: awaits a page, hands over its entries, skips a flood if need be, and requests the page before. */
   async #readPeriod(): Promise<Stop> {
     this.#setReserve();
     let nextPage: Promise<Page | undefined> = this.#request(Math.min(FIRST_PAGE_LINES, this.#linesLeft));
@@ -227,6 +236,7 @@ class BackwardRead {
     return this.#oldest !== undefined && this.#oldest.time < this.#query.since;
   }
 
+  /** Requests the page before the current position, and retries with fewer lines if the response is too large. */
   #request(lines: number): Promise<Page> {
     const { until, onlyKernel } = this.#query;
     const filter: Filter | undefined = onlyKernel && this.#source.hasFilters ? { kernel: true } : undefined;
@@ -243,7 +253,7 @@ class BackwardRead {
     const lines = this.#nextPageLines(newer);
     const request = (): Promise<Page> => this.#request(lines);
     const page = this.#isDeep() ? readWhenSlotIsFree(this.#call.session, this.#query.node, this.#msLeft(), request) : request();
-    // A page that is read ahead can fail before it is awaited.
+    // Avoid an unhandled rejection: a prefetched page can fail before it is awaited.
     page.catch(() => undefined);
     return page;
   }
@@ -279,6 +289,7 @@ class BackwardRead {
     return Math.min(Math.max(estimatedLines, MIN_PAGE_LINES), this.#maxPageLines, affordableLines);
   }
 
+  /** Sets aside part of the remaining lines for what came before a flood. */
   #setReserve(): void {
     if (!this.#query.skipsFloods || this.#query.onlyKernel) return;
     this.#budgetAtReserve = { lines: this.#linesLeft, ms: this.#msLeft() };
@@ -295,13 +306,13 @@ class BackwardRead {
     return this.#linesLeft <= this.#reservedLines && linesNeeded > this.#linesLeft;
   }
 
-  /** Moves the read to the flood's start, and hands over the flood's severe and kernel lines if they are few enough. */
+  /** Finds where the flood that reaches up to `end` began, and skips to there if that gains anything. */
   async #skipFlood(page: Page, end: Cursor): Promise<void> {
     const since = this.#neededSince;
     const start = await findFloodStart(this.#probeSource(), { end, rate: linesPerSecond(page) }, since, this.#linesLeft);
     const { priority, hasKernel } = this.#source.hasFilters ? chooseFloodFilters(page.entries) : NO_FLOOD_FILTERS;
     const canFilter = priority !== undefined || hasKernel;
-    // If the flood fills the rest of the period and can't be filtered, skipping gains nothing, so go on reading it.
+    // Go on reading if there is nothing to skip, or if the flood fills the rest of the period and can't be filtered.
     if (start === undefined || (start.time < since && !canFilter)) {
       this.#reservedLines = 0;
       return;
@@ -329,7 +340,7 @@ class BackwardRead {
     this.#setReserve();
   }
 
-  /** The same source, with the probes' lines charged to the budget. */
+  /** Returns the source for the small requests that look for a flood's start. It charges their lines to the budget. */
   #probeSource(): JournalSource {
     return {
       ...this.#source,

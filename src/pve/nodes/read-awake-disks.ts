@@ -41,8 +41,8 @@ export async function readAwakeDisks(call: Call, node: string): Promise<Reading<
 }
 
 /**
- * Up to this many disks, and disks that can sleep, one request lists all with their health. It runs smartctl on one disk
- * after the other, and holds up the node's storages meanwhile.
+ * The most disks whose health is read in a single request, and how many of them may be able to sleep. That request runs
+ * smartctl on one disk after the other, and holds up the node's storages meanwhile.
  */
 const SINGLE_REQUEST_LIMITS = { disks: 4, sleeping: 1 };
 

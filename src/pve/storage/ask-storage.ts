@@ -1,6 +1,9 @@
 /**
  * Chooses the node through which a shared storage is listed. A request to a storage that hangs blocks one of the node's few
  * API workers, so it must not be repeated on node after node.
+ *
+ * A request is "overdue" if it is still pending and late, or if it is lost: we got no answer, and it may still block a
+ * worker.
  */
 
 import type { ReadOptions } from '../../api/call.ts';
@@ -104,7 +107,7 @@ function isFaultOfNode(thrown: unknown, choice: NodeChoice): boolean {
   return isUnsent && !isStorageSuspect(choice);
 }
 
-/** The nodes on which a request for the storage is lost or overdue. */
+/** Returns the nodes that have an overdue request for the storage. */
 export function nodesWaitingFor({ session }: Call, storage: string): readonly string[] {
   const isForStorage = (request: RecordedRequest): boolean => storageOf(request) === storage;
   return session.ledger.nodesWith(isForStorage).filter((node) => overdueRequestsOn(session, node).some(isForStorage));

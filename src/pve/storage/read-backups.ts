@@ -22,8 +22,8 @@ export interface Backup {
   /** PBS only: true if the backup is still being written, or was interrupted. */
   readonly unfinished?: boolean | undefined;
   /**
-   * A dry run doesn't show whether a backup is complete, so `markUnfinishedSnapshots` sets `unfinished` and these three from the
-   * tasks.
+   * True if a task is still writing the backup. A prune dry run doesn't show whether a backup is complete, so
+   * `markUnfinishedSnapshots` derives this field, the next two and `unfinished` from the tasks.
    */
   readonly isBeingWritten?: boolean | undefined;
   /** True if no task shows that the backup was completed. */

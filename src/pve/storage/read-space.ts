@@ -9,7 +9,7 @@ import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { isOnRoot } from './file-systems.ts';
 import { mergeStorages, type Storage, storagesOf } from './read-storage.ts';
 
-/** A storage that doesn't respond although the inventory lists it as available, which it does for about five more minutes. */
+/** A storage that doesn't respond although the inventory lists it as available. The inventory lags by about five minutes. */
 export interface SilentStorage {
   readonly node: string;
   /**

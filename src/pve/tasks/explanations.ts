@@ -34,8 +34,8 @@ const BY_NAME: readonly Explanation[] = [
 ];
 
 /**
- * Errors that are matched after `wordsOf` has replaced their names with `…`. The first match counts, so narrow rows come
- * before broad ones.
+ * Errors that are matched after `plainWordsOf` has replaced their paths and quoted names with `…`. The first match counts,
+ * so narrow rows come before broad ones.
  */
 const BY_WORDS: readonly Explanation[] = [
   [/quota exceeded/i, "A quota, or the size of the container's disk, was reached"],

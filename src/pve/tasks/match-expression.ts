@@ -38,7 +38,8 @@ const CONDITION_SETTINGS: KnownSettings = {
 };
 /** The values that we can evaluate. Any other makes the condition `unknown`. */
 const KNOWN_VALUES: Readonly<Record<Condition['kind'], RegExp>> = {
-  // A list with `error` matches a failure, so an unknown severity beside it doesn't matter.
+  // A list with `error` matches a failure's notification whatever else it holds, so unknown severities beside it don't
+  // matter.
   severity: /\berror\b|^(?:info|notice|warning|unknown|[, ])*$/,
   field: /^(?:exact|regex):[^=]+=./,
   calendar: /./,

@@ -76,8 +76,8 @@ export function taskToQuote(tasks: readonly Task[]): Task | undefined {
 }
 
 /**
- * Drops the failed HA requests of a guest that is in HA's error state. HA refuses requests for a guest in its error state,
- * so they say nothing about how the guest got there.
+ * Drops the failed HA requests of a guest in HA's error state. HA refuses requests in that state, so they say nothing about
+ * how the guest got there.
  */
 export function withoutRefusedRequests({ haState }: Pick<Guest, 'haState'>, tasks: readonly Task[]): readonly Task[] {
   if (haState !== 'error') return tasks;

@@ -115,6 +115,7 @@ export function backupOutcomes(lines: readonly LogLine[]): readonly GuestOutcome
         ...findInterruption(guestLines),
       });
     else {
+      // If the line ends in a colon, its reason is on the next one.
       const ending = failure.endsWith(':') ? `${failure} ${messageOf(lines[index + 1]?.text ?? '')}` : failure;
       const why = guestReason(guestLines, ending);
       outcomes.set(vmid, { vmid, result: 'failed', why, ...findProgress(guestLines, failure) });
